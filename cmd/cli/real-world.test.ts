@@ -90,3 +90,16 @@ test("a second signal ends a command that ignores the first", async () => {
   expect(stubborn.signalCode).toBe("SIGTERM");
   expect(new TextDecoder().decode((await stdout.read()).value)).toBe("told\n");
 });
+
+test.each([
+  "world.out(await world.readInput(100));",
+  "for await (const chunk of world.input()) world.out(chunk);",
+  "for await (const line of world.inputLines()) console.log(line);",
+])("a file on standard input is consumed from its current offset: %s", async (code) => {
+  const script = `file=$(mktemp); seq 3 >"$file"
+    { rm "$file"; read header; "$@"; echo rest; cat; } <"$file"`;
+
+  const shell = Bun.spawn(["sh", "-c", script, "sh", ...inWorld(code)]);
+
+  expect(await shell.stdout.text()).toBe("2\n3\nrest\n");
+});

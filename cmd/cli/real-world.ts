@@ -1,4 +1,4 @@
-import { existsSync, fstatSync, write as writeLater, writeSync } from "node:fs";
+import { createReadStream, existsSync, fstatSync, write as writeLater, writeSync } from "node:fs";
 import { asBuffer } from "../../engine/lib/as-buffer.ts";
 import { escapeControls } from "../../engine/lib/clean-text.ts";
 import { type OutputTarget, type OwnWrites, positionInFile } from "../print/output-target.ts";
@@ -55,8 +55,8 @@ export function realWorld(): World {
       return isTerminal(STDOUT) && (process.env["NO_COLOR"] ?? "") === "";
     },
     readInput,
-    input: () => process.stdin,
-    inputLines: () => splitLines(process.stdin),
+    input: standardInput,
+    inputLines: () => splitLines(standardInput()),
     forwardKeys,
     now: () => Date.now(),
     get interrupted() {
@@ -205,8 +205,14 @@ function isTerminal(fd: number): boolean {
   }
 }
 
+/** Bun's `process.stdin` ignores the offset of a file, as in `{ read header; nl map; } <FILE`. */
+function standardInput(): AsyncIterable<Uint8Array> {
+  if (!fstatSync(STDIN).isFile()) return process.stdin;
+  return createReadStream("", { fd: STDIN, autoClose: false });
+}
+
 async function readInput(maxBytes: number): Promise<string> {
-  const bytes = await readUpTo(process.stdin, maxBytes);
+  const bytes = await readUpTo(standardInput(), maxBytes);
   if (bytes.length <= maxBytes) return decodeLossless(bytes);
   throw nlFailure(
     "too_large",
