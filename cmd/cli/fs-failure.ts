@@ -7,6 +7,7 @@ const MEANINGS: Readonly<Record<string, readonly [what: string, hint: string]>> 
   EROFS: ["the file system is read-only", "use another path"],
   ENOSPC: ["no space left on device", "free disk space, then try again"],
   EDQUOT: ["disk quota exceeded", "free disk space, then try again"],
+  EFBIG: ["the file is too large", "raise the limit (ulimit -f), or use another file system"],
   ENOTDIR: ["a component of the path is not a directory", "use another path"],
   EISDIR: ["it is a directory", "specify a file"],
   EEXIST: ["it already exists", "use another path"],
