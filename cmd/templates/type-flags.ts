@@ -1,6 +1,7 @@
-import { statSync } from "node:fs";
+import { type Stats, statSync } from "node:fs";
 import type { ArgsDef } from "citty";
 import type { Client } from "../../engine/client/client.ts";
+import { checkLargePayload } from "../../engine/documents/templates/check-large-payload.ts";
 import { type JobSpec, SPEC_FILES_BYTES_MAX } from "../../engine/model/job-spec.ts";
 import { specFromMessage } from "../../engine/model/wire/spec-message.ts";
 import { valueFlag } from "../cli/command.ts";
@@ -95,6 +96,7 @@ export async function specOfType(
       "put the payload in the uploaded directory",
     );
   }
+  orFail(checkLargePayload(payload, whole, parameters));
   const { withLargePayload } = await import("../uploads/upload-payload.ts");
   const target = rendered.payloadPlace;
   return withLargePayload({ payload, target, spec: whole }, uploads);
@@ -105,12 +107,14 @@ const FILE_NAME = /^[^\s{["]*(?:\/[^\s{["]*|\.[A-Za-z]\w{0,4})$/;
 
 async function readPayload(given: string, world: World): Promise<Uint8Array> {
   if (given === "-") return Buffer.concat(await Array.fromAsync(world.input()));
+  let found: Stats | undefined;
   try {
-    const found = given.includes("\0") ? undefined : statSync(given, { throwIfNoEntry: false });
+    found = given.includes("\0") ? undefined : statSync(given, { throwIfNoEntry: false });
     if (found !== undefined) return await Bun.file(given).bytes();
   } catch (cause) {
-    // A long text fails as a file name.
-    if (!FILE_NAME.test(given)) return Buffer.from(given);
+    // A text may be too long for a file name, or happen to name a directory.
+    const isFile = found !== undefined && !found.isDirectory();
+    if (!isFile && !FILE_NAME.test(given)) return Buffer.from(given);
     const sentence = `cannot read ${given}: ${describeSystemError(cause)}`;
     throw nlFailure("invalid_argument", sentence, "check the path");
   }

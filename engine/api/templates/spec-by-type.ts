@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
+import { checkLargePayload } from "../../documents/templates/check-large-payload.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import { type JobSpec, SPEC_FILES_BYTES_MAX } from "../../model/job-spec.ts";
@@ -38,7 +39,9 @@ export async function specByType(
   if (message === undefined) return failWith("internal", `template ${name} did not produce a job`);
   const spec = specFromMessage(message);
   if (!spec.ok) return failWith("invalid_spec", spec.error);
-  return isLarge ? withUpload(call, spec.value, { payload, target: payloadPlace }) : spec;
+  if (!isLarge) return spec;
+  const checked = checkLargePayload(payload, spec.value, parameters);
+  return checked.ok ? withUpload(call, spec.value, { payload, target: payloadPlace }) : checked;
 }
 
 async function withUpload(

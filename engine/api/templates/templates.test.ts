@@ -87,3 +87,17 @@ test("one REST request creates a job from parameters and a payload", async () =>
   expect([first.status, again.status]).toEqual([201, 200]);
   expect(job?.spec).toMatchObject({ stdin: payload.toBase64(), env: { NL_PARAM_guest: "bob" } });
 });
+
+test("a payload that is too large to set its parameters does not run with defaults", async () => {
+  value(await put(operator, { parameters: [{ name: "guest", default: "ann" }], run: "cat" }));
+  const { token } = value(await submitter.createToken({ user: "", role: "", lifetimeMillis: 0 }));
+  const url = `${value(await operator.getStatus()).webAddress}/v1/templates/greet/jobs`;
+  const request = { method: "POST", headers: { authorization: `Bearer ${token}` } };
+  const post = async (fields: object, query = "") =>
+    (await fetch(url + query, { ...request, body: JSON.stringify(fields) })).status;
+  const guest = "x".repeat(70_000);
+
+  expect(await post({ guest })).toBe(413);
+  expect(await post({ guest }, "?guest=bob")).toBe(201);
+  expect(await post({ guest, other: 1 })).toBe(201);
+});

@@ -152,3 +152,11 @@ test("numbers in a JSON payload arrive as written", () => {
   expect(envOf('{"x": [12345678901234567891]}')).toBe("[12345678901234567891]");
   expect(envOf('{"x": 1.0}', { type: "integer" })).toBe("1");
 });
+
+test("a JSON payload with a byte order mark sets parameters", () => {
+  const given = { parameters: {}, payload: Buffer.from('\uFEFF{"x": "a"}') };
+
+  const spec = renderTemplate(template("true", { default: "b" }), given);
+
+  expect(spec.ok && spec.value.env["NL_PARAM_x"]).toBe("a");
+});

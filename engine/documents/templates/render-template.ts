@@ -118,11 +118,8 @@ function parametersIn(
   return Object.fromEntries(texts);
 }
 
-const BRACE = 0x7b;
-
 function objectIn(payload: Uint8Array): object | null {
-  const first = payload.find((byte) => byte > 0x20);
-  if (first !== BRACE) return null;
+  if (!/^\s*\{/.test(new TextDecoder().decode(payload))) return null;
   // Data that is not JSON may also start with a brace.
   return orNull(() => parseExactJson(payload) as object);
 }

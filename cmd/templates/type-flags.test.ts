@@ -1,0 +1,31 @@
+import { expect, test } from "bun:test";
+import { tmpdir } from "node:os";
+import type { Client } from "../../engine/client/client.ts";
+import { plainSpec } from "../../engine/documents/jobs/plain-spec.ts";
+import { ok } from "../../engine/lib/result.ts";
+import { specToMessage } from "../../engine/model/wire/spec-message.ts";
+import type { UploadContext } from "../uploads/uploads.ts";
+import { specOfType } from "./type-flags.ts";
+
+function render(payload: string) {
+  const spec = specToMessage({ ...plainSpec(["cat"]), env: { NL_PARAM_guest: "ann" } });
+  const client = { renderTemplate: () => ok({ spec, payloadPlace: "stdin" }) };
+  const invocation = { command: [], isSet: () => false, isGiven: () => false };
+  const context = { invocation, uploads: new Set() } as unknown as UploadContext;
+  const typed = { name: "greet", parameters: {}, payload };
+  return specOfType(client as unknown as Client, typed, context);
+}
+
+test("the name of an unreadable file is not sent as the payload", async () => {
+  // Even root cannot open a socket as a file.
+  const unix = `${tmpdir()}/nl payload ${process.pid}`;
+  using _socket = Bun.listen({ unix, socket: { data: () => {} } });
+
+  await expect(render(unix)).rejects.toThrow(`cannot read ${unix}`);
+});
+
+test("a payload that is too large to set its parameters is rejected", async () => {
+  const payload = JSON.stringify({ guest: "x".repeat(70_000) });
+
+  await expect(render(payload)).rejects.toThrow("cannot set parameters (guest)");
+});
