@@ -115,3 +115,14 @@ test("a failed removal does not crash the host", () => {
   // No file system accepts this name.
   expect(() => retention.add("no\0folder")).not.toThrow();
 });
+
+test("output is stored as soon as the disk has space again", () => {
+  let freeBytes = 0;
+  const settings = { minFreeBytes: 1 };
+  const retention = new OutputRetention({ directory, settings, freeBytes: () => freeBytes });
+  expect(retention.hasFreeSpace()).toBe(false);
+
+  freeBytes = 1;
+
+  expect(retention.hasFreeSpace()).toBe(true);
+});

@@ -44,12 +44,13 @@ export class OutputRetention {
     this.#quotaBytes = options.quotaBytes ?? OUTPUTS_BYTES_MAX;
   }
 
-  /** Whether new output is stored. */
+  /** Whether new output is stored. A shortage is checked each time, because it costs output. */
   readonly hasFreeSpace = (): boolean => {
     const now = performance.now();
-    if (now - this.#checkedAt < POLL_MILLIS) return this.#hasFreeSpace;
-    this.#checkedAt = now;
-    this.#freeSpace();
+    if (now - this.#checkedAt >= POLL_MILLIS) {
+      this.#checkedAt = now;
+      this.#freeSpace();
+    } else if (this.#hasFreeSpace) return true;
     this.#hasFreeSpace = this.#freeBytes() >= this.#options.settings.minFreeBytes;
     return this.#hasFreeSpace;
   };
