@@ -19,16 +19,18 @@ let engine = "Engine";
 let securityOptions: readonly string[] = [];
 let made: ContainerCreateOptions = {};
 let startCount = 0;
+let images: readonly string[] = [];
 const { DOCKER_HOST: hostBefore } = process.env;
 
 beforeEach(async () => {
   directory = mkdtempSync(join(tmpdir(), "nl-trial-"));
   [engine, securityOptions, startCount, rejection] = ["Engine", [], 0, () => ""];
+  images = ["sha256:1"];
   const answers: Readonly<Record<string, (body: string) => readonly [number, unknown]>> = {
     "/_ping": () => [200, "OK"],
     "/version": () => [200, { Components: [{ Name: engine }] }],
     "/info": () => [200, { SecurityOptions: securityOptions }],
-    "/images/json": () => [200, [{ Id: "sha256:1" }]],
+    "/images/json": () => [200, images.map((Id) => ({ Id }))],
     "/images/alpine:latest/json": () => [200, { Id: "sha256:1", Config: {} }],
     "/containers/create": (body) => {
       made = JSON.parse(body);
@@ -111,6 +113,16 @@ test("concurrent probes share one trial container", async () => {
 test("a trial container that is still being removed costs no limit", async () => {
   const rejections: string[] = Array(4).fill(NAME_IN_USE);
   rejection = () => rejections.pop() ?? "";
+
+  expect(await probed()).toMatchObject({ usable: true, limits: ["memory", "cpu", "pids"] });
+});
+
+test("the trial is repeated if the image that it borrows is removed meanwhile", async () => {
+  images = ["sha256:pruned"];
+  rejection = ({ Image: image }) => {
+    images = ["sha256:1"];
+    return image === "sha256:1" ? "" : "no such image";
+  };
 
   expect(await probed()).toMatchObject({ usable: true, limits: ["memory", "cpu", "pids"] });
 });

@@ -35,13 +35,25 @@ export async function probeDaemon(
   host: Host,
   signal: AbortSignal,
 ): Promise<Result<DaemonCapabilities, string>> {
-  const image = await anyImage(docker);
-  const best = await withSelinux(docker, await bestCapabilities(docker, host.directory));
-  const maskedPaths = await pathsToMask({ docker, host, image, capabilities: best, signal });
+  const capabilities = await withSelinux(docker, await bestCapabilities(docker, host.directory));
+  let image = await anyImage(docker);
+  for (;;) {
+    const tried = await tryFallbacks({ docker, host, image, capabilities, signal });
+    if (tried.ok) return tried;
+    // The borrowed image may have been removed meanwhile, which says nothing about the daemon.
+    const next = await anyImage(docker);
+    if (next === image) return tried;
+    image = next;
+  }
+}
+
+async function tryFallbacks(trial: Trial): Promise<Result<DaemonCapabilities, string>> {
+  const best = trial.capabilities;
+  const maskedPaths = await pathsToMask(trial);
   const candidates = maskedPaths === null ? [best] : [{ ...best, maskedPaths }, best];
   let rejection = "";
   for (const capabilities of candidates.flatMap(driverFallback)) {
-    const error = await tryCapabilities({ docker, host, image, capabilities, signal });
+    const error = await tryCapabilities({ ...trial, capabilities });
     if (error === null) return ok(capabilities);
     rejection ||= error;
   }
@@ -84,8 +96,9 @@ async function withSelinux(
 
 /** Any image works, because nothing in it is run. A daemon without images gets an empty one. */
 async function anyImage(docker: Dockerode): Promise<string> {
-  const [first] = await docker.listImages();
-  if (first !== undefined) return first.Id;
+  // The oldest: a container blocks the removal of its image, and builds remove new ones.
+  const oldest = (await docker.listImages()).at(-1);
+  if (oldest !== undefined) return oldest.Id;
   const [repo, tag] = EMPTY_IMAGE.split(":");
   const answer = await docker.importImage(Readable.from([EMPTY_TAR]), { repo, tag });
   for await (const _ of answer);
