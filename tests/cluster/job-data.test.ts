@@ -91,7 +91,8 @@ test("an input with the path of an uploaded file fails the step once, with the c
     value: { job: { reason: "not-started", attempts: [{ number: 1 }] } },
   });
   expect(got.ok && got.value.job?.detail).toContain('cannot unpack "small/f": the upload');
-  expect(await holders(id, "upload")).toHaveLength(2);
+  // The leader orders a third copy if the second server is slow to report its own.
+  expect((await holders(id, "upload")).length).toBeGreaterThanOrEqual(2);
 });
 
 test("a worker cannot read data by its hash or attempt, from a server or from another worker", async () => {

@@ -13,11 +13,15 @@ dd if=/dev/zero bs=${HELD_BYTES} count=1 2>/dev/null | {
   head -c 1 >/dev/null; sleep 1; sh -c 'ulimit -t 1; while :; do :; done'; :; } 2>/dev/null
 times`;
 
-/** Both measurements of a run of `KNOWN_LOAD` are within 20 %. */
-export function expectKnownLoad({ exit, stdout }: Ran): void {
+/**
+ * Both measurements of a run of `KNOWN_LOAD` are within 20 %. `setupMillis` is the CPU time of
+ * building the sandbox, which counts for the task, but which its shell cannot see.
+ */
+export function expectKnownLoad({ exit, stdout }: Ran, setupMillis: number): void {
   const times = [...stdout.matchAll(/(\d+)m ?([\d.]+)s/g)];
   const cpuMillis = times.reduce((sum, [, m, s]) => sum + Number(m) * 60_000 + Number(s) * 1000, 0);
   expect(cpuMillis).toBeGreaterThan(800);
-  expect(Math.abs((exit.cpuTimeMillis ?? 0) / cpuMillis - 1)).toBeLessThan(0.2);
+  expect(exit.cpuTimeMillis).toBeGreaterThan(cpuMillis * 0.8);
+  expect(exit.cpuTimeMillis).toBeLessThan(cpuMillis * 1.2 + setupMillis);
   expect(Math.abs(exit.peakMemoryBytes / HELD_BYTES - 1)).toBeLessThan(0.2);
 }

@@ -48,7 +48,10 @@ afterAll(async () => {
 test.concurrent.each(CASES)(
   "%s reports 200 MiB and one second of CPU within 20 percent",
   async (_name, lab, spec, launch) => {
-    expectKnownLoad(await lab.run(["sh", "-c", KNOWN_LOAD], { resources, ...spec }, launch));
+    const run = (script: string) => lab.run(["sh", "-c", script], { resources, ...spec }, launch);
+    const empty = await run(":");
+
+    expectKnownLoad(await run(KNOWN_LOAD), empty.exit.cpuTimeMillis ?? 0);
   },
 );
 

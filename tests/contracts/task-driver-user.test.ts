@@ -69,10 +69,10 @@ if (!isMissing("root")) {
   test.concurrent.each([...names, "plain"])(
     "the %s driver measures within 20 percent without a cgroup",
     async (name) => {
-      const { results } = await asUser(name, [KNOWN_LOAD]);
+      const [empty, ...results] = (await asUser(name, [":", KNOWN_LOAD])).results;
 
       expect(results.map(({ exit }) => exit.throttledMillis)).toEqual([null]);
-      for (const ran of results) expectKnownLoad(ran);
+      for (const ran of results) expectKnownLoad(ran, empty?.exit.cpuTimeMillis ?? 0);
     },
   );
 
