@@ -27,7 +27,7 @@ export class InternedSpec implements SpecRecord {
   readonly priority: number;
   /** `TRAITS` bits in one field, because there can be a million specs. */
   readonly #traits: number;
-  /** The number of jobs with this spec. Used for size accounting, not for freeing the spec. */
+  /** The number of jobs with this spec. */
   users = 0;
   #demand: Demand | null = null;
 
@@ -93,8 +93,8 @@ export class InternedSpec implements SpecRecord {
 
 /**
  * Interns specs: equal specs share one record if fewer than `REMEMBERED_MIN` others arrived between
- * them. Sharing only saves memory, so no reference count is needed. Mutable; owned by the state
- * store.
+ * them. Sharing only saves memory, so a record can be forgotten at any time. Mutable; owned by the
+ * state store.
  */
 export class SpecTable {
   readonly #recent = new RecentMap<number, InternedSpec>(REMEMBERED_MIN);
@@ -111,6 +111,8 @@ export class SpecTable {
     this.#bytes += by * item.length;
     if (spec.users === 0 || spec.users + by === 0) this.#bytes += by * spec.bytes.length;
     spec.users += by;
+    if (spec.users === 0 && this.#recent.get(keyOf(spec)) === spec)
+      this.#recent.delete(keyOf(spec));
   }
 
   /** Copies new bytes, because they are usually a view of a whole log entry. */
@@ -123,7 +125,7 @@ export class SpecTable {
 
   #find(bytes: Uint8Array): InternedSpec {
     const hash = hashBytes(bytes);
-    const key = hash.high * 0x1_0000_0000 + (hash.low >>> 0);
+    const key = keyOf(hash);
     const known = this.#recent.get(key);
     // A forged hash collision gets its own record, never another job's spec.
     if (known !== undefined && isSameBytes(known.bytes, bytes)) return known;
@@ -132,6 +134,8 @@ export class SpecTable {
     return record;
   }
 }
+
+const keyOf = ({ low, high }: HashLanes): number => high * 0x1_0000_0000 + (low >>> 0);
 
 /**
  * Allocated and then filled: constructing from another typed array also allocates an ArrayBuffer.
