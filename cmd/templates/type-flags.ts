@@ -103,7 +103,16 @@ export async function specOfType(
 }
 
 /** A value that looks like a file name must be a file, so that a typo is not sent as text. */
-const FILE_NAME = /^[^\s{["]*(?:\/[^\s{["]*|\.[A-Za-z]\w{0,4})$/;
+const FILE_NAME =
+  /^[^\s{["]*(?:\/[^\s{["]*|\.(?:[A-Za-z]\w{0,4}|\w+json|parquet|feather|sqlite3?))$/;
+/** `Q3 sales.csv` cannot be told from the script `wc sales.csv`. */
+const POSSIBLE_FILE_NAME = /^[^\n{["]{1,255}\.[A-Za-z]\w*$/;
+
+function asText(given: string, world: World): Uint8Array {
+  if (POSSIBLE_FILE_NAME.test(given))
+    world.err("nl: --payload does not name a readable file, so it is sent as text\n");
+  return Buffer.from(given);
+}
 
 async function readPayload(given: string, world: World): Promise<Uint8Array> {
   if (given === "-") return Buffer.concat(await Array.fromAsync(world.input()));
@@ -114,11 +123,11 @@ async function readPayload(given: string, world: World): Promise<Uint8Array> {
   } catch (cause) {
     // A text may be too long for a file name, or happen to name a directory.
     const isFile = found !== undefined && !found.isDirectory();
-    if (!isFile && !FILE_NAME.test(given)) return Buffer.from(given);
+    if (!isFile && !FILE_NAME.test(given)) return asText(given, world);
     const sentence = `cannot read ${given}: ${describeSystemError(cause)}`;
     throw nlFailure("invalid_argument", sentence, "check the path");
   }
-  if (!FILE_NAME.test(given)) return Buffer.from(given);
+  if (!FILE_NAME.test(given)) return asText(given, world);
   const sentence = `--payload: file ${given} not found`;
   throw nlFailure(
     "invalid_argument",
