@@ -24,6 +24,10 @@ test("names the roles for an action that every user may take only on their own j
   expect(denied("viewer", "Jobs/DebugJob").hint).toStartWith("this requires the role submitter");
 });
 
+test("names the least role for an action that only admins may take for other users", () => {
+  expect(denied("viewer", "Schedules/PutSchedule").hint).toContain("the role submitter");
+});
+
 test("suggests no role for a call that only nodes may make", () => {
   expect(denied("admin", "Forward/Call").hint).toBe("this call is internal to the cluster");
 });

@@ -29,16 +29,17 @@ export function permissionDenied(principal: Principal, method: string): NlError 
       : `${principal.name} (${principal.role})`;
   const denied = (action: string, hint: string): NlError =>
     nlError("forbidden", `permission denied: ${subject} may not ${action}`, hint);
-  const rolesWith = (access: ReturnType<typeof accessOf>) =>
-    ROLES.filter((role) => accessOf({ kind: "user", name: "", role }, method) === access);
-  const isOnlyOwn = rolesWith("all").length === 0 && accessOf(principal, method) !== "own";
-  const roles = rolesWith(isOnlyOwn ? "own" : "all");
+  const hasOwn = accessOf(principal, method) === "own";
+  const roles = ROLES.filter((role) => {
+    const access = accessOf({ kind: "user", name: "", role }, method);
+    return access === "all" || (access === "own" && !hasOwn);
+  });
   const internal = `call ${method.slice(method.lastIndexOf(".") + 1)}`;
   if (principal.kind === "node") return denied(internal, "use a user's certificate or token");
   if (roles.length === 0) return denied(internal, "this call is internal to the cluster");
   const action = ACTIONS[name] ?? actionOf(name);
   const required = `requires the role ${roles.toReversed().join(" or ")}: nl help roles`;
-  return accessOf(principal, method) === "own"
+  return hasOwn
     ? denied(`${action} of other users`, `access to what other users own ${required}`)
     : denied(action, `this ${required}`);
 }
