@@ -176,6 +176,13 @@ async function startServing(options: Serving) {
 }
 
 /** Starts a worker node, whatever roles are configured: it has no Raft log. */
+/**
+ * A steady, light load is too much for the runtime's idle collections and too little for its other
+ * full collections, so a worker would gain a megabyte of garbage per minute. Its heap is small, and
+ * it has no leadership to lose in the pause. A server allocates enough to be collected anyway.
+ */
+const WORKER_GC_INTERVAL_MILLIS = 180_000;
+
 async function startWorking(options: Serving) {
   const { directory, config, reload, logger } = options;
   const [{ startWorker }, { diskOf, openWorker }] = await Promise.all([
@@ -187,6 +194,7 @@ async function startWorking(options: Serving) {
   const disk = diskOf({ directory, minFreeBytes: () => config.minFreeBytes, logger });
   const parts = { ...opened, disk, worker, config, reload, version: VERSION, logger };
   const node = await startWorker(parts);
+  setInterval(() => Bun.gc(true), WORKER_GC_INTERVAL_MILLIS).unref();
   return { opened, node, temporary: node.temporary };
 }
 
