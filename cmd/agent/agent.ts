@@ -175,7 +175,6 @@ async function startServing(options: Serving) {
   return { opened, node: orFail(await startNode(parts)), temporary: undefined };
 }
 
-/** Starts a worker node, whatever roles are configured: it has no Raft log. */
 /**
  * A steady, light load is too much for the runtime's idle collections and too little for its other
  * full collections, so a worker would gain a megabyte of garbage per minute. Its heap is small, and
@@ -183,6 +182,7 @@ async function startServing(options: Serving) {
  */
 const WORKER_GC_INTERVAL_MILLIS = 180_000;
 
+/** Starts a worker node, whatever roles are configured: it has no Raft log. */
 async function startWorking(options: Serving) {
   const { directory, config, reload, logger } = options;
   const [{ startWorker }, { diskOf, openWorker }] = await Promise.all([
