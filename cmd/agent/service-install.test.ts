@@ -2,6 +2,7 @@ import { afterAll, expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { certificateUser } from "../access/user-name.ts";
 import { Invocation } from "../cli/invocation.ts";
 import { selfCommand } from "../cli/process/self-command.ts";
 import type { World } from "../cli/world.ts";
@@ -94,6 +95,6 @@ test("a node of the local cluster keeps its owner, unless another is specified",
   const kept = readUnit();
   await install({ ...flags, owner: "bob" });
 
-  expect(kept).toContain(`--dir ${flags.dir} --owner ada\n`);
+  expect(kept).toContain(`--dir ${flags.dir} --owner ${certificateUser(world.env)}\n`);
   expect(readUnit()).toContain(`--dir ${flags.dir} --owner bob\n`);
 });
