@@ -40,7 +40,7 @@ export const GPUS_HERE_LEVEL = 6;
 export const V1_LEVEL = 7;
 
 /** The highest feature level that this version supports. */
-export const FEATURE_LEVEL = 7;
+export const FEATURE_LEVEL = 8;
 
 /**
  * The level that a node advertises: at most the configured hold level, but at least the cluster's
