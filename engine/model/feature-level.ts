@@ -39,6 +39,12 @@ export const GPUS_HERE_LEVEL = 6;
 /** The level of version 1.0. */
 export const V1_LEVEL = 7;
 
+/**
+ * From this level on, `needs` ignores runs with other parameters, a waiting run can be cancelled,
+ * and a schedule that is created again continues its stored runs.
+ */
+export const NEEDS_LEVEL = 8;
+
 /** The highest feature level that this version supports. */
 export const FEATURE_LEVEL = 8;
 

@@ -1,4 +1,4 @@
-import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { NEEDS_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { Index, UnixMillis } from "../../model/ids.ts";
 import { type AlertRules, hasAlertRules, NO_ALERT_RULES, OVERLAPS } from "../../model/schedule.ts";
 import { hasTriggers, pickTriggers, triggersToWire } from "../../model/triggers/triggers.ts";
@@ -13,6 +13,7 @@ import type { LogCommand, WireMessage } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
 import { putWithTimes, rejectNeeds } from "./needs-graph.ts";
 import { SCHEDULE, type ScheduledJob, type ScheduleSpec } from "./schedule.ts";
+import { TRIAL_RUN_INDEX } from "./schedule-link.ts";
 
 export type PutSchedule = {
   readonly kind: "put-schedule";
@@ -75,7 +76,7 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
   const before = known ?? {
     ...NEVER_FIRED,
     lastAt: createdAt(at, order),
-    createdIndex: createdIndexOf(applying),
+    createdIndex: createdIndexOf(applying, name),
   };
   putWithTimes(applying, {
     ...before,
@@ -102,8 +103,21 @@ const storedRules = ({ state }: Applying, rules: AlertRules): Required<AlertRule
   alertFailing: state.featureLevel >= V1_LEVEL && rules.alertFailing === true,
 });
 
-const createdIndexOf = ({ state, index }: Applying): Index =>
-  state.featureLevel >= PIPELINES_LEVEL ? index : (0 as Index);
+/** A schedule continues the stored runs of an earlier one of its name, if they are its owner's. */
+function createdIndexOf({ state, index, principal }: Applying, id: string): Index {
+  if (state.featureLevel < NEEDS_LEVEL) {
+    return state.featureLevel < PIPELINES_LEVEL ? (0 as Index) : index;
+  }
+  const isOwn = (createdIndex: Index): boolean => {
+    const { byTime } = state.scheduledJobs({ id, createdIndex });
+    const latest = byTime.keys().reduce((a, b) => Math.max(a, b) as UnixMillis);
+    return [...(byTime.get(latest) ?? [])].some(
+      (jobId) => state.jobs.get(jobId)?.principal === principal,
+    );
+  };
+  const earlier = state.relations.scheduled.createdIndexes(id);
+  return earlier.find((one) => one !== TRIAL_RUN_INDEX && isOwn(one)) ?? index;
+}
 
 /** Grace period for a one-time schedule whose time passes while the request is in flight. */
 export const GRACE_MILLIS = 5_000;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { ACCESS_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { ACCESS_LEVEL, NEEDS_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import { elementId } from "../arrays/element-id.ts";
 import { specOf } from "../jobs/spec-of.ts";
@@ -107,13 +107,17 @@ describe("the state of a run", () => {
     expect(statesAt(failFirstStep({ allowFailure: true }), 1)).toEqual(["completed"]);
   });
 
-  test("does not carry over to a new schedule with the same name", () => {
-    const cluster = new TestSchedule();
+  test.each([
+    ["its owner creates again", NEEDS_LEVEL, {}, ["running"]],
+    ["another user creates again", NEEDS_LEVEL, { principal: "user/eve" }, []],
+    ["is created again at an earlier level", V1_LEVEL, {}, []],
+  ])("of a removed schedule that %s", (_, level, caller, expected) => {
+    const cluster = new TestSchedule({}, level);
     cluster.fire(1);
 
     cluster.run({ kind: "remove-schedule", name: "nightly", mayChangeAny: false });
-    cluster.run(putNightly());
+    cluster.change(putNightly(), caller);
 
-    expect(statesAt(cluster, 1)).toEqual([]);
+    expect<readonly string[]>(statesAt(cluster, 1)).toEqual(expected);
   });
 });

@@ -7,7 +7,7 @@ import { type Field, group, number, text, word } from "../store/record-fields.ts
 type RunLink = {
   /** The name of the schedule. */
   readonly schedule: string;
-  /** Distinguishes the schedule from an earlier one with the same name. */
+  /** Distinguishes the schedule from another user's earlier one with the same name. */
   readonly createdIndex: Index;
   /** The time that the run stands for, which is not necessarily when it started. */
   readonly at: UnixMillis;

@@ -100,7 +100,7 @@ export type Schedule = ScheduleSpec &
     readonly running: readonly JobId[];
     /** The most recent firings, oldest first. Older ones are in its jobs and in `UNSTARTED_RUN`. */
     readonly history: readonly Firing[];
-    /** The index of its creation; 0 if that was below `PIPELINES_LEVEL`. */
+    /** Links it to its jobs: the index of its first creation, or 0 below `PIPELINES_LEVEL`. */
     readonly createdIndex: Index;
   };
 

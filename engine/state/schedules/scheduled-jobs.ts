@@ -1,4 +1,4 @@
-import type { JobId, UnixMillis } from "../../model/ids.ts";
+import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
 import type { Job } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import type { Schedule } from "./schedule.ts";
@@ -18,33 +18,39 @@ const NONE: JobsOfSchedule = { byTime: new Map(), unfinished: new Set() };
  * lasts as long as they do. Mutable; owned by the state store.
  */
 export class ScheduledJobs {
-  readonly #entries = new Map<string, Entry>();
+  /** By the name of the schedule, and then by its `createdIndex`. */
+  readonly #entries = new Map<string, Map<Index, Entry>>();
 
   of({ id, createdIndex }: Pick<Schedule, "id" | "createdIndex">): JobsOfSchedule {
-    return this.#entries.get(scheduleKey({ schedule: id, createdIndex })) ?? NONE;
+    return this.#entries.get(id)?.get(createdIndex) ?? NONE;
+  }
+
+  /** The `createdIndex` of each schedule of this name that has jobs, newest first. */
+  createdIndexes(name: string): readonly Index[] {
+    return [...(this.#entries.get(name)?.keys() ?? [])].sort((a, b) => b - a);
   }
 
   /** Adds a new job, or updates a changed one. */
   note(job: Job): void {
     const { id, scheduled, links } = job;
     if (scheduled === null || links?.array) return;
-    const key = scheduleKey(scheduled);
-    const entry: Entry = this.#entries.get(key) ?? { byTime: new Map(), unfinished: new Set() };
-    this.#entries.set(key, entry);
-    entry.byTime.set(scheduled.at, (entry.byTime.get(scheduled.at) ?? new Set<JobId>()).add(id));
+    const { schedule, createdIndex, at } = scheduled;
+    const named = this.#entries.get(schedule) ?? new Map<Index, Entry>();
+    const entry: Entry = named.get(createdIndex) ?? { byTime: new Map(), unfinished: new Set() };
+    this.#entries.set(schedule, named.set(createdIndex, entry));
+    entry.byTime.set(at, (entry.byTime.get(at) ?? new Set<JobId>()).add(id));
     if (isJobFinished(job)) entry.unfinished.delete(id);
     else entry.unfinished.add(id);
   }
 
   remove({ id, scheduled }: Job): void {
     if (scheduled === null) return;
-    const key = scheduleKey(scheduled);
-    const byTime = this.#entries.get(key)?.byTime;
-    const ids = byTime?.get(scheduled.at);
-    if (ids?.delete(id) && ids.size === 0) byTime?.delete(scheduled.at);
-    if (byTime?.size === 0) this.#entries.delete(key);
+    const { schedule, createdIndex, at } = scheduled;
+    const named = this.#entries.get(schedule);
+    const byTime = named?.get(createdIndex)?.byTime;
+    const ids = byTime?.get(at);
+    if (ids?.delete(id) && ids.size === 0) byTime?.delete(at);
+    if (byTime?.size === 0) named?.delete(createdIndex);
+    if (named?.size === 0) this.#entries.delete(schedule);
   }
 }
-
-const scheduleKey = (link: { readonly schedule: string; readonly createdIndex: number }): string =>
-  `${link.createdIndex} ${link.schedule}`;
