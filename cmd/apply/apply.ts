@@ -96,11 +96,12 @@ async function planned(
   const steps: Step[] = [];
   for (const { section, name, resource } of resources) {
     const earlier = steps.filter(({ kind }) => kind === section.noun).map((step) => step.name);
+    const together = resources.filter((one) => one.section === section).map((one) => one.name);
     steps.push({
-      ...(await resource.plan(client, { ...options, planned: earlier })),
+      ...(await resource.plan(client, { ...options, together, planned: earlier })),
       kind: section.noun,
       name,
-      take: () => resource.apply(client, options),
+      take: () => resource.apply(client, { ...options, together }),
     });
   }
   return steps;

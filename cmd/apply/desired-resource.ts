@@ -20,6 +20,8 @@ export type ApplyOptions = {
   readonly takeOver: boolean;
   /** For a plan: the resources of the same section that are applied first. */
   readonly planned?: readonly string[];
+  /** All resources of the same section that are applied together. */
+  readonly together?: readonly string[];
 };
 
 /** One desired resource from a file. */

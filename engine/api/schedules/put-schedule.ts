@@ -46,6 +46,7 @@ import { proposeOne } from "../pipeline/propose.ts";
 import { rejectOverLimit } from "../quotas/record-limits.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
 import { alertRulesOf } from "./alerts.ts";
+import { intervalStart } from "./interval-start.ts";
 import { withDefaults } from "./schedule-message.ts";
 import { renderJobs } from "./schedule-parameters.ts";
 
@@ -55,7 +56,7 @@ import { renderJobs } from "./schedule-parameters.ts";
 export const putSchedule: Handler<"putSchedule"> = async (
   context,
   caller,
-  { schedule, dryRun, takeOver, planned: others },
+  { schedule, dryRun, takeOver, planned: others, together },
 ) => {
   const { view } = context.replica;
   const tooOld = needsLevel(view, "scheduling jobs");
@@ -65,7 +66,10 @@ export const putSchedule: Handler<"putSchedule"> = async (
   const rendered = await withRenderedJobs(view, withDefaults(schedule));
   if (!rendered.ok) return rendered;
   const known = view.records(SCHEDULE).get(schedule.name);
-  const planned = commandFor(context, caller, { ...rendered.value, known, takeOver });
+  const companions = (together?.names ?? [])
+    .filter((name) => name !== schedule.name)
+    .flatMap((name) => view.records(SCHEDULE).get(name) ?? []);
+  const planned = commandFor(context, caller, { ...rendered.value, known, takeOver, companions });
   if (!planned.ok) return planned;
   const { owner, body } = planned.value;
   // Also for a dry run, which proposes nothing.
@@ -161,19 +165,21 @@ type Wanted = {
   readonly parameters: string;
   readonly known: Schedule | undefined;
   readonly takeOver: boolean;
+  /** The stored schedules that are applied together with this one. */
+  readonly companions: readonly Schedule[];
 };
 
 /** The log command, and the user in whose name it is proposed. */
 function commandFor(
   context: ApiContext,
   caller: Caller,
-  { message, parameters, known, takeOver }: Wanted,
+  { message, parameters, known, takeOver, companions }: Wanted,
 ): Result<{ readonly owner: Caller; readonly body: PutSchedule }, NlError> {
   const { view } = context.replica;
   const isTakeOver = takeOver && known !== undefined && !isOwner(caller, known);
   const denied = known === undefined ? null : rejectChange(view, caller, { known, isTakeOver });
   if (denied !== null) return err(denied);
-  const ordered = orderOf(context, message, known);
+  const ordered = orderOf(context, message, { known, companions });
   if (!ordered.ok) return ordered;
   const { order } = ordered.value;
   const { source } = message;
@@ -293,7 +299,7 @@ function compared(
 function orderOf(
   context: ApiContext,
   message: DefinitionMessage,
-  known: Schedule | undefined,
+  stored: Pick<Wanted, "known" | "companions">,
 ): Result<Omit<PutSchedule, "mayUseAll">, NlError> {
   const { name, timezone, catchUpMax = 0, jitterMillis, paused = null } = message;
   const overlap = OVERLAPS.find((word) => word === message.overlap);
@@ -317,7 +323,7 @@ function orderOf(
   };
   const error = rejectSchedule({ ...rules, jobs: jobs.value });
   if (error !== null) return err(badSpec(error));
-  const times = timesAfter(known, { ...triggers.value, when, timezone }, context.replica.time());
+  const times = timesAfter(stored, { ...triggers.value, when, timezone }, context.replica.time());
   if (!times.ok) return times;
   const { nextAt, ...calendar } = times.value;
   const order = { ...calendar, overlap, catchUpMax, jitterMillis, jobs: jobs.value };
@@ -334,16 +340,18 @@ function orderOf(
 
 /** The run times continue unchanged unless the timing itself has changed. */
 function timesAfter(
-  known: Schedule | undefined,
+  { known, companions }: Pick<Wanted, "known" | "companions">,
   wanted: Omit<Calendar, "startsAt">,
   now: UnixMillis,
 ): Result<Calendar & Pick<Schedule, "nextAt">, NlError> {
   if (known === undefined || !isSameTime(declaredTiming(known), wanted)) {
-    const nextAt = nextInstant({ ...wanted, startsAt: now }, now);
+    const { when } = wanted;
+    const startsAt = when.kind === "every" ? intervalStart(when.everyMillis, companions, now) : now;
+    const nextAt = nextInstant({ ...wanted, startsAt }, now);
     const isPast = nextAt === null && wanted.when.kind !== "none";
     return isPast
       ? err(badSpec(specError("at", "is in the past")))
-      : ok({ ...wanted, startsAt: now, nextAt });
+      : ok({ ...wanted, startsAt, nextAt });
   }
   const calendar = { ...wanted, startsAt: known.startsAt };
   const keepsNext = !changedTriggers(known, wanted).includes("except");

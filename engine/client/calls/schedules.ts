@@ -27,11 +27,14 @@ export const scheduleCalls = (calls: UnaryCalls) => ({
     {
       takeOver = false,
       planned = [],
+      together = [],
     }: {
       /** Replaces another user's schedule and makes the caller its owner. */
       readonly takeOver?: boolean;
       /** For a dry run: the schedules that will be put first, so that this one may need them. */
       readonly planned?: readonly string[];
+      /** The schedules that are applied together with this one, whose intervals it joins. */
+      readonly together?: readonly string[];
     } = {},
   ) => {
     const jobs = submitted.jobs.map((job) => ({ ...job, spec: withDefaults(job.spec) }));
@@ -47,7 +50,8 @@ export const scheduleCalls = (calls: UnaryCalls) => ({
     if (tooOld !== null) return err(tooOld);
     const request = { schedule: scheduleToMessage(schedule), dryRun, takeOver };
     const others = schedule.needs && { planned: { names: [...planned] } };
-    return calls.call(SchedulesService.putSchedule, { ...request, ...others });
+    const interval = schedule.when.kind === "every" && { together: { names: [...together] } };
+    return calls.call(SchedulesService.putSchedule, { ...request, ...others, ...interval });
   },
   listSchedules: () => calls.call(SchedulesService.listSchedules, {}),
   /** Includes the next `nextCount` run times after `after` (Unix milliseconds; 0 means now). */

@@ -100,7 +100,11 @@ export interface PutScheduleRequest {
   /** Replace another user's schedule and become its owner. Requires feature level 5. */
   takeOver: boolean;
   /** For a dry run: the schedules that the caller will put first, so that this one may need them. */
-  planned?: ScheduleNames | undefined;
+  planned?:
+    | ScheduleNames
+    | undefined;
+  /** The schedules that are applied together with this one. A new interval starts in step with theirs. */
+  together?: ScheduleNames | undefined;
 }
 
 export interface ScheduleNames {
@@ -807,7 +811,7 @@ export const ScheduledJob: MessageFns<ScheduledJob> = {
 };
 
 function createBasePutScheduleRequest(): PutScheduleRequest {
-  return { schedule: undefined, dryRun: false, takeOver: false, planned: undefined };
+  return { schedule: undefined, dryRun: false, takeOver: false, planned: undefined, together: undefined };
 }
 
 export const PutScheduleRequest: MessageFns<PutScheduleRequest> = {
@@ -823,6 +827,9 @@ export const PutScheduleRequest: MessageFns<PutScheduleRequest> = {
     }
     if (message.planned !== undefined) {
       ScheduleNames.encode(message.planned, writer.uint32(34).fork()).join();
+    }
+    if (message.together !== undefined) {
+      ScheduleNames.encode(message.together, writer.uint32(42).fork()).join();
     }
     return writer;
   },
@@ -872,6 +879,14 @@ export const PutScheduleRequest: MessageFns<PutScheduleRequest> = {
             message.planned = ScheduleNames.decode(reader, reader.uint32());
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.together = ScheduleNames.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -896,6 +911,9 @@ export const PutScheduleRequest: MessageFns<PutScheduleRequest> = {
     message.takeOver = object.takeOver ?? false;
     message.planned = (object.planned !== undefined && object.planned !== null)
       ? ScheduleNames.fromPartial(object.planned)
+      : undefined;
+    message.together = (object.together !== undefined && object.together !== null)
+      ? ScheduleNames.fromPartial(object.together)
       : undefined;
     return message;
   },
