@@ -22,6 +22,11 @@ export const RELEASES = [
     featureLevel: 6,
     driverFlags: ["--allow", "plain"],
   },
+  {
+    commit: "9ac9ab76da406961e4651bea3f5a66dbf7201ebc",
+    featureLevel: 7,
+    driverFlags: ["--allow", "plain"],
+  },
 ] as const satisfies readonly Release[];
 
 const repository = join(import.meta.dir, "..", "..", "..");
