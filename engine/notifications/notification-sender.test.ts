@@ -1,9 +1,10 @@
 import { afterAll, expect, test } from "bun:test";
 import { createHmac } from "node:crypto";
 import { err, ok } from "../lib/result.ts";
-import type { UnixMillis } from "../model/ids.ts";
+import type { JobId, UnixMillis } from "../model/ids.ts";
 import { NOTIFICATION_FORMATS } from "../model/notifications/notification-format.ts";
 import type { DeliveryError, Message } from "../platform/notifier.ts";
+import { MASKED_BYTES_MAX } from "./message-masks.ts";
 import { NotificationSender } from "./notification-sender.ts";
 import { sampleJob, sampleMessage } from "./testing/sample-message.ts";
 
@@ -25,10 +26,13 @@ const server = Bun.serve({
 });
 afterAll(() => server.stop(true));
 
+const secretValue = (name: string): string =>
+  name.startsWith("large") ? name.padEnd(MASKED_BYTES_MAX / 4, "x") : `key of ${name}`;
+
 const sender = new NotificationSender({
   settings: () => ({ hosts: ["127.0.0.1"], command: "test $(wc -c) -gt 50" }),
   open: async ({ name }) =>
-    name === "gone" ? err("the secret gone cannot be opened") : ok(Buffer.from(`key of ${name}`)),
+    name === "gone" ? err("the secret gone cannot be opened") : ok(Buffer.from(secretValue(name))),
   ownDashboard: () => "https://n1:7181",
   readChanges: async () => new Map(),
   readStderr: async ({ mask }) => mask("denied: key of db"),
@@ -142,4 +146,21 @@ test.each([
   expect(await deliver(sampleMessage(`${server.url}x`, { stderr: 1, jobs }))).toBeNull();
 
   expect(JSON.parse(taken.at(-1)?.body ?? "").jobs).toMatchObject([{ stderr: null, detail: "" }]);
+});
+
+test("a job's text is left out once the secrets of a message exceed the budget", async () => {
+  const names = [["db", "large1"], ["db", "large1"], ["large2", "large3", "large4", "db"], []];
+  const jobs = names.map((own, at) => {
+    const text = { detail: "key of db", parameters: { text: "key of db" } };
+    return sampleJob({ id: `job${at}` as JobId, ...text, secrets: own.map(sealed) });
+  });
+
+  expect(await deliver(sampleMessage(`${server.url}x`, { stderr: 1, jobs }))).toBeNull();
+
+  expect(JSON.parse(taken.at(-1)?.body ?? "").jobs).toMatchObject([
+    { stderr: "denied: ***", detail: "***" },
+    { stderr: "denied: ***", detail: "***" },
+    { stderr: null, detail: "", parameters: { text: "" } },
+    { stderr: "denied: key of db", detail: "key of db" },
+  ]);
 });

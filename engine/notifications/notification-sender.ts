@@ -2,7 +2,7 @@ import { createHmac } from "node:crypto";
 import { ok, type Result } from "../lib/result.ts";
 import type { UnixMillis } from "../model/ids.ts";
 import { describeFetchError } from "../model/node/describe-fetch-error.ts";
-import { createMask, type Mask } from "../model/notifications/mask-values.ts";
+import type { Mask } from "../model/notifications/mask-values.ts";
 import { isDiscord } from "../model/notifications/notification-format.ts";
 import {
   mayNotify,
@@ -12,12 +12,12 @@ import {
   type DeliveryError,
   type Message,
   type Notifier,
-  type ReportedJob,
   type SealedSecret,
   temporaryError,
 } from "../platform/notifier.ts";
 import { bodyOf } from "./formats.ts";
 import { maskJob } from "./mask-job.ts";
+import { messageMasks } from "./message-masks.ts";
 import { failedFirst, type Report } from "./report.ts";
 import { runCommand } from "./run-command.ts";
 
@@ -71,8 +71,7 @@ export class NotificationSender implements Notifier {
     const url = mayNotify(message.to, settings);
     if (!url.ok) return temporaryError(url.error);
     const dashboard = settings.dashboardUrl ?? this.#options.ownDashboard();
-    const masks = new Map<string, Mask | null>();
-    for (const job of message.jobs) masks.set(job.id, await this.#createMask(job));
+    const masks = await messageMasks(message.jobs, this.#options.open);
     const jobs = message.jobs.map((job) => maskJob(job, masks.get(job.id) ?? null));
     const [stderrByJob, changesByJob] = await Promise.all([
       this.#readStderr(message, masks),
@@ -101,18 +100,6 @@ export class NotificationSender implements Notifier {
       ...error,
       retryAfterMillis: Math.min(error.retryAfterMillis, DISCORD_PAUSE_MILLIS_MAX),
     };
-  }
-
-  /** Null if the value of one of the job's secrets cannot be read. */
-  async #createMask({ secrets }: ReportedJob): Promise<Mask | null> {
-    if (secrets === null) return null;
-    const values: string[] = [];
-    for (const secret of secrets) {
-      const value = await this.#options.open(secret);
-      if (!value.ok) return null;
-      values.push(Buffer.from(value.value).toString());
-    }
-    return createMask(values);
   }
 
   /** An array has no output of its own, so that of its first failed element is read. */

@@ -1,9 +1,10 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { z } from "zod";
 import { isLongRun } from "../support/long-run.ts";
 import { Lab } from "./harness/lab.ts";
 import { type LimitDocument, limitDocument, TEMPLATE_NAME } from "./harness/limit-documents.ts";
+import { limitNotification } from "./harness/limit-notifications.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { send } from "./harness/processes.ts";
 import { until } from "./harness/until.ts";
@@ -26,15 +27,19 @@ const TICK_MILLIS = 10;
 
 const lab = new Lab();
 const cluster = await LocalCluster.allocate(lab, "limits");
+const messages = lab.path("messages");
 const agent = { pid: 0, address: "", token: "", busyMillis: 0 };
 /** The longest time for which the current document kept the agent busy, and the call that ended it. */
 let longest = { millis: 0, call: "" };
 let memoryWatch: Timer | undefined;
 
 beforeAll(async () => {
+  const notifyCommand = lab.path("notify");
+  writeFileSync(messages, "");
+  writeFileSync(notifyCommand, `#!/bin/sh\ncat >>${messages}\n`, { mode: 0o755 });
   // Jobs of this cluster have a sandbox but no Docker.
   await cluster.nl(["up", "--nodes", "1", "--port-base", `${cluster.portBase}`], {
-    env: { DOCKER_HOST: "tcp://127.0.0.1:1" },
+    env: { DOCKER_HOST: "tcp://127.0.0.1:1", NL_NOTIFY_COMMAND: notifyCommand },
   });
   const status = await cluster.client().getStatus();
   agent.pid = cluster.agentPid("n1");
@@ -70,6 +75,30 @@ test.each(seeds)("document %d is rejected, starts, or fails with a cause", async
   expect(longest.millis, `CPU time until ${longest.call}`).toBeLessThan(BUSY_MILLIS_MAX);
   expect(peakMemoryBytes()).toBeWithin(1, MEMORY_BYTES_MAX);
 });
+
+test.each(seeds.slice(0, Math.ceil(COUNT / 6)))(
+  "notification %d is masked and sent",
+  async (seed) => {
+    const { secrets, job } = limitNotification(seed);
+    for (const [name, value] of Object.entries(secrets)) {
+      expect(await cluster.nl(["secret", "set", name], { stdin: value })).toMatchObject({
+        code: 0,
+      });
+    }
+    agent.busyMillis = busyMillis();
+    longest = { millis: 0, call: "" };
+
+    const [id = ""] = await submit({ kind: "job", text: JSON.stringify(job), template: null });
+
+    expect(id).not.toBe("");
+    await until("the message is sent", async () => {
+      return (await isIdle()) && readFileSync(messages, "utf8").includes(id);
+    });
+    await isIdle();
+    expect(longest.millis, `CPU time until ${longest.call}`).toBeLessThan(BUSY_MILLIS_MAX);
+    expect(peakMemoryBytes()).toBeWithin(1, MEMORY_BYTES_MAX);
+  },
+);
 
 const accepted = z.union([
   z.object({ jobIds: z.array(z.string()) }).transform(({ jobIds }) => jobIds),

@@ -78,5 +78,6 @@ export function lastLines(
     .map((line) => line.trimEnd().split("\r").at(-1) ?? "")
     .map((line) => clip(line, 10 * LINE_LENGTH_MAX).replaceAll(CUT_CHARACTER, CUT))
     .map((line) => clip(mask(stripVTControlCharacters(mask(line))), LINE_LENGTH_MAX))
-    .join("\n");
+    .join("\n")
+    .trimEnd();
 }

@@ -1,7 +1,7 @@
+import { WordMatcher } from "../../lib/word-matcher.ts";
+
 /** Replaces values in a text with `***`. */
 export type Mask = (text: string) => string;
-
-type Range = readonly [start: number, end: number];
 
 /** Marks where a text was cut, as `clip` does. The part of a value next to it is masked too. */
 export const CUT = "…";
@@ -10,12 +10,32 @@ const MASKED = "***";
 /** A shorter part of a value, such as the `}` of a JSON key file, matches too much other text. */
 const PART_LENGTH_MIN = 3;
 
-/** Each line of a value is masked separately, because a text may have only some of them. */
+/**
+ * Each line of a value is masked separately, because a text may have only some of them. Creating the
+ * mask takes time in proportion to the values, and using it in proportion to the text.
+ */
 export function createMask(values: readonly string[]): Mask {
   const lines = [...new Set(values.flatMap(significantLines))];
+  const forward = new WordMatcher(lines);
+  let backward: WordMatcher | undefined;
   return (text) => {
-    const ranges = lines.flatMap((line) => [...occurrences(text, line), ...cutParts(text, line)]);
-    return replaceRanges(text, ranges);
+    // For each position, the end of the longest range that starts there.
+    const ends = new Uint32Array(text.length);
+    const hide = (start: number, length: number): void => {
+      ends[start] = Math.max(ends[start] ?? 0, start + length);
+    };
+    forward.search(text, (end, { word, prefix }) => {
+      if (word > 0) hide(end - word, word);
+      if (prefix >= PART_LENGTH_MIN && text[end] === CUT) hide(end - prefix, prefix);
+    });
+    if (text.includes(CUT)) {
+      backward ??= new WordMatcher(lines.map(reversed));
+      backward.search(reversed(text), (end, { prefix }) => {
+        const start = text.length - end;
+        if (prefix >= PART_LENGTH_MIN && text[start - 1] === CUT) hide(start, prefix);
+      });
+    }
+    return replaceRanges(text, ends);
   };
 }
 
@@ -25,33 +45,16 @@ function significantLines(value: string): readonly string[] {
   return long.length > 0 ? long : lines.filter((line) => line !== "");
 }
 
-function* occurrences(text: string, value: string): Generator<Range> {
-  for (let at = text.indexOf(value); at >= 0; at = text.indexOf(value, at + 1)) {
-    yield [at, at + value.length];
-  }
-}
-
-/** The start of the value before a cut, and its end after one. */
-function* cutParts(text: string, value: string): Generator<Range> {
-  if (!text.includes(CUT)) return;
-  let start = 0;
-  for (const part of text.split(CUT)) {
-    const end = start + part.length;
-    for (let size = Math.min(part.length, value.length); size >= PART_LENGTH_MIN; size--) {
-      if (start > 0 && value.endsWith(part.slice(0, size))) yield [start, start + size];
-      if (end < text.length && value.startsWith(part.slice(-size))) yield [end - size, end];
-    }
-    start = end + CUT.length;
-  }
-}
+/** By code unit, so that positions correspond. */
+const reversed = (text: string): string => text.split("").reverse().join("");
 
 /** Ranges that overlap are replaced as one. */
-function replaceRanges(text: string, ranges: readonly Range[]): string {
+function replaceRanges(text: string, ends: Uint32Array): string {
   let result = "";
   let next = 0;
-  for (const [start, end] of ranges.toSorted(([a], [b]) => a - b)) {
-    if (start >= next) result += text.slice(next, start) + MASKED;
+  ends.forEach((end, start) => {
+    if (end > 0 && start >= next) result += text.slice(next, start) + MASKED;
     next = Math.max(next, end);
-  }
+  });
   return result + text.slice(next);
 }
