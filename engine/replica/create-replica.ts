@@ -99,6 +99,15 @@ class RunningReplica implements Replica {
     return time.at(machine.state.appliedAt);
   }
 
+  clockTime(): UnixMillis {
+    return this.#running().time.agreed();
+  }
+
+  timeAheadMillis(): number {
+    const { time, machine } = this.#running();
+    return time.aheadMillis(machine.state.appliedAt);
+  }
+
   hasCapacity(): boolean {
     return this.#loop?.proposals.hasCapacity() ?? false;
   }

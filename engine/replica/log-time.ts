@@ -52,14 +52,25 @@ export class LogTime {
 
   /** The timestamp for a new entry, given that the last applied entry has `appliedAt`. */
   at(appliedAt: UnixMillis): UnixMillis {
+    return this.#steady.at(Math.max(this.agreed(), appliedAt), this.#clock.monotonicMillis());
+  }
+
+  /** The time by the clocks. Unlike log time, it goes back when they are corrected. */
+  agreed(): UnixMillis {
     const own = this.#clock.now();
     // Applies even without a quorum of clocks, as when a newly added voter has not been heard yet.
-    const median = this.#median();
-    const agreed =
-      median === null
-        ? own
-        : Math.min(Math.max(own, median - STRAY_MILLIS_MAX), median + STRAY_MILLIS_MAX);
-    return this.#steady.at(Math.max(agreed, appliedAt), this.#clock.monotonicMillis());
+    const median = this.#median() ?? own;
+    const bounded = Math.min(Math.max(own, median - STRAY_MILLIS_MAX), median + STRAY_MILLIS_MAX);
+    return Math.floor(bounded) as UnixMillis;
+  }
+
+  /** How far log time is ahead of every known clock; 0 if clocks may differ by that much. */
+  aheadMillis(appliedAt: UnixMillis): number {
+    const latest = Math.max(this.#clock.now(), ...this.#clocks().map(({ at }) => at));
+    // The own clock is no floor here: a follower's may be wrong, and the follower may lead later.
+    const at = this.#steady.at(appliedAt, this.#clock.monotonicMillis());
+    const aheadMillis = Math.round(at - latest);
+    return aheadMillis > STRAY_MILLIS_MAX ? aheadMillis : 0;
   }
 
   /** The voters whose clocks are wrong, as far as a quorum can tell. */

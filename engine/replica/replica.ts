@@ -164,6 +164,10 @@ export interface Replica {
   ): void;
   /** On the leader: the cluster time, used to stamp new entries. It never decreases. */
   time(): UnixMillis;
+  /** The time by the servers' clocks, for calendars. After a correction it is before `time`. */
+  clockTime(): UnixMillis;
+  /** How far the cluster time is ahead of all clocks; 0 if that is within the allowed skew. */
+  timeAheadMillis(): number;
   /** False when a proposal would be rejected as overloaded. */
   hasCapacity(): boolean;
   /** Calls back once when there is capacity again, for streams that pause instead of failing. */

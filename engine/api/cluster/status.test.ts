@@ -127,6 +127,26 @@ describe("the status of a leader", () => {
     expect(statusMessage(node.context).warnings).toEqual([]);
   });
 
+  test("reports that the cluster's time is ahead, until it has caught up", () => {
+    const node = leader();
+    const { world } = node.cluster;
+    world.jumpWall(60_000);
+    world.advance(500);
+    node.context.replica.propose(registrationOf(node, "n1", FEATURE_LEVEL), () => {});
+    world.advance(500);
+
+    world.jumpWall(-60_000);
+    world.advance(500);
+    const { warnings } = statusMessage(node.context);
+    world.advance(600_000);
+
+    const warning = expect.stringMatching(
+      /^the cluster's time is (59|1m0).* ahead of the servers'/,
+    );
+    expect(warnings).toEqual([warning]);
+    expect(statusMessage(node.context).warnings).toEqual([]);
+  });
+
   test("names the node that keeps the cluster at an older feature level", () => {
     const node = leader();
     const of = (nodeId: string, featureLevel: number) =>

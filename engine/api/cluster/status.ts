@@ -136,6 +136,14 @@ function warnings(
         "clock is corrected",
     );
   }
+  const aheadMillis = context.replica.timeAheadMillis();
+  if (aheadMillis > 0) {
+    found.push(
+      `the cluster's time is ${formatDuration(aheadMillis)} ahead of the servers' clocks, because ` +
+        "a clock was set back; it catches up by itself, and schedules follow the clocks " +
+        "(nl help troubleshooting)",
+    );
+  }
   return found;
 }
 

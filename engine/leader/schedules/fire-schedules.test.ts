@@ -113,6 +113,22 @@ describe("a schedule", () => {
     expect(cluster.history()).toEqual(["started 0", "missed 1", "started 3"]);
   });
 
+  test("S16: starts nothing early after the clocks were set back, and nothing twice", () => {
+    const cluster = new Scheduled();
+    cluster.world.jumpWall(3 * MINUTE);
+    cluster.world.advance(10_000);
+    const whileWrong = cluster.history();
+
+    cluster.world.jumpWall(-3 * MINUTE);
+    cluster.world.advance(3 * MINUTE);
+    const beforeItsTime = cluster.history();
+    cluster.world.advance(MINUTE);
+
+    expect(whileWrong).toEqual(["missed 0", "started 2"]);
+    expect(beforeItsTime).toEqual(whileWrong);
+    expect(cluster.history()).toEqual([...whileWrong, "started 3"]);
+  });
+
   test("that queues starts the next firing as soon as the previous one finishes", () => {
     const cluster = new Scheduled({ overlap: "queue" });
     cluster.world.advance(2 * MINUTE);

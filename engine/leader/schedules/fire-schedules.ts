@@ -14,8 +14,8 @@ const POLL_MILLIS_MAX = 5_000;
 const RETRY_MILLIS = 500;
 
 /**
- * Proposes each firing of each schedule when it is due by log time. A late or deposed leader is
- * harmless, because apply decides each firing once. Schedules pause while clocks disagree.
+ * Proposes each firing of each schedule when it is due by the servers' clocks. A late or deposed
+ * leader is harmless, because apply decides each firing once. Schedules pause while clocks disagree.
  */
 export class FireSchedules {
   readonly #leadership: Leadership;
@@ -59,7 +59,7 @@ export class FireSchedules {
       this.#scheduleIn(RETRY_MILLIS);
       return;
     }
-    const now = replica.time();
+    const now = replica.clockTime();
     let millis = POLL_MILLIS_MAX;
     this.#isWaiting = false;
     this.#isBlocked = false;
