@@ -2657,6 +2657,52 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+  /v1/cluster/pause:
+    post:
+      operationId: pauseCluster
+      tags:
+        - cluster
+      summary: "Pause the cluster: running tasks finish, and no attempt starts"
+      parameters: []
+      requestBody:
+        required: false
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/PauseClusterRequest"
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/PauseClusterResponse"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/cluster/resume:
+    post:
+      operationId: resumeCluster
+      tags:
+        - cluster
+      summary: Resume a paused cluster
+      parameters: []
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ResumeClusterResponse"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
 components:
   securitySchemes:
     token:
@@ -6559,6 +6605,20 @@ components:
             - location
             - available
             - backupAt
+          additionalProperties: {}
+        pause:
+          type: object
+          properties:
+            startedAt:
+              type: number
+            principal:
+              type: string
+            message:
+              type: string
+          required:
+            - startedAt
+            - principal
+            - message
           additionalProperties: {}
       required:
         - clusterId
@@ -10478,3 +10538,35 @@ components:
       additionalProperties: {}
     GetResultResponse:
       description: the JSON value that the job wrote
+    PauseClusterRequest:
+      type: object
+      properties:
+        message:
+          default: ""
+          description: the reason
+          type: string
+      additionalProperties: false
+    PauseClusterResponse:
+      type: object
+      properties:
+        index:
+          type: number
+        existed:
+          type: boolean
+          description: it was already paused
+      required:
+        - index
+        - existed
+      additionalProperties: {}
+    ResumeClusterResponse:
+      type: object
+      properties:
+        index:
+          type: number
+        existed:
+          type: boolean
+          description: it was not paused
+      required:
+        - index
+        - existed
+      additionalProperties: {}

@@ -1,5 +1,6 @@
 import type { Client, ClusterStatus, PeerStatus } from "../../engine/client/client.ts";
 import { formatLatency } from "../../engine/lib/format-duration.ts";
+import { pauseText } from "../../engine/model/notes/pause-text.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { CommandContext } from "../cli/world.ts";
@@ -23,6 +24,7 @@ async function show(client: Client, context: CommandContext): Promise<number> {
     context.world.out("\n");
     printRows(status.peers, peerPrinting, context);
   }
+  if (status.pause) context.world.err(`! ${pauseText(status.pause, context.world.now())}\n`);
   for (const warning of status.warnings) context.world.err(`! ${status.nodeId}: ${warning}\n`);
   return 0;
 }

@@ -1,5 +1,6 @@
 import type { Client, ClusterStatus, Node } from "../../engine/client/client.ts";
 import { formatDuration } from "../../engine/lib/format-duration.ts";
+import { pauseText } from "../../engine/model/notes/pause-text.ts";
 import { type JobCounts, totalJobCount, wholeJobs } from "../../engine/ui/view/job-counts.ts";
 import { NODE_NOTES_MAX, nodeNotes } from "../../engine/ui/view/node-notes.ts";
 import { nodeNames } from "../../engine/ui/view/node-order.ts";
@@ -41,6 +42,7 @@ export const status = command({
       {
         fields: [
           ...statusFields(found, up),
+          ...(found.pause ? [["state", pauseText(found.pause, world.now())] as const] : []),
           ...storeFields(found, world.now()),
           ...where,
           ...bootFields({ invocation, world }),

@@ -49,6 +49,13 @@ const CASES: readonly Case[] = [
     expected: ["start"],
   },
   {
+    name: "withdraws a recalled start that still waits for its inputs",
+    attempt: "assigned",
+    wanted: { attempt: { ...attemptIn("assigned"), isRecalled: true } },
+    input: { starting: new Set([ID]) },
+    expected: ["decline drained"],
+  },
+  {
     name: "ends what its host would not take only after that is committed as starting",
     attempt: "assigned",
     input: { givenUp: new Map([[ID, "full"]]) },

@@ -86,8 +86,11 @@ export function reconcile(input: ReconcileInput): readonly Action[] {
  */
 function withoutTask(input: ReconcileInput, wanted: WantedAttempt): readonly Action[] {
   const { attempt } = wanted;
-  // The host may already have the task, so conclude nothing. Repeating a start is harmless.
-  if (input.starting.has(attempt.id)) return input.mayAct ? [{ kind: "start", attempt }] : [];
+  // The host may already have the task, so conclude nothing. It then ignores either call.
+  if (input.starting.has(attempt.id)) {
+    if (attempt.isRecalled && attempt.state === "assigned") return [{ kind: "decline", attempt }];
+    return input.mayAct ? [{ kind: "start", attempt }] : [];
+  }
   const rejection = input.givenUp.get(attempt.id);
   if (rejection !== undefined) return [report(givenUpReport(input.nodeId, wanted, rejection))];
   if (!mayStart(wanted, input.drain)) return [{ kind: "decline", attempt }];

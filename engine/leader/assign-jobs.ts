@@ -2,6 +2,7 @@ import { STORE_LEVEL } from "../model/feature-level.ts";
 import type { UnixMillis } from "../model/ids.ts";
 import { PLAN_LIMITS, type PlanInput, plan } from "../scheduler/plan.ts";
 import { STORE_SHORTAGE } from "../state/blobs/store-shortage.ts";
+import { currentPause, PAUSES } from "../state/cluster/pause.ts";
 import type { Assignment, CommandBody } from "../state/command.ts";
 import { JOB_DEFAULTS } from "../state/defaults/job-defaults.ts";
 import type { Fact } from "../state/fact.ts";
@@ -80,6 +81,7 @@ export class AssignJobs {
       return;
     }
     this.#isDirty = false;
+    if (currentPause(replica.view) !== undefined) return;
     this.#plannedAtMillis = clock.monotonicMillis();
     const made = plan({
       view: replica.view,
@@ -146,7 +148,7 @@ function concernsPlacement(fact: Fact): boolean {
     case "stale-ignored":
       return true;
     case "record-changed":
-      return [QUOTA, RESOURCE, STORE_SHORTAGE, LEASE_EXEMPTION, JOB_DEFAULTS].some(
+      return [QUOTA, RESOURCE, STORE_SHORTAGE, LEASE_EXEMPTION, JOB_DEFAULTS, PAUSES].some(
         ({ name }) => name === fact.recordKind,
       );
     case "attempt-recalled":

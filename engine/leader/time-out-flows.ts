@@ -29,5 +29,5 @@ export function startFlowTimeouts(leadership: Leadership, sleeps: SleepLog): voi
 function isOverdue(flow: Flow, now: number, sleeps: SleepLog): boolean {
   const deadline = flowDeadline(flow);
   if (deadline === null || deadline > now) return false;
-  return deadline + sleeps.asleepMillis(now - flow.submittedAt) <= now;
+  return deadline + sleeps.inactiveMillis(now - flow.submittedAt) <= now;
 }

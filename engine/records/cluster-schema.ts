@@ -130,6 +130,7 @@ export const status = z.strictObject({
   webAddress: text,
   elements: counts.optional(),
   objectStore: z.strictObject({ location: text, available: boolean, backupAt: number }).optional(),
+  pause: z.strictObject({ startedAt: number, principal: text, message: text }).optional(),
 } satisfies ShapeOf<ClusterStatus>);
 
 export const member = z.strictObject({

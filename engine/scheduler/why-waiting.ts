@@ -1,6 +1,8 @@
 import { unreachable } from "../lib/assert.ts";
 import type { JobId, NodeId, UnixMillis } from "../model/ids.ts";
+import { pauseText } from "../model/notes/pause-text.ts";
 import { freeParallel } from "../state/arrays/max-parallel.ts";
+import { currentPause } from "../state/cluster/pause.ts";
 import type { ClusterView, Job, SpecRecord } from "../state/cluster-state.ts";
 import { isQueued } from "../state/jobs/attempts/assigned-ahead.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
@@ -166,6 +168,8 @@ export function startProgress(view: ClusterView, { id, state }: Job): string | n
 function keptBy(view: ClusterView, job: Job, now: UnixMillis): string | null {
   if (job.reason === "held") return "held until it is released";
   if (job.reason === "blocked") return blockedBy(view, job);
+  const pause = currentPause(view);
+  if (pause !== undefined) return `the cluster was ${pauseText(pause, now)}`;
   const notBefore = job.run?.notBefore ?? null;
   return notBefore === null || notBefore <= now ? null : inBackoff(view, job, notBefore - now);
 }

@@ -16,6 +16,7 @@ import { CREATE_JOIN_TOKEN } from "./cluster/create-join-token.ts";
 import { FORGET_NODE } from "./cluster/forget-node.ts";
 import { LEAVE_NODE } from "./cluster/leave-node.ts";
 import { NOTE_MEMBERS } from "./cluster/note-members.ts";
+import { PAUSE_CLUSTER, RESUME_CLUSTER } from "./cluster/pause-cluster.ts";
 import { RAISE_FEATURE_LEVEL } from "./cluster/raise-feature-level.ts";
 import { REDEEM_JOIN_TOKEN } from "./cluster/redeem-join-token.ts";
 import { REVOKE_JOIN_TOKEN } from "./cluster/revoke-join-token.ts";
@@ -123,6 +124,8 @@ export const COMMANDS = {
   drainNode: DRAIN_NODE,
   undrainNode: UNDRAIN_NODE,
 
+  pauseCluster: PAUSE_CLUSTER,
+  resumeCluster: RESUME_CLUSTER,
   raiseFeatureLevel: RAISE_FEATURE_LEVEL,
   createJoinToken: CREATE_JOIN_TOKEN,
   revokeJoinToken: REVOKE_JOIN_TOKEN,

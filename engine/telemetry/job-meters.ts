@@ -1,6 +1,7 @@
 import { Counter, Gauge, Histogram, type Registry } from "prom-client";
 import type { UnixMillis } from "../model/ids.ts";
 import { TYPE_LABEL } from "../model/template-labels.ts";
+import { currentPause } from "../state/cluster/pause.ts";
 import type { Attempt, AttemptState, ClusterView, Job } from "../state/cluster-state.ts";
 import type { Fact } from "../state/fact.ts";
 import { DEAD_LETTER } from "../state/jobs/dead-letter.ts";
@@ -152,6 +153,9 @@ export function jobGauges(
     "nl_jobs_runnable",
     "Pending jobs that are not held, blocked by other jobs or waiting for a retry",
     () => view().countReady(now()),
+  );
+  scalarGauge(register, "nl_cluster_paused", "1 while the cluster is paused", () =>
+    Number(currentPause(view()) !== undefined),
   );
   scalarGauge(
     register,

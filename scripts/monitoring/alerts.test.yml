@@ -84,6 +84,15 @@ tests:
       - expr: count(ALERTS{alertname="NlJobsWait", alertstate="firing"}) or vector(0)
         eval_time: 25m
         exp_samples: [{ value: 1 }]
+  - name: jobs wait because the cluster is paused
+    interval: 1m
+    input_series:
+      - { series: 'nl_jobs_runnable', values: 50x30 }
+      - { series: 'nl_cluster_paused', values: 1x30 }
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="NlJobsWait", alertstate="firing"}) or vector(0)
+        eval_time: 25m
+        exp_samples: [{ value: 0 }]
   - name: only held jobs, their dependents and retries in backoff are pending
     interval: 1m
     input_series:

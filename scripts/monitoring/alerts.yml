@@ -44,6 +44,7 @@ groups:
           max(nl_jobs_runnable) > 0
           unless sum(rate(nl_attempts_total[10m])) > 0
           unless max(nl_worker_slots{state="used"}) > 0
+          unless max(nl_cluster_paused) > 0
         for: 10m
         labels: { severity: warning }
         annotations:

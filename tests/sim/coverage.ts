@@ -30,6 +30,7 @@ export type Coverage = Record<Fault | StoreCounter | BucketCounter | LeaseCounte
   aheadOfQuota: number;
   aheadOfMaxParallel: number;
   recalledForPriority: number;
+  recalledByPause: number;
   drainedInQueue: number;
   cancelledInQueue: number;
   lostInQueue: number;
@@ -112,6 +113,7 @@ export const noCoverage = (): Coverage => ({
   aheadOfQuota: 0,
   aheadOfMaxParallel: 0,
   recalledForPriority: 0,
+  recalledByPause: 0,
   drainedInQueue: 0,
   cancelledInQueue: 0,
   lostInQueue: 0,

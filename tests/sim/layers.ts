@@ -2,6 +2,7 @@ import { CoreSimulation } from "./core/core-simulation.ts";
 import { leaseProfile } from "./lease/lease-profile.ts";
 import { bucketProfile, storeProfile } from "./node/node-profile.ts";
 import { NodeSimulation } from "./node/node-simulation.ts";
+import { pauseProfile } from "./pauses/pause-profile.ts";
 import { type CreateWorld, type Limits, NO_LIMITS, type Trace, type World } from "./run.ts";
 import { SqliteSimulation } from "./sqlite/sqlite-simulation.ts";
 import { temporaryProfile } from "./temporary/temporary-profile.ts";
@@ -15,6 +16,7 @@ const LAYERS: Readonly<Record<string, CreateWorld>> = {
   store: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, storeProfile),
   bucket: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, bucketProfile),
   lease: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, leaseProfile),
+  pauses: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, pauseProfile),
   triggers: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, triggerProfile),
   temporary: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, temporaryProfile),
   // Must fail: it shows that the checkers detect lost fsyncs.

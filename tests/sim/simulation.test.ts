@@ -50,6 +50,14 @@ describe("whole nodes", () => {
     expect(reports.reduce((sum, { coverage }) => sum + coverage.fired, 0)).toBeGreaterThan(60);
   });
 
+  test("start no attempt once a pause has reached its node, and run every job afterwards", async () => {
+    const { reports, failures } = await runInParallel({ layer: "pauses", from: 0, count: 6 });
+
+    expect(failures).toEqual([]);
+    const recalled = reports.reduce((sum, { coverage }) => sum + coverage.recalledByPause, 0);
+    expect(recalled).toBeGreaterThan(5);
+  });
+
   test("a nondeterministic seed fails its batch", () => {
     const report = { seed: 1, hash: 1, millis: 10_000, coverage: noCoverage() };
 

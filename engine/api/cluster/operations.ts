@@ -10,10 +10,11 @@ import {
   servedByTransport,
   write,
 } from "../operations/declare.ts";
-import { ADMINS, SERVERS, USERS, USERS_AND_NODES } from "../operations/grants.ts";
+import { ADMINS, OPERATORS, SERVERS, USERS, USERS_AND_NODES } from "../operations/grants.ts";
 import { createJoinToken, join, revokeJoinToken, USES_MAX } from "./joining.ts";
 import { listLog } from "./list-log.ts";
 import { listMembers, promoteMember, removeMember } from "./members.ts";
+import { pauseCluster, resumeCluster } from "./pause.ts";
 import { snapshotRoute } from "./snapshot-route.ts";
 import { getDigest, getStatus } from "./status.ts";
 import { transferLeader } from "./transfer-leader.ts";
@@ -40,6 +41,20 @@ export const CLUSTER_OPERATIONS: readonly Operation[] = [
     }),
     request: ({ body }) => body,
     response: z.looseObject({ leaderId: z.string(), term: z.number() }),
+  }),
+  idempotentWrite(ClusterService.pauseCluster, pauseCluster, {
+    roles: OPERATORS,
+    route: "POST /v1/cluster/pause",
+    summary: "Pause the cluster: running tasks finish, and no attempt starts",
+    body: z.strictObject({ message: z.string().default("").describe("the reason") }),
+    request: ({ body }) => body,
+    response: done.extend({ existed: z.boolean().describe("it was already paused") }),
+  }),
+  idempotentWrite(ClusterService.resumeCluster, resumeCluster, {
+    roles: OPERATORS,
+    route: "POST /v1/cluster/resume",
+    summary: "Resume a paused cluster",
+    response: done.extend({ existed: z.boolean().describe("it was not paused") }),
   }),
   read(ClusterService.listMembers, listMembers, {
     roles: USERS,

@@ -13,6 +13,7 @@ import type { ApiContext } from "../pipeline/context.ts";
 import { noLeader } from "../pipeline/errors.ts";
 import { activeAlerts } from "../schedules/alerts.ts";
 import { latencyMessage } from "./latency.ts";
+import { pauseMessage } from "./pause.ts";
 
 /** Time within which all nodes have registered their feature level after a cluster restart. */
 const REGISTERED_MILLIS = 10_000;
@@ -81,6 +82,7 @@ export function statusMessage(context: ApiContext): ClusterStatus {
     warnings: warnings(context, status, peers),
     alerts: activeAlerts(view),
     objectStore: objectStoreMessage(view),
+    pause: pauseMessage(view),
     webAddress: context.webAddress(),
     ...ownLog(context, status),
   };

@@ -8,6 +8,7 @@ import type { Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import type { ScheduleAlert } from "../../../proto/gen/nl/v1/schedules.ts";
 import { undecidedInstant } from "../../calendar/instants.ts";
 import { utcTime } from "../../lib/local-time.ts";
+import { activeMillis } from "../../state/cluster/pause.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
@@ -100,7 +101,9 @@ class JobLists {
   add(job: Job, waitsSince: number | null): void {
     const { state, run } = job;
     const since = waitsSince ?? this.#now;
-    if (this.#now - since > LONG_WAIT_MILLIS && standsForItself(this.#view, job)) {
+    const isLong =
+      waitsSince !== null && activeMillis(this.#view, since, this.#now) > LONG_WAIT_MILLIS;
+    if (isLong && standsForItself(this.#view, job)) {
       this.waiting.add({ job, since }, -since);
     }
     if (isElement(job)) return;
@@ -229,7 +232,8 @@ function lateSchedules(view: ClusterView, now: number): ScheduleAlert[] {
     const { id, paused, jitterMillis } = schedule;
     const nextAt = undecidedInstant(schedule);
     const active = healthMessage(view, id).alerts;
-    if (paused || nextAt === null || now < nextAt + jitterMillis + OVERDUE_MILLIS) return active;
+    if (paused || nextAt === null) return active;
+    if (activeMillis(view, nextAt, now) < jitterMillis + OVERDUE_MILLIS) return active;
     const detail = `the run of ${utcTime(nextAt)} has not started`;
     return [...active, { schedule: id, kind: "overdue", since: nextAt, detail }];
   });

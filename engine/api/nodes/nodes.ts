@@ -14,7 +14,7 @@ import { nodeMessage } from "./node-message.ts";
 /** The time allowed for running jobs to finish. */
 const DRAIN_DEADLINE_MILLIS = 3_600_000;
 const DRAIN_DEADLINE_MILLIS_MAX = 30 * 24 * 3_600_000;
-const DRAIN_MESSAGE_LENGTH_MAX = 1_024;
+const REASON_LENGTH_MAX = 1_024;
 
 export const listNodes: Handler<"listNodes"> = async (context, caller, request) => {
   const reading = await readView(context, caller, request.stale);
@@ -74,8 +74,11 @@ function rejectDrain(request: DrainNodeRequest): NlError | null {
       "use a shorter deadline",
     );
   }
-  if (request.message.length > DRAIN_MESSAGE_LENGTH_MAX || request.message.includes("\uFFFD")) {
-    return nlError("invalid_argument", "message: must be at most 1,024 characters of valid UTF-8");
-  }
-  return null;
+  return rejectReason(request.message);
 }
+
+/** Checks the reason for a drain or a pause. */
+export const rejectReason = (message: string): NlError | null =>
+  message.length > REASON_LENGTH_MAX || message.includes("\uFFFD")
+    ? nlError("invalid_argument", "message: must be at most 1,024 characters of valid UTF-8")
+    : null;

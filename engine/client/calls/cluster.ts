@@ -1,7 +1,10 @@
 import { ClusterService, type ListLogRequest } from "../../../proto/gen/nl/v1/cluster.ts";
 import { type DrainNodeRequest, NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
 import { QueueService } from "../../../proto/gen/nl/v1/queue.ts";
+import { err } from "../../lib/result.ts";
+import { MAINTENANCE_LEVEL } from "../../model/feature-level.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
+import { requireLevel } from "./require-level.ts";
 
 export type ClusterCalls = ReturnType<typeof clusterCalls>;
 
@@ -22,6 +25,11 @@ export function clusterCalls(calls: UnaryCalls) {
     /** An empty `to` selects the most up-to-date follower. */
     transferLeader: (to: string) =>
       calls.call(ClusterService.transferLeader, { to }, { tryMillis: TRANSFER_MILLIS }),
+    pauseCluster: async (message: string) => {
+      const error = await requireLevel(calls, MAINTENANCE_LEVEL);
+      return error ? err(error) : calls.call(ClusterService.pauseCluster, { message });
+    },
+    resumeCluster: () => calls.call(ClusterService.resumeCluster, {}),
     listLog: (request: ListLogRequest) => calls.call(ClusterService.listLog, request),
     /** A `lifetimeMillis` of 0 means one hour, and `uses` of 0 means one use. */
     createJoinToken: (request: {

@@ -3,6 +3,7 @@ import type { JobId } from "../../model/ids.ts";
 import { ITEMS_FROM_BYTES_MAX } from "../../model/job-fields/items-from.ts";
 import { type ItemsSource, itemsSource } from "../../scheduler/items-source.ts";
 import { matchingNodes } from "../../scheduler/matching-nodes.ts";
+import { activeMillis } from "../../state/cluster/pause.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import type { Leadership } from "../leadership.ts";
@@ -66,7 +67,7 @@ export class FanOutArrays {
         this.#propose(job, items.ok ? items : err(`the result of ${name} ${items.error}`));
         return;
       }
-      const waitedMillis = replica.time() - (job.run?.startedAt ?? 0);
+      const waitedMillis = activeMillis(replica.view, job.run?.startedAt ?? 0, replica.time());
       if (waitedMillis < specOf(job.spec).startTimeoutMillis) this.#retryLater(job);
       else this.#propose(job, err(`cannot read the result of ${name}: ${file.error}`));
     });

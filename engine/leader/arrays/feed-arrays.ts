@@ -2,6 +2,7 @@ import { err, type Result } from "../../lib/result.ts";
 import type { JobId } from "../../model/ids.ts";
 import { arraySize, hasElementsLeft } from "../../state/arrays/arrays.ts";
 import { ITEM_BUFFER, type ItemBuffer } from "../../state/arrays/item-buffer.ts";
+import { activeMillis } from "../../state/cluster/pause.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import type { Leadership } from "../leadership.ts";
@@ -47,21 +48,22 @@ export class FeedArrays {
       const feeds = [...this.#busy.values()].filter((owner) => owner === job.principal);
       if (feeds.length >= FEEDS_PER_USER_MAX) continue;
       this.#busy.set(job.id, job.principal);
-      this.#read(job, buffer, replica.time() + specOf(job.spec).startTimeoutMillis);
+      this.#read(job, buffer, replica.time());
     }
   }
 
-  #read(job: Job, buffer: ItemBuffer, deadline: number): void {
+  #read(job: Job, buffer: ItemBuffer, since: number): void {
     const { replica, results, settings } = this.#leadership.options;
-    const { array } = specOf(job.spec);
+    const { array, startTimeoutMillis } = specOf(job.spec);
     if (array?.itemsHash === undefined) return;
     results.readBlob({ hash: array.itemsHash, offset: buffer.nextOffset }, (part) => {
       if (this.#leadership.hasEnded) return;
       const isWanted = replica.view.records(ITEM_BUFFER).has(job.id);
+      const isOverdue = activeMillis(replica.view, since, replica.time()) >= startTimeoutMillis;
       if (part.ok) this.#propose(buffer, nextItems(part.value, buffer, array));
       else if (!isWanted) this.#release(buffer);
-      else if (replica.time() >= deadline) this.#propose(buffer, err(`is lost: ${part.error}`));
-      else this.#leadership.after(settings.watchMillis, () => this.#read(job, buffer, deadline));
+      else if (isOverdue) this.#propose(buffer, err(`is lost: ${part.error}`));
+      else this.#leadership.after(settings.watchMillis, () => this.#read(job, buffer, since));
     });
   }
 

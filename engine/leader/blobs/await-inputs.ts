@@ -6,6 +6,7 @@ import { type InputObstacle, inputObstacle } from "../../scheduler/inputs/input-
 import { type LostWork, lostWork } from "../../scheduler/inputs/lost-work.ts";
 import { WhyWaiting } from "../../scheduler/why-waiting.ts";
 import { BLOB, UNSEALED } from "../../state/blobs/blob.ts";
+import { activeMillis } from "../../state/cluster/pause.ts";
 import type { Attempt, Job, SpecRecord } from "../../state/cluster-state.ts";
 import type { Fact } from "../../state/fact.ts";
 import { isArray } from "../../state/flows/job-relations.ts";
@@ -121,8 +122,9 @@ export class AwaitInputs {
 
   #recompute(waits: readonly Wait[]): readonly LostWork[] {
     const { replica, settings, logger } = this.#leadership.options;
-    const before = replica.time() - RECOMPUTE_AFTER * settings.lostMillis;
-    const due = waits.filter(({ since, obstacle }) => obstacle.isNotFound || since <= before);
+    const isOverdue = (since: UnixMillis): boolean =>
+      activeMillis(replica.view, since, replica.time()) >= RECOMPUTE_AFTER * settings.lostMillis;
+    const due = waits.filter(({ since, obstacle }) => obstacle.isNotFound || isOverdue(since));
     const obstacles = new Map(due.map(({ job, obstacle }) => [obstacle, job]));
     const lost = new Set([...obstacles.keys()].flatMap(({ recomputable }) => recomputable));
     const reruns = lostWork(replica.view, { waiting: [...obstacles.values()], lost });
@@ -148,7 +150,8 @@ export class AwaitInputs {
       const { kind, reruns } = obstacle;
       if (job.state !== "pending" || kind === "sealing" || kind === "unknown") return false;
       if (isPermanent(obstacle)) return true;
-      return situation.now - since >= specOf(job.spec).startTimeoutMillis && !reruns.some(isComing);
+      const waitedMillis = activeMillis(situation.view, since, situation.now);
+      return waitedMillis >= specOf(job.spec).startTimeoutMillis && !reruns.some(isComing);
     };
     // Arrays come first, so that their failed elements are not replaced.
     const arrays = situation.view.featureLevel >= V1_LEVEL ? hopelessArrays(waits) : [];

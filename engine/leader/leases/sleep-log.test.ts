@@ -29,7 +29,7 @@ function laptop() {
   return { world: cluster.world, moveTo, start: () => new SleepLog(options) };
 }
 
-const hoursAsleep = (log: SleepLog): number => Math.round(log.asleepMillis(24 * HOUR) / HOUR);
+const hoursAsleep = (log: SleepLog): number => Math.round(log.inactiveMillis(24 * HOUR) / HOUR);
 
 test("a server remembers time asleep after a restart", () => {
   const { world, start } = laptop();

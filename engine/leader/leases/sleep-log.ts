@@ -1,5 +1,6 @@
 import { pollDelayMillis } from "../../lib/poll-delay.ts";
 import type { Sleep } from "../../platform/clock.ts";
+import { activeMillis, pausedMillis } from "../../state/cluster/pause.ts";
 import { exemptionFor } from "../../state/nodes/lease-exemption.ts";
 import type { LeaderDutiesOptions } from "../leadership.ts";
 
@@ -14,7 +15,7 @@ const SLEEPS_MAX = 1_000;
 const SLEEP_PERIODS = 4;
 
 /**
- * The times for which a cluster on one machine was suspended or paused (ADR 58). Every server keeps
+ * The times for which a cluster on one machine was suspended or frozen (ADR 58). Every server keeps
  * its own log, because any of them may lead afterwards.
  */
 export class SleepLog {
@@ -30,15 +31,20 @@ export class SleepLog {
     this.#poll();
   }
 
-  /** How much of the last `millis` the cluster has slept. */
-  asleepMillis(millis: number): number {
+  /** How much of the last `millis` the cluster has slept, or was paused by an operator. */
+  inactiveMillis(millis: number): number {
     this.#update();
-    const since = this.#options.clock.now() - millis;
-    return this.#sleeps.reduce(
-      (sum, { fromMillis, untilMillis }) =>
-        sum + Math.max(0, untilMillis - Math.max(fromMillis, since)),
-      0,
-    );
+    const { clock, replica } = this.#options;
+    const now = replica.time();
+    // Sleeps are in this machine's time, and pauses in log time.
+    const offsetMillis = now - clock.now();
+    let sum = pausedMillis(replica.view, now - millis, now);
+    for (const { fromMillis, untilMillis } of this.#sleeps) {
+      const from = Math.max(fromMillis + offsetMillis, now - millis);
+      const until = untilMillis + offsetMillis;
+      sum += Math.max(0, activeMillis(replica.view, from, until));
+    }
+    return sum;
   }
 
   stop(): void {

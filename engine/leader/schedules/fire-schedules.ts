@@ -1,5 +1,6 @@
 import { mintJobId, type UnixMillis } from "../../model/ids.ts";
 import { SCHEDULE_HEALTH } from "../../state/alerts/schedule-health.ts";
+import { changesPause, currentPause, pausesOf } from "../../state/cluster/pause.ts";
 import type { Fact } from "../../state/fact.ts";
 import { isIdle } from "../../state/schedules/overlap.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
@@ -38,6 +39,7 @@ export class FireSchedules {
     const { jobs } = this.#leadership.options.replica.view;
     const isConcerned = facts.some(
       (fact) =>
+        changesPause(fact) ||
         (fact.kind === "record-changed" && fact.recordKind === SCHEDULE.name) ||
         (this.#isBlocked && fact.kind === "job-changed" && jobs.get(fact.jobId)?.scheduled) ||
         (this.#isWaiting && (fact.kind === "job-changed" || fact.kind === "job-removed")),
@@ -53,8 +55,8 @@ export class FireSchedules {
   #check(): void {
     const { replica } = this.#leadership.options;
     const schedules = replica.view.records(SCHEDULE);
-    // The next fact about a schedule restarts the timer.
-    if (schedules.size === 0) return;
+    // The next fact about a schedule or the pause restarts the timer.
+    if (schedules.size === 0 || currentPause(replica.view) !== undefined) return;
     if (replica.status().strayClocks.length > 0) {
       this.#scheduleIn(RETRY_MILLIS);
       return;
@@ -77,7 +79,9 @@ export class FireSchedules {
   #next(schedule: Schedule, now: UnixMillis): NextFiring {
     const { view } = this.#leadership.options.replica;
     const mayDequeue = schedule.waiting.length > 0 && isIdle(view, schedule);
-    const watchedSince = view.records(SCHEDULE_HEALTH).get(schedule.id)?.watchedSince;
+    const ownSince = view.records(SCHEDULE_HEALTH).get(schedule.id)?.watchedSince;
+    const resumedAt = pausesOf(view).at(-1)?.endedAt;
+    const watchedSince = resumedAt && resumedAt > (ownSince ?? 0) ? resumedAt : ownSince;
     return nextReview(view, schedule) ?? nextFiring({ ...schedule, watchedSince }, now, mayDequeue);
   }
 

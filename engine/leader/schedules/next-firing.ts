@@ -15,7 +15,7 @@ import { fractionOf } from "../../state/snapshot/record-hash.ts";
 /** A firing later than this counts as missed. A leader change takes only seconds. */
 const LATE_MILLIS_MAX = 60_000;
 
-/** `watchedSince` is when the schedule was created or last resumed, if that is recorded. */
+/** `watchedSince` is when the schedule was created, or it or the cluster last resumed, if that is recorded. */
 type Watched = Schedule & { readonly watchedSince?: UnixMillis | undefined };
 
 export type NextFiring =

@@ -66,7 +66,7 @@ export class TimeOutPendingJobs {
     if (job === undefined) return false;
     const waitedMillis = now - (job.run?.notBefore ?? job.submittedAt);
     return (
-      waitedMillis - this.#sleeps.asleepMillis(waitedMillis) >=
+      waitedMillis - this.#sleeps.inactiveMillis(waitedMillis) >=
       specOf(job.spec).pendingTimeoutMillis
     );
   }

@@ -3,6 +3,7 @@ import type { BlobLocation, InputPart, ManifestAnswer } from "../../model/blobs/
 import type { JobId } from "../../model/ids.ts";
 import { neverStarted } from "../../model/run-facts.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
+import { activeMillis } from "../../state/cluster/pause.ts";
 import type { Attempt, Job } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { predatesRestore } from "../../state/snapshot/restore-state.ts";
@@ -97,5 +98,6 @@ function hasWaitedEnough({ view, now }: Situation, job: Job): boolean {
   const earlier = view.attemptsOf(job.id).slice(0, -1);
   const declined = earlier.slice(earlier.findLastIndex((attempt) => !neverStarted(attempt)) + 1);
   const since = declined[0]?.assignedAt ?? now;
-  return declined.length >= DECLINES_MIN && now - since >= specOf(job.spec).startTimeoutMillis;
+  const waitedMillis = activeMillis(view, since, now);
+  return declined.length >= DECLINES_MIN && waitedMillis >= specOf(job.spec).startTimeoutMillis;
 }

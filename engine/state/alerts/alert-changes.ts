@@ -2,6 +2,7 @@ import { formatDuration } from "../../lib/format-duration.ts";
 import { utcTime } from "../../lib/local-time.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Alert, AlertEvent, AlertKind } from "../../model/schedule.ts";
+import { activeMillis } from "../cluster/pause.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { flowById } from "../flows/flow.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
@@ -67,14 +68,15 @@ function noSuccessResolution(watched: Watched, since: UnixMillis): string | null
   return hasSucceeded ? "a run succeeded" : "the schedule was changed";
 }
 
-function noSuccess({ schedule, health, now }: Watched): string | null {
+function noSuccess({ view, schedule, health, now }: Watched): string | null {
   const { noSuccessForMillis: limit, paused, when } = schedule;
   if (limit === 0 || paused) return null;
   const { lastSuccessAt, watchedSince } = health;
   // A one-time schedule owes one success, and none before its time.
   const dueAt = when.kind === "at" ? when.at : 0;
   if (when.kind === "at" && (lastSuccessAt ?? 0) >= dueAt) return null;
-  if (now - Math.max(lastSuccessAt ?? 0, watchedSince, dueAt) < limit) return null;
+  if (activeMillis(view, Math.max(lastSuccessAt ?? 0, watchedSince, dueAt), now) < limit)
+    return null;
   const last =
     lastSuccessAt === null ? "none is on record" : `the last was at ${utcTime(lastSuccessAt)}`;
   return `no successful run for ${formatDuration(limit)} (${last})`;
@@ -87,7 +89,8 @@ function runningLong({ view, schedule, now }: Watched): string | null {
   const live = scheduleJobs(view, schedule).filter((job) => !isJobFinished(job));
   for (const [id, [job]] of Map.groupBy(live, ({ id, links }) => links?.flow || id)) {
     if (job === undefined) continue;
-    const isLate = (one: Job): boolean => now - (firstStartOf(view, one) ?? now) >= limit;
+    const isLate = (one: Job): boolean =>
+      activeMillis(view, firstStartOf(view, one) ?? now, now) >= limit;
     if (submittedWith(view, job).some(isLate)) {
       return `run ${id} has been running for more than ${formatDuration(limit)}`;
     }

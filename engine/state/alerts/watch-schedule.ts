@@ -2,6 +2,7 @@ import { utcTime } from "../../lib/local-time.ts";
 import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { MissKind } from "../../model/schedule.ts";
 import type { Applying } from "../applying.ts";
+import { pausedMillis } from "../cluster/pause.ts";
 import type { Job } from "../cluster-state.ts";
 import { flowById } from "../flows/flow.ts";
 import { flowState } from "../flows/flow-state.ts";
@@ -100,8 +101,9 @@ function missedTimes(
   { missedAt, missedCount = 1 }: FireSchedule,
 ): Miss | null {
   if (missedAt === null || missedAt <= lastAt) return null;
-  // Times that passed while the schedule was paused were not meant to run.
+  // Times that passed while the schedule or the cluster was paused were not meant to run.
   if (missedAt < healthOf(state, id, at).watchedSince) return null;
+  if (pausedMillis(state, missedAt, at) > 0) return null;
   const later = missedCount > 1 ? ` and ${missedCount - 1} more` : "";
   const detail = `missed the run of ${utcTime(missedAt)}${later}: it could not be started in time`;
   return { kind: "missed", count: missedCount, detail };
@@ -124,6 +126,8 @@ const rejectedRun = ({ instant, detail }: Firing): Miss => ({
 function stuckRun(applying: Applying, before: Schedule, firing: Firing): Miss | null {
   const { state, index } = applying;
   const { instant, outcome } = firing;
+  // The previous run has not had a whole period in which to start.
+  if (pausedMillis(state, before.lastAt, applying.at) > 0) return null;
   const jobs = scheduleJobs(state, before).filter(({ submittedIndex }) => submittedIndex < index);
   // `overlap: replace` has cancelled the previous run in this entry.
   const live = jobs.filter((job) => !isJobFinished(job) || job.updatedIndex === index);

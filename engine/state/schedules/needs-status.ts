@@ -1,6 +1,7 @@
 import { utcTime } from "../../lib/local-time.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
+import { pausedMillis } from "../cluster/pause.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { hasSucceeded } from "./advance-backfill.ts";
 import { HISTORY_MAX } from "./recent-firings.ts";
@@ -31,7 +32,8 @@ export function needsStatus(view: ClusterView, schedule: Schedule, run: BlockedR
     .map((needed) => neededStatus(view, schedule, needed))
     .sort((a, b) => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind));
   const isOverdue = status.kind === "waiting" && schedule.lastAt > run.since;
-  return isOverdue ? { ...status, kind: "stuck" } : status;
+  const wasPaused = isOverdue && pausedMillis(view, run.since, schedule.lastAt) > 0;
+  return isOverdue && !wasPaused ? { ...status, kind: "stuck" } : status;
 }
 
 /** Whether the run must be started, skipped or reported now. */

@@ -8,6 +8,7 @@ import { OBJECT_STORE_STATE } from "../blobs/object-store.ts";
 import { STORE_SHORTAGE } from "../blobs/store-shortage.ts";
 import { FORMER_NODE } from "../cluster/former-node.ts";
 import { JOIN_TOKEN } from "../cluster/join-token.ts";
+import { PAUSES } from "../cluster/pause.ts";
 import { WORKER_NAMES } from "../cluster/worker-names.ts";
 import { JOB_DEFAULTS } from "../defaults/job-defaults.ts";
 import { FLOW, RUNNING_FLOW } from "../flows/flow.ts";
@@ -61,4 +62,5 @@ export const RECORD_KINDS: readonly RecordKind[] = [
   LEASE_EXEMPTION,
   WORKER_NAMES,
   SLURM_IDS,
+  PAUSES,
 ];

@@ -1,7 +1,8 @@
 import type { ClusterStatus, Job } from "../../client/client.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
 import { awaitsApproval } from "../../model/approval.ts";
-import { formatCount } from "./format.ts";
+import { pauseText } from "../../model/notes/pause-text.ts";
+import { fit, formatCount } from "./format.ts";
 import { wholeJobs } from "./job-counts.ts";
 import { BINDINGS, keyName } from "./keymap.ts";
 import {
@@ -184,9 +185,18 @@ function tabs({ ui, size }: Scene): Line {
   return [span(" "), ...titles];
 }
 
-function summaryRule({ model, ui, size }: Scene): Line {
+const RULE_MARGIN = 12;
+const PAUSE_WIDTH_MIN = 16;
+
+function summaryRule({ model, ui, size, now }: Scene): Line {
   const filter = ui.filterText === "" ? [] : [span(`filter ${ui.filterText}`, "accent")];
   const load = model.status === null ? "" : loadWords(model.status);
+  const pause = model.status?.pause;
+  if (pause !== undefined) {
+    const width = size.columns - RULE_MARGIN - load.length - (filter[0]?.text.length ?? 0);
+    const text = fit(`${pauseText(pause, now)} `, Math.max(width, PAUSE_WIDTH_MIN)).trimEnd();
+    filter.unshift(bold(filter.length === 0 ? text : `${text}  `, "warn"));
+  }
   return rule(size.columns, filter, load === "" ? [] : [span(load)]);
 }
 

@@ -56,6 +56,8 @@ export type NodeProfile = Pick<CoreProfile, "disk" | "network"> & {
   readonly hasBucket: boolean;
   /** Schedules with triggers replace most other jobs. */
   readonly hasTriggers?: boolean;
+  /** An operator pauses and resumes the cluster. */
+  readonly hasPauses?: boolean;
   readonly jobsKeptMillis: number;
   /**
    * Whether the first nodes share a machine, which `growing` adds others to and `asleep` only

@@ -16,6 +16,7 @@ import { SimCluster } from "../cluster.ts";
 import { SharedMachine } from "../lease/shared-machine.ts";
 import { Nemesis } from "../nemesis.ts";
 import { Observer } from "../observer.ts";
+import { ClusterPauses } from "../pauses/cluster-pauses.ts";
 import { Quorums } from "../quorums.ts";
 import { recoveryMillisMax } from "../recovery-time.ts";
 import type { Limits, RunReport, Trace, World } from "../run.ts";
@@ -69,6 +70,7 @@ export class NodeSimulation implements World {
   readonly #alerts: AlertReceiver;
   readonly #shared: SharedMachine;
   #triggers: TriggeredRuns | null = null;
+  #pauses: ClusterPauses | null = null;
   readonly #nemesis: Nemesis;
   readonly #stopFaults: () => void;
   readonly #onHalted: (peer: PeerId) => void;
@@ -153,6 +155,8 @@ export class NodeSimulation implements World {
     for (const peer of this.#cluster.peers) this.#cluster.start(peer);
     for (const worker of this.#workers) worker.start();
     this.#startWorkload();
+    if (this.#profile.hasPauses)
+      this.#pauses = new ClusterPauses(this.#cluster, new SimRandom(this.#seed, "pauses"));
     this.#operator?.start();
     this.#nemesis.start();
     this.#shared.start();
@@ -165,6 +169,7 @@ export class NodeSimulation implements World {
     this.#stopFaults();
     this.#workload.stop();
     this.#triggers?.stop();
+    this.#pauses?.stop();
     this.#operator?.stop();
     this.#time.runUntil(this.#faultyMillis + RECOVERY_MILLIS_MIN);
     const recoveryMillis = recoveryMillisMax(this.#profile);
@@ -398,6 +403,7 @@ export class NodeSimulation implements World {
     this.#temporary?.onFacts(facts, view);
     this.#shared.onFacts(facts, view);
     this.#triggers?.onFacts(facts, view);
+    this.#pauses?.onFacts(facts, view);
     this.#store?.onFacts(facts, view);
     this.#queueFaults.onApplied(view);
     const aheadMillis = view.appliedAt - EPOCH_MILLIS - this.#time.now;

@@ -3,6 +3,7 @@ import { attemptId, type JobId, type NodeId } from "../../../model/ids.ts";
 import { NOTHING_RAN } from "../../../model/run-facts.ts";
 import type { Applying } from "../../applying.ts";
 import { freeParallel } from "../../arrays/max-parallel.ts";
+import { currentPause } from "../../cluster/pause.ts";
 import type { Attempt, JobRun, NodeRecord } from "../../cluster-state.ts";
 import { ATTEMPT_CAUSES } from "../../cluster-state.ts";
 import type { Assignment, Outcome } from "../../command.ts";
@@ -41,11 +42,12 @@ export const ASSIGN_ATTEMPTS: LogCommand<AssignAttempts, "assignAttempts"> = {
  */
 function applyAssignAttempts(applying: Applying, command: AssignAttempts): Outcome {
   const units = new UnitReserver(applying);
+  const isPaused = currentPause(applying.state) !== undefined;
   for (const assignment of command.assignments) {
     const job = applying.state.jobs.get(assignment.jobId);
     const node = applying.state.nodes.get(assignment.nodeId);
     const id = attemptId(assignment.jobId, assignment.number);
-    const isOpen = node !== undefined && !awaitsExemptionEnd(applying.state, node.id);
+    const isOpen = !isPaused && node !== undefined && !awaitsExemptionEnd(applying.state, node.id);
     const isValid = job !== undefined && isOpen && holds(job, node, assignment);
     if (isValid && hasSlot(applying, job, assignment) && units.reserve(id, job, node)) {
       assign(applying, { job, node, assignment });

@@ -122,7 +122,11 @@ function settleDeclined(applying: Applying, attempt: Attempt): void {
 const neverBegan = ({ state }: Applying, attempt: Attempt): boolean =>
   state.featureLevel >= UNSTARTED_LEVEL && neverStarted(attempt);
 
-const RECALLED = "recalled while it waited for a slot on its node";
+/** Only a pause recalls an attempt that was not assigned ahead. */
+const recallDetail = ({ ahead }: Attempt): string =>
+  ahead === ""
+    ? "recalled because the cluster was paused"
+    : "recalled while it waited for a slot on its node";
 
 function merged(before: Attempt, report: AttemptReport, level: number): Attempt {
   const times = level >= STORE_LEVEL ? report : NOT_MEASURED;
@@ -135,7 +139,7 @@ function merged(before: Attempt, report: AttemptReport, level: number): Attempt 
     end: report.end ?? (report.phase === "exited" ? "agent-fault" : null),
     exitCode: report.exitCode,
     signal: report.signal,
-    detail: before.isRecalled && neverStarted(report) ? RECALLED : report.detail,
+    detail: before.isRecalled && neverStarted(report) ? recallDetail(before) : report.detail,
     stdoutBytes: report.stdoutBytes,
     stderrBytes: report.stderrBytes,
     outputAtLeast: report.outputAtLeast,

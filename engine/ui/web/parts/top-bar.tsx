@@ -1,4 +1,5 @@
 import { isLoopback } from "../../../model/node/is-loopback.ts";
+import { pauseText } from "../../../model/notes/pause-text.ts";
 import type { Model } from "../../view/model.ts";
 import { currentPath } from "../base-path.ts";
 import type { Route } from "../route.ts";
@@ -42,6 +43,11 @@ export function TopBar({ model, route, now, onHelp }: TopBarProps) {
           ?
         </button>
       </header>
+      {model.status?.pause && (
+        <div className="stale" role="status">
+          No job starts: the cluster was {pauseText(model.status.pause, now)}
+        </div>
+      )}
       <Stale model={model} now={now} />
     </>
   );

@@ -206,7 +206,38 @@ export interface ClusterStatus {
     | JobCounts
     | undefined;
   /** Absent without object storage. */
-  objectStore: ObjectStoreStatus | undefined;
+  objectStore:
+    | ObjectStoreStatus
+    | undefined;
+  /** Absent unless the cluster is paused. */
+  pause?: ClusterPause | undefined;
+}
+
+export interface ClusterPause {
+  startedAt: number;
+  /** The caller that paused the cluster, or last gave a reason. */
+  principal: string;
+  message: string;
+}
+
+export interface PauseClusterRequest {
+  /** The reason. If empty, a cluster that is already paused keeps its reason. */
+  message: string;
+}
+
+export interface PauseClusterResponse {
+  index: number;
+  /** The cluster was already paused. */
+  existed: boolean;
+}
+
+export interface ResumeClusterRequest {
+}
+
+export interface ResumeClusterResponse {
+  index: number;
+  /** The cluster was not paused. */
+  existed: boolean;
 }
 
 export interface ObjectStoreStatus {
@@ -1801,6 +1832,7 @@ function createBaseClusterStatus(): ClusterStatus {
     webAddress: "",
     elements: undefined,
     objectStore: undefined,
+    pause: undefined,
   };
 }
 
@@ -1904,6 +1936,9 @@ export const ClusterStatus: MessageFns<ClusterStatus> = {
     }
     if (message.objectStore !== undefined) {
       ObjectStoreStatus.encode(message.objectStore, writer.uint32(1122).fork()).join();
+    }
+    if (message.pause !== undefined) {
+      ClusterPause.encode(message.pause, writer.uint32(322).fork()).join();
     }
     return writer;
   },
@@ -2185,6 +2220,14 @@ export const ClusterStatus: MessageFns<ClusterStatus> = {
             message.objectStore = ObjectStoreStatus.decode(reader, reader.uint32());
             continue;
           }
+          case 40: {
+            if (tag !== 322) {
+              break;
+            }
+
+            message.pause = ClusterPause.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2249,6 +2292,320 @@ export const ClusterStatus: MessageFns<ClusterStatus> = {
     message.objectStore = (object.objectStore !== undefined && object.objectStore !== null)
       ? ObjectStoreStatus.fromPartial(object.objectStore)
       : undefined;
+    message.pause = (object.pause !== undefined && object.pause !== null)
+      ? ClusterPause.fromPartial(object.pause)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseClusterPause(): ClusterPause {
+  return { startedAt: 0, principal: "", message: "" };
+}
+
+export const ClusterPause: MessageFns<ClusterPause> = {
+  encode(message: ClusterPause, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.startedAt !== 0) {
+      writer.uint32(8).uint64(message.startedAt);
+    }
+    if (message.principal !== "") {
+      writer.uint32(18).string(message.principal);
+    }
+    if (message.message !== "") {
+      writer.uint32(26).string(message.message);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ClusterPause {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseClusterPause();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.startedAt = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.principal = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.message = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ClusterPause>): ClusterPause {
+    return ClusterPause.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ClusterPause>): ClusterPause {
+    const message = createBaseClusterPause();
+    message.startedAt = object.startedAt ?? 0;
+    message.principal = object.principal ?? "";
+    message.message = object.message ?? "";
+    return message;
+  },
+};
+
+function createBasePauseClusterRequest(): PauseClusterRequest {
+  return { message: "" };
+}
+
+export const PauseClusterRequest: MessageFns<PauseClusterRequest> = {
+  encode(message: PauseClusterRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.message !== "") {
+      writer.uint32(10).string(message.message);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PauseClusterRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePauseClusterRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.message = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<PauseClusterRequest>): PauseClusterRequest {
+    return PauseClusterRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<PauseClusterRequest>): PauseClusterRequest {
+    const message = createBasePauseClusterRequest();
+    message.message = object.message ?? "";
+    return message;
+  },
+};
+
+function createBasePauseClusterResponse(): PauseClusterResponse {
+  return { index: 0, existed: false };
+}
+
+export const PauseClusterResponse: MessageFns<PauseClusterResponse> = {
+  encode(message: PauseClusterResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.index !== 0) {
+      writer.uint32(8).uint64(message.index);
+    }
+    if (message.existed !== false) {
+      writer.uint32(16).bool(message.existed);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PauseClusterResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePauseClusterResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.index = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.existed = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<PauseClusterResponse>): PauseClusterResponse {
+    return PauseClusterResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<PauseClusterResponse>): PauseClusterResponse {
+    const message = createBasePauseClusterResponse();
+    message.index = object.index ?? 0;
+    message.existed = object.existed ?? false;
+    return message;
+  },
+};
+
+function createBaseResumeClusterRequest(): ResumeClusterRequest {
+  return {};
+}
+
+export const ResumeClusterRequest: MessageFns<ResumeClusterRequest> = {
+  encode(_: ResumeClusterRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ResumeClusterRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseResumeClusterRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ResumeClusterRequest>): ResumeClusterRequest {
+    return ResumeClusterRequest.fromPartial(base ?? {});
+  },
+  fromPartial(_: DeepPartial<ResumeClusterRequest>): ResumeClusterRequest {
+    const message = createBaseResumeClusterRequest();
+    return message;
+  },
+};
+
+function createBaseResumeClusterResponse(): ResumeClusterResponse {
+  return { index: 0, existed: false };
+}
+
+export const ResumeClusterResponse: MessageFns<ResumeClusterResponse> = {
+  encode(message: ResumeClusterResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.index !== 0) {
+      writer.uint32(8).uint64(message.index);
+    }
+    if (message.existed !== false) {
+      writer.uint32(16).bool(message.existed);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ResumeClusterResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseResumeClusterResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.index = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.existed = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ResumeClusterResponse>): ResumeClusterResponse {
+    return ResumeClusterResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ResumeClusterResponse>): ResumeClusterResponse {
+    const message = createBaseResumeClusterResponse();
+    message.index = object.index ?? 0;
+    message.existed = object.existed ?? false;
     return message;
   },
 };
@@ -3814,6 +4171,27 @@ export const ClusterService = {
       Buffer.from(TransferLeaderResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): TransferLeaderResponse => TransferLeaderResponse.decode(value),
   },
+  /** Lets running tasks finish and starts no attempt until ResumeCluster. Requires feature level 8. */
+  pauseCluster: {
+    path: "/nl.v1.Cluster/PauseCluster" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: PauseClusterRequest): Buffer => Buffer.from(PauseClusterRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): PauseClusterRequest => PauseClusterRequest.decode(value),
+    responseSerialize: (value: PauseClusterResponse): Buffer =>
+      Buffer.from(PauseClusterResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): PauseClusterResponse => PauseClusterResponse.decode(value),
+  },
+  resumeCluster: {
+    path: "/nl.v1.Cluster/ResumeCluster" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ResumeClusterRequest): Buffer => Buffer.from(ResumeClusterRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ResumeClusterRequest => ResumeClusterRequest.decode(value),
+    responseSerialize: (value: ResumeClusterResponse): Buffer =>
+      Buffer.from(ResumeClusterResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ResumeClusterResponse => ResumeClusterResponse.decode(value),
+  },
   listLog: {
     path: "/nl.v1.Cluster/ListLog" as const,
     requestStream: false as const,
@@ -3916,6 +4294,9 @@ export interface ClusterServer extends UntypedServiceImplementation {
   /** Returns leader-only state to the other servers. Node certificates only. */
   getDigest: handleUnaryCall<GetDigestRequest, Digest>;
   transferLeader: handleUnaryCall<TransferLeaderRequest, TransferLeaderResponse>;
+  /** Lets running tasks finish and starts no attempt until ResumeCluster. Requires feature level 8. */
+  pauseCluster: handleUnaryCall<PauseClusterRequest, PauseClusterResponse>;
+  resumeCluster: handleUnaryCall<ResumeClusterRequest, ResumeClusterResponse>;
   listLog: handleUnaryCall<ListLogRequest, ListLogResponse>;
   /** Streams a snapshot of every write acknowledged before the call: metadata first, then the bytes. */
   saveSnapshot: handleServerStreamingCall<SaveSnapshotRequest, SavedPiece>;
@@ -3981,6 +4362,37 @@ export interface ClusterClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: TransferLeaderResponse) => void,
+  ): ClientUnaryCall;
+  /** Lets running tasks finish and starts no attempt until ResumeCluster. Requires feature level 8. */
+  pauseCluster(
+    request: PauseClusterRequest,
+    callback: (error: ServiceError | null, response: PauseClusterResponse) => void,
+  ): ClientUnaryCall;
+  pauseCluster(
+    request: PauseClusterRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: PauseClusterResponse) => void,
+  ): ClientUnaryCall;
+  pauseCluster(
+    request: PauseClusterRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: PauseClusterResponse) => void,
+  ): ClientUnaryCall;
+  resumeCluster(
+    request: ResumeClusterRequest,
+    callback: (error: ServiceError | null, response: ResumeClusterResponse) => void,
+  ): ClientUnaryCall;
+  resumeCluster(
+    request: ResumeClusterRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: ResumeClusterResponse) => void,
+  ): ClientUnaryCall;
+  resumeCluster(
+    request: ResumeClusterRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: ResumeClusterResponse) => void,
   ): ClientUnaryCall;
   listLog(
     request: ListLogRequest,

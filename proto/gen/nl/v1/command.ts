@@ -52,6 +52,8 @@ export interface Command {
     | { $case: "endExemption"; value: EndExemption }
     | { $case: "drainNode"; value: DrainNode }
     | { $case: "undrainNode"; value: UndrainNode }
+    | { $case: "pauseCluster"; value: PauseCluster }
+    | { $case: "resumeCluster"; value: ResumeCluster }
     | { $case: "raiseFeatureLevel"; value: RaiseFeatureLevel }
     | { $case: "createJoinToken"; value: CreateJoinToken }
     | { $case: "revokeJoinToken"; value: RevokeJoinToken }
@@ -410,6 +412,14 @@ export interface EndExemption {
   index: number;
 }
 
+/** Since feature level 8. */
+export interface PauseCluster {
+  message: string;
+}
+
+export interface ResumeCluster {
+}
+
 export interface DrainNode {
   nodeId: string;
   deadlineMillis: number;
@@ -588,6 +598,12 @@ export const Command: MessageFns<Command> = {
         break;
       case "undrainNode":
         UndrainNode.encode(message.kind.value, writer.uint32(90).fork()).join();
+        break;
+      case "pauseCluster":
+        PauseCluster.encode(message.kind.value, writer.uint32(2186).fork()).join();
+        break;
+      case "resumeCluster":
+        ResumeCluster.encode(message.kind.value, writer.uint32(2194).fork()).join();
         break;
       case "raiseFeatureLevel":
         RaiseFeatureLevel.encode(message.kind.value, writer.uint32(98).fork()).join();
@@ -861,6 +877,22 @@ export const Command: MessageFns<Command> = {
             }
 
             message.kind = { $case: "undrainNode", value: UndrainNode.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 273: {
+            if (tag !== 2186) {
+              break;
+            }
+
+            message.kind = { $case: "pauseCluster", value: PauseCluster.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 274: {
+            if (tag !== 2194) {
+              break;
+            }
+
+            message.kind = { $case: "resumeCluster", value: ResumeCluster.decode(reader, reader.uint32()) };
             continue;
           }
           case 12: {
@@ -1349,6 +1381,18 @@ export const Command: MessageFns<Command> = {
       case "undrainNode": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "undrainNode", value: UndrainNode.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "pauseCluster": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "pauseCluster", value: PauseCluster.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "resumeCluster": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "resumeCluster", value: ResumeCluster.fromPartial(object.kind.value) };
         }
         break;
       }
@@ -4922,6 +4966,104 @@ export const EndExemption: MessageFns<EndExemption> = {
     const message = createBaseEndExemption();
     message.nodeId = object.nodeId ?? "";
     message.index = object.index ?? 0;
+    return message;
+  },
+};
+
+function createBasePauseCluster(): PauseCluster {
+  return { message: "" };
+}
+
+export const PauseCluster: MessageFns<PauseCluster> = {
+  encode(message: PauseCluster, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.message !== "") {
+      writer.uint32(10).string(message.message);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PauseCluster {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePauseCluster();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.message = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<PauseCluster>): PauseCluster {
+    return PauseCluster.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<PauseCluster>): PauseCluster {
+    const message = createBasePauseCluster();
+    message.message = object.message ?? "";
+    return message;
+  },
+};
+
+function createBaseResumeCluster(): ResumeCluster {
+  return {};
+}
+
+export const ResumeCluster: MessageFns<ResumeCluster> = {
+  encode(_: ResumeCluster, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ResumeCluster {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseResumeCluster();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ResumeCluster>): ResumeCluster {
+    return ResumeCluster.fromPartial(base ?? {});
+  },
+  fromPartial(_: DeepPartial<ResumeCluster>): ResumeCluster {
+    const message = createBaseResumeCluster();
     return message;
   },
 };

@@ -1,10 +1,15 @@
 import type { AttemptId, NodeId } from "../../../../engine/model/ids.ts";
 import type { TaskHost } from "../../../../engine/platform/task-host.ts";
+import { currentPause } from "../../../../engine/state/cluster/pause.ts";
 import type { ClusterView } from "../../../../engine/state/cluster-state.ts";
 import { must } from "../../checker.ts";
 
-/** The attempts that were assigned ahead, and that a recall, a drain or a cancellation takes back. */
+/**
+ * The attempts that were assigned ahead, and that a recall, a drain or a cancellation takes back.
+ * A pause takes back every attempt.
+ */
 export function withdrawnFrom(view: ClusterView, nodeId: NodeId): readonly AttemptId[] {
+  if (currentPause(view)) return view.liveAttempts(nodeId).map(({ id }) => id);
   const isDraining = (view.nodes.get(nodeId)?.drain ?? null) !== null;
   return view
     .liveAttempts(nodeId)

@@ -1,0 +1,63 @@
+import { MAINTENANCE_LEVEL } from "../../model/feature-level.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import type { ClusterView } from "../cluster-state.ts";
+import type { Fact } from "../fact.ts";
+import { group, list, number, optional, text, word } from "../store/record-fields.ts";
+import { recordKind } from "../store/record-kind.ts";
+
+/** A time in which the cluster starts no attempt (ADR 73). */
+export type Pause = {
+  readonly startedAt: UnixMillis;
+  /** Null while it lasts. */
+  readonly endedAt: UnixMillis | null;
+  readonly principal: string;
+  readonly message: string;
+};
+
+/** The id of the only record. */
+export const CLUSTER = "cluster";
+
+/** The latest pauses, oldest first. Timeouts need those that have ended. */
+export const PAUSES = recordKind<{ readonly id: string; readonly pauses: readonly Pause[] }>({
+  name: "pauses",
+  number: 173,
+  level: MAINTENANCE_LEVEL,
+  deletion: "never",
+  isRestored: true,
+  fields: {
+    id: word(),
+    pauses: list(
+      group<Pause>({
+        startedAt: number(),
+        endedAt: optional(),
+        principal: word(),
+        message: text(),
+      }),
+    ),
+  },
+});
+
+export const pausesOf = (view: ClusterView): readonly Pause[] =>
+  view.records(PAUSES).get(CLUSTER)?.pauses ?? [];
+
+/** Undefined unless the cluster is paused. */
+export function currentPause(view: ClusterView): Pause | undefined {
+  const last = pausesOf(view).at(-1);
+  return last?.endedAt === null ? last : undefined;
+}
+
+/** How much of the time from `since` to `until` the cluster was paused. */
+export function pausedMillis(view: ClusterView, since: number, until: number): number {
+  return pausesOf(view).reduce(
+    (sum, { startedAt, endedAt }) =>
+      sum + Math.max(0, Math.min(endedAt ?? until, until) - Math.max(startedAt, since)),
+    0,
+  );
+}
+
+/** The time from `since` to `now` that counts toward timeouts and alerts. */
+export const activeMillis = (view: ClusterView, since: number, now: number): number =>
+  now - since - pausedMillis(view, since, now);
+
+export const changesPause = (fact: Fact): boolean =>
+  fact.kind === "record-changed" && fact.recordKind === PAUSES.name;
