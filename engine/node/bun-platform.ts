@@ -5,6 +5,7 @@ import type { Clock } from "../platform/clock.ts";
 import type { Logger, LogLevel, LogValue } from "../platform/logger.ts";
 import type { Random } from "../platform/random.ts";
 import type { Timers } from "../platform/timers.ts";
+import { thinRepeats } from "../telemetry/thin-repeats.ts";
 
 /** The real implementations of the platform ports: the only source of time and randomness. */
 
@@ -102,7 +103,7 @@ export function bunLogger(options: {
   readonly isTerminal?: boolean;
 }): Logger {
   const isEnabled = (level: LogLevel): boolean => RANK[level] >= RANK[options.level()];
-  return {
+  const logger: Logger = {
     isEnabled,
     log(level, message, fields) {
       if (!isEnabled(level)) return;
@@ -115,6 +116,7 @@ export function bunLogger(options: {
       options.write(`${escapeControls(line)}\n`);
     },
   };
+  return thinRepeats(logger, { monotonicMillis: () => performance.now() });
 }
 
 function formatLogLine(message: string, fields: Readonly<Record<string, LogValue>>): string {
