@@ -15,7 +15,8 @@ const OUTPUT = { id: packBlob("a".repeat(64)), sizeBytes: 1, content: "output" }
 const IDLE: BlobOrders = { ...NO_ORDERS, index: 1 as Index, maySeal: true, isAuditComplete: true };
 
 /** A started keeper with an empty store, whose writes fail when the test says so. */
-function startNode({ excessBytes = 0 } = {}) {
+function startNode({ excessBytes = 0, isDiskLow = false } = {}) {
+  const logged: string[] = [];
   const blobs = new Set<BlobId>();
   const unreadable = new Set<BlobId>();
   const dropped: BlobId[] = [];
@@ -46,7 +47,7 @@ function startNode({ excessBytes = 0 } = {}) {
     store,
     clock: { now: () => 0 as UnixMillis, monotonicMillis: () => 0 },
     timers: { after, soon: unused },
-    logger: { log: () => {} },
+    logger: { log: (level: string) => void logged.push(level) },
     settings: BLOB_DEFAULTS,
   };
   let answer = (_report: BlobReport): BlobOrders => IDLE;
@@ -62,7 +63,7 @@ function startNode({ excessBytes = 0 } = {}) {
     },
     takesCopies: true,
     relays: () => [],
-    isDiskLow: () => false,
+    isDiskLow: () => isDiskLow,
   });
   const sealer = new TaskSealer({ ...shared, keeper, isRead: () => false, onStored: unused });
   /** Fires every timer. The leader has no record of any blob that is checked. */
@@ -75,7 +76,8 @@ function startNode({ excessBytes = 0 } = {}) {
   };
   keeper.start();
   sync();
-  return { blobs, unreadable, dropped, reports, delays, keeper, sealer, sync, failWrites };
+  const seen = { dropped, reports, delays, logged, writes };
+  return { ...seen, blobs, unreadable, store, keeper, sealer, sync, failWrites };
 }
 
 test.each([
@@ -154,4 +156,33 @@ test("during a burst, output is reported in larger batches, but files at once", 
   expect(delayAfter(20, "output")).toBe(800);
   expect(delayAfter(20, "files")).toBe(0);
   expect(delayAfter(1, "output")).toBe(200);
+});
+
+test.each([
+  ["ends after eleven tries", false, 11, ["warn", "error"]],
+  ["goes on while the disk is low", true, 30, ["warn"]],
+])("sealing that keeps failing warns once, and %s", (_, isDiskLow, expected, levels) => {
+  const { sealer, sync, failWrites, writes, logged } = startNode({ isDiskLow });
+  sealer.add({ attemptId, fence: 1, phase: "exited", ...NOTHING_RAN });
+
+  let tries = 0;
+  for (let round = 0; round < 30; round++) {
+    tries += writes.length;
+    failWrites();
+    sync();
+  }
+
+  expect([tries, logged]).toEqual([expected, levels]);
+});
+
+test("damaged artifacts are recorded as lost, with one warning", () => {
+  const { store, sealer, sync, reports, dropped, logged } = startNode();
+  const files = { ...OUTPUT, content: "files" } as const;
+  store.seal = (_task, done) => done(ok([{ ...files, damage: "f is truncated" }]));
+
+  sealer.add({ attemptId, fence: 1, phase: "exited", ...NOTHING_RAN });
+  for (let round = 0; round < 5; round++) sync();
+
+  expect(reports.flatMap(({ changes }) => changes.sealed)).toEqual([{ attemptId, blobs: [files] }]);
+  expect([dropped, logged]).toEqual([[files.id], ["warn"]]);
 });

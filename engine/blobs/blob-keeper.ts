@@ -99,6 +99,10 @@ export class BlobKeeper {
     return this.#mayBundle;
   }
 
+  get isDiskLow(): boolean {
+    return this.#options.isDiskLow();
+  }
+
   start(): void {
     this.#isRunning = true;
     this.#scrub?.start();

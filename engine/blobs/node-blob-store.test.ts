@@ -17,6 +17,7 @@ import type { TaskStatus } from "../platform/task-host.ts";
 import type { BlobFiles } from "../storage/job-data/blob-files.ts";
 import { openBlobFiles } from "../storage/testing/open-blob-files.ts";
 import { storedPacks } from "../storage/testing/stored-packs.ts";
+import { artifactSizes, readArtifacts } from "../task-host/artifacts/read-artifacts.ts";
 import { BlobFetcher, type Failures } from "./blob-fetcher.ts";
 import { CopyChecker } from "./copy-checker.ts";
 import { packedFiles, packFiles } from "./formats/files-pack.ts";
@@ -286,4 +287,25 @@ test("the small output and artifacts of a task are sealed into a bundle", async 
   const bundled = storedPacks(join(root, "n1")).filter(({ path }) => path.endsWith(".bundle"));
   expect(bundled).toHaveLength(2);
   expect(sealed).toMatchObject(ok(bundled.map(({ id }) => ({ id }))));
+});
+
+const INDEX = JSON.stringify([{ path: "f", file: "artifact-0", sizeBytes: 5, executable: false }]);
+
+test.each([
+  ["the index of the artifacts is missing", {}],
+  ["the index of the artifacts is damaged", { "artifacts.json": "\0".repeat(INDEX.length) }],
+  ["f is truncated", { "artifacts.json": INDEX, "artifact-0": "" }],
+])("sealing reports the damage if %s", async (damage, files) => {
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(root, name), text);
+  const tasks: ArtifactReader = {
+    ...NULL_TASK_HOST,
+    artifactSizes: () => artifactSizes(root),
+    readArtifacts: (request) => readArtifacts(root, request),
+  };
+  const store = new NodeBlobStore({ ...node().access, tasks, discard: ignore });
+  const task = { attemptId: "a.1", stdoutBytes: 0, stderrBytes: 0, hasArtifacts: true };
+
+  const sealed = await new Promise((done) => store.seal(task as TaskStatus, done));
+
+  expect(sealed).toMatchObject(ok([{ content: "files", damage }]));
 });

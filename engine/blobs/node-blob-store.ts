@@ -1,8 +1,9 @@
 import { err, ok } from "../lib/result.ts";
+import { BadCopyError } from "../model/blobs/bad-copy-error.ts";
 import { type BlobId, isUpload, packBlob } from "../model/blobs/blob-id.ts";
-import type { SealedBlob } from "../model/blobs/blob-sync.ts";
+import type { SealedBlob, StoredBlob } from "../model/blobs/blob-sync.ts";
 import type { ArtifactReader } from "../platform/artifact-reader.ts";
-import type { BlobBytes, BlobStore, Verified } from "../platform/blob-store.ts";
+import type { BlobBytes, BlobStore, SealOutcome, Verified } from "../platform/blob-store.ts";
 import type { Done } from "../platform/completion.ts";
 import type { TaskStatus } from "../platform/task-host.ts";
 import { assembleInputs, PermanentError } from "./assemble-inputs.ts";
@@ -102,28 +103,41 @@ export class NodeBlobStore implements BlobStore {
     );
   }
 
-  async #seal(task: TaskStatus): Promise<readonly SealedBlob[]> {
+  async #seal(task: TaskStatus): Promise<readonly SealOutcome[]> {
     const { bytes, tasks } = this.#options;
     const { attemptId, stdoutBytes, stderrBytes } = task;
-    const blobs: SealedBlob[] = [];
-    const sizes = await tasks.artifactSizes(attemptId);
+    const blobs: SealOutcome[] = [];
     if (stdoutBytes + stderrBytes > 0) {
       const pack = packOutput(attemptId, tasks.readFinishedOutput(task));
       const output = this.recentOutputs.record(attemptId, pack);
-      const blob = await bytes.write(output, "pack", sizes === null ? "soon" : "now");
+      const blob = await bytes.write(output, "pack", task.hasArtifacts ? "now" : "soon");
       blobs.push({ ...blob, content: "output" });
     }
-    if (sizes === null) return blobs;
-    if (sizes.length === 0) {
-      const id = packBlob(Bun.CryptoHasher.hash("sha256", attemptId, "hex"));
-      return [...blobs, { id, sizeBytes: 0, content: "files" }];
+    try {
+      const files = await this.#sealFiles(task);
+      return files === null ? blobs : [...blobs, { ...files, content: "files" }];
+    } catch (error) {
+      if (!(error instanceof BadCopyError)) throw error;
+      // Any size but 0, which means that the task left no files.
+      const lost = { id: placeholderId(attemptId), sizeBytes: 1, damage: error.message };
+      return [...blobs, { ...lost, content: "files" }];
     }
+  }
+
+  /** Null if none were collected. */
+  async #sealFiles({ attemptId, hasArtifacts }: TaskStatus): Promise<StoredBlob | null> {
+    const { bytes, tasks } = this.#options;
+    const sizes = await tasks.artifactSizes(attemptId);
+    if (sizes === null && hasArtifacts) {
+      throw new BadCopyError("the index of the artifacts is missing");
+    }
+    if (sizes === null) return null;
+    if (sizes.length === 0) return { id: placeholderId(attemptId), sizeBytes: 0 };
     const isSmall = sizes.reduce((sum, size) => sum + size) <= COPIED_BYTES_MAX;
     const all = { attemptId, path: "", list: false };
-    const files = isSmall
-      ? await bytes.write(packFiles(attemptId, tasks.readArtifacts(all)), "pack", "now")
-      : await bytes.link(await tasks.packArtifacts(attemptId));
-    return [...blobs, { ...files, content: "files" }];
+    return isSmall
+      ? bytes.write(packFiles(attemptId, tasks.readArtifacts(all)), "pack", "now")
+      : bytes.link(await tasks.packArtifacts(attemptId));
   }
 
   async #verifyAll(ids: readonly BlobId[]): Promise<Verified> {
@@ -158,6 +172,10 @@ export class NodeBlobStore implements BlobStore {
     return (await pack.index().catch(() => null)) !== null;
   }
 }
+
+/** The id of a blob that is recorded but never stored. */
+const placeholderId = (attemptId: string): BlobId =>
+  packBlob(Bun.CryptoHasher.hash("sha256", attemptId, "hex"));
 
 function complete<T>(work: Promise<T>, done: Done<T, string>): void {
   work.then(

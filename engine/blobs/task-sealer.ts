@@ -1,5 +1,5 @@
 import type { AttemptId } from "../model/ids.ts";
-import type { BlobStore } from "../platform/blob-store.ts";
+import type { BlobStore, SealOutcome } from "../platform/blob-store.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { Logger } from "../platform/logger.ts";
 import type { TaskStatus } from "../platform/task-host.ts";
@@ -11,6 +11,13 @@ import type { BlobSettings } from "./settings.ts";
 const SEALING_MAX = 64;
 /** The delay after a failure, as a multiple of that after a failed call. */
 const RETRY_FACTOR = 10;
+/**
+ * The delay doubles with each failure that a full disk does not explain. After this many, about 85
+ * minutes, the task stays with its host, which serves its data, until the agent restarts.
+ */
+const FAILURES_MAX = 10;
+
+type Failure = { readonly count: number; readonly why: string | null };
 
 export type TaskSealerOptions = {
   readonly store: BlobStore;
@@ -37,7 +44,7 @@ export class TaskSealer {
   /** When each recorded task may be released, earliest first. */
   readonly #recorded = new Map<AttemptId, number>();
   /** Tasks whose sealing has failed, and may have left a blob that was never reported. */
-  readonly #failed = new Set<AttemptId>();
+  readonly #failed = new Map<AttemptId, Failure>();
   #sealing = 0;
   #cancelRelease: (() => void) | null = null;
   #isStopped = false;
@@ -77,7 +84,7 @@ export class TaskSealer {
   }
 
   #seal(task: TaskStatus): void {
-    const { store, keeper } = this.#options;
+    const { store } = this.#options;
     const { attemptId } = task;
     this.#sealing += 1;
     store.seal(task, (sealed) => {
@@ -85,11 +92,27 @@ export class TaskSealer {
       // A check may have removed a blob that was not pinned yet.
       const isHere =
         sealed.ok &&
-        sealed.value.every(({ id, sizeBytes }) => (store.sizeOf(id) ?? 0) === sizeBytes);
-      if (isHere)
-        keeper.noteSealed({ attemptId, blobs: sealed.value }, () => this.#hold(attemptId));
+        sealed.value.every(
+          ({ id, sizeBytes, damage }) =>
+            damage !== undefined || (store.sizeOf(id) ?? 0) === sizeBytes,
+        );
+      if (isHere) this.#report(attemptId, sealed.value);
       else this.#retry(task, sealed.ok ? null : sealed.error);
       this.#next();
+    });
+  }
+
+  /** Damaged data is recorded and then dropped, which makes it lost like any blob without a copy. */
+  #report(attemptId: AttemptId, outcomes: readonly SealOutcome[]): void {
+    const { keeper, logger } = this.#options;
+    const blobs = outcomes.map(({ damage: _, ...blob }) => blob);
+    keeper.noteSealed({ attemptId, blobs }, () => {
+      for (const { id, damage } of outcomes) {
+        if (damage === undefined) continue;
+        logger.log("warn", "the artifacts of a task are lost", { attempt: attemptId, why: damage });
+        keeper.noteDropped(id);
+      }
+      this.#hold(attemptId);
     });
   }
 
@@ -101,14 +124,18 @@ export class TaskSealer {
       keeper.inventory.checkAll();
       return;
     }
-    this.#failed.add(attemptId);
-    if (why !== null) {
-      logger.log("warn", "cannot store the output and files of a task", {
-        attempt: attemptId,
-        why,
-      });
+    const last = this.#failed.get(attemptId);
+    const count = why === null || keeper.isDiskLow ? 0 : (last?.count ?? 0) + 1;
+    this.#failed.set(attemptId, { count, why });
+    const fields = { attempt: attemptId, why };
+    if (count > FAILURES_MAX) {
+      logger.log("error", "giving up storing the output and files of a task", fields);
+      return;
     }
-    timers.after(RETRY_FACTOR * settings.retryMillis, () => {
+    if (why !== null && !last?.why) {
+      logger.log("warn", "cannot store the output and files of a task", fields);
+    }
+    timers.after(RETRY_FACTOR * settings.retryMillis * 2 ** Math.max(0, count - 1), () => {
       if (this.#known.has(attemptId)) this.#waiting.set(attemptId, task);
       this.#next();
     });

@@ -61,7 +61,7 @@ export interface BlobStore {
   /** Starts with the empty cursor. */
   list(cursor: string, done: Done<BlobPage, string>): void;
   /** Stores what a finished task left with the task host. The same data gives the same blobs. */
-  seal(task: TaskStatus, done: Done<readonly SealedBlob[], string>): void;
+  seal(task: TaskStatus, done: Done<readonly SealOutcome[], string>): void;
   /** Stores the head and tail of an output. */
   excerpt(id: BlobId, attemptId: AttemptId, done: Done<SealedBlob, string>): void;
   /** Stores as many of the blobs as the source delivers intact. The error says why not all. */
@@ -71,6 +71,9 @@ export interface BlobStore {
   /** Every blob of the manifest must be here. */
   assemble(manifest: Manifest, spec: JobSpec, done: Done<Assembled, AssemblyError>): void;
 }
+
+/** With `damage`, the data was found damaged, so the blob is not in the store and never will be. */
+export type SealOutcome = SealedBlob & { readonly damage?: string };
 
 /** What a holder that runs no tasks provides. */
 export type KeptBlobs = Omit<BlobStore, "seal" | "assemble">;

@@ -42,6 +42,9 @@ export type TaskStatus = RunFacts & {
   readonly attemptId: AttemptId;
   readonly fence: number;
   readonly phase: TaskPhase;
+  /** What a finished task left on disk, which reveals a later loss. Absent from older hosts. */
+  readonly outputFileBytes?: number | undefined;
+  readonly hasArtifacts?: boolean | undefined;
 };
 
 export type DriverStatus = {

@@ -160,10 +160,9 @@ export class BlobFiles implements BlobBytes {
       requireExpected(id, expected);
       const path = this.#path(id);
       if (this.#fileSize(id) === null) this.count(id, sizeBytes);
-      // A rename that a power failure undoes is found by the audit at the next start.
       await rename(scratch, join(this.#ensure(dirname(path)), id));
-      // It must not take the bundled copy with it.
-      if (this.#bundles.sizeOf(id) !== null) await syncDirectory(dirname(path));
+      // Once the blob is reported, the task or the copy that it came from may be deleted.
+      await syncDirectory(dirname(path));
       this.#bundles.remove(id);
       return { id, sizeBytes };
     } catch (error) {
@@ -187,6 +186,7 @@ export class BlobFiles implements BlobBytes {
       await rm(scratch, { force: true });
     }
     if (isNew) this.count(id, sizeBytes);
+    await syncDirectory(dirname(target));
     this.#bundles.remove(id);
     return { id, sizeBytes };
   }

@@ -10,6 +10,7 @@ import {
   type UploadStore,
   type UploadTaken,
 } from "../../platform/upload-store.ts";
+import { syncDirectory } from "../small-files/sync-directory.ts";
 import { chargedBytes, UploadDirectory } from "./upload-directory.ts";
 
 /** Of one uploader at the same time; the one that began first was most likely abandoned. */
@@ -211,6 +212,7 @@ export class UploadFiles implements UploadStore {
     // The claim comes first, because it keeps the new archive from being removed.
     if (isIntact && user !== THIS_NODE.user) await writeFile(this.#directory.claim(hash, user), "");
     await (isIntact ? rename(path, this.#directory.archive(hash)) : rm(path, { force: true }));
+    await syncDirectory(this.#path);
     if (isIntact) this.#listener.onStored(hash, totalBytes);
     this.#unfinished.delete(key);
     return isIntact

@@ -1,6 +1,7 @@
 import { constants, type FileHandle, open } from "node:fs/promises";
 import { join } from "node:path";
 import { PackReader } from "../../blobs/formats/pack.ts";
+import { BadCopyError } from "../../model/blobs/bad-copy-error.ts";
 import { ARTIFACTS_PACK, type IndexedFile } from "./artifact-index.ts";
 
 /**
@@ -32,7 +33,9 @@ export class ArtifactContents implements AsyncDisposable {
       const moved = await pack.read(artifact.position + offset + left.length, length - left.length);
       return Buffer.concat([left, moved]);
     } catch (error) {
-      throw new Error(`${artifact.path} is truncated`, { cause: error });
+      // An error of the system shows nothing about the file.
+      const { code = "ENOENT" } = error as NodeJS.ErrnoException;
+      throw code === "ENOENT" ? new BadCopyError(`${artifact.path} is truncated`) : error;
     }
   }
 

@@ -1,6 +1,8 @@
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { tryParseJson } from "../../lib/try-parse-json.ts";
+import { BadCopyError } from "../../model/blobs/bad-copy-error.ts";
 import type { ArtifactChunk } from "../../platform/artifact-reader.ts";
 import { isTrimmed } from "../output/trim-output.ts";
 
@@ -19,9 +21,12 @@ export type ArtifactFile = Omit<ArtifactChunk, "offset" | "data"> & { readonly f
 /** `position` is that of its first byte in the content of the pack. */
 export type IndexedFile = ArtifactFile & { readonly position: number };
 
+export const hasArtifacts = (directory: string): boolean =>
+  existsSync(join(directory, ARTIFACTS_INDEX));
+
 /** The artifacts of an output directory, ordered by name. Throws if they have been deleted. */
 export async function readIndex(directory: string): Promise<readonly IndexedFile[]> {
-  if (!existsSync(join(directory, ARTIFACTS_INDEX))) {
+  if (!hasArtifacts(directory)) {
     const isDeleted = isTrimmed(directory);
     throw new Error(
       isDeleted ? "they were deleted to free disk space on this node" : "none were saved",
@@ -29,11 +34,17 @@ export async function readIndex(directory: string): Promise<readonly IndexedFile
   }
   const indexes = [ARTIFACTS_INDEX, ENTRIES_INDEX].map((name) => join(directory, name));
   const texts = await Promise.all(indexes.filter(existsSync).map((path) => readFile(path, "utf8")));
-  const files: ArtifactFile[] = texts.flatMap((text) => JSON.parse(text));
+  const files: ArtifactFile[] = texts.flatMap(parseIndex);
   files.sort((one, other) => (one.path < other.path ? -1 : 1));
   let end = 0;
   return files.map((file) => {
     end += file.sizeBytes;
     return { ...file, position: end - file.sizeBytes };
   });
+}
+
+function parseIndex(text: string): ArtifactFile[] {
+  const files = tryParseJson(text);
+  if (!Array.isArray(files)) throw new BadCopyError("the index of the artifacts is damaged");
+  return files;
 }

@@ -8,6 +8,7 @@ import {
   storedOffset,
   withChecksums,
 } from "../../blobs/formats/pack.ts";
+import { BadCopyError } from "../../model/blobs/bad-copy-error.ts";
 import { packBlob } from "../../model/blobs/blob-id.ts";
 import type { BlobFile } from "../../platform/artifact-reader.ts";
 import { ArtifactContents, readAt } from "./artifact-contents.ts";
@@ -95,7 +96,7 @@ async function verifiedHash(pack: FileHandle, sizeBytes: number): Promise<string
     const length = Math.min(stepBytes, sizeBytes - offset);
     const stored = await readAt(pack, offset, length);
     if (stored.length < length || !areBlocksIntact(stored)) {
-      throw new Error("an artifact is truncated or damaged");
+      throw new BadCopyError("an artifact is truncated or damaged");
     }
     hasher.update(stored);
   }

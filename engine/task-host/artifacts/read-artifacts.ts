@@ -1,12 +1,10 @@
-import { existsSync } from "node:fs";
-import { join } from "node:path";
 import {
   type ArtifactChunk,
   type ArtifactRequest,
   isWithin,
 } from "../../platform/artifact-reader.ts";
 import { ArtifactContents } from "./artifact-contents.ts";
-import { ARTIFACTS_INDEX, readIndex } from "./artifact-index.ts";
+import { hasArtifacts, readIndex } from "./artifact-index.ts";
 
 const CHUNK_BYTES = 256 * 1024;
 
@@ -33,6 +31,6 @@ export async function* readArtifacts(
 
 /** Null if no artifacts were collected, or if they have been deleted. */
 export async function artifactSizes(directory: string): Promise<readonly number[] | null> {
-  if (!existsSync(join(directory, ARTIFACTS_INDEX))) return null;
+  if (!hasArtifacts(directory)) return null;
   return (await readIndex(directory)).map(({ sizeBytes }) => sizeBytes);
 }

@@ -214,16 +214,10 @@ export class TaskHosts implements TaskHost, TaskAccess {
     return directory === undefined ? null : artifactSizes(directory);
   }
 
-  /** Output that could not be written is one gap. */
   async *readFinishedOutput(task: TaskStatus): AsyncGenerator<OutputChunk> {
-    const directory = this.#outputOf(task.attemptId);
-    const offset = task.stdoutBytes + task.stderrBytes;
-    if (directory === undefined) {
-      const gap = { offset, skippedBytes: offset, skippedCause: "disk-full" } as const;
-      return yield { ...gap, stream: "none", data: new Uint8Array(), complete: true };
-    }
-    const output = new TaskOutput(directory, { keepBytes: 0 });
-    output.find(offset);
+    // Without a directory, the whole output is one gap.
+    const output = new TaskOutput(this.#outputOf(task.attemptId) ?? "", { keepBytes: 0 });
+    output.find(task);
     const { signal } = new AbortController();
     yield* output.read({ offset: 0, tailBytes: 0, follow: false, holds: false, signal });
   }

@@ -26,7 +26,7 @@ function outputOf(name: string, lines = 256): string {
 
 async function read(path: string) {
   const output = new TaskOutput(path, { keepBytes: 0 });
-  output.find(KIB * KIB);
+  output.find({ stdoutBytes: KIB * KIB, stderrBytes: 0 });
   const { signal } = new AbortController();
   const whole = { offset: 0, tailBytes: 0, follow: false, holds: false, signal };
   const chunks = await Array.fromAsync(output.read(whole));

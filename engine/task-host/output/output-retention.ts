@@ -1,8 +1,8 @@
 import { existsSync, readdirSync, rmSync, statfsSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { ARTIFACTS_INDEX } from "../artifacts/artifact-index.ts";
+import { hasArtifacts } from "../artifacts/artifact-index.ts";
 import type { HostSettings } from "../server/host-settings.ts";
-import { trimOutput } from "./trim-output.ts";
+import { markTrimmed, trimOutput } from "./trim-output.ts";
 
 /** A disk fills little in this time, while a task may write thousands of times. */
 const POLL_MILLIS = 1_000;
@@ -126,8 +126,6 @@ export class OutputRetention {
   }
 }
 
-const hasArtifacts = (directory: string): boolean => existsSync(join(directory, ARTIFACTS_INDEX));
-
 function leaveEnds(directory: string, keepBytes: number): void {
   try {
     trimOutput(directory, keepBytes);
@@ -141,6 +139,8 @@ function leaveEnds(directory: string, keepBytes: number): void {
 function remove(directory: string): void {
   try {
     rmSync(directory, { recursive: true, force: true });
+    // Without the mark, readers would report the output as damaged.
+    markTrimmed(directory);
   } catch {
     // The output is removed later, with its task.
   }

@@ -25,7 +25,7 @@ export class FrameReader {
   /** Why bytes are missing here. */
   causeOfGap(isLoss: boolean): SkipCause {
     if (this.#cursors.some(({ isDamaged }) => isDamaged)) return "damaged";
-    return isLoss && this.#usualCause !== "quota" ? "disk-full" : this.#usualCause;
+    return isLoss && this.#usualCause === "limit" ? "disk-full" : this.#usualCause;
   }
 
   /** The next chunk; null when there is nothing more now. */
@@ -133,6 +133,7 @@ class StreamCursor {
     if (later === undefined) return null;
     this.#fill = later.fill;
     this.#position = 0;
-    return later.frameAt(0);
+    // A file whose first frame is corrupt is skipped like the rest of any other.
+    return this.#find();
   }
 }

@@ -85,7 +85,7 @@ test("reports when each chunk was written, even after trimming", async () => {
 
   trimOutput(directory, 64);
   const found = new TaskOutput(directory, { keepBytes: 64 });
-  found.find(4);
+  found.find({ stdoutBytes: 4, stderrBytes: 0 });
 
   expect((await collect(found.read(all)))[0]?.written).toEqual(times);
 });
@@ -372,7 +372,7 @@ function outputInFiles(): string {
 /** As the next host reads it. */
 async function recovered(writtenBytes: number): Promise<readonly OutputChunk[]> {
   const output = new TaskOutput(directory, { keepBytes: 0 });
-  output.find(writtenBytes);
+  output.find({ stdoutBytes: writtenBytes, stderrBytes: 0 });
   return await collect(output.read(all));
 }
 

@@ -1,4 +1,5 @@
 import type { OutputChunk, SkipCause } from "../../platform/output-reader.ts";
+import type { TaskStatus } from "../../platform/task-host.ts";
 import type { OutputStream } from "../drivers/task-driver.ts";
 import { FrameReader } from "./read-frames.ts";
 import type { HeldPosition, ReaderHold } from "./reader-hold.ts";
@@ -56,6 +57,12 @@ export class TaskOutput {
     return { stdout: stdout.totalBytes, stderr: stderr.totalBytes };
   }
 
+  /** The size of its files. */
+  get fileBytes(): number {
+    const files = Object.values(this.#streams).flatMap((stream) => stream.files());
+    return files.reduce((sum, { size }) => sum + size, 0);
+  }
+
   /** Reopens the output of a previous host for writing. */
   recover(): void {
     const { stdout, stderr } = this.#streams;
@@ -64,15 +71,17 @@ export class TaskOutput {
     stderr.close();
   }
 
-  /** Opens the output of a finished task that wrote `totalBytes`. */
-  find(totalBytes: number): void {
+  /** Opens the output of a finished task. */
+  find(task: Pick<TaskStatus, "stdoutBytes" | "stderrBytes" | "outputFileBytes">): void {
+    const totalBytes = task.stdoutBytes + task.stderrBytes;
     if (totalBytes > 0) {
       const names = listOutput(this.directory);
-      if (names.includes(TRIMMED_MARK)) this.#usualCause = "quota";
       for (const stream of Object.values(this.#streams)) {
         stream.find(names);
         stream.files()[0]?.preload();
       }
+      if (names.includes(TRIMMED_MARK)) this.#usualCause = "quota";
+      else if (this.fileBytes < (task.outputFileBytes ?? 0)) this.#usualCause = "damaged";
     }
     this.#totalBytes = totalBytes;
     this.complete();

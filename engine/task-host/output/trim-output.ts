@@ -17,12 +17,16 @@ export const isTrimmed = (directory: string): boolean => existsSync(join(directo
 export function trimOutput(directory: string, keepBytes: number): void {
   const [next, discarded] = [`${directory}.next`, `${directory}.gone`];
   rmSync(next, { recursive: true, force: true });
-  mkdirSync(next, { recursive: true, mode: 0o700 });
-  writeFileSync(join(next, TRIMMED_MARK), "");
+  markTrimmed(next);
   if (keepBytes > 0) for (const stream of STREAMS) copyEnds({ directory, next, stream, keepBytes });
   renameSync(directory, discarded);
   renameSync(next, directory);
   rmSync(discarded, { recursive: true, force: true });
+}
+
+export function markTrimmed(directory: string): void {
+  mkdirSync(directory, { recursive: true, mode: 0o700 });
+  writeFileSync(join(directory, TRIMMED_MARK), "");
 }
 
 const STREAMS: readonly OutputStream[] = ["stdout", "stderr"];

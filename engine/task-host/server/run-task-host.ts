@@ -1,6 +1,6 @@
 import { chmodSync, mkdirSync, mkdtempSync, realpathSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import type { NodeId } from "../../model/ids.ts";
 import { DEFAULT_IMAGE, type DriverChoice } from "../../model/job-spec.ts";
 import type { PlainAccess } from "../../model/node/plain-access.ts";
@@ -8,6 +8,7 @@ import { SHUTDOWN_GRACE_MILLIS_MAX } from "../../model/node/shutdown.ts";
 import type { HostLink } from "../../platform/host-link.ts";
 import type { LinkedNode } from "../../platform/leader-link.ts";
 import type { DriverStatus } from "../../platform/task-host.ts";
+import { syncDirectory } from "../../storage/small-files/sync-directory.ts";
 import { afterMillis } from "../after-millis.ts";
 import { DockerDriver } from "../drivers/docker/docker-driver.ts";
 import { DriverLadder } from "../drivers/driver-ladder.ts";
@@ -65,6 +66,7 @@ export async function runTaskHost(options: TaskHostOptions): Promise<number> {
   const directory = realpathSync(options.directory);
   const lock = lockDirectory(directory);
   if (!lock.ok) return EXIT_HELD;
+  await syncDirectory(dirname(directory));
   const journal = await Journal.open(join(directory, JOURNAL_FILE));
   if (!journal.ok) {
     console.error(journal.error.detail);

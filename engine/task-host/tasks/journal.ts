@@ -10,6 +10,7 @@ import { NOT_MEASURED } from "../../model/usage/measured-use.ts";
 import type { TaskRequest, TaskStatus } from "../../platform/task-host.ts";
 import { syncDirectory } from "../../storage/small-files/sync-directory.ts";
 import { bootId, bootMillis } from "../lease/boot-clock.ts";
+import type { InlineFiles } from "../output/durable-output.ts";
 import type { Ending } from "./task-end.ts";
 
 /** What the host must know about each accepted attempt after a crash. */
@@ -18,8 +19,14 @@ export type JournalRecord =
   | { readonly kind: "intent"; readonly request: TaskRequest; readonly at: UnixMillis }
   | StartedRecord
   /** Durable before it is reported. */
-  | { readonly kind: "exit"; readonly status: TaskStatus }
+  | ({ readonly kind: "exit" } & Finished)
   | { readonly kind: "removed"; readonly attemptId: AttemptId };
+
+type Finished = {
+  readonly status: TaskStatus;
+  /** The task's output directory, if it is small. Otherwise it was synced before this record. */
+  readonly files?: InlineFiles | undefined;
+};
 
 type StartedRecord = {
   readonly kind: "started";
@@ -55,7 +62,7 @@ export type JournalledTask =
        */
       readonly started: Omit<StartedRecord, "kind" | "attemptId"> | null;
     }
-  | { readonly kind: "finished"; readonly status: TaskStatus };
+  | ({ readonly kind: "finished" } & Finished);
 
 export type JournalError = { readonly kind: "damaged"; readonly detail: string };
 
@@ -67,6 +74,9 @@ export const JOURNAL_FILE = "tasks.journal";
  * so that the cost per record does not depend on the number of tasks.
  */
 const COMPACT_BYTES = 4 * 1024 * 1024;
+
+/** Limit on the files of all exit records, which stay in memory until their tasks are removed. */
+const INLINE_BYTES_MAX = 16 * 1024 * 1024;
 
 /** How long a deferred record waits for another one whose sync it can share. */
 const DEFER_MILLIS = 20;
@@ -89,6 +99,7 @@ export class Journal {
   /** Bytes appended since the last rewrite. */
   #addedBytes = 0;
   #rewrittenBytes = 0;
+  #inlineBytes = 0;
   #deferral: Timer | undefined;
   #deferredUntilMillis = Number.POSITIVE_INFINITY;
   #mustRewrite = true;
@@ -100,6 +111,12 @@ export class Journal {
   private constructor(path: string, tasks: Map<AttemptId, JournalledTask>) {
     this.#path = path;
     this.tasks = tasks;
+    for (const task of tasks.values()) this.#inlineBytes += inlineBytes(task);
+  }
+
+  /** Whether another exit record may contain files. */
+  get mayInline(): boolean {
+    return this.#inlineBytes < INLINE_BYTES_MAX;
   }
 
   /**
@@ -156,7 +173,10 @@ export class Journal {
   }
 
   #enqueue(record: JournalRecord): Promise<boolean> {
+    const attemptId = attemptOf(record);
+    this.#inlineBytes -= inlineBytes(this.tasks.get(attemptId));
     note(this.tasks, record);
+    this.#inlineBytes += inlineBytes(this.tasks.get(attemptId));
     const { promise: written, resolve: done } = Promise.withResolvers<boolean>();
     this.#waiting.push({ record, written, done });
     return written;
@@ -219,6 +239,16 @@ export class Journal {
   }
 }
 
+function attemptOf(record: JournalRecord): AttemptId {
+  if (record.kind === "intent") return record.request.attemptId;
+  return record.kind === "exit" ? record.status.attemptId : record.attemptId;
+}
+
+function inlineBytes(task: JournalledTask | undefined): number {
+  const files = task?.kind === "finished" ? Object.values(task.files ?? {}) : [];
+  return files.reduce((sum, { length }) => sum + length, 0);
+}
+
 function note(tasks: Map<AttemptId, JournalledTask>, record: JournalRecord): void {
   switch (record.kind) {
     case "intent": {
@@ -235,7 +265,7 @@ function note(tasks: Map<AttemptId, JournalledTask>, record: JournalRecord): voi
       break;
     }
     case "exit":
-      tasks.set(record.status.attemptId, { kind: "finished", status: record.status });
+      tasks.set(record.status.attemptId, { ...record, kind: "finished" });
       break;
     case "removed":
       tasks.delete(record.attemptId);
@@ -266,7 +296,7 @@ function completed(record: JournalRecord): JournalRecord {
 }
 
 function journalRecords(task: JournalledTask): readonly JournalRecord[] {
-  if (task.kind === "finished") return [{ kind: "exit", status: task.status }];
+  if (task.kind === "finished") return [{ ...task, kind: "exit" }];
   const { request, acceptedAt, started } = task;
   const intent = { kind: "intent", request, at: acceptedAt } as const;
   if (started === null) return [intent];

@@ -58,6 +58,13 @@ export function withoutResult(outcome: Outcome, problem: string): Outcome {
   return { ...outcome, exitCode: 1, detail };
 }
 
+/** Success promises durable output, so without it the job runs again, as after any node failure. */
+export function withUnsavedOutput(outcome: Outcome, cause: string): Outcome {
+  if (outcome.end !== "exited" || outcome.exitCode !== 0) return outcome;
+  const detail = `the command exited with 0, but its output cannot be written to disk: ${cause}`;
+  return { ...outcome, exitCode: null, end: "agent-fault", detail };
+}
+
 /** Reports the processes that were killed without deciding the outcome. */
 export function killNotes(exit: TaskExit, { end }: Outcome, spec: JobSpec): readonly string[] {
   const { oomKilled, killedProcesses = [] } = exit;

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, spyOn, test } from "bun:test";
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { err, ok, type Result } from "../../lib/result.ts";
@@ -138,6 +138,7 @@ function prepared(spec: Partial<JobSpec> = {}, world: World = {}) {
       prepare: async ({ spec: wanted }) => ok({ ...EMPTY_SANDBOX, variables: {}, spec: wanted }),
       onStarted: async () => true,
       onChange: () => undefined,
+      mayInline: () => true,
       onEnd: world.onEnd ?? (async () => undefined),
     },
   });
@@ -416,4 +417,17 @@ test("a task that fills its node's disk is terminated, and a small one is not", 
   expect(small.running.signals).toEqual([]);
   small.running.exit({});
   await small.task.ended;
+});
+
+test("S20: a command that succeeds is a node failure if its output cannot be synced", async () => {
+  // Opening it fails, as a sync does on a failing disk.
+  symlinkSync("missing", join(directory, "stderr.head"));
+  const { task, driver, running, run } = create();
+  driver.go();
+
+  running.exit({});
+  await run;
+
+  expect(task.status).toMatchObject({ end: "agent-fault", exitCode: null });
+  expect(task.status.detail).toContain("its output cannot be written to disk");
 });

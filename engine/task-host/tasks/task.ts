@@ -11,6 +11,7 @@ import { TRACE_VARIABLE, traceIdOf, traceParentOf } from "../../model/trace-ids.
 import type { TaskUsage } from "../../model/usage/local-usage.ts";
 import type { StopReason, TaskRequest, TaskStatus } from "../../platform/task-host.ts";
 import { afterAwakeMillis, afterMillis } from "../after-millis.ts";
+import { hasArtifacts } from "../artifacts/artifact-index.ts";
 import { collectArtifacts } from "../artifacts/collect-artifacts.ts";
 import { stdoutResult } from "../artifacts/stdout-result.ts";
 import { watchDisk } from "../artifacts/watch-disk.ts";
@@ -33,6 +34,7 @@ import { UPLOAD_DIRECTORY } from "../files/unpack-upload.ts";
 import { failureHint } from "../hints/failure-hint.ts";
 import type { SandboxView } from "../hints/link-hint.ts";
 import { bootMillis } from "../lease/boot-clock.ts";
+import { type InlineFiles, makeDurable } from "../output/durable-output.ts";
 import type { TaskOutput } from "../output/task-output.ts";
 import { type Began, beganNow } from "./journal.ts";
 import { withInterpreter } from "./script-command.ts";
@@ -45,6 +47,7 @@ import {
   outcomeOfFailure,
   taskOutcome,
   withoutResult,
+  withUnsavedOutput,
 } from "./task-end.ts";
 import { TaskInput } from "./task-input.ts";
 
@@ -84,8 +87,10 @@ export type TaskWorld = {
   /** Records the task's driver and start time. Returns false on a disk error. */
   readonly onStarted: (attemptId: AttemptId, driver: string, began: Began) => Promise<boolean>;
   readonly onChange: () => void;
-  /** Makes the outcome durable. It is reported only afterwards. */
-  readonly onEnd: (status: TaskStatus) => Promise<void>;
+  /** Whether the journal has space for the files of a small output. */
+  readonly mayInline: () => boolean;
+  /** Makes the outcome and the files durable. It is reported only afterwards. */
+  readonly onEnd: (status: TaskStatus, files?: InlineFiles) => Promise<void>;
 };
 
 /** A node failure, not a job failure, so the job runs elsewhere. */
@@ -410,8 +415,17 @@ export class Task {
     this.input?.close();
     this.output.complete();
     const finishedAt = this.#world.now();
-    const status = { ...this.status, ...outcome, phase: "exited", finishedAt } as const;
-    await this.#world.onEnd(status);
+    const { directory, fileBytes } = this.output;
+    const saved = await makeDurable(directory, this.#world.mayInline()).then(ok, err);
+    const status: TaskStatus = {
+      ...this.status,
+      ...(saved.ok ? outcome : withUnsavedOutput(outcome, String(saved.error))),
+      phase: "exited",
+      finishedAt,
+      outputFileBytes: fileBytes,
+      hasArtifacts: hasArtifacts(directory),
+    };
+    await this.#world.onEnd(status, saved.ok ? saved.value : undefined);
     this.#status = status;
     this.#world.onChange();
     await this.#removeUpload();

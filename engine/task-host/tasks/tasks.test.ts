@@ -1,12 +1,13 @@
 import { afterEach, beforeEach, expect, spyOn, test } from "bun:test";
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { isMissing } from "../../../tests/support/requirements.ts";
 import { err, ok } from "../../lib/result.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
-import { attemptDirectory } from "../../model/node/host-directories.ts";
+import { attemptDirectory, outputDirectory } from "../../model/node/host-directories.ts";
+import { NOTHING_RAN } from "../../model/run-facts.ts";
 import { NOT_MEASURED } from "../../model/usage/measured-use.ts";
 import type { TaskRequest, TaskStatus } from "../../platform/task-host.ts";
 import { DriverLadder } from "../drivers/driver-ladder.ts";
@@ -164,6 +165,42 @@ test.skipIf(isMissing("bubblewrap")).each([
     expect(existsSync(own)).toBe(false);
   },
 );
+
+test.skipIf(isMissing("bubblewrap"))(
+  "S20: a new host restores the small output and artifacts of a task from the journal",
+  async () => {
+    const sandbox = bubblewrapSandbox();
+    const driver = new ProcessDriver({ sandbox, cgroups: null, hostDirectory: directory });
+    const before = await opened([driver]);
+    const ended = new Promise((resolve) => {
+      before.tasks.listen(({ phase }) => phase === "exited" && resolve(null));
+    });
+    const command = ["sh", "-c", "echo printed; echo kept >a.txt"];
+    await before.tasks.start({ ...request, spec: { ...spec, command, artifacts: ["a.txt"] } });
+    await ended;
+    const output = outputDirectory(directory, request.attemptId);
+    const contents = () => readdirSync(output).map((name) => readFileSync(join(output, name)));
+    const written = contents().sort(Buffer.compare);
+    rmSync(attemptDirectory(directory, request.attemptId), { recursive: true });
+
+    (await opened()).tasks.recover();
+
+    expect(written.join()).toContain("kept");
+    expect(contents().sort(Buffer.compare)).toEqual(written);
+  },
+);
+
+test("the journal takes no more files while those of unremoved tasks fill its share", async () => {
+  const { journal } = await opened();
+  const { attemptId, fence } = request;
+  const status = { attemptId, fence, phase: "exited", ...NOTHING_RAN } as const;
+
+  await journal.append({ kind: "exit", status, files: { large: "A".repeat(16 * 1024 * 1024) } });
+  const whileKept = journal.mayInline;
+  await journal.append({ kind: "removed", attemptId });
+
+  expect([whileKept, journal.mayInline]).toEqual([false, true]);
+});
 
 test("an attempt about to start when its host died ends, even without Docker", async () => {
   const { tasks, journal } = await opened([absentDocker]);

@@ -32,6 +32,7 @@ import { SecretFiles } from "../files/secret-files.ts";
 import { bootMillis } from "../lease/boot-clock.ts";
 import type { LeaseFile } from "../lease/lease-file.ts";
 import { LeaseGuard } from "../lease/lease-guard.ts";
+import { type InlineFiles, restoreFiles } from "../output/durable-output.ts";
 import type { OutputRetention } from "../output/output-retention.ts";
 import { ReaderHold } from "../output/reader-hold.ts";
 import { TaskOutput } from "../output/task-output.ts";
@@ -263,7 +264,7 @@ export class Tasks {
     if (entry === undefined) return null;
     if (entry.kind === "live") return entry.task.output;
     const output = new TaskOutput(this.#outputOf(attemptId), { keepBytes: 0 });
-    output.find(entry.status.stdoutBytes + entry.status.stderrBytes);
+    output.find(entry.status);
     return output;
   }
 
@@ -282,6 +283,7 @@ export class Tasks {
     for (const [attemptId, known] of journal.tasks) {
       if (driverOf(known) === "docker") ladder.expectDocker();
       if (known.kind === "finished") {
+        if (known.files !== undefined) restoreFiles(this.#outputOf(attemptId), known.files);
         this.#entries.set(attemptId, known);
         finished.push(this.#outputOf(attemptId));
       } else this.#adopt(known);
@@ -358,7 +360,8 @@ export class Tasks {
         return journal.appendDeferred(record, millis);
       },
       onChange: () => this.#emit(task().status),
-      onEnd: (status) => this.#onEnd(status),
+      mayInline: () => journal.mayInline,
+      onEnd: (status, files) => this.#onEnd(status, files),
     };
   }
 
@@ -382,10 +385,10 @@ export class Tasks {
     });
   }
 
-  async #onEnd(status: TaskStatus): Promise<void> {
+  async #onEnd(status: TaskStatus, files?: InlineFiles): Promise<void> {
     this.#secrets.remove(status.attemptId);
     const { journal } = this.#options;
-    const record = { kind: "exit", status } as const;
+    const record = { kind: "exit", status, files } as const;
     const recording = journal.appendDeferred(record, EXIT_BATCH_MILLIS);
     this.#waiting.releaseDue();
     if (!(this.hasWaitingStarts && this.isElement(status.attemptId))) journal.expedite(recording);

@@ -183,7 +183,12 @@ export interface TaskStatus {
   snapshotDone: boolean;
   cpuTimeMillis?: number | undefined;
   throttledMillis?: number | undefined;
-  imageDigest?: string | undefined;
+  imageDigest?:
+    | string
+    | undefined;
+  /** What a finished task left on disk: the size of its output files, and an index of artifacts. */
+  outputFileBytes?: number | undefined;
+  hasArtifacts?: boolean | undefined;
 }
 
 export interface RenewLeaseRequest {
@@ -1767,6 +1772,8 @@ function createBaseTaskStatus(): TaskStatus {
     cpuTimeMillis: undefined,
     throttledMillis: undefined,
     imageDigest: undefined,
+    outputFileBytes: undefined,
+    hasArtifacts: undefined,
   };
 }
 
@@ -1825,6 +1832,12 @@ export const TaskStatus: MessageFns<TaskStatus> = {
     }
     if (message.imageDigest !== undefined) {
       writer.uint32(978).string(message.imageDigest);
+    }
+    if (message.outputFileBytes !== undefined) {
+      writer.uint32(1040).uint64(message.outputFileBytes);
+    }
+    if (message.hasArtifacts !== undefined) {
+      writer.uint32(1048).bool(message.hasArtifacts);
     }
     return writer;
   },
@@ -1986,6 +1999,22 @@ export const TaskStatus: MessageFns<TaskStatus> = {
             message.imageDigest = reader.string();
             continue;
           }
+          case 130: {
+            if (tag !== 1040) {
+              break;
+            }
+
+            message.outputFileBytes = longToNumber(reader.uint64());
+            continue;
+          }
+          case 131: {
+            if (tag !== 1048) {
+              break;
+            }
+
+            message.hasArtifacts = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2021,6 +2050,8 @@ export const TaskStatus: MessageFns<TaskStatus> = {
     message.cpuTimeMillis = object.cpuTimeMillis ?? undefined;
     message.throttledMillis = object.throttledMillis ?? undefined;
     message.imageDigest = object.imageDigest ?? undefined;
+    message.outputFileBytes = object.outputFileBytes ?? undefined;
+    message.hasArtifacts = object.hasArtifacts ?? undefined;
     return message;
   },
 };
