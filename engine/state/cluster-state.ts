@@ -76,6 +76,8 @@ export type Job = {
   readonly approval?: Approval | undefined;
   /** Why its run of a schedule started. Absent below `V1_LEVEL`, and for array elements. */
   readonly runCause?: RunCause | undefined;
+  /** Its run has other parameter values than the schedule. Absent below `NEEDS_LEVEL`. */
+  readonly hasOwnValues?: boolean | undefined;
 };
 
 /** The fields that a job has after its first assignment, or once it has finished. */

@@ -47,6 +47,7 @@ import { SET_QUOTA } from "./quotas/set-quota.ts";
 import { SET_RESOURCE } from "./resources/set-resource.ts";
 import { ADVANCE_BACKFILL } from "./schedules/advance-backfill.ts";
 import { BACKFILL_STEPS } from "./schedules/backfill-steps.ts";
+import { CANCEL_WAITING_RUN } from "./schedules/cancel-waiting-run.ts";
 import { CANCEL_BACKFILL, START_BACKFILL } from "./schedules/change-backfill.ts";
 import { PAUSE_SCHEDULE, REMOVE_SCHEDULE } from "./schedules/change-schedule.ts";
 import { FIRE_SCHEDULE } from "./schedules/fire-schedule.ts";
@@ -98,6 +99,7 @@ export const COMMANDS = {
   advanceBackfill: ADVANCE_BACKFILL,
   backfillSteps: BACKFILL_STEPS,
   cancelBackfill: CANCEL_BACKFILL,
+  cancelWaitingRun: CANCEL_WAITING_RUN,
   reviewAlerts: REVIEW_ALERTS,
 
   putTemplate: PUT_TEMPLATE,

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
@@ -19,8 +20,8 @@ import { renderJobs } from "./schedule-parameters.ts";
 type Request = { readonly schedule: Schedule; readonly given: Readonly<Record<string, string>> };
 
 /**
- * The jobs of a run with its own parameter values; undefined if none are given. Values change what
- * runs under the owner's name, so they need the same permission as changing the schedule, and the
+ * The jobs of a run with its own parameter values; undefined if all are the defaults. Values change
+ * what runs under the owner's name, so they need the same permission as changing the schedule, and the
  * jobs get no right that either the schedule or the caller lacks.
  */
 export async function jobsWithValues(
@@ -34,16 +35,14 @@ export async function jobsWithValues(
     const message = `schedule ${name} belongs to ${ownerName(schedule)}: only its owner or an administrator can set parameters`;
     return failWith("forbidden", message, "omit -p to use the defaults");
   }
-  if (source === "") {
-    const hint = "declare them next to jobs: nl help schedules";
-    return failWith("invalid_argument", `schedule ${name} has no parameters`, hint);
-  }
+  if (source === "") return err(noParameters(name));
   const rendered = await renderJobs({ name, source }, given);
   if (!rendered.ok) return rendered;
+  if (await hasDefaults(schedule, rendered.value.jobs)) return ok(undefined);
   const admitted = admitJobs(context, { name, jobs: rendered.value.jobs });
   if (!admitted.ok) return admitted;
   const jobs = admitted.value;
-  const rejection = rejectSize(name, jobs) ?? rejectNewUpload(schedule, jobs);
+  const rejection = rejectJobs(schedule, jobs);
   if (rejection !== null) return err(rejection);
   const secrets = jobs.flatMap((job) => job.secrets);
   const author = { state: context.replica.view, principal };
@@ -52,6 +51,22 @@ export async function jobsWithValues(
   const isRestricted = !isAdmin(caller) || schedule.jobs.some(({ spec }) => isRestrictedSpec(spec));
   return ok(isRestricted ? jobs.map((job) => ({ ...job, spec: restrictSpec(job.spec) })) : jobs);
 }
+
+const noParameters = (name: string): NlError =>
+  nlError(
+    "invalid_argument",
+    `schedule ${name} has no parameters`,
+    "declare them next to jobs: nl help schedules",
+  );
+
+/** A value can equal its default without being spelled like it, so the jobs are compared. */
+async function hasDefaults({ id: name, source }: Schedule, jobs: unknown): Promise<boolean> {
+  const regular = await renderJobs({ name, source }, {});
+  return regular.ok && isDeepStrictEqual(regular.value.jobs, jobs);
+}
+
+const rejectJobs = (schedule: Schedule, jobs: readonly ScheduledJob[]): NlError | null =>
+  rejectSize(schedule.id, jobs) ?? rejectNewUpload(schedule, jobs);
 
 function rejectSize(name: string, jobs: readonly ScheduledJob[]): NlError | null {
   const bytes = jobs.reduce((sum, { spec }) => sum + spec.length, 0);

@@ -6,8 +6,9 @@ import { isIdle } from "../../state/schedules/overlap.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { firingIds } from "../../state/schedules/start-run.ts";
 import type { Leadership } from "../leadership.ts";
-import { neededTimes, nextReview } from "./needed-times.ts";
+import { neededTimes } from "./needed-times.ts";
 import { type NextFiring, nextFiring } from "./next-firing.ts";
+import { WaitingRuns } from "./waiting-runs.ts";
 
 /** Wall clocks can be set, so no timer is trusted for longer than this. */
 const POLL_MILLIS_MAX = 5_000;
@@ -21,59 +22,53 @@ const RETRY_MILLIS = 500;
 export class FireSchedules {
   readonly #leadership: Leadership;
   readonly #proposed = new Set<string>();
-  #cancelPoll: (() => void) | null = null;
-  /** Whether a firing is waiting for earlier jobs to finish. */
-  #isWaiting = false;
-  /** Whether a firing is waiting for the runs of other schedules. */
-  #isBlocked = false;
+  /** Cancels the next check of each schedule. */
+  readonly #timers = new Map<string, () => void>();
+  readonly #waiting = new WaitingRuns();
 
   constructor(leadership: Leadership) {
     this.#leadership = leadership;
   }
 
   start(): void {
-    this.#check();
+    const { view } = this.#leadership.options.replica;
+    for (const name of view.records(SCHEDULE).keys()) this.#checkIn(name, 0);
   }
 
   onFacts(facts: readonly Fact[]): void {
-    const { jobs } = this.#leadership.options.replica.view;
-    const isConcerned = facts.some(
-      (fact) =>
-        changesPause(fact) ||
-        (fact.kind === "record-changed" && fact.recordKind === SCHEDULE.name) ||
-        (this.#isBlocked && fact.kind === "job-changed" && jobs.get(fact.jobId)?.scheduled) ||
-        (this.#isWaiting && (fact.kind === "job-changed" || fact.kind === "job-removed")),
+    const { view } = this.#leadership.options.replica;
+    for (const name of this.#waiting.concerned(view, facts)) this.#checkIn(name, 0);
+    if (facts.some(changesPause)) this.start();
+  }
+
+  #checkIn(name: string, millis: number): void {
+    this.#timers.get(name)?.();
+    this.#timers.set(
+      name,
+      this.#leadership.after(millis, () => this.#check(name)),
     );
-    if (isConcerned) this.#scheduleIn(0);
   }
 
-  #scheduleIn(millis: number): void {
-    this.#cancelPoll?.();
-    this.#cancelPoll = this.#leadership.after(millis, () => this.#check());
-  }
-
-  #check(): void {
+  #check(name: string): void {
     const { replica } = this.#leadership.options;
-    const schedules = replica.view.records(SCHEDULE);
-    // The next fact about a schedule or the pause restarts the timer.
-    if (schedules.size === 0 || currentPause(replica.view) !== undefined) return;
-    if (replica.status().strayClocks.length > 0) {
-      this.#scheduleIn(RETRY_MILLIS);
-      return;
-    }
+    const schedule = replica.view.records(SCHEDULE).get(name);
+    this.#timers.delete(name);
+    // The end of the pause checks every schedule again.
+    if (currentPause(replica.view) !== undefined) return;
+    if (schedule === undefined) this.#waiting.forget(name);
+    else if (replica.status().strayClocks.length > 0) this.#checkIn(name, RETRY_MILLIS);
+    else if (!this.#proposed.has(name)) this.#advance(schedule);
+  }
+
+  #advance(schedule: Schedule): void {
+    const { replica, clock } = this.#leadership.options;
     const now = replica.clockTime();
-    let millis = POLL_MILLIS_MAX;
-    this.#isWaiting = false;
-    this.#isBlocked = false;
-    for (const schedule of schedules.values()) {
-      this.#isWaiting ||= schedule.waiting.length > 0;
-      this.#isBlocked ||= schedule.blocked !== undefined;
-      if (this.#proposed.has(schedule.id)) continue;
-      const next = this.#next(schedule, now);
-      if (next.kind === "fire") this.#fire(schedule, next);
-      else if (next.until !== null) millis = Math.min(millis, next.until - now);
-    }
-    this.#scheduleIn(millis);
+    const next = this.#next(schedule, now);
+    // The polls of all schedules coincide, so that an idle leader wakes up rarely.
+    const pollMillis = POLL_MILLIS_MAX - (clock.monotonicMillis() % POLL_MILLIS_MAX);
+    if (next.kind === "fire") this.#fire(schedule, next);
+    else if (next.until === null) this.#checkIn(schedule.id, pollMillis);
+    else this.#checkIn(schedule.id, Math.min(pollMillis, next.until - now));
   }
 
   #next(schedule: Schedule, now: UnixMillis): NextFiring {
@@ -82,7 +77,8 @@ export class FireSchedules {
     const ownSince = view.records(SCHEDULE_HEALTH).get(schedule.id)?.watchedSince;
     const resumedAt = pausesOf(view).at(-1)?.endedAt;
     const watchedSince = resumedAt && resumedAt > (ownSince ?? 0) ? resumedAt : ownSince;
-    return nextReview(view, schedule) ?? nextFiring({ ...schedule, watchedSince }, now, mayDequeue);
+    const review = this.#waiting.nextReview(view, schedule);
+    return review ?? nextFiring({ ...schedule, watchedSince }, now, mayDequeue);
   }
 
   #fire(schedule: Schedule, next: Extract<NextFiring, { kind: "fire" }>): void {
@@ -96,7 +92,7 @@ export class FireSchedules {
     const chosen = { ...instant, jobIds, flowId, needs, mayChangeAny: false };
     this.#leadership.propose({ kind: "fire-schedule", name, revision, ...chosen }, (proposed) => {
       this.#proposed.delete(name);
-      if (!this.#leadership.hasEnded) this.#scheduleIn(proposed.ok ? 0 : RETRY_MILLIS);
+      if (!this.#leadership.hasEnded) this.#checkIn(name, proposed.ok ? 0 : RETRY_MILLIS);
     });
   }
 }

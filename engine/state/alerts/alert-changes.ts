@@ -1,5 +1,6 @@
 import { formatDuration } from "../../lib/format-duration.ts";
 import { utcTime } from "../../lib/local-time.ts";
+import { NEEDS_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Alert, AlertEvent, AlertKind } from "../../model/schedule.ts";
 import { activeMillis } from "../cluster/pause.ts";
@@ -43,11 +44,12 @@ export function alertChanges(watched: Watched): readonly AlertEvent[] {
 const RULES: readonly (readonly [AlertKind, (watched: Watched) => string | null])[] = [
   ["no_success_for", noSuccess],
   ["running_for", runningLong],
+  ["stuck", blockedForLong],
 ];
 
 /** Why an active alert ends, or null if it continues. */
 function resolution(watched: Watched, { kind, since }: Alert): string | null {
-  const { view, schedule } = watched;
+  const { schedule } = watched;
   if (kind === "running_for") {
     if (runningLong(watched) !== null) return null;
     return "no run exceeds running_for any more";
@@ -56,10 +58,26 @@ function resolution(watched: Watched, { kind, since }: Alert): string | null {
   // A success ends it in `noteJobEnd`: times cannot order a success and a failure in one entry.
   if (kind === "failing") return schedule.alertFailing ? null : "the schedule was changed";
   if (kind === "no_success_for") return noSuccessResolution(watched, since);
-  const hasStarted = scheduleJobs(view, schedule).some(
-    (job) => (lastStartOf(view, job) ?? 0) >= since,
-  );
-  return hasStarted ? "a run started" : null;
+  return missResolution(watched, { kind, since });
+}
+
+function missResolution(watched: Watched, { kind, since }: Omit<Alert, "detail">): string | null {
+  const { view, schedule } = watched;
+  if (kind === "stuck" && blockedForLong(watched) !== null) return null;
+  const jobs = scheduleJobs(view, schedule);
+  if (jobs.some((job) => (lastStartOf(view, job) ?? 0) >= since)) return "a run started";
+  // A run that waited for its needs can end without ever having jobs.
+  const mayEndUnstarted = kind === "stuck" && schedule.needs && view.featureLevel >= NEEDS_LEVEL;
+  const isIdle = schedule.waiting.length === 0 && jobs.every(isJobFinished);
+  return mayEndUnstarted && isIdle ? "no run is waiting any more" : null;
+}
+
+function blockedForLong({ view, schedule }: Watched): string | null {
+  if (view.featureLevel < NEEDS_LEVEL || schedule.paused) return null;
+  const run = schedule.blocked?.find(({ reported }) => reported !== "");
+  if (run === undefined) return null;
+  const remedy = `to release or cancel it, see: nl explain ${schedule.id}`;
+  return `the run of ${utcTime(run.at)} is waiting for ${run.reported}; ${remedy}`;
 }
 
 function noSuccessResolution(watched: Watched, since: UnixMillis): string | null {

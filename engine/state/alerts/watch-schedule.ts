@@ -8,6 +8,7 @@ import { flowById } from "../flows/flow.ts";
 import { flowState } from "../flows/flow-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import type { FireSchedule } from "../schedules/fire-schedule.ts";
+import { hasOwnValues } from "../schedules/needed-run.ts";
 import { runsAt } from "../schedules/runs.ts";
 import { type Firing, SCHEDULE, type Schedule } from "../schedules/schedule.ts";
 import type { ScheduleLink } from "../schedules/schedule-link.ts";
@@ -61,6 +62,7 @@ export function noteJobEnd(applying: Applying, job: Job): boolean {
 
 function noteLatestResult(applying: Applying, run: ScheduleLink, hasSucceeded: boolean): void {
   if (applying.state.featureLevel < V1_LEVEL) return;
+  if (hasOwnValues(applying.state, { ...run, id: run.schedule }, run.at)) return;
   const health = healthOf(applying.state, run.schedule, applying.at);
   if (hasSucceeded ? run.at > (health.succeededFor ?? 0) : run.at === health.succeededFor) {
     applying.put(SCHEDULE_HEALTH, { ...health, succeededFor: hasSucceeded ? run.at : undefined });
@@ -109,6 +111,7 @@ function missedTimes(
   return { kind: "missed", count: missedCount, detail };
 }
 
+/** From `NEEDS_LEVEL` on, the review of the alerts has already reported it. */
 function unmetNeed({ blocked }: Schedule, { instant }: FireSchedule): Miss | null {
   const run = blocked?.find(({ at }) => at === instant);
   if (run === undefined) return null;

@@ -1,5 +1,5 @@
 import type { Approval } from "../../model/approval.ts";
-import { STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { NEEDS_LEVEL, STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { RunCause } from "../../model/triggers/triggers.ts";
 import { APPROVAL_FIELD } from "../approvals/approval-field.ts";
@@ -86,6 +86,7 @@ type JobFields = {
   readonly item?: string | undefined;
   readonly approval?: Approval | undefined;
   readonly runCause?: RunCause | undefined;
+  readonly hasOwnValues?: boolean | undefined;
 };
 
 export type AttemptFields = {
@@ -103,6 +104,7 @@ export const JOB_FIELDS = new LaterFields<JobFields>({
   item: omittable(STORE_LEVEL, text()),
   approval: APPROVAL_FIELD,
   runCause: omittable(V1_LEVEL, word<RunCause>()),
+  hasOwnValues: omittable(NEEDS_LEVEL, flag()),
 });
 
 export const ATTEMPT_FIELDS = new LaterFields<AttemptFields>({

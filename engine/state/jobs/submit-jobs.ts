@@ -172,13 +172,15 @@ function addJob(applying: Applying, submitted: SubmittedJob, links: JobLinks | n
 function runFields(
   { run, state }: Applying,
   { jobId, rerunOf }: SubmittedJob,
-): Pick<StoredJob, "scheduled" | "runCause"> {
+): Pick<StoredJob, "scheduled" | "runCause" | "hasOwnValues"> {
   const earlier = rerunOf === undefined ? undefined : state.jobs.get(rerunOf);
   const runCause = run?.cause ?? earlier?.runCause;
-  if (run === null) return { scheduled: earlier?.scheduled ?? null, ...(runCause && { runCause }) };
-  const { cause: _, ...link } = run;
+  const hasOwnValues = run?.hasOwnValues ?? earlier?.hasOwnValues;
+  const origin = { ...(runCause && { runCause }), ...(hasOwnValues && { hasOwnValues }) };
+  if (run === null) return { scheduled: earlier?.scheduled ?? null, ...origin };
+  const { cause: _, hasOwnValues: __, ...link } = run;
   const step = earlier?.scheduled?.step ?? jobId;
-  return { scheduled: { ...link, step }, ...(runCause && { runCause }) };
+  return { scheduled: { ...link, step }, ...origin };
 }
 
 /** Applies the concurrency policy, then unblocks the job if nothing blocks it. */

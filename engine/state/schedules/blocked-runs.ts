@@ -1,9 +1,10 @@
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView } from "../cluster-state.ts";
+import { neededRun } from "./needed-run.ts";
 import { needsStatus } from "./needs-status.ts";
 import { recorded } from "./recent-firings.ts";
-import { type BlockedRun, type NeededTime, SCHEDULE, type Schedule } from "./schedule.ts";
+import type { BlockedRun, Schedule } from "./schedule.ts";
 
 export const BLOCKED_MAX = 100;
 
@@ -13,7 +14,7 @@ export function blockRun(
   schedule: Schedule,
   { at, needs }: Pick<BlockedRun, "at" | "needs">,
 ): Schedule {
-  const run = { at, since, needs: needs.map((one) => latestRun(state, one, at)), reported: "" };
+  const run = { at, since, needs: needs.map((one) => neededRun(state, one, at)), reported: "" };
   const blocked = [...(schedule.blocked ?? []), run];
   const detail = needs.map((one) => one.schedule).join(", ");
   const firing = { instant: at, outcome: "waiting", jobIds: [], detail } as const;
@@ -48,16 +49,3 @@ export function unblocked(schedule: Schedule, instant: UnixMillis): Schedule {
 
 const skipped = (schedule: Schedule, instant: UnixMillis, detail: string): Schedule =>
   recorded(unblocked(schedule, instant), { instant, outcome: "skipped", jobIds: [], detail });
-
-/** The leader found the latest scheduled time. A run with another cause may be more recent. */
-function latestRun(view: ClusterView, time: NeededTime, until: UnixMillis): NeededTime {
-  const needed = view.records(SCHEDULE).get(time.schedule);
-  if (needed === undefined) return time;
-  const started = needed.history.filter(({ outcome }) => outcome === "started");
-  const stored = view.scheduledJobs(needed).byTime.keys();
-  let latest = time;
-  for (const at of [...started.map(({ instant }) => instant), ...needed.waiting, ...stored]) {
-    if (at <= until && at > (latest.at ?? 0)) latest = { ...time, at, isExcepted: false };
-  }
-  return latest;
-}

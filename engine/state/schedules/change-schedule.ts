@@ -38,7 +38,7 @@ export const PAUSE_SCHEDULE: LogCommand<PauseSchedule, "pauseSchedule"> = {
 
 /** Jobs that the schedule already submitted continue. */
 function applyRemoveSchedule(applying: Applying, command: RemoveSchedule): Outcome {
-  return change(applying, command, (schedule) => {
+  return changeSchedule(applying, command, (schedule) => {
     const by = dependents(applying.state, schedule)[0]?.id;
     if (by !== undefined) {
       return { kind: "refused", rejection: { kind: "schedule-needed", name: command.name, by } };
@@ -52,7 +52,7 @@ function applyRemoveSchedule(applying: Applying, command: RemoveSchedule): Outco
 
 /** The new revision invalidates firings already planned, so nothing starts after a pause. */
 function applyPauseSchedule(applying: Applying, command: PauseSchedule): Outcome {
-  return change(applying, command, (schedule) => {
+  return changeSchedule(applying, command, (schedule) => {
     const { paused } = command;
     if (schedule.paused === paused) return applying.done(true);
     applying.put(SCHEDULE, { ...schedule, paused, revision: applying.index });
@@ -61,9 +61,10 @@ function applyPauseSchedule(applying: Applying, command: PauseSchedule): Outcome
   });
 }
 
-function change(
+/** Calls `work` if the schedule exists and the caller may change it. */
+export function changeSchedule(
   { state, principal }: Applying,
-  command: RemoveSchedule | PauseSchedule,
+  command: Pick<RemoveSchedule, "name" | "mayChangeAny">,
   work: (schedule: Schedule) => Outcome,
 ): Outcome {
   const { name } = command;

@@ -1,4 +1,4 @@
-import { ACCESS_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { ACCESS_LEVEL, NEEDS_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
 import type { Overlap } from "../../model/schedule.ts";
 import type { RunCause } from "../../model/triggers/triggers.ts";
@@ -11,10 +11,10 @@ import { applyCancelJob } from "../jobs/cancel-job.ts";
 import { type LogCommand, summarize } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
 import { blockedRun, blockRun, unblocked, withheldRun } from "./blocked-runs.ts";
-import { needsReview } from "./needs-status.ts";
+import { needsReview, needsStatus } from "./needs-status.ts";
 import { activeJobs, isLive } from "./overlap.ts";
 import { scheduledToWire } from "./put-schedule.ts";
-import { recorded, withStartedRun } from "./recent-firings.ts";
+import { recorded, withOwnValues, withStartedRun } from "./recent-firings.ts";
 import { runsAt } from "./runs.ts";
 import {
   type Firing,
@@ -137,7 +137,7 @@ function mayContinue({ state }: Applying, schedule: Schedule, request: FireReque
   const { cause, instant } = request.command;
   if (cause === "waiting") return instant === schedule.waiting[0] && request.running.length === 0;
   const run = blockedRun(schedule, instant);
-  return run !== undefined && needsReview(state, schedule, run);
+  return run !== undefined && needsReview(run, needsStatus(state, schedule, run));
 }
 
 function rejectRun(
@@ -236,13 +236,18 @@ function replace(applying: Applying, schedule: Schedule, request: FireRequest): 
 
 function start(applying: Applying, schedule: Schedule, command: FireSchedule): Schedule {
   const { instant, flowId, jobIds, jobs } = command;
+  const hasOwnValues = jobs !== undefined && applying.state.featureLevel >= NEEDS_LEVEL;
   const rejection = startRun(applying, {
     definition: schedule,
     cause: runCause(schedule, command),
     key: { at: instant, runId: flowId, jobIds },
     parameters: { jobs },
+    hasOwnValues,
   });
-  if (rejection === null) return withStartedRun(schedule, instant, jobIds);
+  if (rejection === null) {
+    const started = withStartedRun(schedule, instant, jobIds);
+    return hasOwnValues ? withOwnValues(started, instant) : started;
+  }
   return recorded(schedule, { instant, outcome: "refused", jobIds: [], detail: rejection.detail });
 }
 

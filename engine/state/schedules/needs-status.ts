@@ -1,9 +1,11 @@
 import { utcTime } from "../../lib/local-time.ts";
+import { NEEDS_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
 import { pausedMillis } from "../cluster/pause.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { hasSucceeded } from "./advance-backfill.ts";
+import { neededRun } from "./needed-run.ts";
 import { HISTORY_MAX } from "./recent-firings.ts";
 import { runsAt } from "./runs.ts";
 import {
@@ -18,8 +20,13 @@ import { UNSTARTED_RUN } from "./unstarted-run.ts";
 /** The first of these that applies to any needed run applies to the run that waits. */
 const KINDS = ["skipped", "stuck", "waiting", "ready"] as const;
 
-/** `detail` is what the run waits for, or why it is skipped. */
-type NeedsStatus = { readonly kind: (typeof KINDS)[number]; readonly detail: string };
+type NeedsStatus = {
+  readonly kind: (typeof KINDS)[number];
+  /** What the run waits for, or why it is skipped. */
+  readonly detail: string;
+  /** The needed run that `detail` is about. */
+  readonly needed?: NeededTime;
+};
 
 const READY: NeedsStatus = { kind: "ready", detail: "" };
 
@@ -29,18 +36,18 @@ export function needsStatus(view: ClusterView, schedule: Schedule, run: BlockedR
   if (hasSucceeded(view, schedule, run.at)) return READY;
   const [status = READY] = run.needs
     .filter((needed) => schedule.needs?.includes(needed.schedule))
-    .map((needed) => neededStatus(view, schedule, needed))
+    // A backfill can add a run between the one that was found and the time of this one.
+    .map((needed) => (view.featureLevel < NEEDS_LEVEL ? needed : neededRun(view, needed, run.at)))
+    .map((needed): NeedsStatus => ({ ...neededStatus(view, schedule, needed), needed }))
     .sort((a, b) => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind));
   const isOverdue = status.kind === "waiting" && schedule.lastAt > run.since;
   const wasPaused = isOverdue && pausedMillis(view, run.since, schedule.lastAt) > 0;
   return isOverdue && !wasPaused ? { ...status, kind: "stuck" } : status;
 }
 
-/** Whether the run must be started, skipped or reported now. */
-export function needsReview(view: ClusterView, schedule: Schedule, run: BlockedRun): boolean {
-  const { kind, detail } = needsStatus(view, schedule, run);
-  return kind === "stuck" ? detail !== run.reported : kind !== "waiting";
-}
+/** Whether a run with this status must be started, skipped or reported now. */
+export const needsReview = (run: BlockedRun, { kind, detail }: NeedsStatus): boolean =>
+  kind === "stuck" ? detail !== run.reported : kind !== "waiting";
 
 function neededStatus(view: ClusterView, dependent: Schedule, time: NeededTime): NeedsStatus {
   const { schedule: name, at } = time;

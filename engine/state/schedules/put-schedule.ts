@@ -109,11 +109,10 @@ function createdIndexOf({ state, index, principal }: Applying, id: string): Inde
     return state.featureLevel < PIPELINES_LEVEL ? (0 as Index) : index;
   }
   const isOwn = (createdIndex: Index): boolean => {
-    const { byTime } = state.scheduledJobs({ id, createdIndex });
-    const latest = byTime.keys().reduce((a, b) => Math.max(a, b) as UnixMillis);
-    return [...(byTime.get(latest) ?? [])].some(
-      (jobId) => state.jobs.get(jobId)?.principal === principal,
-    );
+    const { byTime, times } = state.scheduledJobs({ id, createdIndex });
+    const latest = times.before(Number.POSITIVE_INFINITY);
+    const jobIds = [...((latest && byTime.get(latest)) || [])];
+    return jobIds.some((jobId) => state.jobs.get(jobId)?.principal === principal);
   };
   const earlier = state.relations.scheduled.createdIndexes(id);
   return earlier.find((one) => one !== TRIAL_RUN_INDEX && isOwn(one)) ?? index;

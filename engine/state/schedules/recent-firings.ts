@@ -21,3 +21,12 @@ export function withStartedRun(
   const running = [...schedule.running, ...jobIds].slice(-RUNNING_MAX);
   return recorded({ ...schedule, running }, { instant, outcome: "started", jobIds, detail: "" });
 }
+
+/** Marks a recent firing as one with its own parameter values. The mark outlives its jobs. */
+export function withOwnValues(schedule: Schedule, instant: UnixMillis): Schedule {
+  const isRecent = (at: UnixMillis): boolean => schedule.history.some((one) => one.instant === at);
+  return {
+    ...schedule,
+    withOwnValues: [...(schedule.withOwnValues ?? []), instant].filter(isRecent),
+  };
+}

@@ -56,6 +56,8 @@ export const SCHEDULE_REJECTIONS = {
       `schedule ${run.name} cannot start: ${run.detail}`,
       "send the delivery again when that is resolved",
     ),
+  "run-not-waiting": ({ name }: Named) =>
+    nlError("wrong_state", `this run of ${name} is not waiting`, `nl schedule history ${name}`),
   "too-many-schedules": limitReached("schedules", "remove a schedule first: nl schedule rm NAME"),
   /** The schedule changed after the leader planned this firing, or it was already decided. */
   "firing-outdated": ({ name }: Named) =>

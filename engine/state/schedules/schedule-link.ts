@@ -19,8 +19,8 @@ type RunLink = {
   readonly jobCount: number;
 };
 
-/** The cause is stored in a field of its own, because the encoding of the link is released. */
-export type StartingRun = RunLink & { readonly cause?: RunCause };
+/** The additions are stored in fields of their own, because the encoding of the link is released. */
+export type StartingRun = RunLink & { readonly cause?: RunCause; readonly hasOwnValues?: boolean };
 
 export type FlowRun = Omit<RunLink, "jobCount">;
 

@@ -1,4 +1,4 @@
-import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { NEEDS_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
 import type { AlertRules, Overlap, Timing, When } from "../../model/schedule.ts";
 import type { Triggers, Webhook } from "../../model/triggers/triggers.ts";
@@ -100,6 +100,8 @@ export type Schedule = ScheduleSpec &
     readonly running: readonly JobId[];
     /** The most recent firings, oldest first. Older ones are in its jobs and in `UNSTARTED_RUN`. */
     readonly history: readonly Firing[];
+    /** Those times of `history` whose runs had their own parameter values. */
+    readonly withOwnValues?: readonly UnixMillis[] | undefined;
     /** Links it to its jobs: the index of its first creation, or 0 below `PIPELINES_LEVEL`. */
     readonly createdIndex: Index;
   };
@@ -191,5 +193,6 @@ export const SCHEDULE = recordKind<Schedule>({
     blocked: omittable(V1_LEVEL, list(BLOCKED_RUN)),
     inheritsTimes: omittable(V1_LEVEL, flag()),
     webhook: omittable(V1_LEVEL, group<Webhook>({ verify: word(), secret: word() })),
+    withOwnValues: omittable(NEEDS_LEVEL, list(at)),
   },
 });

@@ -1,17 +1,30 @@
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
 import type { Job } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
+import { SortedChunks } from "../store/sorted-chunks.ts";
 import type { Schedule } from "./schedule.ts";
 
 /** The stored jobs of one schedule, without array elements. Each set is in submission order. */
 export type JobsOfSchedule = {
   readonly byTime: ReadonlyMap<UnixMillis, ReadonlySet<JobId>>;
+  /** The keys of `byTime`, in order. */
+  readonly times: Pick<SortedChunks<UnixMillis, number>, "before">;
   readonly unfinished: ReadonlySet<JobId>;
 };
 
-type Entry = { readonly byTime: Map<UnixMillis, Set<JobId>>; readonly unfinished: Set<JobId> };
+type Entry = {
+  readonly byTime: Map<UnixMillis, Set<JobId>>;
+  readonly times: SortedChunks<UnixMillis, number>;
+  readonly unfinished: Set<JobId>;
+};
 
-const NONE: JobsOfSchedule = { byTime: new Map(), unfinished: new Set() };
+const createEntry = (): Entry => ({
+  byTime: new Map(),
+  times: new SortedChunks((a, b) => a - b),
+  unfinished: new Set(),
+});
+
+const NONE: JobsOfSchedule = createEntry();
 
 /**
  * An index of jobs by schedule and scheduled time. Derived from the jobs and not stored, so it
@@ -36,8 +49,9 @@ export class ScheduledJobs {
     if (scheduled === null || links?.array) return;
     const { schedule, createdIndex, at } = scheduled;
     const named = this.#entries.get(schedule) ?? new Map<Index, Entry>();
-    const entry: Entry = named.get(createdIndex) ?? { byTime: new Map(), unfinished: new Set() };
+    const entry = named.get(createdIndex) ?? createEntry();
     this.#entries.set(schedule, named.set(createdIndex, entry));
+    if (!entry.byTime.has(at)) entry.times.insert(at);
     entry.byTime.set(at, (entry.byTime.get(at) ?? new Set<JobId>()).add(id));
     if (isJobFinished(job)) entry.unfinished.delete(id);
     else entry.unfinished.add(id);
@@ -47,9 +61,11 @@ export class ScheduledJobs {
     if (scheduled === null) return;
     const { schedule, createdIndex, at } = scheduled;
     const named = this.#entries.get(schedule);
-    const byTime = named?.get(createdIndex)?.byTime;
+    const { byTime, times } = named?.get(createdIndex) ?? {};
     const ids = byTime?.get(at);
-    if (ids?.delete(id) && ids.size === 0) byTime?.delete(at);
+    if (!ids?.delete(id) || ids.size > 0) return;
+    byTime?.delete(at);
+    times?.remove(at);
     if (byTime?.size === 0) named?.delete(createdIndex);
     if (named?.size === 0) this.#entries.delete(schedule);
   }

@@ -26,6 +26,8 @@ type NewRun = {
   };
   /** The jobs with this run's own values. By default, those of the definition. */
   readonly parameters?: { readonly jobs: readonly ScheduledJob[] | undefined };
+  /** Whether its parameter values differ from the defaults, so that `needs` ignores it. */
+  readonly hasOwnValues?: boolean;
 };
 
 /** These rejections end when other jobs finish. */
@@ -63,7 +65,8 @@ export function withOwnerRights(
   return { detail: describeRejection(rejection), isTemporary: TEMPORARY.includes(rejection.kind) };
 }
 
-function runLink({ state }: Applying, { definition, cause, key }: NewRun): StartingRun | null {
+function runLink({ state }: Applying, run: NewRun): StartingRun | null {
+  const { definition, cause, key, hasOwnValues } = run;
   if (state.featureLevel < PIPELINES_LEVEL) return null;
   return {
     schedule: definition.id,
@@ -73,6 +76,7 @@ function runLink({ state }: Applying, { definition, cause, key }: NewRun): Start
     runId: key.runId,
     jobCount: key.jobIds.length,
     ...(state.featureLevel >= V1_LEVEL && { cause }),
+    ...(hasOwnValues && { hasOwnValues }),
   };
 }
 

@@ -75,6 +75,13 @@ export class SortedChunks<T extends Key, Key = T> {
     return this.#chunks;
   }
 
+  /** The last item before `item`, which need not be present. */
+  before(item: Key): T | undefined {
+    const at = this.#chunkFor(item);
+    const chunk = this.#chunks[at] ?? [];
+    return chunk[this.#positionIn(chunk, item) - 1] ?? this.#chunks[at - 1]?.at(-1);
+  }
+
   /** The number of items before `item`, which need not be present. */
   countBefore(item: Key): number {
     const at = this.#chunkFor(item);

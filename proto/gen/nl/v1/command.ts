@@ -17,6 +17,7 @@ import {
 import {
   AdvanceBackfill,
   CancelBackfill,
+  CancelWaitingRun,
   FireSchedule,
   PauseSchedule,
   PutSchedule,
@@ -95,6 +96,7 @@ export interface Command {
     | { $case: "advanceBackfill"; value: AdvanceBackfill }
     | { $case: "cancelBackfill"; value: CancelBackfill }
     | { $case: "backfillSteps"; value: BackfillSteps }
+    | { $case: "cancelWaitingRun"; value: CancelWaitingRun }
     | { $case: "startDelivery"; value: StartDelivery }
     | { $case: "reviewAlerts"; value: ReviewAlerts }
     | { $case: "feedItems"; value: FeedItems }
@@ -728,6 +730,9 @@ export const Command: MessageFns<Command> = {
       case "backfillSteps":
         BackfillSteps.encode(message.kind.value, writer.uint32(458).fork()).join();
         break;
+      case "cancelWaitingRun":
+        CancelWaitingRun.encode(message.kind.value, writer.uint32(474).fork()).join();
+        break;
       case "startDelivery":
         StartDelivery.encode(message.kind.value, writer.uint32(466).fork()).join();
         break;
@@ -1223,6 +1228,14 @@ export const Command: MessageFns<Command> = {
             message.kind = { $case: "backfillSteps", value: BackfillSteps.decode(reader, reader.uint32()) };
             continue;
           }
+          case 59: {
+            if (tag !== 474) {
+              break;
+            }
+
+            message.kind = { $case: "cancelWaitingRun", value: CancelWaitingRun.decode(reader, reader.uint32()) };
+            continue;
+          }
           case 58: {
             if (tag !== 466) {
               break;
@@ -1639,6 +1652,12 @@ export const Command: MessageFns<Command> = {
       case "backfillSteps": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "backfillSteps", value: BackfillSteps.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "cancelWaitingRun": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "cancelWaitingRun", value: CancelWaitingRun.fromPartial(object.kind.value) };
         }
         break;
       }

@@ -112,6 +112,13 @@ export interface NeededTime {
   isExcepted: boolean;
 }
 
+/** Skips a time that waits for its needs or for an earlier run. Since feature level 8. */
+export interface CancelWaitingRun {
+  name: string;
+  instant: number;
+  mayChangeAny: boolean;
+}
+
 /** Starts running the past times of a schedule. Since feature level 5. */
 export interface StartBackfill {
   name: string;
@@ -1037,6 +1044,85 @@ export const NeededTime: MessageFns<NeededTime> = {
     message.schedule = object.schedule ?? "";
     message.at = object.at ?? undefined;
     message.isExcepted = object.isExcepted ?? false;
+    return message;
+  },
+};
+
+function createBaseCancelWaitingRun(): CancelWaitingRun {
+  return { name: "", instant: 0, mayChangeAny: false };
+}
+
+export const CancelWaitingRun: MessageFns<CancelWaitingRun> = {
+  encode(message: CancelWaitingRun, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.instant !== 0) {
+      writer.uint32(16).uint64(message.instant);
+    }
+    if (message.mayChangeAny !== false) {
+      writer.uint32(24).bool(message.mayChangeAny);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CancelWaitingRun {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCancelWaitingRun();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.instant = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.mayChangeAny = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<CancelWaitingRun>): CancelWaitingRun {
+    return CancelWaitingRun.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<CancelWaitingRun>): CancelWaitingRun {
+    const message = createBaseCancelWaitingRun();
+    message.name = object.name ?? "";
+    message.instant = object.instant ?? 0;
+    message.mayChangeAny = object.mayChangeAny ?? false;
     return message;
   },
 };
