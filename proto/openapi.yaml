@@ -6895,6 +6895,9 @@ components:
         by:
           type: string
           description: "The owner, such as user/alice"
+        project:
+          type: string
+          description: The project that it was applied under
         updatedAt:
           anyOf:
             - type: string
@@ -7257,6 +7260,9 @@ components:
         by:
           type: string
           description: "The owner, such as user/alice"
+        project:
+          type: string
+          description: The project that it was applied under
         updatedAt:
           anyOf:
             - type: string
@@ -9197,6 +9203,9 @@ components:
               principal:
                 type: string
                 description: the user who last changed it
+              project:
+                description: the project that it was applied under
+                type: string
             required:
               - name
               - amounts
@@ -9431,6 +9440,9 @@ components:
                 type: number
               principal:
                 type: string
+              project:
+                description: the project that it was applied under
+                type: string
               isFlow:
                 type: boolean
                 description: "submit it with POST /v1/flows and `type`"
@@ -9496,6 +9508,9 @@ components:
         updatedAt:
           type: number
         principal:
+          type: string
+        project:
+          description: the project that it was applied under
           type: string
         isFlow:
           type: boolean

@@ -39,6 +39,7 @@ export const scheduleGet = command({
       ...schedule.parameters.map((one) => ["parameter", `${one.name}=${one.default}`] as const),
       ...backfillFields(schedule),
       ["jobs", jobs.map((job) => job.name).join(", ")],
+      ...(definition.project ? [["project", definition.project] as const] : []),
       ["by", principal.replace("user/", "")],
     ] as const;
     // YAML is for editing and applying, so it has each setting only once.

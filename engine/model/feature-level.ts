@@ -48,6 +48,9 @@ export const NEEDS_LEVEL = 8;
 /** From this level on the cluster can be paused, and a job records who cancelled it. */
 export const MAINTENANCE_LEVEL = 8;
 
+/** From this level on, schedules, templates and named resources can belong to a project. */
+export const PROJECTS_LEVEL = 8;
+
 /** The highest feature level that this version supports. */
 export const FEATURE_LEVEL = 8;
 

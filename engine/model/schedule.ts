@@ -31,6 +31,9 @@ export const CATCH_UP_ALL = 100;
 /** Limit on the runs that one backfill has in progress. */
 export const BACKFILL_PARALLEL_MAX = 100;
 
+/** In the whole cluster. */
+export const SCHEDULES_MAX = 1_000;
+
 export const SCHEDULE_JOBS_MAX = 100;
 
 /** A schedule as the user defines it. */
@@ -38,6 +41,8 @@ export type ScheduleDefinition = Pick<Timing, "when" | "timezone"> &
   Triggers & {
     readonly name: string;
     readonly description?: string;
+    /** Absent leaves it unchanged. */
+    readonly project?: string | undefined;
     readonly overlap: Overlap;
     readonly catchUpMax: number;
     /** Each firing is delayed by up to this much. */

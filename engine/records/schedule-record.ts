@@ -29,6 +29,7 @@ export function scheduleRecord(schedule: Schedule): ScheduleRecord {
     alertFailing: definition?.alertFailing === true,
     paused: definition?.paused ?? false,
     by: schedule.principal,
+    ...(definition?.project && { project: definition.project }),
     updatedAt: timeOrNull(schedule.updatedAt),
     nextAt: timeOrNull(schedule.nextAt),
     lastAt: timeOrNull(schedule.lastAt),

@@ -72,6 +72,7 @@ const scheduleFields = z.strictObject({
   alertFailing: boolean,
   paused: boolean,
   by: text.describe("The owner, such as user/alice"),
+  project: text.describe("The project that it was applied under").exactOptional(),
   updatedAt: time.nullable(),
   nextAt: time.nullable(),
   lastAt: time.nullable(),
@@ -91,6 +92,7 @@ const scheduleFields = z.strictObject({
 export const scheduleSettings = z.object(
   scheduleFields.omit({
     by: true,
+    project: true,
     updatedAt: true,
     nextAt: true,
     lastAt: true,

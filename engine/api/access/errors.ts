@@ -1,5 +1,6 @@
+import { projectNameError } from "../../documents/project-name.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
-import { FLOWS_LEVEL } from "../../model/feature-level.ts";
+import { FLOWS_LEVEL, PROJECTS_LEVEL } from "../../model/feature-level.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 
 /** Null if the cluster has reached the feature level that `what` requires. */
@@ -15,3 +16,8 @@ export function needsLevel(
     "upgrade every node: nl help upgrades",
   );
 }
+
+export const rejectProject = (view: ClusterView, project: string | undefined): NlError | null =>
+  project === undefined
+    ? null
+    : (needsLevel(view, "a project", { level: PROJECTS_LEVEL }) ?? projectNameError(project));

@@ -12,6 +12,7 @@ const resource = z.looseObject({
   name: z.string(),
   amounts: z.array(z.looseObject({ node, amount: z.number() })),
   principal: z.string().describe("the user who last changed it"),
+  project: z.string().optional().describe("the project that it was applied under"),
 });
 
 const change = z.strictObject({

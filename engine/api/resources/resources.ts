@@ -7,7 +7,7 @@ import type { NodeId } from "../../model/ids.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { Ledger } from "../../state/resources/ledger.ts";
 import { EACH_NODE, RESOURCE, WHOLE_CLUSTER } from "../../state/resources/resource.ts";
-import { needsLevel } from "../access/errors.ts";
+import { needsLevel, rejectProject } from "../access/errors.ts";
 import type { Handler } from "../operations/handler.ts";
 import { withView } from "../operations/handler.ts";
 import { proposeOne } from "../pipeline/propose.ts";
@@ -16,7 +16,12 @@ import { clusterPools, nodePools } from "./pool-messages.ts";
 export const listResources = withView<"listResources">(({ view }) => {
   const ledger = new Ledger(view);
   const resources = [...view.records(RESOURCE).values()]
-    .map(({ id: name, amounts, principal }) => ({ name, amounts: [...amounts], principal }))
+    .map(({ id: name, amounts, principal, project }) => ({
+      name,
+      amounts: [...amounts],
+      principal,
+      project,
+    }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
   const pools = [
     ...clusterPools(view, ledger),
@@ -27,13 +32,15 @@ export const listResources = withView<"listResources">(({ view }) => {
 
 export const setResource: Handler<"setResource"> = async (context, caller, request) => {
   const { view } = context.replica;
-  const { name, changes, replace, dryRun } = request;
+  const { name, changes, replace, dryRun, project } = request;
   const error =
-    needsLevel(view, "a named resource", { level: STORE_LEVEL }) ?? requestError(view, request);
+    needsLevel(view, "a named resource", { level: STORE_LEVEL }) ??
+    rejectProject(view, project) ??
+    requestError(view, request);
   if (error !== null) return err(error);
   if (dryRun) return ok({ index: view.appliedIndex, existed: view.records(RESOURCE).has(name) });
   return proposeOne(context, caller, {
-    body: { kind: "set-resource", name, changes, replace },
+    body: { kind: "set-resource", name, changes, replace, project },
     subject: `setting the resource ${name}`,
   });
 };

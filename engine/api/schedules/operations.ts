@@ -201,7 +201,7 @@ async function handlePut(call: Call): Promise<Response> {
   const request = { schedule: scheduleToMessage(parsed.value), ...query.value };
   const answer = await callApi(call, SchedulesService.putSchedule, request);
   if (!answer.ok) return problemResponse(answer.error);
-  const { nextAt, ...rest } = answer.value;
+  const { nextAt, preview: _, ...rest } = answer.value;
   const next = nextAt === 0 ? null : new Date(nextAt).toISOString();
   return json({ ...rest, nextAt: next, ...documentWarnings(value) });
 }

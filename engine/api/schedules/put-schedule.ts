@@ -1,7 +1,6 @@
 import {
   type ScheduleDefinition as DefinitionMessage,
   type PutScheduleRequest,
-  type PutScheduleResponse,
   SchedulesService,
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
@@ -13,14 +12,11 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import { withoutRestriction } from "../../model/restricted.ts";
-import { NO_ALERT_RULES, OVERLAPS } from "../../model/schedule.ts";
+import { OVERLAPS } from "../../model/schedule.ts";
 import { changedTriggers, hasTriggers, pickTriggers } from "../../model/triggers/triggers.ts";
 import { whenFromWire } from "../../model/wire/schedule-message.ts";
-import { definitionOf } from "../../records/definition.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { ownerRights } from "../../state/access/owner-rights.ts";
-import { isRestrictedSpec } from "../../state/access/restricted-spec.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { bindFlow, type NamedSpec } from "../../state/flows/bind-flow.ts";
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
@@ -31,7 +27,7 @@ import type { PutSchedule } from "../../state/schedules/put-schedule.ts";
 import { SCHEDULE, type Schedule, type ScheduledJob } from "../../state/schedules/schedule.ts";
 import { scheduledSpecs } from "../../state/schedules/start-run.ts";
 import { auditOnBehalf, inNameOf, isOwner, ownerName } from "../access/as-owner.ts";
-import { needsLevel } from "../access/errors.ts";
+import { needsLevel, rejectProject } from "../access/errors.ts";
 import { isSameWork, rejectStart, restrictFor } from "../access/node-account.ts";
 import { defaultsFor } from "../defaults/fill-defaults.ts";
 import { flowRejection } from "../flows/flow-rejection.ts";
@@ -46,8 +42,9 @@ import { proposeOne } from "../pipeline/propose.ts";
 import { rejectOverLimit } from "../quotas/record-limits.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
 import { alertRulesOf } from "./alerts.ts";
+import { compareSchedule, isSameTime } from "./compare-schedule.ts";
 import { intervalStart } from "./interval-start.ts";
-import { withDefaults } from "./schedule-message.ts";
+import { previewMessage, withDefaults } from "./schedule-message.ts";
 import { renderJobs } from "./schedule-parameters.ts";
 
 /**
@@ -75,18 +72,25 @@ export const putSchedule: Handler<"putSchedule"> = async (
   // Also for a dry run, which proposes nothing.
   const rejection =
     rejectDescription(view, body) ??
+    rejectProject(view, body.project) ??
     rejectSize(body) ??
     rejectOverLimit(view, owner, body) ??
     rejectTheirSecrets(view, owner, body) ??
     rejectTriggers(view, owner, { body, dryRun, planned: others });
   if (rejection !== null) return err(rejection);
   const principal = authorOf(owner.principal);
-  const { change, fields } = compared(known, body, principal);
+  const { change, fields } = compareSchedule(known, body, principal);
   const foreign = rejectTiming(view, caller, { id: body.name, known, principal, fields });
   if (foreign !== null) return err(foreign);
   const previousOwner = change === "same" ? "" : previousOwnerOf(known, principal);
   const answer = { change, fields, previousOwner, nextAt: firstTime(context, body) };
-  if (answer.change === "same" || dryRun) return ok({ index: view.appliedIndex, ...answer });
+  if (change === "same") return ok({ index: view.appliedIndex, ...answer });
+  if (dryRun)
+    return ok({
+      index: view.appliedIndex,
+      ...answer,
+      preview: previewMessage(body, principal, known),
+    });
   const subject = `setting schedule ${body.name}`;
   const put = await proposeOne(context, owner, { body, subject });
   if (!put.ok) return put;
@@ -140,7 +144,7 @@ const INHERITED_FIELDS: ReadonlySet<string> = new Set(["cron", "every", "at", "t
 function rejectTiming(view: ClusterView, caller: Caller, change: Change): NlError | null {
   const { known, principal, fields } = change;
   const isTiming = (field: string): boolean =>
-    field !== "paused" && field !== "description" && !field.startsWith("alert.");
+    !["paused", "description", "project"].includes(field) && !field.startsWith("alert.");
   const isForeign = known?.principal === principal && !isOwner(caller, known);
   const isInherited = known === undefined || fields.some((field) => INHERITED_FIELDS.has(field));
   const retimed = [
@@ -182,7 +186,7 @@ function commandFor(
   const ordered = orderOf(context, message, { known, companions });
   if (!ordered.ok) return ordered;
   const { order } = ordered.value;
-  const { source } = message;
+  const { source, project } = message;
   const kept = isTakeOver ? undefined : known;
   const owned = ownedAfter(view, caller, { known: kept, jobs: order.jobs, source });
   if (!owned.ok) return owned;
@@ -194,6 +198,7 @@ function commandFor(
     parameters,
     source,
     takeOver: isTakeOver,
+    project,
   };
   return ok({ owner, body });
 }
@@ -224,7 +229,8 @@ function rejectChange(
   }
   if (mayAccess(actorOf(caller, SchedulesService.putSchedule.path), known)) return null;
   const error = rejectionError({ kind: "not-your-schedule", name: known.id });
-  return mayTakeOver ? nlError(error.code, error.message, TAKE_OVER_HINT) : error;
+  const hint = mayTakeOver ? TAKE_OVER_HINT : `with the operator role, ${TAKE_OVER_HINT}`;
+  return nlError(error.code, error.message, hint);
 }
 
 const TAKE_OVER_HINT = "to replace it and become its owner: nl apply --take-over";
@@ -245,7 +251,7 @@ function rejectTheirSecrets(view: ClusterView, owner: Caller, body: PutSchedule)
   const secrets = [...jobs.flatMap((job) => job.secrets), ...(webhook ? [webhook.secret] : [])];
   const author = { state: view, principal: authorOf(owner.principal) };
   const known = view.records(SCHEDULE).get(body.name);
-  if (compared(known, body, author.principal).change === "same") return null;
+  if (compareSchedule(known, body, author.principal).change === "same") return null;
   const rejection = rejectSecrets(author, { secrets }, body.mayUseAll);
   return rejection === null ? null : rejectionError(rejection);
 }
@@ -275,25 +281,6 @@ function ownedAfter(
   if (known.mayUseAll && ownerRights(view, known.principal).mayBeAdmin) return own;
   const message = `schedule ${known.id} belongs to ${ownerName(known)}: only its owner can change its jobs`;
   return failWith("forbidden", message, TAKE_OVER_HINT);
-}
-
-function compared(
-  known: Schedule | undefined,
-  body: PutSchedule,
-  author: string,
-): Pick<PutScheduleResponse, "change" | "fields"> {
-  if (known === undefined) return { change: "created", fields: [] };
-  const fields = [...differences(known, body)];
-  const hasMark = (jobs: readonly ScheduledJob[]) =>
-    jobs.some(({ spec }) => isRestrictedSpec(spec));
-  // Its owner lifts the restriction by setting it again with the admin role.
-  const isLifted = known.principal === author && hasMark(known.jobs) && !hasMark(body.order.jobs);
-  if (fields.length === 0 && isLifted) fields.push("role");
-  if (known.parameters !== body.parameters) fields.push("parameters");
-  // A placeholder can move without changing the jobs that the defaults produce.
-  if (fields.length === 0 && known.source !== body.source) fields.push("jobs");
-  if (body.takeOver) fields.unshift("owner");
-  return { change: fields.length > 0 ? "changed" : "same", fields };
 }
 
 function orderOf(
@@ -380,67 +367,4 @@ export function admitJobs(
   }
   const bound = bindFlow({ flowId, name: flowId, jobs: specs });
   return bound.ok ? ok(admitted) : err(flowRejection(bound.error));
-}
-
-type Times = Pick<Schedule, "when" | "timezone">;
-
-const isSameTime = (one: Times, other: Times): boolean =>
-  one.timezone === other.timezone && timingText(one.when) === timingText(other.when);
-
-const timingText = (when: Schedule["when"]): string => Object.values(when).join(" ");
-
-/** The names of the fields that differ, as they are written in a schedule file. */
-function differences(
-  known: Schedule,
-  { order, paused, description = "", alert = NO_ALERT_RULES }: Omit<PutSchedule, "mayUseAll">,
-): readonly string[] {
-  const { when, timezone } = declaredTiming(known);
-  const isOther: Readonly<Record<string, boolean>> = {
-    [order.when.kind === "none" ? when.kind : order.when.kind]:
-      timingText(when) !== timingText(order.when),
-    description: known.description !== description,
-    timezone: timezone !== order.timezone,
-    overlap: known.overlap !== order.overlap,
-    catch_up: known.catchUpMax !== order.catchUpMax,
-    jitter: known.jitterMillis !== order.jitterMillis,
-    "alert.no_success_for": known.noSuccessForMillis !== alert.noSuccessForMillis,
-    "alert.running_for": known.runningForMillis !== alert.runningForMillis,
-    "alert.failing": known.alertFailing !== (alert.alertFailing ?? false),
-    paused: paused !== null && known.paused !== paused,
-    timeout: timeoutOf(known.jobs) !== timeoutOf(order.jobs),
-  };
-  const names = new Set([...known.jobs, ...order.jobs].map(({ name }) => name));
-  const specOf = (jobs: readonly ScheduledJob[], name: string): SpecMessage | undefined => {
-    const spec = jobs.find((job) => job.name === name)?.spec;
-    return spec && { ...SpecMessage.decode(spec), flowTimeoutMillis: 0 };
-  };
-  return [
-    ...Object.keys(isOther).filter((field) => isOther[field]),
-    ...changedTriggers(known, order),
-    ...[...names].flatMap((name) => {
-      const [before, after] = [specOf(known.jobs, name), specOf(order.jobs, name)];
-      const section = (after ?? before)?.isFinally ? "finally" : "jobs";
-      return jobDifferences(before, after).map((field) => [section, name, ...field].join("."));
-    }),
-  ];
-}
-
-/** Each job has the timeout of the whole run. */
-const timeoutOf = ([job]: readonly ScheduledJob[]): number =>
-  job === undefined ? 0 : SpecMessage.decode(job.spec).flowTimeoutMillis;
-
-/** A difference without a field name applies to the whole job. */
-function jobDifferences(
-  known: SpecMessage | undefined,
-  wanted: SpecMessage | undefined,
-): readonly (readonly string[])[] {
-  if (known === undefined || wanted === undefined) return [[]];
-  if (isSameWork(SpecMessage.encode(known).finish(), SpecMessage.encode(wanted).finish()))
-    return [];
-  const [before, after] = [known, wanted].map((spec) => definitionOf(withoutRestriction(spec)));
-  const fields = new Set([...Object.keys(before ?? {}), ...Object.keys(after ?? {})]);
-  const isOther = (field: string): boolean =>
-    JSON.stringify(before?.[field]) !== JSON.stringify(after?.[field]);
-  const others = [...fields].filter(isOther).map((field) => [field]);
-  return others.length > 0 ? others : [[]];
 }

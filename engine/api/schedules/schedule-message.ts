@@ -1,18 +1,19 @@
-import type {
-  Backfill as BackfillMessage,
-  ScheduleDefinition as DefinitionMessage,
+import {
+  type Backfill as BackfillMessage,
+  type ScheduleDefinition as DefinitionMessage,
   Schedule as ScheduleMessage,
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { undecidedInstant } from "../../calendar/instants.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
-import { SCHEDULE_DEFAULTS } from "../../model/schedule.ts";
+import { type AlertRules, NO_ALERT_RULES, SCHEDULE_DEFAULTS } from "../../model/schedule.ts";
 import { hasTriggers, triggersToWire } from "../../model/triggers/triggers.ts";
 import { whenToWire } from "../../model/wire/schedule-message.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { BACKFILL } from "../../state/schedules/backfill.ts";
 import { declaredTiming } from "../../state/schedules/needs-graph.ts";
-import type { Schedule, ScheduledJob } from "../../state/schedules/schedule.ts";
+import type { PutSchedule } from "../../state/schedules/put-schedule.ts";
+import type { Schedule, ScheduledJob, ScheduleSpec } from "../../state/schedules/schedule.ts";
 import { specWithoutSecrets } from "../jobs/job-message.ts";
 import { withoutDefault } from "../templates/template-values.ts";
 import { healthMessage } from "./alerts.ts";
@@ -48,7 +49,37 @@ export const scheduleMessage = (
   backfill: backfillMessage(view, schedule.id),
 });
 
-function definitionMessage(schedule: Schedule, detail: Detail): DefinitionMessage {
+/** The schedule that a dry run would store, without any state. */
+export function previewMessage(
+  body: PutSchedule,
+  principal: string,
+  known?: Schedule,
+): ScheduleMessage {
+  const {
+    name: id,
+    order,
+    description = "",
+    parameters = "",
+    source = "",
+    project = known?.project,
+  } = body;
+  const rules = { ...NO_ALERT_RULES, ...body.alert };
+  const paused = body.paused ?? known?.paused ?? false;
+  return ScheduleMessage.fromPartial({
+    definition: definitionMessage(
+      { ...order, ...rules, id, description, source, paused, project },
+      "all",
+    ),
+    parameters: declaredParameters({ parameters }),
+    principal,
+  });
+}
+
+type Defined = ScheduleSpec &
+  Required<AlertRules> &
+  Pick<Schedule, "id" | "description" | "source" | "paused" | "project" | "inheritsTimes">;
+
+function definitionMessage(schedule: Defined, detail: Detail): DefinitionMessage {
   const { id: name, timezone, overlap, catchUpMax, jitterMillis, paused, jobs } = schedule;
   return {
     name,
@@ -61,6 +92,7 @@ function definitionMessage(schedule: Schedule, detail: Detail): DefinitionMessag
     alertFailing: schedule.alertFailing,
     paused,
     description: schedule.description || undefined,
+    project: schedule.project,
     source: detail === "all" ? schedule.source : "",
     ...whenToWire(declaredTiming(schedule).when),
     ...(hasTriggers(schedule) && { triggers: triggersToWire(schedule) }),

@@ -31,5 +31,7 @@ export async function renderJobs(
 }
 
 /** `renderJobs` wrote this JSON. */
-export const declaredParameters = ({ parameters }: Schedule): TemplateParameter[] =>
+export const declaredParameters = ({
+  parameters,
+}: Pick<Schedule, "parameters">): TemplateParameter[] =>
   parameters === "" ? [] : (JSON.parse(parameters) as TemplateParameter[]);

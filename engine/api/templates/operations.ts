@@ -38,6 +38,7 @@ const template = z.looseObject({
   parameters: z.array(parameter),
   updatedAt: z.number(),
   principal: z.string(),
+  project: z.string().optional().describe("the project that it was applied under"),
   isFlow: z.boolean().describe("submit it with POST /v1/flows and `type`"),
 });
 

@@ -17,7 +17,7 @@ import { mayCall } from "../../security/roles.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { unknownTemplate } from "../../state/templates/rejection.ts";
 import { TEMPLATE, type TemplateRecord, versionId } from "../../state/templates/template.ts";
-import { needsLevel } from "../access/errors.ts";
+import { needsLevel, rejectProject } from "../access/errors.ts";
 import { rejectHereInTemplate } from "../access/node-account.ts";
 import { dependencyError } from "../flows/dependency-error.ts";
 import type { Handler } from "../operations/handler.ts";
@@ -36,16 +36,17 @@ const DEFINITION_BYTES_MAX = 64 * 1024;
 export const putTemplate: Handler<"putTemplate"> = async (
   context,
   caller,
-  { name, definition, onlyCheck },
+  { name, definition, onlyCheck, project },
 ) => {
   const rejection =
     needsLevel(context.replica.view, `template ${name}`, TEMPLATE) ??
+    rejectProject(context.replica.view, project) ??
     rejectOverLimit(context.replica.view, caller, { kind: "put-template", name }) ??
     (await rejectPut(context.replica.view, name, definition));
   if (rejection !== null) return err(rejection);
   if (onlyCheck) return ok(changeOf(context.replica.view, name, definition));
   const put = await proposeOne(context, caller, {
-    body: { kind: "put-template", name, definition },
+    body: { kind: "put-template", name, definition, project },
     subject: `template ${name}`,
   });
   if (!put.ok) return put;
@@ -193,7 +194,7 @@ async function templateForCaller(caller: Caller, record: TemplateRecord): Promis
 }
 
 async function templateMessage(record: TemplateRecord): Promise<TemplateMessage> {
-  const { id, version, definition, updatedAt, principal } = record;
+  const { id, version, definition, updatedAt, principal, project } = record;
   const template = await read(definition);
   const { description, parameters } = template.ok ? template.value : UNREADABLE;
   return {
@@ -202,6 +203,7 @@ async function templateMessage(record: TemplateRecord): Promise<TemplateMessage>
     definition,
     updatedAt,
     principal,
+    ...(project && { project }),
     description,
     parameters: parameters.map(parameterMessage),
     isFlow: template.ok && template.value.job["jobs"] !== undefined,

@@ -3,7 +3,7 @@ import {
   SchedulesService,
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { err } from "../../lib/result.ts";
-import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { PIPELINES_LEVEL, PROJECTS_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import { type SubmittedSpec, withDefaults } from "../../model/job-fields/spec-defaults.ts";
 import type { ScheduleDefinition } from "../../model/schedule.ts";
@@ -45,7 +45,12 @@ export const scheduleCalls = (calls: UnaryCalls) => ({
     const latestLevel = isLatest ? V1_LEVEL : 0;
     const tooOld = await requireLevel(
       calls,
-      Math.max(level, latestLevel, levelOfJobs(schedule.jobs)),
+      Math.max(
+        level,
+        latestLevel,
+        schedule.project ? PROJECTS_LEVEL : 0,
+        levelOfJobs(schedule.jobs),
+      ),
     );
     if (tooOld !== null) return err(tooOld);
     const request = { schedule: scheduleToMessage(schedule), dryRun, takeOver };

@@ -11,6 +11,8 @@ export const templateCalls = (calls: UnaryCalls) => ({
     readonly definition: string;
     /** Only reports what would change. */
     readonly onlyCheck?: boolean;
+    /** Ignored by servers below feature level 8. */
+    readonly project?: string | undefined;
   }) => calls.call(TemplatesService.putTemplate, { onlyCheck: false, ...request }),
   getTemplate: (name: string) => calls.call(TemplatesService.getTemplate, { name }),
   listTemplates: () => calls.call(TemplatesService.listTemplates, {}),

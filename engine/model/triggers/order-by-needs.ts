@@ -7,9 +7,11 @@ export function orderByNeeds(
 ): Result<readonly string[], readonly string[]> {
   const ordered = new Set<string>();
   const path: string[] = [];
+  const entered = new Set<string>();
   const visit = (name: string): boolean => {
     if (ordered.has(name)) return true;
-    const isCycle = path.includes(name);
+    const isCycle = entered.has(name);
+    entered.add(name);
     path.push(name);
     if (isCycle || !(needs(name) ?? []).every(visit)) return false;
     path.pop();

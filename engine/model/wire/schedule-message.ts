@@ -21,6 +21,7 @@ export function scheduleToMessage(schedule: ScheduleDefinition) {
     ...(hasTriggers(schedule) && { triggers: triggersToWire(schedule) }),
     paused: paused ?? undefined,
     description: schedule.description,
+    project: schedule.project,
     source: schedule.source ?? "",
     jobs: jobs.map((job) => ({ name: job.name, spec: specToMessage(job.spec) })),
   };

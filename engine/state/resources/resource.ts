@@ -2,6 +2,7 @@ import { STORE_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { group, list, number, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
+import { type InProject, PROJECT_FIELD } from "../stored-project.ts";
 
 export const WHOLE_CLUSTER = "";
 /** Each node that has no amount of its own. */
@@ -11,7 +12,7 @@ export const EACH_NODE = "*";
 export type ResourceAmount = { readonly node: string; readonly amount: number };
 
 /** A named resource, such as a licence. A job must fit both the cluster's and its node's amount. */
-export type Resource = {
+export type Resource = InProject & {
   readonly id: string;
   /** Sorted by node; never empty. */
   readonly amounts: readonly ResourceAmount[];
@@ -30,5 +31,6 @@ export const RESOURCE = recordKind<Resource>({
     amounts: list(group<ResourceAmount>({ node: word(), amount: number() })),
     updatedAt: number(),
     principal: word(),
+    project: PROJECT_FIELD,
   },
 });

@@ -2,9 +2,10 @@ import { STORE_LEVEL } from "../../model/feature-level.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
+import { type InProject, projectAfter } from "../stored-project.ts";
 import { RESOURCE, type ResourceAmount } from "./resource.ts";
 
-type SetResource = {
+type SetResource = InProject & {
   readonly kind: "set-resource";
   readonly name: string;
   /** A change without an amount removes the amount of that node. */
@@ -35,8 +36,9 @@ function applySetResource(applying: Applying, command: SetResource): Outcome {
     return { kind: "refused", rejection: { kind: "too-many-resources", limit: AMOUNTS_MAX } };
   }
   const { at: updatedAt, principal } = applying;
+  const after = projectAfter(applying.state.featureLevel, command, resources.get(id));
   if (amounts.length === 0) applying.remove(RESOURCE, id);
-  else applying.put(RESOURCE, { id, amounts, updatedAt, principal });
+  else applying.put(RESOURCE, { id, amounts, updatedAt, principal, ...after });
   return applying.done(before.length > 0);
 }
 

@@ -31,7 +31,7 @@ export function rejectNeeds(
   if (when.kind !== "none") return null;
   const [first] = needs;
   if (first === undefined) {
-    const [heir] = heirs(view, wanted);
+    const [heir] = heirsByName(view, principal).get(name) ?? [];
     return heir === undefined ? null : { kind: "no-times", name: heir.id, needed: name };
   }
   const hasTimes = planned.has(first) || schedules.get(first)?.when.kind !== "none";
@@ -45,7 +45,9 @@ export const dependents = (view: ClusterView, { id, principal }: Named): readonl
   );
 
 /** The timing as the owner defined it. */
-export const declaredTiming = (schedule: Schedule): Pick<Timing, "when" | "timezone"> =>
+export const declaredTiming = (
+  schedule: Timing & Pick<Schedule, "inheritsTimes">,
+): Pick<Timing, "when" | "timezone"> =>
   schedule.inheritsTimes
     ? { when: { kind: "none" }, timezone: SCHEDULE_DEFAULTS.timezone }
     : { when: schedule.when, timezone: schedule.timezone };
@@ -55,13 +57,16 @@ export const declaredTiming = (schedule: Schedule): Pick<Timing, "when" | "timez
  * needs, so that the leader, backfills and lists treat it like any other. The copies are updated here.
  */
 export function putWithTimes(applying: Applying, schedule: Schedule): void {
-  const { state, index } = applying;
-  const stored = withInheritedTimes(applying, schedule);
-  applying.put(SCHEDULE, stored);
-  for (const heir of heirs(state, stored)) {
-    if (isSameTiming(heir, stored)) continue;
-    putWithTimes(applying, { ...heir, ...declaredTiming(heir), revision: index });
-  }
+  const heirs = heirsByName(applying.state, schedule.principal);
+  const put = (wanted: Schedule): void => {
+    const stored = withInheritedTimes(applying, wanted);
+    applying.put(SCHEDULE, stored);
+    for (const heir of heirs.get(stored.id) ?? []) {
+      if (isSameTiming(heir, stored)) continue;
+      put({ ...heir, ...declaredTiming(heir), revision: applying.index });
+    }
+  };
+  put(schedule);
 }
 
 function withInheritedTimes({ state, at }: Applying, schedule: Schedule): Schedule {
@@ -82,12 +87,22 @@ function withInheritedTimes({ state, at }: Applying, schedule: Schedule): Schedu
 }
 
 /** The schedules that take their times from this one, also through others. */
-export const allHeirs = (view: ClusterView, schedule: Named): readonly Schedule[] =>
-  heirs(view, schedule).flatMap((heir) => [heir, ...allHeirs(view, heir)]);
+export function allHeirs(view: ClusterView, { id, principal }: Named): readonly Schedule[] {
+  const heirs = heirsByName(view, principal);
+  const found = new Set(heirs.get(id));
+  // Iterating over a set also visits what is added meanwhile.
+  for (const heir of found) for (const next of heirs.get(heir.id) ?? []) found.add(next);
+  return [...found];
+}
 
-const heirs = (view: ClusterView, schedule: Named): readonly Schedule[] =>
-  dependents(view, schedule).filter(
-    ({ inheritsTimes, needs }) => inheritsTimes && needs?.[0] === schedule.id,
+/** An owner's schedules without times of their own, by the schedule that they take them from. */
+const heirsByName = (view: ClusterView, owner: string): ReadonlyMap<string, readonly Schedule[]> =>
+  Map.groupBy(
+    view
+      .records(SCHEDULE)
+      .values()
+      .filter((one) => one.principal === owner && one.inheritsTimes),
+    ({ needs }) => needs?.[0] ?? "",
   );
 
 const isSameTiming = (one: Timing, other: Timing): boolean =>

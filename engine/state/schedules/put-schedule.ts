@@ -1,6 +1,12 @@
 import { NEEDS_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { Index, UnixMillis } from "../../model/ids.ts";
-import { type AlertRules, hasAlertRules, NO_ALERT_RULES, OVERLAPS } from "../../model/schedule.ts";
+import {
+  type AlertRules,
+  hasAlertRules,
+  NO_ALERT_RULES,
+  OVERLAPS,
+  SCHEDULES_MAX,
+} from "../../model/schedule.ts";
 import { hasTriggers, pickTriggers, triggersToWire } from "../../model/triggers/triggers.ts";
 import { whenFromWire, whenToWire } from "../../model/wire/schedule-message.ts";
 import { mayAccess } from "../../security/ownership.ts";
@@ -11,11 +17,12 @@ import { storedDescription } from "../flows/flow.ts";
 import { rejectSecrets } from "../jobs/submit-jobs.ts";
 import type { LogCommand, WireMessage } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
+import { type InProject, projectAfter } from "../stored-project.ts";
 import { putWithTimes, rejectNeeds } from "./needs-graph.ts";
 import { SCHEDULE, type ScheduledJob, type ScheduleSpec } from "./schedule.ts";
 import { TRIAL_RUN_INDEX } from "./schedule-link.ts";
 
-export type PutSchedule = {
+export type PutSchedule = InProject & {
   readonly kind: "put-schedule";
   readonly name: string;
   readonly description?: string;
@@ -42,8 +49,6 @@ export const PUT_SCHEDULE: LogCommand<PutSchedule, "putSchedule"> = {
   describe: ({ name }) => `set schedule ${name}`,
   apply: applyPutSchedule,
 };
-
-const SCHEDULES_MAX = 1_000;
 
 const NEVER_FIRED = {
   paused: false,
@@ -83,6 +88,7 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
     ...order,
     ...triggers,
     ...storedRules(applying, alert),
+    ...projectAfter(state.featureLevel, command, known),
     id: name,
     description: storedDescription(state, command.description),
     parameters: command.parameters ?? "",
@@ -157,6 +163,7 @@ function putToWire(command: PutSchedule): PutMessage {
     source: command.source ?? "",
     takeOver: command.takeOver ?? false,
     description: command.description || undefined,
+    project: command.project,
     paused: paused ?? undefined,
     nextAt: nextAt ?? undefined,
   };
@@ -173,6 +180,7 @@ function putFromWire(value: PutMessage): PutSchedule {
     mayUseAll,
     ...(value.source !== "" && { parameters: value.parameters, source: value.source }),
     ...(value.description && { description: value.description }),
+    ...(value.project && { project: value.project }),
     ...(value.takeOver && { takeOver: true }),
     order: {
       timezone,

@@ -17,6 +17,7 @@ import {
   word,
 } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
+import { type InProject, PROJECT_FIELD } from "../stored-project.ts";
 
 /** A job that a schedule submits. Its id is chosen at each firing. */
 export type ScheduledJob = {
@@ -68,6 +69,7 @@ export type ScheduleSpec = Timing &
   };
 
 export type Schedule = ScheduleSpec &
+  InProject &
   Required<AlertRules> & {
     /** Its name. */
     readonly id: string;
@@ -194,5 +196,6 @@ export const SCHEDULE = recordKind<Schedule>({
     inheritsTimes: omittable(V1_LEVEL, flag()),
     webhook: omittable(V1_LEVEL, group<Webhook>({ verify: word(), secret: word() })),
     withOwnValues: omittable(NEEDS_LEVEL, list(at)),
+    project: PROJECT_FIELD,
   },
 });

@@ -1,9 +1,10 @@
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
+import { type InProject, projectAfter } from "../stored-project.ts";
 import { TEMPLATE, versionId } from "./template.ts";
 
-type PutTemplate = {
+type PutTemplate = InProject & {
   readonly kind: "put-template";
   readonly name: string;
   readonly definition: string;
@@ -29,7 +30,11 @@ function applyPutTemplate(applying: Applying, command: PutTemplate): Outcome {
   const { name, definition } = command;
   const templates = state.records(TEMPLATE);
   const known = templates.get(name);
-  if (known?.definition === definition) return applying.done(true);
+  const after = projectAfter(state.featureLevel, command, known);
+  if (known?.definition === definition) {
+    if (after.project !== known.project) applying.put(TEMPLATE, { ...known, ...after, principal });
+    return applying.done(true);
+  }
   let characters = definition.length;
   for (const one of templates.values()) characters += one.definition.length;
   if (templates.size >= RECORDS_MAX || characters > CHARACTERS_MAX) {
@@ -41,6 +46,6 @@ function applyPutTemplate(applying: Applying, command: PutTemplate): Outcome {
     const oldest = versionId(name, known.version - FORMER_VERSIONS_MAX);
     if (templates.has(oldest)) applying.remove(TEMPLATE, oldest);
   }
-  applying.put(TEMPLATE, { id: name, version, definition, updatedAt: at, principal });
+  applying.put(TEMPLATE, { id: name, version, definition, updatedAt: at, principal, ...after });
   return applying.done();
 }

@@ -1,9 +1,10 @@
 import type { UnixMillis } from "../../model/ids.ts";
 import { number, text, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
+import { type InProject, PROJECT_FIELD } from "../stored-project.ts";
 
 /** A job file with parameters, stored as text. `engine/documents` parses it. */
-export type TemplateRecord = {
+export type TemplateRecord = InProject & {
   /** The name, or `NAME@VERSION` for a previous version. */
   readonly id: string;
   /** Starts at 1 and increases with every change. */
@@ -27,6 +28,7 @@ export const TEMPLATE = recordKind<TemplateRecord>({
     definition: text(),
     updatedAt: number(),
     principal: word(),
+    project: PROJECT_FIELD,
   },
 });
 

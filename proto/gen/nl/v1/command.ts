@@ -186,6 +186,8 @@ export interface SetResource {
   changes: SetResource_Change[];
   /** Also remove the amounts that are not listed. */
   replace: boolean;
+  /** The project of `nl apply`; absent = unchanged. Since feature level 8. */
+  project?: string | undefined;
 }
 
 export interface SetResource_Change {
@@ -549,6 +551,8 @@ export interface PutTemplate {
   name: string;
   /** JSON: a job file with parameters. */
   definition: string;
+  /** The project of `nl apply`; absent = unchanged. Since feature level 8. */
+  project?: string | undefined;
 }
 
 export interface RemoveTemplate {
@@ -2469,7 +2473,7 @@ export const SetJobDefaults: MessageFns<SetJobDefaults> = {
 };
 
 function createBaseSetResource(): SetResource {
-  return { name: "", changes: [], replace: false };
+  return { name: "", changes: [], replace: false, project: undefined };
 }
 
 export const SetResource: MessageFns<SetResource> = {
@@ -2482,6 +2486,9 @@ export const SetResource: MessageFns<SetResource> = {
     }
     if (message.replace !== false) {
       writer.uint32(24).bool(message.replace);
+    }
+    if (message.project !== undefined) {
+      writer.uint32(34).string(message.project);
     }
     return writer;
   },
@@ -2523,6 +2530,14 @@ export const SetResource: MessageFns<SetResource> = {
             message.replace = reader.bool();
             continue;
           }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.project = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2543,6 +2558,7 @@ export const SetResource: MessageFns<SetResource> = {
     message.name = object.name ?? "";
     message.changes = object.changes?.map((e) => SetResource_Change.fromPartial(e)) || [];
     message.replace = object.replace ?? false;
+    message.project = object.project ?? undefined;
     return message;
   },
 };
@@ -6457,7 +6473,7 @@ export const RevokeCredential: MessageFns<RevokeCredential> = {
 };
 
 function createBasePutTemplate(): PutTemplate {
-  return { name: "", definition: "" };
+  return { name: "", definition: "", project: undefined };
 }
 
 export const PutTemplate: MessageFns<PutTemplate> = {
@@ -6467,6 +6483,9 @@ export const PutTemplate: MessageFns<PutTemplate> = {
     }
     if (message.definition !== "") {
       writer.uint32(18).string(message.definition);
+    }
+    if (message.project !== undefined) {
+      writer.uint32(26).string(message.project);
     }
     return writer;
   },
@@ -6500,6 +6519,14 @@ export const PutTemplate: MessageFns<PutTemplate> = {
             message.definition = reader.string();
             continue;
           }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.project = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6519,6 +6546,7 @@ export const PutTemplate: MessageFns<PutTemplate> = {
     const message = createBasePutTemplate();
     message.name = object.name ?? "";
     message.definition = object.definition ?? "";
+    message.project = object.project ?? undefined;
     return message;
   },
 };

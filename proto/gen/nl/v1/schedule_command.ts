@@ -49,7 +49,11 @@ export interface PutSchedule {
   takeOver: boolean;
   /** Since feature level 7. */
   description?: string | undefined;
-  triggers?: Triggers | undefined;
+  triggers?:
+    | Triggers
+    | undefined;
+  /** The project of `nl apply`; absent = unchanged. Since feature level 8. */
+  project?: string | undefined;
 }
 
 export interface ScheduledSpec {
@@ -193,6 +197,7 @@ function createBasePutSchedule(): PutSchedule {
     takeOver: false,
     description: undefined,
     triggers: undefined,
+    project: undefined,
   };
 }
 
@@ -260,6 +265,9 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     }
     if (message.triggers !== undefined) {
       Triggers.encode(message.triggers, writer.uint32(194).fork()).join();
+    }
+    if (message.project !== undefined) {
+      writer.uint32(202).string(message.project);
     }
     return writer;
   },
@@ -445,6 +453,14 @@ export const PutSchedule: MessageFns<PutSchedule> = {
             message.triggers = Triggers.decode(reader, reader.uint32());
             continue;
           }
+          case 25: {
+            if (tag !== 202) {
+              break;
+            }
+
+            message.project = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -485,6 +501,7 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     message.triggers = (object.triggers !== undefined && object.triggers !== null)
       ? Triggers.fromPartial(object.triggers)
       : undefined;
+    message.project = object.project ?? undefined;
     return message;
   },
 };

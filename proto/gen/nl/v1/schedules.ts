@@ -63,7 +63,11 @@ export interface ScheduleDefinition {
     | string
     | undefined;
   /** Requires feature level 7. */
-  triggers?: Triggers | undefined;
+  triggers?:
+    | Triggers
+    | undefined;
+  /** The project of `nl apply`; absent in a request = unchanged. Requires feature level 8. */
+  project?: string | undefined;
 }
 
 /** What starts or holds back the runs of a schedule, apart from its times. */
@@ -121,6 +125,8 @@ export interface PutScheduleResponse {
   nextAt: number;
   /** Set if the owner changes, such as "user/alice". */
   previousOwner: string;
+  /** For a dry run that finds a change: the schedule as it would be stored. */
+  preview?: Schedule | undefined;
 }
 
 export interface ListSchedulesRequest {
@@ -359,6 +365,7 @@ function createBaseScheduleDefinition(): ScheduleDefinition {
     source: "",
     description: undefined,
     triggers: undefined,
+    project: undefined,
   };
 }
 
@@ -411,6 +418,9 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
     }
     if (message.triggers !== undefined) {
       Triggers.encode(message.triggers, writer.uint32(178).fork()).join();
+    }
+    if (message.project !== undefined) {
+      writer.uint32(186).string(message.project);
     }
     return writer;
   },
@@ -556,6 +566,14 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
             message.triggers = Triggers.decode(reader, reader.uint32());
             continue;
           }
+          case 23: {
+            if (tag !== 186) {
+              break;
+            }
+
+            message.project = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -591,6 +609,7 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
     message.triggers = (object.triggers !== undefined && object.triggers !== null)
       ? Triggers.fromPartial(object.triggers)
       : undefined;
+    message.project = object.project ?? undefined;
     return message;
   },
 };
@@ -975,7 +994,7 @@ export const ScheduleNames: MessageFns<ScheduleNames> = {
 };
 
 function createBasePutScheduleResponse(): PutScheduleResponse {
-  return { index: 0, change: "", fields: [], nextAt: 0, previousOwner: "" };
+  return { index: 0, change: "", fields: [], nextAt: 0, previousOwner: "", preview: undefined };
 }
 
 export const PutScheduleResponse: MessageFns<PutScheduleResponse> = {
@@ -994,6 +1013,9 @@ export const PutScheduleResponse: MessageFns<PutScheduleResponse> = {
     }
     if (message.previousOwner !== "") {
       writer.uint32(42).string(message.previousOwner);
+    }
+    if (message.preview !== undefined) {
+      Schedule.encode(message.preview, writer.uint32(50).fork()).join();
     }
     return writer;
   },
@@ -1051,6 +1073,14 @@ export const PutScheduleResponse: MessageFns<PutScheduleResponse> = {
             message.previousOwner = reader.string();
             continue;
           }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.preview = Schedule.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1073,6 +1103,9 @@ export const PutScheduleResponse: MessageFns<PutScheduleResponse> = {
     message.fields = object.fields?.map((e) => e) || [];
     message.nextAt = object.nextAt ?? 0;
     message.previousOwner = object.previousOwner ?? "";
+    message.preview = (object.preview !== undefined && object.preview !== null)
+      ? Schedule.fromPartial(object.preview)
+      : undefined;
     return message;
   },
 };

@@ -132,6 +132,8 @@ export interface NamedResource {
   amounts: NamedResource_Amount[];
   /** The user who last changed it. */
   principal: string;
+  /** The project that it was applied under. */
+  project?: string | undefined;
 }
 
 export interface NamedResource_Amount {
@@ -175,6 +177,8 @@ export interface SetResourceRequest {
   replace: boolean;
   /** Only validate the request. */
   dryRun: boolean;
+  /** The project of `nl apply`; absent in a request = unchanged. Requires feature level 8. */
+  project?: string | undefined;
 }
 
 export interface SetResourceRequest_Change {
@@ -1308,7 +1312,7 @@ export const ListResourcesResponse: MessageFns<ListResourcesResponse> = {
 };
 
 function createBaseNamedResource(): NamedResource {
-  return { name: "", amounts: [], principal: "" };
+  return { name: "", amounts: [], principal: "", project: undefined };
 }
 
 export const NamedResource: MessageFns<NamedResource> = {
@@ -1321,6 +1325,9 @@ export const NamedResource: MessageFns<NamedResource> = {
     }
     if (message.principal !== "") {
       writer.uint32(26).string(message.principal);
+    }
+    if (message.project !== undefined) {
+      writer.uint32(34).string(message.project);
     }
     return writer;
   },
@@ -1362,6 +1369,14 @@ export const NamedResource: MessageFns<NamedResource> = {
             message.principal = reader.string();
             continue;
           }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.project = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1382,6 +1397,7 @@ export const NamedResource: MessageFns<NamedResource> = {
     message.name = object.name ?? "";
     message.amounts = object.amounts?.map((e) => NamedResource_Amount.fromPartial(e)) || [];
     message.principal = object.principal ?? "";
+    message.project = object.project ?? undefined;
     return message;
   },
 };
@@ -1746,7 +1762,7 @@ export const ReservedUnits_Units: MessageFns<ReservedUnits_Units> = {
 };
 
 function createBaseSetResourceRequest(): SetResourceRequest {
-  return { name: "", changes: [], replace: false, dryRun: false };
+  return { name: "", changes: [], replace: false, dryRun: false, project: undefined };
 }
 
 export const SetResourceRequest: MessageFns<SetResourceRequest> = {
@@ -1762,6 +1778,9 @@ export const SetResourceRequest: MessageFns<SetResourceRequest> = {
     }
     if (message.dryRun !== false) {
       writer.uint32(32).bool(message.dryRun);
+    }
+    if (message.project !== undefined) {
+      writer.uint32(42).string(message.project);
     }
     return writer;
   },
@@ -1811,6 +1830,14 @@ export const SetResourceRequest: MessageFns<SetResourceRequest> = {
             message.dryRun = reader.bool();
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.project = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1832,6 +1859,7 @@ export const SetResourceRequest: MessageFns<SetResourceRequest> = {
     message.changes = object.changes?.map((e) => SetResourceRequest_Change.fromPartial(e)) || [];
     message.replace = object.replace ?? false;
     message.dryRun = object.dryRun ?? false;
+    message.project = object.project ?? undefined;
     return message;
   },
 };

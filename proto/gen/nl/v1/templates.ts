@@ -30,6 +30,8 @@ export interface PutTemplateRequest {
   definition: string;
   /** Only validate the definition and report what would change. */
   onlyCheck: boolean;
+  /** The project of `nl apply`; absent in a request = unchanged. Requires feature level 8. */
+  project?: string | undefined;
 }
 
 export interface PutTemplateResponse {
@@ -58,6 +60,8 @@ export interface Template {
   principal: string;
   /** True if it has several jobs and is submitted as a flow. */
   isFlow: boolean;
+  /** The project that it was applied under. */
+  project?: string | undefined;
 }
 
 export interface TemplateParameter {
@@ -108,7 +112,7 @@ export interface RenderTemplateResponse {
 }
 
 function createBasePutTemplateRequest(): PutTemplateRequest {
-  return { name: "", definition: "", onlyCheck: false };
+  return { name: "", definition: "", onlyCheck: false, project: undefined };
 }
 
 export const PutTemplateRequest: MessageFns<PutTemplateRequest> = {
@@ -121,6 +125,9 @@ export const PutTemplateRequest: MessageFns<PutTemplateRequest> = {
     }
     if (message.onlyCheck !== false) {
       writer.uint32(24).bool(message.onlyCheck);
+    }
+    if (message.project !== undefined) {
+      writer.uint32(34).string(message.project);
     }
     return writer;
   },
@@ -162,6 +169,14 @@ export const PutTemplateRequest: MessageFns<PutTemplateRequest> = {
             message.onlyCheck = reader.bool();
             continue;
           }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.project = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -182,6 +197,7 @@ export const PutTemplateRequest: MessageFns<PutTemplateRequest> = {
     message.name = object.name ?? "";
     message.definition = object.definition ?? "";
     message.onlyCheck = object.onlyCheck ?? false;
+    message.project = object.project ?? undefined;
     return message;
   },
 };
@@ -330,6 +346,7 @@ function createBaseTemplate(): Template {
     updatedAt: 0,
     principal: "",
     isFlow: false,
+    project: undefined,
   };
 }
 
@@ -358,6 +375,9 @@ export const Template: MessageFns<Template> = {
     }
     if (message.isFlow !== false) {
       writer.uint32(64).bool(message.isFlow);
+    }
+    if (message.project !== undefined) {
+      writer.uint32(74).string(message.project);
     }
     return writer;
   },
@@ -439,6 +459,14 @@ export const Template: MessageFns<Template> = {
             message.isFlow = reader.bool();
             continue;
           }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.project = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -464,6 +492,7 @@ export const Template: MessageFns<Template> = {
     message.updatedAt = object.updatedAt ?? 0;
     message.principal = object.principal ?? "";
     message.isFlow = object.isFlow ?? false;
+    message.project = object.project ?? undefined;
     return message;
   },
 };

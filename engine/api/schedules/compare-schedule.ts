@@ -1,0 +1,95 @@
+import type { PutScheduleResponse } from "../../../proto/gen/nl/v1/schedules.ts";
+import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
+import { withoutRestriction } from "../../model/restricted.ts";
+import { NO_ALERT_RULES } from "../../model/schedule.ts";
+import { changedTriggers } from "../../model/triggers/triggers.ts";
+import { definitionOf } from "../../records/definition.ts";
+import { isRestrictedSpec } from "../../state/access/restricted-spec.ts";
+import { declaredTiming } from "../../state/schedules/needs-graph.ts";
+import type { PutSchedule } from "../../state/schedules/put-schedule.ts";
+import type { Schedule, ScheduledJob } from "../../state/schedules/schedule.ts";
+import { isSameWork } from "../access/node-account.ts";
+
+/** What the command would change. `author` owns the schedule afterwards. */
+export function compareSchedule(
+  known: Schedule | undefined,
+  body: PutSchedule,
+  author: string,
+): Pick<PutScheduleResponse, "change" | "fields"> {
+  if (known === undefined) return { change: "created", fields: [] };
+  const fields = [...differences(known, body)];
+  const hasMark = (jobs: readonly ScheduledJob[]) =>
+    jobs.some(({ spec }) => isRestrictedSpec(spec));
+  // Its owner lifts the restriction by setting it again with the admin role.
+  const isLifted = known.principal === author && hasMark(known.jobs) && !hasMark(body.order.jobs);
+  if (fields.length === 0 && isLifted) fields.push("role");
+  if (known.parameters !== body.parameters) fields.push("parameters");
+  // A placeholder can move without changing the jobs that the defaults produce.
+  if (fields.length === 0 && known.source !== body.source) fields.push("jobs");
+  if ((body.project ?? known.project) !== known.project) fields.unshift("project");
+  if (body.takeOver) fields.unshift("owner");
+  return { change: fields.length > 0 ? "changed" : "same", fields };
+}
+
+type Times = Pick<Schedule, "when" | "timezone">;
+
+export const isSameTime = (one: Times, other: Times): boolean =>
+  one.timezone === other.timezone && timingText(one.when) === timingText(other.when);
+
+const timingText = (when: Schedule["when"]): string => Object.values(when).join(" ");
+
+/** The names of the fields that differ, as they are written in a schedule file. */
+function differences(
+  known: Schedule,
+  { order, paused, description = "", alert = NO_ALERT_RULES }: Omit<PutSchedule, "mayUseAll">,
+): readonly string[] {
+  const { when, timezone } = declaredTiming(known);
+  const isOther: Readonly<Record<string, boolean>> = {
+    [order.when.kind === "none" ? when.kind : order.when.kind]:
+      timingText(when) !== timingText(order.when),
+    description: known.description !== description,
+    timezone: timezone !== order.timezone,
+    overlap: known.overlap !== order.overlap,
+    catch_up: known.catchUpMax !== order.catchUpMax,
+    jitter: known.jitterMillis !== order.jitterMillis,
+    "alert.no_success_for": known.noSuccessForMillis !== alert.noSuccessForMillis,
+    "alert.running_for": known.runningForMillis !== alert.runningForMillis,
+    "alert.failing": known.alertFailing !== (alert.alertFailing ?? false),
+    paused: paused !== null && known.paused !== paused,
+    timeout: timeoutOf(known.jobs) !== timeoutOf(order.jobs),
+  };
+  const names = new Set([...known.jobs, ...order.jobs].map(({ name }) => name));
+  const specOf = (jobs: readonly ScheduledJob[], name: string): SpecMessage | undefined => {
+    const spec = jobs.find((job) => job.name === name)?.spec;
+    return spec && { ...SpecMessage.decode(spec), flowTimeoutMillis: 0 };
+  };
+  return [
+    ...Object.keys(isOther).filter((field) => isOther[field]),
+    ...changedTriggers(known, order),
+    ...[...names].flatMap((name) => {
+      const [before, after] = [specOf(known.jobs, name), specOf(order.jobs, name)];
+      const section = (after ?? before)?.isFinally ? "finally" : "jobs";
+      return jobDifferences(before, after).map((field) => [section, name, ...field].join("."));
+    }),
+  ];
+}
+
+/** Each job has the timeout of the whole run. */
+const timeoutOf = ([job]: readonly ScheduledJob[]): number =>
+  job === undefined ? 0 : SpecMessage.decode(job.spec).flowTimeoutMillis;
+
+/** A difference without a field name applies to the whole job. */
+function jobDifferences(
+  known: SpecMessage | undefined,
+  wanted: SpecMessage | undefined,
+): readonly (readonly string[])[] {
+  if (known === undefined || wanted === undefined) return [[]];
+  if (isSameWork(SpecMessage.encode(known).finish(), SpecMessage.encode(wanted).finish()))
+    return [];
+  const [before, after] = [known, wanted].map((spec) => definitionOf(withoutRestriction(spec)));
+  const fields = new Set([...Object.keys(before ?? {}), ...Object.keys(after ?? {})]);
+  const isOther = (field: string): boolean =>
+    JSON.stringify(before?.[field]) !== JSON.stringify(after?.[field]);
+  const others = [...fields].filter(isOther).map((field) => [field]);
+  return others.length > 0 ? others : [[]];
+}

@@ -1,0 +1,16 @@
+import { PROJECTS_LEVEL } from "../model/feature-level.ts";
+import { omittable, word } from "./store/record-fields.ts";
+
+/** A record that `nl apply` can manage, or the command that sets it. */
+export type InProject = {
+  /** The project that it was applied under. A command without one keeps the record's. */
+  readonly project?: string | undefined;
+};
+
+export const PROJECT_FIELD = omittable(PROJECTS_LEVEL, word());
+
+/** The project of a record after a command. */
+export function projectAfter(level: number, command: InProject, known: InProject = {}): InProject {
+  const project = (level >= PROJECTS_LEVEL && command.project) || known.project;
+  return project === undefined ? {} : { project };
+}
