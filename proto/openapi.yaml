@@ -3391,6 +3391,22 @@ components:
         newerRun:
           type: string
           description: "The latest run of this job, if that is another job"
+        outOfDate:
+          type: object
+          properties:
+            becauseOf:
+              type: array
+              items:
+                type: string
+              description: "The dependencies that have run again, or are out of date themselves"
+            wasForced:
+              type: boolean
+              description: "It ran before they had completed, and must run again"
+          required:
+            - becauseOf
+            - wasForced
+          additionalProperties: {}
+          description: For one job whose step is out of date
         origin:
           type: object
           properties:
@@ -4509,6 +4525,22 @@ components:
         newerRun:
           type: string
           description: "The latest run of this job, if that is another job"
+        outOfDate:
+          type: object
+          properties:
+            becauseOf:
+              type: array
+              items:
+                type: string
+              description: "The dependencies that have run again, or are out of date themselves"
+            wasForced:
+              type: boolean
+              description: "It ran before they had completed, and must run again"
+          required:
+            - becauseOf
+            - wasForced
+          additionalProperties: {}
+          description: For one job whose step is out of date
         origin:
           type: object
           properties:
@@ -5969,6 +6001,9 @@ components:
         isStepTrial:
           type: boolean
           description: It tries one step (nl flow run --only)
+        outOfDateSteps:
+          type: number
+          description: The number of steps that are out of date
         by:
           type: string
         submittedAt:
@@ -6038,6 +6073,21 @@ components:
                 type: boolean
               allowFailure:
                 type: boolean
+              outOfDate:
+                type: object
+                properties:
+                  becauseOf:
+                    type: array
+                    items:
+                      type: string
+                    description: "The dependencies that have run again, or are out of date themselves"
+                  wasForced:
+                    type: boolean
+                    description: "It ran before they had completed, and must run again"
+                required:
+                  - becauseOf
+                  - wasForced
+                additionalProperties: {}
               job:
                 anyOf:
                   - $ref: "#/components/schemas/Job"

@@ -23,10 +23,12 @@ export const stepRecord = ({
   job,
   isFinally,
   allowFailure,
+  outOfDate,
 }: FlowStep): StepRecord => ({
   name,
   after,
   finally: isFinally,
   allowFailure,
+  ...(outOfDate && { outOfDate }),
   job: job === undefined ? null : jobRecord(job),
 });

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { job } from "./job-schema.ts";
+import { job, outOfDate } from "./job-schema.ts";
 import { number, oneOf, text, texts, time } from "./schema-parts.ts";
 
 export const flow = z
@@ -15,6 +15,7 @@ export const flow = z
     rerunOf: text.describe("For a partial rerun, the flow whose other steps it keeps"),
     newerRun: text.describe("The last of the partial reruns that continue it").optional(),
     isStepTrial: z.boolean().describe("It tries one step (nl flow run --only)").optional(),
+    outOfDateSteps: number.describe("The number of steps that are out of date").optional(),
     by: text,
     submittedAt: time,
     scheduledAt: time.describe("The time that a scheduled run stands for").exactOptional(),
@@ -29,6 +30,7 @@ const step = z.strictObject({
   after: texts,
   finally: z.boolean(),
   allowFailure: z.boolean(),
+  outOfDate: outOfDate.exactOptional(),
   job: job.nullable(),
 });
 

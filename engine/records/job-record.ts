@@ -22,6 +22,7 @@ export function jobRecord(job: Job): JobRecord {
     waitingFor: job.waitingFor,
     ...linksOf(job),
     ...(job.newerRun === undefined ? {} : { newerRun: job.newerRun }),
+    ...(job.standing?.outOfDate && { outOfDate: job.standing.outOfDate }),
     ...(job.origin === undefined ? {} : { origin: job.origin }),
     ...(job.runCause && { runCause: job.runCause }),
     ...(job.approval === undefined ? {} : { approval: approvalRecord(job.approval) }),

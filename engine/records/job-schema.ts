@@ -17,6 +17,7 @@ import {
   runCause,
   type ShapeOf,
   text,
+  texts,
   time,
 } from "./schema-parts.ts";
 import { spec } from "./spec-schema.ts";
@@ -63,6 +64,11 @@ const elements = z.strictObject({
   cancelled: number,
 } satisfies ShapeOf<ArrayProgress>);
 
+export const outOfDate = z.strictObject({
+  becauseOf: texts.describe("The dependencies that have run again, or are out of date themselves"),
+  wasForced: z.boolean().describe("It ran before they had completed, and must run again"),
+});
+
 const origin = z.strictObject({
   flowId: text.describe("The flow that the job's run began with, if any"),
   name: text.describe("The name of the schedule or flow"),
@@ -101,6 +107,7 @@ const jobFields = z.strictObject({
   flow: text.describe("The flow that the job belongs to").exactOptional(),
   rerunOf: text.describe("The job that this job reruns").exactOptional(),
   newerRun: text.describe("The latest run of this job, if that is another job").exactOptional(),
+  outOfDate: outOfDate.describe("For one job whose step is out of date").exactOptional(),
   origin: origin.describe("In an overview, and in events with latestRuns").exactOptional(),
   schedule: text.describe("The schedule that started the job or its original").exactOptional(),
   stateThen: oneOf(["pending", "running"]).optional().describe("In a list for a past time"),

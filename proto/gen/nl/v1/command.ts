@@ -96,8 +96,8 @@ export interface Command {
     | { $case: "advanceBackfill"; value: AdvanceBackfill }
     | { $case: "cancelBackfill"; value: CancelBackfill }
     | { $case: "backfillSteps"; value: BackfillSteps }
-    | { $case: "cancelWaitingRun"; value: CancelWaitingRun }
     | { $case: "startDelivery"; value: StartDelivery }
+    | { $case: "cancelWaitingRun"; value: CancelWaitingRun }
     | { $case: "reviewAlerts"; value: ReviewAlerts }
     | { $case: "feedItems"; value: FeedItems }
     | { $case: "recallAttempts"; value: RecallAttempts }
@@ -734,11 +734,11 @@ export const Command: MessageFns<Command> = {
       case "backfillSteps":
         BackfillSteps.encode(message.kind.value, writer.uint32(458).fork()).join();
         break;
-      case "cancelWaitingRun":
-        CancelWaitingRun.encode(message.kind.value, writer.uint32(474).fork()).join();
-        break;
       case "startDelivery":
         StartDelivery.encode(message.kind.value, writer.uint32(466).fork()).join();
+        break;
+      case "cancelWaitingRun":
+        CancelWaitingRun.encode(message.kind.value, writer.uint32(474).fork()).join();
         break;
       case "reviewAlerts":
         ReviewAlerts.encode(message.kind.value, writer.uint32(602).fork()).join();
@@ -1232,20 +1232,20 @@ export const Command: MessageFns<Command> = {
             message.kind = { $case: "backfillSteps", value: BackfillSteps.decode(reader, reader.uint32()) };
             continue;
           }
-          case 59: {
-            if (tag !== 474) {
-              break;
-            }
-
-            message.kind = { $case: "cancelWaitingRun", value: CancelWaitingRun.decode(reader, reader.uint32()) };
-            continue;
-          }
           case 58: {
             if (tag !== 466) {
               break;
             }
 
             message.kind = { $case: "startDelivery", value: StartDelivery.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 59: {
+            if (tag !== 474) {
+              break;
+            }
+
+            message.kind = { $case: "cancelWaitingRun", value: CancelWaitingRun.decode(reader, reader.uint32()) };
             continue;
           }
           case 75: {
@@ -1659,15 +1659,15 @@ export const Command: MessageFns<Command> = {
         }
         break;
       }
-      case "cancelWaitingRun": {
-        if (object.kind?.value !== undefined && object.kind?.value !== null) {
-          message.kind = { $case: "cancelWaitingRun", value: CancelWaitingRun.fromPartial(object.kind.value) };
-        }
-        break;
-      }
       case "startDelivery": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "startDelivery", value: StartDelivery.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "cancelWaitingRun": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "cancelWaitingRun", value: CancelWaitingRun.fromPartial(object.kind.value) };
         }
         break;
       }

@@ -18,7 +18,7 @@ import {
   type ServiceError,
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
-import { Job } from "./jobs.ts";
+import { Job, OutOfDate, Remainder } from "./jobs.ts";
 import { JobSpec } from "./spec.ts";
 
 export const protobufPackage = "nl.v1";
@@ -73,6 +73,8 @@ export interface RerunPlan {
   /** The flow that is repeated or continued; empty if there is none. */
   earlierFlowId: string;
   steps: PlannedStep[];
+  /** Absent for a trial. */
+  remainder?: Remainder | undefined;
 }
 
 export interface PlannedStep {
@@ -135,7 +137,11 @@ export interface FlowInfo {
     | string
     | undefined;
   /** It was submitted with `only_step`, and is no run of the whole flow. */
-  isStepTrial?: boolean | undefined;
+  isStepTrial?:
+    | boolean
+    | undefined;
+  /** The number of steps that are out of date; absent if none is. */
+  outOfDateSteps?: number | undefined;
 }
 
 export interface FlowInfo_CountsEntry {
@@ -172,6 +178,8 @@ export interface FlowStep {
   /** It runs after all other steps, also if the flow is cancelled. */
   isFinally: boolean;
   allowFailure: boolean;
+  /** Set if the step has completed, but has not followed the present work of its dependencies. */
+  outOfDate?: OutOfDate | undefined;
 }
 
 export interface RerunFlowRequest {
@@ -585,7 +593,7 @@ export const SubmitFlowResponse: MessageFns<SubmitFlowResponse> = {
 };
 
 function createBaseRerunPlan(): RerunPlan {
-  return { earlierFlowId: "", steps: [] };
+  return { earlierFlowId: "", steps: [], remainder: undefined };
 }
 
 export const RerunPlan: MessageFns<RerunPlan> = {
@@ -595,6 +603,9 @@ export const RerunPlan: MessageFns<RerunPlan> = {
     }
     for (const v of message.steps) {
       PlannedStep.encode(v!, writer.uint32(18).fork()).join();
+    }
+    if (message.remainder !== undefined) {
+      Remainder.encode(message.remainder, writer.uint32(26).fork()).join();
     }
     return writer;
   },
@@ -628,6 +639,14 @@ export const RerunPlan: MessageFns<RerunPlan> = {
             message.steps.push(PlannedStep.decode(reader, reader.uint32()));
             continue;
           }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.remainder = Remainder.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -647,6 +666,9 @@ export const RerunPlan: MessageFns<RerunPlan> = {
     const message = createBaseRerunPlan();
     message.earlierFlowId = object.earlierFlowId ?? "";
     message.steps = object.steps?.map((e) => PlannedStep.fromPartial(e)) || [];
+    message.remainder = (object.remainder !== undefined && object.remainder !== null)
+      ? Remainder.fromPartial(object.remainder)
+      : undefined;
     return message;
   },
 };
@@ -962,6 +984,7 @@ function createBaseFlowInfo(): FlowInfo {
     finishedAt: undefined,
     newerRun: undefined,
     isStepTrial: undefined,
+    outOfDateSteps: undefined,
   };
 }
 
@@ -1017,6 +1040,9 @@ export const FlowInfo: MessageFns<FlowInfo> = {
     }
     if (message.isStepTrial !== undefined) {
       writer.uint32(280).bool(message.isStepTrial);
+    }
+    if (message.outOfDateSteps !== undefined) {
+      writer.uint32(288).uint32(message.outOfDateSteps);
     }
     return writer;
   },
@@ -1173,6 +1199,14 @@ export const FlowInfo: MessageFns<FlowInfo> = {
             message.isStepTrial = reader.bool();
             continue;
           }
+          case 36: {
+            if (tag !== 288) {
+              break;
+            }
+
+            message.outOfDateSteps = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1215,6 +1249,7 @@ export const FlowInfo: MessageFns<FlowInfo> = {
     message.finishedAt = object.finishedAt ?? undefined;
     message.newerRun = object.newerRun ?? undefined;
     message.isStepTrial = object.isStepTrial ?? undefined;
+    message.outOfDateSteps = object.outOfDateSteps ?? undefined;
     return message;
   },
 };
@@ -1433,7 +1468,7 @@ export const GetFlowResponse: MessageFns<GetFlowResponse> = {
 };
 
 function createBaseFlowStep(): FlowStep {
-  return { name: "", job: undefined, after: [], isFinally: false, allowFailure: false };
+  return { name: "", job: undefined, after: [], isFinally: false, allowFailure: false, outOfDate: undefined };
 }
 
 export const FlowStep: MessageFns<FlowStep> = {
@@ -1452,6 +1487,9 @@ export const FlowStep: MessageFns<FlowStep> = {
     }
     if (message.allowFailure !== false) {
       writer.uint32(40).bool(message.allowFailure);
+    }
+    if (message.outOfDate !== undefined) {
+      OutOfDate.encode(message.outOfDate, writer.uint32(50).fork()).join();
     }
     return writer;
   },
@@ -1509,6 +1547,14 @@ export const FlowStep: MessageFns<FlowStep> = {
             message.allowFailure = reader.bool();
             continue;
           }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.outOfDate = OutOfDate.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1531,6 +1577,9 @@ export const FlowStep: MessageFns<FlowStep> = {
     message.after = object.after?.map((e) => e) || [];
     message.isFinally = object.isFinally ?? false;
     message.allowFailure = object.allowFailure ?? false;
+    message.outOfDate = (object.outOfDate !== undefined && object.outOfDate !== null)
+      ? OutOfDate.fromPartial(object.outOfDate)
+      : undefined;
     return message;
   },
 };

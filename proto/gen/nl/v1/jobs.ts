@@ -39,6 +39,22 @@ export interface SubmitJobResponse {
   index: number;
   /** True if a job with this id and the same spec already existed. */
   existed: boolean;
+  /** From RerunJob. */
+  remainder?: Remainder | undefined;
+}
+
+/** What is left to do in a run if the rerun that was just submitted completes. */
+export interface Remainder {
+  /** The newest flow of the run; empty if the job is no step. */
+  flowId: string;
+  /** The steps that `nl flow rerun --failed` would run then, in topological order. */
+  steps: string[];
+  /** Those of them that have completed, and are out of date then. */
+  outOfDate: string[];
+  /** The elements of the array that have not completed, and that the rerun does not include. */
+  elements: number;
+  /** The rerun forces a skipped step: these dependencies have not completed. */
+  unmet: string[];
 }
 
 export interface SubmitJobsRequest {
@@ -179,7 +195,37 @@ export interface Job {
     | JobOrigin
     | undefined;
   /** For a job with `approve`, once its dependencies are met. */
-  approval?: Approval | undefined;
+  approval?:
+    | Approval
+    | undefined;
+  /** From GetJob, and from ListJobs with `with_standing`. An element has that of its array. */
+  standing?: JobStanding | undefined;
+}
+
+/** What a job means for its run: the flow with its partial reruns, or the job with its reruns. */
+export interface JobStanding {
+  /** Equal for all jobs of the run. */
+  runId: string;
+  /** The newest flow of the run, and the job's step in it; empty if it is no step. */
+  flowId: string;
+  step: string;
+  /** Set if the step is out of date. */
+  outOfDate?:
+    | OutOfDate
+    | undefined;
+  /** No rerun has replaced all of the job. */
+  isCurrent: boolean;
+  /** The number of stored jobs of the run that are current, without elements. */
+  currentJobs: number;
+  /** It is current, and it or one of its elements has completed. */
+  holdsOutput: boolean;
+}
+
+export interface OutOfDate {
+  /** The dependencies that have a newer completed run, or are out of date themselves. */
+  becauseOf: string[];
+  /** The step was forced before they had completed, so the flow has failed until it runs again. */
+  wasForced: boolean;
 }
 
 export interface Approval {
@@ -314,7 +360,11 @@ export interface ListJobsRequest {
    * Only the latest run of each job, step and element. `flow` and `array` then include reruns, and
    * an array also matches the `states` of its elements. Ignored with `active_at`.
    */
-  latestRuns?: boolean | undefined;
+  latestRuns?:
+    | boolean
+    | undefined;
+  /** Set `standing` in each job. */
+  withStanding?: boolean | undefined;
 }
 
 export interface ListJobsResponse {
@@ -603,7 +653,7 @@ export const SubmitJobRequest: MessageFns<SubmitJobRequest> = {
 };
 
 function createBaseSubmitJobResponse(): SubmitJobResponse {
-  return { jobId: "", index: 0, existed: false };
+  return { jobId: "", index: 0, existed: false, remainder: undefined };
 }
 
 export const SubmitJobResponse: MessageFns<SubmitJobResponse> = {
@@ -616,6 +666,9 @@ export const SubmitJobResponse: MessageFns<SubmitJobResponse> = {
     }
     if (message.existed !== false) {
       writer.uint32(24).bool(message.existed);
+    }
+    if (message.remainder !== undefined) {
+      Remainder.encode(message.remainder, writer.uint32(34).fork()).join();
     }
     return writer;
   },
@@ -657,6 +710,14 @@ export const SubmitJobResponse: MessageFns<SubmitJobResponse> = {
             message.existed = reader.bool();
             continue;
           }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.remainder = Remainder.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -677,6 +738,112 @@ export const SubmitJobResponse: MessageFns<SubmitJobResponse> = {
     message.jobId = object.jobId ?? "";
     message.index = object.index ?? 0;
     message.existed = object.existed ?? false;
+    message.remainder = (object.remainder !== undefined && object.remainder !== null)
+      ? Remainder.fromPartial(object.remainder)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseRemainder(): Remainder {
+  return { flowId: "", steps: [], outOfDate: [], elements: 0, unmet: [] };
+}
+
+export const Remainder: MessageFns<Remainder> = {
+  encode(message: Remainder, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.flowId !== "") {
+      writer.uint32(10).string(message.flowId);
+    }
+    for (const v of message.steps) {
+      writer.uint32(18).string(v!);
+    }
+    for (const v of message.outOfDate) {
+      writer.uint32(26).string(v!);
+    }
+    if (message.elements !== 0) {
+      writer.uint32(32).uint32(message.elements);
+    }
+    for (const v of message.unmet) {
+      writer.uint32(42).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Remainder {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRemainder();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.flowId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.steps.push(reader.string());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.outOfDate.push(reader.string());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.elements = reader.uint32();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.unmet.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Remainder>): Remainder {
+    return Remainder.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Remainder>): Remainder {
+    const message = createBaseRemainder();
+    message.flowId = object.flowId ?? "";
+    message.steps = object.steps?.map((e) => e) || [];
+    message.outOfDate = object.outOfDate?.map((e) => e) || [];
+    message.elements = object.elements ?? 0;
+    message.unmet = object.unmet?.map((e) => e) || [];
     return message;
   },
 };
@@ -1383,6 +1550,7 @@ function createBaseJob(): Job {
     newerRun: undefined,
     origin: undefined,
     approval: undefined,
+    standing: undefined,
   };
 }
 
@@ -1492,6 +1660,9 @@ export const Job: MessageFns<Job> = {
     }
     if (message.approval !== undefined) {
       Approval.encode(message.approval, writer.uint32(1842).fork()).join();
+    }
+    if (message.standing !== undefined) {
+      JobStanding.encode(message.standing, writer.uint32(2002).fork()).join();
     }
     return writer;
   },
@@ -1789,6 +1960,14 @@ export const Job: MessageFns<Job> = {
             message.approval = Approval.decode(reader, reader.uint32());
             continue;
           }
+          case 250: {
+            if (tag !== 2002) {
+              break;
+            }
+
+            message.standing = JobStanding.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1851,6 +2030,213 @@ export const Job: MessageFns<Job> = {
     message.approval = (object.approval !== undefined && object.approval !== null)
       ? Approval.fromPartial(object.approval)
       : undefined;
+    message.standing = (object.standing !== undefined && object.standing !== null)
+      ? JobStanding.fromPartial(object.standing)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseJobStanding(): JobStanding {
+  return {
+    runId: "",
+    flowId: "",
+    step: "",
+    outOfDate: undefined,
+    isCurrent: false,
+    currentJobs: 0,
+    holdsOutput: false,
+  };
+}
+
+export const JobStanding: MessageFns<JobStanding> = {
+  encode(message: JobStanding, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.runId !== "") {
+      writer.uint32(10).string(message.runId);
+    }
+    if (message.flowId !== "") {
+      writer.uint32(18).string(message.flowId);
+    }
+    if (message.step !== "") {
+      writer.uint32(26).string(message.step);
+    }
+    if (message.outOfDate !== undefined) {
+      OutOfDate.encode(message.outOfDate, writer.uint32(34).fork()).join();
+    }
+    if (message.isCurrent !== false) {
+      writer.uint32(40).bool(message.isCurrent);
+    }
+    if (message.currentJobs !== 0) {
+      writer.uint32(48).uint32(message.currentJobs);
+    }
+    if (message.holdsOutput !== false) {
+      writer.uint32(56).bool(message.holdsOutput);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): JobStanding {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseJobStanding();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.runId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.flowId = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.step = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.outOfDate = OutOfDate.decode(reader, reader.uint32());
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.isCurrent = reader.bool();
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.currentJobs = reader.uint32();
+            continue;
+          }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.holdsOutput = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<JobStanding>): JobStanding {
+    return JobStanding.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<JobStanding>): JobStanding {
+    const message = createBaseJobStanding();
+    message.runId = object.runId ?? "";
+    message.flowId = object.flowId ?? "";
+    message.step = object.step ?? "";
+    message.outOfDate = (object.outOfDate !== undefined && object.outOfDate !== null)
+      ? OutOfDate.fromPartial(object.outOfDate)
+      : undefined;
+    message.isCurrent = object.isCurrent ?? false;
+    message.currentJobs = object.currentJobs ?? 0;
+    message.holdsOutput = object.holdsOutput ?? false;
+    return message;
+  },
+};
+
+function createBaseOutOfDate(): OutOfDate {
+  return { becauseOf: [], wasForced: false };
+}
+
+export const OutOfDate: MessageFns<OutOfDate> = {
+  encode(message: OutOfDate, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.becauseOf) {
+      writer.uint32(10).string(v!);
+    }
+    if (message.wasForced !== false) {
+      writer.uint32(16).bool(message.wasForced);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): OutOfDate {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseOutOfDate();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.becauseOf.push(reader.string());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.wasForced = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<OutOfDate>): OutOfDate {
+    return OutOfDate.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<OutOfDate>): OutOfDate {
+    const message = createBaseOutOfDate();
+    message.becauseOf = object.becauseOf?.map((e) => e) || [];
+    message.wasForced = object.wasForced ?? false;
     return message;
   },
 };
@@ -2861,6 +3247,7 @@ function createBaseListJobsRequest(): ListJobsRequest {
     command: "",
     activeAt: undefined,
     latestRuns: undefined,
+    withStanding: undefined,
   };
 }
 
@@ -2910,6 +3297,9 @@ export const ListJobsRequest: MessageFns<ListJobsRequest> = {
     }
     if (message.latestRuns !== undefined) {
       writer.uint32(1576).bool(message.latestRuns);
+    }
+    if (message.withStanding !== undefined) {
+      writer.uint32(2000).bool(message.withStanding);
     }
     return writer;
   },
@@ -3047,6 +3437,14 @@ export const ListJobsRequest: MessageFns<ListJobsRequest> = {
             message.latestRuns = reader.bool();
             continue;
           }
+          case 250: {
+            if (tag !== 2000) {
+              break;
+            }
+
+            message.withStanding = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3079,6 +3477,7 @@ export const ListJobsRequest: MessageFns<ListJobsRequest> = {
     message.command = object.command ?? "";
     message.activeAt = object.activeAt ?? undefined;
     message.latestRuns = object.latestRuns ?? undefined;
+    message.withStanding = object.withStanding ?? undefined;
     return message;
   },
 };
