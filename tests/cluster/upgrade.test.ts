@@ -1,12 +1,13 @@
 import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { FEATURE_LEVEL } from "../../engine/model/feature-level.ts";
+import { FEATURE_LEVEL, V1_LEVEL } from "../../engine/model/feature-level.ts";
 import { hostDirectory } from "../../engine/model/node/host-directories.ts";
 import { isMissing } from "../support/requirements.ts";
 import { TEST_MILLIS } from "./harness/lab.ts";
 import { RELEASES } from "./harness/old-build.ts";
 import { ARTIFACT, OldCluster, WITH_ARTIFACT } from "./harness/old-cluster.ts";
+import { OldPipelines } from "./harness/old-pipelines.ts";
 import { isAlive } from "./harness/processes.ts";
 import { readAllOutput } from "./harness/read-all-output.ts";
 import { Terminal } from "./harness/terminal.ts";
@@ -73,6 +74,7 @@ describe.each([...RELEASES])("a cluster at feature level $featureLevel", (releas
   test("an upgrade node by node under load loses nothing and reruns nothing", async () => {
     const { now, client, witness } = cluster;
     const before = await createHistory(cluster);
+    const pipelines = release.featureLevel >= V1_LEVEL ? await OldPipelines.create(cluster) : null;
     const long = await startLongJobs(cluster);
     const load = underLoad(cluster);
 
@@ -84,6 +86,7 @@ describe.each([...RELEASES])("a cluster at feature level $featureLevel", (releas
     await cluster.upgrade("n3");
     // The worker node, if there is one, is still old.
     const mixed = await readStored(cluster, before.ids);
+    await pipelines?.expectUnchanged();
     const stored = [...before.ids, ...(await storeOnEachNode(cluster))];
     const expected = await readStored(cluster, stored);
     await cluster.upgradeWorker();
@@ -115,6 +118,8 @@ describe.each([...RELEASES])("a cluster at feature level $featureLevel", (releas
     expect(mixed).toEqual(before.stored);
     expect(await readStored(cluster, stored)).toEqual(expected);
     await expectArtifactAsInput(cluster, before.ids.at(-1));
+    await pipelines?.expectUnchanged();
+    await pipelines?.expectToContinue();
     expect((await now.nl(["cluster", "join", "--revoke", before.token])).code).toBe(0);
     expect((await now.nl(["node", "ls"])).stdout).toMatch(/^n3 .* drain/m);
   });

@@ -1,0 +1,156 @@
+import { expect } from "bun:test";
+import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { z } from "zod";
+import type { LocalCluster } from "./local-cluster.ts";
+import type { OldCluster } from "./old-cluster.ts";
+import { until } from "./until.ts";
+
+/** `NL_JOB_ID` gives each run its own result. A step fails until its file in `$GATES` exists. */
+const flows = (directory: string) => ({
+  repaired: {
+    part: {
+      run: 'test $NL_ARRAY_INDEX != 1 -o -e $GATES/part; echo "\\"$NL_JOB_ID\\""',
+      array: 3,
+    },
+    merge: { run: "test -e $GATES/open; echo $NL_RESULT_PART", after: "part" },
+  },
+  gated: {
+    plan: { run: "echo 7" },
+    deploy: { run: "echo $NL_RESULT_PLAN", after: "plan", approve: "Deploy?" },
+  },
+  defaults: { driver: "plain", env: { GATES: directory }, result: { from: "stdout" } },
+});
+
+/** Enough output in small blobs for a node to start a bundle. */
+const BUNDLED = { count: 40, script: "head -c 9000 /dev/urandom | base64" };
+
+/** Long enough for a slow machine to apply the schedule first. */
+const SCHEDULED_IN_MILLIS = 10_000;
+
+const flowRecord = z.object({ id: z.string(), state: z.string() });
+
+/**
+ * What release 1.0.0 added to the stored data, in the middle of its use: a partly repaired flow,
+ * bundled output, a waiting approval, and a run that waits for another schedule.
+ */
+export class OldPipelines {
+  readonly #cluster: OldCluster;
+  readonly #directory: string;
+  #stored: unknown;
+
+  private constructor(cluster: OldCluster) {
+    this.#cluster = cluster;
+    this.#directory = cluster.lab.path("pipelines");
+  }
+
+  static async create(cluster: OldCluster): Promise<OldPipelines> {
+    const pipelines = new OldPipelines(cluster);
+    await pipelines.#create();
+    return pipelines;
+  }
+
+  async expectUnchanged(): Promise<void> {
+    expect(await this.#read(this.#cluster.now)).toEqual(this.#stored as never);
+  }
+
+  /** Resumes, approves and releases with this version, and then deletes the flow with its reruns. */
+  async expectToContinue(): Promise<void> {
+    const { now } = this.#cluster;
+    this.#open("open");
+    const parts = await Promise.all(
+      [0, 1, 2].map((at) => output(now, ["result", "--flow", "repaired", `part/${at}`])),
+    );
+
+    await output(now, ["flow", "rerun", "--failed", "--wait", "repaired"]);
+    await output(now, ["approve", "--flow", "gated", "--yes"]);
+    await output(now, ["flow", "wait", "gated"]);
+    await output(now, ["rerun", "--failed", "--name", "load", "--yes"]);
+
+    const merged = await output(now, ["result", "--flow", "repaired", "merge"]);
+    expect(JSON.parse(merged)).toEqual(parts.map((part) => JSON.parse(part)));
+    expect(await output(now, ["result", "--flow", "gated", "deploy"])).toBe("7\n");
+    await until("the waiting run has completed", async () => {
+      return (await output(now, ["schedule", "history", "report"])).includes("completed");
+    });
+    await output(now, ["rm", "--flow", "repaired", "--yes"]);
+    expect(await output(now, ["ps", "--all", "--flow", "repaired", "-q"])).toBe("");
+  }
+
+  async #create(): Promise<void> {
+    const { old, lab } = this.#cluster;
+    mkdirSync(this.#directory);
+    const { defaults, repaired, gated } = flows(this.#directory);
+    const save = (name: string, document: object): string => {
+      writeFileSync(lab.path(name), JSON.stringify(document));
+      return name;
+    };
+
+    const at = new Date(Date.now() + SCHEDULED_IN_MILLIS).toISOString().replace(/\.\d+/, "");
+    const load = { ...defaults, at, run: "test -e $GATES/open; echo 1" };
+    const report = { needs: ["load"], driver: "plain", run: "true" };
+    await output(old, ["apply", "-f", save("c.json", { schedules: { load, report } })]);
+
+    await old.nl([
+      "flow",
+      "run",
+      "--wait",
+      save("a.json", { name: "repaired", defaults, jobs: repaired }),
+    ]);
+    this.#open("part");
+    await old.nl(["flow", "rerun", "--failed", "--wait", "repaired"]);
+    await output(old, ["rerun", "--flow", "repaired", "--name", "part", "--wait", "--yes"]);
+
+    await output(old, ["flow", "run", save("b.json", { name: "gated", defaults, jobs: gated })]);
+    await output(old, ["wait", "--flow", "gated", "--name", "plan"]);
+
+    const array = ["--array", `${BUNDLED.count}`, "--require", "node=n1", "--name", "bundled"];
+    await output(old, [
+      "submit",
+      "--wait",
+      "--driver",
+      "plain",
+      ...array,
+      "--",
+      "sh",
+      "-c",
+      BUNDLED.script,
+    ]);
+    await until("n1 has a bundle", () =>
+      readdirSync(`${old.root}/n1`, { recursive: true }).some((path) =>
+        /bundles?\/./.test(`${path}`),
+      ),
+    );
+
+    await until("a run waits for one that failed", async () => {
+      return (await old.nl(["explain", "report"])).stdout.includes("which failed");
+    });
+    this.#stored = await this.#read(old);
+    expect(this.#stored).toMatchObject({ states: ["failed", "running"] });
+  }
+
+  async #read(cluster: LocalCluster) {
+    const state = async (name: string): Promise<string> =>
+      flowRecord.parse(JSON.parse((await cluster.nl(["flow", "show", name, "-o", "json"])).stdout))
+        .state;
+    const [repaired, gated, parts, bundled, waiting] = await Promise.all([
+      state("repaired"),
+      state("gated"),
+      output(cluster, ["logs", "--flow", "repaired", "--name", "part"]),
+      output(cluster, ["logs", "--name", "bundled"]),
+      cluster.nl(["explain", "report"]),
+    ]);
+    const lines = (text: string): readonly string[] => text.split("\n").toSorted();
+    const isWaiting = waiting.stdout.includes("which failed");
+    return { states: [repaired, gated], parts: lines(parts), bundled: lines(bundled), isWaiting };
+  }
+
+  #open(name: string): void {
+    writeFileSync(`${this.#directory}/${name}`, "");
+  }
+}
+
+async function output(cluster: LocalCluster, words: readonly string[]): Promise<string> {
+  const { code, stdout, stderr } = await cluster.nl(words);
+  if (code !== 0) throw new Error(`nl ${words.join(" ")} exited with ${code}: ${stderr}`);
+  return stdout;
+}
