@@ -60,10 +60,10 @@ async function topicText(name: string, { env, columns }: World): Promise<string>
 }
 
 async function helpText(
-  { command, path }: Extract<Dispatch, { kind: "help" }>,
+  { command, path, isComplete }: Extract<Dispatch, { kind: "help" }>,
   world: World,
 ): Promise<string> {
   const { renderHelp } = await import("./cli/render-help.ts");
   const typed = (line: string) => asTyped(line, world.env);
-  return renderHelp(command, { path, columns: world.columns, asTyped: typed });
+  return renderHelp(command, { path, isComplete, columns: world.columns, asTyped: typed });
 }

@@ -19,7 +19,13 @@ import { verbSynonyms } from "./verb-synonyms.ts";
 /** What a command line asks for. */
 export type Dispatch =
   | Runnable
-  | { readonly kind: "help"; readonly path: readonly string[]; readonly command: CommandDef }
+  | {
+      readonly kind: "help";
+      readonly path: readonly string[];
+      readonly command: CommandDef;
+      /** Requested with `nl help`, not with `--help`. */
+      readonly isComplete?: boolean;
+    }
   | { readonly kind: "topic"; readonly name: string };
 
 type Runnable = {
@@ -86,7 +92,7 @@ async function helpOn(root: CommandDef, words: readonly string[]): Promise<Dispa
     if (page !== null) throw new UsageError(`unknown help page "${name}"`, `nl help ${page}`);
   }
   const { command, path } = await findCommand(root, words);
-  return { kind: "help", command, path };
+  return { kind: "help", command, path, isComplete: true };
 }
 
 /** The manual page closest to `word`. Null if `word` is a command or no page is close. */

@@ -1,4 +1,32 @@
-/** The titled groups of `nl --help`. Commands that are not listed appear under "Other commands". */
+/** All that `nl --help` lists, with shorter summaries, so that it fits a screen. */
+export const FIRST_COMMANDS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  Start: {
+    up: "Start a local cluster; nl down stops it",
+    top: "Watch and manage jobs and nodes in the terminal",
+  },
+  "Run jobs": {
+    run: "Run a command, and get its output and exit code",
+    map: "Run a command for each line of input, in parallel",
+    flow: "Run jobs in dependency order",
+    schedule: "Run jobs on a schedule, like cron",
+    apply: "Create or update schedules from files",
+  },
+  "Inspect and control jobs": {
+    ps: "List jobs",
+    logs: "Print the output of jobs",
+    explain: "Explain why a job is waiting",
+    cancel: "Cancel jobs",
+    rerun: "Run jobs again",
+  },
+  "Operate the cluster": {
+    status: "Show the health of the cluster",
+    cluster: "Add and remove machines, or pause the cluster",
+    drain: "Empty a node for maintenance",
+    "transfer-leader": "Move leadership to another server",
+  },
+};
+
+/** The titled groups of `nl help`. Commands that are not listed appear under "Other commands". */
 export const SECTIONS: Readonly<Record<string, readonly string[]>> = {
   "Getting started": ["up", "down", "status", "top", "ui", "doctor"],
   "Run jobs": [

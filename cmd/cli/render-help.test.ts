@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
+import { listCommands } from "../../tests/surface/command-tree.ts";
 import { tree } from "../tree.ts";
-import { resolve } from "./command.ts";
+import { GLOBAL_ARGS, isLeaf, resolve } from "./command.ts";
 import { SECTIONS } from "./help-sections.ts";
 import { asTyped } from "./program-name.ts";
 import { renderHelp } from "./render-help.ts";
@@ -17,13 +18,37 @@ test("examples can be pasted from a clone", async () => {
 });
 
 test("a flag that is on by default is listed in its --no- form", async () => {
-  const help = await renderHelp(version, helpContext);
+  const help = await renderHelp(tree, { ...helpContext, path: ["nl"], isComplete: true });
 
   expect(help).toMatch(/--no-color +Disable colour \(env NO_COLOR\)/);
 });
 
-test("nl --help lists every visible command once, under a title", async () => {
+test("nl --help fits a screen, lists only existing commands and points to nl help", async () => {
   const help = await renderHelp(tree, { ...helpContext, path: ["nl"] });
+
+  const listed = [...help.matchAll(/^ {2}([a-z-]+) {3,}\S/gm)].map(([, name]) => name);
+  expect(help.trimEnd().split("\n").length).toBeLessThanOrEqual(30);
+  expect(listed).toContain("run");
+  expect(Object.keys(await resolve(tree.subCommands ?? {}))).toEqual(expect.arrayContaining(listed));
+  expect(help).toEndWith(": scripts/nl help\n");
+});
+
+test("a command's help lists each of its flags once, in groups that fit a screen", async () => {
+  for (const { path, definition } of await listCommands()) {
+    if (!isLeaf(definition)) continue;
+    const help = await renderHelp(definition, { ...helpContext, path: path.split(" ") });
+
+    const groups = help.split("\n\n").map((part) => part.match(/^ {2}(-\w,| {3}) --[\w-]+/gm) ?? []);
+    const own = Object.keys(definition.args).filter((name) => !(name in GLOBAL_ARGS));
+    expect(new Set(groups.flat()).size, path).toBe(own.length);
+    expect(groups.flat(), path).toHaveLength(own.length);
+    expect(Math.max(...groups.map(({ length }) => length)), path).toBeLessThanOrEqual(24);
+    expect(help, path).toMatch(/\nGlobal flags: .*\n$/);
+  }
+});
+
+test("nl help lists every visible command once, under a title", async () => {
+  const help = await renderHelp(tree, { ...helpContext, path: ["nl"], isComplete: true });
 
   const listed = [...help.matchAll(/^ {2}([a-z-]+) {3,}\S/gm)].map(([, name]) => name);
   const hidden = ["job", "task-host", "install-node", "complete"];

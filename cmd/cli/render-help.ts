@@ -1,11 +1,14 @@
 import type { ArgsDef, CommandDef } from "citty";
 import { TOPICS } from "../help/topics.ts";
 import { commandSynonyms, GLOBAL_ARGS, isLeaf, type NlCommand, resolve } from "./command.ts";
-import { SECTIONS } from "./help-sections.ts";
+import { groupFlags } from "./flag-groups.ts";
+import { FIRST_COMMANDS, SECTIONS } from "./help-sections.ts";
 
 type HelpOptions = {
   readonly path: readonly string[];
   readonly columns: number;
+  /** For the root command: list every command, global flag and page, as `nl help` does. */
+  readonly isComplete?: boolean | undefined;
   /** Replaces `nl` in a line with the name that the program was started by. */
   readonly asTyped: (line: string) => string;
 };
@@ -15,6 +18,7 @@ export async function renderHelp(command: CommandDef, options: HelpOptions): Pro
   const meta = await resolve(command.meta ?? {});
   const lines = [...wrap(meta.description ?? "", options.columns), ""];
   if (isLeaf(command)) lines.push(...leafHelp(command, options));
+  else if (options.path.length === 1 && !options.isComplete) lines.push(...briefHelp(options));
   else lines.push(...(await groupHelp(command, options)));
   return `${lines.join("\n").trimEnd()}\n`;
 }
@@ -28,7 +32,12 @@ function leafHelp(command: NlCommand, options: HelpOptions): readonly string[] {
     words.push(positionals.min > 0 ? `${positionals.name}${many}` : `[${positionals.name}${many}]`);
   }
   if (takesCommand) words.push("[-- CMD...]");
-  const own = Object.entries(command.args).filter(([name]) => !(name in GLOBAL_ARGS));
+  const own = Object.keys(command.args).filter((name) => !(name in GLOBAL_ARGS));
+  const flagsOf = (names: readonly string[]) =>
+    flagLines(
+      names.map((name) => [name, command.args[name] ?? {}] as const),
+      options,
+    );
   return [
     "Usage",
     options.asTyped(`  ${words.join(" ")}`),
@@ -36,9 +45,26 @@ function leafHelp(command: NlCommand, options: HelpOptions): readonly string[] {
     ...(examples.length > 0
       ? ["Examples", ...examples.map((line) => options.asTyped(`  ${line}`)), ""]
       : []),
-    ...(own.length > 0 ? ["Flags", ...flagLines(own, options), ""] : []),
-    "Global flags",
-    ...flagLines(Object.entries(GLOBAL_ARGS), options),
+    ...[...groupFlags(own)].flatMap(([title, names]) => [title, ...flagsOf(names), ""]),
+    options.asTyped("Global flags: -o FORMAT, -q, -y, --context NAME and others; see nl help"),
+  ];
+}
+
+function briefHelp({ columns, asTyped }: HelpOptions): readonly string[] {
+  const groups = Object.entries(FIRST_COMMANDS).flatMap(([title, commands]) => [
+    title,
+    ...Object.entries(commands).flatMap(([name, text]) =>
+      row(name, asTyped(text), { left: NAME_COLUMNS, columns }),
+    ),
+  ]);
+  return [
+    asTyped("Usage: nl COMMAND [flags]"),
+    "",
+    ...groups,
+    "",
+    asTyped("First steps: nl help getting-started"),
+    asTyped("A command's flags: nl COMMAND --help"),
+    asTyped("All commands and the manual: nl help"),
   ];
 }
 
@@ -84,6 +110,7 @@ async function groupHelp(command: CommandDef, options: HelpOptions): Promise<rea
     options.asTyped(`  ${path.join(" ")} COMMAND [flags]`),
     "",
     ...(isRoot ? inSections(rows) : ["Commands", ...[...rows.values()].flat(), ""]),
+    ...(isRoot ? ["Global flags", ...flagLines(Object.entries(GLOBAL_ARGS), options), ""] : []),
     options.asTyped(`More: ${path.join(" ")} COMMAND --help`),
     ...(isRoot
       ? ["", options.asTyped("Manual: nl help PAGE, or nl help --search WORD"), ...pages(columns)]
