@@ -29,7 +29,9 @@ test("nl --help fits a screen, lists only existing commands and points to nl hel
   const listed = [...help.matchAll(/^ {2}([a-z-]+) {3,}\S/gm)].map(([, name]) => name);
   expect(help.trimEnd().split("\n").length).toBeLessThanOrEqual(30);
   expect(listed).toContain("run");
-  expect(Object.keys(await resolve(tree.subCommands ?? {}))).toEqual(expect.arrayContaining(listed));
+  expect(Object.keys(await resolve(tree.subCommands ?? {}))).toEqual(
+    expect.arrayContaining(listed),
+  );
   expect(help).toEndWith(": scripts/nl help\n");
 });
 
@@ -38,7 +40,9 @@ test("a command's help lists each of its flags once, in groups that fit a screen
     if (!isLeaf(definition)) continue;
     const help = await renderHelp(definition, { ...helpContext, path: path.split(" ") });
 
-    const groups = help.split("\n\n").map((part) => part.match(/^ {2}(-\w,| {3}) --[\w-]+/gm) ?? []);
+    const groups = help
+      .split("\n\n")
+      .map((part) => part.match(/^ {2}(-\w,| {3}) --[\w-]+/gm) ?? []);
     const own = Object.keys(definition.args).filter((name) => !(name in GLOBAL_ARGS));
     expect(new Set(groups.flat()).size, path).toBe(own.length);
     expect(groups.flat(), path).toHaveLength(own.length);

@@ -3,8 +3,12 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { z } from "zod";
 import { isLongRun } from "../support/long-run.ts";
 import { Lab } from "./harness/lab.ts";
-import { type LimitDocument, limitDocument, TEMPLATE_NAME } from "./harness/limit-documents.ts";
-import { limitNotification } from "./harness/limit-notifications.ts";
+import {
+  type LimitDocument,
+  limitDocument,
+  TEMPLATE_NAME,
+} from "./harness/limits/limit-documents.ts";
+import { limitNotification } from "./harness/limits/limit-notifications.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { send } from "./harness/processes.ts";
 import { until } from "./harness/until.ts";

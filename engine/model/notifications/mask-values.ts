@@ -1,4 +1,4 @@
-import { WordMatcher } from "../../lib/word-matcher.ts";
+import { WordMatcher } from "./word-matcher.ts";
 
 /** Replaces values in a text with `***`. */
 export type Mask = (text: string) => string;

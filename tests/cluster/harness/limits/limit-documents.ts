@@ -1,13 +1,13 @@
 import { stringify } from "yaml";
-import { ITEM_BYTES_MAX } from "../../../engine/model/job-fields/items-from.ts";
+import { ITEM_BYTES_MAX } from "../../../../engine/model/job-fields/items-from.ts";
 import {
   ARRAY_COUNT_MAX,
   COMMAND_BYTES_MAX,
   DEPENDENCIES_MAX,
   SPEC_BYTES_MAX,
   SPEC_FILES_BYTES_MAX,
-} from "../../../engine/model/job-spec.ts";
-import { type Draw, seeded } from "../../support/seeded.ts";
+} from "../../../../engine/model/job-spec.ts";
+import { type Draw, seeded } from "../../../support/seeded.ts";
 
 /**
  * Documents whose sizes and counts are near nl's limits, made of text that is costly to parse or to

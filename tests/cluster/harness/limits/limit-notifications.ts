@@ -1,5 +1,5 @@
-import { SECRET_BYTES_MAX } from "../../../engine/model/job-spec.ts";
-import { seeded } from "../../support/seeded.ts";
+import { SECRET_BYTES_MAX } from "../../../../engine/model/job-spec.ts";
+import { seeded } from "../../../support/seeded.ts";
 
 /** A failing job whose secrets and standard error are near their limits, and costly to mask. */
 export type LimitNotification = {
