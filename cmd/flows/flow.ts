@@ -24,6 +24,7 @@ import {
   scheduleLines,
 } from "./flow-lines.ts";
 import { noteSingleJobRun } from "./note-single-job-run.ts";
+import { outOfDateFlowNote, printRepairNotes } from "./repair-notes.ts";
 import { finishedFlow, flowExitCode } from "./wait-for-flow.ts";
 
 export const flowLs = command({
@@ -62,6 +63,7 @@ export const flowShow = command({
       const lines = [flowLine(flow), ...about, ...flowLines(steps, world.now())];
       world.out(`${lines.join("\n")}\n`);
       printChanges(changes, world);
+      printRepairNotes([outOfDateFlowNote(flow)], world);
       if (flow.newerRun) world.err(`nl: flow ${flow.id} has a newer run: ${flow.newerRun}\n`);
       if (invocation.first() === flow.name) world.err(await laterRunNote(client, flow));
       return 0;

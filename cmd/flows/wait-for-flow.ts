@@ -44,29 +44,40 @@ async function followSteps(
   idOrName: string,
   { world, limit }: Waiting,
 ): Promise<FlowInfo | null> {
-  const { flow, steps } = orFail(await client.getFlow(idOrName));
+  let { flow, steps } = orFail(await client.getFlow(idOrName));
   // The name may select a newer flow by the time this one finishes.
   const id = flow?.id ?? idOrName;
+  const reported = new Set<string>();
   using notes = new NotePrinter(world);
   const ended = new AbortController();
   const signal = AbortSignal.any([ended.signal, limit.signal]);
   void reportStalledSteps(client, { flowId: id, world, signal });
-  await Promise.all(
-    steps.map(async (step) => {
-      const { job } = step;
-      // A partial rerun keeps jobs of an earlier flow, and an expired job has no flow.
-      const isLive = LIVE_STATES.includes(job?.state ?? "");
-      if (job === undefined || (job.flow !== id && !isLive)) return;
-      const answer = isLive ? await client.waitJob(job.id, limit.signal) : null;
-      if (limit.signal.aborted) return;
-      const finished = answer ? orFail(answer) : job;
-      world.err(`${displayLine(stepLine(step, finished), world.errIsTerminal)}\n`);
-      notes.add(finished, { label: step.name, except: "outcome" });
-      await notes.addElements(client, finished);
-    }),
-  ).finally(() => ended.abort());
-  return limit.signal.aborted ? null : (orFail(await client.getFlow(id)).flow ?? null);
+  const report = async (step: FlowStep): Promise<void> => {
+    const { job } = step;
+    // A partial rerun keeps jobs of an earlier flow, and an expired job has no flow.
+    if (job === undefined || (job.flow !== id && !isLive(step)) || reported.has(job.id)) return;
+    reported.add(job.id);
+    const answer = isLive(step) ? await client.waitJob(job.id, limit.signal) : null;
+    if (limit.signal.aborted) return;
+    const finished = answer ? orFail(answer) : job;
+    world.err(`${displayLine(stepLine(step, finished), world.errIsTerminal)}\n`);
+    notes.add(finished, { label: step.name, except: "outcome" });
+    await notes.addElements(client, finished);
+  };
+  try {
+    // A step can be rerun meanwhile, and the flow then continues until that rerun has finished.
+    do {
+      await Promise.all(steps.map(report));
+      if (limit.signal.aborted) return null;
+      ({ flow, steps } = orFail(await client.getFlow(id)));
+    } while (steps.some((step) => isLive(step) && !reported.has(step.job?.id ?? "")));
+    return flow ?? null;
+  } finally {
+    ended.abort();
+  }
 }
+
+const isLive = ({ job }: FlowStep): boolean => LIVE_STATES.includes(job?.state ?? "");
 
 function stepLine({ name, allowFailure }: FlowStep, job: Job): string {
   if (job.reason === "skipped") return `${name} skipped: ${job.detail}`;

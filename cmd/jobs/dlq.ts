@@ -6,10 +6,11 @@ import { outputFormat, PrintedList } from "../print/print.ts";
 import { INSPECT_SUMMARY, inspectOne } from "./inspect.ts";
 import { jobPrinting } from "./print-jobs.ts";
 import { newId } from "./rerun.ts";
-import { changeCommand } from "./select/change-jobs.ts";
+import { changeCommand, changeJobs, selectingCommand } from "./select/change-jobs.ts";
 import { jobPages } from "./select/job-pages.ts";
 import { FINISHED_STATES } from "./select/job-states.ts";
 import { SELECT_ARGS, SELECT_REPEAT, selectionOf } from "./select/selection.ts";
+import { SubmittedReruns } from "./submitted-reruns.ts";
 
 export const dlqLs = command({
   name: "ls",
@@ -36,7 +37,7 @@ export const dlqGet = command({
   run: inspectOne,
 });
 
-export const dlqRetry = changeCommand({
+const RETRY = {
   name: "retry",
   summary: "Retry failed jobs with a reset retry count",
   operation: "Jobs.RerunJob",
@@ -44,12 +45,19 @@ export const dlqRetry = changeCommand({
   selects: () => ({ deadLetters: true }),
   states: FINISHED_STATES,
   inOrder: true,
-  call: (client, jobId) =>
-    ifFailed(client, jobId, () =>
-      client.rerunJob({ jobId, newJobId: newId(), spec: null, onlyFailed: false }),
-    ),
-  record: ({ jobId: id }) => ({ id }),
+  record: ({ jobId: id }: { readonly jobId: string }) => ({ id }),
   word: () => "submitted",
+} as const;
+
+export const dlqRetry = selectingCommand(RETRY, async (client, context) => {
+  const reruns = new SubmittedReruns();
+  const call = async (_: Client, jobId: string) => {
+    const request = { jobId, newJobId: newId(), spec: null, onlyFailed: false };
+    return reruns.add(await ifFailed(client, jobId, () => client.rerunJob(request)));
+  };
+  const code = await changeJobs(client, context, { ...RETRY, call });
+  await reruns.printRemainders(client, context.world);
+  return code;
 });
 
 export const dlqDrop = changeCommand({

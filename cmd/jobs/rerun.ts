@@ -1,7 +1,6 @@
 import type { Client, Job } from "../../engine/client/client.ts";
-import type { Result } from "../../engine/lib/result.ts";
 import { tryParseJson } from "../../engine/lib/try-parse-json.ts";
-import { failWith, type NlError } from "../../engine/model/error-code.ts";
+import { failWith } from "../../engine/model/error-code.ts";
 import { type JobId, mintJobId } from "../../engine/model/ids.ts";
 import { ARRAY_COUNT_MAX } from "../../engine/model/job-spec.ts";
 import { bunRandom } from "../../engine/node/bun-platform.ts";
@@ -18,6 +17,7 @@ import { FINISHED_STATES } from "./select/job-states.ts";
 import { withOwnValue } from "./submit/custom-flags.ts";
 import { parseSpec } from "./submit/spec-file.ts";
 import { pairs } from "./submit/spec-values.ts";
+import { SubmittedReruns } from "./submitted-reruns.ts";
 import { waitForIds } from "./wait.ts";
 
 const RERUN = {
@@ -64,14 +64,13 @@ type Rerun = { readonly jobId: string };
 export const rerun = selectingCommand(RERUN, async (client, context) => {
   const { invocation, world } = context;
   const changes = await readChanges(client, context);
-  const ids: string[] = [];
-  const call = async (_: Client, jobId: string) => {
-    const submitted = await rerunOne(client, jobId, { invocation, changes });
-    if (submitted.ok) ids.push(submitted.value.jobId);
-    return submitted;
-  };
+  const reruns = new SubmittedReruns();
+  const call = async (_: Client, jobId: string) =>
+    reruns.add(await rerunOne(client, jobId, { invocation, changes }));
   const note = (job: Job) => (invocation.isSet("failed") ? null : partialRunNote(job));
   const code = await changeJobs(client, context, { ...RERUN, call, note });
+  await reruns.printRemainders(client, world);
+  const { ids } = reruns;
   if (!invocation.isSet("wait") || ids.length === 0) return code;
   // Standard output has only the new ids.
   const waited = await waitForIds(client, ids, {
@@ -115,7 +114,7 @@ async function rerunOne(
   client: Client,
   jobId: string,
   { invocation, changes }: { readonly invocation: Invocation; readonly changes: readonly string[] },
-): Promise<Result<Rerun, NlError>> {
+): ReturnType<Client["rerunJob"]> {
   const request = { jobId, newJobId: newId(), onlyFailed: invocation.isSet("failed") };
   if (changes.length === 0) return client.rerunJob({ ...request, spec: null });
   const { job } = orFail(await client.getJob(jobId));

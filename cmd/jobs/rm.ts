@@ -1,14 +1,63 @@
-import { changeCommand } from "./select/change-jobs.ts";
+import type { Client, Job } from "../../engine/client/client.ts";
+import { counted } from "../../engine/ui/view/format.ts";
+import type { CommandContext } from "../cli/world.ts";
+import { changeJobs, selectingCommand } from "./select/change-jobs.ts";
 import { FINISHED_STATES } from "./select/job-states.ts";
+import { isSelection, type Selected } from "./select/selection.ts";
 
-export const rm = changeCommand({
+const NAMED_JOBS_MAX = 5;
+
+const RM = {
   name: "rm",
   summary: "Remove finished jobs and their output before they expire",
   operation: "Jobs.RemoveJob",
   examples: ["nl rm 01j9xk5a", "nl rm --state failed", "nl ps -q --state failed | nl rm -"],
   states: FINISHED_STATES,
   isFinal: true,
-  call: (client, id) => client.removeJob(id),
-  record: ({ jobId: id }) => ({ id }),
+  selects: () => ({ withStanding: true }),
+  record: ({ jobId: id }: { readonly jobId: string }) => ({ id }),
   word: () => "removed",
+} as const;
+
+export const rm = selectingCommand(RM, (client, context) => {
+  const call = (_: Client, id: string) => client.removeJob(id);
+  const narrow = (selected: readonly Selected[]) => withoutCurrentOutput(selected, context);
+  const change = isSelection(context.invocation) ? { narrow } : { note: currentOutputNote };
+  return changeJobs(client, context, { ...RM, call, ...change });
 });
+
+/** A selection removes a run as a whole, or leaves the output that the rest of the run relies on. */
+function withoutCurrentOutput(
+  selected: readonly Selected[],
+  { world }: CommandContext,
+): readonly Selected[] {
+  const current = selected.flatMap(({ job }) =>
+    job?.standing?.isCurrent && !job.array ? job : [],
+  );
+  const byRun = Map.groupBy(current, ({ standing }) => standing?.runId);
+  const isKept = ({ job }: Selected): boolean =>
+    job !== null &&
+    holdsSharedOutput(job) &&
+    (byRun.get(job.standing?.runId)?.length ?? 0) < (job.standing?.currentJobs ?? 0);
+  const kept = selected.filter(isKept).map(({ id }) => id);
+  if (kept.length > 0) {
+    const ids =
+      kept.slice(0, NAMED_JOBS_MAX).join(" ") + (kept.length > NAMED_JOBS_MAX ? " …" : "");
+    world.err(
+      `nl: skipped ${counted(kept.length, "job")} with current output of a run that stays: ${ids}\n` +
+        "hint: select the whole run, as with --flow FLOW, or remove a job by its id\n",
+    );
+  }
+  return selected.filter((one) => !isKept(one));
+}
+
+function currentOutputNote(job: Job): string | null {
+  if (!holdsSharedOutput(job)) return null;
+  const { flowId = "", step = "" } = job.standing ?? {};
+  const run = flowId === "" ? "its array" : `step ${step} of flow ${flowId}`;
+  return `job ${job.id} holds current output of ${run}, which is then missing`;
+}
+
+/** Whether the job has output that counts in a run with other jobs. */
+const holdsSharedOutput = ({ standing, array, state }: Job): boolean =>
+  standing?.holdsOutput === true && standing.currentJobs > 1 && (!array || state === "completed");

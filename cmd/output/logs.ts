@@ -5,6 +5,7 @@ import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { noteSingleJobRun } from "../flows/note-single-job-run.ts";
+import { outOfDateNote, printRepairNotes } from "../flows/repair-notes.ts";
 import { FINISHED_STATES, LIVE_STATES } from "../jobs/select/job-states.ts";
 import { checkStepName } from "../jobs/select/resolve-step.ts";
 import {
@@ -65,17 +66,23 @@ export const logs = command({
       states: wanted = [],
     } = selectionOf(context.invocation, world, states);
     const isNamed = (flow !== "" || name !== "") && array === "";
-    const selects = { latestRuns: isNamed || invocation.positionals.length > 0 };
+    const selects = {
+      latestRuns: isNamed || invocation.positionals.length > 0,
+      withStanding: true,
+    };
+    const notes = new Set<string | null>();
     await noteSingleJobRun(client, flow, world);
     for await (const page of selectedJobs(client, context, { states, selects })) {
       const writers = page.map((one) => {
         const latestRuns = one.isByName ?? isNamed;
         return expandArrays(client, one, { states: wanted, flow, latestRuns }, (job) => {
           if (!latestRuns) noteNewerRun(job, world);
+          notes.add(outOfDateNote(job));
         });
       });
       groups.push(...(await Promise.all(writers)));
     }
+    printRepairNotes(notes, world);
     // Lists start with the newest job, but a flow is read from its first step.
     const jobs = (flow === "" ? groups : groups.toReversed()).flat();
     if (jobs.length === 0) {

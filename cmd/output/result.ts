@@ -6,6 +6,7 @@ import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { noteSingleJobRun } from "../flows/note-single-job-run.ts";
+import { outOfDateNote, printRepairNotes } from "../flows/repair-notes.ts";
 import { printNotes } from "../jobs/notes/report-end.ts";
 import { resolveStep, STEP_ARGS } from "../jobs/select/resolve-step.ts";
 import { noteNewerRun } from "./note-newer-run.ts";
@@ -33,6 +34,7 @@ export const result = command({
     const { id } = await resolveStep(client, name ?? invocation.first(), invocation);
     const { job } = orFail(await client.getJob(id));
     noteNewerRun(job, world);
+    printRepairNotes([outOfDateNote(job)], world);
     const path = job?.spec === undefined ? "" : resultName(job.spec);
     if (job === undefined || path === "") throw new NlFailure(NO_RESULT);
     if (job.array === "" && job.spec?.array !== undefined) {

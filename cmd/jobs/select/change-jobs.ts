@@ -43,6 +43,8 @@ type ChangeOptions<T> = {
   readonly selecting?: readonly string[];
   /** An additional client-side filter for selections. */
   readonly takes?: (job: Job) => boolean;
+  /** Like `takes`, for a decision that depends on the other jobs. */
+  readonly narrow?: (selected: readonly Selected[]) => readonly Selected[];
   /** The error code for a job that left these states after it was selected. */
   readonly movedOn?: ErrorCode;
   /** The change is irreversible, so a selection needs confirmation. */
@@ -96,12 +98,12 @@ export async function changeJobs<T>(
 ): Promise<number> {
   const { invocation, world } = context;
   const format = outputFormat(invocation);
-  const selected = await jobsToChange(client, context, options);
-  if (isSelection(invocation)) {
-    if (selected.length === 0) world.err("no jobs match the selection\n");
-    else if (options.isFinal === true && !(await confirm(options.name, selected.length, context))) {
-      return EXIT_FAILED;
-    }
+  const matching = await jobsToChange(client, context, options);
+  const selected = options.narrow?.(matching) ?? matching;
+  if (isSelection(invocation) && matching.length === 0) world.err("no jobs match the selection\n");
+  const needsConfirmation = isSelection(invocation) && options.isFinal && selected.length > 0;
+  if (needsConfirmation && !(await confirm(options.name, selected.length, context))) {
+    return EXIT_FAILED;
   }
   const call = (id: string) => options.call(client, id, context);
   const line = (answer: T): string => {

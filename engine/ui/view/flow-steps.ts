@@ -34,7 +34,7 @@ export function stepRows(steps: readonly FlowStep[], now: number): readonly Step
     job: step.job ?? null,
     depth: depths.get(step.name) ?? 0,
     name: cleanLine(step.name),
-    ...(step.job === undefined ? { glyph: "·", tone: "muted" } : stateTone(step.job)),
+    ...stepTone(step),
     ...stepFacts(step, now),
     after: step.after.map(cleanLine),
   }));
@@ -72,8 +72,23 @@ const DESCRIPTION_MAX = 80;
 /** "running 137/200" */
 const STATE_WIDTH = 15;
 
+function stepTone({ job, outOfDate }: FlowStep): Pick<StepRow, "glyph" | "tone"> {
+  if (job === undefined) return { glyph: "·", tone: "muted" };
+  return outOfDate === undefined ? stateTone(job) : { glyph: "!", tone: "warn" };
+}
+
+/** `out of date: extract has changed since it ran`; empty for a step that is up to date. */
+export function outOfDateText(outOfDate: FlowStep["outOfDate"]): string {
+  if (outOfDate === undefined) return "";
+  const { becauseOf, wasForced } = outOfDate;
+  const names = cleanLine(becauseOf.join(", "));
+  return wasForced
+    ? `out of date: it ran before ${names} had completed`
+    : `out of date: ${names} ${becauseOf.length === 1 ? "has" : "have"} changed since it ran`;
+}
+
 function stepFacts(
-  { job, isFinally, allowFailure }: FlowStep,
+  { job, isFinally, allowFailure, outOfDate }: FlowStep,
   now: number,
 ): Pick<StepRow, "facts" | "took" | "notes"> {
   if (job === undefined) return { facts: [""], took: "", notes: [] };
@@ -86,17 +101,24 @@ function stepFacts(
   const allowed = allowFailure && state === "failed" ? "allowed to fail" : "";
   const role = isFinally ? "finally" : "";
   const description = clip(cleanLine(job.spec?.description.trim() ?? ""), DESCRIPTION_MAX);
-  const notes = [detail, approvalText(job), allowed, role, description].filter(
-    (part) => part !== "",
-  );
+  const notes = [
+    outOfDateText(outOfDate),
+    detail,
+    approvalText(job),
+    allowed,
+    role,
+    description,
+  ].filter((part) => part !== "");
   return { facts: [words, ...[took, nodeId].filter((part) => part !== ""), ...notes], took, notes };
 }
 
-/** `3 completed, 1 running`, and `(timed out)` if the flow has. */
-export const flowCounts = ({ counts, timedOut }: Pick<FlowInfo, "counts" | "timedOut">): string =>
-  Object.entries(counts)
-    .map(([word, count]) => `${count} ${word}`)
-    .join(", ") + (timedOut ? " (timed out)" : "");
+/** `3 completed, 1 running`, and `(1 out of date)` or `(timed out)` if that applies. */
+export function flowCounts(flow: Pick<FlowInfo, "counts" | "timedOut" | "outOfDateSteps">): string {
+  const { counts, timedOut, outOfDateSteps } = flow;
+  const states = Object.entries(counts).map(([word, count]) => `${count} ${word}`);
+  const stale = outOfDateSteps ? ` (${outOfDateSteps} out of date)` : "";
+  return `${states.join(", ")}${stale}${timedOut ? " (timed out)" : ""}`;
+}
 
 /** A fingerprint that changes when any step changes, which triggers a reload of the flow. */
 export const flowMark = (

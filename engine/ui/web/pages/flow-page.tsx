@@ -154,9 +154,9 @@ function FlowActions({ flow, steps, step, onPrompt }: ActionsProps) {
   }
   return (
     <>
-      {state === "completed" ? null : (
+      {state === "completed" && !flow.outOfDateSteps ? null : (
         <button type="button" onClick={() => void rerunFlow(id, true)}>
-          Rerun failed jobs
+          {state === "completed" ? "Rerun out-of-date steps" : "Rerun failed jobs"}
         </button>
       )}
       {step === undefined ? null : (
@@ -189,6 +189,7 @@ function useFlow(id: string, { jobs }: Model) {
     ...step,
     isFinally: step.finally,
     after: [...step.after],
+    outOfDate: step.outOfDate && { ...step.outOfDate, becauseOf: [...step.outOfDate.becauseOf] },
     job: job === null ? undefined : jobFromRecord(job),
   }));
   return { flow: value?.flow ?? null, steps, problem, mark };

@@ -1,0 +1,64 @@
+import type { FlowInfo, Job, RerunPlan } from "../../engine/client/client.ts";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { outOfDateText } from "../../engine/ui/view/flow-steps.ts";
+import { counted } from "../../engine/ui/view/format.ts";
+import type { World } from "../cli/world.ts";
+
+/** Notes on what a run still needs, each with the command that runs it. */
+
+type Remainder = NonNullable<RerunPlan["remainder"]>;
+
+const NAMED_STEPS_MAX = 8;
+
+const resumeCommand = (flowId: string): string => `nl flow rerun --failed ${flowId}`;
+
+/** For commands that read a job's output. Null unless the job's step is out of date. */
+export function outOfDateNote(job: Job | undefined): string | null {
+  if (job?.standing?.outOfDate === undefined) return null;
+  const { step, outOfDate, flowId } = job.standing;
+  return `step ${step} is ${outOfDateText(outOfDate)}; to update it: ${resumeCommand(flowId)}`;
+}
+
+export function outOfDateFlowNote({ id, state, outOfDateSteps = 0 }: FlowInfo): string | null {
+  if (outOfDateSteps === 0 || state === "running") return null;
+  const [verb, them] = outOfDateSteps === 1 ? ["is", "it"] : ["are", "them"];
+  const steps = counted(outOfDateSteps, "step");
+  return `${steps} ${verb} out of date; to update ${them}: ${resumeCommand(id)}`;
+}
+
+/** What is left once the rerun `rerunId` has completed. */
+export function remainderNotes(rerunId: string, remainder: Remainder | undefined): string[] {
+  if (remainder === undefined) return [];
+  const { flowId, steps, outOfDate, elements, unmet } = remainder;
+  const notes: string[] = [];
+  if (unmet.length > 0) {
+    notes.push(
+      `${rerunId} runs although ${listed(unmet)} did not complete, so it lacks those inputs; ` +
+        "it must run again after their repair",
+    );
+  }
+  if (elements > 0) {
+    const others = counted(elements, "other element");
+    notes.push(
+      `${others} of the array did not complete; to run them: nl rerun --failed ${rerunId}`,
+    );
+  }
+  if (steps.length > 0) {
+    const stale = new Set(outOfDate);
+    const names = steps.map((name) => (stale.has(name) ? `${name} (out of date)` : name));
+    notes.push(
+      `still to run after this rerun: ${listed(names)}; then use: ${resumeCommand(flowId)}`,
+    );
+  }
+  return notes;
+}
+
+/** Prints each different note once. */
+export function printRepairNotes(notes: Iterable<string | null>, world: World): void {
+  for (const note of new Set(notes)) if (note !== null) world.err(`nl: ${cleanLine(note)}\n`);
+}
+
+function listed(names: readonly string[]): string {
+  const more = names.length - NAMED_STEPS_MAX;
+  return names.slice(0, NAMED_STEPS_MAX).join(", ") + (more > 0 ? ` and ${more} more` : "");
+}
