@@ -6241,6 +6241,12 @@ components:
                 type: string
               httpAddress:
                 type: string
+              status:
+                description: "One of: down, suspect, no driver, disk full, failing, joining, draining, drained, ready, server only, retired. Later releases may add values"
+                type: string
+              statusCause:
+                description: "The reason for the status, in words; may be empty"
+                type: string
               liveness:
                 type: string
                 enum:

@@ -1,5 +1,6 @@
 import type { Client, ClusterStatus, Node } from "../../engine/client/client.ts";
 import { formatDuration } from "../../engine/lib/format-duration.ts";
+import { statusOf } from "../../engine/model/node/node-status.ts";
 import { pauseText } from "../../engine/model/notes/pause-text.ts";
 import { type JobCounts, totalJobCount, wholeJobs } from "../../engine/ui/view/job-counts.ts";
 import { NODE_NOTES_MAX, nodeNotes } from "../../engine/ui/view/node-notes.ts";
@@ -53,8 +54,13 @@ export const status = command({
       { invocation, world },
     );
     if (format === "table" || format === "wide") {
-      const notes = nodeNotes(nodes, world.now());
-      printNotes({ found, down, notes, here: localNodeIds(invocation, world), world });
+      // A node that is down gets the command that starts it instead.
+      const isSuspect = (id: string): boolean =>
+        nodes.some((node) => node.id === id && statusOf(node).status === "suspect");
+      const stopped = down.filter((id) => ended.includes(id) || !isSuspect(id));
+      const others = nodes.filter(({ id }) => !stopped.includes(id));
+      const notes = nodeNotes(others, world.now());
+      printNotes({ found, down: stopped, notes, here: localNodeIds(invocation, world), world });
     }
     return isHealthy ? 0 : EXIT_FAILED;
   }),
@@ -96,11 +102,9 @@ function printNotes({ found, down, notes, here, world }: More): void {
     ...notes,
   ];
   for (const note of worstFirst) world.err(`! ${note}\n`);
-  const isMissing = down.some((id) => here.includes(id));
-  const next = isMissing
-    ? `${nl} up starts the stopped nodes`
-    : `${nl} run -- echo hello; ${nl} top`;
-  world.err(`next: ${next}\n`);
+  const isUnused = found.counts === undefined || totalJobCount(found.counts) === 0;
+  if (down.some((id) => here.includes(id))) world.err(`next: ${nl} up starts the stopped nodes\n`);
+  else if (isUnused) world.err(`next: ${nl} run -- echo hello; ${nl} top\n`);
 }
 
 function statusFields(found: ClusterStatus, up: string) {

@@ -4,18 +4,17 @@ import { nodesUp } from "./nodes-up.ts";
 
 const server = ["server", "worker"];
 
-test("a lost node is down, including a worker", () => {
+test("a node that is lost, suspect or stopped is not up", () => {
   const found = sampleStatus();
   const nodes = [
-    sampleNode("n1", { roles: server, liveness: "lost" }),
-    sampleNode("w1", { roles: ["worker"] }),
+    sampleNode("n1", { roles: server, lowDisk: true }),
+    sampleNode("w1", { roles: ["worker"], liveness: "suspect" }),
     sampleNode("w2", { roles: ["worker"], liveness: "lost" }),
   ];
 
   const known = { found, nodes, ended: ["n3"], isLocal: true };
 
-  // For a server, the Raft status takes precedence over the node list.
-  expect(nodesUp(known)).toEqual({ up: "3 of 5 up", down: ["n3", "w2"] });
+  expect(nodesUp(known)).toEqual({ up: "2 of 5 up: 1 disk full", down: ["n3", "w1", "w2"] });
 });
 
 test("a worker that was drained before it disappeared is not down", () => {
@@ -24,7 +23,7 @@ test("a worker that was drained before it disappeared is not down", () => {
 
   const known = { found: sampleStatus(), nodes, ended: [], isLocal: true };
 
-  expect(nodesUp(known)).toEqual({ up: "4 of 4 up", down: [] });
+  expect(nodesUp(known)).toEqual({ up: "4 of 4 up: 1 drained", down: [] });
 });
 
 test("servers of a remote cluster in an unknown state are counted as unknown", () => {

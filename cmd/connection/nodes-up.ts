@@ -1,5 +1,7 @@
 import type { ClusterStatus, Node } from "../../engine/client/client.ts";
 import { compareNaturally } from "../../engine/model/node/compare-naturally.ts";
+import { isUp, statusOf } from "../../engine/model/node/node-status.ts";
+import { statusCounts } from "../../engine/ui/view/node-order.ts";
 
 type Known = {
   readonly found: ClusterStatus;
@@ -10,7 +12,7 @@ type Known = {
   readonly isLocal: boolean;
 };
 
-/** A summary of how many servers and workers are up, and the names of those that are down. */
+/** A summary of how many servers and workers are up, and the names of those that are not. */
 export function nodesUp({ found, nodes, ended, isLocal }: Known): {
   readonly up: string;
   readonly down: readonly string[];
@@ -18,14 +20,19 @@ export function nodesUp({ found, nodes, ended, isLocal }: Known): {
   const { peers } = found;
   const servers = peers.filter(({ role, nodeId }) => role === "down" || ended.includes(nodeId));
   // A worker that was drained before it disappeared does not count as down.
-  const workers = nodes.filter(
-    ({ roles, liveness, eligibility }) =>
-      !roles.includes("server") && !(liveness === "lost" && eligibility === "drained"),
-  );
-  const lost = workers.filter(({ liveness }) => liveness === "lost").map(({ id }) => id);
-  const down = [...servers.map(({ nodeId }) => nodeId), ...lost].sort(compareNaturally);
-  const unknown = isLocal ? 0 : peers.filter(({ role }) => role === "unknown").length;
+  const listed = nodes
+    .map((node) => ({ ...node, ...statusOf(node) }))
+    .filter(({ status }) => status !== "retired");
+  const workers = listed.filter(({ roles }) => !roles.includes("server"));
+  const silent = listed.filter(({ status }) => !isUp(status)).map(({ id }) => id);
+  const down = [...new Set([...servers.map(({ nodeId }) => nodeId), ...silent])];
+  down.sort(compareNaturally);
+  const unknown = isLocal
+    ? 0
+    : peers.filter(({ role, nodeId }) => role === "unknown" && !down.includes(nodeId)).length;
   const all = peers.length + workers.length;
   const others = unknown === 0 ? "" : `, ${unknown} unknown`;
-  return { up: `${all - down.length - unknown} of ${all} up${others}`, down };
+  const statuses = listed.filter(({ id }) => !down.includes(id)).map(({ status }) => status);
+  const counts = statuses.every((one) => one === "ready") ? "" : `: ${statusCounts(statuses)}`;
+  return { up: `${all - down.length - unknown} of ${all} up${others}${counts}`, down };
 }

@@ -1,6 +1,7 @@
 import type { Node } from "../../engine/client/client.ts";
 import { compareNaturally } from "../../engine/model/node/compare-naturally.ts";
 import { hostNameOf } from "../../engine/model/node/node-labels.ts";
+import { statusOf } from "../../engine/model/node/node-status.ts";
 import { nodeNotes } from "../../engine/ui/view/node-notes.ts";
 import { problemsFirst } from "../../engine/ui/view/node-order.ts";
 import { command } from "../cli/command.ts";
@@ -48,13 +49,7 @@ function printingFor(nodes: readonly Node[]): Printing<Node> {
 const nodePrinting: Printing<Node> = {
   columns: [
     { title: "NODE", value: ({ id }) => id },
-    { title: "LIVENESS", value: ({ liveness }) => liveness },
-    {
-      title: "WORK",
-      // An unresponsive node, or one with a full disk, gets no new jobs even if it is eligible.
-      value: ({ eligibility, liveness, lowDisk }) =>
-        eligibility === "ready" && (liveness !== "alive" || lowDisk) ? "-" : eligibility,
-    },
+    { title: "STATUS", value: (node) => statusOf(node).status },
     numeric("JOBS", ({ running, assigned, slots }) => `${running + assigned}/${slots}`),
     {
       title: "ROLES",

@@ -4,7 +4,7 @@ import { usingClient } from "../connection/with-client.ts";
 
 export const undrain = command({
   name: "undrain",
-  summary: "Undo a drain so that the node accepts jobs again",
+  summary: "Undo a drain, or clear a node's failures, so that it accepts jobs again",
   operation: "Nodes.UndrainNode",
   examples: ["nl undrain n3"],
   positionals: { name: "NODE", min: 1, max: 1 },

@@ -80,6 +80,7 @@ class RunningExecutor implements Executor {
   readonly #registration: Registration;
   /** The local wall clock may be far off. It is read once, and used until the log has a time. */
   #time: SteadyTime;
+  #cancelHostWait: (() => void) | null = null;
   #isTurnDue = false;
   #isRunning = false;
   #cancelPoll: () => void = () => {};
@@ -119,6 +120,7 @@ class RunningExecutor implements Executor {
     this.#unsubscribe();
     this.#cancelPoll();
     this.#heartbeats.stop();
+    this.#cancelHostWait?.();
     this.#registration.stop();
     this.#options.taskHost.stop();
   }
@@ -177,6 +179,8 @@ class RunningExecutor implements Executor {
     if (!this.#isRunning) return;
     this.#tasks.take(event);
     if (event.kind === "connected") {
+      this.#cancelHostWait?.();
+      this.#cancelHostWait = null;
       this.#heartbeats.renewHostAgain();
       this.#registration.consider();
     }
@@ -184,8 +188,17 @@ class RunningExecutor implements Executor {
       this.#options.logger.log("warn", "the task host is not connected", { why: event.detail });
       this.#hostPace.clear();
       this.#removalPace.clear();
+      this.#awaitTaskHost();
     }
     this.#wake();
+  }
+
+  /** A node whose task host stays away registers without drivers, so that it gets no more jobs. */
+  #awaitTaskHost(): void {
+    const { timers, settings } = this.#options;
+    this.#cancelHostWait ??= timers.after(settings.termAfterMillis, () =>
+      this.#onTaskHost({ kind: "drivers", drivers: [] }),
+    );
   }
 
   #wake(): void {

@@ -1,5 +1,6 @@
 import { STORE_LEVEL } from "../model/feature-level.ts";
 import type { UnixMillis } from "../model/ids.ts";
+import type { NodeFailures } from "../scheduler/failures/node-failures.ts";
 import { PLAN_LIMITS, type PlanInput, plan } from "../scheduler/plan.ts";
 import { STORE_SHORTAGE } from "../state/blobs/store-shortage.ts";
 import { currentPause, PAUSES } from "../state/cluster/pause.ts";
@@ -36,6 +37,7 @@ const PLAN_INTERVAL_MILLIS_MAX = 100;
  */
 export class AssignJobs {
   readonly #leadership: Leadership;
+  readonly #failures: NodeFailures;
   readonly #unfit: () => Unfit;
   readonly #turnover: RecentTurnover;
   #isInFlight = false;
@@ -46,8 +48,9 @@ export class AssignJobs {
   #plannedAtMillis = Number.NEGATIVE_INFINITY;
   #cancelDue: () => void = () => {};
 
-  constructor(leadership: Leadership, unfit: () => Unfit) {
+  constructor(leadership: Leadership, failures: NodeFailures, unfit: () => Unfit) {
     this.#leadership = leadership;
+    this.#failures = failures;
     this.#unfit = unfit;
     this.#turnover = new RecentTurnover(leadership.options.settings.turnoverMillis);
     this.planSoon();
@@ -87,6 +90,8 @@ export class AssignJobs {
       view: replica.view,
       now: this.#now(),
       ...this.#unfit(),
+      avoidances: this.#failures.avoidances(this.#now()),
+      retryWaitMillis: settings.retryWaitMillis,
       inFlight: NOTHING,
       turnover: this.#turnover.at(this.#plannedAtMillis),
       policy: this.#leadership.options.placement ?? "least-loaded",
@@ -98,7 +103,10 @@ export class AssignJobs {
     // A recall is rare, so it goes alone. The next plan repeats the assignments.
     if (recalls.length > 0) {
       this.#propose({ kind: "recall-attempts", attemptIds: recalls.slice(0, RECALLS_MAX) });
-    } else if (assignments.length > 0) this.#propose({ kind: "assign-attempts", assignments });
+    } else if (assignments.length > 0) {
+      this.#failures.onTrials(made.trials, this.#now());
+      this.#propose({ kind: "assign-attempts", assignments });
+    }
   }
 
   #propose(body: CommandBody): void {

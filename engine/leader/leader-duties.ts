@@ -6,6 +6,7 @@ import type { Done } from "../platform/completion.ts";
 import type { Heartbeat, HeartbeatAnswer } from "../platform/control-link.ts";
 import type { HostBeat } from "../platform/host-link.ts";
 import type { LeaderCalls, NodeContact, Orders } from "../platform/leader-calls.ts";
+import { NodeFailures } from "../scheduler/failures/node-failures.ts";
 import type { AttemptReport, RegisterNode } from "../state/command.ts";
 import type { Fact } from "../state/fact.ts";
 import { FanOutArrays } from "./arrays/fan-out-arrays.ts";
@@ -28,7 +29,7 @@ import { ReportBatcher } from "./report-batcher.ts";
 import { FireSchedules } from "./schedules/fire-schedules.ts";
 import { RunBackfills } from "./schedules/run-backfills.ts";
 import { startFlowTimeouts } from "./time-out-flows.ts";
-import { unreachablePeers } from "./unreachable-peers.ts";
+import { inactivePeers, unreachablePeers } from "./unreachable-peers.ts";
 import { TimeOutPendingJobs } from "./waits/time-out-pending-jobs.ts";
 import { WatchNodes } from "./watch-nodes.ts";
 import { watchSchedules } from "./watch-schedules.ts";
@@ -83,6 +84,7 @@ class RunningDuties implements LeaderDuties {
   readonly #options: LeaderDutiesOptions;
   readonly #unlisten: () => void;
   readonly #sleeps: SleepLog;
+  readonly #failures = new NodeFailures();
   #duties: Duties | null = null;
 
   constructor(options: LeaderDutiesOptions) {
@@ -154,12 +156,25 @@ class RunningDuties implements LeaderDuties {
     const contacts = new Map<NodeId, HeardNode>();
     const duties = this.#duties;
     if (duties === null) return contacts;
+    const { replica } = this.#options;
+    const inactive = inactivePeers(replica);
+    const reports = this.#failures.reports(replica.time());
     for (const { nodeId, agoMillis, beat } of duties.nodes.heard()) {
-      const suspect = duties.nodes.suspects.has(nodeId);
-      const lowOnDisk = duties.lowOnDisk().has(nodeId);
-      contacts.set(nodeId, { lastHeardMillis: agoMillis, suspect, lowOnDisk, beat });
+      contacts.set(nodeId, {
+        lastHeardMillis: agoMillis,
+        suspect: duties.nodes.suspects.has(nodeId),
+        lowOnDisk: duties.lowOnDisk().has(nodeId),
+        isPeerDown: inactive.has(nodeId),
+        failures: reports.get(nodeId),
+        beat,
+      });
     }
     return contacts;
+  }
+
+  clearFailures(nodeId: NodeId): void {
+    this.#failures.clear(nodeId);
+    this.#duties?.placing.planSoon();
   }
 
   hearDisk(nodeId: NodeId, isLow: boolean): void {
@@ -182,7 +197,7 @@ class RunningDuties implements LeaderDuties {
     const suspects = () => nodes.suspects;
     const inputs = new AwaitInputs(leadership, { suspects, onChange: () => placing.planSoon() });
     const blobs = new ManageBlobs(leadership, { suspects, lowOnDisk });
-    const placing = new AssignJobs(leadership, () => ({
+    const placing = new AssignJobs(leadership, this.#failures, () => ({
       suspects: nodes.suspects,
       unanswering: unreachablePeers(this.#options.replica),
       lowOnDisk: lowOnDisk(),
@@ -192,7 +207,11 @@ class RunningDuties implements LeaderDuties {
     fanOut.checkSoon();
     const feed = new FeedArrays(leadership);
     feed.checkSoon();
-    const health = () => ({ suspects: nodes.suspects, lowOnDisk: lowOnDisk() });
+    const health = () => ({
+      suspects: nodes.suspects,
+      lowOnDisk: lowOnDisk(),
+      avoidances: this.#failures.avoidances(this.#options.replica.time()),
+    });
     new TimeOutPendingJobs(leadership, health, this.#sleeps).start();
     const heartbeats = new Heartbeats(leadership, nodes);
     const reports = new ReportBatcher(leadership);
@@ -226,6 +245,7 @@ class RunningDuties implements LeaderDuties {
   }
 
   #onFacts(facts: readonly Fact[]): void {
+    this.#failures.onFacts(facts, this.#options.replica.view);
     const duties = this.#duties;
     if (duties === null || facts.length === 0) return;
     duties.inputs.onFacts(facts);

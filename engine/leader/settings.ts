@@ -1,4 +1,5 @@
 import { COPY_LIMIT_BYTES } from "../model/blobs/store-limits.ts";
+import { RETRY_WAIT_MILLIS } from "../scheduler/failures/avoided-nodes.ts";
 import { STATE_LIMITS } from "../state/store/state-store.ts";
 
 /**
@@ -27,6 +28,8 @@ export type LeaderSettings = {
   readonly handOverRetryMillis: number;
   /** Interval between checks of members whose Raft role is changing. */
   readonly membersRetryMillis: number;
+  /** Time for which a retry waits for a node on which its job has not failed. */
+  readonly retryWaitMillis: number;
   /** Delay before planning again after a rejected plan. */
   readonly planRetryMillis: number;
   /** The retention time of finished jobs, unless a limit is reached first. */
@@ -54,6 +57,7 @@ export const LEADER_DEFAULTS: LeaderSettings = {
   turnoverMillis: 1_000,
   handOverRetryMillis: 1_000,
   membersRetryMillis: 200,
+  retryWaitMillis: RETRY_WAIT_MILLIS,
   planRetryMillis: 100,
   jobsKeptMillis: 7 * 24 * 3_600_000,
   finishedMax: STATE_LIMITS.jobsMax / 2,

@@ -11,7 +11,7 @@ import type { HeldCertificates } from "../security/certificates/held-certificate
 import type { ClusterView, JobState } from "../state/cluster-state.ts";
 import type { Fact } from "../state/fact.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
-import type { Figures } from "../telemetry/gauges.ts";
+import type { Figures, ReadStatuses } from "../telemetry/gauges.ts";
 import { spansOf } from "../telemetry/job-spans.ts";
 import { Metrics } from "../telemetry/metrics.ts";
 import { TraceExporter } from "../telemetry/trace-exporter.ts";
@@ -27,12 +27,13 @@ type MetricsOptions = {
   readonly links: { readonly leader: LeaderLink };
   /** Null on a server-only node. */
   readonly worker: TaskUsageReader | null;
+  readonly statuses: ReadStatuses;
 };
 
 /** Connects the metrics to the modules that they measure. */
 export function startMetrics(
   replica: Replica,
-  { disk, clock, certificates, identity, links, worker }: MetricsOptions,
+  { disk, clock, certificates, identity, links, worker, statuses }: MetricsOptions,
 ): Metrics {
   const figures = (): Figures => {
     const { raft, role, ready } = replica.status();
@@ -66,6 +67,7 @@ export function startMetrics(
     isLeader,
     view: () => replica.view,
     figures,
+    statuses,
     liveUsage: () => liveUsage.read(),
   });
   replica.listen({

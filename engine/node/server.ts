@@ -126,7 +126,8 @@ export async function startNode(given: NodeParts): Promise<Result<RunningNode, N
   const server = serverFor(peers, tls, platform.timers);
   const links = linksOf({ identity, tls, replica, server, ...platform });
   const listeners = new Listeners({ ...parts, platform });
-  const metrics = startMetrics(replica, { ...parts, ...platform, certificates: tls, links });
+  const measured = { ...parts, ...platform, certificates: tls, links };
+  const metrics: Metrics = startMetrics(replica, { ...measured, statuses: () => api.nodes() });
   const tracing = { nodeId: identity.nodeId, replica, ...platform, logger, env: process.env };
   startTraces({ ...tracing, onDropped: metrics.onSpansDropped });
   const serving = { parts, platform, replica, links, server, listeners, metrics, audit };

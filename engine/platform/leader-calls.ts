@@ -1,6 +1,7 @@
 import type { BlobOrders, BlobReport } from "../model/blobs/blob-sync.ts";
 import type { NlError } from "../model/error-code.ts";
 import type { Index, NodeId } from "../model/ids.ts";
+import type { FailureReport } from "../model/node/node-status.ts";
 import type { AttemptReport, RegisterNode } from "../state/command.ts";
 import type { Done } from "./completion.ts";
 import type { Heartbeat, HeartbeatAnswer } from "./control-link.ts";
@@ -18,6 +19,9 @@ export type NodeContact = {
   readonly suspect: boolean;
   /** The node is low on disk space, so it gets no new jobs. */
   readonly lowOnDisk: boolean;
+  /** The node is a server that does not respond to Raft. */
+  readonly isPeerDown: boolean;
+  readonly failures: FailureReport | undefined;
 };
 
 /**
@@ -37,4 +41,6 @@ export interface LeaderCalls {
   contacts(): ReadonlyMap<NodeId, NodeContact>;
   /** Records whether a node is low on disk space. */
   hearDisk(nodeId: NodeId, isLow: boolean): void;
+  /** Forgets the failures on a node, so that it gets all jobs again. */
+  clearFailures(nodeId: NodeId): void;
 }

@@ -9,6 +9,7 @@ import type {
 } from "../../proto/gen/nl/v1/cluster.ts";
 import type { Drain, Node } from "../../proto/gen/nl/v1/nodes.ts";
 import type { ResourcePool } from "../../proto/gen/nl/v1/shares.ts";
+import { NODE_STATUSES } from "../model/node/node-status.ts";
 import { boolean, number, oneOf, type ShapeOf, text, texts } from "./schema-parts.ts";
 
 /** These records are the protobuf messages themselves, as JSON. */
@@ -71,6 +72,10 @@ export const node = z.strictObject({
   roles: texts,
   rpcAddress: text,
   httpAddress: text,
+  status: text
+    .optional()
+    .describe(`One of: ${NODE_STATUSES.join(", ")}. Later releases may add values`),
+  statusCause: text.optional().describe("The reason for the status, in words; may be empty"),
   liveness: oneOf(["alive", "suspect", "lost"]),
   eligibility: oneOf(["ready", "draining", "drained"]),
   drainDeadlineAt: number,

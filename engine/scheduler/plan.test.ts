@@ -296,7 +296,7 @@ describe("plan: limits", () => {
     const cluster = new TestCluster();
     cluster.submit(1);
 
-    expect(planFor(cluster)).toEqual({ assignments: [], recalls: [], nextDueAt: null });
+    expect(planFor(cluster)).toEqual({ assignments: [], recalls: [], trials: [], nextDueAt: null });
   });
 });
 

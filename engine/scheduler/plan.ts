@@ -9,6 +9,7 @@ import { planAhead, type Turnover } from "./ahead/plan-ahead.ts";
 import { QueuedAttempts } from "./ahead/queued-attempts.ts";
 import { type Capacity, capacitiesOf, demandOf } from "./capacity.ts";
 import { CountedUnits } from "./counted-units.ts";
+import { type Avoidance, AvoidedNodes, type AvoidInput } from "./failures/avoided-nodes.ts";
 import { FairShare } from "./fair-share.ts";
 import { FreeCapacity } from "./free-capacity.ts";
 import { HeldBackJobs } from "./inputs/held-back-jobs.ts";
@@ -16,7 +17,7 @@ import { type Head, JobsInOrder } from "./jobs-in-order.ts";
 import { bestOf, closestTo, commonScore } from "./ranking.ts";
 import { Turns } from "./turns.ts";
 
-export type PlanInput = {
+export type PlanInput = Pick<AvoidInput, "avoidances" | "retryWaitMillis"> & {
   readonly view: ClusterView;
   /** The cluster's time, which determines which backoffs have expired. */
   readonly now: UnixMillis;
@@ -50,7 +51,9 @@ export type Plan = {
   readonly assignments: readonly Assignment[];
   /** Queued attempts that their nodes are to decline. */
   readonly recalls: readonly AttemptId[];
-  /** When to plan again though nothing has changed: the next backoff's end. */
+  /** The failing nodes to which an assignment is a trial. */
+  readonly trials: readonly Avoidance[];
+  /** When to plan again though nothing has changed: a backoff ends, or an avoided node opens. */
   readonly nextDueAt: UnixMillis | null;
 };
 
@@ -66,8 +69,13 @@ type Draft = {
   readonly heldBack: HeldBackJobs;
   /** The kinds whose held-back jobs fit on none of the other nodes. */
   readonly unplaceable: Set<Head["others"]>;
+  readonly avoided: AvoidedNodes;
   keptCount: number;
+  passedRetries: number;
 };
+
+/** How many waiting retries a plan passes to reach similar jobs that can use the avoided nodes. */
+const PASSED_RETRIES_MAX = 1_024;
 
 /**
  * Decides which pending jobs start where, by priority, then submission, except for `Turns`. A job that
@@ -76,27 +84,32 @@ type Draft = {
  */
 export function plan(input: PlanInput): Plan {
   const capacities = capacitiesOf(input);
+  const heldBack = new HeldBackJobs(input.view);
   const draft: Draft = {
     input,
     freeCapacity: new FreeCapacity(capacities),
     shares: new FairShare(input.view, capacities, input.inFlight),
     units: new CountedUnits(input.view, input.inFlight),
-    heldBack: new HeldBackJobs(input.view),
+    heldBack,
+    avoided: new AvoidedNodes(input, capacities, heldBack),
     unplaceable: new Set(),
     assignments: [],
     placed: new Map(),
     queued: new QueuedAttempts(input.view),
     inFlight: new Set(input.inFlight.map(({ jobId }) => jobId)),
     keptCount: 0,
+    passedRetries: 0,
   };
   do fill(draft);
   while (draft.shares.giveTheRest());
-  const { assignments, placed, shares, units, heldBack } = draft;
-  const ahead = planAhead(input, { capacities, assignments, placed, shares, units, heldBack });
+  const { assignments, placed, shares, units, avoided } = draft;
+  const ahead = planAhead(input, { capacities, assignments, placed, shares, units, avoided });
+  const dueAt = Math.min(input.view.nextDueAt(input.now) ?? Infinity, avoided.opensAt);
   return {
     assignments: [...assignments, ...ahead.assignments],
     recalls: ahead.recalls,
-    nextDueAt: input.view.nextDueAt(input.now),
+    trials: avoided.trials,
+    nextDueAt: dueAt === Infinity ? null : (dueAt as UnixMillis),
   };
 }
 
@@ -165,8 +178,18 @@ function settle(draft: Draft, { job, demand, others }: Head, position: QueuedJob
   if (tryAssign(draft, job, demand) || keep(draft, job, demand)) return true;
   if (isHeldBack) draft.unplaceable.add(others);
   // A similar job behind it may be exempt.
-  return isHeldBack;
+  return isHeldBack || passRetry(draft, job);
 }
+
+/** A similar job behind a retry may use a node that the retry avoids, or be a trial there. */
+function passRetry(draft: Draft, job: QueuedJob): boolean {
+  if (!job.run?.failures || draft.passedRetries >= PASSED_RETRIES_MAX) return false;
+  draft.passedRetries += 1;
+  return closedNodes(draft, job).length > 0;
+}
+
+const closedNodes = (draft: Draft, job: QueuedJob): readonly NodeId[] =>
+  draft.avoided.closedNodes(job, { mayBeTrial: true });
 
 /** Sets free capacity aside for a job that waits for a slot on a full node. */
 function reserve(draft: Draft, job: QueuedJob): boolean {
@@ -184,6 +207,7 @@ function tryAssign(draft: Draft, job: QueuedJob, demand: Demand): boolean {
   draft.freeCapacity.take(capacity, demand);
   draft.shares.take(job);
   draft.units.take(job, capacity.node);
+  draft.avoided.onAssigned(job, capacity.node.id);
   draft.placed.set(job.id, job);
   draft.assignments.push({
     jobId: job.id,
@@ -196,13 +220,15 @@ function tryAssign(draft: Draft, job: QueuedJob, demand: Demand): boolean {
 }
 
 function bestFor(draft: Draft, job: QueuedJob, demand: Demand): Capacity | undefined {
-  const { policy, unanswering: unreachablePeers } = draft.input;
+  const { policy, unanswering } = draft.input;
   const openings = draft.freeCapacity.for(demand.requirements);
   if (!openings.mayFit(demand)) return undefined;
+  const lastResorts = draft.avoided.lastResorts(job);
   const isLikeOthers =
     job.run === null &&
-    unreachablePeers.size === 0 &&
-    draft.heldBack.closedNodes(job).length === 0 &&
+    unanswering.size === 0 &&
+    lastResorts.length === 0 &&
+    closedNodes(draft, job).length === 0 &&
     !draft.units.areClaimedBy(demand.requirements);
   const score = isLikeOthers ? commonScore(demand, policy) : null;
   if (score !== null) return openings.best(demand, score);
@@ -210,7 +236,9 @@ function bestFor(draft: Draft, job: QueuedJob, demand: Demand): Capacity | undef
     openTo(draft, job, openings.fitting(demand)),
     demand.requirements,
   );
-  const wanted = avoidLastNode(answering(draft, fitting), job);
+  const answering = unlessAll(fitting, (id) => unanswering.has(id));
+  const sound = unlessAll(answering, (id) => lastResorts.includes(id));
+  const wanted = unlessAll(sound, (id) => id === job.run?.nodeId);
   return bestOf(wanted, { job, demand }, policy);
 }
 
@@ -219,24 +247,19 @@ function openTo(
   job: QueuedJob,
   capacities: readonly Capacity[],
 ): readonly Capacity[] {
-  const closed = draft.heldBack.closedNodes(job);
+  const closed = closedNodes(draft, job);
   return closed.length === 0
     ? capacities
     : capacities.filter(({ node }) => !closed.includes(node.id));
 }
 
-/** Prefers nodes that respond to the leader, if any of them fits. */
-function answering({ input }: Draft, fitting: readonly Capacity[]): readonly Capacity[] {
-  if (input.unanswering.size === 0) return fitting;
-  const heard = fitting.filter((capacity) => !input.unanswering.has(capacity.node.id));
-  return heard.length > 0 ? heard : fitting;
-}
-
-/** The node of the last attempt only when no other fits. */
-function avoidLastNode(fitting: readonly Capacity[], job: QueuedJob): readonly Capacity[] {
-  if (job.run === null) return fitting;
-  const others = fitting.filter((capacity) => capacity.node.id !== job.run?.nodeId);
-  return others.length > 0 ? others : fitting;
+/** Drops the unwanted nodes, unless no other fits. */
+function unlessAll(
+  fitting: readonly Capacity[],
+  isUnwanted: (nodeId: NodeId) => boolean,
+): readonly Capacity[] {
+  const wanted = fitting.filter(({ node }) => !isUnwanted(node.id));
+  return wanted.length > 0 ? wanted : fitting;
 }
 
 /** Reserves the node that is closest to having enough capacity for the job. */

@@ -19,6 +19,7 @@ import {
   nodeGap,
   reopenCommand,
 } from "./closest-node.ts";
+import { AvoidedNodes, type AvoidInput } from "./failures/avoided-nodes.ts";
 import {
   closedTo,
   type Missing,
@@ -43,9 +44,7 @@ export type Waiting = {
   readonly nodes: readonly { readonly nodeId: NodeId; readonly reason: string }[];
 };
 
-type WhyInput = {
-  readonly view: ClusterView;
-  readonly now: UnixMillis;
+type WhyInput = AvoidInput & {
   readonly suspects: ReadonlySet<NodeId>;
   readonly lowOnDisk: ReadonlySet<NodeId>;
 };
@@ -62,6 +61,7 @@ export class WhyWaiting {
   readonly #reasons = new Map<string, Reasons>();
   readonly #inputs = new Map<SpecRecord, Map<string, string | null>>();
   #capacities: readonly Capacity[] | null = null;
+  #avoided: AvoidedNodes | null = null;
 
   constructor(input: WhyInput) {
     this.#input = input;
@@ -84,7 +84,7 @@ export class WhyWaiting {
       keptByArray(view, job) ??
       this.#keptByMachines(job);
     if (kept !== null) return { words: kept, position: 0, nodes: [] };
-    const { isForCapacity, ...reasons } = this.#reasonsForJob(job);
+    const { isForCapacity, ...reasons } = this.#withAvoided(job, this.#reasonsForJob(job));
     return { ...reasons, position: isForCapacity ? view.countAhead(jobId, now) + 1 : 0 };
   }
 
@@ -114,6 +114,32 @@ export class WhyWaiting {
     const slots = machineSlots(job, this.#capacities);
     if (this.#input.view.owners.runningElements(array) < slots) return null;
     return `its array uses all slots of its machines (${slots}); to run more at once, use -j N`;
+  }
+
+  /** The part of a job's wait that does not count toward its `pending_timeout`. */
+  retryWaitMillis(job: Job): number {
+    return this.#avoidedNodes().retryWaitMillis(job);
+  }
+
+  #avoidedNodes(): AvoidedNodes {
+    this.#capacities ??= capacitiesOf({ ...this.#input, inFlight: [] });
+    this.#avoided ??= new AvoidedNodes(this.#input, this.#capacities, this.#heldBack);
+    return this.#avoided;
+  }
+
+  #withAvoided(job: Job, reasons: Reasons): Reasons {
+    const { failing, tried } = this.#avoidedNodes().of(job);
+    if (failing.length + tried.length === 0) return reasons;
+    const nodes = reasons.nodes.map(({ nodeId, reason }) => {
+      if (tried.includes(nodeId)) return { nodeId, reason: "has failed this job before" };
+      const isFailing = failing.includes(nodeId);
+      return { nodeId, reason: isFailing ? "fails such jobs, and gets only trials" : reason };
+    });
+    const why =
+      failing.length > 0
+        ? `such jobs keep failing on ${summarize(failing, String)}`
+        : `it failed on ${summarize(tried, String)}`;
+    return { ...reasons, words: `waits for another node: ${why}`, nodes };
   }
 
   #reasonsForJob(job: Job): Reasons {

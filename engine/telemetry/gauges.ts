@@ -1,6 +1,6 @@
 import { Gauge, type Registry } from "prom-client";
 import type { LatencySummary } from "../lib/latency-window.ts";
-import type { UnixMillis } from "../model/ids.ts";
+import type { NodeId, UnixMillis } from "../model/ids.ts";
 import { isObjectStoreWritable, objectStoreOf } from "../state/blobs/object-store.ts";
 import type { ClusterView, NodeRecord } from "../state/cluster-state.ts";
 
@@ -112,21 +112,46 @@ function processGauges(register: Registry): void {
   });
 }
 
-function nodeState({ liveness, drain }: NodeRecord): "ready" | "draining" | "lost" {
+/** The status of each node, which is the leader's on every server. */
+export type ReadStatuses = () => readonly {
+  readonly id: string;
+  readonly status?: string | undefined;
+}[];
+
+/** `lost` and `draining` are released values, and each covers several statuses. */
+function workerState({ liveness, drain }: NodeRecord, status?: string) {
   if (liveness === "lost") return "lost";
-  return drain === null ? "ready" : "draining";
+  if (drain !== null) return "draining";
+  return status === "ready" ? "ready" : "unready";
 }
 
-/** Gauges for the nodes that run jobs, identical on every node. */
-export function workerGauges(register: Registry, view: () => ClusterView): void {
+/** Gauges for the nodes and their slots, identical on every server. */
+export function workerGauges(
+  register: Registry,
+  view: () => ClusterView,
+  statuses: ReadStatuses,
+): void {
+  new Gauge({
+    name: "nl_node_status",
+    help: "1 for the current status of each node",
+    registers: [register],
+    labelNames: ["node", "status"],
+    collect() {
+      this.reset();
+      for (const { id: node, status = "" } of statuses()) this.set({ node, status }, 1);
+    },
+  });
   new Gauge({
     name: "nl_workers",
     help: "Nodes that run jobs",
     registers: [register],
     labelNames: ["state"],
     collect() {
-      const counts = { ready: 0, draining: 0, lost: 0 };
-      for (const node of view().nodes.values()) if (node.slots > 0) counts[nodeState(node)] += 1;
+      const counts = { ready: 0, unready: 0, draining: 0, lost: 0 };
+      for (const { id, status } of statuses()) {
+        const node = view().nodes.get(id as NodeId);
+        if (node !== undefined && node.slots > 0) counts[workerState(node, status)] += 1;
+      }
       for (const [state, count] of Object.entries(counts)) this.set({ state }, count);
     },
   });

@@ -59,6 +59,7 @@ describe("metrics", () => {
       view: () => cluster.state,
       figures: () => figures,
       liveUsage: async () => LIVE_USAGE,
+      statuses: () => [...cluster.state.nodes.keys()].map((id) => ({ id, status: "ready" })),
     });
 
   test("shows used next to reserved, and no series for what is unknown", async () => {

@@ -3,7 +3,13 @@ import type { UnixMillis } from "../model/ids.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
 import type { Fact } from "../state/fact.ts";
 import { CallMeters } from "./call-meters.ts";
-import { type Figures, nodeGauges, objectStoreGauges, workerGauges } from "./gauges.ts";
+import {
+  type Figures,
+  nodeGauges,
+  objectStoreGauges,
+  type ReadStatuses,
+  workerGauges,
+} from "./gauges.ts";
 import { JobMeters, jobGauges } from "./job-meters.ts";
 import { type CountDeliveries, notificationMeters } from "./notification-meters.ts";
 import { type AppliedEntry, RaftMeters } from "./raft-meters.ts";
@@ -19,6 +25,7 @@ type Sources = {
   readonly view: () => ClusterView;
   readonly figures: () => Figures;
   readonly liveUsage: ReadLiveUsage;
+  readonly statuses: ReadStatuses;
 };
 
 /** All metrics of one node. */
@@ -38,7 +45,7 @@ export class Metrics {
   readonly #isLeader: () => boolean;
   readonly #startedAt: UnixMillis;
 
-  constructor({ startedAt, now, isLeader, view, figures, liveUsage }: Sources) {
+  constructor({ startedAt, now, isLeader, view, figures, liveUsage, statuses }: Sources) {
     this.calls = new CallMeters(this.#registry);
     this.raft = new RaftMeters(this.#registry);
     this.#startedAt = startedAt;
@@ -46,7 +53,7 @@ export class Metrics {
     this.#isLeader = isLeader;
     this.onDelivery = notificationMeters(this.#registry, view, now);
     jobGauges(this.#registry, view, now);
-    workerGauges(this.#registry, view);
+    workerGauges(this.#registry, view, statuses);
     objectStoreGauges(this.#registry, view, now);
     storeMeters(this.#registry, view);
     scheduleMeters(this.#registry, view);

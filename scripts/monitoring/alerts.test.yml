@@ -67,6 +67,15 @@ tests:
       - expr: count(ALERTS{alertname="NlDiskTrouble", alertstate="firing"}) or vector(0)
         eval_time: 4m
         exp_samples: [{ value: 1 }]
+  - name: a node fails jobs, and another is drained
+    interval: 1m
+    input_series:
+      - { series: 'nl_node_status{node="w1",status="failing"}', values: 1x8 }
+      - { series: 'nl_node_status{node="w2",status="drained"}', values: 1x8 }
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="NlNodeUnusable", alertstate="firing"}) or vector(0)
+        eval_time: 8m
+        exp_samples: [{ value: 1 }]
   - name: a worker node is lost
     interval: 1m
     input_series:

@@ -38,6 +38,14 @@ groups:
         annotations:
           summary: "{{ $value }} worker nodes are lost"
           action: nl node ls
+      - alert: NlNodeUnusable
+        # NlWorkersLost covers nodes that are down.
+        expr: max by (node, status) (nl_node_status{status=~"suspect|no driver|disk full|failing"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Node {{ $labels.node }} has the status {{ $labels.status }}"
+          action: "nl node ls shows the cause"
       - alert: NlJobsWait
         # Waiting behind running jobs, or for a release, a dependency or a retry, is not an outage.
         expr: >

@@ -30,6 +30,10 @@ export type Coverage = Record<Fault | StoreCounter | BucketCounter | LeaseCounte
   aheadOfQuota: number;
   aheadOfMaxParallel: number;
   recalledForPriority: number;
+  /** Of the jobs that fail on one node: trials there, and those that completed with or without a retry. */
+  trials: number;
+  retriedElsewhere: number;
+  spared: number;
   recalledByPause: number;
   drainedInQueue: number;
   cancelledInQueue: number;
@@ -113,6 +117,9 @@ export const noCoverage = (): Coverage => ({
   aheadOfQuota: 0,
   aheadOfMaxParallel: 0,
   recalledForPriority: 0,
+  trials: 0,
+  retriedElsewhere: 0,
+  spared: 0,
   recalledByPause: 0,
   drainedInQueue: 0,
   cancelledInQueue: 0,

@@ -1,3 +1,4 @@
+import { brokenProfile } from "./broken/broken-profile.ts";
 import { CoreSimulation } from "./core/core-simulation.ts";
 import { leaseProfile } from "./lease/lease-profile.ts";
 import { bucketProfile, storeProfile } from "./node/node-profile.ts";
@@ -17,6 +18,7 @@ const LAYERS: Readonly<Record<string, CreateWorld>> = {
   bucket: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, bucketProfile),
   lease: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, leaseProfile),
   pauses: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, pauseProfile),
+  broken: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, brokenProfile),
   triggers: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, triggerProfile),
   temporary: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, temporaryProfile),
   // Must fail: it shows that the checkers detect lost fsyncs.

@@ -58,6 +58,17 @@ describe("whole nodes", () => {
     expect(recalled).toBeGreaterThan(5);
   });
 
+  test("keep most jobs off a broken node, and run every job that has a healthy one", async () => {
+    const { reports, failures } = await runInParallel({ layer: "broken", from: 0, count: 6 });
+
+    expect(failures).toEqual([]);
+    const sum = (what: "trials" | "retriedElsewhere" | "spared"): number =>
+      reports.reduce((total, { coverage }) => total + coverage[what], 0);
+    expect(sum("trials")).toBeGreaterThan(0);
+    expect(sum("retriedElsewhere")).toBeGreaterThan(20);
+    expect(sum("spared")).toBeGreaterThan(5 * sum("retriedElsewhere"));
+  });
+
   test("a nondeterministic seed fails its batch", () => {
     const report = { seed: 1, hash: 1, millis: 10_000, coverage: noCoverage() };
 

@@ -103,6 +103,8 @@ export class DigestCache {
         lastHeardMillis: node.lastHeardMillis + known.ageMillis,
         suspect: node.suspect,
         lowOnDisk: node.lowDisk,
+        isPeerDown: node.peerDown,
+        failures: node.failures,
       });
     }
     return contacts;

@@ -40,6 +40,8 @@ export const getDigest: Handler<"getDigest"> = async (context, caller, request) 
     lastHeardMillis: Math.max(0, Math.round(contact.lastHeardMillis)),
     suspect: contact.suspect,
     lowDisk: contact.lowOnDisk,
+    peerDown: contact.isPeerDown,
+    failures: contact.failures && { ...contact.failures, scopes: [...contact.failures.scopes] },
   }));
   return ok({ status: statusMessage(context), nodes });
 };

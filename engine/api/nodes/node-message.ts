@@ -1,8 +1,12 @@
 import type { Node as NodeMessage } from "../../../proto/gen/nl/v1/nodes.ts";
+import { nodeStatus } from "../../model/node/node-status.ts";
 import type { NodeContact } from "../../platform/leader-calls.ts";
+import { reasonFor } from "../../scheduler/why-waiting.ts";
 import { isEvacuated } from "../../state/blobs/evacuation.ts";
 import { uncopiedData } from "../../state/blobs/uncopied-data.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
+import { awaitsExemptionEnd } from "../../state/nodes/lease-exemption.ts";
+import type { ApiContext } from "../pipeline/context.ts";
 
 /** A node as clients see it. `contact` is the leader's contact state; undefined if unknown. */
 export function nodeMessage(
@@ -12,7 +16,7 @@ export function nodeMessage(
 ): NodeMessage {
   const live = view.liveAttempts(node.id);
   const running = live.filter((attempt) => attempt.state === "running").length;
-  return {
+  const fields = {
     id: node.id,
     peerId: node.peerId,
     roles: [...node.roles],
@@ -38,6 +42,19 @@ export function nodeMessage(
     endsAt: node.endsAt || undefined,
     lastHeardMillis: Math.max(0, Math.round(contact?.lastHeardMillis ?? 0)),
   };
+  const { status, cause } = nodeStatus({ ...fields, ...contact, joining: joining(view, node) });
+  return { ...fields, status, statusCause: cause };
+}
+
+/** Every node, as this server knows it. */
+export function nodeMessages({ replica: { view }, digests }: ApiContext): readonly NodeMessage[] {
+  const contacts = digests.contacts();
+  return [...view.nodes.values()].map((node) => nodeMessage(node, view, contacts.get(node.id)));
+}
+
+function joining(view: ClusterView, node: NodeRecord): string {
+  if (!node.registered) return `it ${reasonFor({ kind: "unregistered" })}`;
+  return awaitsExemptionEnd(view, node.id) ? `it ${reasonFor({ kind: "joining" })}` : "";
 }
 
 function eligibility(view: ClusterView, node: NodeRecord, liveAttempts: number): string {

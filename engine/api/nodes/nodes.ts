@@ -5,7 +5,7 @@ import type { NodeId } from "../../model/ids.ts";
 import { isName } from "../../security/identity.ts";
 import { Ledger } from "../../state/resources/ledger.ts";
 import type { Handler } from "../operations/handler.ts";
-import { rejectNode } from "../pipeline/caller.ts";
+import { authorOf, rejectNode } from "../pipeline/caller.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
 import { nodePools } from "../resources/pool-messages.ts";
@@ -54,6 +54,16 @@ export const undrainNode: Handler<"undrainNode"> = async (context, caller, reque
   if (!nodeId.ok) return nodeId;
   const rejection = rejectNode(caller, NodesService.undrainNode.path, nodeId.value);
   if (rejection !== null) return err(rejection);
+  const { replica, duties } = context;
+  const hadFailures = duties.contacts().get(nodeId.value)?.failures !== undefined;
+  duties.clearFailures(nodeId.value);
+  if (hadFailures)
+    context.onAudit({
+      by: authorOf(caller.principal),
+      what: `clear the failures of ${nodeId.value}`,
+    });
+  if (hadFailures && replica.view.nodes.get(nodeId.value)?.drain === null)
+    return ok({ index: replica.view.appliedIndex });
   return proposeOne(context, caller, {
     body: { kind: "undrain-node", nodeId: nodeId.value },
     subject: `undraining node ${nodeId.value}`,

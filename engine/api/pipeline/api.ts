@@ -36,6 +36,7 @@ import { JobChanges } from "../jobs/job-changes.ts";
 import { type SubmitChannel, SubmitPipe } from "../jobs/submit/submit-stream.ts";
 import { LegacyImports } from "../legacy/legacy-imports.ts";
 import { OlderWorkers } from "../legacy/older-workers.ts";
+import { nodeMessages } from "../nodes/node-message.ts";
 import { readStderr, type StderrRequest } from "../notifications/read-stderr.ts";
 import { DECLARED_POLICIES, declaredMethod, METHODS } from "../operations/registry.ts";
 import { readLocalOutput } from "../output/output-source.ts";
@@ -86,6 +87,8 @@ export interface Api {
   call(path: string, caller: Caller, request: Buffer): Promise<Result<Uint8Array, NlError>>;
   /** The leader's address if it is another node, otherwise empty. */
   leaderAddress(): string;
+  /** Every node with its status, for this node's metrics. */
+  nodes(): ReturnType<typeof nodeMessages>;
   /** Null if the caller may currently call `path`. The call itself is authorized again. */
   reject(caller: Caller, path: string): Promise<NlError | null>;
   /** A call that another server forwarded, with the identity that it verified. */
@@ -201,6 +204,7 @@ function operations(
   const streams = new Gate(SUBMIT_STREAMS_MAX);
   return {
     call,
+    nodes: () => nodeMessages(context),
     leaderAddress: () => leaderAddress(context),
     reject: async (caller, path) => {
       if (authorize(context, caller, path).ok) return null;

@@ -64,6 +64,7 @@ export function createWorkerApi(options: WorkerApiOptions): Api {
         ? readWorkerBlobs(options, caller, request)
         : err(elsewhere),
     leaderAddress: () => "",
+    nodes: () => [],
     reject: async () => elsewhere,
     forwarded: async (hop, request) => {
       const rejection = reject(hop);

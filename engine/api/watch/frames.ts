@@ -14,6 +14,7 @@ import { usedBy } from "../usage/used-by.ts";
 import type { Change } from "./change-ring.ts";
 import type { PendingChanges } from "./pending-changes.ts";
 import { formatRevision, parseRevision, type Revision } from "./revision.ts";
+import type { SentStatuses } from "./sent-statuses.ts";
 import type { WatchedRuns } from "./watched-runs.ts";
 
 /** Rows of one frame: about 150 KB at most. */
@@ -42,6 +43,7 @@ export type RowSource = {
   /** True if rows include attempts and the full spec, except values restricted to some readers. */
   readonly isDetailed: boolean;
   readonly waitingFor: (jobId: JobId) => string;
+  readonly sent?: SentStatuses;
 };
 
 export function jobRow(source: RowSource, job: Job): WatchDelta["jobs"][number] {
@@ -65,7 +67,9 @@ export function nodeRow(
   nodeId: NodeId,
 ): WatchDelta["nodes"][number] | undefined {
   const node = source.view.nodes.get(nodeId);
-  return node && nodeMessage(node, source.view, source.contacts.get(nodeId));
+  const row = node && nodeMessage(node, source.view, source.contacts.get(nodeId));
+  if (row !== undefined) source.sent?.onSent(row);
+  return row;
 }
 
 /**

@@ -47,6 +47,15 @@ export class PendingChanges {
     if (filter.nodes && showsNode(fact)) this.nodes.add(fact.nodeId);
   }
 
+  /** Adds rows that changed without a fact. `revision` is the newest one. */
+  addNodes(nodeIds: Iterable<NodeId>, filter: WatchFilter, revision: Revision): void {
+    if (!filter.nodes || filter.jobId !== null) return;
+    for (const nodeId of nodeIds) {
+      this.nodes.add(nodeId);
+      this.revision ??= revision;
+    }
+  }
+
   merge(other: PendingChanges): void {
     for (const jobId of other.jobs) this.jobs.add(jobId);
     for (const nodeId of other.nodes) this.nodes.add(nodeId);

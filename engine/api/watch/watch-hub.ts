@@ -1,17 +1,19 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
-import type { JobId, UnixMillis } from "../../model/ids.ts";
+import type { JobId, NodeId, UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { Fact } from "../../state/fact.ts";
 import { statusMessage } from "../cluster/status.ts";
 import { changedJobId } from "../jobs/job-changes.ts";
 import { whyWaiting } from "../jobs/why-waiting.ts";
+import { nodeMessages } from "../nodes/node-message.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { draining } from "../pipeline/errors.ts";
 import { type Change, ChangeRing } from "./change-ring.ts";
 import { deltaFrames, type RowSource, SharedFrame } from "./frames.ts";
 import { PendingChanges, type WatchFilter } from "./pending-changes.ts";
 import { isAfter, lastRevisionAt, type Revision } from "./revision.ts";
+import { SentStatuses } from "./sent-statuses.ts";
 import { Subscriber, type WatchSink } from "./subscriber.ts";
 import { WatchedRuns } from "./watched-runs.ts";
 
@@ -24,6 +26,8 @@ const SUBSCRIBERS_MAX = 1_000;
 /** Changes within this window form one frame, with the latest state of each row. */
 const WINDOW_MILLIS = 100;
 const BEAT_MILLIS = 1_000;
+/** A follower's digest is up to a second old, and a screen shows a new status within two. */
+const STATUS_CHECKS_PER_BEAT = 2;
 /** A reader that is blocked for this long gets a new snapshot, and is later disconnected. */
 const RESYNC_AFTER_MILLIS = 10_000;
 const END_AFTER_MILLIS = 60_000;
@@ -49,6 +53,7 @@ export class WatchHub {
   /** Groups that watch a single job; they are notified immediately. */
   readonly #byJob = new Map<JobId, Set<Group>>();
   readonly #ring: ChangeRing;
+  readonly #sent = new SentStatuses();
   #count = 0;
   #cancelBeat: (() => void) | null = null;
   #removals = 0;
@@ -183,6 +188,7 @@ export class WatchHub {
     }
     const changes = new PendingChanges();
     for (const change of missed) changes.add(change, subscriber.filter);
+    changes.addNodes(view.nodes.keys(), subscriber.filter, this.#ring.newest);
     if (changes.revision !== null) subscriber.keep(changes);
   }
 
@@ -224,11 +230,25 @@ export class WatchHub {
     if (jobId !== null && groups?.size === 0) this.#byJob.delete(jobId);
   }
 
-  #scheduleBeat(): void {
-    this.#cancelBeat = this.#context.platform.timers.after(BEAT_MILLIS, () => {
-      this.#scheduleBeat();
-      this.#beat();
+  #scheduleBeat(check = 1): void {
+    const { timers } = this.#context.platform;
+    this.#cancelBeat = timers.after(BEAT_MILLIS / STATUS_CHECKS_PER_BEAT, () => {
+      this.#scheduleBeat((check % STATUS_CHECKS_PER_BEAT) + 1);
+      this.#sendStatusChanges();
+      if (check === STATUS_CHECKS_PER_BEAT) this.#beat();
     });
+  }
+
+  #sendStatusChanges(): void {
+    const groups = [...this.#groups.values()].filter(({ filter }) => filter.nodes);
+    if (groups.length === 0) return;
+    const changed = this.#sent.takeChanged(nodeMessages(this.#context));
+    if (changed.length === 0) return;
+    const nodeIds = changed.map(({ id }) => id as NodeId);
+    for (const group of groups) {
+      group.window.addNodes(nodeIds, group.filter, this.#ring.newest);
+      this.#flush(group);
+    }
   }
 
   /**
@@ -294,6 +314,7 @@ export class WatchHub {
     return {
       view: replica.view,
       contacts: digests.contacts(),
+      sent: this.#sent,
       runs: new WatchedRuns(replica.view, filter),
       isDetailed: filter.jobId !== null,
       // Omits the queue position, which changes even when the job does not.

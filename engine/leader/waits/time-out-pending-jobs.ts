@@ -38,17 +38,18 @@ export class TimeOutPendingJobs {
     const { replica } = this.#leadership.options;
     const { view } = replica;
     const now = replica.time();
+    const { retryWaitMillis } = this.#leadership.options.settings;
+    const why = new WhyWaiting({ view, now, retryWaitMillis, ...this.#health() });
     const overdue = [
       ...view.waits
         .overdue(now)
-        .filter((id) => this.#hasWaitedAwake(id, now))
+        .filter((id) => this.#hasWaitedAwake(id, now, why))
         .take(JOBS_PER_ENTRY_MAX),
     ];
     if (overdue.length === 0 || replica.status().strayClocks.length > 0) {
       this.#pollLater();
       return;
     }
-    const why = new WhyWaiting({ view, now, ...this.#health() });
     const jobs = overdue.map((jobId) => {
       const detail = `no node within pending_timeout: ${why.of(jobId)?.words ?? ""}`;
       return { jobId, detail: detail.slice(0, DETAIL_LENGTH_MAX).toWellFormed() };
@@ -61,13 +62,13 @@ export class TimeOutPendingJobs {
     });
   }
 
-  #hasWaitedAwake(jobId: JobId, now: UnixMillis): boolean {
+  #hasWaitedAwake(jobId: JobId, now: UnixMillis, why: WhyWaiting): boolean {
     const job = this.#leadership.options.replica.view.jobs.get(jobId);
     if (job === undefined) return false;
     const waitedMillis = now - (job.run?.notBefore ?? job.submittedAt);
     return (
       waitedMillis - this.#sleeps.inactiveMillis(waitedMillis) >=
-      specOf(job.spec).pendingTimeoutMillis
+      specOf(job.spec).pendingTimeoutMillis + why.retryWaitMillis(job)
     );
   }
 }

@@ -6,7 +6,7 @@ import type { ResultReader } from "../../platform/result-reader.ts";
 import type { CommandBody } from "../../state/command.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { job, node, reportOf, specWith } from "../../state/testing/test-cluster.ts";
-import { LedCluster } from "../testing/led-cluster.ts";
+import { LedCluster, registration } from "../testing/led-cluster.ts";
 
 const PART: Partial<JobSpec> = {
   array: { count: 0, maxParallel: 0, items: [], only: [], itemsFrom: job(1) },
@@ -98,4 +98,31 @@ test("a job that gets no node within its pending_timeout fails with what it wait
 
   expect(second()).toMatchObject({ state: "failed", reason: "pending-timeout" });
   expect(second()?.run?.detail).toContain("node=n9");
+});
+
+test("a retry's wait for another node does not count toward its pending timeout", () => {
+  const cluster = new LedCluster(3);
+  for (const number of [1, 2]) cluster.register(node(number), FEATURE_LEVEL);
+  const { node: leader, duties } = cluster.leading();
+  const { view } = leader.replica;
+  const propose = (body: CommandBody): void => {
+    leader.replica.propose({ principal: "user/alice", body }, () => {});
+    cluster.world.advance(100);
+  };
+  const retries = { ...specWith().retries, count: 1, backoffMillis: 100 };
+  const spec = encodeSpec(specWith({ driver: "plain", retries, pendingTimeoutMillis: 2_000 }));
+  propose({ kind: "submit-jobs", jobs: [1, 2].map((number) => ({ jobId: job(number), spec })) });
+  const failed = view.attemptsOf(job(1));
+
+  const reports = failed.map((attempt) => reportOf(attempt, { end: "exited", exitCode: 1 }));
+  propose({ kind: "report-attempts", reports });
+  const states = Array.from({ length: 8 }, () => {
+    for (const number of [1, 2])
+      duties.register(registration(node(number), FEATURE_LEVEL), () => {});
+    cluster.world.advance(4_000);
+    return view.jobs.get(job(1))?.state;
+  });
+
+  expect(states).toEqual([...Array.from({ length: 7 }, () => "pending" as const), "assigned"]);
+  expect(view.jobs.get(job(1))?.run).toMatchObject({ attempt: 2, nodeId: failed[0]?.nodeId });
 });

@@ -11,9 +11,9 @@ import { isBefore, queuePriority } from "../../state/store/pending-queue.ts";
 import type { QueueMember } from "../../state/store/slot-queues.ts";
 import { type Capacity, demandOf } from "../capacity.ts";
 import type { CountedUnits } from "../counted-units.ts";
+import type { AvoidedNodes } from "../failures/avoided-nodes.ts";
 import type { FairShare } from "../fair-share.ts";
 import { closedTo, permanentObstacle } from "../feasibility.ts";
-import type { HeldBackJobs } from "../inputs/held-back-jobs.ts";
 import { JobsInOrder } from "../jobs-in-order.ts";
 import type { PlanInput } from "../plan.ts";
 import { Turns } from "../turns.ts";
@@ -36,7 +36,7 @@ type Filled = {
   readonly placed: ReadonlyMap<JobId, QueuedJob>;
   readonly shares: FairShare;
   readonly units: CountedUnits;
-  readonly heldBack: HeldBackJobs;
+  readonly avoided: AvoidedNodes;
 };
 
 /** A slot queue as this plan changes it. */
@@ -109,10 +109,13 @@ class AheadDraft {
     const { view, now, unanswering } = this.#input;
     const windowMillis = this.#input.turnover?.windowMillis ?? 0;
     const { capacity, job, queued, turnover } = queue;
-    const { shares } = this.#filled;
+    const { shares, avoided } = this.#filled;
     const isOverfull =
       Math.min(capacity.freeSlots, capacity.freeCpuMillis, capacity.memory.freeBytes) < 0;
     if (isOverfull || shares.isAboveQuota(job)) this.#recall(queue, queued);
+    const wouldFail = ({ job }: QueueMember): boolean =>
+      avoided.of(job).failing.includes(capacity.node.id);
+    this.#recall(queue, queued.filter(wouldFail));
     // These would wait behind a long job, while other slots may become free sooner.
     const isLate = ({ assignedAt }: QueueMember): boolean => now - assignedAt >= windowMillis;
     this.#recall(queue, queued.slice(EXCESS * turnover).filter(isLate));
@@ -187,7 +190,7 @@ class AheadDraft {
   }
 
   #openTo(job: QueuedJob, queues: readonly Queue[]): readonly Queue[] {
-    const closed = this.#filled.heldBack.closedNodes(job);
+    const closed = this.#filled.avoided.closedNodes(job, { mayBeTrial: false });
     if (closed.length === 0) return queues;
     return queues.filter(({ capacity }) => !closed.includes(capacity.node.id));
   }

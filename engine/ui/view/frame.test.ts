@@ -174,8 +174,8 @@ test("the node screen shows why the node accepts no new jobs", () => {
 
   const text = draw(model, pressed(model, "return")).join("\n");
 
-  expect(text).toContain("n3 is drained (requested by alice 5m00s ago): new kernel");
-  expect(text).toContain("n3 accepts no new jobs: its disk is almost full");
+  expect(text).toContain("n3 is drained (by alice 5m ago): new kernel");
+  expect(text).toContain("n3 reports disk full: its disk is almost full");
 });
 
 test("a member that is down shows no RTT and no progress from before this leader", () => {
@@ -188,12 +188,12 @@ test("a member that is down shows no RTT and no progress from before this leader
 
   const line = draw(model, INITIAL_UI).find((text) => text.startsWith(" > n3"));
 
-  expect(line).toMatch(/down( +-){3} +0\/4 +-$/);
+  expect(line).toMatch(/down( +-){2} +0\/4 +-$/);
 });
 
 test.each([
-  ["down", "✗ down"],
-  ["unknown", "? unknown"],
+  ["down", "✗ server +down"],
+  ["unknown", "? unknown +-"],
 ])("a member that is %p accepts no jobs and leaves no failure tolerance", (role, words) => {
   const model = sampleModel();
   const status = sampleStatus();
@@ -202,7 +202,7 @@ test.each([
 
   const lines = draw(model, INITIAL_UI);
 
-  expect(lines.find((line) => line.startsWith("n3", 3))).toMatch(new RegExp(`\\${words} +- `));
+  expect(lines.find((line) => line.startsWith("n3", 3))).toMatch(new RegExp(`\\${words} `));
   expect(lines.join("\n")).toContain("quorum 2/3  can lose 0");
 });
 

@@ -11,9 +11,19 @@ test("notes show the user, age and message of a drain, and low disk space", () =
   ];
 
   expect(nodeNotes(nodes, 301_000)).toEqual([
-    "n3 accepts no new jobs: its disk is almost full",
-    "n2 is drained (requested by alice 5m00s ago): new kernel",
+    "n3 reports disk full: its disk is almost full, so it accepts no new jobs",
+    "n2 is drained (by alice 5m ago): new kernel",
   ]);
+});
+
+test.each([
+  { drainDeadlineAt: 7_200_000, text: "deadline in 2h00m" },
+  { drainDeadlineAt: 0, text: "no deadline" },
+])("the note of a draining node has its deadline: $text", ({ drainDeadlineAt, text }) => {
+  const drain = { startedAt: 0, principal: "user/alice", message: "" };
+  const node = sampleNode("n1", { eligibility: "draining", drain, drainDeadlineAt });
+
+  expect(nodeNotes([node], 0)).toEqual([`n1 is draining, ${text} (by alice 0s ago)`]);
 });
 
 test("notes give the remedy for a few live nodes that cannot be reached, and name the rest", () => {
@@ -22,5 +32,11 @@ test("notes give the remedy for a few live nodes that cannot be reached, and nam
 
   const notes = nodeNotes([lost, ...nodes], 0);
 
-  expect(notes).toEqual(["fix w1", "fix w2", "fix w3", "w4 cannot be reached either"]);
+  expect(notes).toEqual([
+    "fix w1",
+    "fix w2",
+    "fix w3",
+    "w4 cannot be reached either",
+    "w0 is down: the leader cannot reach it",
+  ]);
 });

@@ -1,38 +1,17 @@
 import type { Node } from "../../client/client.ts";
 import { compareNaturally } from "../../model/node/compare-naturally.ts";
+import { NODE_STATUSES, type NodeStatus, statusOf } from "../../model/node/node-status.ts";
 import { formatCount } from "./format.ts";
-
-/** In list order. A node that was drained before it disappeared is retired, and no problem. */
-const CONDITIONS = [
-  "down",
-  "suspect",
-  "disk full",
-  "draining",
-  "drained",
-  "ready",
-  "retired",
-] as const;
-
-export type Condition = (typeof CONDITIONS)[number];
 
 export type Listed = {
   readonly id: string;
-  readonly condition: Condition;
+  readonly status: NodeStatus;
   readonly isServer: boolean;
 };
 
-export function nodeCondition({ liveness, eligibility, lowDisk, roles }: Node): Condition {
-  if (liveness === "lost") {
-    return eligibility === "drained" && !roles.includes("server") ? "retired" : "down";
-  }
-  if (liveness !== "alive") return "suspect";
-  if (lowDisk) return "disk full";
-  return eligibility === "draining" || eligibility === "drained" ? eligibility : "ready";
-}
-
 /** Problems first, then servers, then by name with numbers in their order. */
-export const byCondition = (a: Listed, b: Listed): number =>
-  CONDITIONS.indexOf(a.condition) - CONDITIONS.indexOf(b.condition) ||
+export const byStatus = (a: Listed, b: Listed): number =>
+  NODE_STATUSES.indexOf(a.status) - NODE_STATUSES.indexOf(b.status) ||
   Number(b.isServer) - Number(a.isServer) ||
   compareNaturally(a.id, b.id);
 
@@ -40,16 +19,16 @@ export const problemsFirst = (nodes: readonly Node[]): readonly Node[] =>
   nodes
     .map((node) => {
       const isServer = node.roles.includes("server");
-      return { node, id: node.id, condition: nodeCondition(node), isServer };
+      return { node, id: node.id, status: statusOf(node).status, isServer };
     })
-    .sort(byCondition)
+    .sort(byStatus)
     .map(({ node }) => node);
 
 /** `2 down, 1 draining, 197 ready` */
-export function conditionCounts(conditions: readonly Condition[]): string {
-  const groups = Map.groupBy(conditions, (condition) => condition);
-  return CONDITIONS.filter((condition) => groups.has(condition))
-    .map((condition) => `${formatCount(groups.get(condition)?.length ?? 0)} ${condition}`)
+export function statusCounts(statuses: readonly NodeStatus[]): string {
+  const groups = Map.groupBy(statuses, (status) => status);
+  return NODE_STATUSES.filter((status) => groups.has(status))
+    .map((status) => `${formatCount(groups.get(status)?.length ?? 0)} ${status}`)
     .join(", ");
 }
 

@@ -1,8 +1,9 @@
 import type { Node, PeerStatus } from "../../client/client.ts";
 import { formatLatency } from "../../lib/format-duration.ts";
+import { type NodeStatus, statusOf } from "../../model/node/node-status.ts";
 import type { Tone } from "./format.ts";
 import type { Model } from "./model.ts";
-import { byCondition, type Listed, nodeCondition } from "./node-order.ts";
+import { byStatus, type Listed } from "./node-order.ts";
 
 /** A row of the node table: the node's Raft status and its worker status. */
 export type PeerRow = Listed & {
@@ -19,18 +20,19 @@ export function peerRows(model: Model): readonly PeerRow[] {
   const attached = "nodeId" in model.connection ? model.connection.nodeId : "";
   const rows = ids.map((id): PeerRow => {
     const [peer = null, node = null] = [peers.get(id), model.nodes.get(id)];
-    const ofNode = node === null ? "ready" : nodeCondition(node);
+    const ofNode = node === null ? "joining" : statusOf(node).status;
     return {
       id,
       peer,
       node,
-      condition: peer?.role === "down" ? "down" : ofNode,
+      // A server of an earlier release reports this only for the peer.
+      status: peer?.role === "down" ? "down" : ofNode,
       isServer: peer !== null,
       isLeader: model.status?.leaderId === id,
       isAttached: attached === id,
     };
   });
-  return rows.sort(byCondition);
+  return rows.sort(byStatus);
 }
 
 /** Median latency of Raft log writes. */
@@ -45,15 +47,13 @@ export function roundTripText(peer: PeerStatus | null): string {
   return heartbeat && heartbeat.count > 0 ? formatLatency(heartbeat.p50Micros) : "-";
 }
 
-export function peerRole({ peer, isLeader, node }: PeerRow): {
+export function peerRole({ peer, isLeader, status }: PeerRow): {
   readonly glyph: string;
   readonly word: string;
   readonly tone: Tone;
 } {
   if (isLeader) return { glyph: "▲", word: "leader", tone: "accent" };
-  if (peer?.role === "down" || (peer === null && node?.liveness === "lost")) {
-    return { glyph: "✗", word: "down", tone: "error" };
-  }
+  if (status === "down") return { glyph: "✗", word: peer ? "server" : "worker", tone: "error" };
   if (peer?.role === "unknown") return { glyph: "?", word: "unknown", tone: "muted" };
   if (peer?.role === "candidate") return { glyph: "○", word: "candidate", tone: "warn" };
   if (peer === null) return { glyph: "●", word: "worker", tone: "plain" };
@@ -63,16 +63,22 @@ export function peerRole({ peer, isLeader, node }: PeerRow): {
 /** Whether the peer is known to be reachable. */
 export const isUp = ({ role }: PeerStatus): boolean => role !== "down" && role !== "unknown";
 
-export function workloadText({ node, peer }: PeerRow): string {
-  if (node === null) return "-";
-  if (node.liveness !== "alive") return node.liveness;
-  if (node.eligibility !== "" && node.eligibility !== "ready") return node.eligibility;
-  if (node.lowDisk) return "disk full";
-  return peer === null || isUp(peer) ? "ready" : "-";
-}
+/** Without a leader, the last status of another server may be out of date. */
+export const statusText = ({ status, peer }: PeerRow): string =>
+  peer?.role === "unknown" && status === "ready" ? "-" : status;
 
-export function workTone(node: Node | null): Tone {
-  if (node?.liveness === "lost") return "error";
-  const isReady = node?.liveness === "alive" && node.eligibility === "ready" && !node.lowDisk;
-  return node === null || isReady ? "plain" : "warn";
-}
+const TONES: Readonly<Record<NodeStatus, Tone>> = {
+  down: "error",
+  suspect: "error",
+  "no driver": "error",
+  "disk full": "error",
+  failing: "error",
+  joining: "warn",
+  draining: "warn",
+  drained: "warn",
+  ready: "plain",
+  "server only": "plain",
+  retired: "muted",
+};
+
+export const statusTone = ({ status }: Pick<PeerRow, "status">): Tone => TONES[status];

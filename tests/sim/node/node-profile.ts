@@ -54,6 +54,8 @@ export type NodeProfile = Pick<CoreProfile, "disk" | "network"> & {
   /** Users and faults of the data store replace most others. */
   readonly isAboutData: boolean;
   readonly hasBucket: boolean;
+  /** Jobs that fail on one node replace most others. */
+  readonly hasBrokenNode?: boolean;
   /** Schedules with triggers replace most other jobs. */
   readonly hasTriggers?: boolean;
   /** An operator pauses and resumes the cluster. */

@@ -1,5 +1,5 @@
 import { assert } from "../../../engine/lib/assert.ts";
-import { FEATURE_LEVEL_FIRST, STORE_LEVEL, V1_LEVEL } from "../../../engine/model/feature-level.ts";
+import { FEATURE_LEVEL_FIRST, STORE_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { Index, NodeId, PeerId, UnixMillis } from "../../../engine/model/ids.ts";
 import type { HostLink } from "../../../engine/platform/host-link.ts";
 import type { Logger } from "../../../engine/platform/logger.ts";
@@ -8,6 +8,8 @@ import type { ClusterView } from "../../../engine/state/cluster-state.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
 import { RESERVATION } from "../../../engine/state/resources/reservation.ts";
 import { bootstrapBytes, bootstrapMeta } from "../bootstrap.ts";
+import { startBrokenJobs } from "../broken/broken-jobs.ts";
+import { healthyNodesRunJobs } from "../broken/healthy-nodes-run-jobs.ts";
 import { type Member, must } from "../checker.ts";
 import { unfinishedBackfill } from "../checkers/jobs/backfills-run-once.ts";
 import { whatStays } from "../checkers/jobs/jobs-end.ts";
@@ -28,8 +30,8 @@ import { EPOCH_MILLIS, type SimProcess } from "../world/sim-process.ts";
 import { SimRandom } from "../world/sim-random.ts";
 import { VirtualTime } from "../world/virtual-time.ts";
 import { AlertReceiver } from "./alert-receiver.ts";
-import { Approvers } from "./approvers.ts";
 import { Machine } from "./machine.ts";
+import { startMixedJobs } from "./mixed-jobs.ts";
 import { CLOCK_JUMP_MILLIS_MAX, nodeFaults } from "./node-faults.ts";
 import { NodeOperator } from "./node-operator.ts";
 import { type NodeProfile, nodeProfile } from "./node-profile.ts";
@@ -190,6 +192,7 @@ export class NodeSimulation implements World {
     const { submitMillis = FAULTY_MILLIS - 1_000 } = this.#profile.theme;
     workload.start({ jobs, withinMillis: submitMillis });
     if (featureLevel < STORE_LEVEL || this.#profile.machines !== undefined) return;
+    if (this.#profile.hasBrokenNode) return startBrokenJobs(workload);
     if (this.#profile.hasTriggers) {
       this.#triggers = new TriggeredRuns(this.#cluster, new SimRandom(this.#seed, "triggers"));
       this.#triggers.start();
@@ -212,14 +215,7 @@ export class NodeSimulation implements World {
       workload.shortJobs();
       return;
     }
-    workload.schedule(jobs);
-    workload.backfill();
-    workload.growMemory();
-    const approvals = new SimRandom(this.#seed, "approvals");
-    if (featureLevel >= V1_LEVEL && approvals.chance(0.4))
-      new Approvers(this.#cluster, approvals).start();
-    workload.contendForUnits();
-    workload.shortJobs();
+    startMixedJobs(workload, { cluster: this.#cluster, seed: this.#seed, featureLevel, jobs });
     this.#store?.start(workload);
   }
 
@@ -239,6 +235,7 @@ export class NodeSimulation implements World {
       ...jobCheckers(clock, observer.coverage).filter(
         ({ onSchedule }) => !(this.#profile.hasTriggers && onSchedule),
       ),
+      ...(this.#profile.hasBrokenNode ? [healthyNodesRunJobs(clock, observer.coverage)] : []),
     ]);
     return observer;
   }

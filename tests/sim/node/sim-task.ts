@@ -22,6 +22,10 @@ export const OUTPUT_BYTES = "OUTPUT_BYTES";
 /** In a job's `env`: the share of its attempts that exit with 1, whatever the script specifies. */
 export const FAILURE_CHANCE = "FAILURE_CHANCE";
 
+/** In a job's `env`: the node on which its program fails at once, or on which it cannot start. */
+export const FAILS_ON = "FAILS_ON";
+export const NEVER_STARTS_ON = "NEVER_STARTS_ON";
+
 /** The name of jobs that start as fast as in a warm sandbox. */
 export const SHORT = "short";
 const WARM_START_SHARE = 0.1;
@@ -76,7 +80,9 @@ export class SimTask {
   constructor(request: TaskRequest, world: TaskWorld, nodeId: TaskEvent["nodeId"]) {
     this.request = request;
     this.#world = world;
-    this.#script = parseScript(request.spec.command);
+    const script = parseScript(request.spec.command);
+    const isBroken = request.spec.env[FAILS_ON] === nodeId;
+    this.#script = isBroken ? { ...script, runMillis: 1, exitCode: 1 } : script;
     const { attemptId, fence, spec } = request;
     this.#event = { nodeId, attemptId, fence, spec, jobId: parseAttemptId(attemptId).jobId };
     this.status = {
@@ -148,7 +154,8 @@ export class SimTask {
   }
 
   #spawn(): void {
-    const { missing = "" } = this.request;
+    const isBroken = this.request.spec.env[NEVER_STARTS_ON] === this.#event.nodeId;
+    const { missing = isBroken ? "a volume is missing" : "" } = this.request;
     if (missing !== "") {
       this.#end({ end: "not-started", exitCode: null, detail: missing });
       return;

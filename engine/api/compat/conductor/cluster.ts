@@ -8,6 +8,7 @@ import { JobsService, ListJobsRequest } from "../../../../proto/gen/nl/v1/jobs.t
 import { type Node, NodesService } from "../../../../proto/gen/nl/v1/nodes.ts";
 import { ok, type Result } from "../../../lib/result.ts";
 import type { NlError } from "../../../model/error-code.ts";
+import { type NodeStatus, statusOf } from "../../../model/node/node-status.ts";
 import { type CompatCall, callNativeApi } from "../call-api.ts";
 
 /** Used only to count the dead letters. */
@@ -59,15 +60,26 @@ export async function listWorkers(
 
 type Found = { readonly nodes: readonly Node[]; readonly workers: readonly Node[] };
 
-async function fetchWorkers(compatCall: CompatCall): Promise<Result<Found, NlError>> {
+export async function fetchWorkers(compatCall: CompatCall): Promise<Result<Found, NlError>> {
   const listed = await callNativeApi(compatCall, NodesService.listNodes, { stale: false });
   if (!listed.ok) return listed;
   const { nodes } = listed.value;
   return ok({ nodes, workers: nodes.filter(({ roles }) => roles.includes("worker")) });
 }
 
-/** Conductor's states are active, suspected and failed. A draining node is reported as failed. */
-function workerStatus({ liveness, eligibility }: Node): string {
-  if (liveness === "suspect") return "suspected";
-  return liveness === "alive" && eligibility === "ready" ? "active" : "failed";
-}
+/** Conductor has only three states. It reports a draining node as failed too. */
+const WORKER_STATES: Readonly<Record<NodeStatus, "active" | "suspected" | "failed">> = {
+  down: "failed",
+  suspect: "suspected",
+  "no driver": "suspected",
+  "disk full": "suspected",
+  failing: "suspected",
+  joining: "suspected",
+  draining: "failed",
+  drained: "failed",
+  ready: "active",
+  "server only": "failed",
+  retired: "failed",
+};
+
+const workerStatus = (node: Node): string => WORKER_STATES[statusOf(node).status];

@@ -1,9 +1,10 @@
 import type { Hono } from "hono";
 import { ClusterService } from "../../../../proto/gen/nl/v1/cluster.ts";
+import type { NodeStatus } from "../../../model/node/node-status.ts";
 import { problemResponse } from "../../http/problem.ts";
 import { type CompatCall, callNativeApi } from "../call-api.ts";
 import type { Answering, Bound } from "../rest.ts";
-import { getClusterHealth, listWorkers } from "./cluster.ts";
+import { fetchWorkers, getClusterHealth } from "./cluster.ts";
 
 /** The status endpoints of Conductor's masters, other than /health, /ready and /metrics. */
 export function serveConductor(app: Hono<Bound>, answering: Answering): void {
@@ -38,14 +39,14 @@ async function showCluster(compatCall: CompatCall): Promise<Response> {
 }
 
 async function showFailover(compatCall: CompatCall): Promise<Response> {
-  const found = await listWorkers(compatCall, { statusFilter: "" });
+  const found = await fetchWorkers(compatCall);
   if (!found.ok) return problemResponse(found.error);
-  const idsOf = (wanted: string): readonly string[] =>
+  const idsOf = (wanted: NodeStatus): readonly string[] =>
     found.value.workers.filter(({ status }) => status === wanted).map(({ id }) => id);
   return Response.json({
     failure_detector: "running",
     recovery_manager: "running",
-    active_workers: idsOf("active"),
-    failed_workers: idsOf("failed"),
+    active_workers: idsOf("ready"),
+    failed_workers: idsOf("down"),
   });
 }

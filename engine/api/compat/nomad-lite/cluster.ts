@@ -11,6 +11,7 @@ import { type Job, JobsService } from "../../../../proto/gen/nl/v1/jobs.ts";
 import { type Node, NodesService } from "../../../../proto/gen/nl/v1/nodes.ts";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import type { NlError } from "../../../model/error-code.ts";
+import { isUp, statusOf } from "../../../model/node/node-status.ts";
 import { unknownNode } from "../../../state/nodes/rejection.ts";
 import { type CompatCall, callForNumbers, callNativeApi, withTimeout } from "../call-api.ts";
 import { submittedIn, toNomadCommand } from "./log-command.ts";
@@ -34,10 +35,10 @@ export async function getClusterStatus(
     currentTerm: status.value.term,
     leaderId: nodes.find(({ id }) => id === status.value.leaderId)?.peerId ?? 0,
     nodes: nodes
-      .map(({ id, peerId, rpcAddress, liveness }) => ({
-        nodeId: peerId,
-        address: rpcAddress,
-        isAlive: hasLeader ? liveness === "alive" : id === compatCall.nodeId,
+      .map((node) => ({
+        nodeId: node.peerId,
+        address: node.rpcAddress,
+        isAlive: hasLeader ? isUp(statusOf(node).status) : node.id === compatCall.nodeId,
       }))
       .sort((a, b) => a.nodeId - b.nodeId),
   });

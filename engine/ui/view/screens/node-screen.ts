@@ -11,8 +11,8 @@ import {
   peerRole,
   peerRows,
   roundTripText,
-  workloadText,
-  workTone,
+  statusText,
+  statusTone,
 } from "../peer-rows.ts";
 import { nodeResources, nodeUsageLines } from "../usage/usage-lines.ts";
 
@@ -34,7 +34,7 @@ function facts(row: PeerRow, { model, now }: Scene): readonly Line[] {
     bold(` ${row.id}${row.isAttached ? " ◂you" : ""}  `),
     span(`${glyph} ${word}`, tone),
     span("   status "),
-    span(workloadText(row), workTone(node)),
+    span(statusText(row), statusTone(row)),
   ];
   const raft =
     peer?.known === true

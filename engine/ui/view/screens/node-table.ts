@@ -4,15 +4,15 @@ import { fit, fitEnd, fitRight, formatBytes, formatCount } from "../format.ts";
 import type { Scene } from "../frame.ts";
 import { windowAround } from "../job-list.ts";
 import { inverted, type Line, plainLine, span } from "../line.ts";
-import { conditionCounts } from "../node-order.ts";
+import { statusCounts } from "../node-order.ts";
 import {
   diskText,
   type PeerRow,
   peerRole,
   peerRows,
   roundTripText,
-  workloadText,
-  workTone,
+  statusText,
+  statusTone,
 } from "../peer-rows.ts";
 import { selectedNode } from "../selection.ts";
 import { type Amounts, usageBar } from "../usage/usage-bar.ts";
@@ -92,7 +92,7 @@ export function nodeTable({ model, ui, size }: Scene, rows: number): readonly Li
       ...layout.columns.map(({ text, cells }) => span(fitRight(text(row), cells), tone)),
     ];
   });
-  const counts = conditionCounts(peers.map(({ condition }) => condition));
+  const counts = statusCounts(peers.map(({ status }) => status));
   const range = `   ${from + 1}–${to} of ${formatCount(peers.length)} nodes: ${counts}`;
   const more = lines.length === peers.length ? [] : [plainLine(range, "muted")];
   return [header(layout), ...lines, ...more];
@@ -131,7 +131,7 @@ function nameCells(row: PeerRow, { idCells }: Layout): Line {
   return [
     span(`${nodeLabel(row, idCells - 1)} `),
     span(fit(`${glyph} ${word}`, ROLE), tone),
-    span(fit(workloadText(row), STATUS), workTone(row.node)),
+    span(fit(statusText(row), STATUS), statusTone(row)),
   ];
 }
 

@@ -403,5 +403,9 @@ test("200 nodes are listed with problems first, in natural order, and with whole
 test("one note names many affected nodes", () => {
   const nodes = [...largeModel().nodes.values()].map((node) => ({ ...node, lowDisk: true }));
 
-  expect(nodeNotes(nodes, NOW)).toEqual([expect.stringContaining("gpu-worker-8 and 192 more")]);
+  expect(nodeNotes(nodes, NOW)).toEqual([
+    expect.stringContaining("gpu-worker-9 is down"),
+    expect.stringContaining("gpu-worker-120 is down"),
+    expect.stringContaining("gpu-worker-8 and 188 more: disk full"),
+  ]);
 });

@@ -1,7 +1,7 @@
 import type { Node } from "../../../client/client.ts";
 import { hostNameOf } from "../../../model/node/node-labels.ts";
 import { nodeNotes } from "../../view/node-notes.ts";
-import { peerRole, peerRows, workloadText, workTone } from "../../view/peer-rows.ts";
+import { peerRole, peerRows, statusText, statusTone } from "../../view/peer-rows.ts";
 import { JobTable } from "../parts/job-table.tsx";
 import { Link } from "../parts/link.tsx";
 import { NodeUsage } from "../parts/node-usage.tsx";
@@ -34,7 +34,7 @@ export function NodePage({ model, id, now, onPrompt }: DetailPageProps) {
         <span className={`tone-${role.tone}`}>
           <span aria-hidden="true">{role.glyph}</span> {role.word}
         </span>
-        <span className={`tone-${workTone(node)}`}>{workloadText(row)}</span>
+        <span className={`tone-${statusTone(row)}`}>{statusText(row)}</span>
         <span className="actions">
           <NodeActions row={row} onPrompt={onPrompt} />
         </span>

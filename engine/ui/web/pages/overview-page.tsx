@@ -2,8 +2,8 @@ import { useState } from "react";
 import type { OverviewRecord } from "../../../records/history-schema.ts";
 import { formatCount } from "../../view/format.ts";
 import type { Model } from "../../view/model.ts";
-import { conditionCounts, nodeNames } from "../../view/node-order.ts";
-import { isUp, type PeerRow, peerRows, workloadText, workTone } from "../../view/peer-rows.ts";
+import { nodeNames, statusCounts } from "../../view/node-order.ts";
+import { isUp, type PeerRow, peerRows, statusText, statusTone } from "../../view/peer-rows.ts";
 import { Chart } from "../parts/chart.tsx";
 import type { Question } from "../parts/confirm.tsx";
 import { Link } from "../parts/link.tsx";
@@ -81,7 +81,7 @@ export function OverviewPage({ model, samples, version, now, onPrompt }: Overvie
 
 function isMatch(row: PeerRow, filter: string): boolean {
   const labels = Object.entries(row.node?.labels ?? {}).map(([key, value]) => `${key}=${value}`);
-  const text = [row.id, row.condition, row.isServer ? "server" : "", ...labels].join(" ");
+  const text = [row.id, row.status, row.isServer ? "server" : "", ...labels].join(" ");
   return filter.split(/\s+/).every((word) => text.toLowerCase().includes(word.toLowerCase()));
 }
 
@@ -104,7 +104,7 @@ function NodeFilter({ rows, filter, onChange }: FilterProps) {
         onChange={({ target }) => onChange(target.value)}
       />
       <span className="muted" role="status">
-        {conditionCounts(rows.map(({ condition }) => condition)) || "No node matches"}
+        {statusCounts(rows.map(({ status }) => status)) || "No node matches"}
       </span>
     </search>
   );
@@ -118,7 +118,7 @@ function Nodes({ rows }: NodesProps) {
           <li key={row.id} className="meters">
             <div>
               <Link to={{ view: "node", id: row.id }}>{row.id}</Link>{" "}
-              <span className={`tone-${workTone(row.node)}`}>{workloadText(row)}</span>
+              <span className={`tone-${statusTone(row)}`}>{statusText(row)}</span>
               <small className="muted">
                 {row.node.running + row.node.assigned} of {row.node.slots} slots
               </small>
@@ -177,7 +177,7 @@ export function NoJobs({ model }: { readonly model: Model }) {
 function Attention({ model, rows }: NodesProps & { readonly model: Model }) {
   const { status } = model;
   if (status === null) return null;
-  const down = rows.filter(({ condition }) => condition === "down").map(({ id }) => id);
+  const down = rows.filter(({ status }) => status === "down").map(({ id }) => id);
   const found = [
     ...(status.leaderId === "" ? ["The cluster has no leader. Jobs cannot be submitted."] : []),
     ...(down.length === 0 ? [] : [`Unreachable nodes: ${nodeNames(down)}.`]),

@@ -5,8 +5,8 @@ import {
   type PeerRow,
   peerRole,
   roundTripText,
-  workloadText,
-  workTone,
+  statusText,
+  statusTone,
 } from "../../view/peer-rows.ts";
 import { drain, makeLeader, undrain } from "../actions.ts";
 import type { Question } from "./confirm.tsx";
@@ -72,7 +72,7 @@ function PeerLine({ row, onPrompt }: PeerLineProps) {
       <td className={`role tone-${role.tone}`}>
         <span aria-hidden="true">{role.glyph}</span> {role.word}
       </td>
-      <td className={`tone-${workTone(node)}`}>{workloadText(row)}</td>
+      <td className={`tone-${statusTone(row)}`}>{statusText(row)}</td>
       <td className="slots">{node === null ? "-" : <Slots node={node} />}</td>
       <td className="number spare">{isKnown ? formatCount(peer.matchIndex) : "-"}</td>
       <td className="number few">{isKnown ? formatCount(peer.lag) : "-"}</td>

@@ -315,6 +315,18 @@ export interface NodeDigest {
   suspect: boolean;
   /** Low on disk space: gets no new jobs. */
   lowDisk: boolean;
+  /** A server that does not respond to Raft. */
+  peerDown: boolean;
+  /** Absent if the node's failures are unremarkable. */
+  failures: FailureReport | undefined;
+}
+
+export interface FailureReport {
+  evidence: string;
+  /** False if the evidence is only reported. */
+  isFailing: boolean;
+  /** The groups of jobs that the node gets only as trials. */
+  scopes: string[];
 }
 
 export interface TransferLeaderRequest {
@@ -3303,7 +3315,7 @@ export const Digest: MessageFns<Digest> = {
 };
 
 function createBaseNodeDigest(): NodeDigest {
-  return { nodeId: "", lastHeardMillis: 0, suspect: false, lowDisk: false };
+  return { nodeId: "", lastHeardMillis: 0, suspect: false, lowDisk: false, peerDown: false, failures: undefined };
 }
 
 export const NodeDigest: MessageFns<NodeDigest> = {
@@ -3319,6 +3331,12 @@ export const NodeDigest: MessageFns<NodeDigest> = {
     }
     if (message.lowDisk !== false) {
       writer.uint32(32).bool(message.lowDisk);
+    }
+    if (message.peerDown !== false) {
+      writer.uint32(160).bool(message.peerDown);
+    }
+    if (message.failures !== undefined) {
+      FailureReport.encode(message.failures, writer.uint32(170).fork()).join();
     }
     return writer;
   },
@@ -3368,6 +3386,22 @@ export const NodeDigest: MessageFns<NodeDigest> = {
             message.lowDisk = reader.bool();
             continue;
           }
+          case 20: {
+            if (tag !== 160) {
+              break;
+            }
+
+            message.peerDown = reader.bool();
+            continue;
+          }
+          case 21: {
+            if (tag !== 170) {
+              break;
+            }
+
+            message.failures = FailureReport.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3389,6 +3423,89 @@ export const NodeDigest: MessageFns<NodeDigest> = {
     message.lastHeardMillis = object.lastHeardMillis ?? 0;
     message.suspect = object.suspect ?? false;
     message.lowDisk = object.lowDisk ?? false;
+    message.peerDown = object.peerDown ?? false;
+    message.failures = (object.failures !== undefined && object.failures !== null)
+      ? FailureReport.fromPartial(object.failures)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseFailureReport(): FailureReport {
+  return { evidence: "", isFailing: false, scopes: [] };
+}
+
+export const FailureReport: MessageFns<FailureReport> = {
+  encode(message: FailureReport, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.evidence !== "") {
+      writer.uint32(10).string(message.evidence);
+    }
+    if (message.isFailing !== false) {
+      writer.uint32(16).bool(message.isFailing);
+    }
+    for (const v of message.scopes) {
+      writer.uint32(26).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FailureReport {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFailureReport();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.evidence = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.isFailing = reader.bool();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.scopes.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<FailureReport>): FailureReport {
+    return FailureReport.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<FailureReport>): FailureReport {
+    const message = createBaseFailureReport();
+    message.evidence = object.evidence ?? "";
+    message.isFailing = object.isFailing ?? false;
+    message.scopes = object.scopes?.map((e) => e) || [];
     return message;
   },
 };

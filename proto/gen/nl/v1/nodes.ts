@@ -61,6 +61,17 @@ export interface Node {
   drain:
     | Drain
     | undefined;
+  /**
+   * down, suspect, no driver, disk full, failing, joining, draining, drained, ready, server only or
+   * retired. Later releases may add values.
+   */
+  status?:
+    | string
+    | undefined;
+  /** The reason for the status, in words. For a ready node: failures that cluster on it, if any. */
+  statusCause?:
+    | string
+    | undefined;
   /** For a drained node: the data that no other node could take, in words. */
   uncopiedData?:
     | string
@@ -255,6 +266,8 @@ function createBaseNode(): Node {
     lastHeardMillis: 0,
     lowDisk: false,
     drain: undefined,
+    status: undefined,
+    statusCause: undefined,
     uncopiedData: undefined,
     resources: [],
     unreachable: undefined,
@@ -321,6 +334,12 @@ export const Node: MessageFns<Node> = {
     }
     if (message.drain !== undefined) {
       Drain.encode(message.drain, writer.uint32(154).fork()).join();
+    }
+    if (message.status !== undefined) {
+      writer.uint32(162).string(message.status);
+    }
+    if (message.statusCause !== undefined) {
+      writer.uint32(170).string(message.statusCause);
     }
     if (message.uncopiedData !== undefined) {
       writer.uint32(802).string(message.uncopiedData);
@@ -508,6 +527,22 @@ export const Node: MessageFns<Node> = {
             message.drain = Drain.decode(reader, reader.uint32());
             continue;
           }
+          case 20: {
+            if (tag !== 162) {
+              break;
+            }
+
+            message.status = reader.string();
+            continue;
+          }
+          case 21: {
+            if (tag !== 170) {
+              break;
+            }
+
+            message.statusCause = reader.string();
+            continue;
+          }
           case 100: {
             if (tag !== 802) {
               break;
@@ -592,6 +627,8 @@ export const Node: MessageFns<Node> = {
     message.lastHeardMillis = object.lastHeardMillis ?? 0;
     message.lowDisk = object.lowDisk ?? false;
     message.drain = (object.drain !== undefined && object.drain !== null) ? Drain.fromPartial(object.drain) : undefined;
+    message.status = object.status ?? undefined;
+    message.statusCause = object.statusCause ?? undefined;
     message.uncopiedData = object.uncopiedData ?? undefined;
     message.resources = object.resources?.map((e) => ResourcePool.fromPartial(e)) || [];
     message.unreachable = object.unreachable ?? undefined;

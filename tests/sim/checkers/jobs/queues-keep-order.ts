@@ -33,8 +33,12 @@ function mayWaitOnNode({ spec }: Job): boolean {
   return !once && onLost === "rerun" && concurrency === null && gpus === "" && reserve.length === 0;
 }
 
-/** The jobs with these names fit on every idle node, unless a full store holds back their owner. */
-export function needsOnlyCapacity(view: ClusterView, { spec, principal }: Job): boolean {
+/**
+ * The jobs with these names fit on every idle node, unless a full store holds back their owner,
+ * or they are retries, which may wait for another node.
+ */
+export function needsOnlyCapacity(view: ClusterView, { spec, principal, run }: Job): boolean {
+  if (run?.cause === "retry") return false;
   const shortages = [...view.records(STORE_SHORTAGE).values()];
   if (shortages.some(({ heldBack }) => heldBack.includes(principal))) return false;
   const { name, array, gpus, reserve } = specOf(spec);

@@ -1,0 +1,152 @@
+import type { NodeId, UnixMillis } from "../../model/ids.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import type { Demand } from "../../state/store/demand.ts";
+import { type Capacity, demandOf } from "../capacity.ts";
+import { permanentObstacle } from "../feasibility.ts";
+import type { HeldBackJobs } from "../inputs/held-back-jobs.ts";
+import { MissingUnits } from "../missing-units.ts";
+import { programScope, startScope } from "./failure-scope.ts";
+
+/** A node that keeps failing the jobs of one scope. */
+export type Avoidance = {
+  readonly nodeId: NodeId;
+  readonly scope: string;
+  /** True: it gets such jobs only as trials. False: other nodes are only preferred. */
+  readonly isStrict: boolean;
+  readonly trialAt: number;
+  readonly endsAt: number;
+};
+
+export type AvoidInput = {
+  readonly view: ClusterView;
+  readonly now: UnixMillis;
+  readonly avoidances?: readonly Avoidance[];
+  /** Defaults to `RETRY_WAIT_MILLIS`. */
+  readonly retryWaitMillis?: number;
+};
+
+/** The nodes that one job avoids. At least one node that suits the job is in none of the lists. */
+type Avoided = {
+  /** Those that get such jobs only as trials. */
+  readonly failing: readonly NodeId[];
+  /** Those on which this job has failed, while it waits for another. */
+  readonly tried: readonly NodeId[];
+};
+
+/** How long a retry waits, after its backoff, for a node on which the job has not failed. */
+export const RETRY_WAIT_MILLIS = 30_000;
+
+const NONE: readonly never[] = [];
+const NOTHING: Avoided = { failing: NONE, tried: NONE };
+
+/** Keeps jobs off the nodes that would probably fail them. Valid for one plan. */
+export class AvoidedNodes {
+  /** The trials that this plan has assigned. */
+  readonly trials: Avoidance[] = [];
+  /** The earliest time at which a node opens to a job that was kept off it. */
+  opensAt = Number.POSITIVE_INFINITY;
+  readonly #input: AvoidInput;
+  readonly #capacities: readonly Capacity[];
+  readonly #heldBack: HeldBackJobs;
+  readonly #units: MissingUnits;
+  readonly #byScope: ReadonlyMap<string, readonly Avoidance[]>;
+  readonly #suitable = new Map<Demand, readonly NodeId[]>();
+
+  constructor(input: AvoidInput, capacities: readonly Capacity[], heldBack: HeldBackJobs) {
+    this.#input = input;
+    this.#capacities = capacities;
+    this.#heldBack = heldBack;
+    this.#units = new MissingUnits(input.view);
+    this.#byScope = Map.groupBy(input.avoidances ?? NONE, ({ scope }) => scope);
+  }
+
+  of(job: Job): Avoided {
+    const strict = this.#avoidances(job).filter(({ isStrict }) => isStrict);
+    const isWaiting = this.#input.now < this.#waitEndsAt(job);
+    if (strict.length === 0 && !isWaiting) return NOTHING;
+    const suitable = this.#suitableFor(job);
+    const failing = leavingOne(suitable, (id) => strict.some(({ nodeId }) => nodeId === id));
+    const healthy = suitable.filter((id) => !failing.includes(id));
+    return { failing, tried: isWaiting ? this.#triedAmong(healthy, job) : NONE };
+  }
+
+  /** The nodes on which the job may not start now. A trial is no job's second failure. */
+  closedNodes(job: Job, { mayBeTrial }: { readonly mayBeTrial: boolean }): readonly NodeId[] {
+    const heldBack = this.#heldBack.closedNodes(job);
+    const avoided = this.of(job);
+    if (avoided === NOTHING) return heldBack;
+    if (avoided.tried.length > 0) this.opensAt = Math.min(this.opensAt, this.#waitEndsAt(job));
+    const closed = new Set([...heldBack, ...avoided.tried]);
+    for (const one of this.#strictAmong(avoided.failing, job)) {
+      const isEarly = this.#input.now < one.trialAt;
+      if (!isEarly && mayBeTrial && !job.run?.failures && !this.trials.includes(one)) continue;
+      closed.add(one.nodeId);
+      this.opensAt = Math.min(this.opensAt, isEarly ? one.trialAt : one.endsAt);
+    }
+    return [...closed];
+  }
+
+  /** The nodes that get the job only if no other has capacity now. */
+  lastResorts(job: Job): readonly NodeId[] {
+    return this.#avoidances(job).flatMap(({ nodeId, isStrict }) => (isStrict ? [] : nodeId));
+  }
+
+  onAssigned(job: Job, nodeId: NodeId): void {
+    if (this.of(job).failing.includes(nodeId))
+      this.trials.push(...this.#strictAmong([nodeId], job));
+  }
+
+  /** The part of a job's wait that is spent on waiting for another node. */
+  retryWaitMillis(job: Job): number {
+    const isWaiting = job.run?.cause === "retry";
+    if (!isWaiting || this.#triedAmong(this.#suitableFor(job), job).length === 0) return 0;
+    return this.#input.retryWaitMillis ?? RETRY_WAIT_MILLIS;
+  }
+
+  #waitEndsAt({ id, run }: Job): number {
+    if (run?.cause !== "retry") return 0;
+    const { view, retryWaitMillis = RETRY_WAIT_MILLIS } = this.#input;
+    return (run.notBefore ?? view.attemptsOf(id).at(-1)?.finishedAt ?? 0) + retryWaitMillis;
+  }
+
+  #triedAmong(nodeIds: readonly NodeId[], job: Job): readonly NodeId[] {
+    const failed = this.#input.view.attemptsOf(job.id).filter(({ state, end }) => {
+      return state === "exited" && end !== "drained";
+    });
+    return leavingOne(nodeIds, (id) => failed.some(({ nodeId }) => nodeId === id));
+  }
+
+  #strictAmong(nodeIds: readonly NodeId[], job: Job): readonly Avoidance[] {
+    return this.#avoidances(job).filter((one) => one.isStrict && nodeIds.includes(one.nodeId));
+  }
+
+  #avoidances(job: Job): readonly Avoidance[] {
+    if (this.#byScope.size === 0) return NONE;
+    return [startScope(job), programScope(job)].flatMap((scope) => this.#byScope.get(scope) ?? []);
+  }
+
+  /** The nodes that could run the job if they were idle. */
+  #suitableFor(job: Job): readonly NodeId[] {
+    const demand = demandOf(job);
+    const suitable =
+      this.#suitable.get(demand) ??
+      this.#capacities
+        .filter((capacity) => permanentObstacle(capacity, demand) === null)
+        .filter(({ node }) => {
+          return this.#units.on(node, demand.requirements.claims)?.kind !== "too-few-units";
+        })
+        .map(({ node }) => node.id);
+    this.#suitable.set(demand, suitable);
+    const closed = this.#heldBack.closedNodes(job);
+    return closed.length === 0 ? suitable : suitable.filter((id) => !closed.includes(id));
+  }
+}
+
+/** The matching nodes, or none if all match: the only nodes that fit are never excluded. */
+function leavingOne(
+  nodeIds: readonly NodeId[],
+  isAvoided: (nodeId: NodeId) => boolean,
+): readonly NodeId[] {
+  const avoided = nodeIds.filter(isAvoided);
+  return avoided.length < nodeIds.length ? avoided : NONE;
+}

@@ -1,0 +1,25 @@
+import { V1_LEVEL } from "../../../engine/model/feature-level.ts";
+import type { SimCluster } from "../cluster.ts";
+import { SimRandom } from "../world/sim-random.ts";
+import { Approvers } from "./approvers.ts";
+import type { SimNode } from "./sim-node.ts";
+import type { JobMix, Workload } from "./workload.ts";
+
+type Options = {
+  readonly cluster: SimCluster<SimNode>;
+  readonly seed: number;
+  readonly featureLevel: number;
+  readonly jobs: JobMix;
+};
+
+/** Some jobs of every kind, for the worlds that are not about one subject. */
+export function startMixedJobs(workload: Workload, options: Options): void {
+  const { cluster, seed, featureLevel, jobs } = options;
+  workload.schedule(jobs);
+  workload.backfill();
+  workload.growMemory();
+  const approvals = new SimRandom(seed, "approvals");
+  if (featureLevel >= V1_LEVEL && approvals.chance(0.4)) new Approvers(cluster, approvals).start();
+  workload.contendForUnits();
+  workload.shortJobs();
+}
