@@ -25,8 +25,24 @@ export function readInterpreter(script: string): Interpreter | null {
   return { words: isSplit ? words : [program, argument], shellIndex: null };
 }
 
-/** For a task without a sandbox. Its node removes the directory when the task has ended. */
-export const taskDirectory = (attemptId: string): string => `/tmp/nl-task-${attemptId}`;
+/**
+ * Stands for the private directory of a task without a sandbox, which only its node knows. Stored
+ * jobs contain this text, and a node of version 1.0 uses it as the path, so it cannot change.
+ */
+export const PRIVATE_DIRECTORY = "/tmp/nl-task-$NL_JOB_ID.$NL_ATTEMPT";
+
+/** `srun` creates this file in the script's directory, and the node adds a note to the job. */
+export const REJECTED_STEP_FILE = "rejected-step";
+
+const firstLine = (directory: string): string =>
+  `nl_directory="${directory}" nl_script="${directory}/.nl-script"`;
+
+export const needsPrivateDirectory = (word: string): boolean =>
+  word.startsWith(firstLine(PRIVATE_DIRECTORY));
+
+/** Fills in `PRIVATE_DIRECTORY` if a word of a command comes from `runScriptFile`. */
+export const withPrivateDirectory = (word: string, path: string): string =>
+  needsPrivateDirectory(word) ? word.replace(firstLine(PRIVATE_DIRECTORY), firstLine(path)) : word;
 
 /**
  * Shell code that saves the output of `print` as a script in `directory`, and runs it with the
@@ -38,7 +54,7 @@ export function runScriptFile(script: {
   readonly print: string;
   readonly interpreter: readonly string[];
 }): string {
-  return `nl_directory="${script.directory}" nl_script="${script.directory}/.nl-script"
+  return `${firstLine(script.directory)}
 mkdir -m 700 "$nl_directory" 2>/dev/null || { [ -O "$nl_directory" ] && [ ! -L "$nl_directory" ]; } ||
   { echo "nl: cannot create $nl_directory for the script" >&2; exit 126; }
 { ${script.print}; } >"$nl_script" && chmod 700 "$nl_script" || exit 126

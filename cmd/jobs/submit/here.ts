@@ -5,9 +5,9 @@ import { HERE_HAS_NETWORK } from "../../../engine/documents/jobs/here-rules.ts";
 import { isMapping } from "../../../engine/lib/is-mapping.ts";
 import { DEFAULT_UMASK, type Limit, withGivenLimits } from "../../../engine/model/here.ts";
 import {
+  PRIVATE_DIRECTORY,
   readInterpreter,
   runScriptFile,
-  taskDirectory,
 } from "../../../engine/model/script-file.ts";
 import { inheritedValue } from "../../cli/input/invalid-utf8.ts";
 import type { Invocation } from "../../cli/invocation.ts";
@@ -98,7 +98,7 @@ function mappingAt(value: unknown, [name, ...rest]: readonly string[]): Fields {
 /** A shell that saves the script from its variable, and runs it. */
 function scriptRunner(script: string): readonly string[] {
   const code = runScriptFile({
-    directory: taskDirectory("$NL_JOB_ID.$NL_ATTEMPT"),
+    directory: PRIVATE_DIRECTORY,
     print: 'printf %s "$SBATCH_SCRIPT" | base64 -d && unset SBATCH_SCRIPT',
     interpreter: readInterpreter(script)?.words ?? ["sh"],
   });

@@ -158,7 +158,7 @@ function ladderOf(
   settings: Omit<HostSettings, "minFreeBytes">,
   { directory, hostKey, cgroups }: HostContext,
 ): DriverLadder {
-  const plain = plainSandbox(() => readPermissions(directory).plainAsRoot);
+  const plain = plainSandbox(() => readPermissions(directory).plainAsRoot, hostKey);
   const sandboxes = [bubblewrapSandbox(), unshareSandbox(), plain];
   const processDrivers = sandboxes.map(
     (sandbox) => new ProcessDriver({ sandbox, cgroups, hostDirectory: directory }),

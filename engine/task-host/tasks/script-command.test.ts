@@ -4,7 +4,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { AttemptId } from "../../model/ids.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
-import { taskDirectory } from "../../model/script-file.ts";
 import { EMPTY_SANDBOX, type TaskLaunch } from "../drivers/task-driver.ts";
 import { withInterpreter } from "./script-command.ts";
 
@@ -12,7 +11,7 @@ const attemptId = `testscript.${process.pid}` as AttemptId;
 const onlySh = mkdtempSync(join(tmpdir(), "nl-path-"));
 symlinkSync("/bin/sh", join(onlySh, "sh"));
 afterAll(() => {
-  for (const path of [onlySh, taskDirectory(attemptId)])
+  for (const path of [onlySh, `/tmp/nl-task-${attemptId}`])
     rmSync(path, { recursive: true, force: true });
 });
 
@@ -32,7 +31,7 @@ function run(script: string, path = "/usr/bin:/bin") {
   const options = { hasSandbox: false, onNote: (note: string) => void notes.push(note) };
   const { spec, onOutput } = withInterpreter(launchFor(["sh", "-ec", script]), options);
   const { exitCode, stdout, stderr } = Bun.spawnSync([...spec.command], {
-    env: { PATH: path },
+    env: { PATH: path, NL_JOB_ID: "testscript", NL_ATTEMPT: `${process.pid}` },
     stdin: Buffer.from("input"),
   });
   void onOutput("stderr", stderr);

@@ -1,8 +1,8 @@
 import {
+  PRIVATE_DIRECTORY,
   readInterpreter,
   runScriptFile,
   shellQuote,
-  taskDirectory,
 } from "../../model/script-file.ts";
 import type { TaskLaunch } from "../drivers/task-driver.ts";
 
@@ -28,7 +28,7 @@ export function withInterpreter(
     spec: { ...launch.spec, command: ["sh", "-c", code, "nl", script] },
   });
   if (shellIndex === null) {
-    const directory = hasSandbox ? SANDBOX_DIRECTORY : taskDirectory(launch.attemptId);
+    const directory = hasSandbox ? SANDBOX_DIRECTORY : PRIVATE_DIRECTORY;
     return running(
       runScriptFile({ directory, print: 'printf %s "$1"; shift', interpreter: words }),
     );

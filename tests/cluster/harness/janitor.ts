@@ -1,7 +1,6 @@
 import { readFileSync, rmdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
-import type { AttemptId } from "../../../engine/model/ids.ts";
-import { plainSandbox } from "../../../engine/task-host/drivers/process/plain.ts";
+import { PrivateDirectories } from "../../../engine/task-host/drivers/process/private-directories.ts";
 import { isRoot } from "../../../engine/task-host/drivers/process/sandbox.ts";
 import { hostKeyOf } from "../../../engine/task-host/server/host-key.ts";
 import { isAlive, processesNaming, send } from "./processes.ts";
@@ -26,8 +25,10 @@ for (let round = 0; round < ROUNDS_MAX; round++) {
   await Bun.sleep(PAUSE_MILLIS);
 }
 for (const clusterId of clusterIds()) removeContainers(clusterId);
-for (const journal of found("tasks.journal")) await removeHomes(journal);
-for (const lock of found("task-host.lock")) await removeCgroups(hostKeyOf(dirname(lock)));
+for (const hostKey of found("task-host.lock").map((lock) => hostKeyOf(dirname(lock)))) {
+  await new PrivateDirectories(hostKey).sweep();
+  await removeCgroups(hostKey);
+}
 for (const mount of mountPoints()) Bun.spawnSync(["umount", "--lazy", mount]);
 rmSync(directory, { recursive: true, force: true });
 
@@ -46,14 +47,6 @@ function clusterIds(): readonly string[] {
     const { clusterId } = JSON.parse(readFileSync(file, "utf8"));
     return String(clusterId);
   });
-}
-
-/** Removes the homes of plain tasks, which are outside the lab, if their host could not. */
-async function removeHomes(journal: string): Promise<void> {
-  const attempts = readFileSync(journal, "utf8").matchAll(/"attemptId":"([^"]+)"/g);
-  for (const id of new Set(Array.from(attempts, ([, name = ""]) => name))) {
-    await plainSandbox().remove?.(id as AttemptId);
-  }
 }
 
 /** Removes the cgroups of a task host that was killed before it could. */

@@ -3,7 +3,6 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { JobSpec } from "../../../../engine/model/job-spec.ts";
-import { taskDirectory } from "../../../../engine/model/script-file.ts";
 import { Invocation } from "../../../cli/invocation.ts";
 import type { World } from "../../../cli/world.ts";
 import { Uploads } from "../../../uploads/uploads.ts";
@@ -288,7 +287,7 @@ test("the script's files are kept, and the default limits are reported", async (
 const scratch = mkdtempSync(join(tmpdir(), "nl-batch-"));
 const ATTEMPT = `${process.pid}`;
 afterAll(() => {
-  const directories = [scratch, taskDirectory(`${JOB_ID}.${ATTEMPT}`)];
+  const directories = [scratch, `/tmp/nl-task-${JOB_ID}.${ATTEMPT}`];
   for (const path of directories) rmSync(path, { recursive: true, force: true });
 });
 

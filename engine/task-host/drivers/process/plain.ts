@@ -1,8 +1,11 @@
-import { chownSync, lstatSync, mkdirSync, rmdirSync } from "node:fs";
+import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { err, ok, succeeds } from "../../../lib/result.ts";
-import type { AttemptId } from "../../../model/ids.ts";
-import { taskDirectory } from "../../../model/script-file.ts";
+import { err, ok } from "../../../lib/result.ts";
+import {
+  needsPrivateDirectory,
+  REJECTED_STEP_FILE,
+  withPrivateDirectory,
+} from "../../../model/script-file.ts";
 import type { TaskLaunch } from "../task-driver.ts";
 import { accountEntry, accountPlan } from "./account-entry.ts";
 import {
@@ -12,17 +15,21 @@ import {
   openEnvironment,
   verifyIds,
 } from "./main-program.ts";
-import { becomeUser, isRoot, type Sandbox, type SandboxEntry, SYSTEM_PATH } from "./sandbox.ts";
+import { PrivateDirectories } from "./private-directories.ts";
+import { becomeUser, isRoot, type Sandbox, type SandboxEntry } from "./sandbox.ts";
 import { isImageUser } from "./unsupported-options.ts";
+
+const REJECTED_STEP = "srun rejected a step, which did not run: the job's output has the reason";
 
 /**
  * No sandbox: a process group in a task directory, only if the configuration allows it. If nl runs
  * as root, the task runs as `nobody` unless the node allows root.
  */
-export function plainSandbox(mayBeRoot: () => boolean = () => false): Sandbox {
+export function plainSandbox(mayBeRoot: () => boolean = () => false, hostKey = ""): Sandbox {
+  const directories = new PrivateDirectories(hostKey);
   const isGivenUp = (): boolean => isRoot() && !mayBeRoot();
   const homeOf = (launch: TaskLaunch): string =>
-    isGivenUp() ? taskDirectory(launch.attemptId) : join(launch.directory, "work");
+    isGivenUp() ? directories.pathOf(launch.attemptId) : join(launch.directory, "work");
   const entryOf = (launch: TaskLaunch): SandboxEntry => ({
     argv: [
       ...["setpriv", "--pdeathsig=KILL", ...(isGivenUp() ? becomeUser(launch) : [])],
@@ -33,12 +40,14 @@ export function plainSandbox(mayBeRoot: () => boolean = () => false): Sandbox {
     env: entryEnvironment(launch),
     logFile: "",
   });
-  const makeHome = (launch: TaskLaunch): void => {
-    const isNobody = isGivenUp();
-    const home = homeOf(launch);
-    // In /tmp, the start fails if the name already exists.
-    mkdirSync(home, { recursive: !isNobody, mode: 0o700 });
-    if (isNobody) chownSync(home, launch.uid, launch.gid);
+  const entryAsOwner = (launch: TaskLaunch): SandboxEntry =>
+    launch.account === undefined ? entryOf(launch) : accountEntry(launch, launch.account);
+  const prepare = (launch: TaskLaunch): void => {
+    const { account, attemptId, spec } = launch;
+    const isNobody = account === undefined && isGivenUp();
+    if (isNobody) directories.create(attemptId, launch);
+    else if (spec.command.some(needsPrivateDirectory)) directories.create(attemptId, account);
+    if (account === undefined) mkdirSync(homeOf(launch), { recursive: true, mode: 0o700 });
   };
   return {
     name: "plain",
@@ -49,28 +58,40 @@ export function plainSandbox(mayBeRoot: () => boolean = () => false): Sandbox {
     isNamespace: false,
     ownLimits: [],
     programs: ["setpriv"],
-    enter(launch) {
-      if (launch.account !== undefined) return ok(accountEntry(launch, launch.account));
-      const error = plainError(launch);
+    enter(requested) {
+      const launch = withDirectory(requested, directories);
+      const error = launch.account === undefined ? plainError(launch) : null;
       if (error !== null) return err(`${error}: use --driver process or docker`);
-      makeHome(launch);
-      return ok(entryOf(launch));
+      prepare(requested);
+      return ok(entryAsOwner(launch));
     },
-    warm(launch) {
-      if (launch.account !== undefined) return accountPlan(launch, launch.account);
+    warm(requested) {
+      const launch = withDirectory(requested, directories);
+      const own = { prepare: () => prepare(requested) };
+      if (launch.account !== undefined) return { ...accountPlan(launch, launch.account), ...own };
       if (plainError(launch) !== null) return null;
       return {
         enter: entryOf,
         isolation: null,
         element: elementRequest(launch, homeOf(launch)),
         identity: isGivenUp() ? "task user" : "own user",
-        prepare: () => makeHome(launch),
+        ...own,
       };
     },
-    join: (launch) =>
-      launch.account === undefined ? entryOf(launch) : accountEntry(launch, launch.account),
-    remove: removeDirectory,
+    join: entryAsOwner,
+    onExit({ attemptId, onNote }) {
+      const file = join(directories.pathOf(attemptId), REJECTED_STEP_FILE);
+      if (existsSync(file)) onNote?.(REJECTED_STEP);
+    },
+    remove: (attemptId) => directories.remove(attemptId),
+    sweep: () => directories.sweep(),
   };
+}
+
+function withDirectory(launch: TaskLaunch, directories: PrivateDirectories): TaskLaunch {
+  const path = directories.pathOf(launch.attemptId);
+  const command = launch.spec.command.map((word) => withPrivateDirectory(word, path));
+  return { ...launch, spec: { ...launch.spec, command } };
 }
 
 /** Describes an option that needs a sandbox. The caller appends the remedy. */
@@ -84,15 +105,4 @@ function plainError({ spec, mounts, uid }: TaskLaunch): string | null {
   if (isRoot() && uid === 0) return "a job without a sandbox cannot run as root";
   if (isImageUser(spec.user)) return "a job without a sandbox needs a numeric user ID";
   return !isRoot() && spec.user !== "" ? "a job without a sandbox runs as nl's own user" : null;
-}
-
-/** Runs as the directory's owner, because a link in it could redirect root anywhere. */
-async function removeDirectory(attemptId: AttemptId): Promise<void> {
-  const directory = taskDirectory(attemptId);
-  const found = lstatSync(directory, { throwIfNoEntry: false });
-  // Saves two programs in the common case, an empty directory. It follows no link.
-  if (found === undefined || succeeds(() => rmdirSync(directory))) return;
-  const become = becomeUser({ uid: found.uid, gid: found.gid });
-  const env = { PATH: SYSTEM_PATH };
-  await Bun.spawn(["setpriv", ...become, "rm", "-rf", "--", directory], { cwd: "/", env }).exited;
 }

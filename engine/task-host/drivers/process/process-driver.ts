@@ -74,7 +74,10 @@ export class ProcessDriver implements TaskDriver {
       if (foreign !== null) return err(foreign);
     }
     const warm = await this.#warm.start(launch, gate);
-    if (warm?.ok) this.#warmAttempts.add(launch.attemptId);
+    if (warm?.ok) {
+      this.#warmAttempts.add(launch.attemptId);
+      return ok(this.#watch(warm.value, launch));
+    }
     if (warm !== null) return warm;
     const cgroup = this.#limit(launch.attemptId, launch);
     if (!cgroup.ok) return cgroup;
@@ -92,7 +95,11 @@ export class ProcessDriver implements TaskDriver {
     const task = started.value;
     const open = (program: ExecLaunch) =>
       execInTask({ ...parts, mainPid: task.mainPid() }, program);
-    return ok({ ...task, open });
+    return ok(this.#watch({ ...task, open }, launch));
+  }
+
+  #watch(task: RunningTask, launch: TaskLaunch): RunningTask {
+    return { ...task, exited: task.exited.finally(() => this.#sandbox.onExit?.(launch)) };
   }
 
   /** Sandboxed tasks die with their host. This kills what a plain task left behind. */
@@ -115,8 +122,9 @@ export class ProcessDriver implements TaskDriver {
     await this.#sandbox.remove?.(attemptId);
   }
 
-  sweep(isKnown: (attemptId: AttemptId) => boolean): Promise<void> {
-    return this.#sweep((name) => isKnown(name as AttemptId));
+  async sweep(isKnown: (attemptId: AttemptId) => boolean): Promise<void> {
+    await this.#sweep((name) => isKnown(name as AttemptId));
+    await this.#sandbox.sweep?.();
   }
 
   close(): Promise<void> {

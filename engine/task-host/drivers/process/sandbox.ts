@@ -28,8 +28,12 @@ export interface Sandbox {
   join(launch: TaskLaunch, joined: Joined): SandboxEntry;
   /** How a starter runs this array element. Null if the element needs a sandbox of its own. */
   warm?(launch: TaskLaunch): WarmPlan | null;
+  /** Called before the task's exit is reported, so it can add a note. */
+  onExit?(launch: TaskLaunch): void;
   /** Removes what a task left outside its directory. Idempotent. */
   remove?(attemptId: AttemptId): Promise<void>;
+  /** Removes what the tasks of an earlier host left there. */
+  sweep?(): Promise<void>;
 }
 
 export type WarmPlan = {
