@@ -51,6 +51,9 @@ export const MAINTENANCE_LEVEL = 8;
 /** From this level on, schedules, templates and named resources can belong to a project. */
 export const PROJECTS_LEVEL = 8;
 
+/** From this level on, a Slurm id can be used only by the user who reserved it. */
+export const OWNED_SLURM_IDS_LEVEL = 8;
+
 /** The highest feature level that this version supports. */
 export const FEATURE_LEVEL = 8;
 

@@ -53,9 +53,11 @@ export const SLURM_ID_MAX = 2 ** 31 - 1;
 export const slurmJobId = (slurmId: number): JobId =>
   `${SLURM_PREFIX}${`${slurmId}`.padStart(10, "0")}` as JobId;
 
+export const hasSlurmForm = (jobId: string): boolean => /^sb\d{10}$/.test(jobId);
+
 /** Null for a job that is not from `sbatch`. */
 export function parseSlurmId(jobId: string): number | null {
-  const slurmId = /^sb\d{10}$/.test(jobId) ? Number(jobId.slice(SLURM_PREFIX.length)) : 0;
+  const slurmId = hasSlurmForm(jobId) ? Number(jobId.slice(SLURM_PREFIX.length)) : 0;
   return slurmId > 0 && slurmId <= SLURM_ID_MAX ? slurmId : null;
 }
 

@@ -17,6 +17,13 @@ export const JOB_REJECTIONS = {
       `job ${jobId} already exists with a different spec`,
       "use a different id",
     ),
+  /** After the code `job_conflict`, `sbatch` of every release reserves another id. */
+  "unreserved-id": ({ jobId }: OnJob) =>
+    nlError(
+      "job_conflict",
+      `the id ${jobId} is not yours: ids of sb and ten digits are reserved through sbatch`,
+      "use a different id",
+    ),
   /** Released clients continue to cancel a flow only after the code `already_over`. */
   "finally-step": ({ jobId }: OnJob) =>
     nlError(

@@ -12,6 +12,7 @@ import { type LogCommand, summarize, type WireMessage } from "../log-command.ts"
 import { QUOTA, quotaOf, quotaSubjectsOf } from "../quotas/quota.ts";
 import { rejectOverlap } from "../schedules/overlap.ts";
 import { isUserOf, SECRET } from "../secrets/secret.ts";
+import { rejectUnreservedId } from "../slurm/slurm-reservation.ts";
 import { hashBytes } from "../snapshot/record-hash.ts";
 import type { ExpiredJob } from "../store/expired-jobs.ts";
 import { isSameBytes } from "../store/spec-table.ts";
@@ -113,6 +114,7 @@ export function rejectionOf(
   if (state.jobs.size + others.size >= limit) return { kind: "queue-full", limit };
   const original = submitted.rerunOf === undefined ? undefined : state.jobs.get(submitted.rerunOf);
   const rejection =
+    rejectUnreservedId(applying, submitted) ??
     rejectSecrets(applying, submitted, mayUseAll) ??
     (mayOverlap ? null : rejectOverlap(state, original));
   if (rejection !== null) return rejection;

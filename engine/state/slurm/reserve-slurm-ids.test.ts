@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { V1_LEVEL } from "../../model/feature-level.ts";
+import { OWNED_SLURM_IDS_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import { SLURM_ID_MAX, slurmJobId, type UnixMillis } from "../../model/ids.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
 import { restoreState } from "../snapshot/restore-state.ts";
@@ -61,4 +61,37 @@ test.each([
   cluster.run({ kind: "submit-jobs", jobs: [{ jobId, spec }] });
 
   expect(cluster.state.jobs.get(jobId)?.links?.elements?.created).toBe(created);
+});
+
+function submitAs(cluster: TestCluster, principal: string, id: number, elements = 0): string {
+  const array = elements === 0 ? null : { count: elements, maxParallel: 0, items: [], only: [] };
+  const jobs = [{ jobId: slurmJobId(id), spec: encodeSpec(specWith({ array })) }];
+  const [outcome] = cluster.change({ kind: "submit-jobs", jobs }, { principal }).outcomes;
+  return outcome?.kind === "refused" ? outcome.rejection.kind : `${outcome?.kind}`;
+}
+
+test.each([
+  ["its first id", "user/alice", 0, 3, "ok"],
+  ["the first id of another user", "user/bob", 0, 0, "unreserved-id"],
+  ["the id of an element", "user/alice", 1, 0, "unreserved-id"],
+  ["an id that is not reserved yet", "user/alice", 100, 0, "unreserved-id"],
+  ["an array that exceeds it", "user/alice", 0, 4, "unreserved-id"],
+])("a reservation decides about %s", (_, principal, offset, elements, expected) => {
+  const cluster = newCluster(OWNED_SLURM_IDS_LEVEL);
+  const first = reserve(cluster, 4);
+  reserve(cluster, 1);
+
+  expect(submitAs(cluster, principal, first + offset, elements)).toBe(expected);
+});
+
+test("a step of a flow cannot have an unreserved id", () => {
+  const jobs = [{ name: "a", jobId: slurmJobId(7), spec: encodeSpec(specWith({})) }];
+
+  const outcome = newCluster(OWNED_SLURM_IDS_LEVEL).run({
+    kind: "submit-flow",
+    flow: { flowId: job(1), name: "", jobs },
+    mayUseAll: false,
+  });
+
+  expect(outcome).toMatchObject({ rejection: { kind: "unreserved-id" } });
 });

@@ -1,10 +1,11 @@
-import { V1_LEVEL } from "../../model/feature-level.ts";
-import { SLURM_ID_MAX } from "../../model/ids.ts";
+import { OWNED_SLURM_IDS_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { SLURM_ID_MAX, slurmJobId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
 import { predatesRestore } from "../snapshot/restore-state.ts";
 import { LATEST_RESERVATION, SLURM_IDS } from "./slurm-ids.ts";
+import { SLURM_RESERVATION } from "./slurm-reservation.ts";
 
 type ReserveSlurmIds = { readonly kind: "reserve-slurm-ids"; readonly count: number };
 
@@ -27,7 +28,7 @@ const SKIPPED_AFTER_RESTORE = 10_000_000;
  * an earlier one. Ids therefore keep up with the clock, at one a second, and jump after a restore.
  */
 function applyReserveSlurmIds(applying: Applying, { count }: ReserveSlurmIds): Outcome {
-  const { at, index, state } = applying;
+  const { at, index, principal, state } = applying;
   const byClock = Math.max(1, Math.floor(at / 1_000) - EPOCH_SECONDS) % SLURM_ID_MAX;
   const latest = state.records(SLURM_IDS).get(LATEST_RESERVATION);
   const isRestored = latest !== undefined && predatesRestore(state, latest.index);
@@ -36,5 +37,8 @@ function applyReserveSlurmIds(applying: Applying, { count }: ReserveSlurmIds): O
   // As in Slurm, the ids wrap around. A submission under the id of a stored job is rejected.
   const first = next + count > SLURM_ID_MAX ? byClock : next;
   applying.put(SLURM_IDS, { id: LATEST_RESERVATION, first, count, index });
+  if (state.featureLevel >= OWNED_SLURM_IDS_LEVEL) {
+    applying.put(SLURM_RESERVATION, { id: slurmJobId(first), principal, count });
+  }
   return applying.done();
 }

@@ -26,6 +26,7 @@ import { SCHEDULE } from "../schedules/schedule.ts";
 import { UNSTARTED_RUN } from "../schedules/unstarted-run.ts";
 import { SECRET } from "../secrets/secret.ts";
 import { SLURM_IDS } from "../slurm/slurm-ids.ts";
+import { SLURM_RESERVATION } from "../slurm/slurm-reservation.ts";
 import { TEMPLATE } from "../templates/template.ts";
 import type { RecordKind } from "./record-kind.ts";
 
@@ -63,4 +64,5 @@ export const RECORD_KINDS: readonly RecordKind[] = [
   WORKER_NAMES,
   SLURM_IDS,
   PAUSES,
+  SLURM_RESERVATION,
 ];
