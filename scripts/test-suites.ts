@@ -29,12 +29,13 @@ const LONG_CLUSTER_TESTS = [
   ...["backup", "broken-invariant", "dashboard", "state-divergence", "failing-disk", "failover"],
   ...["corrupted-node", "install", "joining", "leader-kills", "low-disk", "members", "overload"],
   ...["recover", "recovered-by-mistake", "rolling-restart", "saved-snapshot", "snapshots"],
-  ...["nat", "temporary-workers", "up-and-down", "upgrade"],
+  ...["late-address", "nat", "temporary-workers", "up-and-down", "upgrade"],
 ].map((name) => `tests/cluster/${name}.test.ts`);
 
 const ONLY_LONG = [
   "tests/sim/temporary/temporary-workers.test.ts",
   ...LONG_CLUSTER_TESTS,
+  "tests/integrations/docker-users.test.ts",
   "tests/integrations/openssh.test.ts",
   "tests/integrations/real-programs.test.ts",
   "tests/integrations/slurm-programs.test.ts",

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import type { DriverStatus } from "../../engine/platform/task-host.ts";
+import { SOCKET_DENIED } from "../../engine/task-host/drivers/docker/access/socket-access.ts";
 import { findDrivers } from "./check-drivers.ts";
 
 const LIMITS = ["memory", "cpu", "pids"];
@@ -52,4 +53,23 @@ test("reports the limits that the task hosts have, not those of its own process"
   expect(findDrivers([status("docker"), ...limited], [withoutDocker]).at(-1)?.state).toBe(
     "warning",
   );
+});
+
+test("does not advise starting a Docker that runs jobs without limits", () => {
+  const rootless = [status("docker", { limits: [] })];
+
+  expect(findDrivers(rootless, [rootless]).at(-1)).toMatchObject({
+    detail: "memory, cpu, pids limits are not enforced: the Docker daemon has no cgroups for them",
+    fix: expect.stringContaining("rootless"),
+  });
+});
+
+test("reports a task host that lacks the access to Docker that this process has", () => {
+  const detail = `${SOCKET_DENIED}: reboot`;
+  const host = [status("docker", { usable: false, detail }), status("bubblewrap")];
+
+  expect(findDrivers([status("docker"), status("bubblewrap")], [host]).slice(0, 2)).toMatchObject([
+    { check: "jobs", detail: "run in bubblewrap" },
+    { check: "docker", state: "warning", detail },
+  ]);
 });

@@ -1,5 +1,11 @@
-import { accessSync, constants } from "node:fs";
+import { accessSync, constants, existsSync } from "node:fs";
+import { join } from "node:path";
 import type { DriverStatus } from "../../engine/platform/task-host.ts";
+import {
+  SOCKET_DENIED,
+  socketAccessFix,
+} from "../../engine/task-host/drivers/docker/access/socket-access.ts";
+import { unitDirectory } from "../agent/service-unit.ts";
 import { type Finding, failure, fine, warning } from "./finding.ts";
 import { asRoot, installCommand } from "./install-command.ts";
 import { userNamespaceFix } from "./user-namespace-fix.ts";
@@ -17,10 +23,17 @@ export function findDrivers(probed: Drivers, hosts: readonly Drivers[] = []): re
     const real = hosts.flat().filter(({ name, usable }) => usable && name === driver.name);
     return weakest(real) ?? driver;
   });
-  const first = drivers.find(runsUnnamed);
-  const used = hosts.flatMap((host) => host.find(runsUnnamed) ?? []);
-  const limits = (weakest(used) ?? first)?.limits ?? [];
-  return [jobsFinding(first), ...drivers.map(driverFinding), limitsFinding(limits)];
+  const used = weakest(hosts.flatMap((host) => host.find(runsUnnamed) ?? []));
+  const first = used ?? drivers.find(runsUnnamed);
+  const findings = drivers.map((driver) => staleGroups(driver, hosts) ?? driverFinding(driver));
+  const docker = findings.find(({ check }) => check === "docker");
+  return [jobsFinding(first), ...findings, limitsFinding(first, docker?.fix ?? "")];
+}
+
+/** A task host keeps the groups that it started with, so Docker may work for this process only. */
+function staleGroups({ name, usable }: DriverStatus, hosts: readonly Drivers[]): Finding | null {
+  const denied = hosts.flat().find(({ detail }) => detail.startsWith(SOCKET_DENIED));
+  return usable && denied?.name === name ? warning(name, denied.detail) : null;
 }
 
 const weakest = (drivers: Drivers): DriverStatus | undefined =>
@@ -45,7 +58,8 @@ function jobsFinding(first: DriverStatus | undefined): Finding {
 
 function driverFinding(status: DriverStatus): Finding {
   const { name, usable, detail, limits } = status;
-  if (runsUnnamed(status)) return fine(name, detail || `works, limits ${limits.join(", ")}`);
+  if (runsUnnamed(status))
+    return fine(name, detail || `works, limits ${limits.join(", ") || "none"}`);
   return warning(name, detail, name === "docker" ? dockerFix(usable) : sandboxFix(name));
 }
 
@@ -54,9 +68,9 @@ function dockerFix(answers: boolean): string {
   if (Bun.which("docker") === null) return installCommand("docker");
   // With a custom DOCKER_HOST, nl cannot know how to start Docker.
   if ((process.env["DOCKER_HOST"] ?? "") !== "") return "";
-  return isForbidden("/var/run/docker.sock")
-    ? "sudo usermod -aG docker $USER      # then log in again, and restart nl"
-    : asRoot("systemctl start docker");
+  const hasRootless = existsSync(join(unitDirectory("user", process.env), "docker.service"));
+  if (hasRootless) return "systemctl --user start docker && docker context use rootless";
+  return isForbidden("/var/run/docker.sock") ? socketAccessFix() : asRoot("systemctl start docker");
 }
 
 function isForbidden(path: string): boolean {
@@ -76,16 +90,18 @@ function sandboxFix(name: keyof typeof PROGRAM_OF): string {
   return userNamespaceFix(name === "bubblewrap" ? program : null);
 }
 
-function limitsFinding(holding: readonly string[]): Finding {
-  const missing = LIMITS.filter((limit) => !holding.includes(limit));
+/** `useDocker` is what it takes to have Docker enforce them instead. */
+function limitsFinding(used: DriverStatus | undefined, useDocker: string): Finding {
+  const missing = LIMITS.filter((limit) => used?.limits.includes(limit) !== true);
   if (missing.length === 0) return fine("limits", `${LIMITS.join(", ")} limits are enforced`);
+  const lack = `${missing.join(", ")} limits are not enforced`;
+  if (used?.name === "docker") {
+    const fix = "if it is rootless, have systemd delegate them: nl help docker";
+    return warning("limits", `${lack}: the Docker daemon has no cgroups for them`, fix);
+  }
   const isRoot = process.getuid?.() === 0;
   const why = isRoot
     ? "nl cannot create cgroups on this machine"
     : "nl does not run as root, systemd gives it no cgroups for them";
-  return warning(
-    "limits",
-    `${missing.join(", ")} limits are not enforced: ${why}, and Docker is not used`,
-    dockerFix(false),
-  );
+  return warning("limits", `${lack}: ${why}, and Docker is not used`, useDocker);
 }

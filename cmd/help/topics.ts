@@ -21,6 +21,7 @@ export const TOPICS: ReadonlyMap<string, Page> = new Map([
   ["tutorial", page(() => import("./tutorial.md", { with: { type: "text" } }))],
   ["jobs", page(() => import("./jobs.md", { with: { type: "text" } }), jobFields)],
   ["sandbox", page(() => import("./sandbox.md", { with: { type: "text" } }))],
+  ["docker", page(() => import("./docker.md", { with: { type: "text" } }))],
   ["files", page(() => import("./files.md", { with: { type: "text" } }))],
   ["output", page(() => import("./output.md", { with: { type: "text" } }))],
   ["secrets", page(() => import("./secrets.md", { with: { type: "text" } }))],

@@ -148,7 +148,7 @@ export function givesArtifacts(lab: DriverLab): void {
     mkdirSync(target);
 
     const { stderr } = await lab.run(sh(LEAVE), { artifacts, workdir: "/work" }, { mounts });
-    const output = await collectArtifacts(spec, { directory, target });
+    const { note: output } = await collectArtifacts(spec, { directory, target });
 
     const found = await Array.fromAsync(readArtifacts(target, { path: "", list: false }));
     expect({ stderr, output }).toEqual({ stderr: "", output: "" });

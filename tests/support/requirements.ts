@@ -16,6 +16,7 @@ export type Requirement = keyof typeof TOOLS | "root";
 
 export const TOOLS = {
   docker: debian("docker", "docker.io", "busybox-static"),
+  rootlesskit: debian("rootlesskit", "rootlesskit", "uidmap"),
   registry: debian("docker-registry", "docker-registry"),
   bubblewrap: debian("bwrap", "bubblewrap"),
   pasta: debian("pasta", "passt"),

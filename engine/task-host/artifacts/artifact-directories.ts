@@ -21,6 +21,13 @@ export function artifactDirectories(spec: JobSpec, directory: string): readonly 
   });
 }
 
+/** The host directories that a task can fill: its upload and those of its artifacts. */
+export function workDirectories(spec: JobSpec, directory: string): readonly string[] {
+  const upload = spec.upload === "" ? [] : [join(directory, UPLOAD_DIRECTORY)];
+  const artifacts = artifactDirectories(spec, directory).map(({ source }) => source);
+  return [...new Set([...upload, ...artifacts])];
+}
+
 /** Writable by any user, like /tmp. The parent directories keep other users out. */
 export function makeArtifactDirectories(spec: JobSpec, directory: string): readonly Mount[] {
   const own = artifactDirectories(spec, directory).filter(

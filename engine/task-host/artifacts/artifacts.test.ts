@@ -56,8 +56,8 @@ async function kept(path = ""): Promise<Record<string, string>> {
   return found;
 }
 
-const collect = (spec: JobSpec): Promise<string> =>
-  collectArtifacts(spec, { directory, target: join(directory, "output") });
+const collect = async (spec: JobSpec): Promise<string> =>
+  (await collectArtifacts(spec, { directory, target: join(directory, "output") })).note;
 
 test("collects matching files and whole directories, and reports unmatched patterns", async () => {
   const spec = specOf({ artifacts: ["*.csv", "out", "/tmp/r-*/x", "none/*"] });

@@ -1,6 +1,7 @@
 import { isUtf8 } from "node:buffer";
-import { mkdir, writeFile } from "node:fs/promises";
+import { chmod, mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { cleanLine } from "../../lib/clean-text.ts";
 import {
   artifactName,
   artifactPattern,
@@ -18,6 +19,7 @@ const BYTES_MAX = 1024 ** 3;
 const FILES_MAX = 10_000;
 /** Limit on the entries scanned, so that a task cannot keep its host busy. */
 const SCANNED_MAX = 1_000_000;
+const NAMES_MAX = 3;
 
 type FinishedTask = {
   /** The task's directory. */
@@ -28,27 +30,33 @@ type FinishedTask = {
   readonly hasFailed?: boolean;
 };
 
+export type Collected = {
+  /** A message about missing artifacts, or empty. The jobs that need them fail. */
+  readonly note: string;
+  /** An artifact exists but cannot be read, which fails the job itself. */
+  readonly hasUnreadable: boolean;
+};
+
 /**
- * Moves a task's artifacts to its output directory after all its processes have exited. Returns a
- * message about missing artifacts, if any. The job's outcome is not affected, but that of the jobs
- * that need them is. `printedResult` is the JSON of a result from standard output.
+ * Moves a task's artifacts to its output directory after all its processes have exited.
+ * `printedResult` is the JSON of a result from standard output.
  */
 export async function collectArtifacts(
   spec: JobSpec,
   task: FinishedTask,
   printedResult: string | null = null,
-): Promise<string> {
-  if (!leavesFiles(spec)) return "";
+): Promise<Collected> {
+  if (!leavesFiles(spec)) return { note: "", hasUnreadable: false };
   try {
     await mkdir(task.target, { recursive: true, mode: 0o700 });
-    const missing = await collect(spec, task, printedResult);
+    const collected = await collect(spec, task, printedResult);
     for (const { source } of artifactDirectories(spec, task.directory)) {
       // The other files here are not needed. What remains is removed with the task.
       await JobDirectory.remove(source).catch(() => undefined);
     }
-    return missing;
+    return collected;
   } catch (error) {
-    return unsavedNote(String(error));
+    return { note: unsavedNote(String(error)), hasUnreadable: false };
   }
 }
 
@@ -56,29 +64,63 @@ async function collect(
   spec: JobSpec,
   { directory, target, hasFailed }: FinishedTask,
   printedResult: string | null,
-): Promise<string> {
-  const globs = spec.artifacts.map((glob) => ({ glob, ...matcherOf(glob, spec) }));
-  let unused = globs;
+): Promise<Collected> {
   const kept: Kept = { files: [], others: [], bytes: 0 };
   if (printedResult !== null) kept.files.push(await writeResult(target, printedResult));
-  let leftOut = 0;
-  let unsearched = 0;
-  for await (const { entry, path } of entriesIn(spec, directory)) {
-    if (!("stats" in entry)) {
-      if (globs.some(({ mayMatchBelow }) => mayMatchBelow(path))) unsearched += 1;
-      continue;
-    }
-    const matching = globs.filter(({ matches }) => matches(path));
-    if (matching.length === 0) continue;
-    unused = unused.filter((glob) => !matching.includes(glob));
-    const name = artifactName(path, spec.workdir);
-    if (!(await keep(kept, entry, { name, target }))) leftOut += 1;
+  const gaps: Gaps = { unused: new Set(spec.artifacts), unreadable: [], leftOut: 0, unsearched: 0 };
+  for await (const { entry, name } of readableMatches(spec, directory, gaps)) {
+    if (!(await keep(kept, entry, { name, target }))) gaps.leftOut += 1;
   }
   await writeFile(join(target, ENTRIES_INDEX), JSON.stringify(kept.others), { mode: 0o600 });
   await writeFile(join(target, ARTIFACTS_INDEX), JSON.stringify(kept.files), { mode: 0o600 });
-  const unmatched = hasFailed ? [] : unused.map(({ glob }) => glob);
-  const missing = whatIsMissing(unmatched, { leftOut, unsearched });
-  return [...missing, ...largeResult(spec, kept.files)].join("; ");
+  if (hasFailed) gaps.unused.clear();
+  const notes = [...whatIsMissing(gaps), ...largeResult(spec, kept.files)];
+  return { note: notes.join("; "), hasUnreadable: gaps.unreadable.length > 0 };
+}
+
+/** What a collection lacks. */
+type Gaps = {
+  /** The patterns without a match. */
+  readonly unused: Set<string>;
+  readonly unreadable: string[];
+  leftOut: number;
+  unsearched: number;
+};
+
+type Match = { readonly entry: Extract<FoundEntry, { stats: unknown }>; readonly name: string };
+
+/** The entries that match a pattern. Records in `gaps` what it cannot read or find. */
+async function* readableMatches(
+  spec: JobSpec,
+  directory: string,
+  gaps: Gaps,
+): AsyncGenerator<Match> {
+  const globs = spec.artifacts.map((glob) => ({ glob, ...matcherOf(glob, spec) }));
+  const mayContain = ({ kind }: FoundEntry, path: string): boolean =>
+    kind !== "file" && globs.some(({ mayMatchBelow }) => mayMatchBelow(path));
+  for await (const { entry, path } of entriesIn(spec, directory)) {
+    const matching = globs.filter(({ matches }) => matches(path));
+    const mayContainMatches = mayContain(entry, path);
+    if (!("stats" in entry)) {
+      gaps.unsearched += Number(mayContainMatches);
+      continue;
+    }
+    const isMatch = matching.length > 0;
+    for (const { glob } of matching) gaps.unused.delete(glob);
+    const name = artifactName(path, spec.workdir);
+    if ((isMatch || mayContainMatches) && !isReadable(entry)) gaps.unreadable.push(name);
+    else if (isMatch) yield { entry, name };
+  }
+}
+
+const isReadable = (entry: Match["entry"]): boolean =>
+  entry.kind === "link" || entry.makeReadable();
+
+function unreadableNote(names: readonly string[]): readonly string[] {
+  if (names.length === 0) return [];
+  const listed = names.length > NAMES_MAX ? [...names.slice(0, NAMES_MAX), "…"] : names;
+  const remedy = "make artifacts readable with chmod a+rX";
+  return [skippedNote(names.length, `nl cannot read ${cleanLine(listed.join(", "))}: ${remedy}`)];
 }
 
 type Kept = { readonly files: ArtifactFile[]; readonly others: ArtifactFile[]; bytes: number };
@@ -93,7 +135,7 @@ async function writeResult(target: string, json: string): Promise<ArtifactFile> 
 /** Returns false if the entry is left out. A link is kept as a link, and never followed. */
 async function keep(
   kept: Kept,
-  entry: Extract<FoundEntry, { stats: unknown }>,
+  entry: Match["entry"],
   { name: path, target }: { readonly name: string; readonly target: string },
 ): Promise<boolean> {
   const { size, mode, mtimeMs } = entry.stats;
@@ -133,18 +175,15 @@ function largeResult(spec: JobSpec, kept: readonly ArtifactFile[]): readonly str
     : [];
 }
 
-function whatIsMissing(
-  unused: readonly string[],
-  { leftOut, unsearched }: Readonly<Record<"leftOut" | "unsearched", number>>,
-): readonly string[] {
+function whatIsMissing({ unused, unreadable, leftOut, unsearched }: Gaps): readonly string[] {
   // Omissions come first, because a long detail is cut off.
-  const notes: string[] = [];
+  const notes = [...unreadableNote(unreadable)];
   const why = `over 1 GiB or ${FILES_MAX} files, or a name that is not UTF-8`;
   if (leftOut > 0) notes.push(skippedNote(leftOut, why));
   if (unsearched > 0) {
     notes.push(skippedNote(unsearched, "directories that are unreadable, too deep or too large"));
   }
-  if (unused.length > 0) notes.push(`artifacts: no files match ${unused.join(", ")}`);
+  if (unused.size > 0) notes.push(`artifacts: no files match ${[...unused].join(", ")}`);
   return notes;
 }
 
@@ -172,6 +211,8 @@ type Found = { readonly entry: FoundEntry; readonly path: string };
 /** `path` is as the task sees it. */
 async function* entriesIn(spec: JobSpec, directory: string): AsyncGenerator<Found> {
   for (const { source, target } of artifactDirectories(spec, directory)) {
+    // The job may have changed the mode of /work itself.
+    await chmod(source, 0o700).catch(() => undefined);
     using directory = JobDirectory.open(source);
     for await (const entry of directory.files(SCANNED_MAX)) {
       yield { entry, path: `${target}/${entry.path}` };

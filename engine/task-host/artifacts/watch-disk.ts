@@ -1,8 +1,6 @@
-import { join } from "node:path";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { JobDirectory } from "../files/job-directory.ts";
-import { UPLOAD_DIRECTORY } from "../files/unpack-upload.ts";
-import { artifactDirectories } from "./artifact-directories.ts";
+import { workDirectories } from "./artifact-directories.ts";
 
 const POLL_MILLIS = 1_000;
 /** The size of an in-memory /tmp. A task that uses no more is not the cause of a full disk. */
@@ -23,14 +21,13 @@ type Watched = {
  * stops watching.
  */
 export function watchDisk({ spec, directory, hasFreeSpace, onFull }: Watched): () => void {
-  const own = new Set(artifactDirectories(spec, directory).map(({ source }) => source));
-  if (spec.upload !== "") own.add(join(directory, UPLOAD_DIRECTORY));
-  if (own.size === 0) return () => undefined;
+  const own = workDirectories(spec, directory);
+  if (own.length === 0) return () => undefined;
   let isPolling = false;
   const check = async (): Promise<void> => {
     if (isPolling || hasFreeSpace()) return;
     isPolling = true;
-    if (await holdsMuch([...own]).catch(() => false)) {
+    if (await holdsMuch(own).catch(() => false)) {
       clearInterval(timer);
       onFull();
     }

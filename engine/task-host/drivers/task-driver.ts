@@ -61,6 +61,8 @@ export type TaskLaunch = {
   /** The host user that the task runs as if nl is root. It is 0 only if root is allowed. */
   readonly uid: number;
   readonly gid: number;
+  /** The node, not the job, chose `uid` and `gid`, and they are those of nl's own account. */
+  readonly isOwnAccount?: boolean;
   /** The node allows user and group 0. */
   readonly mayBeRoot: boolean;
   /** Set for a job with a shared mount. The driver checks the IDs that the task really gets. */

@@ -1,4 +1,5 @@
 import {
+  accessSync,
   chmodSync,
   chownSync,
   closeSync,
@@ -41,8 +42,16 @@ export type FoundEntry =
       readonly stats: Stats;
       /** Valid until the walk continues. Returns false if it is no longer a regular file. */
       readonly moveTo: (target: string) => Promise<boolean>;
+      /** Valid until the walk continues. Returns false if only another user can read the file. */
+      readonly makeReadable: () => boolean;
     }
-  | { readonly kind: "directory"; readonly path: Buffer; readonly stats: Stats }
+  | {
+      readonly kind: "directory";
+      readonly path: Buffer;
+      readonly stats: Stats;
+      /** As for a file. The walk enters the directory afterwards. */
+      readonly makeReadable: () => boolean;
+    }
   | { readonly kind: "link"; readonly path: Buffer; readonly stats: Stats; readonly target: Buffer }
   | { readonly kind: "unreadable" | "too-deep"; readonly path: Buffer };
 
@@ -51,7 +60,8 @@ type Budget = { seen: number; readonly entriesMax: number };
 /** The same on x86-64 and arm64; `fs.constants` lacks it. */
 const O_PATH = 0o10000000;
 const O_CLOEXEC = 0o2000000;
-const { O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_WRONLY } = constants;
+const { O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_WRONLY, R_OK, X_OK } = constants;
+const OWNER_BITS_SHIFT = 6;
 const OPEN_ENTRY = O_PATH | O_NOFOLLOW | O_CLOEXEC;
 
 /** Each level of a walk holds a file descriptor. */
@@ -190,11 +200,14 @@ export class JobDirectory {
     const entry = this.#entry(name);
     const path = pathBytes([...above, name].join("/"));
     const stats = orNull(() => lstatSync(entry));
-    if (stats?.isFile()) yield { kind: "file", path, stats, moveTo: (to) => moveFile(entry, to) };
+    const makeReadable = (): boolean => grantAccess(entry);
+    if (stats?.isFile()) {
+      yield { kind: "file", path, stats, makeReadable, moveTo: (to) => moveFile(entry, to) };
+    }
     const target = stats?.isSymbolicLink() && orNull(() => readlinkSync(entry, "buffer"));
     if (stats && target) yield { kind: "link", path, stats, target };
     if (stats?.isDirectory() !== true) return;
-    yield { kind: "directory", path, stats };
+    yield { kind: "directory", path, stats, makeReadable };
     if (above.length >= DEPTH_MAX) return yield { kind: "too-deep", path };
     using child = orNull(() => new JobDirectory(entry));
     if (child === null) yield { kind: "unreadable", path };
@@ -322,6 +335,32 @@ function namesOf(path: Path): readonly string[] {
 
 const pathBytes = (names: string): Buffer => Buffer.from(names, "latin1");
 
+/** Whether nl can read a file or search a directory, after it has changed the mode of its own. */
+function grantAccess(entry: Buffer): boolean {
+  const fd = orNull(() => openSync(entry, OPEN_ENTRY));
+  // An entry that has vanished is not unreadable.
+  if (fd === null) return true;
+  try {
+    const stats = fstatSync(fd);
+    if (stats.isSymbolicLink()) return true;
+    const [self, needed] = [`/proc/self/fd/${fd}`, stats.isDirectory() ? R_OK | X_OK : R_OK];
+    if (canAccess(self, needed)) return true;
+    orNull(() => chmodSync(self, (stats.mode & 0o777) | (needed << OWNER_BITS_SHIFT)));
+    return canAccess(self, needed);
+  } finally {
+    closeSync(fd);
+  }
+}
+
+function canAccess(path: string, mode: number): boolean {
+  try {
+    accessSync(path, mode);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 /** `target` is in a directory of the host, so the job cannot swap the file after the move. */
 async function moveFile(entry: Buffer, target: string): Promise<boolean> {
   const fd = orNull(() => openSync(entry, OPEN_ENTRY));
@@ -338,8 +377,7 @@ async function moveFile(entry: Buffer, target: string): Promise<boolean> {
     await JobDirectory.remove(target);
     return false;
   }
-  // Other hard links keep their mode. If nl is not root, another user may own the file, which must
-  // then be readable as it is.
+  // Other hard links keep their mode. If nl is not root, another user may own the file.
   if (moved.nlink === 1) await chmod(target, 0o600).catch(() => undefined);
   return true;
 }

@@ -40,6 +40,7 @@ export type PreparedSandbox = Pick<
   TaskLaunch,
   "spec" | "mounts" | "stdin" | "uid" | "gid" | "mayBeRoot" | "allowedIds" | "account" | "etcPaths"
 > &
+  Pick<TaskLaunch, "isOwnAccount"> &
   Pick<GivenSecrets, "variables">;
 
 type Preparing = {
@@ -88,7 +89,8 @@ async function prepare(preparing: Preparing): Promise<Result<PreparedSandbox, St
   if (!mounts.ok) return mounts;
   const etcPaths = checkedEtcPaths(preparing);
   if (!etcPaths.ok) return etcPaths;
-  const user = userOf(spec, sandboxOwner(preparing));
+  const owner = sandboxOwner(preparing);
+  const user = userOf(spec, owner);
   if (!user.ok) return user;
   const { name, ids } = user.value;
   const upload = await uploadOf(preparing, ids);
@@ -103,6 +105,7 @@ async function prepare(preparing: Preparing): Promise<Result<PreparedSandbox, St
   const runtime = await runtimeMounts(spec, preparing.hostDirectory);
   return ok({
     ...ids,
+    isOwnAccount: (owner ?? ownUser(spec))?.uid === process.getuid?.(),
     mayBeRoot: permissions.rootUser,
     etcPaths: etcPaths.value,
     allowedIds: allowedIds(request, permissions, ownUser(spec)),

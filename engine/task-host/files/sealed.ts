@@ -12,8 +12,10 @@ export function sealedPaths(
   sealed: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
 ): readonly string[] {
-  const { XDG_RUNTIME_DIR: runtime = "", DOCKER_HOST: host = "" } = env;
-  const own = runtime === "" ? [] : ["docker.sock", "podman/podman.sock"];
+  const host = env["DOCKER_HOST"] ?? "";
+  // Under cron the variable is not set, but a Docker context can still name the rootless socket.
+  const runtime = env["XDG_RUNTIME_DIR"] || `/run/user/${process.getuid?.()}`;
+  const own = ["docker.sock", "podman/podman.sock"];
   const named = host.startsWith("unix://") ? [host.slice("unix://".length)] : [];
   return [...sealed, ...DAEMON_SOCKETS, ...own.map((name) => join(runtime, name)), ...named];
 }

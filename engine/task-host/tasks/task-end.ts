@@ -65,6 +65,12 @@ export function withUnsavedOutput(outcome: Outcome, cause: string): Outcome {
   return { ...outcome, exitCode: null, end: "agent-fault", detail };
 }
 
+/** A command that succeeded fails if nl cannot read one of its artifacts. */
+export function withoutArtifact(outcome: Outcome): Outcome {
+  if (outcome.end !== "exited" || outcome.exitCode !== 0) return outcome;
+  return { ...outcome, exitCode: 1, detail: "the command exited with 0" };
+}
+
 /** Reports the processes that were killed without deciding the outcome. */
 export function killNotes(exit: TaskExit, { end }: Outcome, spec: JobSpec): readonly string[] {
   const { oomKilled, killedProcesses = [] } = exit;

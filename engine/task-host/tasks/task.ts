@@ -46,6 +46,7 @@ import {
   type Outcome,
   outcomeOfFailure,
   taskOutcome,
+  withoutArtifact,
   withoutResult,
   withUnsavedOutput,
 } from "./task-end.ts";
@@ -341,13 +342,14 @@ export class Task {
     const hasFailed = outcome.end !== "exited" || outcome.exitCode !== 0;
     const files = { directory: this.#directory, target: this.output.directory, hasFailed };
     const printed = await this.#printedResult();
-    const missing = await collectArtifacts(spec, files, printed?.ok ? printed.value : null);
-    const final = printed?.ok === false ? withoutResult(outcome, printed.error) : outcome;
+    const collected = await collectArtifacts(spec, files, printed?.ok ? printed.value : null);
+    const checked = collected.hasUnreadable ? withoutArtifact(outcome) : outcome;
+    const final = printed?.ok === false ? withoutResult(checked, printed.error) : checked;
     const notes = [
       hint || final.detail,
       ...this.#notes,
       ...killNotes(exit, outcome, spec),
-      missing,
+      collected.note,
     ];
     await this.#end({ ...final, detail: notes.filter((note) => note !== "").join("; ") });
   }

@@ -16,13 +16,23 @@ export type DaemonCapabilities = {
   readonly hostsFile: string | null;
   /** Whether SELinux confines containers, which then cannot use the node's files. */
   readonly hasSelinux: boolean;
+  /** User 0 of a container is then nl's own account, and no other ID is an account of the node. */
+  readonly isRootless: boolean;
   /** The daemon's own list, and the memory of process 1. Null leaves the list to the daemon. */
   readonly maskedPaths: readonly string[] | null;
 };
 
 export type Limit = "memory" | "cpu" | "pids";
 
+/** Part of the daemon's description of itself. */
+export type DaemonInfo = { readonly SecurityOptions?: readonly string[] | null };
+
 const LOG_BYTES = "1m";
+
+export const hasSecurityOption = (info: DaemonInfo, name: string): boolean =>
+  (info.SecurityOptions ?? []).some((option) => option.includes(`name=${name}`));
+
+export const isRootless = (info: DaemonInfo): boolean => hasSecurityOption(info, "rootless");
 
 /** The capabilities of Docker Engine. */
 export function dockerCapabilities(hostsFile: string | null): DaemonCapabilities {
@@ -34,6 +44,7 @@ export function dockerCapabilities(hostsFile: string | null): DaemonCapabilities
     limits: ["memory", "cpu", "pids"],
     hasTmpfsOptions: true,
     hasSelinux: false,
+    isRootless: false,
     maskedPaths: null,
     hostsFile,
   };

@@ -14,6 +14,7 @@ import type {
   TaskLaunch,
 } from "../task-driver.ts";
 import { unlessAborted } from "../unless-aborted.ts";
+import { TaskFiles } from "./access/task-files.ts";
 import { dockerAddress } from "./address.ts";
 import { adoptContainer } from "./adoption.ts";
 import { type DaemonCapabilities, dockerCapabilities } from "./capabilities.ts";
@@ -22,7 +23,7 @@ import { discard, discardQuietly } from "./create.ts";
 import { CONFLICT, httpStatus, missingImage, noAnswer, startFailure } from "./failure.ts";
 import { findImage, prepareImage } from "./image.ts";
 import { probeDaemon } from "./probe.ts";
-import { aborted, startContainer } from "./start.ts";
+import { aborted, type Starting, startContainer } from "./start.ts";
 import { containerTask } from "./task.ts";
 import { ImageUsers } from "./user.ts";
 import { type DaemonLife, DaemonWatch } from "./watch.ts";
@@ -95,8 +96,12 @@ export class DockerDriver implements TaskDriver {
     const docker = connected.value;
     const image = await this.#prepareImage(docker, launch, gate);
     if (!image.ok) return image;
-    const start = () => this.#startNow(docker, launch, gate, image.value);
-    return (await this.#slots.run(start, gate.signal)) ?? aborted();
+    const files = new TaskFiles(docker, this.#host.hostKey, launch);
+    const start = () => this.#startNow({ docker, gate, files }, launch, image.value);
+    const started = (await this.#slots.run(start, gate.signal)) ?? aborted();
+    if (started.ok) return ok(returningFiles(started.value, files));
+    await files.takeBack();
+    return started;
   }
 
   async adopt(launch: TaskLaunch, before: BeforeAdoption): Promise<RunningTask | null> {
@@ -108,7 +113,8 @@ export class DockerDriver implements TaskDriver {
       if (!connected.ok) throw new Error(connected.error);
       const container = connected.value.getContainer(name);
       const life = () => this.#watch.life(connected.value);
-      return await adoptContainer({
+      const files = new TaskFiles(connected.value, this.#host.hostKey, launch);
+      const task = await adoptContainer({
         docker: connected.value,
         container,
         life,
@@ -116,6 +122,9 @@ export class DockerDriver implements TaskDriver {
         before,
         wasDaemonDown,
       });
+      if (task !== null) return returningFiles(task, files);
+      await files.takeBack();
+      return null;
     } catch (error) {
       if (httpStatus(error) === null) this.#missed.add(launch.attemptId);
       throw error;
@@ -183,9 +192,8 @@ export class DockerDriver implements TaskDriver {
   }
 
   async #startNow(
-    docker: Dockerode,
+    { docker, gate, files }: Pick<Starting, "docker" | "gate" | "files">,
     launch: TaskLaunch,
-    gate: StartGate,
     image: ImageDefaults,
   ): Promise<Result<RunningTask, StartFailure>> {
     if (gate.signal.aborted) return aborted();
@@ -194,7 +202,7 @@ export class DockerDriver implements TaskDriver {
     const capabilities = this.#proof?.capabilities ?? dockerCapabilities(null);
     const plan = { hostKey: this.#host.hostKey, launch, image, capabilities };
     try {
-      const started = await startContainer({ docker, gate, plan, users: this.#users });
+      const started = await startContainer({ docker, gate, plan, files, users: this.#users });
       if (!started.ok) return started;
       const life = () => this.#watch.life(docker);
       const task = containerTask({
@@ -230,6 +238,15 @@ export class DockerDriver implements TaskDriver {
     if (host !== undefined) process.env["DOCKER_HOST"] = host;
     return ok(this.#docker);
   }
+}
+
+/** The task counts as exited once nl can read and delete its files. */
+function returningFiles(task: RunningTask, files: TaskFiles): RunningTask {
+  const exited = task.exited.then(async (exit) => {
+    await files.takeBackForSure();
+    return exit;
+  });
+  return { ...task, exited };
 }
 
 const unusable = (detail: string): DriverProbe => ({

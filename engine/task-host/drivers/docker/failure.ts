@@ -1,4 +1,5 @@
 import type { StartFailure } from "../task-driver.ts";
+import { SOCKET_DENIED, socketAccessFix } from "./access/socket-access.ts";
 
 /** What dockerode throws: an error response from the daemon, or a connection error. */
 type DockerError = {
@@ -33,8 +34,7 @@ export function startFailure(error: unknown, image: string): StartFailure {
 export function noAnswer(error: unknown): string {
   const { code } = error as DockerError;
   return code === "EACCES" || code === "EPERM"
-    ? "permission denied on the Docker socket: run sudo usermod -aG docker $USER, then log in " +
-        "again and restart nl"
+    ? `${SOCKET_DENIED}: ${socketAccessFix()}`
     : `Docker is not responding (${errorText(error)}): is its service running?`;
 }
 

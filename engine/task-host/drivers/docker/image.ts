@@ -1,3 +1,4 @@
+import { Readable } from "node:stream";
 import type Dockerode from "dockerode";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import type { JobSpec } from "../../../model/job-spec.ts";
@@ -14,6 +15,20 @@ type Preparing = {
   readonly signal: AbortSignal;
   readonly onProgress: (detail: string) => void;
 };
+
+const EMPTY_IMAGE = "nl-trial:empty";
+/** A tar end-of-archive marker. */
+const EMPTY_TAR = Buffer.alloc(1024);
+
+/** The name of an image without files. It is created if the daemon lacks it. */
+export async function emptyImage(docker: Dockerode): Promise<string> {
+  if ((await findImage(docker, EMPTY_IMAGE, new AbortController().signal)) === null) {
+    const [repo, tag] = EMPTY_IMAGE.split(":");
+    const answer = await docker.importImage(Readable.from([EMPTY_TAR]), { repo, tag });
+    for await (const _ of answer);
+  }
+  return EMPTY_IMAGE;
+}
 
 /** Finds a job's image, pulling it if the spec allows that. The default image is never pulled. */
 export async function prepareImage(

@@ -1,6 +1,5 @@
 import { chmodSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { Readable } from "node:stream";
 import type Dockerode from "dockerode";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import type { AttemptId } from "../../../model/ids.ts";
@@ -8,18 +7,22 @@ import { SPEC_DEFAULTS } from "../../../model/job-fields/spec-defaults.ts";
 import { SET_UID_RULES } from "../seccomp/seccomp-rules.ts";
 import { EMPTY_SANDBOX, INIT_MEMORY_FILES, type TaskLaunch } from "../task-driver.ts";
 import { unlessAborted } from "../unless-aborted.ts";
-import { type DaemonCapabilities, dockerCapabilities, podmanCapabilities } from "./capabilities.ts";
+import {
+  type DaemonCapabilities,
+  type DaemonInfo,
+  dockerCapabilities,
+  hasSecurityOption,
+  isRootless,
+  podmanCapabilities,
+} from "./capabilities.ts";
 import { containerOptions } from "./container.ts";
 import { createContainer, discard, discardQuietly } from "./create.ts";
 import { CONFLICT, errorText, httpStatus } from "./failure.ts";
+import { emptyImage } from "./image.ts";
 import { dockerSeccompProfile } from "./seccomp.ts";
 import { unenforcedLimits } from "./unenforced-limits.ts";
 
 const HOSTS = "127.0.0.1\tlocalhost\n::1\tlocalhost ip6-localhost ip6-loopback\n";
-const EMPTY_IMAGE = "nl-trial:empty";
-/** A tar end-of-archive marker. */
-const EMPTY_TAR = Buffer.alloc(1024);
-
 const CONFLICT_PAUSE_MILLIS = 100;
 
 type TrialOptions = Dockerode.ContainerCreateOptions & { readonly name: string };
@@ -35,7 +38,8 @@ export async function probeDaemon(
   host: Host,
   signal: AbortSignal,
 ): Promise<Result<DaemonCapabilities, string>> {
-  const capabilities = await withSelinux(docker, await bestCapabilities(docker, host.directory));
+  const best = await bestCapabilities(docker, host.directory);
+  const capabilities = withSecurityOptions(best, await docker.info());
   let image = await anyImage(docker);
   for (;;) {
     const tried = await tryFallbacks({ docker, host, image, capabilities, signal });
@@ -85,24 +89,17 @@ async function bestCapabilities(docker: Dockerode, directory: string): Promise<D
 }
 
 /** A confined container could not read our hosts file, so the daemon has to make its own. */
-async function withSelinux(
-  docker: Dockerode,
-  capabilities: DaemonCapabilities,
-): Promise<DaemonCapabilities> {
-  const info: { SecurityOptions?: string[] | null } = await docker.info();
-  const hasSelinux = (info.SecurityOptions ?? []).some((one) => one.includes("name=selinux"));
-  return hasSelinux ? { ...capabilities, hasSelinux, hostsFile: null } : capabilities;
+function withSecurityOptions(best: DaemonCapabilities, info: DaemonInfo): DaemonCapabilities {
+  const hasSelinux = hasSecurityOption(info, "selinux");
+  const hostsFile = hasSelinux ? null : best.hostsFile;
+  return { ...best, hasSelinux, hostsFile, isRootless: isRootless(info) };
 }
 
 /** Any image works, because nothing in it is run. A daemon without images gets an empty one. */
 async function anyImage(docker: Dockerode): Promise<string> {
   // The oldest: a container blocks the removal of its image, and builds remove new ones.
   const oldest = (await docker.listImages()).at(-1);
-  if (oldest !== undefined) return oldest.Id;
-  const [repo, tag] = EMPTY_IMAGE.split(":");
-  const answer = await docker.importImage(Readable.from([EMPTY_TAR]), { repo, tag });
-  for await (const _ of answer);
-  return EMPTY_IMAGE;
+  return oldest?.Id ?? emptyImage(docker);
 }
 
 type Trial = {

@@ -1,7 +1,9 @@
 import type Dockerode from "dockerode";
 import { err, ok, type Result } from "../../../lib/result.ts";
+import type { Ids } from "../../files/job-directory.ts";
 import type { RunningTask, StartFailure, StartGate } from "../task-driver.ts";
 import { unlessAborted } from "../unless-aborted.ts";
+import type { TaskFiles } from "./access/task-files.ts";
 import { attach } from "./attach.ts";
 import { type ContainerPlan, containerOptions } from "./container.ts";
 import { createContainer, discard, discardForSure, discardQuietly } from "./create.ts";
@@ -9,14 +11,17 @@ import { httpStatus } from "./failure.ts";
 import { feedInput } from "./input.ts";
 import { ContainerOutput } from "./output.ts";
 import { unenforcedLimits } from "./unenforced-limits.ts";
-import { checkedUser, chosenUser, type ImageUsers, userId } from "./user.ts";
+import { checkedUser, chosenUser, type ImageUsers, rootlessUser, userIds } from "./user.ts";
 
-type Starting = {
+export type Starting = {
   readonly docker: Dockerode;
   readonly gate: StartGate;
   readonly plan: ContainerPlan;
   readonly users: ImageUsers;
+  readonly files: TaskFiles;
 };
+
+type Created = { readonly container: Dockerode.Container; readonly user: Ids };
 
 type Started = {
   readonly container: Dockerode.Container;
@@ -27,12 +32,13 @@ type Started = {
 
 /** Throws if the daemon rejects a request. An aborted start leaves nothing behind. */
 export async function startContainer(starting: Starting): Promise<Result<Started, StartFailure>> {
-  const { gate } = starting;
-  const { launch } = starting.plan;
+  const { gate, files } = starting;
+  const { launch, capabilities } = starting.plan;
   const abortSignal = gate.signal;
   const created = await createChecked(starting);
   if (!created.ok) return created;
-  const container = created.value;
+  const { container, user } = created.value;
+  await files.handOver(user, capabilities.isRootless, abortSignal);
   // Attach before starting, so that no output is missed.
   const output = new ContainerOutput(container, launch.onOutput);
   output.read(await attach(container, { stdout: true, stderr: true }, abortSignal));
@@ -55,13 +61,12 @@ export async function startContainer(starting: Starting): Promise<Result<Started
 }
 
 /** Creates the container with the requested isolation and a user that the node allows. */
-async function createChecked(
-  starting: Starting,
-): Promise<Result<Dockerode.Container, StartFailure>> {
+async function createChecked(starting: Starting): Promise<Result<Created, StartFailure>> {
   const { docker, gate, plan, users } = starting;
   const { launch, image } = plan;
   const known = users.cached(image.id);
-  const guess = known === undefined ? launch.uid : userId(chosenUser(launch, image.user), known);
+  const chosen = chosenUser(launch, image.user);
+  const guess = known === undefined ? launch.uid : userIds(chosen, known).uid;
   const options = containerOptions({ ...plan, uid: guess });
   // The image's accounts are read once, from a container in which the job's mounts hide nothing.
   const isTemporary = launch.mounts.length > 0 && known === undefined;
@@ -75,10 +80,12 @@ async function createChecked(
     return err(failure);
   };
   if (!accounts.ok) return reject(accounts.error);
-  const user = await checkedUser(options.User ?? "", accounts.value, launch);
+  const user = plan.capabilities.isRootless
+    ? rootlessUser(image.user, accounts.value, launch)
+    : await checkedUser(chosen, accounts.value, launch);
   if (!user.ok) return reject(user.error);
-  const uid = userId(user.value, accounts.value);
-  const wanted = { ...containerOptions({ ...plan, uid }), User: user.value };
+  const ids = userIds(user.value, accounts.value);
+  const wanted = { ...containerOptions({ ...plan, uid: ids.uid }), User: user.value };
   if (isTemporary || !Bun.deepEquals(wanted, options)) {
     await unlessAborted(gate.signal, discard(container));
     container = await createContainer(docker, wanted, gate.signal);
@@ -87,7 +94,7 @@ async function createChecked(
     await container.inspect({ abortSignal: gate.signal }),
     wanted,
   );
-  if (weaknesses.length === 0) return ok(container);
+  if (weaknesses.length === 0) return ok({ container, user: ids });
   const detail = `Docker does not enforce the requested isolation: ${weaknesses.join(", ")}`;
   return reject({ kind: "not-started", detail });
 }

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { ok } from "../../../lib/result.ts";
 import type { IdLookup } from "../allowed-ids.ts";
-import { allowedUser, checkedUser } from "./user.ts";
+import { allowedUser, checkedUser, rootlessUser } from "./user.ts";
 
 const accounts = {
   passwd:
@@ -39,6 +39,23 @@ test.each([
 test("group 0 is kept if the node allows root", () => {
   expect([chosen("ops", true), chosen("app:wheel", true)]).toEqual(["ops", "app:wheel"]);
 });
+
+test.each([
+  ["", "", true, "0:0"],
+  ["root", "", true, "0:0"],
+  ["app", "1000:1000", true, "0:0"],
+  ["1000:1000", "", true, "1000:1000"],
+  ["5000", "", true, "5000:65534"],
+  ["", "1000:1000", false, "1000:1000"],
+  ["", "", false, "1000:1000"],
+])(
+  "under a rootless daemon, image user %p with job user %p (nl's own: %p) runs as %s",
+  (imageUser, user, isOwnAccount, expected) => {
+    const launch = { spec: { user }, uid: 1000, gid: 1000, mayBeRoot: false, isOwnAccount };
+
+    expect(rootlessUser(imageUser, accounts, launch)).toEqual(ok(expected));
+  },
+);
 
 /** For a job with a volume, on a node on which `taken` is the ID of an account and of a group. */
 async function withVolume(user: string, taken: number): Promise<string> {

@@ -1,9 +1,11 @@
 import { posix } from "node:path";
 import type Dockerode from "dockerode";
 import { err, ok, type Result } from "../../../lib/result.ts";
+import type { JobSpec } from "../../../model/job-spec.ts";
 import { isUserId, USER_ID_MAX } from "../../../model/users/user-ids.ts";
+import type { Ids } from "../../files/job-directory.ts";
 import { type IdLookup, rejectIds } from "../allowed-ids.ts";
-import type { StartFailure, TaskLaunch } from "../task-driver.ts";
+import { NOBODY_ID, type StartFailure, type TaskLaunch } from "../task-driver.ts";
 import { isNotFound } from "./failure.ts";
 
 const PASSWD = "/etc/passwd";
@@ -13,15 +15,37 @@ const LINKS_MAX = 5;
 const PASSWD_BYTES_MAX = 1024 * 1024;
 const TAR_BLOCK_BYTES = 512;
 
+type UserLaunch = Pick<TaskLaunch, "uid" | "gid"> & { readonly spec: Pick<JobSpec, "user"> };
+
 /** The user in Docker's syntax. An image that would run as root runs as nobody. */
-export function chosenUser({ spec, uid, gid }: TaskLaunch, imageUser: string): string {
-  if (spec.user !== "") return spec.user;
-  return imageUser === "" || isRoot(imageUser) ? `${uid}:${gid}` : imageUser;
+export function chosenUser(launch: UserLaunch, imageUser: string): string {
+  if (keepsImageUser(launch, imageUser)) return imageUser;
+  return launch.spec.user || `${launch.uid}:${launch.gid}`;
 }
 
-/** The ID of a user in Docker's syntax. `checkedUser` rejects a name that the image lacks. */
-export const userId = (user: string, { passwd }: Accounts): number =>
-  idIn(passwd, user.split(":")[0] ?? "") ?? 0;
+const keepsImageUser = ({ spec }: UserLaunch, imageUser: string): boolean =>
+  spec.user === "" && imageUser !== "" && !isRoot(imageUser);
+
+/** The IDs of a user in Docker's syntax. `checkedUser` rejects a name that the image lacks. */
+export function userIds(user: string, { passwd, group }: Accounts): Ids {
+  const [name = "", groupName = ""] = user.split(":");
+  const gid = groupName === "" ? idOf(rowOf(passwd, name)?.[3]) : idIn(group, groupName);
+  return { uid: idIn(passwd, name) ?? 0, gid: gid ?? 0 };
+}
+
+/**
+ * Like `checkedUser`, for a rootless daemon. It maps 0 to nl's own account, so a job runs as 0 where
+ * it would otherwise run as that account. No other ID belongs to an account of the node.
+ */
+export function rootlessUser(
+  imageUser: string,
+  accounts: Accounts,
+  launch: UserLaunch & Pick<TaskLaunch, "mayBeRoot" | "isOwnAccount">,
+): Result<string, StartFailure> {
+  if (!launch.isOwnAccount) return allowedUser(chosenUser(launch, imageUser), accounts, launch);
+  if (!keepsImageUser(launch, imageUser)) return ok("0:0");
+  return allowedUser(imageUser, accounts, { ...launch, gid: NOBODY_ID });
+}
 
 /** Docker also parses `00` and `+0` as root. */
 const isRoot = (user: string): boolean => /^(root|[+-]?0+)(:|$)/.test(user);

@@ -1,0 +1,92 @@
+import { readdirSync, statSync } from "node:fs";
+import type Dockerode from "dockerode";
+import { workDirectories } from "../../../artifacts/artifact-directories.ts";
+import { type Ids, JobDirectory } from "../../../files/job-directory.ts";
+import type { TaskLaunch } from "../../task-driver.ts";
+import { isRootless } from "../capabilities.ts";
+import { containerName, labelsOf } from "../container.ts";
+import { errorText, httpStatus } from "../failure.ts";
+import { changeOwner } from "./change-owner.ts";
+
+const RETRY_MILLIS = 1000;
+const NEVER: AbortSignal = new AbortController().signal;
+
+/**
+ * The upload and the artifact directories of a task. They belong to the container's user while it
+ * runs, and to nl again afterwards. Modes never change, and volumes are not touched.
+ */
+export class TaskFiles {
+  readonly #docker: Dockerode;
+  readonly #hostKey: string;
+  readonly #launch: TaskLaunch;
+
+  constructor(docker: Dockerode, hostKey: string, launch: TaskLaunch) {
+    this.#docker = docker;
+    this.#hostKey = hostKey;
+    this.#launch = launch;
+  }
+
+  /** A job that only reads its files can do without this, so a failure is only noted. */
+  async handOver(user: Ids, isDaemonRootless: boolean, signal: AbortSignal): Promise<void> {
+    const belongsToUser = (path: string): boolean =>
+      user.uid === (isDaemonRootless ? 0 : statSync(path).uid);
+    const directories = this.#directories().filter((path) => !belongsToUser(path) && !isOpen(path));
+    if (directories.length === 0) return;
+    const problem = await this.#change(directories, user, signal).then(
+      (isChanged) => (isChanged ? null : "chown failed"),
+      errorText,
+    );
+    if (problem === null) return;
+    this.#launch.onNote?.(`user ${user.uid} may be unable to write in /work: ${problem}`);
+  }
+
+  /** Returns false if the daemon did not respond. What it cannot change is reported when it is read. */
+  async takeBack(): Promise<boolean> {
+    const own = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
+    if (own.uid === 0) return true;
+    const directories = this.#directories();
+    if (!(await hasOtherOwner(directories, own.uid).catch(() => true))) return true;
+    try {
+      const owner = isRootless(await this.#docker.info()) ? { uid: 0, gid: 0 } : own;
+      await this.#change(directories, owner, NEVER);
+      return true;
+    } catch (error) {
+      return httpStatus(error) !== null;
+    }
+  }
+
+  /** Waits for a daemon that restarts, as the exit of a task does. */
+  async takeBackForSure(): Promise<void> {
+    while (!(await this.takeBack())) await Bun.sleep(RETRY_MILLIS);
+  }
+
+  #directories(): readonly string[] {
+    const { spec, directory } = this.#launch;
+    return workDirectories(spec, directory).filter(
+      (path) => statSync(path, { throwIfNoEntry: false }) !== undefined,
+    );
+  }
+
+  #change(directories: readonly string[], owner: Ids, signal: AbortSignal): Promise<boolean> {
+    const name = `${containerName(this.#launch)}-chown`;
+    const labels = labelsOf(this.#hostKey, this.#launch);
+    return changeOwner({ docker: this.#docker, name, labels, directories, owner, signal });
+  }
+}
+
+/** Every user can already do everything in an empty directory that is like /tmp. */
+function isOpen(path: string): boolean {
+  return (statSync(path).mode & 0o777) === 0o777 && readdirSync(path).length === 0;
+}
+
+/** The daemon also leaves entries of its own, as mount points. */
+async function hasOtherOwner(directories: readonly string[], uid: number): Promise<boolean> {
+  for (const path of directories) {
+    if (statSync(path).uid !== uid) return true;
+    using directory = JobDirectory.open(path);
+    for await (const entry of directory.files()) {
+      if (!("stats" in entry) || entry.stats.uid !== uid) return true;
+    }
+  }
+  return false;
+}
