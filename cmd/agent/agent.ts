@@ -1,5 +1,5 @@
 import { writeSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import type { NodeConfig } from "../../engine/model/node/node-config.ts";
 import { isNodeEnvironment, nodeEnvironment } from "../../engine/model/node/runtime-environment.ts";
 import { bunLogger, type NodeLogger } from "../../engine/node/bun-platform.ts";
@@ -11,15 +11,17 @@ import { orFail } from "../cli/nl-failure.ts";
 import { exemptLoopbackFromProxy } from "../cli/process/loopback-proxy.ts";
 import { requireLinux } from "../cli/process/require-linux.ts";
 import { selfCommand } from "../cli/process/self-command.ts";
-import { EXIT_DISK, EXIT_FAILED } from "../cli/report-error.ts";
+import { EXIT_DISK, EXIT_FAILED, EXIT_REJECTED } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { VERSION } from "../cli/version.ts";
 import type { World } from "../cli/world.ts";
+import { signal, taskHosts } from "../data-root/node-process.ts";
 import { writeProcessFile } from "../data-root/process-file.ts";
 import { connectAsNode, untilShutdown } from "./drain-on-exit.ts";
 import { ephemeralDirectory } from "./ephemeral-directory.ts";
 import { joinedDirectory } from "./join-defaults.ts";
 import { hideJoinSecret, JOIN_ARGS, joinOrMove } from "./join-or-move.ts";
+import { awaitSavedAddress } from "./own-address.ts";
 import { nodeSettings } from "./settings/node-settings.ts";
 import { withSealed } from "./settings/permission-flags.ts";
 import { type ReloadSettings, runningSettings } from "./settings/running-settings.ts";
@@ -122,11 +124,14 @@ async function serve(options: Serving): Promise<number> {
   const reload = withLoggedResult(options.reload, logger);
   const stopping = world.interrupted;
   rejectLimitsUnlessTemporary(directory, config);
-  const start = isWorkerOnly(directory) ? startWorking : startServing;
-  const { node, opened, temporary } = await start({ ...options, reload });
-  writeProcessFile(join(directory, "agent.json"), process.pid);
   // On a terminal, SIGHUP means that the window was closed, and the node should exit too.
   if (!world.inIsTerminal) process.on("SIGHUP", () => void reload());
+  const isWorker = isWorkerOnly(directory);
+  const waiting = { bindHost: config.bindHost, logger, stopping };
+  if (!isWorker && !(await awaitSavedAddress(directory, waiting))) return 0;
+  const start = isWorker ? startWorking : startServing;
+  const { node, opened, temporary } = await start({ ...options, reload });
+  writeProcessFile(join(directory, "agent.json"), process.pid);
   logger.log("info", "serving", { node: opened.identity.nodeId, address: opened.rpcAddress });
   if (temporary !== undefined) {
     const leaving = { ...temporary, directory, config, stopping, logger };
@@ -145,12 +150,22 @@ async function serve(options: Serving): Promise<number> {
     await node.stop();
     return 0;
   }
+  if (end.isRejected) await stopIdleTaskHosts(directory);
   return reportFailure(end, options);
+}
+
+/** No agent will use them again. One with a task stays, since `on_lost: wait` lets that finish. */
+async function stopIdleTaskHosts(directory: string): Promise<void> {
+  const { startedJobs } = await import("../../engine/task-host/tasks/started-jobs.ts");
+  for (const host of taskHosts(dirname(directory), basename(directory))) {
+    if ((await startedJobs(host.directory)).length === 0) signal(host.pid, "SIGTERM");
+  }
 }
 
 function reportFailure(end: Awaited<RunningNode["failed"]>, { logger, world }: Serving): number {
   logger.log("error", end.reason);
   world.err(`error: ${end.reason}\n`);
+  if (end.isRejected) return EXIT_REJECTED;
   return end.error === null ? EXIT_FAILED : EXIT_DISK;
 }
 

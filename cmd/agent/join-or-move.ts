@@ -1,7 +1,10 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { NodeConfig } from "../../engine/model/node/node-config.ts";
 import { bunClock, bunRandom } from "../../engine/node/bun-platform.ts";
 import type { JoinPlan } from "../../engine/node/join-node.ts";
+import { isWorkerOnly } from "../../engine/node/known-servers.ts";
+import { readNodeAddresses } from "../../engine/node/node-addresses.ts";
 import {
   certificateDirectory,
   loadNodeIdentity,
@@ -14,6 +17,7 @@ import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { VERSION } from "../cli/version.ts";
 import type { World } from "../cli/world.ts";
 import { ownAddresses } from "./join-defaults.ts";
+import { requireUsableAddress } from "./own-address.ts";
 import { LISTEN_ARGS, listenAddresses } from "./settings/listen-addresses.ts";
 import { readSetting } from "./settings/read-node-config.ts";
 
@@ -48,6 +52,8 @@ export async function joinOrMove(
   }
   const { joinNode } = await import("../../engine/node/join-node.ts");
   const plan = await planJoin(directory, token, invocation);
+  // A worker node also runs without a port.
+  if (!plan.isWorker) await requireUsableAddress(plan.addresses.rpcAddress, bindingOf(invocation));
   const { clusterName, nodeId } = orFail(await joinNode(plan));
   writeFileSync(join(directory, JOINED_BY), `${parseJoinToken(token)?.id}\n`, { mode: 0o600 });
   const { rpcAddress } = plan.addresses;
@@ -65,6 +71,10 @@ export function hideJoinSecret(invocation: Invocation, world: World): void {
   // A restart would forget a signal that has already arrived.
   if (secret === zeros || world.interrupted.aborted) return;
   world.restart(world.env, (word) => word.replace(secret, zeros));
+}
+
+function bindingOf(invocation: Invocation): Pick<NodeConfig, "bindHost"> {
+  return { bindHost: readSetting(invocation, "bindHost") };
 }
 
 async function planJoin(
@@ -122,6 +132,11 @@ async function move(directory: string, invocation: Invocation): Promise<void> {
   // A running node would keep its address and change it unexpectedly at its next start.
   const { requireStopped } = await import("../cluster/stopped-node.ts");
   requireStopped(directory);
+  const saved = readNodeAddresses(directory);
+  const isNew = !saved.ok || saved.value.rpcAddress !== addresses.rpcAddress;
+  if (isNew && !isWorkerOnly(directory)) {
+    await requireUsableAddress(addresses.rpcAddress, bindingOf(invocation));
+  }
   const token = invocation.text("join");
   const plan = token === null ? null : await planJoin(directory, token, invocation);
   const { moveNode } = await import("../../engine/node/join-node.ts");

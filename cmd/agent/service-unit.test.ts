@@ -11,6 +11,16 @@ test("matches the unit file in the repository", async () => {
   expect(file.replace(/^#.*\n#.*\n/, "")).toBe(unit);
 });
 
+test.each(["system", "user"] as const)(
+  "a %s unit retries, unless the node was removed",
+  (manager) => {
+    const unit = serviceUnit({ manager, command: ["nl", "agent"], user: null });
+
+    expect(unit).toMatch(/^RestartSec=5\n.*\nRestartPreventExitStatus=78$/m);
+    expect(unit).not.toContain("StartLimit");
+  },
+);
+
 test("extends the stop timeout for --drain-on-exit", () => {
   const unit = serviceUnit({ command: ["nl", "agent"], user: null, drainMillis: 600_000 });
 

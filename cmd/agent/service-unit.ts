@@ -3,6 +3,7 @@ import { homedir, hostname } from "node:os";
 import { join } from "node:path";
 import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
 import { shellWord } from "../cli/program-name.ts";
+import { EXIT_REJECTED } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
 
 /** A systemd instance: the system's, or that of one user. */
@@ -21,6 +22,9 @@ export type ServiceUnit = {
   /** The file for the agent's output; null = the journal. */
   readonly log?: string | null;
   readonly hasSelinux?: boolean;
+  readonly description?: string;
+  /** The unit starts only if these exist. A system unit waits for their file systems. */
+  readonly requiredPaths?: readonly string[];
 };
 
 /** Time for the agent to shut down after its drain. */
@@ -30,10 +34,6 @@ const SYSTEM_DEPENDENCIES = `Wants=network-online.target
 After=network-online.target docker.service
 `;
 
-const USER_RESTART = `# A user's unit cannot wait for the network. With this delay, systemd never stops retrying.
-RestartSec=5
-`;
-
 export const machineName = (): string => tryReadFile("/etc/machine-id")?.trim() || hostname();
 
 export function unitDirectory(manager: Manager, env: World["env"]): string {
@@ -41,7 +41,10 @@ export function unitDirectory(manager: Manager, env: World["env"]): string {
   return join(env["XDG_CONFIG_HOME"] || join(env["HOME"] || homedir(), ".config"), "systemd/user");
 }
 
-/** A systemd unit that lets a node restart and upgrade without affecting its tasks. */
+/**
+ * The one definition of a node's systemd unit, which lets the node restart and upgrade without
+ * affecting its tasks. `scripts/nl.service`, from which the package's unit is made, is its output.
+ */
 export const serviceUnit = ({
   manager = "system",
   command,
@@ -50,14 +53,20 @@ export const serviceUnit = ({
   drainMillis = null,
   log = null,
   hasSelinux = existsSync("/sys/fs/selinux/enforce"),
+  description = "nl, a distributed job scheduler",
+  requiredPaths = [],
 }: ServiceUnit): string => `[Unit]
-Description=nl, a distributed job scheduler
-${manager === "system" ? SYSTEM_DEPENDENCIES : hostCondition()}
+Description=${literal(description)}
+${manager === "system" ? SYSTEM_DEPENDENCIES : hostCondition()}${pathConditions(requiredPaths, manager)}
 [Service]
 ${user === null ? "" : `User=${user}\n`}${execStart(command, log, hasSelinux && manager === "system")}
 ExecReload=/bin/kill -HUP $MAINPID
 Restart=on-failure
-${manager === "user" ? USER_RESTART : ""}${drainMillis === null ? "" : stopTimeout(drainMillis)}# Tasks outlive the agent: a restart or an upgrade stops only the agent.
+# With this delay, systemd never stops retrying.
+RestartSec=5
+# A node that was removed from the cluster can never start.
+RestartPreventExitStatus=${EXIT_REJECTED}
+${drainMillis === null ? "" : stopTimeout(drainMillis)}# Tasks outlive the agent: a restart or an upgrade stops only the agent.
 KillMode=process
 # nl manages the cgroups below this one.
 Delegate=yes
@@ -66,6 +75,12 @@ LimitNOFILE=65536
 [Install]
 WantedBy=${manager === "system" ? "multi-user" : "default"}.target
 ${uid === null || uid === 0 ? "" : `\n${userManager(uid)}`}`;
+
+function pathConditions(paths: readonly string[], manager: Manager): string {
+  const mounts =
+    manager === "system" ? paths.map((path) => `RequiresMountsFor=${quoted(path)}\n`) : [];
+  return [...paths.map((path) => `ConditionPathExists=${literal(path)}\n`), ...mounts].join("");
+}
 
 /** One match is enough, because DHCP may change the hostname, and a diskless boot the id. */
 const hostCondition = (): string => `# Other machines may share this home directory.
@@ -114,4 +129,4 @@ export function quoted(word: string): string {
 }
 
 /** A path in a setting that takes no quotes. */
-export const literal = (path: string): string => path.replaceAll("%", "%%");
+const literal = (path: string): string => path.replaceAll("%", "%%");

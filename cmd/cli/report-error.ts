@@ -13,6 +13,8 @@ export const EXIT_PARTLY_FAILED = 8;
 export const EXIT_NOT_MET = 9;
 export const EXIT_BUG = 70;
 export const EXIT_DISK = 74;
+/** The cluster rejects this node, so a restart is futile. */
+export const EXIT_REJECTED = 78;
 export const EXIT_NL_ERROR = 125;
 export const EXIT_INTERRUPTED = 130;
 /** The shell's exit code for a program killed by SIGPIPE. */

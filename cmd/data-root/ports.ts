@@ -9,12 +9,17 @@ export const PORT_STEP = 100;
 const PORTS_END = 32_768;
 
 /** Whether this TCP port is free on a local address. */
-export function isFree(port: number, host = "127.0.0.1"): Promise<boolean> {
+export async function isFree(port: number, host = "127.0.0.1"): Promise<boolean> {
+  return (await listenErrorCode(port, host)) === null;
+}
+
+/** Why this process cannot listen there, such as EADDRINUSE. Null if it can. */
+export function listenErrorCode(port: number, host: string): Promise<string | null> {
   return new Promise((resolve) => {
     const probe = createServer();
-    probe.once("error", () => resolve(false));
+    probe.once("error", ({ code = "" }: NodeJS.ErrnoException) => resolve(code));
     probe.listen({ port, host, exclusive: true }, () => {
-      probe.close(() => resolve(true));
+      probe.close(() => resolve(null));
     });
   });
 }

@@ -18,6 +18,8 @@ export type JoinOptions = {
   readonly learner: boolean;
   /** The cluster rejects the request unless the token is for temporary workers. */
   readonly requiresTemporary?: boolean;
+  /** The cluster rejects the request unless the token is for this role. Older ones ignore it. */
+  readonly role?: "server" | "worker";
   readonly featureLevel: number;
   readonly version: string;
 };

@@ -15,6 +15,7 @@ import {
 import { createKeyRequest } from "../security/certificates/certificates.ts";
 import { type JoinTokenParts, parseJoinToken } from "../security/tokens/join-token.ts";
 import { randomText } from "../security/tokens/random-text.ts";
+import { rejectTokenRole } from "../security/tokens/token-role.ts";
 import {
   checkNewDirectory,
   initJoinedDirectory,
@@ -73,18 +74,15 @@ export async function joinNode(plan: JoinPlan): Promise<Result<Joined, NlError>>
     if (isFinished) rmSync(pendingJoinFile(plan.directory), { force: true });
     return joined;
   }
-  const other = otherRole(plan, joined.value);
+  // A cluster of an earlier version does not check the role.
+  const other = rejectTokenRole(joined.value.role, roleOf(plan));
   const made = other === null ? await makeDirectory(plan, joined.value, pending) : err(other);
   // A grant from a token for the other role is useless with any other token.
   if (made.ok || other !== null) rmSync(pendingJoinFile(plan.directory), { force: true });
   return made.ok ? joined : made;
 }
 
-/** Returns null if the token matches the requested role. */
-function otherRole({ isWorker }: JoinPlan, { role }: Joined): NlError | null {
-  if ((role === "worker") === isWorker) return null;
-  return isWorker ? SERVER_TOKEN : WORKER_TOKEN;
-}
+const roleOf = ({ isWorker }: JoinPlan): "server" | "worker" => (isWorker ? "worker" : "server");
 
 /**
  * Changes the node's addresses, which it announces to the members that it connects to. A node
@@ -144,6 +142,7 @@ async function requestJoin(
     name: plan.name,
     learner: plan.learner,
     requiresTemporary: plan.requiresTemporary ?? false,
+    role: roleOf(plan),
     featureLevel: FEATURE_LEVEL,
     version: plan.version,
   };
@@ -178,16 +177,6 @@ const NO_TOKEN = nlError(
   "invalid_argument",
   "invalid join token: it may have been truncated when it was copied",
   "to get a new token and the full command: nl cluster join",
-);
-const WORKER_TOKEN = nlError(
-  "refused",
-  "this token is for a worker node",
-  "join with --roles worker, or create a server token: nl cluster join",
-);
-const SERVER_TOKEN = nlError(
-  "refused",
-  "this token is for a server",
-  "to create a worker token: nl cluster join --worker",
 );
 
 /** Errors that prove that the cluster has not admitted this node. */

@@ -13,7 +13,7 @@ import { noTasks } from "../executor/no-tasks.ts";
 import { createLeaderDuties } from "../leader/leader-duties.ts";
 import { LEADER_DEFAULTS } from "../leader/settings.ts";
 import { err, ok, type Result } from "../lib/result.ts";
-import { type NlError, nlError } from "../model/error-code.ts";
+import type { NlError } from "../model/error-code.ts";
 import { supportedLevel } from "../model/feature-level.ts";
 import { NOBODY, type NodeId, type PeerId } from "../model/ids.ts";
 import type { NodeConfig } from "../model/node/node-config.ts";
@@ -50,14 +50,10 @@ import { executorSettings, machineLoad } from "./executor-config.ts";
 import { Listeners } from "./listeners.ts";
 import { localUsageReader } from "./local-usage.ts";
 import { memoryBytes, memoryLabels } from "./machine-memory.ts";
-import {
-  addressOfEndpoint,
-  type Endpoint,
-  listeningEndpoint,
-  ownerEndpoints,
-} from "./node-addresses.ts";
+import { listeningEndpoint, ownerEndpoints } from "./node-addresses.ts";
 import { type NodeAudit, startAudit } from "./node-audit.ts";
 import { createNodeData, type NodeData } from "./node-data.ts";
+import { listenError, type NodeFailure } from "./node-failure.ts";
 import { holdCertificates, type Links, linksOf, serverFor } from "./node-links.ts";
 import { createNotifier } from "./node-notifier.ts";
 import { startMetrics, startTraces } from "./node-telemetry.ts";
@@ -97,7 +93,7 @@ export type RunningNode = {
   /** Transfers leadership, lets calls finish and closes the log. Tasks keep running. */
   stop(): Promise<void>;
   /** Resolves when the node cannot continue, because its disk failed or a bug stopped apply. */
-  readonly failed: Promise<{ readonly reason: string; readonly error: StorageError | null }>;
+  readonly failed: Promise<NodeFailure>;
 };
 
 /** Limit on the records read in one slice of a snapshot, in addition to the time limit. */
@@ -113,8 +109,10 @@ export async function startNode(given: NodeParts): Promise<Result<RunningNode, N
   const parts = { ...given, tls };
   const { identity, logger } = parts;
   const { replica, ...peers } = consensus(parts, platform);
-  const failed = Promise.withResolvers<Awaited<RunningNode["failed"]>>();
-  replica.listen({ onStopped: (reason, error) => failed.resolve({ reason, error }) });
+  const failed = Promise.withResolvers<NodeFailure>();
+  replica.listen({
+    onStopped: (reason, error, isRejected) => failed.resolve({ reason, error, isRejected }),
+  });
 
   const audit = startAudit({ directory: parts.directory, replica, ...platform, logger });
   const started = await new Promise<Result<void, StorageError>>((done) => replica.start(done));
@@ -481,19 +479,4 @@ function startExecutor(executing: Executing): Executor {
   });
   executor.start();
   return executor;
-}
-
-export function listenError(endpoint: Endpoint, kind: "port-in-use" | "not-listening"): NlError {
-  const address = addressOfEndpoint(endpoint);
-  if (kind === "port-in-use") {
-    const sentence = `cannot listen on ${address}: it is in use by another process`;
-    return nlError("refused", sentence, "stop that process, then start the node again");
-  }
-  return nlError(
-    "refused",
-    `cannot listen on ${address}: the address is not on this machine, or this user cannot bind ` +
-      "the port",
-    "choose another address with --listen HOST:PORT; if other nodes do reach it at this one " +
-      "(NAT), add --bind 0.0.0.0",
-  );
 }

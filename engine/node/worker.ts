@@ -31,8 +31,9 @@ import { localUsageReader } from "./local-usage.ts";
 import { memoryBytes, memoryLabels } from "./machine-memory.ts";
 import { listeningEndpoint, splitAddress } from "./node-addresses.ts";
 import { createNodeData, type NodeData } from "./node-data.ts";
+import { listenError } from "./node-failure.ts";
 import { channelOf, holdCertificates } from "./node-links.ts";
-import { listenError, type NodeParts, type RunningNode } from "./server.ts";
+import type { NodeParts, RunningNode } from "./server.ts";
 
 /** Wires a worker node together: a task host and a link to any reachable server. */
 
@@ -95,7 +96,7 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
       tunnels.setServers(servers.list);
     },
     onRejected: ({ message, hint }) =>
-      failed.resolve({ reason: `${message} (${hint})`, error: null }),
+      failed.resolve({ reason: `${message} (${hint})`, error: null, isRejected: true }),
   });
   const stopping = new AbortController();
   const api = workerApi(parts, {

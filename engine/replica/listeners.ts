@@ -38,7 +38,7 @@ export class Listeners {
     for (const listener of this.#all) listener.onLeading?.(term);
   }
 
-  stopped(reason: string, error: StorageError | null): void {
-    for (const listener of this.#all) listener.onStopped?.(reason, error);
+  stopped(reason: string, error: StorageError | null, isRemoved = false): void {
+    for (const listener of this.#all) listener.onStopped?.(reason, error, isRemoved);
   }
 }

@@ -210,7 +210,7 @@ export class Loop {
     if (ticks.isDue) this.#tick();
     const expelled = this.#expulsion.acceptedClaim(() => this.raft.status().leader, ticks);
     if (expelled !== null) {
-      this.#haltPermanently(whyRemoved(expelled, this.machine.state), null);
+      this.#haltPermanently(whyRemoved(expelled, this.machine.state), null, true);
       return;
     }
     this.#electionTrigger.onTurn();
@@ -426,12 +426,12 @@ export class Loop {
     this.#haltPermanently(reason, error);
   }
 
-  #haltPermanently(reason: string, error: StorageError | null): void {
+  #haltPermanently(reason: string, error: StorageError | null, isRemoved = false): void {
     this.role = { ...this.role, role: "halted", leader: NOBODY };
     this.stopped = reason;
     this.halt();
     this.#listeners.role(this.role);
-    this.#listeners.stopped(reason, error);
+    this.#listeners.stopped(reason, error, isRemoved);
   }
 
   #onRole(role: RoleChange): void {

@@ -142,7 +142,7 @@ export type ReplicaListener = {
   readonly onConf?: (conf: ConfState) => void;
   /** The leader's own no-op has been applied, so leader duties may start or restart. */
   readonly onLeading?: (term: Term) => void;
-  readonly onStopped?: (reason: string, error: StorageError | null) => void;
+  readonly onStopped?: (reason: string, error: StorageError | null, isRemoved: boolean) => void;
 };
 
 /**

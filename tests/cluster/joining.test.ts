@@ -76,6 +76,23 @@ describe("a directory that a node cannot join with", () => {
   });
 });
 
+describe("a rejected join costs neither the token nor a row in the node list", () => {
+  test.each([
+    ["worker", [], "this token is for a worker node"],
+    ["server", ["--roles", "worker"], "this token is for a server"],
+    ["server", ["--bind", "203.0.113.9"], "the address is not on this machine"],
+  ] as const)("a %s token with %j", async (role, flags, cause) => {
+    const token = await tokenFor({ role });
+    const words = ["agent", "--dir", lab.path("rejected"), ...joinFlags(token, 4), ...flags];
+
+    const outcomes = [await cluster.nl(words), await cluster.nl(words)];
+
+    const rejected = { code: 1, stderr: expect.stringContaining(cause) };
+    expect(outcomes).toMatchObject([rejected, rejected]);
+    expect(Object.keys(await rolesOf())).toEqual(["n1"]);
+  });
+});
+
 describe("two more servers", () => {
   test("one joins and votes; its token cannot be used again", async () => {
     const token = await tokenFor({ uses: 1 });
@@ -98,6 +115,7 @@ describe("two more servers", () => {
       code: 1,
       stderr: expect.stringContaining("it is in use by another process"),
     });
+    expect(Object.keys(await rolesOf())).toEqual(["n1", "n2"]);
 
     start(lab.path("n3"), [...joinFlags(token, 2), "--learner"]);
 
@@ -160,7 +178,11 @@ const joinFlags = (token: string, at: number): readonly string[] => [
   ...["--join", token, "--addr", addressAt(HTTP_OFFSET), "--listen", addressAt(at)],
 ];
 
-async function tokenFor(options: { uses?: number; lifetimeMillis?: number }): Promise<string> {
+async function tokenFor(options: {
+  uses?: number;
+  lifetimeMillis?: number;
+  role?: "server" | "worker";
+}): Promise<string> {
   const made = await client.createJoinToken({ lifetimeMillis: 0, uses: 1, ...options });
   if (!made.ok) throw new Error(made.error.message);
   return made.value.token;

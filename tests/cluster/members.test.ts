@@ -68,7 +68,7 @@ describe("three servers, then five, then three", () => {
 
     const again = startJoining(lab, `${cluster.root}/${stopped}`);
 
-    expect(await awaitExitCode(again)).not.toBe(0);
+    expect(await awaitExitCode(again)).toBe(78);
     expect(again.output()).toMatch(/removed from (the|this) cluster/);
     expect(await term()).toBe(before);
   });

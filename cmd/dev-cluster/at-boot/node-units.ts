@@ -2,13 +2,7 @@ import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:
 import { basename, join } from "node:path";
 import type { Result } from "../../../engine/lib/result.ts";
 import { tryReadFile } from "../../../engine/storage/small-files/try-read-file.ts";
-import {
-  literal,
-  type Manager,
-  quoted,
-  serviceUnit,
-  unitDirectory,
-} from "../../agent/service-unit.ts";
+import { type Manager, serviceUnit, unitDirectory } from "../../agent/service-unit.ts";
 import { selfCommand } from "../../cli/process/self-command.ts";
 import type { World } from "../../cli/world.ts";
 import { nodeDirectory, nodeLog } from "../../data-root/cluster-file.ts";
@@ -91,21 +85,15 @@ export class NodeUnits {
 
   #text(id: string): string {
     const { root, manager } = this;
-    const command = selfCommand("node", "run", id, "--data", root);
-    const isSystem = manager === "system";
-    // Only a unit that names its user gets HOME.
-    return `${serviceUnit({ manager, command, user: isSystem ? "root" : null, log: nodeLog(root, id) })}
-# Written by nl up --at-boot, and removed by nl up --no-at-boot.
-[Unit]
-Description=nl, node ${id} of the cluster in ${literal(root)}/
-ConditionPathExists=${literal(bootFilePath(root))}
-ConditionPathExists=${literal(nodeDirectory(root, id))}
-${isSystem ? `RequiresMountsFor=${quoted(root)}\n` : ""}# A node that was removed from the cluster can never start.
-StartLimitIntervalSec=1h
-StartLimitBurst=60
-
-[Service]
-RestartSec=5
-`;
+    const unit = serviceUnit({
+      manager,
+      command: selfCommand("node", "run", id, "--data", root),
+      // Only a unit that names its user gets HOME.
+      user: manager === "system" ? "root" : null,
+      log: nodeLog(root, id),
+      description: `nl, node ${id} of the cluster in ${root}/`,
+      requiredPaths: [bootFilePath(root), nodeDirectory(root, id)],
+    });
+    return `# Written by nl up --at-boot, and removed by nl up --no-at-boot.\n${unit}`;
   }
 }

@@ -10,6 +10,7 @@ import {
   isSameHash,
   mintJoinToken,
 } from "../../security/tokens/join-token.ts";
+import { rejectTokenRole } from "../../security/tokens/token-role.ts";
 import type { NodeRecord, NodeRole } from "../../state/cluster-state.ts";
 import type { JoiningNode } from "../../state/command.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
@@ -107,6 +108,8 @@ export const join: Handler<"join"> = async (context, caller, request) => {
   if (token === undefined || !isSameHash(token.secretHash, secretHash)) {
     return err(rejectionError({ kind: "bad-token", why: "unknown" }));
   }
+  const otherRole = rejectTokenRole(token.role, request.role ?? token.role);
+  if (otherRole !== null) return err(otherRole);
   if (request.requiresTemporary && !token.isTemporary) return err(NOT_TEMPORARY);
   const redeemed = await proposeOne(context, caller, {
     body: { kind: "redeem-join-token", tokenId, secretHash, node: node.value },

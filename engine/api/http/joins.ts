@@ -7,7 +7,7 @@ import type { NodeId } from "../../model/ids.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { Logger } from "../../platform/logger.ts";
 import { certificatesIn, type TlsIdentity } from "../../security/certificates/certificate-files.ts";
-import { certifyNode } from "../../security/certificates/certificates.ts";
+import { certifyNode, readRequest } from "../../security/certificates/certificates.ts";
 import type { LoadAuthorities } from "../../security/certificates/held-certificates.ts";
 import { hashJoinSecret } from "../../security/tokens/join-token.ts";
 import type { Api } from "../pipeline/api.ts";
@@ -100,6 +100,8 @@ export class Joins {
       return failWith("refused", sentence, "join through another server");
     }
     const { secret, requestPem, ...node } = fields;
+    // Checked first, because an admission uses up the token.
+    if (!(await readRequest(requestPem)).ok) return err(MALFORMED);
     const call = JoinRequest.encode({ ...node, secretHash: hashJoinSecret(secret) }).finish();
     const caller = {
       principal: { kind: "node", nodeId } as const,
@@ -179,6 +181,7 @@ function readJoinFields(body: unknown): JoinFields | null {
     TEXTS.every((name) => typeof fields[name] === "string") &&
     typeof fields["learner"] === "boolean" &&
     typeof (fields["requiresTemporary"] ?? false) === "boolean" &&
+    typeof (fields["role"] ?? "") === "string" &&
     Number.isSafeInteger(fields["featureLevel"]);
   return isWhole ? (fields as JoinFields) : null;
 }

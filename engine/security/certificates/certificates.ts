@@ -129,7 +129,7 @@ type NodeNames = {
 };
 
 /** A hostile request costs one failed parse. The receiver limits its size. */
-async function readRequest(requestPem: string): Promise<Result<CryptoKey, RequestError>> {
+export async function readRequest(requestPem: string): Promise<Result<CryptoKey, RequestError>> {
   const x509 = await loadX509();
   try {
     const request = new x509.Pkcs10CertificateRequest(requestPem);

@@ -114,7 +114,11 @@ export interface JoinRequest {
   featureLevel: number;
   version: string;
   /** Reject the request unless the token is for temporary workers. */
-  requiresTemporary?: boolean | undefined;
+  requiresTemporary?:
+    | boolean
+    | undefined;
+  /** Reject the request unless the token is for this role: server or worker. */
+  role?: string | undefined;
 }
 
 export interface JoinResponse {
@@ -1178,6 +1182,7 @@ function createBaseJoinRequest(): JoinRequest {
     featureLevel: 0,
     version: "",
     requiresTemporary: undefined,
+    role: undefined,
   };
 }
 
@@ -1212,6 +1217,9 @@ export const JoinRequest: MessageFns<JoinRequest> = {
     }
     if (message.requiresTemporary !== undefined) {
       writer.uint32(80).bool(message.requiresTemporary);
+    }
+    if (message.role !== undefined) {
+      writer.uint32(90).string(message.role);
     }
     return writer;
   },
@@ -1309,6 +1317,14 @@ export const JoinRequest: MessageFns<JoinRequest> = {
             message.requiresTemporary = reader.bool();
             continue;
           }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.role = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1336,6 +1352,7 @@ export const JoinRequest: MessageFns<JoinRequest> = {
     message.featureLevel = object.featureLevel ?? 0;
     message.version = object.version ?? "";
     message.requiresTemporary = object.requiresTemporary ?? undefined;
+    message.role = object.role ?? undefined;
     return message;
   },
 };
