@@ -240,6 +240,13 @@ export type JobWithAttempts = {
   readonly rerunOf?: string;
   /** The latest run of this job, if that is another job */
   readonly newerRun?: string;
+  /** For one job whose step is out of date */
+  readonly outOfDate?: {
+    /** The dependencies that have run again, or are out of date themselves */
+    readonly becauseOf: ReadonlyArray<string>;
+    /** It ran before they had completed, and must run again */
+    readonly wasForced: boolean;
+  };
   /** In an overview, and in events with latestRuns */
   readonly origin?: {
     /** The flow that the job's run began with, if any */
@@ -323,6 +330,12 @@ export type GetFlowResponse = {
     readonly after: ReadonlyArray<string>;
     readonly finally: boolean;
     readonly allowFailure: boolean;
+    readonly outOfDate?: {
+      /** The dependencies that have run again, or are out of date themselves */
+      readonly becauseOf: ReadonlyArray<string>;
+      /** It ran before they had completed, and must run again */
+      readonly wasForced: boolean;
+    };
     readonly job: Job | null;
   }>;
   readonly index: number;
@@ -859,6 +872,8 @@ export type Flow = {
   readonly newerRun?: string;
   /** It tries one step (nl flow run --only) */
   readonly isStepTrial?: boolean;
+  /** The number of steps that are out of date */
+  readonly outOfDateSteps?: number;
   readonly by: string;
   readonly submittedAt: string;
   /** The time that a scheduled run stands for */
@@ -902,6 +917,13 @@ export type Job = {
   readonly rerunOf?: string;
   /** The latest run of this job, if that is another job */
   readonly newerRun?: string;
+  /** For one job whose step is out of date */
+  readonly outOfDate?: {
+    /** The dependencies that have run again, or are out of date themselves */
+    readonly becauseOf: ReadonlyArray<string>;
+    /** It ran before they had completed, and must run again */
+    readonly wasForced: boolean;
+  };
   /** In an overview, and in events with latestRuns */
   readonly origin?: {
     /** The flow that the job's run began with, if any */

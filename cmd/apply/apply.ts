@@ -1,149 +1,115 @@
-import type { Client } from "../../engine/client/client.ts";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
-import { nlFailure } from "../cli/nl-failure.ts";
+import { promptYesNo } from "../cli/input/prompt-yes-no.ts";
+import { Interrupted } from "../cli/interrupted.ts";
+import { EXIT_DIFFERENT, EXIT_FAILED } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
+import type { CommandContext } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 import { warnUnlessAtBoot } from "../dev-cluster/at-boot/boot-state.ts";
-import { isForPeople, outputFormat, type Printing, printRows } from "../print/print.ts";
-import type { ApplyOptions, Change } from "./desired-resource.ts";
-import { type NamedResource, readDesiredResources } from "./read-file.ts";
-import { SECTIONS } from "./sections.ts";
+import { isForPeople, outputFormat } from "../print/print.ts";
+import { readDesiredFiles } from "./desired-set.ts";
+import { plan, type Step } from "./plan.ts";
+import { printSteps } from "./print-steps.ts";
 
-/** The planned change to one resource, and how to apply it. */
-type Step = Change & {
-  readonly kind: string;
-  readonly name: string;
-  readonly take: (client: Client) => Promise<void>;
-};
+const FOR_ENVIRONMENTS = "put the values in a template for each environment: nl help git";
+const FOR_SUBDIRECTORIES = "name each directory with -f";
 
 export const apply = command({
   name: "apply",
-  summary: "Create or update schedules, templates and named resources from a file",
+  summary: "Create or update schedules, templates and named resources from files",
   operation: {
     "(schedules)": "Schedules.PutSchedule",
     "(templates)": "Templates.PutTemplate",
     "--take-over": "Schedules.RemoveSchedule",
   },
-  examples: ["nl apply -f jobs.yaml", "nl apply -f jobs.yaml --dry-run"],
-  foreign: { "--here": "in the file, write here: ." },
+  examples: [
+    "nl apply -f jobs.yaml",
+    "nl apply -f schedules --prune --dry-run",
+    "nl apply -f schedules --prune --project reports",
+  ],
+  foreign: {
+    "--here": "in the file, write here: .",
+    "-p": FOR_ENVIRONMENTS,
+    "--param": FOR_ENVIRONMENTS,
+    "-R": FOR_SUBDIRECTORIES,
+    "--recursive": FOR_SUBDIRECTORIES,
+  },
   args: {
     file: valueFlag(
-      "FILE|-",
-      "YAML or JSON file to apply, or - for standard input (nl help schedules)",
+      "PATH|-",
+      "YAML or JSON file, directory of files, or - for standard input (nl help git)",
       "f",
     ),
-    "dry-run": switchFlag("Show the changes without applying them"),
-    "take-over": switchFlag("Replace schedules of other users and become their owner (operators)"),
-    prune: switchFlag("Remove your resources that are not in the file"),
+    project: valueFlag("NAME", "Name of this set of files, to which --prune is limited"),
+    "dry-run": switchFlag("Show the changes with their values, without applying them"),
+    "exit-code": switchFlag(`With --dry-run, exit with ${EXIT_DIFFERENT} if anything would change`),
+    "take-over": switchFlag(
+      "Replace the schedules of other users (operators) and of other projects",
+    ),
+    prune: switchFlag("Remove your resources of the same project that are not in the files"),
   },
-  positionals: { name: "FILE", min: 0, max: 1 },
+  repeat: ["file"],
+  positionals: { name: "PATH", min: 0, max: 10_000 },
   run: async (invocation, world) => {
-    const [word = null] = invocation.positionals;
-    const file = invocation.text("file") ?? word;
-    if (word !== null && word !== file)
-      throw new UsageError("more than one file specified", "apply one file at a time");
-    if (file === null) throw new UsageError("no file specified", "nl apply -f jobs.yaml");
+    const context = { invocation, world };
+    if (!invocation.isGiven("file") && invocation.positionals.length === 0) {
+      throw new UsageError("no file specified", "nl apply -f jobs.yaml");
+    }
+    if (invocation.isSet("exit-code") && !invocation.isSet("dry-run")) {
+      throw new UsageError("--exit-code requires --dry-run", "add --dry-run");
+    }
     const format = outputFormat(invocation);
-    const { resources, uploads } = await readDesiredResources(file, { invocation, world });
-    return withClient({ invocation, world }, async (client) => {
-      const steps = [
-        ...(await planned(client, resources, { takeOver: invocation.isSet("take-over") })),
-        ...(invocation.isSet("prune") ? await pruned(client, resources) : []),
-      ];
-      const print = (rows: readonly Step[]) => printRows(rows, PRINTING, { invocation, world });
-      if (invocation.isSet("dry-run")) {
-        print(steps);
-        return 0;
-      }
+    const files = await readDesiredFiles(context);
+    return withClient(context, async (client) => {
+      const options = { takeOver: invocation.isSet("take-over"), prune: invocation.isSet("prune") };
+      const steps = await plan(client, files, options);
+      if (invocation.isSet("dry-run")) return preview(steps, context);
+      if (!files.isSingleFile && !(await confirmRemovals(steps, context))) return EXIT_FAILED;
       // Send uploads even if nothing changes: the nodes that stored them may be gone.
-      await uploads.send(client);
-      await takeAll(client, steps, print);
-      const changes = steps.filter(({ change }) => change !== "same");
-      const done = changes.length === 0 ? "nothing to change" : `${changes.length} changed`;
-      if (isForPeople(format)) world.err(`${done}\n`);
+      await files.uploads.send(client);
+      await takeAll(steps, context);
+      const count = steps.filter(isChange).length;
+      if (isForPeople(format))
+        world.err(count === 0 ? "nothing to change\n" : `${count} changed\n`);
       const isNewSchedule = ({ kind, change }: Step) => kind === "schedule" && change === "created";
-      if (steps.some(isNewSchedule)) warnUnlessAtBoot({ invocation, world });
+      if (steps.some(isNewSchedule)) warnUnlessAtBoot(context);
       return 0;
     });
   },
 });
 
+const isChange = ({ change }: Step): boolean => change !== "same";
+
+function preview(steps: readonly Step[], context: CommandContext): number {
+  printSteps(steps, context);
+  return context.invocation.isSet("exit-code") && steps.some(isChange) ? EXIT_DIFFERENT : 0;
+}
+
+/** Without a terminal, the caller is a script, and `--prune` is its confirmation. */
+async function confirmRemovals(steps: readonly Step[], context: CommandContext): Promise<boolean> {
+  const { invocation, world } = context;
+  const removals = steps.filter(({ change }) => change === "removed");
+  if (removals.length === 0 || invocation.isSet("yes") || !world.inIsTerminal) return true;
+  for (const { kind, name, note } of removals)
+    world.err(`${cleanLine(`${kind} ${name} ${note}`)}\n`);
+  if (await promptYesNo(`remove ${removals.length === 1 ? "it" : "them"}?`, world)) return true;
+  world.err("nothing was changed\n");
+  return false;
+}
+
 /** Prints only what has happened: the cluster may still reject a step that it accepted in the plan. */
-async function takeAll(
-  client: Client,
-  steps: readonly Step[],
-  print: (rows: readonly Step[]) => void,
-): Promise<void> {
+async function takeAll(steps: readonly Step[], context: CommandContext): Promise<void> {
   const taken: Step[] = [];
   try {
     for (const step of steps) {
-      if (step.change !== "same") await step.take(client);
+      if (context.world.interrupted.aborted) throw new Interrupted("apply again to continue");
+      if (isChange(step)) await step.take();
       taken.push(step);
     }
   } catch (failure) {
-    if (taken.length > 0) print(taken);
+    if (taken.length > 0) printSteps(taken, context);
     throw failure;
   }
-  print(taken);
+  printSteps(taken, context);
 }
-
-/** The cluster validates every step before the first change is made. */
-async function planned(
-  client: Client,
-  resources: readonly NamedResource[],
-  options: ApplyOptions,
-): Promise<readonly Step[]> {
-  const steps: Step[] = [];
-  for (const { section, name, resource } of resources) {
-    const earlier = steps.filter(({ kind }) => kind === section.noun).map((step) => step.name);
-    const together = resources.filter((one) => one.section === section).map((one) => one.name);
-    steps.push({
-      ...(await resource.plan(client, { ...options, together, planned: earlier })),
-      kind: section.noun,
-      name,
-      take: () => resource.apply(client, { ...options, together }),
-    });
-  }
-  return steps;
-}
-
-async function pruned(
-  client: Client,
-  resources: readonly NamedResource[],
-): Promise<readonly Step[]> {
-  const steps: Step[] = [];
-  for (const section of SECTIONS.values()) {
-    const wanted = resources.filter((one) => one.section === section);
-    for (const name of await section.ownNames(client)) {
-      if (wanted.some((one) => one.name === name)) continue;
-      const dependent = wanted.find(({ resource }) => resource.needs?.includes(name));
-      if (dependent !== undefined) {
-        const message = `--prune would remove ${section.noun} ${name}, which ${dependent.name} needs`;
-        throw nlFailure("wrong_state", message, `add ${name} to the file, or remove it from needs`);
-      }
-      const take = (): Promise<void> => section.remove(client, name);
-      steps.push({ change: "removed", fields: [], note: "", kind: section.noun, name, take });
-    }
-  }
-  return steps;
-}
-
-const PRINTING: Printing<Step> = {
-  columns: [
-    { title: "CHANGE", value: ({ change }) => (change === "same" ? "-" : change) },
-    { title: "KIND", value: ({ kind }) => kind },
-    { title: "NAME", value: ({ name }) => name },
-    {
-      title: "WHAT",
-      value: ({ fields, note }) => [fields.join(" "), note].filter(Boolean).join("; "),
-    },
-  ],
-  data: ({ kind, name, change, fields, previousOwner }) => ({
-    kind,
-    name,
-    change,
-    fields,
-    ...(previousOwner && { previousOwner }),
-  }),
-  name: ({ name }) => name,
-};

@@ -5,6 +5,8 @@ import type {
   TemplateTypeError,
 } from "../../engine/documents/templates/typed-jobs.ts";
 import type { Result } from "../../engine/lib/result.ts";
+import type { Values } from "../../engine/model/job-fields/field.ts";
+import type { When } from "../../engine/model/schedule.ts";
 
 export type Change = {
   readonly change: "created" | "changed" | "same" | "removed";
@@ -16,33 +18,71 @@ export type Change = {
   readonly previousOwner?: string;
 };
 
+/** How a schedule relates to others. */
+export type Relations = {
+  /** The resources of the same section that must exist first. */
+  readonly needs?: readonly string[] | undefined;
+  readonly when?: When;
+};
+
+/** A resource in the cluster. */
+export type StoredResource = Relations & {
+  readonly name: string;
+  readonly principal: string;
+  readonly project?: string | undefined;
+  readonly isPaused?: boolean;
+};
+
 export type ApplyOptions = {
   readonly takeOver: boolean;
+  readonly project?: string | undefined;
   /** For a plan: the resources of the same section that are applied first. */
   readonly planned?: readonly string[];
-  /** All resources of the same section that are applied together. */
+  /** Resources of the same section that are applied together, with each of their intervals. */
   readonly together?: readonly string[];
+  readonly stored?: StoredResource | undefined;
 };
 
 /** One desired resource from a file. */
-export type DesiredResource = {
-  /** The resources of the same section that must exist first. */
-  readonly needs?: readonly string[] | undefined;
-  /** Computes the change without applying it. */
-  readonly plan: (client: Client, options: ApplyOptions) => Promise<Change>;
+export type DesiredResource = Relations & {
+  /** Computes the change without applying it. `after` has the new fields, if they are known. */
+  readonly plan: (
+    client: Client,
+    options: ApplyOptions,
+  ) => Promise<Change & { readonly after?: Values | undefined }>;
   readonly apply: (client: Client, options: ApplyOptions) => Promise<void>;
 };
+
+/** A stored resource in the fields of a file, and what its removal would lose. */
+export type Description = { readonly fields: Values; readonly loses: readonly string[] };
 
 /** One section of a file: resources of one kind, by name. */
 export type Section = {
   /** The singular name of this kind of resource. */
   readonly noun: string;
+  /** How many the cluster holds, and how many of them a user other than an administrator. */
+  readonly limits?: { readonly cluster?: number; readonly user: number };
   readonly read: (
     name: string,
     value: unknown,
     reading: { readonly written: Written; readonly find: FindTemplate },
   ) => Promise<Result<DesiredResource, TemplateTypeError>>;
-  /** Names of the caller's own resources in the cluster: the candidates for `--prune`, in order. */
-  readonly ownNames: (client: Client) => Promise<readonly string[]>;
+  readonly list: (client: Client) => Promise<readonly StoredResource[]>;
+  readonly describe: (client: Client, name: string) => Promise<Description>;
   readonly remove: (client: Client, name: string) => Promise<void>;
 };
+
+/** A desired resource and its source. */
+export type NamedResource = {
+  readonly section: Section;
+  readonly name: string;
+  readonly resource: DesiredResource;
+  /** Its file and line. Computed on demand, because that reads the file's text. */
+  readonly location: () => string;
+  /** The templates that it takes from the cluster. */
+  readonly storedTemplates: ReadonlySet<string>;
+};
+
+/** For example: etl.yaml, line 2: schedule sales */
+export const subjectOf = ({ location, section, name }: NamedResource): string =>
+  `${location()}: ${section.noun} ${name}`;

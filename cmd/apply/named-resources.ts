@@ -26,14 +26,15 @@ export const namedResources: Section = {
     const error = specError("", wrongName ?? SHAPE, "db: 10, or licence: {nodes: {n1: 4}}");
     return err({ kind: "written", path: [], cause: error });
   },
-  ownNames: async (client) => {
+  list: async (client) => {
     const listed = await client.listResources();
     // A server of an earlier version rejects the call, and has no named resources.
-    if (!listed.ok && listed.error.code === "refused") return [];
-    const { user } = orFail(await client.whoAmI());
-    const own = orFail(listed).resources.filter(({ principal }) => principal === `user/${user}`);
-    return own.map(({ name }) => name);
+    return !listed.ok && listed.error.code === "refused" ? [] : orFail(listed).resources;
   },
+  describe: async (client, name) => ({
+    fields: fieldsOf(await storedAmounts(client, name)),
+    loses: ["its amounts (jobs that reserve it will wait)"],
+  }),
   remove: async (client, name) => {
     orFail(await client.setResource({ name, changes: [], replace: true, dryRun: false }));
   },
@@ -44,23 +45,33 @@ function amountsOf(written: ResourceDocument): Amounts {
   return new Map(Object.entries({ ...(cluster === undefined ? {} : { "": cluster }), ...nodes }));
 }
 
+async function storedAmounts(client: Client, name: string): Promise<Amounts> {
+  const { resources } = orFail(await client.listResources());
+  const stored = resources.find((one) => one.name === name)?.amounts ?? [];
+  return new Map(stored.map(({ node, amount }) => [node, amount]));
+}
+
+const fieldsOf = (amounts: Amounts): Readonly<Record<string, number>> =>
+  Object.fromEntries(
+    [...amounts].map(([node, amount]) => [node === "" ? "cluster" : `nodes.${node}`, amount]),
+  );
+
 function desiredFor(name: string, amounts: Amounts): DesiredResource {
   const changes = [...amounts].map(([node, amount]) => ({ node, amount }));
-  const set = async (client: Client, dryRun: boolean): Promise<void> => {
-    orFail(await client.setResource({ name, changes, replace: true, dryRun }));
-  };
+  const request = { name, changes, replace: true };
   return {
-    plan: async (client) => {
-      await set(client, true);
-      const { resources } = orFail(await client.listResources());
-      const stored = resources.find((one) => one.name === name)?.amounts;
-      if (stored === undefined) return { change: "created", fields: [], note: "" };
-      const before: Amounts = new Map(stored.map(({ node, amount }) => [node, amount]));
-      const fields = [...new Set([...before.keys(), ...amounts.keys()])]
-        .filter((node) => before.get(node) !== amounts.get(node))
-        .map((node) => (node === "" ? "cluster" : `nodes.${node}`));
-      return { change: fields.length === 0 ? "same" : "changed", fields, note: "" };
+    plan: async (client, { stored }) => {
+      orFail(await client.setResource({ ...request, dryRun: true }));
+      const after = fieldsOf(amounts);
+      if (stored === undefined) return { change: "created", fields: [], note: "", after };
+      const before = fieldsOf(await storedAmounts(client, name));
+      const fields = Object.keys({ ...before, ...after }).filter(
+        (one) => before[one] !== after[one],
+      );
+      return { change: fields.length === 0 ? "same" : "changed", fields, note: "", after };
     },
-    apply: (client) => set(client, false),
+    apply: async (client, { project }) => {
+      orFail(await client.setResource({ ...request, dryRun: false, project }));
+    },
   };
 }

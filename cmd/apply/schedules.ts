@@ -1,7 +1,14 @@
-import type { Client } from "../../engine/client/client.ts";
+import type { Client, Schedule } from "../../engine/client/client.ts";
+import { assert } from "../../engine/lib/assert.ts";
 import { ok } from "../../engine/lib/result.ts";
-import type { ScheduleDefinition } from "../../engine/model/schedule.ts";
-import { orderByNeeds } from "../../engine/model/triggers/order-by-needs.ts";
+import type { Values } from "../../engine/model/job-fields/field.ts";
+import { SCHEDULES_MAX, type ScheduleDefinition } from "../../engine/model/schedule.ts";
+import { USER_LIMITS } from "../../engine/model/users/user-limits.ts";
+import { whenFromWire } from "../../engine/model/wire/schedule-message.ts";
+import { withoutEmpty } from "../../engine/records/definition.ts";
+import { scheduleDefinition } from "../../engine/records/schedule-definition.ts";
+import { scheduleRecord } from "../../engine/records/schedule-record.ts";
+import { counted } from "../../engine/ui/view/format.ts";
 import { withTriggers } from "../../engine/ui/view/schedule-text.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { rejectDependencies } from "../flows/reject-dependencies.ts";
@@ -10,24 +17,24 @@ import type { Change, DesiredResource, Section } from "./desired-resource.ts";
 
 export const schedules: Section = {
   noun: "schedule",
+  limits: { cluster: SCHEDULES_MAX, user: USER_LIMITS.schedules },
   read: async (name, value, reading) => {
     const { readSchedule } = await import("../../engine/documents/schedules/read-schedule.ts");
     const read = await readSchedule(name, value, reading);
     if (!read.ok) return read;
     return (await rejectDependencies(read.value)) ?? ok(desiredFor(read.value));
   },
-  ownNames: async (client) => {
-    const [me, { schedules: known }] = [
-      orFail(await client.whoAmI()),
-      orFail(await client.listSchedules()),
-    ];
-    const own = known.filter(({ principal }) => principal === `user/${me.user}`);
-    const names = own.map(({ definition }) => definition?.name ?? "");
-    // A schedule can be removed only after those that need it.
-    const dependents = (name: string): readonly string[] =>
-      names.filter((_, i) => own[i]?.definition?.triggers?.needs.includes(name));
-    const order = orderByNeeds(names, dependents);
-    return order.ok ? order.value : names;
+  list: async (client) =>
+    orFail(await client.listSchedules()).schedules.flatMap(({ definition, principal }) => {
+      if (definition === undefined) return [];
+      const { name, project, triggers, paused = false } = definition;
+      const when = whenFromWire(definition);
+      return { name, principal, project, needs: triggers?.needs, when, isPaused: paused };
+    }),
+  describe: async (client, name) => {
+    const { schedule } = orFail(await client.getSchedule(name));
+    assert(schedule !== undefined, "a schedule that was found is in the response");
+    return { fields: fieldsOf(schedule), loses: lossesOf(schedule) };
   },
   remove: async (client, name) => {
     orFail(await client.removeSchedule(name));
@@ -46,20 +53,50 @@ export async function willBePaused(
 
 const desiredFor = (schedule: ScheduleDefinition): DesiredResource => ({
   needs: schedule.needs,
+  when: schedule.when,
   plan: async (client, options) => {
-    const planned = orFail(await client.putSchedule(schedule, true, options));
-    const { fields, nextAt, previousOwner } = planned;
-    const change = planned.change as Change["change"];
+    const wanted = { ...schedule, project: options.project };
+    const planned = orFail(await client.putSchedule(wanted, true, options));
+    const { fields, nextAt, previousOwner, preview } = planned;
+    const change = {
+      change: planned.change as Change["change"],
+      fields,
+      after: preview && fieldsOf(preview),
+    };
     const time = nextAt === 0 ? "no future runs" : `next ${zonedTime(nextAt, schedule.timezone)}`;
-    const next = (await willBePaused(client, schedule))
-      ? "paused"
-      : withTriggers(schedule.when.kind === "none" ? "" : time, schedule);
-    if (change === "same" || previousOwner === "") return { change, fields, note: next };
+    const next =
+      (schedule.paused ?? options.stored?.isPaused)
+        ? "paused"
+        : withTriggers(schedule.when.kind === "none" ? "" : time, schedule);
+    if (previousOwner === "") return { ...change, note: next };
     const { user } = orFail(await client.whoAmI());
     const note = `from ${previousOwner.replace(/^user\//, "")} to ${user}; ${next}`;
-    return { change, fields, note: `passes ${note}`, previousOwner };
+    return { ...change, note: `passes ${note}`, previousOwner };
   },
   apply: async (client, options) => {
-    orFail(await client.putSchedule(schedule, false, options));
+    orFail(await client.putSchedule({ ...schedule, project: options.project }, false, options));
   },
 });
+
+/** The jobs as they run, because a template can change them while their source stays the same. */
+function fieldsOf(schedule: Schedule): Values {
+  const { source: _, ...record } = scheduleRecord(schedule);
+  const parameters = schedule.parameters.map(({ required: _required, ...one }) =>
+    withoutEmpty(one),
+  );
+  return withoutEmpty({ ...scheduleDefinition(record), parameters });
+}
+
+function lossesOf({ definition, waiting, history, backfill, alerts }: Schedule): readonly string[] {
+  const runs = history.filter(({ outcome }) => outcome === "waiting").map(({ instant }) => instant);
+  const waitingCount = new Set([...waiting, ...runs]).size;
+  return [
+    "its future runs",
+    definition?.triggers?.webhook && "its webhook",
+    waitingCount > 0 && counted(waitingCount, "waiting run"),
+    backfill?.state === "running" && "the rest of its backfill",
+    alerts.length > 0 && counted(alerts.length, "active alert"),
+    definition?.paused && "its pause",
+    "its history (until it is applied again under this name)",
+  ].filter((loss) => typeof loss === "string");
+}

@@ -6,6 +6,7 @@ import type { TemplateTypeError } from "../../engine/documents/templates/typed-j
 import { withWrittenValues } from "../../engine/documents/templates/written-values.ts";
 import { isMapping } from "../../engine/lib/is-mapping.ts";
 import { err, ok, type Result } from "../../engine/lib/result.ts";
+import { USER_LIMITS } from "../../engine/model/users/user-limits.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { rejectDependencies } from "../flows/reject-dependencies.ts";
 import type { DesiredResource, Section } from "./desired-resource.ts";
@@ -13,6 +14,7 @@ import type { DesiredResource, Section } from "./desired-resource.ts";
 /** Job files with parameters. They are applied before the resources that may use them. */
 export const templates: Section = {
   noun: "template",
+  limits: { user: USER_LIMITS.templates },
   read: async (name, value, { written, find }) => {
     const { checkTemplate } = await import("../../engine/documents/templates/check-template.ts");
     const parsed = await parseTemplateIn(value, written);
@@ -22,13 +24,13 @@ export const templates: Section = {
     const definition = JSON.stringify(withWrittenValues(value, written));
     return (await rejectDependencies(sample.value)) ?? ok(desiredFor(name, definition));
   },
-  ownNames: async (client) => {
-    const [me, { templates: known }] = [
-      orFail(await client.whoAmI()),
-      orFail(await client.listTemplates()),
-    ];
-    return known.filter(({ principal }) => principal === `user/${me.user}`).map(({ name }) => name);
-  },
+  // Version 0 is built in.
+  list: async (client) =>
+    orFail(await client.listTemplates()).templates.filter(({ version }) => version > 0),
+  describe: async (client, name) => ({
+    fields: JSON.parse(orFail(await client.getTemplate(name)).definition),
+    loses: ["all its versions"],
+  }),
   remove: async (client, name) => {
     orFail(await client.removeTemplate(name));
   },
@@ -52,13 +54,14 @@ function desiredFor(name: string, definition: string): DesiredResource {
       const { version, unchanged } = orFail(
         await client.putTemplate({ ...request, onlyCheck: true }),
       );
-      if (unchanged) return { change: "same", fields: [], note: "" };
-      if (version === 1) return { change: "created", fields: [], note: "" };
-      const fields = await changedFields(client, name, JSON.parse(definition));
-      return { change: "changed", fields, note: `version ${version}` };
+      const after = JSON.parse(definition);
+      if (unchanged) return { change: "same", fields: [], note: "", after };
+      if (version === 1) return { change: "created", fields: [], note: "", after };
+      const fields = await changedFields(client, name, after);
+      return { change: "changed", fields, note: `version ${version}`, after };
     },
-    apply: async (client) => {
-      orFail(await client.putTemplate(request));
+    apply: async (client, { project }) => {
+      orFail(await client.putTemplate({ ...request, project }));
     },
   };
 }

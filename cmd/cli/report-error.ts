@@ -11,6 +11,8 @@ export const EXIT_FAILED = 1;
 export const EXIT_USAGE = 2;
 export const EXIT_PARTLY_FAILED = 8;
 export const EXIT_NOT_MET = 9;
+/** `nl apply --dry-run --exit-code` found a change. */
+export const EXIT_DIFFERENT = 10;
 export const EXIT_BUG = 70;
 export const EXIT_DISK = 74;
 /** The cluster rejects this node, so a restart is futile. */

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { nextInstants } from "../../engine/calendar/instants.ts";
 import type { UnixMillis } from "../../engine/model/ids.ts";
-import { readDesiredResources } from "../apply/read-file.ts";
+import { readDesiredFiles } from "../apply/desired-set.ts";
 import { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { readCrontab } from "./crontab/read-crontab.ts";
@@ -60,12 +60,13 @@ const LINES = String.raw`
 
 test("the output is a file for nl apply, with each schedule named after its command", async () => {
   const { code, out, err } = await imported(LINES);
-  const world = { readInput: async () => out } as unknown as World;
+  const world = { readInput: async () => out, err: () => {}, env: {} } as unknown as World;
 
-  const { resources } = await readDesiredResources("-", {
+  const { sections } = await readDesiredFiles({
     invocation: fakeInvocation({}),
     world,
   });
+  const resources = [...sections.values()].flatMap((named) => [...named.values()]);
 
   expect({ code, err }).toEqual({
     code: 0,

@@ -6,7 +6,8 @@ import { orFail } from "../cli/nl-failure.ts";
 import { programName } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { withClient } from "../connection/with-client.ts";
-import { inputName, readDocumentFile } from "../jobs/submit/spec-file.ts";
+import { inputName } from "../jobs/submit/locate-error.ts";
+import { readDocumentFile } from "../jobs/submit/spec-file.ts";
 import { Uploads } from "../uploads/uploads.ts";
 import { checkParameters } from "./check-parameters.ts";
 

@@ -3,7 +3,7 @@ import type { Client } from "../../engine/client/client.ts";
 import { parseSpecDocument } from "../../engine/documents/jobs/spec-document.ts";
 import { ok } from "../../engine/lib/result.ts";
 import type { ScheduleDefinition } from "../../engine/model/schedule.ts";
-import { resourcesIn } from "../apply/read-file.ts";
+import { resourcesIn, templatesIn } from "../apply/read-resources.ts";
 
 const TEMPLATES = `
 templates:
@@ -21,7 +21,11 @@ const schedulesOf = (text: string): Promise<unknown> => typed(`${TEMPLATES}${tex
 async function typed(text: string): Promise<unknown> {
   const document = await parseSpecDocument(text);
   if (!document.ok) throw new Error(document.error.sentence);
-  const resources = await resourcesIn(document.value, "f.yaml", () => Promise.reject(new Error()));
+  const source = { file: "f.yaml", document: document.value };
+  const resources = await resourcesIn(
+    source,
+    templatesIn([source], () => Promise.reject(new Error())),
+  );
   let jobs: unknown;
   const putSchedule = (schedule: ScheduleDefinition) => {
     jobs = schedule.jobs;

@@ -1,9 +1,11 @@
 import { dirname, isAbsolute } from "node:path";
+import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import { eachJob } from "../../engine/documents/flows/each-job.ts";
 import { isMapping } from "../../engine/lib/is-mapping.ts";
 import { type ArraySpec, SPEC_BYTES_MAX } from "../../engine/model/job-spec.ts";
 import { describeSystemError } from "../cli/fs-failure.ts";
 import { NlFailure, nlFailure } from "../cli/nl-failure.ts";
+import { failureAt, inputName, locationOf } from "../jobs/submit/locate-error.ts";
 import { createItemList, type ItemList, readItems } from "./item-list.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -18,11 +20,17 @@ type Options = {
 };
 
 /** Replaces each `items_file`, and each list of `items` that is too large for a spec. */
-export function withItemLists(document: unknown, options: Options): Promise<unknown> {
-  const change = async (job: Fields): Promise<Fields> => {
+export function withItemLists(document: SpecDocument, options: Options): Promise<unknown> {
+  const change = async (job: Fields, path: readonly string[]): Promise<Fields> => {
     const { array } = job;
     if (!isMapping(array)) return job;
-    const list = (await listInFile(array, options.file)) ?? largeList(array);
+    const inFile = await listInFile(array, options.file).catch((failure: unknown) => {
+      throw failureAt(
+        locationOf(document, [...path, "array", "items_file"], inputName(options.file)),
+        failure,
+      );
+    });
+    const list = inFile ?? largeList(array);
     if (list === null) return job;
     const { items_file: _, items: __, ...rest } = array;
     // In the document, `${name}` in a line of the file would be read as a placeholder.
@@ -32,14 +40,13 @@ export function withItemLists(document: unknown, options: Options): Promise<unkn
     const stored = itemsHash === undefined ? { items } : { count, items_hash: itemsHash };
     return { ...job, array: { ...stored, ...rest } };
   };
-  return eachJob(document, change, { parts: options.parts });
+  return eachJob(document.value, change, { parts: options.parts });
 }
 
 async function listInFile(array: Fields, file: string): Promise<ItemList | null> {
   const name = array["items_file"];
   if (name === undefined) return null;
-  const invalid = (problem: string, hint: string) =>
-    nlFailure("invalid_spec", `${file}: array.items_file: ${problem}`, hint);
+  const invalid = (problem: string, hint: string) => nlFailure("invalid_spec", problem, hint);
   if (typeof name !== "string" || name === "") throw invalid("must be a path", "items_file: a.txt");
   const other = ["count", "items", "items_hash"].find((field) => field in array);
   if (other !== undefined) throw invalid(`cannot be used with ${other}`, "remove one of them");

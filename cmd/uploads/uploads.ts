@@ -1,19 +1,30 @@
+import { existsSync } from "node:fs";
 import { dirname, isAbsolute } from "node:path";
 import type { Client } from "../../engine/client/client.ts";
 import type { SpecDocument } from "../../engine/documents/document-error.ts";
-import { eachJob, JOB_PARTS, mapping } from "../../engine/documents/flows/each-job.ts";
+import { eachJob, JOB_PARTS, mapping, STEP_PARTS } from "../../engine/documents/flows/each-job.ts";
+import { withStepDefaults } from "../../engine/documents/flows/step-defaults.ts";
+import { type FieldWarning, valueWarnings } from "../../engine/documents/value-warnings.ts";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { specBlobs } from "../../engine/model/job-fields/spec-blobs.ts";
 import type { ArraySpec, JobSpec } from "../../engine/model/job-spec.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { credentialPaths } from "../connection/connect.ts";
 import { dataRoot } from "../data-root/data-root.ts";
 import { withHere } from "../jobs/submit/here.ts";
+import { failureAt, inputName, locationOf } from "../jobs/submit/locate-error.ts";
 import { ignoredHint, type UploadedDirectory } from "./ignored-hint.ts";
 import type { ItemList } from "./item-list.ts";
 import { withItemLists } from "./items-file.ts";
+import { hereWarnings, programWarnings, withHomePaths } from "./local-paths.ts";
 import type { PackedUpload } from "./pack-upload.ts";
 
 export type UploadContext = CommandContext & { readonly uploads: Uploads };
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** The modification times of packed files. `unread` packs nothing, for a check without a cluster. */
+type Mode = "own-times" | "fixed-times" | "unread";
 
 export type StoredItems = Pick<ArraySpec, "count" | "items" | "itemsHash">;
 
@@ -34,27 +45,33 @@ const FIXED_MILLIS = Date.UTC(1980, 1, 1);
  */
 export class Uploads {
   readonly #context: CommandContext;
-  readonly #times: { readonly modifiedMillis?: number };
+  readonly #mode: Mode;
   readonly #hashes = new Map<string, string>();
   /** By hash: the directories, with what their ignore rules exclude. */
   readonly #directories = new Map<string, UploadedDirectory>();
-  readonly #hints = new Set<string>();
+  readonly #printed = new Set<string>();
   readonly #unsent = new Map<string, PackedUpload>();
 
-  constructor(context: CommandContext, times: "own-times" | "fixed-times" = "own-times") {
+  constructor(context: CommandContext, mode: Mode = "own-times") {
     this.#context = context;
-    this.#times = times === "fixed-times" ? { modifiedMillis: FIXED_MILLIS } : {};
+    this.#mode = mode;
   }
 
   /** The hash of a directory or archive. */
   async pack(path: string): Promise<string> {
     const known = this.#hashes.get(path);
     if (known !== undefined) return known;
+    if (this.#mode === "unread") {
+      const hash = Bun.SHA256.hash(path, "hex");
+      this.#directories.set(hash, { path, ignored: [] });
+      return hash;
+    }
     const { invocation, world } = this.#context;
     const root = dataRoot(invocation.text("data"), world.env);
     const { ca, cert } = credentialPaths(invocation, world, root);
     const { packUpload } = await import("./pack-upload.ts");
-    const options = { ...this.#times, env: world.env, certificates: [ca, cert] };
+    const times = this.#mode === "fixed-times" && { modifiedMillis: FIXED_MILLIS };
+    const options = { ...times, env: world.env, certificates: [ca, cert] };
     const packed = await packUpload(path, options);
     this.#hashes.set(path, packed.hash);
     this.#directories.set(packed.hash, { path, ignored: packed.listing?.ignored ?? [] });
@@ -63,12 +80,10 @@ export class Uploads {
   }
 
   /** Prints a hint, once, if a job needs something that an ignore rule keeps out of its upload. */
-  noteIgnored(job: Readonly<Record<string, unknown>>): void {
+  noteIgnored(job: Fields): void {
     const directory = this.#directories.get(String(job["upload"]));
     const hint = directory === undefined ? null : ignoredHint(directory, job);
-    if (hint === null || this.#hints.has(hint)) return;
-    this.#hints.add(hint);
-    this.#context.world.err(`hint: ${hint}\n`);
+    if (hint !== null) this.#printOnce(`hint: ${hint}`);
   }
 
   add(packed: PackedUpload): void {
@@ -91,7 +106,7 @@ export class Uploads {
 
   /**
    * Resolves the paths that are relative to `file`: `here:`, `items_file:`, and `upload:`, which
-   * becomes a hash.
+   * becomes a hash. Prints the warnings about its values.
    */
   async packDocument(
     document: SpecDocument,
@@ -99,22 +114,56 @@ export class Uploads {
     parts: readonly string[] = JOB_PARTS,
   ): Promise<SpecDocument> {
     const base = dirname(file);
-    const withHash = async (job: Readonly<Record<string, unknown>>): Promise<unknown> => {
+    const locate = (path: readonly string[]): string => locationOf(document, path, inputName(file));
+    const withHash = async (job: Fields, at: readonly string[]): Promise<unknown> => {
       const { upload: path } = job;
       if (typeof path !== "string" || path === "" || HASH.test(path)) return job;
       // Not join(): it would resolve ".." without regard to symbolic links.
       const whole = isAbsolute(path) || base === "." ? path : `${base}/${path}`;
-      return { ...job, upload: await this.pack(whole) };
+      if (this.#mode === "unread" && !existsSync(whole)) {
+        this.#printOnce(`warning: ${locate([...at, "upload"])}: ${path} does not exist`);
+      }
+      const upload = await this.pack(whole).catch((failure: unknown) => {
+        throw failureAt(locate(at), failure);
+      });
+      return { ...job, upload };
     };
-    const withItems = await withItemLists(document.value, { file, parts, uploads: this });
+    const home = this.#context.world.env["HOME"];
+    const expanded = { ...document, value: await withHomePaths(document, { file, parts, home }) };
+    const withItems = await withItemLists(expanded, { file, parts, uploads: this });
     const located = await withHere(withItems, file, this.#context);
     const value = await eachJob(located, withHash, { parts });
-    const noteStep = (job: Readonly<Record<string, unknown>>, path: readonly string[]): void => {
-      const flow = path.slice(0, -2).reduce((outer, name) => mapping(outer)[name], value);
-      this.noteIgnored({ ...mapping(mapping(flow)["defaults"]), ...job });
+    const review = (job: Fields, path: readonly string[]): void => {
+      for (const { field, sentence } of this.#review(value, job, path)) {
+        this.#printOnce(`warning: ${locate([...path, ...field])}: ${sentence}`);
+      }
     };
-    if (this.#directories.size > 0) await eachJob(value, noteStep, { parts });
+    await eachJob(value, review, { parts });
     return { ...document, value };
+  }
+
+  /** A job that starts at once reports a missing path itself, so only schedules are checked for one. */
+  #review(document: unknown, job: Fields, path: readonly string[]): readonly FieldWarning[] {
+    const isDefaults = path.length % 2 === 1;
+    const isStep = isDefaults || STEP_PARTS.includes(path.at(-2) ?? "");
+    const flowPath = isStep ? path.slice(0, isDefaults ? -1 : -2) : path;
+    const flow = mapping(flowPath.reduce((outer, name) => mapping(outer)[name], document));
+    const whole = isStep ? withStepDefaults(mapping(flow["defaults"]), job) : job;
+    this.noteIgnored(whole);
+    const names = [flow["parameters"]].flat().map((one) => String(mapping(one)["name"]));
+    const warnings = valueWarnings(job, new Set(names));
+    if (path[0] !== "schedules") return warnings;
+    const upload = this.#directories.get(String(whole["upload"]))?.path ?? null;
+    return [
+      ...warnings,
+      ...hereWarnings(job),
+      ...(isDefaults ? [] : programWarnings(whole, upload)),
+    ];
+  }
+
+  #printOnce(line: string): void {
+    if (!this.#printed.has(line)) this.#context.world.err(`${cleanLine(line)}\n`);
+    this.#printed.add(line);
   }
 
   /** Sends what was packed, each once; with `only`, just the blobs that this spec names. */

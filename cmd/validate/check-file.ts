@@ -1,7 +1,5 @@
-import { existsSync } from "node:fs";
-import { dirname, resolve } from "node:path";
 import type { SpecDocument } from "../../engine/documents/document-error.ts";
-import { eachJob, mapping } from "../../engine/documents/flows/each-job.ts";
+import { eachJob } from "../../engine/documents/flows/each-job.ts";
 import { readSampleFlow } from "../../engine/documents/flows/read-flow.ts";
 import { resultWarnings } from "../../engine/documents/flows/result-warnings.ts";
 import { BUILT_IN_TEMPLATES } from "../../engine/documents/templates/built-in-templates.ts";
@@ -10,64 +8,63 @@ import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { err, ok } from "../../engine/lib/result.ts";
 import { nlError } from "../../engine/model/error-code.ts";
 import { validateNodeFile } from "../agent/config-validate.ts";
-import { APPLY_PARTS, resourcesIn } from "../apply/read-file.ts";
+import { type FileDocument, type InputFile, readStream, sourcesIn } from "../apply/input-files.ts";
+import { APPLY_PARTS, withPaths } from "../apply/read-resources.ts";
 import { templates } from "../apply/templates.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { rejectDependencies } from "../flows/reject-dependencies.ts";
-import { withHere } from "../jobs/submit/here.ts";
-import { locateError } from "../jobs/submit/locate-error.ts";
-import {
-  batchFields,
-  inputName,
-  isBatchScript,
-  parseSpec,
-  readDocument,
-  readText,
-} from "../jobs/submit/spec-file.ts";
-import { checkParameters } from "../templates/check-parameters.ts";
+import { inputName, locateError } from "../jobs/submit/locate-error.ts";
+import { batchFields, isBatchScript, parseSpec, readDocument } from "../jobs/submit/spec-file.ts";
 import { orLocate } from "../templates/typed-jobs.ts";
-import { withItemLists } from "../uploads/items-file.ts";
 import { Uploads } from "../uploads/uploads.ts";
 import { detectFileKind, type FileKind } from "./file-kind.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Reads a file with the code of the command that takes it, and throws the same errors. */
+/**
+ * Reads a file with the code of the command that takes it, and throws the same errors. The documents
+ * of an apply file are only returned, because they may use the templates of other files.
+ */
 export async function checkFile(
-  file: string,
+  input: InputFile,
   given: FileKind | null,
   context: CommandContext,
-): Promise<FileKind> {
-  const where = inputName(file);
-  const text = await readText(file, context.world);
+): Promise<{ readonly kind: FileKind; readonly sources: readonly FileDocument[] }> {
+  const { file } = input;
+  const { world } = context;
+  const text = await readStream(file, world);
   if ((given ?? "job") === "job" && (await isBatchScript(text))) {
     const { fields, written, toFailure } = batchFields(text, file, context);
     await parseSpec(fields, written, toFailure);
-    return "job";
+    return { kind: "job", sources: [] };
   }
-  const read = given === "node" ? null : await readDocument(text, where);
-  const kind = given ?? detectFileKind(read?.value);
-  if (read === null || kind === "node") {
+  const parts = given === "node" ? [] : await sourcesIn(text, input);
+  const kind =
+    given ?? (parts[0] === undefined ? "apply" : detectFileKind(parts[0].document.value));
+  if (kind === "node") {
     // Standard input can be read only once.
-    const world = { ...context.world, readInput: () => Promise.resolve(text) };
-    await validateNodeFile(file, context.invocation, world);
-    return "node";
+    await validateNodeFile(file, context.invocation, {
+      ...world,
+      readInput: () => Promise.resolve(text),
+    });
+    return { kind, sources: [] };
   }
-  checkParameters(read, where, context.world);
-  const warn = (sentence: string) =>
-    context.world.err(`warning: ${cleanLine(`${where}: ${sentence}`)}\n`);
-  for (const warning of resultWarnings(read.value)) warn(warning);
-  const withItems = await withItemLists(read.value, {
-    file,
-    parts: APPLY_PARTS,
-    uploads: new Uploads(context),
-  });
-  const located = { ...read, value: await withHere(withItems, file, context) };
-  await CHECKS[kind](await withoutCluster(located, { file, kind, warn }), file);
-  return kind;
+  const resolved = (source: FileDocument): Promise<FileDocument> => {
+    for (const warning of resultWarnings(source.document.value)) warn(warning, file, context);
+    return withPaths(source, { uploads: new Uploads(context, "unread"), world });
+  };
+  if (kind === "apply") return { kind, sources: await Array.fromAsync(parts, resolved) };
+  // Only `nl apply` takes a stream.
+  const source = await resolved({ file, document: await readDocument(text, inputName(file)) });
+  const { document } = await withoutCluster(source, { ...context, kind, known: new Set() });
+  await CHECKS[kind](document, file);
+  return { kind, sources: [] };
 }
 
-const find = templatesBy((name) => {
+const warn = (sentence: string, file: string, { world }: CommandContext): void =>
+  world.err(`warning: ${cleanLine(`${inputName(file)}: ${sentence}`)}\n`);
+
+export const builtInTemplates = templatesBy((name) => {
   const definition = builtIn(name);
   const unknown = nlError("not_found", `template ${name} not found`, "");
   return Promise.resolve(definition === undefined ? err(unknown) : ok({ definition, version: 0 }));
@@ -78,51 +75,49 @@ const builtIn = (name: string): string | undefined =>
 
 type Check = (document: SpecDocument, file: string) => Promise<unknown>;
 
-const CHECKS: Readonly<Record<Exclude<FileKind, "node">, Check>> = {
+const CHECKS: Readonly<Record<Exclude<FileKind, "node" | "apply">, Check>> = {
   job: async (document, file) => {
     const where = inputName(file);
-    const { value, written } = orLocate(await withTypes(document, find), document, { where });
+    const { value, written } = orLocate(await withTypes(document, builtInTemplates), document, {
+      where,
+    });
     await parseSpec(value, written, (error) => locateError(document, [], { where, error }));
   },
   flow: async (document, file) => {
     const { value, written } = document;
-    const sample = await readSampleFlow(value, { written, find });
+    const sample = await readSampleFlow(value, { written, find: builtInTemplates });
     const checked = sample.ok ? ((await rejectDependencies(sample.value)) ?? sample) : sample;
     orLocate(checked, document, { where: inputName(file) });
   },
   template: async (document, file) => {
-    const read = await templates.read("", document.value, { written: document.written, find });
+    const read = await templates.read("", document.value, {
+      written: document.written,
+      find: builtInTemplates,
+    });
     orLocate(read, document, { where: inputName(file) });
   },
-  apply: (document, file) => resourcesIn(document, file, find),
 };
 
-const HASH = /^[0-9a-f]{64}$/;
-
-type Offline = {
-  readonly file: string;
+type Offline = CommandContext & {
   readonly kind: FileKind;
-  readonly warn: (sentence: string) => void;
+  /** The templates that the files define. */
+  readonly known: ReadonlySet<string>;
 };
 
-/** Replaces what needs a cluster or a build: uploads, and the templates that the cluster stores. */
-async function withoutCluster(document: SpecDocument, offline: Offline): Promise<SpecDocument> {
-  const { file, kind, warn } = offline;
-  const own = mapping(mapping(document.value)["templates"]);
+/** Removes the uses of templates that only the cluster has. */
+export async function withoutCluster(
+  { file, document }: FileDocument,
+  offline: Offline,
+): Promise<FileDocument> {
   const change = (job: Fields, path: readonly string[]): Fields => {
-    const { upload, type } = job;
-    const isPath = typeof upload === "string" && upload !== "" && !HASH.test(upload);
-    if (isPath && !existsSync(resolve(dirname(file), upload))) {
-      warn(`${[...path, "upload"].join(".")}: ${upload} does not exist`);
-    }
-    const packed = isPath ? { ...job, upload: "0".repeat(64) } : job;
-    if (typeof type !== "string" || Object.hasOwn(own, type) || builtIn(type)) return packed;
-    warn(
-      `${[...path, "type"].join(".")}: template ${type} is not in this file and was not checked`,
-    );
-    return withoutType(packed, kind === "flow" && path.length === 0);
+    const { type } = job;
+    if (typeof type !== "string" || offline.known.has(type) || builtIn(type)) return job;
+    const sentence = `template ${type} is not in these files and was not checked`;
+    warn(`${[...path, "type"].join(".")}: ${sentence}`, file, offline);
+    return withoutType(job, offline.kind === "flow" && path.length === 0);
   };
-  return { ...document, value: await eachJob(document.value, change, { parts: APPLY_PARTS }) };
+  const value = await eachJob(document.value, change, { parts: APPLY_PARTS });
+  return { file, document: { ...document, value } };
 }
 
 function withoutType(typed: Fields, isFlow: boolean): Fields {

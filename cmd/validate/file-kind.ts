@@ -18,7 +18,7 @@ export function detectFileKind(document: unknown): FileKind {
   if (has("parameters", "description", "payload")) return "template";
   if (has("run", "command")) return "job";
   const names = Object.keys(fields);
-  if (String(names) === "resources") return "apply";
+  if (has("project") || String(names) === "resources") return "apply";
   const isSetting = (name: string): boolean => Object.hasOwn(SETTINGS, name);
   const hasOwnSetting = names.some(
     (one) => isSetting(one) && !Object.hasOwn(FIELD_DESCRIPTIONS, one),

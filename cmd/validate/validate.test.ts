@@ -56,7 +56,7 @@ test("warns about a template that only a cluster has, and checks the other field
   const valid = await validate("schedules: {s: {every: 1h, type: theirs}}");
   const invalid = await validate("schedules: {s: {every: 1h, type: theirs, timeout: soon}}");
 
-  expect(valid).toMatchObject({ code: 0, err: expect.stringContaining("theirs is not in this") });
+  expect(valid).toMatchObject({ code: 0, err: expect.stringContaining("theirs is not in these") });
   expect(invalid.err).toContain("schedules.s.timeout");
 });
 

@@ -4,6 +4,8 @@ import { err, type Result } from "../lib/result.ts";
 export type DocumentError = {
   /** 1-based; 0 for the document as a whole. */
   readonly line: number;
+  /** For a duplicate: the line of the first one. */
+  readonly otherLine?: number;
   /** Completes a sentence that starts with "line 3" or the document's name. */
   readonly sentence: string;
   /** What to write instead; empty if the sentence already includes it. */
@@ -40,6 +42,20 @@ export const errorAt = (
   suggestion = "",
 ): Result<never, DocumentError> => err({ line: lineAt(text, offset), sentence, suggestion });
 
-/** For example: line 3 has the duplicate key "run" */
-export const describeDocumentError = ({ line, sentence }: DocumentError): string =>
-  line === 0 ? sentence : `line ${line} ${sentence}`;
+export const duplicateKey = (
+  text: string,
+  key: string,
+  [first, second]: readonly [number, number],
+): Result<never, DocumentError> =>
+  err({
+    line: lineAt(text, second),
+    otherLine: lineAt(text, first),
+    sentence: `has the duplicate key ${JSON.stringify(key)}`,
+    suggestion: "",
+  });
+
+/** For example: line 3 has the duplicate key "run", first used on line 1 */
+export function describeDocumentError({ line, otherLine, sentence }: DocumentError): string {
+  const other = otherLine && otherLine !== line ? `, first used on line ${otherLine}` : "";
+  return line === 0 ? sentence : `line ${line} ${sentence}${other}`;
+}

@@ -3,7 +3,9 @@ import { tryParseJson } from "../lib/try-parse-json.ts";
 import {
   DEPTH_MAX,
   type DocumentError,
+  duplicateKey,
   errorAt,
+  lineAt,
   type SpecDocument,
   TOO_DEEP,
   type Written,
@@ -15,9 +17,10 @@ type Parsed = { readonly text: string; readonly value: unknown };
 export function readJson(text: string): Result<SpecDocument, DocumentError> | null {
   const parsed = parse(text) ?? (MAY_BE_JSON.test(text) ? parse(withoutExtras(text)) : null);
   if (parsed === null) return null;
-  const structure = checkStructure(parsed.text);
-  if (!structure.ok) return structure;
-  return ok({ value: parsed.value, written: writtenInJson(parsed.text), lineOf: () => 0 });
+  const keys = readKeys(parsed.text);
+  if (!keys.ok) return keys;
+  const lineOf = (path: readonly string[]): number => lineIn(parsed.text, keys.value, path);
+  return ok({ value: parsed.value, written: writtenInJson(parsed.text), lineOf });
 }
 
 /** The text, which must be valid, is parsed a second time only if the spelling of a value matters. */
@@ -50,26 +53,41 @@ function withoutExtras(text: string): string {
 
 const TOKENS = /"(?:[^"\\]|\\.)*"|[{}[\]:]/g;
 
+/** The keys of an object, with their offsets and their own keys. A list has none. */
+type Keys = Map<string, { readonly offset: number; inner?: Keys }>;
+
 /** `JSON.parse` silently keeps the last of duplicate keys, and has no nesting limit. */
-function checkStructure(text: string): Result<null, DocumentError> {
-  const open: Set<string>[] = [];
-  let name = "";
+function readKeys(text: string): Result<Keys, DocumentError> {
+  const top: Keys = new Map([["", { offset: 0 }]]);
+  const open = [top];
+  let [quoted, key] = ["", ""];
   for (const { 0: token, index: offset } of text.matchAll(TOKENS)) {
-    if (token.startsWith('"')) name = token;
-    else if (token === ":") {
-      const key = plainKey(name);
-      if (open.at(-1)?.has(key)) return errorAt({ text, offset }, `has the duplicate key ${key}`);
-      open.at(-1)?.add(key);
-    } else if (/[{[]/.test(token)) open.push(new Set());
-    else open.pop();
-    if (open.length > DEPTH_MAX) return errorAt({ text, offset }, TOO_DEEP);
+    const keys = open.at(-1);
+    if (token === ":") key = JSON.parse(quoted);
+    const first = token === ":" && keys?.getOrInsert(key, { offset });
+    if (first && first.offset !== offset) return duplicateKey(text, key, [first.offset, offset]);
+    if (/^[{[]/.test(token)) open.push(innerKeys(keys?.get(key)));
+    if (/^[}\]]/.test(token)) open.pop();
+    if (open.length > DEPTH_MAX + 1) return errorAt({ text, offset }, TOO_DEEP);
+    quoted = token;
   }
-  return ok(null);
+  return ok(top.get("")?.inner ?? new Map());
 }
 
-/** Escaped and unescaped spellings of a key are the same key. */
-const plainKey = (quoted: string): string =>
-  quoted.includes("\\") ? JSON.stringify(JSON.parse(quoted)) : quoted;
+function innerKeys(parent: { inner?: Keys } = {}): Keys {
+  parent.inner = new Map();
+  return parent.inner;
+}
+
+function lineIn(
+  text: string,
+  keys: Keys | undefined,
+  [key = "", ...rest]: readonly string[],
+): number {
+  const found = keys?.get(key);
+  if (found === undefined) return 0;
+  return rest.length === 0 ? lineAt(text, found.offset) : lineIn(text, found.inner, rest);
+}
 
 function sourceAt(sources: unknown, path: readonly string[]): string | null {
   let found = sources;

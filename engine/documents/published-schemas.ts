@@ -110,3 +110,22 @@ export const scheduleDocument = z
     ),
   })
   .meta({ id: "ScheduleDocument", description: "A schedule, with its job or jobs" });
+
+export const projectField = z
+  .string()
+  .describe("Name of the set of files, to which `nl apply --prune` is limited");
+
+/** The fields of every kind of file, for code that reads a file before its kind is known. */
+export const anyDocument = z.strictObject({
+  ...templateFile.shape,
+  ...scheduleDocument.shape,
+  project: projectField,
+  templates: z.record(z.string(), templateFile),
+  schedules: z.record(z.string(), scheduleDocument),
+});
+
+/** One value does not stand for these lists: `command: ls -l` would name a program with a space. */
+export const ARGUMENT_LISTS: ReadonlySet<string> = new Set(["command", "entrypoint"]);
+
+/** Keys that are free for anchors, wherever the other keys are fields. */
+export const EXTENSION_KEY = /^x-/;

@@ -67,7 +67,7 @@ describe("the JSON Schemas", () => {
     ["job", "{run: x, priority: 101}", "data/priority"],
     ["job", "{run: x, priority: '${n}'}", "data/priority"],
     ["job", "{run: x, resources: {memory: 1gb}}", "data/resources/memory"],
-    ["job", "{run: x, env: {A: 1}}", "data/env/A"],
+    ["job", "{run: x, env: {A: true}}", "data/env/A"],
     ["flow", "{jobs: {a: {run: x, network: nat}}}", "data/jobs/a/network"],
     ["flow", "{defaults: {needs: b}, jobs: {a: {run: x}}}", "data/defaults"],
     ["template", "{run: x, parameters: [{name: n, type: text}]}", "data/parameters/0/type"],

@@ -4,7 +4,8 @@ import { nearest } from "../../../engine/lib/nearest.ts";
 import { type FlagValue, Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { World } from "../../cli/world.ts";
-import { readDocumentFile } from "../../jobs/submit/spec-file.ts";
+import { inputName } from "../../jobs/submit/locate-error.ts";
+import { parseDocument, readText } from "../../jobs/submit/spec-file.ts";
 import { readSetting } from "./read-node-config.ts";
 import { envVariableName, SETTINGS, SETTINGS_REPEAT } from "./settings.ts";
 
@@ -98,7 +99,11 @@ type FileFields = {
 const NO_FILE: FileFields = { fields: [], errors: [] };
 
 async function readSettingsFile(file: string, world: World): Promise<FileFields> {
-  const { value, written, lineOf } = await readDocumentFile(file, world, "{}");
+  const text = await readText(file, world);
+  const { value, written, lineOf } = await parseDocument(
+    text.trim() ? text : "{}",
+    inputName(file),
+  );
   // Every line of the file may be commented out.
   if (value === null) return NO_FILE;
   if (typeof value !== "object" || Array.isArray(value)) {

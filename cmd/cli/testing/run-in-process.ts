@@ -6,7 +6,11 @@ import type { World } from "../world.ts";
 export type Ran = { readonly code: number; readonly out: string; readonly err: string };
 
 /** Runs a command line without starting a process. `input` is its standard input. */
-export async function runInProcess(words: readonly string[], input = ""): Promise<Ran> {
+export async function runInProcess(
+  words: readonly string[],
+  input = "",
+  overrides: Partial<World> = {},
+): Promise<Ran> {
   const printed = { out: "", err: "" };
   const world = {
     out: (text: string) => {
@@ -19,6 +23,7 @@ export async function runInProcess(words: readonly string[], input = ""): Promis
     now: () => Date.now(),
     readInput: () => Promise.resolve(input),
     interrupted: new AbortController().signal,
+    ...overrides,
   } as unknown as World;
   const found = await dispatch(tree, words);
   if (found.kind !== "run") throw new Error(`not a command: ${words.join(" ")}`);

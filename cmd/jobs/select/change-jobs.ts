@@ -7,6 +7,7 @@ import type { ErrorCode, NlError } from "../../../engine/model/error-code.ts";
 import type { OperationName } from "../../../engine/model/operations.ts";
 import { counted } from "../../../engine/ui/view/format.ts";
 import { command, type NlCommand } from "../../cli/command.ts";
+import { promptYesNo } from "../../cli/input/prompt-yes-no.ts";
 import { interruptible } from "../../cli/input/wait-timeout.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { EXIT_FAILED, EXIT_PARTLY_FAILED } from "../../cli/report-error.ts";
@@ -158,7 +159,5 @@ async function confirm(verb: string, count: number, context: CommandContext): Pr
       "confirm with --yes",
     );
   }
-  world.err(`${verb} ${jobs}? [y/N] `);
-  for await (const line of world.inputLines()) return /^y(es)?$/i.test(line.trim());
-  return false;
+  return promptYesNo(`${verb} ${jobs}?`, world);
 }

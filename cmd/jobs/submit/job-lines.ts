@@ -85,7 +85,9 @@ export async function parseLine(
     return err("id: must be 12 characters of 0-9 a-z without i, l, o, u");
   }
   try {
-    const line = { ...document.value, value: fields };
+    const { canonicalDocument } = await import("../../../engine/documents/canonical-document.ts");
+    // The caller knows the line.
+    const line = canonicalDocument({ ...document.value, value: fields, lineOf: () => 0 });
     const { value, written } = (await complete?.document(line)) ?? line;
     const spec = flags(await parseSpec(value, written));
     await complete?.validated(spec);

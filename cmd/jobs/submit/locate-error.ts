@@ -11,13 +11,28 @@ export function locateError(
 ): NlFailure {
   const { field, message, suggestion } = error;
   const path = field === "" ? keyPath : [...keyPath, ...field.split(".")];
-  const words = path.length === 0 ? message : `${path.join(".")}: ${message}`;
-  const sentence = `${where}${lineSuffix(document, path)}: ${words}`;
+  const sentence = `${locationOf(document, path, where)}: ${message}`;
   return new NlFailure(nlError("invalid_spec", sentence, suggestion));
 }
 
+export const inputName = (file: string): string => (file === "-" ? "standard input" : file);
+
+/** For example: jobs.yaml, line 3: schedules.etl.cron */
+export const locationOf = (
+  document: Pick<SpecDocument, "lineOf">,
+  path: readonly string[],
+  where: string,
+): string =>
+  path.length === 0 ? where : `${where}${lineSuffix(document, path)}: ${path.join(".")}`;
+
+/** Starts the message of an expected failure with its location. Anything else is unchanged. */
+export const failureAt = (location: string, failure: unknown): unknown =>
+  failure instanceof NlFailure
+    ? new NlFailure({ ...failure.error, message: `${location}: ${failure.error.message}` })
+    : failure;
+
 /** A missing field has no line, so the line of its nearest parent is used. */
-function lineSuffix(
+export function lineSuffix(
   { lineOf: find }: Pick<SpecDocument, "lineOf">,
   path: readonly string[],
 ): string {

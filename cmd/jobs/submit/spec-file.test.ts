@@ -8,8 +8,8 @@ import { parseSpec, readSpecFile } from "./spec-file.ts";
 const invocation = new Invocation({ flags: new Map(), positionals: ["-"], command: [] });
 const contextWithInput = (text: string) => ({
   invocation,
-  uploads: new Uploads({ invocation } as never),
-  world: { readInput: async () => text } as unknown as World,
+  uploads: new Uploads({ invocation, world: { env: {} } } as never),
+  world: { readInput: async () => text, env: {} } as unknown as World,
 });
 
 const job = async (text: string) => {

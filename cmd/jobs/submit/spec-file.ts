@@ -21,7 +21,7 @@ import type { Uploads } from "../../uploads/uploads.ts";
 import { readBatchScript } from "./batch/batch-script.ts";
 import { hasDirectives } from "./batch/directives.ts";
 import { batchScriptHere } from "./here.ts";
-import { locateError } from "./locate-error.ts";
+import { inputName, locateError } from "./locate-error.ts";
 import { rejection } from "./spec-values.ts";
 
 const FILE_BYTES_MAX = 256 * 1024;
@@ -113,24 +113,34 @@ export function rejectOtherKind(value: unknown, file: string, fields: readonly s
   throw new NlFailure(nlError("invalid_spec", sentence, `${TAKEN_BY[field]} ${file}`));
 }
 
-export const inputName = (file: string): string => (file === "-" ? "standard input" : file);
+export const readDocumentFile = async (file: string, world: World): Promise<SpecDocument> =>
+  readDocument(await readText(file, world), inputName(file));
 
-/** Reads any YAML or JSON document. A blank file is parsed as `empty`, or rejected without it. */
-export async function readDocumentFile(
-  file: string,
-  world: World,
-  empty = "",
+/** Reads a job, flow, template or apply file. `linesBefore` is for a part of a stream. */
+export async function readDocument(
+  text: string,
+  name: string,
+  linesBefore = 0,
 ): Promise<SpecDocument> {
-  const text = await readText(file, world);
-  return readDocument(text.trim() === "" ? empty : text, inputName(file));
+  const { canonicalDocument } = await import("../../../engine/documents/canonical-document.ts");
+  return canonicalDocument(await parseDocument(text, name, linesBefore));
 }
 
-export async function readDocument(text: string, name: string): Promise<SpecDocument> {
+/** Reads any YAML or JSON document. */
+export async function parseDocument(
+  text: string,
+  name: string,
+  linesBefore = 0,
+): Promise<SpecDocument> {
   const { parseSpecDocument } = await import("../../../engine/documents/jobs/spec-document.ts");
   const parsed = await parseSpecDocument(text);
-  if (parsed.ok) return parsed.value;
-  const sentence = `${name}: ${describeDocumentError(parsed.error)}`;
-  throw new NlFailure(nlError("invalid_spec", sentence, parsed.error.suggestion));
+  const shifted = (line: number): number => (line === 0 ? 0 : line + linesBefore);
+  if (parsed.ok) return { ...parsed.value, lineOf: (path) => shifted(parsed.value.lineOf(path)) };
+  const { line, otherLine = 0, suggestion } = parsed.error;
+  const error = { ...parsed.error, line: shifted(line), otherLine: shifted(otherLine) };
+  throw new NlFailure(
+    nlError("invalid_spec", `${name}: ${describeDocumentError(error)}`, suggestion),
+  );
 }
 
 /** Validates a document against the job spec schema; an error names its field. */
@@ -146,21 +156,21 @@ export async function parseSpec(
 }
 
 /** The text of a file, or of standard input with `-`. */
-export const readText = (file: string, world: World): Promise<string> =>
-  file === "-" ? world.readInput(FILE_BYTES_MAX) : readBounded(file);
+export const readText = (file: string, world: World, bytesMax = FILE_BYTES_MAX): Promise<string> =>
+  file === "-" ? world.readInput(bytesMax) : readBounded(file, bytesMax);
 
 /** Counts bytes while reading, because a device or pipe has no size. */
-async function readBounded(file: string): Promise<string> {
+async function readBounded(file: string, bytesMax: number): Promise<string> {
   try {
     const handle = await open(file, "r");
     try {
-      const buffer = Buffer.alloc(FILE_BYTES_MAX + 1);
+      const buffer = Buffer.allocUnsafe(bytesMax + 1);
       let size = 0;
       for (;;) {
         const { bytesRead } = await handle.read(buffer, size, buffer.length - size);
         size += bytesRead;
         if (bytesRead === 0) return decodeLossless(buffer.subarray(0, size));
-        if (size > FILE_BYTES_MAX) break;
+        if (size > bytesMax) break;
       }
     } finally {
       await handle.close();
@@ -177,7 +187,7 @@ async function readBounded(file: string): Promise<string> {
   throw new NlFailure(
     nlError(
       "too_large",
-      `${file} is larger than ${FILE_BYTES_MAX} bytes`,
+      `${file} is larger than ${bytesMax} bytes`,
       "a file must contain a single job spec; for a long list of items, use array.items_file",
     ),
   );

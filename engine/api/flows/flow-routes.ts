@@ -6,6 +6,7 @@ import {
   type SubmitFlowResponse,
 } from "../../../proto/gen/nl/v1/flows.ts";
 import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
+import { canonicalDocument } from "../../documents/canonical-document.ts";
 import type { SpecDocument } from "../../documents/document-error.ts";
 import { withInheritedTimes } from "../../documents/flows/inherited-times.ts";
 import {
@@ -162,7 +163,7 @@ async function readFlowBody(
 ): Promise<Result<Pick<Values, "given"> & { readonly document: Document }, NlError>> {
   const read = await readSpecDocument(call.request, FLOW_BYTES_MAX);
   if (!read.ok) return read;
-  const { value, written } = read.value;
+  const { value, written } = canonicalDocument(read.value);
   if (!isMapping(value)) return ok({ document: read.value, given: inQuery });
   const { values = {}, ...flow } = value;
   if (!isMapping(values)) return err(invalid("values: must be a mapping", "values: {region: eu}"));

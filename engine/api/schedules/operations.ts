@@ -3,6 +3,7 @@ import {
   type CancelBackfillResponse,
   SchedulesService,
 } from "../../../proto/gen/nl/v1/schedules.ts";
+import { canonicalDocument } from "../../documents/canonical-document.ts";
 import { scheduleDocument } from "../../documents/published-schemas.ts";
 import { readSchedule } from "../../documents/schedules/read-schedule.ts";
 import { givenTexts } from "../../documents/templates/typed-jobs.ts";
@@ -193,7 +194,7 @@ async function handlePut(call: Call): Promise<Response> {
   if (!query.ok) return problemResponse(query.error);
   const document = await readSpecDocument(call.request, DOCUMENT_BYTES_MAX);
   if (!document.ok) return problemResponse(document.error);
-  const { value, written } = document.value;
+  const { value, written } = canonicalDocument(document.value);
   const parsed = await readSchedule(call.id, value, { written, find: templatesFor(call) });
   if (!parsed.ok) return problemResponse(documentError(parsed.error));
   const tooOld = await requireLevel(call, hasTriggers(parsed.value) ? V1_LEVEL : 0);

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { type Template, TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
+import { canonicalDocument } from "../../documents/canonical-document.ts";
 import { templateDocument } from "../../documents/published-schemas.ts";
 import { withWrittenValues } from "../../documents/templates/written-values.ts";
 import { fromFailure } from "../../model/error-code.ts";
@@ -118,7 +119,7 @@ const withoutDefinition = ({ definition: _, ...rest }: Template) => rest;
 async function put(call: Call): Promise<Response> {
   const document = await readSpecDocument(call.request, DOCUMENT_BYTES_MAX);
   if (!document.ok) return problemResponse(document.error);
-  const { value, written } = document.value;
+  const { value, written } = canonicalDocument(document.value);
   const definition = JSON.stringify(withWrittenValues(value, written));
   const request = { name: call.id, definition, onlyCheck: false };
   const answer = await callApi(call, TemplatesService.putTemplate, request);

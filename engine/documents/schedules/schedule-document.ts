@@ -96,7 +96,8 @@ function readSingleJob(name: string, fields: unknown, written: Written): Result<
 /** Job fields are validated by the job schema. */
 function misspelt(field: string): SpecError | null {
   if (Object.hasOwn(FIELD_DESCRIPTIONS, field)) return null;
-  const suggestion = nearest(field, Object.keys(SCHEDULE_DESCRIPTIONS));
+  const suggestion =
+    field === "depends_on" ? "needs" : nearest(field, Object.keys(SCHEDULE_DESCRIPTIONS));
   return suggestion === null
     ? null
     : specError(field, "is not a field of a schedule", `did you mean ${suggestion}?`);

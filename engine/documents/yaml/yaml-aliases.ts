@@ -9,7 +9,7 @@ import {
 } from "../document-error.ts";
 import { quotedLine } from "../quoted-line.ts";
 
-type Pair = YAMLMap.Parsed["items"][number];
+export type Pair = YAMLMap.Parsed["items"][number];
 type Resolution<T> = Result<T, DocumentError>;
 
 /** A node without aliases, with the levels and about the bytes that it would have as JSON. */

@@ -1,7 +1,7 @@
 import { isMap, isScalar, isSeq, type ParsedNode, parseAllDocuments } from "yaml";
 import { ok, type Result } from "../../lib/result.ts";
 import { type DocumentError, lineAt, type SpecDocument } from "../document-error.ts";
-import { keyText, resolveAliases } from "./yaml-aliases.ts";
+import { keyText, type Pair, resolveAliases } from "./yaml-aliases.ts";
 import { explainYaml, noFields } from "./yaml-errors.ts";
 import { checkNodes } from "./yaml-nodes.ts";
 import { checkTokens } from "./yaml-tokens.ts";
@@ -31,22 +31,26 @@ export function readYaml(given: string): Result<SpecDocument, DocumentError> {
     return isScalar(node) ? (node.source ?? null) : null;
   };
   const lineOf = (path: readonly string[]): number => {
-    const node = nodeAt(path);
+    const value = nodeAt(path);
+    // A block starts on the line after its key.
+    const key = isScalar(value) ? null : pairOf(nodeAt(path.slice(0, -1)), path.at(-1) ?? "")?.key;
+    const node = key ?? value;
     return node === null ? 0 : lineAt(text, node.range[0]);
   };
   return ok({ value: document.toJS(), written, lineOf });
 }
 
 /** The parser's own lookup reads every key of a mapping each time. */
-const valuesByKey = new WeakMap<ParsedNode, ReadonlyMap<string, ParsedNode | null>>();
+const pairsByKey = new WeakMap<ParsedNode, ReadonlyMap<string, Pair>>();
 
-function childNode(node: ParsedNode | null, key: string): ParsedNode | null {
-  if (isSeq(node)) return node.items[Number(key)] ?? null;
-  if (!isMap(node)) return null;
-  const values =
-    valuesByKey.get(node) ?? new Map(node.items.map((pair) => [keyText(pair), pair.value]));
-  valuesByKey.set(node, values);
-  return values.get(key) ?? null;
+const childNode = (node: ParsedNode | null, key: string): ParsedNode | null =>
+  (isSeq(node) ? node.items[Number(key)] : pairOf(node, key)?.value) ?? null;
+
+function pairOf(node: ParsedNode | null, key: string): Pair | undefined {
+  if (!isMap(node)) return undefined;
+  const pairs = pairsByKey.get(node) ?? new Map(node.items.map((pair) => [keyText(pair), pair]));
+  pairsByKey.set(node, pairs);
+  return pairs.get(key);
 }
 
 const NOTHING: SpecDocument = { value: null, written: () => null, lineOf: () => 0 };

@@ -1,6 +1,12 @@
 import { isMap, isScalar, isSeq, type ParsedNode, Scalar, type YAMLMap } from "yaml";
 import { ok, type Result } from "../../lib/result.ts";
-import { DEPTH_MAX, type DocumentError, errorAt, TOO_DEEP } from "../document-error.ts";
+import {
+  DEPTH_MAX,
+  type DocumentError,
+  duplicateKey,
+  errorAt,
+  TOO_DEEP,
+} from "../document-error.ts";
 import { oddQuote, oddSpace } from "../odd-characters.ts";
 
 /**
@@ -38,15 +44,16 @@ function check(source: Source, node: ParsedNode | null, depth: number): Checked 
 }
 
 function checkKeys({ text }: Source, map: YAMLMap.Parsed): Checked {
-  const names = new Set<string>();
+  const names = new Map<string, number>();
   for (const { key } of map.items) {
     const at = { text, offset: key.range[0] };
     if (!isScalar(key)) return errorAt(at, "uses a list, a mapping or an alias as a key");
     const name = keyName(key);
     const odd = key.type === Scalar.PLAIN ? (oddSpace(name) ?? oddQuote(name)) : null;
     if (odd !== null) return errorAt(at, odd);
-    if (names.has(name)) return errorAt(at, `has the duplicate key ${JSON.stringify(name)}`);
-    names.add(name);
+    const first = names.get(name);
+    if (first !== undefined) return duplicateKey(text, name, [first, at.offset]);
+    names.set(name, at.offset);
   }
   return ok(null);
 }

@@ -4,6 +4,7 @@ import {
   type SubmitJobRequest,
   type SubmitOutcome,
 } from "../../../../proto/gen/nl/v1/jobs.ts";
+import { canonicalDocument } from "../../../documents/canonical-document.ts";
 import { parseJobSpec } from "../../../documents/jobs/parse-job-spec.ts";
 import { parseSpecDocument } from "../../../documents/jobs/spec-document.ts";
 import { splitJobId } from "../../../documents/returned-records.ts";
@@ -36,7 +37,7 @@ export async function readSubmission(
 ): Promise<Result<Submission, NlError>> {
   const document = await parseSpecDocument(text);
   if (!document.ok) return err(badDocument(document.error));
-  const { value } = document.value;
+  const { value } = canonicalDocument(document.value);
   const { id, fields } = splitJobId(isMapping(value) ? value : {});
   const own = { ...document.value, value: isMapping(value) ? fields : value };
   const typed = await typedDocument(own, find);

@@ -1,0 +1,95 @@
+import { mapping } from "../../engine/documents/flows/each-job.ts";
+import { PROJECT_NAME_HINT, projectNameError } from "../../engine/documents/project-name.ts";
+import { isScheduleRecord } from "../../engine/documents/returned-records.ts";
+import { nlFailure } from "../cli/nl-failure.ts";
+import type { CommandContext } from "../cli/world.ts";
+import { inputName, lineSuffix } from "../jobs/submit/locate-error.ts";
+import { clusterTemplates } from "../templates/typed-jobs.ts";
+import { Uploads } from "../uploads/uploads.ts";
+import { type NamedResource, type Section, subjectOf } from "./desired-resource.ts";
+import { type FileDocument, inputFiles, readStream, sourcesIn } from "./input-files.ts";
+import { inNeedsOrder } from "./needs-order.ts";
+import { resourcesIn, templatesIn, withPaths } from "./read-resources.ts";
+
+export type ByName = ReadonlyMap<string, NamedResource>;
+
+/** What a set of files defines. */
+export type DesiredSet = {
+  readonly project: string | undefined;
+  readonly sections: ReadonlyMap<Section, ByName>;
+};
+
+export type DesiredFiles = DesiredSet & {
+  /** What the jobs refer to. It must be sent before the changes are applied. */
+  readonly uploads: Uploads;
+  /** One document without a project, whose prune keeps the behaviour of version 1.0.0. */
+  readonly isSingleFile: boolean;
+};
+
+/** Reads all files of the command line. Throws the first error with its location. */
+export async function readDesiredFiles(context: CommandContext): Promise<DesiredFiles> {
+  const { invocation, world } = context;
+  const files = inputFiles(context);
+  const uploads = new Uploads(context, "fixed-times");
+  const sources: FileDocument[] = [];
+  for (const one of files) {
+    for (const source of await sourcesIn(await readStream(one.file, world), one)) {
+      sources.push(await withPaths(source, { uploads, world }));
+    }
+  }
+  if (sources.length === 0) {
+    const hint = "to remove all schedules, write schedules: {}";
+    throw nlFailure("invalid_spec", `${files[0]?.file} and any other files are empty`, hint);
+  }
+  const find = templatesIn(sources, clusterTemplates(context));
+  const resources: NamedResource[] = [];
+  for (const source of sources) resources.push(...(await resourcesIn(source, find)));
+  const set = desiredSet(sources, resources, invocation.text("project"));
+  const isOne = sources.length === 1 && !files.some(({ isInDirectory }) => isInDirectory);
+  return { ...set, uploads, isSingleFile: isOne && set.project === undefined };
+}
+
+/** Checks what no single resource shows: duplicates, cycles, and the name of the project. */
+export function desiredSet(
+  sources: readonly FileDocument[],
+  resources: readonly NamedResource[],
+  projectFlag: string | null = null,
+): DesiredSet {
+  const sections = new Map<Section, Map<string, NamedResource>>();
+  for (const one of resources) {
+    const named = sections.getOrInsertComputed(one.section, () => new Map());
+    const first = named.get(one.name);
+    if (first !== undefined) {
+      const message = `${subjectOf(one)} is already defined in ${first.location()}`;
+      throw nlFailure("invalid_spec", message, "rename or remove one of them");
+    }
+    named.set(one.name, one);
+  }
+  for (const named of sections.values()) inNeedsOrder(named, new Map());
+  return { project: projectOf(sources, projectFlag), sections };
+}
+
+function projectOf(sources: readonly FileDocument[], flag: string | null): string | undefined {
+  const written = sources.flatMap(({ file, document }) => {
+    // In a printed schedule, the field only reports its state.
+    const name = isScheduleRecord(document.value) ? undefined : mapping(document.value)["project"];
+    if (name === undefined) return [];
+    return [{ name, where: inputName(file) + lineSuffix(document, ["project"]) }];
+  });
+  const [first, ...others] = [
+    ...(flag === null ? [] : [{ name: flag, where: "--project" }]),
+    ...written,
+  ];
+  if (first === undefined) return undefined;
+  if (typeof first.name !== "string" || projectNameError(first.name) !== null) {
+    throw nlFailure(
+      "invalid_spec",
+      `${first.where}: the project name is not valid`,
+      PROJECT_NAME_HINT,
+    );
+  }
+  const other = others.find(({ name }) => name !== first.name);
+  if (other === undefined) return first.name;
+  const message = `${other.where}: the project is ${other.name}, but ${first.name} in ${first.where}`;
+  throw nlFailure("invalid_spec", message, "apply each project with its own command");
+}

@@ -1,0 +1,54 @@
+import { expect, test } from "bun:test";
+import { fieldChanges } from "./field-changes.ts";
+
+const preview = (job: object): string => JSON.stringify(fieldChanges({}, { jobs: { a: job } }));
+
+test.each<object>([
+  { notify: ["https://s3cr3t.example.com/"] },
+  { notify: [{ to: "https://example.com/s3cr3t", when: "any" }] },
+  { notify: "https://example.com/${path}", parameters: [{ name: "path", default: "s3cr3t" }] },
+  { notify: ["https://example.com/s3cr3t"], env: { NL_PARAM_path: "s3cr3t" } },
+  { notify: ["https://example.com/s3cr3t"], run: "curl https://example.com/s3cr3t" },
+  { env: { PGPASSWORD: "s3cr3t" } },
+  { env: { DB_PASS: "s3cr3t" } },
+  { env: { apiKey: "s3cr3t" } },
+  { env: { DATABASE_URL: "postgres://app:s3cr3t@db/x" } },
+  { env: { DB: "host=db password=s3cr3t" } },
+  { env: { URL: "https://example.com/x?a=1&access_token=s3cr3t" } },
+  { env: { URL: "https://hooks.slack.com/services/T0/B0/s3cr3t" } },
+  { env: { GH: "ghp_s3cr3taaaaaaaaaaaa" } },
+  { env: { X: "a8f3k2s3cr3t0q9z7w1e5" } },
+  { env: { X: "wJalrXUtnFEMI/s3cr3t/bPxRfiCYEXAMPLEKEYab" } },
+  { labels: { token: "s3cr3t" } },
+  { run: 'curl -H "Authorization: Bearer s3cr3t" example.com' },
+  { run: "curl -u me:s3cr3t example.com" },
+  { run: "mysql -h db -ps3cr3t" },
+  { run: "load --api-key s3cr3t" },
+  { run: "export SECRET='a s3cr3t'" },
+  { command: ["load", "--password", "s3cr3t"] },
+  { stdin: '{"password": "s3cr3t"}' },
+  { files: { "/k": "-----BEGIN RSA PRIVATE KEY-----\ns3cr3t\n-----END RSA PRIVATE KEY-----" } },
+  { files: { "/k": { base64: "s3cr3t" } } },
+])("masks %j", (job) => {
+  expect(preview(job)).toContain("(hidden)");
+  expect(preview(job)).not.toContain("s3cr3t");
+});
+
+test.each<object>([
+  { notify: ["command"], secrets: ["db-password:PGPASSWORD"], concurrency: { key: "deploy" } },
+  { env: { PATH: "/home/ann/.venv/bin:/usr/local/bin", MAX_TOKENS: "1000", AUTHOR: "ann" } },
+  { run: 'load --password "$DB_PASSWORD" --from https://example.com/data/2026-12-01.csv' },
+  { upload: Bun.SHA256.hash("", "hex") },
+])("does not mask %j", (job) => {
+  expect(preview(job)).not.toContain("(hidden)");
+});
+
+test("lists a credential that changes, also within a longer text", () => {
+  const job = (password: string) => ({ run: `cd\nlogin --password ${password}\nload` });
+
+  expect(fieldChanges(job("a"), job("b")).flatMap(({ lines }) => lines)).toEqual([
+    "  run, from line 2:",
+    "-   login --password (hidden)",
+    "+   login --password (hidden)",
+  ]);
+});

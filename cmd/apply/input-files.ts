@@ -1,0 +1,89 @@
+import { readdirSync, readFileSync, statSync } from "node:fs";
+import { join, resolve } from "node:path";
+import type { SpecDocument } from "../../engine/documents/document-error.ts";
+import { splitDocuments } from "../../engine/documents/split-documents.ts";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { orNull } from "../../engine/lib/result.ts";
+import { nlFailure } from "../cli/nl-failure.ts";
+import type { CommandContext, World } from "../cli/world.ts";
+import { inputName } from "../jobs/submit/locate-error.ts";
+import { readDocument, readText } from "../jobs/submit/spec-file.ts";
+
+export type InputFile = { readonly file: string; readonly isInDirectory: boolean };
+
+/** One document, and the file to which its paths are relative. */
+export type FileDocument = { readonly file: string; readonly document: SpecDocument };
+
+/** Each document of a stream also has its own limit. */
+const STREAM_BYTES_MAX = 16 * 1024 ** 2;
+
+/** Editors leave hidden files next to those that they have open. */
+const DOCUMENT_NAME = /^[^.].*\.(?:ya?ml|json)$/i;
+
+/** The files that `-f` and the arguments name, each once. A directory stands for the files in it. */
+export function inputFiles({ invocation, world }: CommandContext): readonly InputFile[] {
+  const words = [...invocation.list("file"), ...invocation.positionals];
+  const directories = words.filter((word) => word !== "-" && isDirectory(word));
+  const named = words.flatMap((word): InputFile[] =>
+    directories.includes(word)
+      ? filesIn(word).map((file) => ({ file, isInDirectory: true }))
+      : [{ file: word, isInDirectory: false }],
+  );
+  const files = new Map(named.map((one) => [resolve(one.file), one]));
+  const unread = directories.flatMap(nestedFiles).filter((file) => !files.has(resolve(file)));
+  for (const file of unread.filter(hasSchedules)) {
+    const sentence = `${file} has schedules, but subdirectories are not read; name it with -f`;
+    world.err(`warning: ${cleanLine(sentence)}\n`);
+  }
+  return [...files.values()];
+}
+
+const isDirectory = (path: string): boolean => orNull(() => statSync(path).isDirectory()) === true;
+
+function filesIn(directory: string): readonly string[] {
+  const files = readdirSync(directory)
+    .filter((name) => DOCUMENT_NAME.test(name))
+    .map((name) => join(directory, name))
+    .filter((file) => !isDirectory(file));
+  if (files.length > 0) return files.sort();
+  const hint = "subdirectories are not read: name each with -f";
+  throw nlFailure("invalid_argument", `${directory} has no .yaml, .yml or .json file`, hint);
+}
+
+const NESTED_FILES_MAX = 200;
+
+/** A sample, because the subdirectories may hold scripts and data of any size. */
+function nestedFiles(cwd: string): readonly string[] {
+  const scan = (pattern: string): readonly string[] =>
+    orNull(() =>
+      Iterator.from(new Bun.Glob(pattern).scanSync(cwd)).take(NESTED_FILES_MAX).toArray(),
+    ) ?? [];
+  return ["*/*.{yaml,yml}", "*/*/*.{yaml,yml}"].flatMap(scan).map((file) => join(cwd, file));
+}
+
+const hasSchedules = (file: string): boolean =>
+  Bun.file(file).size < STREAM_BYTES_MAX &&
+  /^\uFEFF?schedules:/m.test(orNull(() => readFileSync(file, "utf8")) ?? "");
+
+export const readStream = (file: string, world: World): Promise<string> =>
+  readText(file, world, STREAM_BYTES_MAX);
+
+/**
+ * The documents of a file. One in a directory may be commented out. Any other must have content: it
+ * may be the output of a program that failed, and a prune would then remove what it defines.
+ */
+export async function sourcesIn(
+  text: string,
+  { file, isInDirectory }: InputFile,
+): Promise<readonly FileDocument[]> {
+  const parts = splitDocuments(text);
+  if (parts.length === 0 && !isInDirectory) parts.push({ text, linesBefore: 0 });
+  const sources: FileDocument[] = [];
+  for (const part of parts) {
+    sources.push({
+      file,
+      document: await readDocument(part.text, inputName(file), part.linesBefore),
+    });
+  }
+  return sources;
+}

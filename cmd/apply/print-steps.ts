@@ -1,0 +1,63 @@
+import { cleanLine } from "../../engine/lib/clean-text.ts";
+import type { CommandContext, World } from "../cli/world.ts";
+import { isForPeople, outputFormat, type Printing, printRows } from "../print/print.ts";
+import type { FieldChange } from "./field-changes.ts";
+import type { Step } from "./plan.ts";
+
+/** Prints one row for each step. A preview also has the values, in the form of a diff. */
+export function printSteps(steps: readonly Step[], context: CommandContext): void {
+  const { invocation, world } = context;
+  printRows(steps, printing(world), context);
+  if (!invocation.isSet("dry-run") || !isForPeople(outputFormat(invocation))) return;
+  for (const step of steps.filter(({ values }) => values.length > 0)) {
+    const lines = step.values.flatMap((value) => {
+      const source = isFromShell(value, world) ? "  # from your shell" : "";
+      return value.lines.map((line) => (line.startsWith("+") ? line + source : line));
+    });
+    const title = `@@ ${step.kind} ${step.name}: ${step.change} @@`;
+    world.out(`\n${[title, ...lines].map(cleanLine).join("\n")}\n`);
+  }
+}
+
+const SHELL_FIELD = /^(?:jobs|finally)\..+\.(?:env\.(\w+)|machine|umask)$/;
+
+/** A job with `here` takes these from the caller, unless the file sets them. */
+function isFromShell({ field, after }: FieldChange, { env }: World): boolean {
+  const [found, variable] = SHELL_FIELD.exec(field) ?? [];
+  return (
+    found !== undefined && after !== null && (variable === undefined || after === env[variable])
+  );
+}
+
+/** Nothing in the file shows such a change, so the row names it even without a preview. */
+function shellNote({ change, values }: Step, world: World): string {
+  const fields = change === "changed" ? values.filter((one) => isFromShell(one, world)) : [];
+  const names = new Set(fields.map(({ field }) => field.split(".").at(-1)));
+  return names.size === 0 ? "" : `takes ${[...names].join(", ")} from your shell`;
+}
+
+const printing = (world: World): Printing<Step> => ({
+  columns: [
+    { title: "CHANGE", value: ({ change }) => (change === "same" ? "-" : change) },
+    { title: "KIND", value: ({ kind }) => kind },
+    { title: "NAME", value: ({ name }) => name },
+    {
+      title: "WHAT",
+      value: (step) =>
+        [step.fields.join(" "), shellNote(step, world), step.note].filter(Boolean).join("; "),
+    },
+  ],
+  data: ({ kind, name, change, fields, previousOwner, values, loses }) => ({
+    kind,
+    name,
+    change,
+    fields,
+    ...(previousOwner && { previousOwner }),
+    values: values.map((value) => {
+      const { lines: _, ...rest } = value;
+      return { ...rest, ...(isFromShell(value, world) && { fromShell: true }) };
+    }),
+    ...(change === "removed" && { loses }),
+  }),
+  name: ({ name }) => name,
+});

@@ -1,0 +1,73 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { LiveCluster, value } from "../../../engine/api/testing/live-cluster.ts";
+import type { Client } from "../../../engine/client/client.ts";
+import type { UnixMillis } from "../../../engine/model/ids.ts";
+import { saveIdentity } from "../../../engine/security/certificates/certificate-files.ts";
+import { issueClientCertificate } from "../../../engine/security/certificates/certificates.ts";
+import { Invocation } from "../../cli/invocation.ts";
+import { type Ran, runInProcess } from "../../cli/testing/run-in-process.ts";
+import type { World } from "../../cli/world.ts";
+import { withClient } from "../../connection/with-client.ts";
+
+type Options = Partial<World> & { readonly user?: "ci" | "ann"; readonly stdin?: string };
+
+/** A directory of files, and a cluster in this process with the operators ci and ann. */
+export class Repository {
+  readonly root = mkdtempSync(join(tmpdir(), "nl-repository-"));
+  readonly #cluster: LiveCluster;
+
+  private constructor(cluster: LiveCluster) {
+    this.#cluster = cluster;
+  }
+
+  static async start(): Promise<Repository> {
+    const cluster = await LiveCluster.start(1);
+    const repository = new Repository(cluster);
+    for (const user of ["ci", "ann"]) {
+      const request = { user, role: "operator", now: Date.now() as UnixMillis } as const;
+      const client = value(await issueClientCertificate(cluster.authority, request));
+      const identity = { ...client, caPem: cluster.authority.certificatePem };
+      value(await saveIdentity(join(repository.root, `.${user}`, "client"), "client", identity));
+    }
+    await cluster.leader();
+    return repository;
+  }
+
+  /** Replaces a directory with these files, and returns its path. */
+  write(name: string, files: Readonly<Record<string, string>>): string {
+    const directory = join(this.root, name);
+    rmSync(directory, { recursive: true, force: true });
+    mkdirSync(directory);
+    for (const [file, text] of Object.entries(files)) {
+      mkdirSync(dirname(join(directory, file)), { recursive: true });
+      writeFileSync(join(directory, file), text);
+    }
+    return directory;
+  }
+
+  /** Paths in the output are relative to the repository. */
+  async nl(words: readonly string[], { user = "ci", stdin, ...world }: Options = {}): Promise<Ran> {
+    const connection = ["-a", `${this.#cluster.addresses}`, "--data", join(this.root, `.${user}`)];
+    const { code, out, err } = await runInProcess([...connection, ...words], stdin, world);
+    const relative = (text: string): string => text.replaceAll(`${this.root}/`, "");
+    return { code, out: relative(out), err: relative(err) };
+  }
+
+  /** Reads the cluster without the code of `nl apply`. */
+  async call(work: (client: Client) => Promise<void>): Promise<void> {
+    const flags = new Map([
+      ["addr", `${this.#cluster.addresses}`],
+      ["data", join(this.root, ".ci")],
+    ]);
+    const invocation = new Invocation({ flags, positionals: [], command: [] });
+    const world = { env: {}, interrupted: new AbortController().signal } as World;
+    await withClient({ invocation, world }, work);
+  }
+
+  async stop(): Promise<void> {
+    await this.#cluster.stop();
+    rmSync(this.root, { recursive: true });
+  }
+}

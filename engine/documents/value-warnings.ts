@@ -1,0 +1,50 @@
+import { mapping } from "./flows/each-job.ts";
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** A valid field that probably does not do what its author expects. */
+export type FieldWarning = { readonly field: readonly string[]; readonly sentence: string };
+
+const HOME = /(?<=^|[:=])~(?=[/:]|$)/;
+/** Not `pa$word`. */
+const VARIABLE = /\$\{(\w+)\}|\$([A-Z_][A-Z0-9_]*)\b|(?<!\w)\$([a-z]\w*)/g;
+
+/** The warnings about one job or schedule of a file. `parameters` are the names that it may use. */
+export function valueWarnings(job: Fields, parameters: ReadonlySet<string>): FieldWarning[] {
+  const { env, approve, result, artifacts, command } = job;
+  const warnings = variableWarnings(mapping(env), parameters);
+  const warn = (sentence: string, ...field: string[]) => warnings.push({ field, sentence });
+  const inQuestion = variableIn(String(approve), parameters);
+  if (inQuestion !== undefined)
+    warn(`${inQuestion} stays text; only parameters are filled in`, "approve");
+  for (const [field, paths] of Object.entries({ result, artifacts, command })) {
+    if (![paths].flat().some((path) => /^~(?:\/|$)/.test(String(path)))) continue;
+    warn("~ stays text, because no shell reads this field; write the whole path", field);
+  }
+  const has = (...fields: readonly string[]): boolean => fields.some((field) => field in job);
+  if (approve && result && !has("run", "command", "type")) {
+    warn("an approval without a command has no result, so the step will fail", "result");
+  }
+  const isDeliveredOnly = has("webhook") && !has("cron", "every", "at", "needs");
+  if (isDeliveredOnly && /queue|skip|replace/.test(String(job["overlap"]))) {
+    warn("deliveries ignore it; to run them in turn, use one job with concurrency", "overlap");
+  }
+  return warnings;
+}
+
+function variableWarnings(env: Fields, parameters: ReadonlySet<string>): FieldWarning[] {
+  return Object.entries(env).flatMap(([name, value]) => {
+    const found = HOME.exec(String(value))?.[0] ?? variableIn(String(value), parameters);
+    // A template has set the reserved names.
+    if (found === undefined || name.startsWith("NL_")) return [];
+    const sentence = `${found} stays text; write the value itself, or export ${name} in run`;
+    return { field: ["env", name], sentence };
+  });
+}
+
+/** A name in lower case is not quoted, because it may be part of a password. */
+function variableIn(text: string, parameters: ReadonlySet<string>): string | undefined {
+  const [found] =
+    text.matchAll(VARIABLE).find(([, ...names]) => !parameters.has(names.join(""))) ?? [];
+  return found && (/[a-z]/.test(found) ? "a name after $" : found);
+}
