@@ -6662,6 +6662,9 @@ components:
             - available
             - backupAt
           additionalProperties: {}
+        awaitingApproval:
+          description: "Jobs that wait for approval, if there are any"
+          type: number
         pause:
           type: object
           properties:

@@ -16,6 +16,7 @@ test("an older server leaves usage unknown without an error", async () => {
     getLiveUsage: rejected,
     getOverview: rejected,
     listQueue: rejected,
+    whoAmI: rejected,
   };
   const polls = createPolls(client as Client, store);
 

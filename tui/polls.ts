@@ -17,6 +17,7 @@ export const createPolls = (client: Client, store: TopStore): readonly Poll[] =>
     overviewPoll(client, store),
     queuePoll(client, store),
     runsPoll(client, store),
+    viewerPoll(client, store),
     ...pagePolls(client, store),
   ].map((poll) => ({
     ...poll,
@@ -45,6 +46,16 @@ const overviewPoll = (client: Client, store: TopStore): Poll => ({
   async read() {
     const answer = await client.getOverview({ buckets: 1, limit: OVERVIEW_ROWS });
     store.setPolled({ overview: answer.ok ? answer.value : null });
+  },
+});
+
+/** A user's role can change while the screen is open. */
+const viewerPoll = (client: Client, store: TopStore): Poll => ({
+  pauseMillis: OVERVIEW_PAUSE_MILLIS,
+  isWanted: () => true,
+  async read() {
+    const answer = await client.whoAmI();
+    if (answer.ok) store.setPolled({ viewer: answer.value });
   },
 });
 

@@ -1,10 +1,13 @@
 import type { Client, ClusterStatus, Node } from "../../engine/client/client.ts";
 import { formatDuration } from "../../engine/lib/format-duration.ts";
 import { statusOf } from "../../engine/model/node/node-status.ts";
+import { withoutHints } from "../../engine/model/node/node-warnings.ts";
 import { pauseText } from "../../engine/model/notes/pause-text.ts";
+import { approvalsText } from "../../engine/ui/view/attention.ts";
 import { type JobCounts, totalJobCount, wholeJobs } from "../../engine/ui/view/job-counts.ts";
 import { NODE_NOTES_MAX, nodeNotes } from "../../engine/ui/view/node-notes.ts";
 import { nodeNames } from "../../engine/ui/view/node-order.ts";
+import { quorumOf } from "../../engine/ui/view/peer-rows.ts";
 import { alertText } from "../../engine/ui/view/schedule-text.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
@@ -94,12 +97,16 @@ function printNotes({ found, down, notes, here, world }: More): void {
     down.length > NODE_NOTES_MAX
       ? [`${nodeNames(down)} are down: ${nl} node ls lists them first`]
       : down.map((id) => `${id} is down: ${asTyped(restartHint(id, here), world.env)}`);
+  const quorum = quorumOf(found);
+  const approvals = approvalsText(found);
   const worstFirst = [
     ...(found.leaderId === "" ? ["no leader: reads with --stale work, writes wait"] : []),
     ...downNotes,
-    ...found.warnings.map((warning) => `${found.nodeId}: ${warning}`),
+    ...(quorum.isAtRisk && found.leaderId !== "" ? [quorum.text] : []),
+    ...withoutHints(found.warnings).map((warning) => `${found.nodeId}: ${warning}`),
     ...found.alerts.map(alertText),
     ...notes,
+    ...(approvals === "" ? [] : [`${approvals}: ${nl} ps --state pending`]),
   ];
   for (const note of worstFirst) world.err(`! ${note}\n`);
   const isUnused = found.counts === undefined || totalJobCount(found.counts) === 0;

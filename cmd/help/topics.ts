@@ -44,6 +44,7 @@ export const TOPICS: ReadonlyMap<string, Page> = new Map([
   ["terminal-ui", page(() => import("./terminal-ui.md", { with: { type: "text" } }))],
   ["dashboard", page(() => import("./dashboard.md", { with: { type: "text" } }))],
   ["nodes", page(() => import("./nodes.md", { with: { type: "text" } }))],
+  ["node-status", page(() => import("./node-status.md", { with: { type: "text" } }))],
   ["maintenance", page(() => import("./maintenance.md", { with: { type: "text" } }))],
   ["temporary-workers", page(() => import("./temporary-workers.md", { with: { type: "text" } }))],
   ["config", page(() => import("./config.md", { with: { type: "text" } }), settings)],

@@ -135,6 +135,7 @@ export const status = z.strictObject({
   webAddress: text,
   elements: counts.optional(),
   objectStore: z.strictObject({ location: text, available: boolean, backupAt: number }).optional(),
+  awaitingApproval: number.optional().describe("Jobs that wait for approval, if there are any"),
   pause: z.strictObject({ startedAt: number, principal: text, message: text }).optional(),
 } satisfies ShapeOf<ClusterStatus>);
 

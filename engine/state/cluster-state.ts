@@ -254,7 +254,7 @@ export interface ClusterView {
   readonly owners: Pick<JobOwners, "of" | "all" | "runningElements"> & {
     readonly turns: Pick<JobOwners["turns"], "newest" | "lastTurn">;
   };
-  readonly waits: Pick<JobWaits, "forItems" | "overdue">;
+  readonly waits: Pick<JobWaits, "forItems" | "forApproval" | "overdue">;
   readonly blobs: Omit<BlobIndex, "noteBlob" | "noteJob">;
   /** The total size of the distinct specs of all stored jobs. */
   readonly specBytes: number;

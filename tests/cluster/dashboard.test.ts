@@ -205,7 +205,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     await page.goto(new URL("/schedules/nightly", page.url()).href);
 
     const grid = page.getByRole("region", { name: "Runs by step" });
-    await page.getByRole("figure").getByText("Duration over time").waitFor();
+    await page.getByRole("figure").getByText("Duration of completed runs").waitFor();
 
     expect(await grid.getByRole("cell", { name: ": completed, " }).count()).toBe(1);
     expect(await accessibilityViolations("Schedule")).toEqual([]);

@@ -83,6 +83,7 @@ export function statusMessage(context: ApiContext): ClusterStatus {
     stateHash: view.stateHash(),
     warnings: warnings(context, status, peers),
     alerts: activeAlerts(view),
+    awaitingApproval: view.waits.forApproval.size || undefined,
     objectStore: objectStoreMessage(view),
     pause: pauseMessage(view),
     webAddress: context.webAddress(),

@@ -67,6 +67,8 @@ export class LiveCluster {
       /** Overrides the defaults on every node; the cluster starts at `holdLevel`. */
       readonly node?: Partial<NodeConfig>;
       readonly logger?: Logger;
+      /** The nodes that run no jobs. */
+      readonly serversOnly?: readonly string[];
     } = {},
   ): Promise<LiveCluster> {
     const now = Date.now() as UnixMillis;
@@ -109,7 +111,7 @@ export class LiveCluster {
         logStore: new MemoryLogStore({ timers, snapshot: fresh.snapshot }),
         snapshots: new MemorySnapshots(timers, snapshots),
         disk: AMPLE_DISK,
-        worker: tasks,
+        worker: config.serversOnly?.includes(nodeId) ? null : tasks,
         config: {
           ...defaultNodeConfig({ cores: 2, profile: "development" }),
           tickMillis: config.tickMillis ?? 20,

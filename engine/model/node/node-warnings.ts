@@ -4,3 +4,10 @@
  */
 export const TASK_HOST_DISCONNECTED =
   "its task host is not connected: no job starts there (see the node's log)";
+
+/** Starts the warning of a node whose jobs run in a sandbox, though not in the best one. */
+export const SANDBOX_HINT = "jobs without an image run in";
+
+/** Drops the hint that is true for as long as the node runs. `nl up` and `nl doctor` give it. */
+export const withoutHints = (warnings: readonly string[]): readonly string[] =>
+  warnings.filter((warning) => !warning.startsWith(SANDBOX_HINT));

@@ -1,3 +1,4 @@
+import { awaitsApproval } from "../../model/approval.ts";
 import type { JobId, NodeId, UnixMillis } from "../../model/ids.ts";
 import { lacksItems } from "../../model/job-fields/items-from.ts";
 import { itemOf } from "../arrays/element-id.ts";
@@ -9,11 +10,12 @@ import { specOf } from "./spec-of.ts";
 type Deadline = { readonly at: UnixMillis; readonly queueKey: number; readonly jobId: JobId };
 
 /**
- * The jobs that wait for the leader to act, or for one node. Derived from job changes, and not stored. Mutable;
- * owned by the state store.
+ * The jobs that wait for the leader, for a user's approval or for one node. Derived from job changes,
+ * and not stored. Mutable; owned by the state store.
  */
 export class JobWaits {
   readonly #forItems = new Set<JobId>();
+  readonly #forApproval = new Set<JobId>();
   readonly #forNodes = new Map<NodeId, Set<JobId>>();
   readonly #deadlines = new SortedChunks<Deadline, Deadline>(
     (a, b) => a.at - b.at || a.queueKey - b.queueKey,
@@ -22,6 +24,10 @@ export class JobWaits {
   /** Arrays that have started and whose items have not been read. */
   get forItems(): ReadonlySet<JobId> {
     return this.#forItems;
+  }
+
+  get forApproval(): ReadonlySet<JobId> {
+    return this.#forApproval;
   }
 
   /** The pending elements of `all_nodes` arrays, by their node. */
@@ -42,6 +48,8 @@ export class JobWaits {
     const [old, current] = [before && deadlineOf(before), deadlineOf(job)];
     if (old !== null) this.#deadlines.remove(old);
     if (current !== null) this.#deadlines.insert(current);
+    if (awaitsApproval(job)) this.#forApproval.add(job.id);
+    else this.#forApproval.delete(job.id);
     if (!job.spec.relates) return;
     const isArray = job.state === "running" && job.run?.attempt === 0;
     const { array } = specOf(job.spec);

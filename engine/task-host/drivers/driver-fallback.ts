@@ -1,4 +1,5 @@
 import type { DriverChoice } from "../../model/job-spec.ts";
+import { SANDBOX_HINT } from "../../model/node/node-warnings.ts";
 import type { DriverStatus } from "../../platform/task-host.ts";
 import { allowedBy } from "./driver-ladder.ts";
 
@@ -33,7 +34,7 @@ export function driverFallback(
   if (chosen === "plain") {
     return `jobs run as plain processes, without isolation${why === "" ? "" : ` (${why})`}`;
   }
-  return why === "" ? "" : `jobs without an image run in ${chosen} (${why})`;
+  return why === "" ? "" : `${SANDBOX_HINT} ${chosen} (${why})`;
 }
 
 /** A usable Docker driver with a detail works, but lacks the default image. */

@@ -1,6 +1,7 @@
-import type { Job } from "../../client/client.ts";
+import type { ClusterStatus, Job } from "../../client/client.ts";
 import { formatDuration } from "../../lib/format-duration.ts";
 import { awaitsApproval } from "../../model/approval.ts";
+import { counted } from "./format.ts";
 import { jobDisplayName } from "./job-rows.ts";
 import type { Model } from "./model.ts";
 import { isForPastTime } from "./runs/run-text.ts";
@@ -28,6 +29,11 @@ export function cachedAttention(model: Model): Attention {
   const attention = findAttention(model);
   cache.set(model, { version: model.version, attention });
   return attention;
+}
+
+/** `2 jobs need approval`; empty if none does. */
+export function approvalsText({ awaitingApproval: count = 0 }: ClusterStatus): string {
+  return count === 0 ? "" : `${counted(count, "job")} need${count === 1 ? "s" : ""} approval`;
 }
 
 /** Why a running job counts as late; empty if it does not. */
@@ -69,7 +75,8 @@ function findAttention({ jobs, polled: { overview }, status, updatedAt }: Model)
 /**
  * The latest failure of each recurring job, unless it was rerun or has succeeded since. A job that
  * failed because of a dependency would only repeat that failure. The success of one day of a
- * backfill does not resolve another. Schedules and flows come before jobs that a user watched fail.
+ * backfill does not resolve another, nor does a job that was submitted before the failure, such as
+ * another one of the same batch. Schedules and flows come before jobs that a user watched fail.
  */
 function unresolved(failures: readonly Job[], all: readonly Job[]): readonly Job[] {
   if (failures.length === 0) return [];
@@ -79,7 +86,9 @@ function unresolved(failures: readonly Job[], all: readonly Job[]): readonly Job
   for (const job of finished.sort((a, b) => b.finishedAt - a.finishedAt)) {
     const time = isForPastTime(job) ? job.scheduledAt : "";
     const key = `${job.principal} ${job.schedule ?? ""} ${time} ${jobDisplayName(job)}`;
-    if (!latest.has(key)) latest.set(key, job);
+    const later = latest.get(key);
+    const isUnrelated = later?.state === "completed" && later.submittedAt < job.finishedAt;
+    if (later === undefined || (isUnrelated && job.state === "failed")) latest.set(key, job);
   }
   const isAdHoc = ({ schedule, flow }: Job): number => Number(!schedule && flow === "");
   return [...latest.values()]

@@ -112,6 +112,15 @@ function stepFacts(
   return { facts: [words, ...[took, nodeId].filter((part) => part !== ""), ...notes], took, notes };
 }
 
+/** A flow's state in a list. The result of a run that has a newer one no longer counts. */
+export function flowState(flow: {
+  readonly state: string;
+  readonly newerRun?: string | undefined;
+}) {
+  if (flow.newerRun === undefined) return { ...stateTone(flow), word: flow.state };
+  return { glyph: "↻", tone: "muted", word: "replaced" } as const;
+}
+
 /** `3 completed, 1 running`, and `(1 out of date)` or `(timed out)` if that applies. */
 export function flowCounts(flow: Pick<FlowInfo, "counts" | "timedOut" | "outOfDateSteps">): string {
   const { counts, timedOut, outOfDateSteps } = flow;

@@ -175,7 +175,7 @@ test("the node screen shows why the node accepts no new jobs", () => {
   const text = draw(model, pressed(model, "return")).join("\n");
 
   expect(text).toContain("n3 is drained (by alice 5m ago): new kernel");
-  expect(text).toContain("n3 reports disk full: its disk is almost full");
+  expect(text).toContain("its disk is almost full");
 });
 
 test("a member that is down shows no RTT and no progress from before this leader", () => {
@@ -203,7 +203,7 @@ test.each([
   const lines = draw(model, INITIAL_UI);
 
   expect(lines.find((line) => line.startsWith("n3", 3))).toMatch(new RegExp(`\\${words} `));
-  expect(lines.join("\n")).toContain("quorum 2/3  can lose 0");
+  expect(lines.join("\n")).toContain("!  2 of 3 servers up, can lose none");
 });
 
 test("a persistent warning does not hide the selected job's wait reason", () => {
@@ -239,7 +239,7 @@ test("a narrow screen still shows names, and its tables end at the same column",
   const wide = draw(sampleModel(), INITIAL_UI).map((line) => line.trimEnd());
 
   expect(narrow.join("\n")).toContain("echo hello");
-  const edges = wide.filter((line) => /(MATCH|AGE)$/.test(line)).map(cellWidth);
+  const edges = wide.filter((line) => /(LAG|AGE)$/.test(line)).map(cellWidth);
   expect(edges).toEqual([79, 79]);
 });
 

@@ -1,10 +1,13 @@
 import type { ClusterStatus, Job } from "../../client/client.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
 import { awaitsApproval } from "../../model/approval.ts";
+import { withoutHints } from "../../model/node/node-warnings.ts";
 import { pauseText } from "../../model/notes/pause-text.ts";
+import type { OperationName } from "../../model/operations.ts";
+import { mayOffer } from "../../model/users/may-offer.ts";
 import { fit, formatCount } from "./format.ts";
 import { wholeJobs } from "./job-counts.ts";
-import { BINDINGS, keyName } from "./keymap.ts";
+import { type Action, BINDINGS, keyName } from "./keymap.ts";
 import {
   bold,
   cutLine,
@@ -18,6 +21,7 @@ import {
   spread,
 } from "./line.ts";
 import { type Model, whyActionsWait } from "./model.ts";
+import { hasPeers } from "./peer-rows.ts";
 import { chosenSchedule } from "./schedule-selection.ts";
 import { alertText, firingText } from "./schedule-text.ts";
 import { arrayScreen } from "./screens/array-screen.ts";
@@ -117,7 +121,9 @@ function header({ model, size, now }: Scene): Line {
     span("   "),
     ...(status === null ? [] : leaderSpans(status.leaderId)),
     span(
-      status === null ? "" : `   term ${status.term}   commit ${formatCount(status.commitIndex)}`,
+      status && hasPeers(status)
+        ? `   term ${status.term}   commit ${formatCount(status.commitIndex)}`
+        : "",
     ),
   ];
   return spread(left, [connectionSpan(model, now), span(" ")], size.columns);
@@ -230,7 +236,8 @@ function messageLine({ model, ui }: Scene): Line {
 function noteLine(model: Model, ui: UiState): Line {
   const why = whySelected(model, ui);
   if (why !== "") return plainLine(` ${why}`, "muted");
-  const { nodeId = "", warnings: [warning] = [], alerts: [alert] = [] } = model.status ?? {};
+  const { nodeId = "", warnings = [], alerts: [alert] = [] } = model.status ?? {};
+  const [warning] = withoutHints(warnings);
   if (warning !== undefined) return plainLine(` ! ${nodeId}: ${warning}`, "warn");
   // The first page lists alerts itself.
   const isListed = ui.view === "cluster" || ui.view === "activity";
@@ -263,17 +270,38 @@ function filterHint(ui: UiState): Line {
   return [span("   state: node: name: label: or text; ↵ apply, esc cancel", "muted")];
 }
 
+/** The calls behind the footer's keys, so that it omits those that the user may not make. */
+const OPERATIONS: Partial<Readonly<Record<Action, OperationName>>> = {
+  drain: "Nodes.DrainNode",
+  undrain: "Nodes.UndrainNode",
+  transfer: "Cluster.TransferLeader",
+  "cancel-job": "Jobs.CancelJob",
+  rerun: "Jobs.RerunJob",
+  drop: "Jobs.DropDeadLetters",
+  hold: "Jobs.HoldJob",
+  release: "Jobs.HoldJob",
+  approve: "Jobs.ApproveJob",
+  reject: "Jobs.ApproveJob",
+  shell: "Programs.Exchange",
+  "run-schedule": "Schedules.RunSchedule",
+  "pause-schedule": "Schedules.PauseSchedule",
+};
+
 /** The view's shortcuts, dropped from the right on narrow screens. Help and quit always remain. */
 function footer({ ui, size, model }: Scene): Line {
   if (ui.dialog !== null) return plainLine(" ←→ select  ↵ confirm  y yes  n no", "muted");
   const own = BINDINGS.filter(({ views }) => views.includes(ui.view));
   const decisions = own.filter(({ action }) => action === "approve" || action === "reject");
-  const jobId = decisions.length === 0 ? null : selectedJob(ui, model);
-  const job = jobId === null ? undefined : findJob(ui, model, jobId);
+  const hasJob = own.some(({ action }) => action === "copy");
+  const job = hasJob ? findJob(ui, model, selectedJob(ui, model) ?? "") : undefined;
+  const owner = job?.principal ?? (hasJob ? undefined : chosenSchedule(ui)?.principal);
   const visible = [
     ...(job && awaitsApproval(job) ? decisions : []),
     ...own.filter((one) => one.footer),
-  ];
+  ].filter(({ action }) => {
+    const operation = OPERATIONS[action];
+    return operation === undefined || mayOffer(model.polled.viewer ?? null, operation, owner);
+  });
   const word = ({ keys, label }: (typeof visible)[number]) => `${keyName(keys[0] ?? "")} ${label}`;
   const last = visible.filter(({ action }) => action === "help" || action === "quit").map(word);
   const first = visible.filter(({ action }) => action !== "help" && action !== "quit").map(word);

@@ -99,7 +99,7 @@ export const JOB_COLUMNS: readonly JobColumn[] = [
   column("memory-used", amountCell("memory", "used"), { width: 10, isNumber: true, from: WIDER }),
   column("memory", amountCell("memory", "reserved"), { width: 9, isNumber: true, from: WIDER }),
   column("why", waitReason, { width: 12, grows: 3, from: WIDE }),
-  column("by", ownerName, { width: 11, from: 157 }),
+  column("by", ownerName, { width: 11, from: WIDEST }),
   column("labels", formatLabels, { width: 12, grows: 1, from: WIDEST }),
   column("command", commandText, { width: 8, grows: 3, from: WIDEST }),
 ];
@@ -144,8 +144,15 @@ export const jobLine = ({ job, run }: ListRow, row: number, facts: RowFacts): Li
   layoutIn(row).flatMap((slot) =>
     slot.column.key === "name"
       ? (run === null ? nameCell : stepCell)(job, slot.width - 1)
-      : span(cell(slot, slot.column.text(job, facts)), columnTone(slot.column, job)),
+      : span(cell(slot, cellText(slot, job, facts)), columnTone(slot.column, job)),
   );
+
+/** An array's glyph shows its state, so the word gives way to its counts. */
+function cellText({ column, width }: ColumnLayout, job: Job, facts: RowFacts): string {
+  const text = column.text(job, facts);
+  const isCut = column.key === "state" && job.elements !== undefined && cellWidth(text) >= width;
+  return isCut ? text.replace(/ [a-z]+ (?=\d)/, " ") : text;
+}
 
 /** The name of a job below the heading of its run. */
 const stepCell = (job: Job, cells: number): Line => [

@@ -88,8 +88,9 @@ export const shortStateText = (job: Job): string =>
 const shortCount = (count: number): string =>
   count < 10_000 ? String(count) : `${Math.floor(count / 1_000)}k`;
 
-/** The job's run time, or its wait time if it has not started. */
+/** The job's run time; `-` if it has not run. An array runs from its submission. */
 export function jobTimeText(job: Job, now: number): string {
+  if (job.startedAt === 0 && !job.elements?.created) return "-";
   const from = job.startedAt > 0 ? job.startedAt : job.submittedAt;
   const until = job.finishedAt > 0 ? job.finishedAt : now;
   return formatClock(Math.max(0, until - from));

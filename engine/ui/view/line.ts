@@ -55,4 +55,6 @@ export function rule(width: number, left: Line = [], right: Line = []): Line {
   return cutLine([...start, dashes(width - lineWidth(start) - lineWidth(end)), ...end], width);
 }
 
-export const inverted = (line: Line): Line => line.map((part) => ({ ...part, inverse: true }));
+/** The selected row, as one bar: each colour would become a background of its own. */
+export const inverted = (line: Line): Line =>
+  line.map((part) => ({ ...part, tone: "plain", inverse: true }));

@@ -37,7 +37,12 @@ function nodeNote(node: Node, now: number): string {
   const { status, cause } = statusOf(node);
   const subject = `${node.id} ${VERBS[status] ?? "is"} ${status}`;
   if (status === "draining" || status === "drained") {
-    return subject + drainText(node, now) + (node.uncopiedData ? `; ${node.uncopiedData}` : "");
+    const disk = node.lowDisk && "its disk is almost full";
+    const data = node.uncopiedData && `no other node could take ${node.uncopiedData}`;
+    return [subject + drainText(node, now), disk, data].filter(Boolean).join("; ");
+  }
+  if (status === "failing") {
+    return `${subject}: ${cause}. It gets such jobs only as trials; nl undrain ${node.id} ends that`;
   }
   return status === "ready" ? `${subject}, but ${cause}` : `${subject}: ${cause}`;
 }

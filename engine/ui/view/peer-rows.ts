@@ -1,4 +1,4 @@
-import type { Node, PeerStatus } from "../../client/client.ts";
+import type { ClusterStatus, Node, PeerStatus } from "../../client/client.ts";
 import { formatLatency } from "../../lib/format-duration.ts";
 import { type NodeStatus, statusOf } from "../../model/node/node-status.ts";
 import type { Tone } from "./format.ts";
@@ -61,7 +61,7 @@ export function peerRole({ peer, isLeader, status }: PeerRow): {
 }
 
 /** Whether the peer is known to be reachable. */
-export const isUp = ({ role }: PeerStatus): boolean => role !== "down" && role !== "unknown";
+const isUp = ({ role }: PeerStatus): boolean => role !== "down" && role !== "unknown";
 
 /** Without a leader, the last status of another server may be out of date. */
 export const statusText = ({ status, peer }: PeerRow): string =>
@@ -82,3 +82,22 @@ const TONES: Readonly<Record<NodeStatus, Tone>> = {
 };
 
 export const statusTone = ({ status }: Pick<PeerRow, "status">): Tone => TONES[status];
+
+export type Quorum = {
+  /** `2 of 3 servers up, can lose none` */
+  readonly text: string;
+  /** The next failure stops the cluster. That is no news about a single server. */
+  readonly isAtRisk: boolean;
+};
+
+/** With a single server, the details of Raft tell a user nothing. */
+export const hasPeers = (status: ClusterStatus | null): boolean => (status?.peers.length ?? 0) > 1;
+
+export function quorumOf({ peers }: Pick<ClusterStatus, "peers">): Quorum {
+  const voters = peers.filter(({ role }) => role !== "learner");
+  if (voters.length === 1) return { text: "1 server", isAtRisk: false };
+  const up = voters.filter(isUp).length;
+  const needed = Math.floor(voters.length / 2) + 1;
+  const spare = up < needed ? `${needed} needed` : `can lose ${up - needed || "none"}`;
+  return { text: `${up} of ${voters.length} servers up, ${spare}`, isAtRisk: up <= needed };
+}

@@ -1,6 +1,7 @@
 import type { Job, Node } from "../../client/client.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
 import { awaitsApproval } from "../../model/approval.ts";
+import { statusOf } from "../../model/node/node-status.ts";
 import { overdueText } from "./attention.ts";
 import { approvalText, jobDisplayName } from "./job-rows.ts";
 import type { Polled } from "./model.ts";
@@ -22,7 +23,7 @@ const REASONS: Readonly<Record<string, string>> = {
  * single job and for the start of the queue, and is used here when present.
  */
 export function waitReason(job: Job, { nodes, jobs, polled }: Known): string {
-  if (job.detail !== "") return cleanLine(detailText(job));
+  if (job.detail !== "") return ownDetail(job);
   if (job.state !== "pending") {
     return cleanLine(job.waitingFor) || overdueText(job, polled?.overview ?? null);
   }
@@ -32,6 +33,10 @@ export function waitReason(job: Job, { nodes, jobs, polled }: Known): string {
   const reported = cleanLine(polled?.queueReasons.get(job.id) ?? "");
   return REASONS[job.reason] ?? (reported || inTheWay(job, nodes));
 }
+
+/** The state of an array already has its counts, and those include reruns. */
+const ownDetail = (job: Job): string =>
+  job.elements && /^\d+ failed of \d+$/.test(job.detail) ? "" : cleanLine(detailText(job));
 
 /** What went wrong. The exit code comes first, because a detail may only be its consequence. */
 export const detailText = ({ detail, reason, exitCode }: Job): string =>
@@ -69,5 +74,5 @@ function hasLabel({ id, labels }: Node, label: string): boolean {
   return own !== undefined && (value.length === 0 || own === value.join("="));
 }
 
-const isReady = ({ liveness, eligibility }: Node): boolean =>
-  liveness !== "lost" && (eligibility === "" || eligibility === "ready");
+/** A failing node still accepts most jobs. */
+const isReady = (node: Node): boolean => ["ready", "failing"].includes(statusOf(node).status);

@@ -1,5 +1,6 @@
 import { useCallback, useEffect, useState, useSyncExternalStore } from "react";
 import type { Job } from "../../client/client.ts";
+import type { Viewer } from "../../model/users/may-offer.ts";
 import { EVERYTHING, parseFilter } from "../view/filter.ts";
 import {
   isGroupedByRun,
@@ -13,6 +14,7 @@ import type { Action } from "../view/keymap.ts";
 import type { Model } from "../view/model.ts";
 import type { View } from "../view/ui-state.ts";
 import { cancelJob } from "./actions.ts";
+import { CurrentUser } from "./allowed.tsx";
 import { withBasePath } from "./base-path.ts";
 import type { Live } from "./live.ts";
 import { FlowPage } from "./pages/flow-page.tsx";
@@ -37,9 +39,11 @@ import { pageIcon, pageTitle } from "./title.ts";
 import { toasts } from "./toasts.ts";
 import { Usage, useLiveUsage } from "./usage.ts";
 import { useKeys } from "./use-keys.ts";
+import { every, useRequest } from "./use-request.ts";
 
 type AppProps = { readonly live: Live; readonly samples: Samples };
 
+const VIEWER_MILLIS = 60_000;
 const WITH_USAGE: readonly Route["view"][] = ["overview", "node", "jobs", "job"];
 /** Pages that are opened from a list, to which the back key returns. */
 const DETAILS: readonly Route["view"][] = ["job", "flow", "node", "schedule"];
@@ -76,27 +80,30 @@ export function App({ live, samples }: AppProps) {
   }, [icon]);
   const now = Date.now();
   const usage = useLiveUsage(WITH_USAGE.includes(route.view) && !live.isLocked, now);
+  const { value: viewer } = useRequest<Viewer>("/v1/whoami", every(VIEWER_MILLIS, now));
   if (live.isLocked) return <LockedPage />;
   const common = { model: live.model, now, onPrompt: setQuestion };
   return (
     <Usage value={usage}>
-      <a className="skip" href="#main">
-        Skip to content
-      </a>
-      <TopBar model={live.model} route={route} now={now} onHelp={() => setHelpOpen(true)} />
-      <main id="main">
-        <Page
-          common={common}
-          route={route}
-          samples={samples}
-          version={version}
-          selected={selected}
-          sorting={{ sort, onSort: (by) => setSort((before) => sortedBy(by, before)) }}
-        />
-      </main>
-      <Confirm question={question} onClose={() => setQuestion(null)} />
-      {isHelpOpen ? <Help onClose={() => setHelpOpen(false)} /> : null}
-      <ToastLine />
+      <CurrentUser value={viewer}>
+        <a className="skip" href="#main">
+          Skip to content
+        </a>
+        <TopBar model={live.model} route={route} now={now} onHelp={() => setHelpOpen(true)} />
+        <main id="main">
+          <Page
+            common={common}
+            route={route}
+            samples={samples}
+            version={version}
+            selected={selected}
+            sorting={{ sort, onSort: (by) => setSort((before) => sortedBy(by, before)) }}
+          />
+        </main>
+        <Confirm question={question} onClose={() => setQuestion(null)} />
+        {isHelpOpen ? <Help onClose={() => setHelpOpen(false)} /> : null}
+        <ToastLine />
+      </CurrentUser>
     </Usage>
   );
 }

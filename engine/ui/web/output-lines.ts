@@ -62,7 +62,7 @@ export class OutputLines {
     source.addEventListener("error", () => {
       // Unless the source is closed, the browser reconnects and resumes automatically.
       if (source.readyState === EventSource.CLOSED && this.#state === "reading") {
-        this.#end("broken", "output is unavailable, or you do not have permission to read it");
+        this.#end("broken", "the output is unavailable");
       }
     });
   }

@@ -16,6 +16,7 @@ import { whatStays } from "../checkers/jobs/jobs-end.ts";
 import { jobCheckers, raftCheckers } from "../checkers.ts";
 import { SimCluster } from "../cluster.ts";
 import { SharedMachine } from "../lease/shared-machine.ts";
+import { startMixedJobs } from "../mixed/mixed-jobs.ts";
 import { Nemesis } from "../nemesis.ts";
 import { Observer } from "../observer.ts";
 import { ClusterPauses } from "../pauses/cluster-pauses.ts";
@@ -31,7 +32,6 @@ import { SimRandom } from "../world/sim-random.ts";
 import { VirtualTime } from "../world/virtual-time.ts";
 import { AlertReceiver } from "./alert-receiver.ts";
 import { Machine } from "./machine.ts";
-import { startMixedJobs } from "./mixed-jobs.ts";
 import { CLOCK_JUMP_MILLIS_MAX, nodeFaults } from "./node-faults.ts";
 import { NodeOperator } from "./node-operator.ts";
 import { type NodeProfile, nodeProfile } from "./node-profile.ts";
@@ -192,7 +192,10 @@ export class NodeSimulation implements World {
     const { submitMillis = FAULTY_MILLIS - 1_000 } = this.#profile.theme;
     workload.start({ jobs, withinMillis: submitMillis });
     if (featureLevel < STORE_LEVEL || this.#profile.machines !== undefined) return;
-    if (this.#profile.hasBrokenNode) return startBrokenJobs(workload);
+    if (this.#profile.hasBrokenNode) {
+      startBrokenJobs(workload);
+      return;
+    }
     if (this.#profile.hasTriggers) {
       this.#triggers = new TriggeredRuns(this.#cluster, new SimRandom(this.#seed, "triggers"));
       this.#triggers.start();

@@ -1,10 +1,9 @@
 import type { FlowInfo } from "../../../client/client.ts";
 import { cleanLine } from "../../../lib/clean-text.ts";
-import { flowCounts } from "../flow-steps.ts";
+import { flowCounts, flowState } from "../flow-steps.ts";
 import { fit, fitRight, formatAge } from "../format.ts";
 import type { Scene } from "../frame.ts";
 import { selectableLines } from "../job-list.ts";
-import { stateTone } from "../job-rows.ts";
 import { type Line, plainLine, span } from "../line.ts";
 import { runDate, runDuration } from "../runs/run-text.ts";
 import { listedFlows, selectedFlow } from "../selection.ts";
@@ -29,17 +28,17 @@ export function flowsScreen(scene: Scene, rows: number): readonly Line[] {
     `   ${fit("ID", ID)}${fit("NAME", name)} ${fit("SCHEDULED", date)}${fit("STATE", STATE)}` +
     `${fitRight("TOOK", TOOK)}${fitRight("AGE", AGE)}  ${fit("STARTED BY", origin)}STEPS`;
   const lineOf = (flow: FlowInfo): Line => {
-    const { glyph, tone } = stateTone(flow);
+    const { glyph, tone, word } = flowState(flow);
     const by = flow.schedule === "" ? flow.principal : `schedule ${flow.schedule}`;
     return [
       span(`${fit(flow.id, ID)}${fit(cleanLine(flow.name), name)} `),
       span(fit(runDate(flow.scheduledAt, flow.timezone), date)),
-      span(fit(`${glyph} ${flow.state}`, STATE), tone),
+      span(fit(`${glyph} ${word}`, STATE), tone),
       span(fitRight(runDuration(flow, now), TOOK), "muted"),
       span(`${fitRight(formatAge(now - flow.submittedAt), AGE)}  `, "muted"),
       span(fit(`${cleanLine(by)} `, origin)),
-      span(flow.newerRun === undefined ? "" : "rerun; ", "warn"),
-      span(flow.failedStep === "" ? "" : `${cleanLine(flow.failedStep)}: `, "error"),
+      span(flow.newerRun === undefined ? "" : `by ${flow.newerRun}; `, "muted"),
+      span(flow.failedStep === "" ? "" : `${cleanLine(flow.failedStep)}: `, tone),
       span(flowCounts(flow), "muted"),
     ];
   };

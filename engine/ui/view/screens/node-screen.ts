@@ -4,6 +4,7 @@ import { fit, formatBytes, formatCount } from "../format.ts";
 import type { Scene } from "../frame.ts";
 import { jobWindow } from "../job-list.ts";
 import { bold, EMPTY_LINE, type Line, plainLine, span } from "../line.ts";
+import { wrapped } from "../logs/log-text.ts";
 import { nodeNotes } from "../node-notes.ts";
 import {
   diskText,
@@ -27,11 +28,11 @@ export function nodeScreen(scene: Scene, rows: number): readonly Line[] {
   return [...top, ...jobWindow(scene, rows - top.length).lines];
 }
 
-function facts(row: PeerRow, { model, now }: Scene): readonly Line[] {
+function facts(row: PeerRow, { model, size, now }: Scene): readonly Line[] {
   const { glyph, word, tone } = peerRole(row);
   const { node, peer } = row;
   const head: Line = [
-    bold(` ${row.id}${row.isAttached ? " ◂you" : ""}  `),
+    bold(` ${row.id}  `),
     span(`${glyph} ${word}`, tone),
     span("   status "),
     span(statusText(row), statusTone(row)),
@@ -39,13 +40,15 @@ function facts(row: PeerRow, { model, now }: Scene): readonly Line[] {
   const raft =
     peer?.known === true
       ? fact("log", `match ${formatCount(peer.matchIndex)}   lag ${formatCount(peer.lag)}`) +
-        `   RTT ${roundTripText(peer)}   disk ${diskText(peer)}`
+        `   RTT ${roundTripText(peer)}   write ${diskText(peer)}`
       : fact("log", "unknown");
   const resources = node && nodeResources(node, model.polled.usage);
   const notes = node === null ? [] : nodeNotes([node], now);
   return [
     head,
-    ...notes.map((note) => plainLine(` ${note}`, "warn")),
+    ...notes
+      .flatMap((note) => wrapped(plainLine(note, "warn"), { width: size.columns - 2, rows: 4 }))
+      .map((line) => [span(" "), ...line]),
     ...(resources === null ? [] : nodeUsageLines(resources)),
     ...(node === null ? [] : machine(node)),
     plainLine(raft, "muted"),

@@ -52,11 +52,11 @@ const COLUMNS: readonly Column[] = [
     from: 72,
     text: ({ node }) => (node === null ? "-" : `${node.running + node.assigned}/${node.slots}`),
   },
-  { title: "MATCH", cells: 11, from: 80, text: (row) => progress(row, "matchIndex") },
-  { title: "LAG", cells: 8, from: 100, text: (row) => progress(row, "lag") },
-  { title: "RTT", cells: 8, from: 110, text: ({ peer }) => roundTripText(peer) },
+  { title: "LAG", cells: 8, from: 80, text: (row) => progress(row, "lag") },
+  { title: "RTT", cells: 8, from: 100, text: ({ peer }) => roundTripText(peer) },
+  { title: "MATCH", cells: 11, from: 165, text: (row) => progress(row, "matchIndex") },
   { title: "SENT", cells: 6, from: 165, text: (row) => progress(row, "inflight") },
-  { title: "DISK", cells: 8, from: 165, text: ({ peer }) => diskText(peer) },
+  { title: "WRITE", cells: 8, from: 165, text: ({ peer }) => diskText(peer) },
   { title: "VERSION", cells: 10, from: 180, text: ({ node }) => cleanLine(node?.version ?? "-") },
   {
     title: "ADDRESS",
@@ -66,7 +66,7 @@ const COLUMNS: readonly Column[] = [
   },
 ];
 
-const [CURSOR, ROLE, STATUS, PERCENT, MARGIN] = [3, 12, 10, 5, 1];
+const [CURSOR, ROLE, STATUS, PERCENT, MARGIN] = [3, 12, 11, 5, 1];
 const [ID_CELLS_NARROW, ID_CELLS_WIDE, HOST_FROM] = [9, 20, 120];
 const AMOUNTS_FROM = 145;
 const BAR_CELLS_MAX = 30;
@@ -85,12 +85,12 @@ export function nodeTable({ model, ui, size }: Scene, rows: number): readonly Li
     const name = [span(isChosen ? " > " : "   "), ...nameCells(row, layout)];
     const resources = row.node && nodeResources(row.node, model.polled.usage);
     const tone = row.peer?.known === true && row.peer.lag > LAG_WARN ? "warn" : "plain";
-    return [
-      // Inverse video would swap the halves of a bar.
-      ...(isChosen ? inverted(name) : name),
+    const line = [
+      ...name,
       ...RESOURCES.flatMap((one) => resourceCells(one, resources?.[one.key], layout)),
       ...layout.columns.map(({ text, cells }) => span(fitRight(text(row), cells), tone)),
     ];
+    return isChosen ? inverted(line) : line;
   });
   const counts = statusCounts(peers.map(({ status }) => status));
   const range = `   ${from + 1}–${to} of ${formatCount(peers.length)} nodes: ${counts}`;
@@ -135,11 +135,11 @@ function nameCells(row: PeerRow, { idCells }: Layout): Line {
   ];
 }
 
-function nodeLabel({ id, node, isAttached }: PeerRow, cells: number): string {
+function nodeLabel({ id, node }: PeerRow, cells: number): string {
   if (id.length >= cells - 1) return fitEnd(id, cells);
   const hasHost = cells >= ID_CELLS_WIDE - 1;
   const [host = ""] = node === null || !hasHost ? [] : cleanLine(hostNameOf(node)).split(".");
-  const parts = [id, isAttached ? "◂you" : "", host === id ? "" : host];
+  const parts = [id, host === id ? "" : host];
   return fit(parts.filter(Boolean).join(" "), cells);
 }
 

@@ -246,7 +246,7 @@ test("the selected node stays visible in a large cluster, and so do the jobs", (
   const model = morning();
   for (let at = 10; at < 60; at += 1) model.nodes.set(`w${at}`, sampleNode(`w${at}`));
 
-  expect(text(model, ["G"])).toMatch(/> w59.*log 48,215.*train/s);
+  expect(text(model, ["G"])).toMatch(/> w59.*servers up.*train/s);
 });
 
 test("the cursor moves from the nodes to the jobs and back, and keys follow it", () => {
@@ -396,7 +396,9 @@ test("200 nodes are listed with problems first, in natural order, and with whole
   const model = largeModel();
 
   await expectGolden("many-nodes", draw(model, [], { columns: 80, rows: 40 }));
-  expect(draw(model, [], { columns: 60, rows: 16 }).join("\n")).toMatch(/-9 .*\n.*-120 .*log 48/s);
+  expect(draw(model, [], { columns: 60, rows: 16 }).join("\n")).toMatch(
+    /-9 .*\n.*-120 .*servers up/s,
+  );
   expect(text(model, ["G"])).toMatch(/worker-197 .*\n > gpu-worker-150 /);
 });
 

@@ -15,7 +15,9 @@ import { waitReason } from "../wait-reasons.ts";
 import { elementSummary } from "./array-screen.ts";
 import { detailedJob, stateLine } from "./job-screen.ts";
 
-export const PANE_COLUMNS_MIN = 160;
+/** The list keeps every column that it has on a narrower screen without the pane. */
+export const PANE_COLUMNS_MIN = 180;
+const LIST_COLUMNS_MIN = 130;
 const PANE_SHARE = 0.33;
 const WRAPPED_ROWS_MAX = 3;
 const WITHOUT_PANE: readonly View[] = ["job", "schedules", "flows"];
@@ -43,7 +45,10 @@ export function withPane(
   const { ui, model, size } = scene;
   const id = showsPane(ui, size.columns) ? selectedJob(ui, model) : null;
   if (id === null) return list(scene);
-  const paneColumns = Math.floor(size.columns * PANE_SHARE);
+  const paneColumns = Math.min(
+    Math.floor(size.columns * PANE_SHARE),
+    size.columns - LIST_COLUMNS_MIN - 1,
+  );
   const columns = size.columns - paneColumns - 1;
   const left = list({ ...scene, size: { ...size, columns } });
   const job = detailedJob(ui, model, id);

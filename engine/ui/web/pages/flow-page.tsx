@@ -1,5 +1,6 @@
 import { useState } from "react";
 import type { FlowStep, Job } from "../../../client/client.ts";
+import { awaitsApproval } from "../../../model/approval.ts";
 import type { FlowDetail, FlowRecord } from "../../../records/flow-schema.ts";
 import type { TimelineRecord } from "../../../records/history-schema.ts";
 import { flowCounts, flowMark, stepRows } from "../../view/flow-steps.ts";
@@ -7,13 +8,14 @@ import { jobDisplayName, stateTone } from "../../view/job-rows.ts";
 import type { Model } from "../../view/model.ts";
 import { waitReason } from "../../view/wait-reasons.ts";
 import { cancelFlow, rerunFlow } from "../actions.ts";
+import { Allowed } from "../allowed.tsx";
 import { RerunFromStep } from "../forms/repeat-forms.tsx";
 import { ApprovalRequest } from "../parts/approval-request.tsx";
 import { Changes } from "../parts/changes.tsx";
 import { useElements } from "../parts/element-table.tsx";
 import { FlowGraph, type GraphRow } from "../parts/flow-graph.tsx";
 import { Gantt } from "../parts/gantt.tsx";
-import { JobLog } from "../parts/job-log.tsx";
+import { OwnLog } from "../parts/job-log.tsx";
 import { JobState } from "../parts/job-table.tsx";
 import { Link } from "../parts/link.tsx";
 import { flowTimeTexts, jobFromRecord } from "../records.ts";
@@ -50,14 +52,16 @@ export function FlowPage({ model, id, step, now, onPrompt }: FlowPageProps) {
     <>
       <header className="title">
         <h1>{flow.name}</h1>
-        {flow.scheduledAt === undefined ? null : <b title={flow.timezone}>{date}</b>}
+        {flow.scheduledAt === undefined ? null : <b>{`${date} ${flow.timezone}`}</b>}
         <span className={`tone-${tone}`}>
-          <span aria-hidden="true">{glyph}</span> {flow.state}
+          <span aria-hidden="true">{glyph}</span> {stateWord(flow, steps)}
         </span>
         <span>{took}</span>
         <span className="muted">{flowCounts(flow)}</span>
         <span className="actions">
-          <FlowActions flow={flow} steps={steps} step={selected?.name} onPrompt={onPrompt} />
+          <Allowed to="Flows.RerunFlow" owner={flow.by}>
+            <FlowActions flow={flow} steps={steps} step={selected?.name} onPrompt={onPrompt} />
+          </Allowed>
         </span>
       </header>
       {flow.description === "" ? null : <p>{flow.description}</p>}
@@ -91,12 +95,19 @@ export function FlowPage({ model, id, step, now, onPrompt }: FlowPageProps) {
       </div>
       {timeline === null ? null : (
         <section aria-labelledby="timeline">
-          <h2 id="timeline">Timeline</h2>
+          <h2 id="timeline">Timeline ({Intl.DateTimeFormat().resolvedOptions().timeZone})</h2>
           <Gantt timeline={timeline} />
         </section>
       )}
     </>
   );
+}
+
+/** A flow in which nothing runs until a user decides is not called running. */
+function stateWord({ state }: FlowRecord, steps: readonly FlowStep[]): string {
+  const jobs = steps.flatMap(({ job }) => job ?? []);
+  const isWaiting = jobs.some(awaitsApproval) && !jobs.some((job) => job.state === "running");
+  return isWaiting ? "needs approval" : state;
 }
 
 /** The first step that failed, or else one that is running, or else the last main step that ran. */
@@ -120,7 +131,7 @@ function StepOutput({ job, model }: OutputProps) {
         {why === "" ? null : <span className="muted">{why}</span>}
       </header>
       {job.elements !== undefined && <ElementOutput job={job} model={model} />}
-      {job.elements === undefined && job.startedAt > 0 && <JobLog jobId={job.id} />}
+      {job.elements === undefined && job.startedAt > 0 && <OwnLog job={job} />}
     </>
   );
 }

@@ -1,8 +1,7 @@
 import { useId, useMemo, useState } from "react";
 import type { FlowRecord } from "../../../records/flow-schema.ts";
-import { flowCounts } from "../../view/flow-steps.ts";
+import { flowCounts, flowState } from "../../view/flow-steps.ts";
 import { formatCount } from "../../view/format.ts";
-import { stateTone } from "../../view/job-rows.ts";
 import type { Model } from "../../view/model.ts";
 import { Link } from "../parts/link.tsx";
 import { TableHead } from "../parts/table-head.tsx";
@@ -100,8 +99,8 @@ function FlowTable({
 }
 
 function FlowLine({ flow, now }: { readonly flow: FlowRecord; readonly now: number }) {
-  const { id, name, state, failedStep, schedule, by } = flow;
-  const { glyph, tone } = stateTone(flow);
+  const { id, name, failedStep, schedule, by } = flow;
+  const { glyph, tone, word } = flowState(flow);
   const { date, took } = flowTimeTexts(flow, now);
   const submittedAt = Date.parse(flow.submittedAt);
   return (
@@ -111,8 +110,8 @@ function FlowLine({ flow, now }: { readonly flow: FlowRecord; readonly now: numb
       </th>
       <td title={flow.timezone}>{date}</td>
       <td className={`tone-${tone}`}>
-        <span aria-hidden="true">{glyph}</span> {state}{" "}
-        {flow.newerRun && <Link to={{ view: "flow", id: flow.newerRun }}>(rerun)</Link>}
+        <span aria-hidden="true">{glyph}</span> {word}{" "}
+        {flow.newerRun && <Link to={{ view: "flow", id: flow.newerRun }}>by a rerun</Link>}
       </td>
       <td>{took}</td>
       <td className="muted">{flowCounts(flow)}</td>

@@ -11,6 +11,7 @@ import type { Model } from "../../view/model.ts";
 import { shortestSpan } from "../../view/schedule-text.ts";
 import { waitReason } from "../../view/wait-reasons.ts";
 import { cancelJob, hold, release, rerun } from "../actions.ts";
+import { Allowed } from "../allowed.tsx";
 import { copy } from "../copy.ts";
 import { type JobDocument, quoted, toYaml } from "../job-draft.ts";
 import { ApprovalRequest } from "../parts/approval-request.tsx";
@@ -19,7 +20,7 @@ import type { Question } from "../parts/confirm.tsx";
 import { Copied } from "../parts/copied.tsx";
 import { ElementTable } from "../parts/element-table.tsx";
 import { JobFiles } from "../parts/job-files.tsx";
-import { JobLog } from "../parts/job-log.tsx";
+import { OwnLog } from "../parts/job-log.tsx";
 import { JobState } from "../parts/job-table.tsx";
 import { Link } from "../parts/link.tsx";
 import { WhyWaiting } from "../parts/why-waiting.tsx";
@@ -61,7 +62,12 @@ export function JobPage({ model, id, now, onPrompt }: DetailPageProps) {
         <JobState job={job} />
         <span className="number muted">{jobTimeText(job, now)}</span>
         <span className="actions">
-          <Actions job={job} onPrompt={onPrompt} />
+          <Allowed
+            to={job.finishedAt > 0 ? "Jobs.RerunJob" : "Jobs.CancelJob"}
+            owner={job.principal}
+          >
+            <Actions job={job} onPrompt={onPrompt} />
+          </Allowed>
         </span>
       </header>
       <ApprovalRequest job={job} onPrompt={onPrompt} />
@@ -106,7 +112,7 @@ function Run({ job, now }: RunProps) {
     <>
       <Attempts job={job} now={now} />
       <JobFiles job={job} />
-      <JobLog jobId={job.id} />
+      <OwnLog job={job} />
     </>
   );
 }

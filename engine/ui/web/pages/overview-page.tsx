@@ -1,9 +1,13 @@
 import { useState } from "react";
+import { awaitsApproval } from "../../../model/approval.ts";
+import { withoutHints } from "../../../model/node/node-warnings.ts";
 import type { OverviewRecord } from "../../../records/history-schema.ts";
 import { formatCount } from "../../view/format.ts";
 import type { Model } from "../../view/model.ts";
-import { nodeNames, statusCounts } from "../../view/node-order.ts";
-import { isUp, type PeerRow, peerRows, statusText, statusTone } from "../../view/peer-rows.ts";
+import { nodeNotes } from "../../view/node-notes.ts";
+import { statusCounts } from "../../view/node-order.ts";
+import { type PeerRow, peerRows, quorumOf, statusText, statusTone } from "../../view/peer-rows.ts";
+import { ApprovalRequest } from "../parts/approval-request.tsx";
 import { Chart } from "../parts/chart.tsx";
 import type { Question } from "../parts/confirm.tsx";
 import { Link } from "../parts/link.tsx";
@@ -30,12 +34,16 @@ export function OverviewPage({ model, samples, version, now, onPrompt }: Overvie
   const { value, problem } = useRequest<OverviewRecord>(path, every(REPORT_MILLIS, now));
   const [filter, setFilter] = useState("");
   const all = peerRows(model);
+  const undecided = [...model.jobs.values()].filter(awaitsApproval);
   const matching = all.filter((row) => isMatch(row, filter));
   const { rows, toggle } = useFirstRows(matching, NODES_LISTED, "nodes");
   return (
     <>
       <h1>Overview</h1>
-      <Attention model={model} rows={all} />
+      <Attention model={model} now={now} />
+      {undecided.slice(0, LIST_LENGTH).map((job) => (
+        <ApprovalRequest key={job.id} job={job} onPrompt={onPrompt} />
+      ))}
       {model.status !== null && model.totalJobs === 0 ? <NoJobs model={model} /> : null}
       {value !== null && problem === null ? null : (
         <p className="muted">{placeholderOf(problem)}</p>
@@ -52,7 +60,7 @@ export function OverviewPage({ model, samples, version, now, onPrompt }: Overvie
       {value === null ? null : <DayCharts overview={value} />}
       <section aria-labelledby="cluster">
         <h2 id="cluster">Cluster</h2>
-        <PeerTable rows={rows} onPrompt={onPrompt} />
+        {all.length > 1 && <PeerTable rows={rows} onPrompt={onPrompt} />}
         {toggle}
         <LogLine model={model} />
       </section>
@@ -100,7 +108,7 @@ function NodeFilter({ rows, filter, onChange }: FilterProps) {
         id="node-filter"
         type="search"
         value={filter}
-        placeholder="A name, label or condition, such as down"
+        placeholder="A name, label or status, such as down"
         onChange={({ target }) => onChange(target.value)}
       />
       <span className="muted" role="status">
@@ -131,9 +139,15 @@ function Nodes({ rows }: NodesProps) {
   );
 }
 
-function DayCharts({ overview: { buckets, until } }: { readonly overview: OverviewRecord }) {
+/** The charts start with the first job, so that a new cluster does not show an empty day. */
+function DayCharts({ overview }: { readonly overview: OverviewRecord }) {
+  const first = overview.buckets.findIndex(
+    (one) => one.completed + one.failed + one.running + one.waiting > 0,
+  );
+  const buckets = first < 0 ? [] : overview.buckets.slice(first);
+  if (buckets.length < 2) return null;
   const at = buckets.map(({ from }) => Date.parse(from) / 1000);
-  const version = Date.parse(until);
+  const version = Date.parse(overview.until);
   return (
     <section aria-labelledby="day">
       <h2 id="day">Last 24 hours</h2>
@@ -174,14 +188,15 @@ export function NoJobs({ model }: { readonly model: Model }) {
 }
 
 /** Warnings at the top of the page. Renders nothing when the cluster is healthy. */
-function Attention({ model, rows }: NodesProps & { readonly model: Model }) {
+function Attention({ model, now }: Pick<OverviewPageProps, "model" | "now">) {
   const { status } = model;
   if (status === null) return null;
-  const down = rows.filter(({ status }) => status === "down").map(({ id }) => id);
+  const quorum = quorumOf(status);
   const found = [
     ...(status.leaderId === "" ? ["The cluster has no leader. Jobs cannot be submitted."] : []),
-    ...(down.length === 0 ? [] : [`Unreachable nodes: ${nodeNames(down)}.`]),
-    ...status.warnings.map((warning) => `${status.nodeId}: ${warning}`),
+    ...(quorum.isAtRisk ? [quorum.text] : []),
+    ...nodeNotes([...model.nodes.values()], now),
+    ...withoutHints(status.warnings).map((warning) => `${status.nodeId}: ${warning}`),
   ];
   if (found.length === 0) return null;
   return (
@@ -195,14 +210,9 @@ function Attention({ model, rows }: NodesProps & { readonly model: Model }) {
 
 function LogLine({ model: { status } }: { readonly model: Model }) {
   if (status === null) return null;
-  const voters = status.peers.filter(({ role }) => role !== "learner");
-  const quorum = Math.floor(voters.length / 2) + 1;
-  const spare = Math.max(0, voters.filter(isUp).length - quorum);
   return (
     <p className="muted">
-      Term {status.term} · committed {formatCount(status.commitIndex)} · applied{" "}
-      {formatCount(status.appliedIndex)} · quorum {quorum} of {voters.length} · failure tolerance{" "}
-      {spare}
+      {quorumOf(status).text} · term {status.term} · commit {formatCount(status.commitIndex)}
     </p>
   );
 }

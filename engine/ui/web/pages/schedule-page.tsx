@@ -2,6 +2,7 @@ import { useState } from "react";
 import type { ScheduleRunsRecord } from "../../../records/history-schema.ts";
 import type { ScheduleRecord } from "../../../records/schedule-schema.ts";
 import { changeSchedule } from "../actions.ts";
+import { Allowed } from "../allowed.tsx";
 import { Backfill } from "../forms/repeat-forms.tsx";
 import { RunSchedule } from "../forms/run-schedule.tsx";
 import { toYaml } from "../job-draft.ts";
@@ -44,9 +45,11 @@ export function SchedulePage({ name, now }: SchedulePageProps) {
                 : void changeSchedule(name, action).then(refresh)
             }
           />
-          <button type="button" onClick={() => setForm("backfill")}>
-            Backfill
-          </button>
+          <Allowed to="Schedules.BackfillSchedule" owner={schedule.by}>
+            <button type="button" onClick={() => setForm("backfill")}>
+              Backfill
+            </button>
+          </Allowed>
         </span>
       </header>
       <div className="status">
@@ -90,9 +93,9 @@ function Definition({ schedule }: { readonly schedule: ScheduleRecord }) {
 
 const STEP_COLORS = ["warn", "ok", "muted"] as const;
 
-/** The duration of each finished run, and of the steps that take longest. */
+/** The duration of each completed run, and of its longest steps. A failure would look fast. */
 function Durations({ grid }: { readonly grid: ScheduleRunsRecord }) {
-  const runs = grid.runs.filter((run) => run.state !== "running" && run.durationMillis !== null);
+  const runs = grid.runs.filter((run) => run.state === "completed" && run.durationMillis !== null);
   if (runs.length === 0) return null;
   const longest = Math.max(...runs.map(({ durationMillis }) => durationMillis ?? 0));
   const [unit, unitMillis] = longest > 180_000 ? [" min", 60_000] : [" s", 1_000];
@@ -117,7 +120,7 @@ function Durations({ grid }: { readonly grid: ScheduleRunsRecord }) {
   return (
     <div className="charts">
       <Chart
-        title="Duration over time"
+        title="Duration of completed runs"
         unit={unit}
         at={runs.map(({ scheduledAt }) => Date.parse(scheduledAt) / 1000)}
         curves={curves}

@@ -11,6 +11,7 @@ import {
   withTriggers,
 } from "../../view/schedule-text.ts";
 import { changeSchedule } from "../actions.ts";
+import { Allowed } from "../allowed.tsx";
 import { RunSchedule } from "../forms/run-schedule.tsx";
 import { Link } from "../parts/link.tsx";
 import { problemMessage } from "../request.ts";
@@ -137,7 +138,7 @@ export function ScheduleStatus({ schedule, last, now }: StatusProps) {
       <Next schedule={schedule} now={now} />
       {last === undefined ? null : (
         <p className="muted">
-          Last run {relativeTime(Date.parse(last.at), now)}: {runText(last)}
+          Last run {relativeTime(Date.parse(last.startedAt ?? last.at), now)}: {runText(last)}
         </p>
       )}
       {schedule.lastSuccessAt === null ? null : (
@@ -156,11 +157,11 @@ export function ScheduleStatus({ schedule, last, now }: StatusProps) {
 }
 
 export function ScheduleActions({
-  schedule: { name, paused },
+  schedule: { name, paused, by },
   onChange,
 }: Pick<ItemProps, "schedule" | "onChange">) {
   return (
-    <>
+    <Allowed to="Schedules.RunSchedule" owner={by}>
       <button type="button" aria-label={`Run now: ${name}`} onClick={() => onChange("run")}>
         Run now
       </button>
@@ -171,7 +172,7 @@ export function ScheduleActions({
       >
         {paused ? "Resume" : "Pause"}
       </button>
-    </>
+    </Allowed>
   );
 }
 

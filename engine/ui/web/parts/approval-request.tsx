@@ -2,7 +2,9 @@ import type { Job } from "../../../client/client.ts";
 import { awaitsApproval } from "../../../model/approval.ts";
 import { approvalText, jobDisplayName } from "../../view/job-rows.ts";
 import { decide } from "../actions.ts";
+import { Allowed } from "../allowed.tsx";
 import type { Question } from "./confirm.tsx";
+import { Link } from "./link.tsx";
 
 type RequestProps = {
   readonly job: Job | undefined;
@@ -16,20 +18,23 @@ export function ApprovalRequest({ job, onPrompt }: RequestProps) {
   return (
     <section className="title card approval" aria-label={`Approval of ${request.name}`}>
       <span>
-        <b>{request.name}</b> needs approval: {request.question}
+        <Link to={{ view: "job", id: job.id }}>{request.name}</Link> needs approval:{" "}
+        {request.question}
       </span>
-      <span className="actions">
-        <button type="button" onClick={() => onPrompt(decide("reject", request))}>
-          Reject
-        </button>
-        <button
-          type="button"
-          className="strong"
-          onClick={() => onPrompt(decide("approve", request))}
-        >
-          Approve
-        </button>
-      </span>
+      <Allowed to="Jobs.ApproveJob" owner={job.principal}>
+        <span className="actions">
+          <button type="button" onClick={() => onPrompt(decide("reject", request))}>
+            Reject
+          </button>
+          <button
+            type="button"
+            className="strong"
+            onClick={() => onPrompt(decide("approve", request))}
+          >
+            Approve
+          </button>
+        </span>
+      </Allowed>
     </section>
   );
 }

@@ -4,6 +4,8 @@ import { relativeTime } from "../times.ts";
 import { useRequest } from "../use-request.ts";
 import { Link } from "./link.tsx";
 
+const UNRECORDED = "It does not record the files that a job reads on its node, such as a script.";
+
 type ChangesProps = {
   readonly job: { readonly id: string; readonly state: string };
   readonly now: number;
@@ -20,7 +22,7 @@ export function Changes({ job: { id, state }, now }: ChangesProps) {
       <p>
         Since <Link to={{ view: "job", id: successId }}>the last success</Link> of {name},{" "}
         {relativeTime(Date.parse(successAt), now)}
-        {changes.length === 0 ? `, ${NO_CHANGES}.` : ", these have changed:"}
+        {changes.length === 0 ? `, ${NO_CHANGES}. ${UNRECORDED}` : ", these have changed:"}
       </p>
       {changes.length > 0 && (
         <ul>

@@ -1,6 +1,8 @@
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "react";
+import type { Job } from "../../../client/client.ts";
 import { counted, formatCount } from "../../view/format.ts";
 import { type Chunk, styledChunks } from "../../view/logs/output-text.ts";
+import { Allowed } from "../allowed.tsx";
 import { withBasePath } from "../base-path.ts";
 import { OutputLines, type OutputState } from "../output-lines.ts";
 import { type Finder, useFinder } from "./use-finder.ts";
@@ -12,8 +14,19 @@ const NOTHING: OutputState = { lines: [], dropped: 0, state: "reading", note: ""
 /** Wrapped lines vary in height and cannot be virtualised, so only the newest are rendered. */
 const WRAPPED_MAX = 1_000;
 
+/** A job's output, for a user who may read it. */
+export function OwnLog({ job: { id, principal } }: { readonly job: Job }) {
+  const owner = principal.replace(/^user\//, "");
+  const denial = <p className="muted">Only {owner} and operators may read this output.</p>;
+  return (
+    <Allowed to="Jobs.ReadOutput" owner={principal} otherwise={denial}>
+      <JobLog jobId={id} />
+    </Allowed>
+  );
+}
+
 /** A job's live output. Scrolling up stops following. */
-export function JobLog({ jobId }: { readonly jobId: string }) {
+function JobLog({ jobId }: { readonly jobId: string }) {
   const output = useOutput(jobId);
   const [follows, setFollows] = useState(true);
   const [wraps, setWraps] = useState(false);

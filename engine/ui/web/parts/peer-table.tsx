@@ -9,6 +9,7 @@ import {
   statusTone,
 } from "../../view/peer-rows.ts";
 import { drain, makeLeader, undrain } from "../actions.ts";
+import { Allowed } from "../allowed.tsx";
 import type { Question } from "./confirm.tsx";
 import { Link } from "./link.tsx";
 
@@ -23,7 +24,6 @@ const COLUMNS = {
   Role: "role",
   Status: "",
   Slots: "slots",
-  Match: "number spare",
   Lag: "number few",
   RTT: "number few",
   Capacity: "spare",
@@ -74,7 +74,6 @@ function PeerLine({ row, onPrompt }: PeerLineProps) {
       </td>
       <td className={`tone-${statusTone(row)}`}>{statusText(row)}</td>
       <td className="slots">{node === null ? "-" : <Slots node={node} />}</td>
-      <td className="number spare">{isKnown ? formatCount(peer.matchIndex) : "-"}</td>
       <td className="number few">{isKnown ? formatCount(peer.lag) : "-"}</td>
       <td className="number few">{roundTripText(peer)}</td>
       <td className="muted spare">{node === null ? "" : machineText(node)}</td>
@@ -86,24 +85,36 @@ function PeerLine({ row, onPrompt }: PeerLineProps) {
   );
 }
 
-export function NodeActions({ row: { id, node, peer, isLeader }, onPrompt }: PeerLineProps) {
+export function NodeActions({
+  row: { id, node, peer, status, isLeader },
+  onPrompt,
+}: PeerLineProps) {
   const isReady = node === null || node.eligibility === "ready" || node.eligibility === "";
   const mayLead = !isLeader && peer?.role === "follower";
   return (
     <>
-      {isReady ? (
-        <button type="button" onClick={() => onPrompt(drain(id, node?.running ?? 0))}>
-          Drain<span className="hidden"> {id}</span>
-        </button>
-      ) : (
-        <button type="button" onClick={() => undrain(id)}>
-          Undrain<span className="hidden"> {id}</span>
-        </button>
-      )}
+      <Allowed to="Nodes.DrainNode">
+        {isReady ? (
+          <button type="button" onClick={() => onPrompt(drain(id, node?.running ?? 0))}>
+            Drain<span className="hidden"> {id}</span>
+          </button>
+        ) : (
+          <button type="button" onClick={() => undrain(id)}>
+            Undrain<span className="hidden"> {id}</span>
+          </button>
+        )}
+        {status === "failing" && (
+          <button type="button" onClick={() => undrain(id)}>
+            Clear failures<span className="hidden"> of {id}</span>
+          </button>
+        )}
+      </Allowed>
       {mayLead ? (
-        <button type="button" onClick={() => onPrompt(makeLeader(id))}>
-          Make leader<span className="hidden">: {id}</span>
-        </button>
+        <Allowed to="Cluster.TransferLeader">
+          <button type="button" onClick={() => onPrompt(makeLeader(id))}>
+            Make leader<span className="hidden">: {id}</span>
+          </button>
+        </Allowed>
       ) : null}
     </>
   );

@@ -1,6 +1,9 @@
+import { useContext } from "react";
 import { isLoopback } from "../../../model/node/is-loopback.ts";
 import { pauseText } from "../../../model/notes/pause-text.ts";
+import { mayOffer } from "../../../model/users/may-offer.ts";
 import type { Model } from "../../view/model.ts";
+import { CurrentUser } from "../allowed.tsx";
 import { currentPath } from "../base-path.ts";
 import type { Route } from "../route.ts";
 import { Link } from "./link.tsx";
@@ -25,6 +28,10 @@ const TABS: readonly (readonly [string, Route, Route["view"]?])[] = [
 
 /** The navigation bar and the connection status. */
 export function TopBar({ model, route, now, onHelp }: TopBarProps) {
+  const viewer = useContext(CurrentUser);
+  const tabs = TABS.filter(
+    ([, { view }]) => view !== "submit" || mayOffer(viewer, "Jobs.SubmitJob"),
+  );
   return (
     <>
       <header className="bar">
@@ -32,13 +39,14 @@ export function TopBar({ model, route, now, onHelp }: TopBarProps) {
           nl <span>{model.clusterName}</span>
         </Link>
         <nav aria-label="Pages">
-          {TABS.map(([label, to, details]) => (
+          {tabs.map(([label, to, details]) => (
             <Link key={label} to={to} current={route.view === to.view || route.view === details}>
               {label}
             </Link>
           ))}
         </nav>
         <Connection model={model} />
+        {viewer && <span className="viewer muted">{`${viewer.user} (${viewer.role})`}</span>}
         <button type="button" onClick={onHelp} aria-label="Keyboard shortcuts">
           ?
         </button>

@@ -213,6 +213,10 @@ export interface ClusterStatus {
   objectStore:
     | ObjectStoreStatus
     | undefined;
+  /** The number of jobs that wait for approval; absent if there are none. */
+  awaitingApproval?:
+    | number
+    | undefined;
   /** Absent unless the cluster is paused. */
   pause?: ClusterPause | undefined;
 }
@@ -1861,6 +1865,7 @@ function createBaseClusterStatus(): ClusterStatus {
     webAddress: "",
     elements: undefined,
     objectStore: undefined,
+    awaitingApproval: undefined,
     pause: undefined,
   };
 }
@@ -1965,6 +1970,9 @@ export const ClusterStatus: MessageFns<ClusterStatus> = {
     }
     if (message.objectStore !== undefined) {
       ObjectStoreStatus.encode(message.objectStore, writer.uint32(1122).fork()).join();
+    }
+    if (message.awaitingApproval !== undefined) {
+      writer.uint32(312).uint32(message.awaitingApproval);
     }
     if (message.pause !== undefined) {
       ClusterPause.encode(message.pause, writer.uint32(322).fork()).join();
@@ -2249,6 +2257,14 @@ export const ClusterStatus: MessageFns<ClusterStatus> = {
             message.objectStore = ObjectStoreStatus.decode(reader, reader.uint32());
             continue;
           }
+          case 39: {
+            if (tag !== 312) {
+              break;
+            }
+
+            message.awaitingApproval = reader.uint32();
+            continue;
+          }
           case 40: {
             if (tag !== 322) {
               break;
@@ -2321,6 +2337,7 @@ export const ClusterStatus: MessageFns<ClusterStatus> = {
     message.objectStore = (object.objectStore !== undefined && object.objectStore !== null)
       ? ObjectStoreStatus.fromPartial(object.objectStore)
       : undefined;
+    message.awaitingApproval = object.awaitingApproval ?? undefined;
     message.pause = (object.pause !== undefined && object.pause !== null)
       ? ClusterPause.fromPartial(object.pause)
       : undefined;

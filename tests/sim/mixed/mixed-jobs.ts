@@ -1,9 +1,9 @@
 import { V1_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { SimCluster } from "../cluster.ts";
+import { Approvers } from "../node/approvers.ts";
+import type { SimNode } from "../node/sim-node.ts";
+import type { JobMix, Workload } from "../node/workload.ts";
 import { SimRandom } from "../world/sim-random.ts";
-import { Approvers } from "./approvers.ts";
-import type { SimNode } from "./sim-node.ts";
-import type { JobMix, Workload } from "./workload.ts";
 
 type Options = {
   readonly cluster: SimCluster<SimNode>;
