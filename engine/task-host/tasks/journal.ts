@@ -78,6 +78,13 @@ const COMPACT_BYTES = 4 * 1024 * 1024;
 /** Limit on the files of all exit records, which stay in memory until their tasks are removed. */
 const INLINE_BYTES_MAX = 16 * 1024 * 1024;
 
+/**
+ * The files of a removed task must leave the disk, so a rewrite follows after this time. A large
+ * journal waits longer, which limits the rate of writing.
+ */
+const PURGE_MILLIS = 2_000;
+const PURGE_BYTES_PER_MILLI = 256;
+
 /** How long a deferred record waits for another one whose sync it can share. */
 const DEFER_MILLIS = 20;
 
@@ -100,9 +107,11 @@ export class Journal {
   #addedBytes = 0;
   #rewrittenBytes = 0;
   #inlineBytes = 0;
+  #purging: Timer | null = null;
   #deferral: Timer | undefined;
   #deferredUntilMillis = Number.POSITIVE_INFINITY;
   #mustRewrite = true;
+  #isPurgeDue = false;
   #waiting: Waiting[] = [];
   /** Whether the waiting records must be written without further delay. */
   #isDue = false;
@@ -165,6 +174,7 @@ export class Journal {
   }
 
   async close(): Promise<void> {
+    if (this.#purging !== null) this.#purge();
     if (this.#waiting.length > 0) this.#startWriting();
     await this.#writing;
     await this.#file?.close();
@@ -174,12 +184,25 @@ export class Journal {
 
   #enqueue(record: JournalRecord): Promise<boolean> {
     const attemptId = attemptOf(record);
-    this.#inlineBytes -= inlineBytes(this.tasks.get(attemptId));
+    const replacedBytes = inlineBytes(this.tasks.get(attemptId));
     note(this.tasks, record);
-    this.#inlineBytes += inlineBytes(this.tasks.get(attemptId));
+    this.#inlineBytes += inlineBytes(this.tasks.get(attemptId)) - replacedBytes;
+    if (replacedBytes > 0) this.#purgeLater();
     const { promise: written, resolve: done } = Promise.withResolvers<boolean>();
     this.#waiting.push({ record, written, done });
     return written;
+  }
+
+  #purgeLater(): void {
+    const millis = Math.max(PURGE_MILLIS, this.#rewrittenBytes / PURGE_BYTES_PER_MILLI);
+    this.#purging ??= setTimeout(() => this.#purge(), millis).unref();
+  }
+
+  #purge(): void {
+    clearTimeout(this.#purging ?? undefined);
+    this.#purging = null;
+    this.#isPurgeDue = true;
+    this.#startWriting();
   }
 
   #startWriting(): void {
@@ -205,7 +228,7 @@ export class Journal {
 
   async #write(batch: readonly Waiting[]): Promise<boolean> {
     const isLarge = this.#addedBytes > Math.max(COMPACT_BYTES, this.#rewrittenBytes);
-    if (this.#mustRewrite || isLarge) return this.#rewrite();
+    if (this.#mustRewrite || this.#isPurgeDue || isLarge) return this.#rewrite();
     assert(this.#file !== null, "the journal is open unless it is being rewritten");
     const text = formatLine(batch.map(({ record }) => record));
     // Only the sync waits for the disk, so only it is worth a switch to another thread.
@@ -217,6 +240,7 @@ export class Journal {
 
   /** Pending records are already applied to `tasks`, so the new file contains them. */
   async #rewrite(): Promise<boolean> {
+    this.#isPurgeDue = false;
     await this.#file?.close();
     this.#file = null;
     const lines = [...this.tasks.values()].map((task) => formatLine(journalRecords(task)));

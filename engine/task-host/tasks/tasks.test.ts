@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, spyOn, test } from "bun:test";
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { until } from "../../../tests/cluster/harness/until.ts";
 import { isMissing } from "../../../tests/support/requirements.ts";
 import { err, ok } from "../../lib/result.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
@@ -200,6 +201,19 @@ test("the journal takes no more files while those of unremoved tasks fill its sh
   await journal.append({ kind: "removed", attemptId });
 
   expect([whileKept, journal.mayInline]).toEqual([false, true]);
+});
+
+test("the files of a removed task leave the journal without any further record", async () => {
+  const { journal } = await opened();
+  const { attemptId, fence } = request;
+  const status = { attemptId, fence, phase: "exited", ...NOTHING_RAN } as const;
+  const hasFiles = () => readFileSync(join(directory, "tasks.journal")).includes("cHJpdmF0ZQ");
+  await journal.append({ kind: "exit", status, files: { "stdout.head": "cHJpdmF0ZQ==" } });
+  expect(hasFiles()).toBe(true);
+
+  await journal.append({ kind: "removed", attemptId });
+
+  await until("the journal is rewritten", () => !hasFiles());
 });
 
 test("an attempt about to start when its host died ends, even without Docker", async () => {
