@@ -1,6 +1,7 @@
 import type { ArtifactPiece, Client, Job } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { nlError } from "../../engine/model/error-code.ts";
+import { formatBytes } from "../../engine/ui/view/format.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
@@ -11,6 +12,7 @@ import { noteSingleJobRun } from "../flows/note-single-job-run.ts";
 import { printNotes } from "../jobs/notes/report-end.ts";
 import { resolveStep, STEP_ARGS } from "../jobs/select/resolve-step.ts";
 import { type Printing, printRows } from "../print/print.ts";
+import { ProgressLine } from "../print/progress-line.ts";
 import { copyArrayArtifacts, listArrayArtifacts } from "./array-artifacts.ts";
 import { noteNewerRun } from "./note-newer-run.ts";
 import { writeArtifacts } from "./write-artifacts.ts";
@@ -94,9 +96,32 @@ async function copyJob(
     allKinds: target !== undefined,
   };
   const chunks = client.readArtifacts(request, new AbortController().signal);
-  if (target !== undefined) await writeArtifacts(chunks, { path, target, world });
+  if (target !== undefined)
+    await writeArtifacts(withProgress(chunks, { target, world }), { path, target, world });
   else printRows(await Array.fromAsync(chunks, orFail), PRINTING, { invocation, world });
   return 0;
+}
+
+/** Shows how much of the current file has arrived, unless it is printed, perhaps to the terminal. */
+async function* withProgress(
+  chunks: ReturnType<Client["readArtifacts"]>,
+  { target, world }: Pick<Copying, "target" | "world">,
+): ReturnType<Client["readArtifacts"]> {
+  if (target === "-") return yield* chunks;
+  const progress = new ProgressLine(world);
+  try {
+    for await (const chunk of chunks) {
+      yield chunk;
+      if (!chunk.ok) continue;
+      const { path, offset, data, sizeBytes } = chunk.value;
+      const bytes = offset + data.length;
+      if (sizeBytes > data.length) {
+        progress.show(bytes / sizeBytes, `${formatBytes(bytes)} of ${cleanLine(path)}`);
+      }
+    }
+  } finally {
+    progress.clear();
+  }
 }
 
 async function copyArray(copying: Copying, array: Job): Promise<number> {

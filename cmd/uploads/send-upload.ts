@@ -7,7 +7,11 @@ import { ProgressLine } from "../print/progress-line.ts";
 import type { PackedUpload } from "./pack-upload.ts";
 import { reportUpload } from "./report-upload.ts";
 
-const CHUNK_BYTES = 1024 * 1024;
+const CHUNK_BYTES_MIN = 16 * 1024;
+const CHUNK_BYTES_MAX = 1024 * 1024;
+/** Chunks are sized to take this long: many round trips, and a fraction of a call's timeout. */
+const CHUNK_MILLIS = 2_000;
+const GROWTH_MAX = 4;
 const ROUNDS_MAX = 5;
 
 /** Sends an upload unless the cluster has it already. */
@@ -24,6 +28,8 @@ export async function sendUpload(
   throw nlFailure("unreachable", sentence, "check the cluster with nl status, then try again");
 }
 
+type UploadTaken = { readonly offset: number; readonly complete: boolean };
+
 type Sending = PackedUpload & {
   readonly client: Pick<Client, "putUpload">;
   readonly world: World;
@@ -31,47 +37,63 @@ type Sending = PackedUpload & {
 
 /** Sends the upload if needed. Returns false if the node lost the part already sent. */
 async function trySend(sending: Sending): Promise<boolean> {
-  const { client, path, world, hash, totalBytes } = sending;
-  const probe = { hash, totalBytes, offset: 0, data: Buffer.alloc(0) as Buffer };
-  const send = async (request: typeof probe) => {
-    const response = orFail(await client.putUpload(request));
-    if (response.copies === 1 && response.hasOtherServers) {
-      world.err(`warning: only one node has ${path}: no other server could take a copy yet\n`);
-    }
-    return response;
-  };
-  if ((await send(probe)).complete) return true;
+  const { path, world, totalBytes } = sending;
+  // The node may have a part already, from an interrupted command or a concurrent one.
+  let taken = await put(sending, 0, Buffer.alloc(0));
+  if (taken.complete) return true;
   const progress = new ProgressLine(world);
+  let [chunkBytes, end] = [CHUNK_BYTES_MIN, 0];
   try {
-    for await (const data of chunks(sending.bytes())) {
-      if (world.interrupted.aborted) throw new Interrupted("nothing was submitted");
-      const { offset, complete } = await send({ ...probe, data });
-      if (complete) return true;
-      probe.offset += data.length;
-      if (offset < probe.offset) return false;
-      progress.show(offset / totalBytes, `${formatBytes(offset)} of ${path}`);
+    for await (const chunk of chunks(sending.bytes(), () => chunkBytes)) {
+      end += chunk.length;
+      if (taken.offset >= end) continue;
+      const [data, sentAt] = [chunk.subarray(taken.offset - end), performance.now()];
+      taken = await put(sending, taken.offset, data);
+      if (taken.complete || taken.offset < end) break;
+      chunkBytes = nextChunkBytes(data.length, performance.now() - sentAt);
+      progress.show(taken.offset / totalBytes, `${formatBytes(taken.offset)} of ${path}`);
     }
-    return false;
+    return taken.complete;
   } finally {
     progress.clear();
   }
 }
 
-/** Regroups the bytes into chunks of equal size, except for the last. */
-async function* chunks(source: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
+async function put(sending: Sending, offset: number, data: Buffer): Promise<UploadTaken> {
+  const { client, path, world, hash, totalBytes } = sending;
+  if (world.interrupted.aborted) throw new Interrupted("nothing was submitted");
+  const response = orFail(await client.putUpload({ hash, totalBytes, offset, data }));
+  if (response.copies === 1 && response.hasOtherServers) {
+    world.err(`warning: only one node has ${path}: no other server could take a copy yet\n`);
+  }
+  // Another sender has got ahead, but only into this chunk.
+  const takenBytes = response.offset - offset;
+  const isPartlyTaken = !response.complete && takenBytes > 0 && takenBytes < data.length;
+  return isPartlyTaken ? put(sending, response.offset, data.subarray(takenBytes)) : response;
+}
+
+function nextChunkBytes(sentBytes: number, millis: number): number {
+  const bytes = Math.floor(sentBytes * Math.min(GROWTH_MAX, CHUNK_MILLIS / millis));
+  return Math.max(CHUNK_BYTES_MIN, Math.min(CHUNK_BYTES_MAX, bytes));
+}
+
+/** Regroups the bytes into chunks of the size that is wanted at the time, except for the last. */
+async function* chunks(
+  source: AsyncIterable<Uint8Array>,
+  chunkBytes: () => number,
+): AsyncGenerator<Buffer> {
   let parts: Uint8Array[] = [];
   let bytes = 0;
   for await (const part of source) {
     parts.push(part);
     bytes += part.length;
-    if (bytes < CHUNK_BYTES) continue;
-    const joined = Buffer.concat(parts);
-    let from = 0;
-    for (; bytes - from >= CHUNK_BYTES; from += CHUNK_BYTES) {
-      yield joined.subarray(from, from + CHUNK_BYTES);
+    if (bytes < chunkBytes()) continue;
+    let rest = Buffer.concat(parts);
+    for (let size = chunkBytes(); rest.length >= size; size = chunkBytes()) {
+      yield rest.subarray(0, size);
+      rest = rest.subarray(size);
     }
-    parts = [joined.subarray(from)];
-    bytes -= from;
+    [parts, bytes] = [[rest], rest.length];
   }
   if (bytes > 0) yield Buffer.concat(parts);
 }

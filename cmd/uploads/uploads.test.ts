@@ -18,6 +18,7 @@ import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import type { Client } from "../../engine/client/client.ts";
 import type { SpecDocument } from "../../engine/documents/document-error.ts";
+import { failWith } from "../../engine/model/error-code.ts";
 import type { NodeId, UnixMillis } from "../../engine/model/ids.ts";
 import { UploadFiles } from "../../engine/storage/job-data/upload-files.ts";
 import { Invocation } from "../cli/invocation.ts";
@@ -129,6 +130,20 @@ test("an unchanged directory is not sent again, a changed one gets a new hash", 
   expect(second).toBe(first);
   expect(third).not.toBe(first);
   expect(sentBytes()).toBe(2 * bytes);
+});
+
+test("an upload that was interrupted continues where it ended", async () => {
+  write("big", "0123456789abcdef".repeat(200_000));
+  const { client, sentBytes } = node();
+  const failing: typeof client = {
+    putUpload: async (chunk) =>
+      chunk.offset > 1_000_000 ? failWith("unreachable", "lost") : client.putUpload(chunk),
+  };
+  await expect(upload(failing, at("source"))).rejects.toThrow("lost");
+
+  const hash = await upload(client, at("source"));
+
+  expect(sentBytes()).toBe(lstatSync(at("uploads", `${hash}.tar`)).size);
 });
 
 test("an upload that does not match its hash is not stored", async () => {

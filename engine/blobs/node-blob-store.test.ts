@@ -309,3 +309,22 @@ test.each([
 
   expect(sealed).toMatchObject(ok([{ content: "files", damage }]));
 });
+
+test.each([
+  ["the next holder", ["n2", "n3"], 1],
+  ["a later fetch", ["n2"], 2],
+])("an interrupted download is resumed by %s", async (_, holders, fetches) => {
+  const blob = await stored(holders, "f", "x".repeat(3_000_000));
+  const { access, store, fetch } = node();
+  const offsets: number[] = [];
+  const { read } = access.link;
+  access.link.read = async (source, request) => {
+    const isInterrupted = offsets.push(request.ranges[0]?.offset ?? -1) === 3;
+    return isInterrupted ? err(nlError("unreachable", "interrupted")) : read(source, request);
+  };
+
+  for (let i = 0; i < fetches; i++) await fetch(blob);
+
+  expect(store.sizeOf(blob.id)).toBe(blob.sizeBytes);
+  expect(offsets.map((offset) => offset / 2 ** 20)).toEqual([0, 1, 2, 2]);
+});

@@ -5,8 +5,10 @@ import type { SealedBlob, StoredBlob } from "../model/blobs/blob-sync.ts";
 import type { ArtifactReader } from "../platform/artifact-reader.ts";
 import type { BlobBytes, BlobStore, SealOutcome, Verified } from "../platform/blob-store.ts";
 import type { Done } from "../platform/completion.ts";
+import type { Logger } from "../platform/logger.ts";
 import type { TaskStatus } from "../platform/task-host.ts";
 import { assembleInputs, PermanentError } from "./assemble-inputs.ts";
+import type { Download } from "./download.ts";
 import { packFiles } from "./formats/files-pack.ts";
 import { excerptOf, packOutput } from "./formats/output-pack.ts";
 import { type BlobAccess, openPack } from "./open-pack.ts";
@@ -19,6 +21,7 @@ const COPIED_BYTES_MAX = 16 * 1024;
 
 type Options = BlobAccess & {
   readonly tasks: ArtifactReader;
+  readonly logger?: Logger;
   /** Removes a blob even if it is a new upload. */
   readonly discard: (id: BlobId) => void;
 };
@@ -32,6 +35,7 @@ export class NodeBlobStore implements BlobStore {
   readonly #options: Options;
   /** Attempts that start together share one read. An earlier result is never trusted. */
   readonly #verifying = new Map<BlobId, Promise<CopyState | "partly-readable">>();
+  readonly #suspended = new Map<BlobId, Download>();
   readonly #unreadable = new Set<BlobId>();
   readonly #partlyReadable = new Set<BlobId>();
 
@@ -75,7 +79,7 @@ export class NodeBlobStore implements BlobStore {
   }
 
   receive(...[transfer, done]: Args<"receive">): void {
-    const { bytes, link } = this.#options;
+    const { bytes, link, logger } = this.#options;
     const write: BlobBytes["write"] = async (chunks, expected) => {
       // Inputs need files of their own.
       const blob = await bytes.write(chunks, expected, transfer.attemptId ? undefined : "now");
@@ -83,7 +87,8 @@ export class NodeBlobStore implements BlobStore {
       this.#partlyReadable.delete(blob.id);
       return blob;
     };
-    void receiveBlobs({ bytes: { write }, link }, transfer).then((failure) =>
+    const ports = { bytes: { write }, link, logger, suspended: this.#suspended };
+    void receiveBlobs(ports, transfer).then((failure) =>
       done(failure === null ? ok(undefined) : err(failure)),
     );
   }

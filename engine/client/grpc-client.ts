@@ -1,5 +1,5 @@
 import { ClusterService } from "../../proto/gen/nl/v1/cluster.ts";
-import { type Job, JobsService, type ReadOutputRequest } from "../../proto/gen/nl/v1/jobs.ts";
+import type { Job, ReadOutputRequest } from "../../proto/gen/nl/v1/jobs.ts";
 import { accessCalls } from "./calls/access.ts";
 import { clusterCalls } from "./calls/cluster.ts";
 import { defaultsCalls } from "./calls/defaults.ts";
@@ -10,6 +10,7 @@ import { maintenanceCalls } from "./calls/maintenance.ts";
 import { memberCalls } from "./calls/members.ts";
 import { notificationCalls } from "./calls/notifications.ts";
 import { quotaCalls } from "./calls/quotas.ts";
+import { readArtifacts } from "./calls/read-artifacts.ts";
 import { resourceCalls } from "./calls/resources.ts";
 import { saveSnapshot } from "./calls/save-snapshot.ts";
 import { scheduleCalls } from "./calls/schedules.ts";
@@ -78,7 +79,7 @@ export function connect(options: ConnectOptions): GrpcClient {
       oneStream(pool, { rpc: ClusterService.saveBackup, request: {}, signal }),
     saveSnapshot: (signal) => saveSnapshot(pool, signal),
     readArtifacts: (request, signal) =>
-      oneStream(pool, { rpc: JobsService.readArtifacts, request, signal }),
+      readArtifacts(pool, request, { signal, patienceMillis: timeoutMillis }),
     submitStream: () => new SubmitStream(pool),
     close: () => pool.close(),
   };

@@ -1,13 +1,13 @@
 import {
   type ChannelCredentials,
-  Client,
-  type ClientOptions,
+  type Client,
   connectivityState,
   credentials as grpcCredentials,
 } from "@grpc/grpc-js";
 import { assert } from "../lib/assert.ts";
 import { DIRECT_CHANNEL } from "../lib/direct-channel.ts";
 import type { NlError } from "../model/error-code.ts";
+import { linkOf, watchedClient } from "../transport/grpc/watched-client.ts";
 import { CLUSTER_SERVER_NAME } from "./cluster-server-name.ts";
 import { type Credentials, diagnoseDial } from "./diagnose-dial.ts";
 
@@ -19,6 +19,8 @@ const DELAY_MILLIS = 2_000;
 /** Timeout for the TCP and TLS handshakes. A slower node is skipped. */
 const DIAL_MILLIS = 2_000;
 const DIAL_MILLIS_MIN = 250;
+/** The extra time for a node that has begun to respond. */
+const SLOW_DIAL_MILLIS = 10_000;
 /**
  * After a leader change, clients spread their handshakes over this period so that they do not
  * overload the new leader. Other nodes forward their calls meanwhile.
@@ -27,16 +29,13 @@ const MOVE_MILLIS = 1_000;
 /** How long a failed address is not preferred, even if it is the leader. */
 const AVOID_MILLIS = 10_000;
 /** A leader that is silent for this long during a call is about to be replaced. */
-const KEEPALIVE_MILLIS = 500;
-const KEEPALIVE_TIMEOUT_MILLIS = 1_000;
+const PING = { intervalMillis: 500, timeoutMillis: 1_000 };
 const RECEIVE_BYTES_MAX = 16 * 1024 * 1024;
 
-const OPTIONS: ClientOptions = {
+const OPTIONS = {
+  ping: PING,
   "grpc.ssl_target_name_override": CLUSTER_SERVER_NAME,
   "grpc.default_authority": CLUSTER_SERVER_NAME,
-  // A frozen node is detected within the sum of these two values.
-  "grpc.keepalive_time_ms": KEEPALIVE_MILLIS,
-  "grpc.keepalive_timeout_ms": KEEPALIVE_TIMEOUT_MILLIS,
   "grpc.max_receive_message_length": RECEIVE_BYTES_MAX,
   "grpc.use_local_subchannel_pool": 1,
   ...DIRECT_CHANNEL,
@@ -174,6 +173,12 @@ export class NodePool {
     return this.#dial(address, client, Math.min(share, DIAL_MILLIS));
   }
 
+  /** Whether the link to this node is so slow that calls queue behind data. */
+  isBacklogged(address: string): boolean {
+    const client = this.#clients.get(address);
+    return client !== undefined && linkOf(client).isBacklogged();
+  }
+
   /** Explains why no node can be reached. */
   diagnose(): Promise<NlError> {
     return diagnoseDial(this.#addresses.slice(0, DIAGNOSED_MAX), this.#credentials);
@@ -186,7 +191,9 @@ export class NodePool {
   }
 
   async #dial(address: string, client: Client, millis: number): Promise<Client | undefined> {
-    const isReady = await becomesReady(client, millis);
+    const isReady =
+      (await becomesReady(client, millis)) ||
+      (linkOf(client).receivedBytes() > 0 && (await becomesReady(client, SLOW_DIAL_MILLIS)));
     if (isReady) {
       this.#hasConnected = true;
       return client;
@@ -217,7 +224,7 @@ export class NodePool {
   #clientOf(address: string): Client {
     let client = this.#clients.get(address);
     if (client === undefined) {
-      client = new Client(address, this.#channelCredentials, OPTIONS);
+      client = watchedClient(address, this.#channelCredentials, OPTIONS);
       this.#clients.set(address, client);
     }
     return client;

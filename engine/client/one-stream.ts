@@ -7,7 +7,7 @@ import { cancelWith } from "./cancel-with.ts";
 import type { NodePool } from "./node-pool.ts";
 import { pause } from "./pause.ts";
 
-/** Timeout for the first chunk. */
+/** How long the request is retried before the first chunk. */
 const TIMEOUT_MILLIS = 15_000;
 const RETRY_MILLIS = 300;
 
@@ -19,6 +19,8 @@ export type StreamCall<Req, Res> = {
   };
   readonly request: Req;
   readonly signal: AbortSignal;
+  /** Replaces the time for which the request is retried. */
+  readonly waitMillis?: number | undefined;
 };
 
 /**
@@ -29,20 +31,21 @@ export async function* oneStream<Req, Res>(
   pool: NodePool,
   call: StreamCall<Req, Res>,
 ): AsyncGenerator<Result<Res, NlError>> {
-  const { signal } = call;
-  const giveUpAt = performance.now() + TIMEOUT_MILLIS;
+  const { signal, waitMillis = TIMEOUT_MILLIS } = call;
+  const giveUpAt = performance.now() + waitMillis;
   const full = new Set<string>();
+  // A full disk affects only one node, so try each of the others once.
+  const hasSpaceElsewhere = ({ code }: NlError, address: string): boolean =>
+    code === "low_disk" && !full.add(address).has(pool.after(address));
   while (!signal.aborted && !pool.isClosed) {
     const address = pool.current;
     const { hasBegun, failure } = yield* wellRead(readOnce(pool, address, call));
     if (failure === null || signal.aborted) return;
-    if (failure.code === "low_disk") full.add(address);
-    // A full disk affects only one node, so try each of the others once.
-    const isElsewhere = full.has(address) && !full.has(pool.after(address));
-    if (hasBegun || !(isElsewhere || mayPass(failure)) || performance.now() > giveUpAt) {
+    const mayWorkElsewhere = mayPass(failure) || hasSpaceElsewhere(failure, address);
+    if (mayWorkElsewhere) pool.moveOn(address);
+    if (hasBegun || !mayWorkElsewhere || performance.now() > giveUpAt) {
       return yield err(finalError(pool, address, { hasBegun, failure }));
     }
-    pool.moveOn(address);
     await pause(RETRY_MILLIS, signal);
   }
 }

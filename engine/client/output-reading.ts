@@ -12,7 +12,7 @@ import type { NodePool } from "./node-pool.ts";
 import { pause } from "./pause.ts";
 import { HEARD_MILLIS } from "./unary-calls.ts";
 
-/** How long to wait for the node that holds the output, which may be restarting. */
+/** How long to wait for the node that holds the output, if it has sent none yet. */
 const SOURCE_TIMEOUT_MILLIS = 10_000;
 const RETRY_MILLIS = 300;
 
@@ -26,7 +26,12 @@ export type Reading = {
 };
 
 /** The next request, the time of the last progress, and the number of failed tries. */
-type Cursor = { readonly next: ReadOutputRequest; progressAt: number; failures: number };
+type Cursor = {
+  readonly next: ReadOutputRequest;
+  progressAt: number;
+  failures: number;
+  hasBegun: boolean;
+};
 
 /**
  * Streams an attempt's output in order, without gaps or duplicates. If a connection is lost,
@@ -38,12 +43,12 @@ export async function* readOutput(
   { signal, patienceMillis: timeoutMillis }: Reading,
 ): AsyncGenerator<Result<OutputChunk, NlError>> {
   const next = { holds: false, ...request };
-  const cursor: Cursor = { next, progressAt: performance.now(), failures: 0 };
+  const cursor: Cursor = { next, progressAt: performance.now(), failures: 0, hasBegun: false };
   while (!signal.aborted && !pool.isClosed) {
     const address = pool.current;
     const failure = yield* readOnce(pool, address, cursor, signal);
     if (failure === null || signal.aborted) return;
-    const limit = retryWindowMillis(failure, request.follow, timeoutMillis);
+    const limit = retryWindowMillis(failure, cursor, timeoutMillis);
     cursor.failures += 1;
     const mayRetry = performance.now() - cursor.progressAt < limit;
     if (!mayRetry) return yield err(failure.error);
@@ -61,11 +66,12 @@ const neverConnected = (pool: NodePool, { failures }: Cursor): boolean =>
 /** How many milliseconds without progress make this failure final. */
 function retryWindowMillis(
   { error, told: isFromServer }: CallError,
-  follows: boolean,
+  { next, hasBegun }: Cursor,
   millis: number,
 ): number {
   if (!isSourceUnreachable({ error, told: isFromServer })) return mayPass(error) ? millis : 0;
-  return follows ? SOURCE_TIMEOUT_MILLIS : 0;
+  if (hasBegun) return millis;
+  return next.follow ? SOURCE_TIMEOUT_MILLIS : 0;
 }
 
 /** The called node is healthy but cannot reach the output, so another node would fail too. */
@@ -95,8 +101,9 @@ async function* readOnce(
   const openedAt = performance.now();
   try {
     for await (const chunk of fresh(stream, cursor.next)) {
-      cursor.progressAt = performance.now();
+      cursor.hasBegun = true;
       yield ok(chunk);
+      cursor.progressAt = performance.now();
     }
     return null;
   } catch (error) {

@@ -38,6 +38,8 @@ const OVERLOAD_PAUSE_MILLIS = 500;
 const READ_LEADERLESS_MILLIS_MAX = 10_000;
 /** Longer than the commit timeout (5 s), but short enough to move on from a frozen node. */
 const TRY_MILLIS_MAX = 7_000;
+/** On a link with a backlog, a large message takes minutes. Pings still detect a dead node. */
+const BACKLOGGED_TRY_MILLIS = 600_000;
 /**
  * A call that lasted this long reached a live node, because keepalives detect a frozen one sooner.
  */
@@ -149,7 +151,9 @@ export class UnaryCalls {
     if (traits.signal?.aborted === true) return stopped();
     if (!this.#mayRetry(failure, state)) return this.#diagnose(failure);
     this.#pool.repeats(forCaller(failure.error, traits, address), state.startedAt);
-    if (failure.error.code !== "overloaded") this.#pool.moveOn(address);
+    // Behind a backlog, the node is alive, and the next try there gets more time.
+    const isSlow = !failure.told && this.#pool.isBacklogged(address);
+    if (failure.error.code !== "overloaded" && !isSlow) this.#pool.moveOn(address);
     if (this.#neverConnected(tries)) return this.#waitToConnect(failure, state);
     await this.#backOff(failure.error, tries, traits.signal);
     return null;
@@ -180,7 +184,9 @@ export class UnaryCalls {
       return { ok: false, error: unreachable([how.address], ""), told: false };
     }
     const { tryMillis } = how.traits;
-    const millis = tryMillis || Math.min(TRY_MILLIS_MAX, Math.max(how.left, 1));
+    const millis = this.#pool.isBacklogged(how.address)
+      ? Math.max(tryMillis, BACKLOGGED_TRY_MILLIS)
+      : tryMillis || Math.min(TRY_MILLIS_MAX, Math.max(how.left, 1));
     const send = <Answered>(to: Rpc<never, Answered>, bytes: Buffer) =>
       this.#send(channel, to, { ...how, request: bytes, millis });
     return how.traits.isOneOfMany === true

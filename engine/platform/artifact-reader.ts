@@ -1,3 +1,4 @@
+import { ok, type Result } from "../lib/result.ts";
 import type { StoredBlob } from "../model/blobs/blob-sync.ts";
 import type { AttemptId } from "../model/ids.ts";
 import type { OutputChunk } from "./output-reader.ts";
@@ -27,6 +28,8 @@ export type ArtifactRequest = {
   readonly path: string;
   /** If true, lists the files without their contents. */
   readonly list: boolean;
+  /** The source may skip what precedes this. */
+  readonly resumeAt?: ArtifactPosition | undefined;
 };
 
 /** A complete and synced blob outside the store. */
@@ -45,3 +48,47 @@ export interface ArtifactReader {
 
 export const isWithin = (path: string, wanted: string): boolean =>
   wanted === "" || path === wanted || path.startsWith(`${wanted}/`);
+
+/** A byte of an artifact. Every source has the files of an attempt in the same order. */
+export type ArtifactPosition = { readonly path: string; readonly offset: number };
+
+type Chunk = ArtifactPosition & { readonly data: Uint8Array };
+
+export const positionAfter = ({ path, offset, data }: Chunk): ArtifactPosition => ({
+  path,
+  offset: offset + data.length,
+});
+
+/** The files from the position on, each with the offset of its first wanted byte. */
+export function filesFrom<File extends { readonly path: string }>(
+  files: readonly File[],
+  from: ArtifactPosition | undefined,
+): readonly (readonly [File, number])[] {
+  const first = from === undefined ? 0 : files.findIndex(({ path }) => path === from.path);
+  if (first < 0) throw new Error(`there is no artifact ${from?.path}`);
+  return files.slice(first).map((file, at) => [file, at === 0 ? (from?.offset ?? 0) : 0]);
+}
+
+/**
+ * Drops what precedes the position, which an older node sends again. A source that skips it must
+ * still send one chunk of that file, even if it is empty.
+ */
+export async function* chunksFrom<T extends Chunk, E>(
+  from: ArtifactPosition | undefined,
+  chunks: Iterable<Result<T, E>> | AsyncIterable<Result<T, E>>,
+): AsyncGenerator<Result<T, E>> {
+  if (from === undefined) return yield* chunks;
+  let isReached = false;
+  for await (const chunk of chunks) {
+    if (!chunk.ok) return yield chunk;
+    const { path, offset, data } = chunk.value;
+    if (path !== from.path) {
+      if (isReached) yield chunk;
+      continue;
+    }
+    isReached = true;
+    const rest = data.subarray(Math.max(0, from.offset - offset));
+    if (rest.length > 0)
+      yield ok({ ...chunk.value, offset: Math.max(offset, from.offset), data: rest });
+  }
+}

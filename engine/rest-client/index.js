@@ -281,7 +281,7 @@ async function* concatenated(body) {
 // engine/rest-client/jobs.ts
 var LONG_POLL_MILLIS = 30000;
 var ELEMENT_MILLIS = 20;
-var UPLOAD_BYTES_PER_MILLI = 100;
+var UPLOAD_BYTES_PER_MILLI = 8;
 var jobPath = (id, rest = "") => `/v1/jobs/${segment(id)}${rest}`;
 var isFinished = ({ state }) => state === "completed" || state === "failed" || state === "cancelled";
 async function getJob(servers, id, options) {

@@ -10,7 +10,7 @@ const LONG_POLL_MILLIS = 30_000;
 /** How long a server may take for each element of an array. */
 const ELEMENT_MILLIS = 20;
 /** The slowest upload that does not time out. */
-const UPLOAD_BYTES_PER_MILLI = 100;
+const UPLOAD_BYTES_PER_MILLI = 8;
 
 export const jobPath = (id: string, rest = ""): string => `/v1/jobs/${segment(id)}${rest}`;
 

@@ -145,6 +145,8 @@ export const badSpec = ({ field, message, suggestion }: SpecError): NlError =>
 
 /** Limits the time to read a body, so that a slow client cannot hold the request open. */
 const BODY_MILLIS_MAX = 30_000;
+/** A body that arrives at least this fast gets the time that it needs. */
+const BODY_BYTES_PER_MILLI = 8;
 
 export async function readText(
   request: Request,
@@ -171,7 +173,7 @@ export async function readBytes(
         "send a smaller request",
       );
     }
-    if (performance.now() > giveUpAt)
+    if (performance.now() > giveUpAt + bytes / BODY_BYTES_PER_MILLI)
       return failWith("timed_out", "timed out reading the request body");
   }
   return ok(Buffer.concat(chunks));

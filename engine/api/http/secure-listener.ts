@@ -55,7 +55,8 @@ export function listenSecurely(
   };
   const connections = new Connections(options.connectionMillis ?? CONNECTION_MILLIS);
   raiseHeaderLimit();
-  const http = createHttpServer(answering(options, connections));
+  // By default, a request must arrive within five minutes, which an upload on a slow link does not.
+  const http = createHttpServer({ requestTimeout: 0 }, answering(options, connections));
   const listener = createServer({
     ...tlsOptions(),
     ...(options.ownCertificate === null ? {} : { SNICallback: choosing(options.ownCertificate) }),

@@ -10,6 +10,7 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { attemptId, isJobId } from "../../model/ids.ts";
 import type { ArtifactChunk, ArtifactRequest } from "../../platform/artifact-reader.ts";
+import { chunksFrom, positionAfter } from "../../platform/artifact-reader.ts";
 import { hasCollectedFiles } from "../../state/blobs/attempt-data.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
 import { isArray } from "../../state/flows/job-relations.ts";
@@ -39,13 +40,14 @@ export async function* readArtifacts(
   if (rejection !== null) return yield err(rejection);
   const attempt = endedAttempt(view, job.value, request.attempt);
   if (!attempt.ok) return yield attempt;
-  const wanted = { path: storedPath(request.path), list: request.list, signal: caller.signal };
+  const { list, resumeAt } = request;
+  const wanted = { path: storedPath(request.path), list, resumeAt, signal: caller.signal };
   let isThere = request.path === "";
   for await (const chunk of artifactsOf(context, attempt.value, wanted)) {
     isThere = true;
     // A client that knows only regular files would write a link as an empty one.
     if (chunk.ok && chunk.value.kind !== undefined && !request.allKinds) continue;
-    yield chunk.ok ? ok(message(chunk.value)) : chunk;
+    yield chunk.ok ? ok({ ...message(chunk.value), attempt: attempt.value.number }) : chunk;
   }
   if (!isThere) yield err(noArtifact(job.value, request.path));
 }
@@ -59,20 +61,22 @@ export async function* artifactsOf(
   if (!hasCollectedFiles(context.replica.view, attempt)) return;
   const stored = storedArtifacts(context, attempt, wanted);
   if (stored !== null) return yield* stored;
-  const request = { ...wanted, attemptId: attempt.id };
-  let last: ArtifactChunk | null = null;
+  // Undefined until the first chunk, which a caller that resumes must get even if it is empty.
+  let reached: ArtifactRequest["resumeAt"];
+  const rest = () => ({ ...wanted, resumeAt: reached ?? wanted.resumeAt, attemptId: attempt.id });
   const chunks = fromTaskHost(context, attempt, (source) =>
-    after(
-      last,
+    chunksFrom(
+      reached,
       source === null
-        ? here(context, request)
-        : context.outputLink.readArtifacts({ ...request, source, signal }),
+        ? here(context, rest())
+        : context.outputLink.readArtifacts({ ...rest(), source, signal }),
     ),
   );
   for await (const chunk of chunks) {
     // The files may have reached the store meanwhile.
-    if (!chunk.ok) return yield* after(last, storedArtifacts(context, attempt, wanted) ?? [chunk]);
-    last = chunk.value;
+    if (!chunk.ok)
+      return yield* chunksFrom(reached, storedArtifacts(context, attempt, rest()) ?? [chunk]);
+    reached = positionAfter(chunk.value);
     yield chunk;
   }
 }
@@ -98,10 +102,11 @@ function storedArtifacts(
 /** `Worker.ReadLocalArtifacts`: serves artifacts stored on this machine to another node. */
 export async function* readLocalArtifacts(
   context: HeldHere,
-  { jobId, attempt, path, list, allKinds }: ReadArtifactsRequest,
+  { jobId, attempt, path, list, allKinds, resumeAt }: ReadArtifactsRequest,
 ): Chunks {
   if (!isJobId(jobId)) return yield err(notAnId(jobId));
-  for await (const chunk of here(context, { attemptId: attemptId(jobId, attempt), path, list })) {
+  const request = { attemptId: attemptId(jobId, attempt), path, list, resumeAt };
+  for await (const chunk of here(context, request)) {
     if (chunk.ok && chunk.value.kind !== undefined && !allKinds) continue;
     yield chunk.ok ? ok(message(chunk.value)) : chunk;
   }
@@ -122,27 +127,6 @@ async function* here(
     const what = `cannot read the artifacts of attempt ${request.attemptId}`;
     const cause = error instanceof Error ? error.message : String(error);
     yield failWith("not_found", `${what} on node ${context.nodeId}`, cause);
-  }
-}
-
-/** Every source has the files in the same order, but may cut them into other chunks. */
-async function* after(
-  last: ArtifactChunk | null,
-  chunks: Source,
-): AsyncGenerator<Result<ArtifactChunk, NlError>> {
-  if (last === null) return yield* chunks;
-  const end = last.offset + last.data.length;
-  let isReached = false;
-  for await (const chunk of chunks) {
-    if (!chunk.ok) return yield chunk;
-    const { path, offset, data } = chunk.value;
-    if (path !== last.path) {
-      if (isReached) yield chunk;
-      continue;
-    }
-    isReached = true;
-    const rest = data.subarray(Math.max(0, end - offset));
-    if (rest.length > 0) yield ok({ ...chunk.value, offset: Math.max(offset, end), data: rest });
   }
 }
 

@@ -187,3 +187,20 @@ describe("when another server may have the upload", () => {
     expect(answer).toMatchObject({ error: { code: "unreachable" } });
   });
 });
+
+test("an upload continues at any server, also at one that lacks its beginning", async () => {
+  const data = Buffer.from("sent to one server after another");
+  const hash = Bun.CryptoHasher.hash("sha256", data, "hex");
+  const send = async (address: string, offset: number, end: number) => {
+    const client = await cluster.client({ user: "alice", role: "submitter", addresses: [address] });
+    const chunk = { hash, totalBytes: data.length, offset, data: data.subarray(offset, end) };
+    return value(await client.putUpload(chunk));
+  };
+
+  const offsets: number[] = [];
+  for (const [at, address] of [...cluster.addresses, ...cluster.addresses].entries()) {
+    offsets.push((await send(address, 4 * at, 4 * at + 4)).offset);
+  }
+
+  expect(offsets).toEqual([4, 8, 12, 16, 20, 24]);
+});

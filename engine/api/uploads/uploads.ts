@@ -8,6 +8,7 @@ import { STORE_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { USER_LIMITS } from "../../model/users/user-limits.ts";
 import type { ForwardedCall } from "../../platform/leader-link.ts";
+import type { UploadTaken } from "../../platform/upload-store.ts";
 import { isReachable } from "../../scheduler/inputs/blob-holders.ts";
 import { blobLocation } from "../../scheduler/inputs/manifest-of.ts";
 import { accessOf } from "../../security/roles.ts";
@@ -41,18 +42,41 @@ export const putUpload: Handler<"putUpload"> = async (context, caller, request) 
   const shortage = forwarded && request.data.length === 0 ? null : context.diskShortage();
   if (shortage !== null) return failWith("low_disk", shortage, "upload through another node");
   const limitBytes = hasLimits(caller) ? USER_LIMITS.uploadBytes : Number.POSITIVE_INFINITY;
-  const [taken, isCopied] = await Promise.all([
+  const [taken, copied] = await Promise.all([
     context.uploads.put(request, { user: principal.name, limitBytes }),
-    forwarded ? false : copy(context, caller, request),
+    forwarded ? null : copy(context, caller, request),
   ]);
   if (!taken.ok) return taken;
   const id = uploadBlob(request.hash);
   if (taken.value.complete) record(context, id);
   if (forwarded) return ok({ ...taken.value, perUser: true });
-  if (!taken.value.complete) return taken;
-  const copies = isCopied || (await isRepaired(context, id)) ? 2 : 1;
-  return ok({ ...taken.value, copies, hasOtherServers: hasOtherServers(context) });
+  if (taken.value.offset >= request.offset) {
+    return ok(await withCopies(context, id, [taken.value, copied]));
+  }
+  const isCopied = copied !== null && copied.offset > request.offset;
+  const elsewhere = isCopied ? copied : await resumeElsewhere(context, caller, request);
+  return ok(await withCopies(context, id, [elsewhere ?? taken.value]));
 };
+
+/** For a client that has switched servers: passes the chunk to the one that has the beginning. */
+async function resumeElsewhere(context: ApiContext, caller: Caller, request: PutUploadRequest) {
+  for (const node of others(context)) {
+    const answer = await putAt(context, caller, { node, request });
+    if (answer.ok && answer.value.offset > request.offset) return answer.value;
+  }
+  return null;
+}
+
+/** The progress at the first of the servers, and the number of copies once it is complete. */
+async function withCopies(
+  context: ApiContext,
+  id: BlobId,
+  [{ offset, complete }, second]: readonly [UploadTaken, (UploadTaken | null)?],
+) {
+  if (!complete) return { offset, complete };
+  const copies = second?.complete || (await isRepaired(context, id)) ? 2 : 1;
+  return { offset, complete, copies, hasOtherServers: hasOtherServers(context) };
+}
 
 const hasOtherServers = ({ replica, nodeId }: ApiContext): boolean =>
   [...replica.view.nodes.values()].some(
@@ -148,20 +172,29 @@ export async function fetchUpload(context: ApiContext, hash: string): Promise<vo
   keeper.inventory.checkLater([id]);
 }
 
-/** Returns true if another server now has the whole upload. */
+/** Returns how much of the upload another server now has, or null if none responded. */
 async function copy(context: ApiContext, caller: Caller, request: PutUploadRequest) {
-  const { path, requestSerialize, responseDeserialize } = JobsService.putUpload;
-  const call = { ...forwardedAs(caller), method: path, request: requestSerialize(request) };
   const last = copyTargets.get(context.replica);
   const rank = ({ id, drain }: NodeRecord): number => (drain !== null ? 2 : id === last ? 0 : 1);
   const [first, second] = others(context).toSorted((a, b) => rank(a) - rank(b));
   for (const node of [first ?? [], second ?? []].flat()) {
-    copyTargets.set(context.replica, node.id);
-    const answer = await hop(context, node, call);
-    if (answer.ok) return responseDeserialize(Buffer.from(answer.value)).complete;
+    const answer = await putAt(context, caller, { node, request });
+    if (answer.ok) return answer.value;
     if (answer.error.code === "invalid_argument") break;
   }
-  return false;
+  return null;
+}
+
+async function putAt(
+  context: ApiContext,
+  caller: Caller,
+  { node, request }: { readonly node: NodeRecord; readonly request: PutUploadRequest },
+): Promise<Result<UploadTaken, NlError>> {
+  const { path, requestSerialize, responseDeserialize } = JobsService.putUpload;
+  const call = { ...forwardedAs(caller), method: path, request: requestSerialize(request) };
+  copyTargets.set(context.replica, node.id);
+  const answer = await hop(context, node, call);
+  return answer.ok ? ok(responseDeserialize(Buffer.from(answer.value))) : answer;
 }
 
 const others = ({ nodeId, replica }: ApiContext): readonly NodeRecord[] =>

@@ -1,4 +1,9 @@
-import { type ArtifactChunk, isWithin } from "../../platform/artifact-reader.ts";
+import {
+  type ArtifactChunk,
+  type ArtifactRequest,
+  filesFrom,
+  isWithin,
+} from "../../platform/artifact-reader.ts";
 import { type PackReader, packTrailer, writePack } from "./pack.ts";
 
 /** The artifacts of one attempt: the contents of its files, and an index that describes them. */
@@ -45,14 +50,16 @@ export const packedFiles = async (pack: PackReader): Promise<readonly PackedFile
 /** The same chunks that the task host's reader returns. */
 export async function* unpackFiles(
   pack: PackReader,
-  { path, list }: { readonly path: string; readonly list: boolean },
+  { path, list, resumeAt }: Omit<ArtifactRequest, "attemptId">,
 ): AsyncGenerator<ArtifactChunk> {
-  for (const { position, ...file } of await packedFiles(pack)) {
+  for (const [{ position, ...file }, from] of filesFrom(await packedFiles(pack), resumeAt)) {
     if (!isWithin(file.path, path)) continue;
-    if (list || file.sizeBytes === 0) yield { ...file, offset: 0, data: new Uint8Array() };
-    if (list) continue;
-    let offset = 0;
-    for await (const data of pack.chunks(position, file.sizeBytes, CHUNK_BYTES)) {
+    if (list || file.sizeBytes <= from) {
+      yield { ...file, offset: from, data: new Uint8Array() };
+      continue;
+    }
+    let offset = from;
+    for await (const data of pack.chunks(position + from, file.sizeBytes - from, CHUNK_BYTES)) {
       yield { ...file, offset, data };
       offset += data.length;
     }

@@ -10,6 +10,7 @@ import { crc32c } from "../../lib/crc32c.ts";
 export const BLOCK_BYTES = 64 * 1024;
 const CHECK_BYTES = 4;
 const STORED_BLOCK_BYTES = BLOCK_BYTES + CHECK_BYTES;
+/** Reads grow to this size, so that the first bytes arrive soon on a slow link. */
 const BLOCKS_PER_READ = 16;
 const LENGTH_BYTES = 4;
 const INDEX_BYTES_MAX = 64 * 1024 * 1024;
@@ -71,6 +72,7 @@ export class PackReader {
   readonly #source: PackSource;
   /** Without the checksums. */
   readonly #length: number;
+  #blocksPerRead = 2;
   #window: { readonly offset: number; readonly bytes: Buffer } = {
     offset: 0,
     bytes: Buffer.alloc(0),
@@ -115,7 +117,11 @@ export class PackReader {
     if (position >= offset && position < offset + bytes.length) return this.#window;
     const block = Math.floor(position / BLOCK_BYTES);
     const from = block * STORED_BLOCK_BYTES;
-    const length = Math.min(BLOCKS_PER_READ * STORED_BLOCK_BYTES, this.#source.sizeBytes - from);
+    const length = Math.min(
+      this.#blocksPerRead * STORED_BLOCK_BYTES,
+      this.#source.sizeBytes - from,
+    );
+    this.#blocksPerRead = Math.min(2 * this.#blocksPerRead, BLOCKS_PER_READ);
     const isIntact = (stored: Uint8Array): boolean =>
       stored.length === length && areBlocksIntact(stored);
     const stored = await this.#source.read(from, length, isIntact);

@@ -1,6 +1,7 @@
 import {
   type ArtifactChunk,
   type ArtifactRequest,
+  filesFrom,
   isWithin,
 } from "../../platform/artifact-reader.ts";
 import { ArtifactContents } from "./artifact-contents.ts";
@@ -13,16 +14,16 @@ const CHUNK_BYTES = 256 * 1024;
  */
 export async function* readArtifacts(
   directory: string,
-  { path, list }: Omit<ArtifactRequest, "attemptId">,
+  { path, list, resumeAt }: Omit<ArtifactRequest, "attemptId">,
 ): AsyncGenerator<ArtifactChunk> {
   const artifacts = await readIndex(directory);
   await using contents = await ArtifactContents.open(directory);
-  for (const artifact of artifacts) {
+  for (const [artifact, from] of filesFrom(artifacts, resumeAt)) {
     const { file: _name, position: _position, ...head } = artifact;
     if (!isWithin(head.path, path)) continue;
-    if (list || head.sizeBytes === 0) yield { ...head, offset: 0, data: new Uint8Array() };
+    if (list || head.sizeBytes <= from) yield { ...head, offset: from, data: new Uint8Array() };
     if (list) continue;
-    for (let offset = 0; offset < head.sizeBytes; offset += CHUNK_BYTES) {
+    for (let offset = from; offset < head.sizeBytes; offset += CHUNK_BYTES) {
       const length = Math.min(CHUNK_BYTES, head.sizeBytes - offset);
       yield { ...head, offset, data: await contents.read(artifact, offset, length) };
     }

@@ -1,7 +1,9 @@
-import { type ChannelCredentials, Client, connectivityState } from "@grpc/grpc-js";
+import { type ChannelCredentials, type Client, connectivityState } from "@grpc/grpc-js";
 import { DIRECT_CHANNEL } from "../../lib/direct-channel.ts";
 import type { LinkedNode } from "../../platform/leader-link.ts";
 import { nodeServerName } from "../../security/certificates/server-name.ts";
+import type { PingTimes } from "./silence-watch.ts";
+import { watchedClient } from "./watched-client.ts";
 
 const RECEIVE_BYTES_MAX = 16 * 1024 * 1024;
 const HOST_AND_PORT = /^[\w.:[\]%-]+:\d+$/;
@@ -10,6 +12,7 @@ const NO_ADDRESS = "127.0.0.1:0";
 
 type Options = {
   readonly credentials: ChannelCredentials;
+  readonly ping: PingTimes;
   readonly settings: Readonly<Record<string, number>>;
   readonly onOpen: () => void;
   /** The connection failed to open, or takes no more calls. Those in progress may still finish. */
@@ -20,7 +23,8 @@ type Options = {
 export function connectOnce({ nodeId, address }: LinkedNode, options: Options): Client {
   // A worker registers its own address, and gRPC throws for one that it cannot parse.
   const target = HOST_AND_PORT.test(address) ? address : NO_ADDRESS;
-  const client = new Client(target, options.credentials, {
+  const client = watchedClient(target, options.credentials, {
+    ping: options.ping,
     ...DIRECT_CHANNEL,
     ...options.settings,
     // Stream resets count against a connection, so do not share this one.

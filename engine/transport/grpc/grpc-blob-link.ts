@@ -1,4 +1,4 @@
-import { type ChannelCredentials, type ServiceError, status } from "@grpc/grpc-js";
+import { type ChannelCredentials, type Client, type ServiceError, status } from "@grpc/grpc-js";
 import { BlobsService } from "../../../proto/gen/nl/v1/blobs.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
@@ -15,18 +15,25 @@ import {
   NodeChannels,
   READ_PING_TIMEOUT_MILLIS,
 } from "./node-channels.ts";
+import { linkOf } from "./watched-client.ts";
 
 /** A frozen node accepts the connection and then says nothing. */
 const CONNECT_MILLIS = 2_000;
-/** For one response. Keepalives detect a dead peer sooner. */
+/** How long a response may stall. Pings detect a dead peer sooner. */
 const CALL_MILLIS = 20_000;
 const CALL_WITH_ALTERNATIVE_MILLIS = 4_000;
+/** A relay sends nothing until its own read has ended, and that has these limits too. */
+const RELAY_MILLIS = 600_000;
+/** More than pings and their replies. */
+const MOVING_BYTES = 1024;
+/** If the connection has delivered this much, it was the data of other calls. */
+const OVERTAKEN_BYTES = 64 * 1024 * 1024;
 const IDLE_MILLIS = 60_000;
 
 type Failure = ServiceError | ConnectFailure;
 type Slices = Result<readonly (BlobSlice | null)[], NlError>;
 
-/** Reads blobs from other nodes. Every step has a deadline, so that another holder gets its turn. */
+/** Reads blobs from other nodes. A call ends if it stalls, so that another holder gets its turn. */
 export class GrpcBlobLink implements BlobLink {
   readonly #channels: NodeChannels;
 
@@ -37,7 +44,8 @@ export class GrpcBlobLink implements BlobLink {
 
   async read(source: BlobSource, read: BlobRead): Promise<Slices> {
     const { ranges, attemptId, mayRelay, hasAlternative } = read;
-    const callMillis = hasAlternative ? CALL_WITH_ALTERNATIVE_MILLIS : CALL_MILLIS;
+    const directMillis = hasAlternative ? CALL_WITH_ALTERNATIVE_MILLIS : CALL_MILLIS;
+    const callMillis = mayRelay ? RELAY_MILLIS : directMillis;
     const recentOutputs = [...(read.recentOutputs ?? [])];
     const request = { ranges: [...ranges], recentOutputs, attemptId, mayRelay, reader: "" };
     const answer = await this.#call(source, BlobsService.readBlobs, { request, callMillis });
@@ -82,20 +90,36 @@ export class GrpcBlobLink implements BlobLink {
       this.#channels.connected(node, CONNECT_MILLIS, (client) => {
         if (!client.ok) return resolve(client);
         const { path, requestSerialize, responseDeserialize } = rpc;
-        const options = { deadline: Date.now() + callMillis };
-        const done = (error: ServiceError | null, response?: Res): void =>
-          resolve(response === undefined ? err(error ?? "slow") : ok(response));
-        client.value.makeUnaryRequest(
+        const stopWatching = whenStalled(client.value, callMillis, () => {
+          resolve(err("slow"));
+          call.cancel();
+        });
+        const call = client.value.makeUnaryRequest(
           path,
           requestSerialize,
           responseDeserialize,
           request,
-          options,
-          done,
+          (error, response) => {
+            stopWatching();
+            resolve(response === undefined ? err(error ?? "slow") : ok(response));
+          },
         );
       });
     });
   }
+}
+
+/** Returns the function that stops watching. */
+function whenStalled(client: Client, millis: number, onStalled: () => void): () => void {
+  const { receivedBytes } = linkOf(client);
+  const firstBytes = receivedBytes();
+  let lastBytes = firstBytes;
+  const timer = setInterval(() => {
+    const bytes = receivedBytes();
+    if (bytes - lastBytes < MOVING_BYTES || bytes - firstBytes > OVERTAKEN_BYTES) onStalled();
+    lastBytes = bytes;
+  }, millis);
+  return () => clearInterval(timer);
 }
 
 const hasStatus = (failure: Failure, code: status): boolean =>

@@ -48,7 +48,8 @@ export class GrpcOutputLink implements OutputLink {
     request: Parameters<OutputLink["readArtifacts"]>[0],
   ): AsyncGenerator<Result<ArtifactChunk, NlError>> {
     const { jobId, number: attempt } = parseAttemptId(request.attemptId);
-    const message = { jobId, attempt, path: request.path, list: request.list, allKinds: true };
+    const { path, list, resumeAt } = request;
+    const message = { jobId, attempt, path, list, resumeAt, allKinds: true };
     for await (const chunk of this.#stream(WorkerService.readLocalArtifacts, message, request)) {
       // Fields that are absent on the wire are undefined, like those that a chunk lacks.
       yield chunk.ok ? ok(chunk.value as ArtifactChunk) : chunk;

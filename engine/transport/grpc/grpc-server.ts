@@ -18,6 +18,7 @@ import {
 } from "../frame-socket.ts";
 import { gatherWrites } from "../gather-writes.ts";
 import { secureOptions } from "../secure-options.ts";
+import { closeWhenSilent, NEVER_MILLIS } from "./silence-watch.ts";
 
 /**
  * The largest request of any method: a batch submit of 4 MiB in the envelope of a forwarded call.
@@ -26,7 +27,7 @@ import { secureOptions } from "../secure-options.ts";
 const RECEIVE_BYTES_MAX = (4 * 1024 + 64) * 1024;
 /** Clients manage their own connections; this only closes those of clients that vanished. */
 const KEEPALIVE_MILLIS = 15_000;
-const KEEPALIVE_TIMEOUT_MILLIS = 30_000;
+const SILENCE_MILLIS = 40_000;
 
 /** A grace period, because one of the callers may have requested the change that excludes it. */
 const LAST_ANSWER_MILLIS = 1_000;
@@ -64,7 +65,7 @@ export class GrpcServer {
     this.server = new Server({
       "grpc.max_receive_message_length": RECEIVE_BYTES_MAX,
       "grpc.keepalive_time_ms": KEEPALIVE_MILLIS,
-      "grpc.keepalive_timeout_ms": KEEPALIVE_TIMEOUT_MILLIS,
+      "grpc.keepalive_timeout_ms": NEVER_MILLIS,
       "grpc.enable_channelz": 0,
     });
     // TLS is done by then: the injected sockets are already encrypted and identified.
@@ -179,6 +180,7 @@ export class GrpcServer {
   }
 
   #inject(socket: TLSSocket): void {
+    closeWhenSilent(socket, this.#timers, SILENCE_MILLIS);
     this.#injector.injectConnection(gatherWrites(rememberCertificate(socket), this.#timers));
   }
 }

@@ -2,7 +2,7 @@ import type { ChannelCredentials, Client } from "@grpc/grpc-js";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { LinkedNode } from "../../platform/leader-link.ts";
 import { connectOnce } from "./connect-once.ts";
-import { observingAccept } from "./socket-credentials.ts";
+import { observingSockets } from "./socket-credentials.ts";
 import type { Tunnels } from "./tunnels.ts";
 
 /**
@@ -19,11 +19,11 @@ export type ChannelOptions = {
   readonly tunnels?: Tunnels;
   /** A connection that is unused for this long is closed. */
   readonly idleMillis?: number;
-  /** A connection is closed if a ping takes longer. The default suits calls that can go elsewhere. */
+  /** A connection is closed after this much silence. The default suits calls that can go elsewhere. */
   readonly pingTimeoutMillis?: number;
 };
 
-/** Reading stored data often has no other node to turn to, and a ping queues behind the data. */
+/** Reading stored data often has no other node to turn to. */
 export const READ_PING_TIMEOUT_MILLIS = 8_000;
 
 const PING_MILLIS = 2_000;
@@ -93,14 +93,11 @@ class NodeChannel {
     this.#timer = setTimeout(() => this.#onAcceptTimeout(), ACCEPT_MILLIS);
     this.#stopListening = tunnels?.onOpen(target.nodeId, (tunnel) => this.end(ok(tunnel)));
     this.#client = connectOnce(target, {
-      credentials: observingAccept(options.credentials, () => {
+      credentials: observingSockets(options.credentials, () => {
         if (this.#phase === "dialling") this.#phase = "accepted";
       }),
-      settings: {
-        "grpc.keepalive_time_ms": PING_MILLIS,
-        "grpc.keepalive_timeout_ms": pingTimeoutMillis,
-        ...(idleMillis === undefined ? {} : { "grpc.client_idle_timeout_ms": idleMillis }),
-      },
+      ping: { intervalMillis: PING_MILLIS, timeoutMillis: pingTimeoutMillis },
+      settings: idleMillis === undefined ? {} : { "grpc.client_idle_timeout_ms": idleMillis },
       onOpen: () => this.#onOpen(),
       onEnd: () => this.#onEnd(tunnels?.isExpected(target.nodeId) ?? false),
     });

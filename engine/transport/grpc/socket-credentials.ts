@@ -1,3 +1,4 @@
+import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import {
   CallCredentials,
@@ -9,16 +10,21 @@ import {
 type Connector = experimental.SecureConnector;
 type CreateConnector = (target: experimental.GrpcUri, options: ChannelOptions) => Connector;
 
-/** The same credentials, which also report when TCP has connected and the TLS handshake begins. */
-export const observingAccept = (
+/**
+ * The same credentials, which also report when TCP has connected and the TLS handshake begins.
+ * `onAccepted` may return a function, which gets the secure socket after the handshake.
+ */
+export const observingSockets = (
   credentials: ChannelCredentials,
-  onAccepted: () => void,
+  onAccepted: (plain: Socket) => ((secure: Socket) => void) | undefined,
 ): ChannelCredentials =>
   new ConnectorCredentials((target, options) => {
     const connector = credentials._createSecureConnector(target, options);
-    return connectingWith((socket) => {
-      onAccepted();
-      return connector.connect(socket);
+    return connectingWith(async (socket) => {
+      const onSecure = onAccepted(socket);
+      const result = await connector.connect(socket);
+      onSecure?.(result.socket);
+      return result;
     });
   });
 

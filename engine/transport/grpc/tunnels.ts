@@ -7,6 +7,7 @@ import type { Timers } from "../../platform/timers.ts";
 import { identifyCaller } from "../../security/identity.ts";
 import { gatherWrites } from "../gather-writes.ts";
 import { connectOnce } from "./connect-once.ts";
+import { closeWhenSilent, NEVER_MILLIS } from "./silence-watch.ts";
 import { overSocket } from "./socket-credentials.ts";
 
 /** Shorter than the idle timeout of any NAT. A worker node replaces a tunnel that has no pings. */
@@ -16,8 +17,6 @@ const PING_TIMEOUT_MILLIS = 30_000;
 const OPEN_MILLIS = 30_000;
 /** The time for calls to finish on a tunnel that has been replaced. */
 const RETIRED_MILLIS = 5_000;
-/** The longest timeout that a timer accepts. */
-const NEVER_MILLIS = 2 ** 31 - 1;
 
 type Member = {
   readonly roles: readonly string[];
@@ -58,14 +57,17 @@ export class Tunnels {
       return;
     }
     socket.setNoDelay(true);
+    closeWhenSilent(socket, timers, PING_TIMEOUT_MILLIS);
     const cancelTimeout = timers.after(OPEN_MILLIS, () => socket.destroy());
     // grpc-js connects before it accepts another socket, so it gets this server's own port.
     const target = { nodeId, address: ownAddress(socket) };
     const client = connectOnce(target, {
       credentials: overSocket(gatherWrites(socket, timers)),
+      ping: { intervalMillis: TUNNEL_PING_MILLIS, timeoutMillis: PING_TIMEOUT_MILLIS },
+      // These pings go on while the tunnel has no calls.
       settings: {
         "grpc.keepalive_time_ms": TUNNEL_PING_MILLIS,
-        "grpc.keepalive_timeout_ms": PING_TIMEOUT_MILLIS,
+        "grpc.keepalive_timeout_ms": NEVER_MILLIS,
         "grpc.keepalive_permit_without_calls": 1,
         "grpc.client_idle_timeout_ms": NEVER_MILLIS,
       },

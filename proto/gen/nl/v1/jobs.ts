@@ -472,7 +472,19 @@ export interface ReadArtifactsRequest {
   /** True: return only metadata, without file contents. */
   list: boolean;
   /** True: also return symbolic links and directories. */
-  allKinds?: boolean | undefined;
+  allKinds?:
+    | boolean
+    | undefined;
+  /**
+   * Resumes an interrupted read of `attempt`. The first chunk is of this file, and may be empty.
+   * An older node ignores it, and sends everything.
+   */
+  resumeAt?: ArtifactPosition | undefined;
+}
+
+export interface ArtifactPosition {
+  path: string;
+  offset: number;
 }
 
 /** A chunk of an artifact. Every file has at least one, even if it is empty. */
@@ -493,7 +505,11 @@ export interface ArtifactPiece {
     | undefined;
   /** Permission bits, and Unix milliseconds. Absent if an older version collected the file. */
   mode?: number | undefined;
-  modifiedAt?: number | undefined;
+  modifiedAt?:
+    | number
+    | undefined;
+  /** The number of the attempt. Absent from an older node. */
+  attempt?: number | undefined;
 }
 
 export interface PutUploadRequest {
@@ -4498,7 +4514,7 @@ export const ReadOutputRequest: MessageFns<ReadOutputRequest> = {
 };
 
 function createBaseReadArtifactsRequest(): ReadArtifactsRequest {
-  return { jobId: "", attempt: 0, path: "", list: false, allKinds: undefined };
+  return { jobId: "", attempt: 0, path: "", list: false, allKinds: undefined, resumeAt: undefined };
 }
 
 export const ReadArtifactsRequest: MessageFns<ReadArtifactsRequest> = {
@@ -4517,6 +4533,9 @@ export const ReadArtifactsRequest: MessageFns<ReadArtifactsRequest> = {
     }
     if (message.allKinds !== undefined) {
       writer.uint32(40).bool(message.allKinds);
+    }
+    if (message.resumeAt !== undefined) {
+      ArtifactPosition.encode(message.resumeAt, writer.uint32(50).fork()).join();
     }
     return writer;
   },
@@ -4574,6 +4593,14 @@ export const ReadArtifactsRequest: MessageFns<ReadArtifactsRequest> = {
             message.allKinds = reader.bool();
             continue;
           }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.resumeAt = ArtifactPosition.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4596,6 +4623,76 @@ export const ReadArtifactsRequest: MessageFns<ReadArtifactsRequest> = {
     message.path = object.path ?? "";
     message.list = object.list ?? false;
     message.allKinds = object.allKinds ?? undefined;
+    message.resumeAt = (object.resumeAt !== undefined && object.resumeAt !== null)
+      ? ArtifactPosition.fromPartial(object.resumeAt)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseArtifactPosition(): ArtifactPosition {
+  return { path: "", offset: 0 };
+}
+
+export const ArtifactPosition: MessageFns<ArtifactPosition> = {
+  encode(message: ArtifactPosition, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.path !== "") {
+      writer.uint32(10).string(message.path);
+    }
+    if (message.offset !== 0) {
+      writer.uint32(16).uint64(message.offset);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ArtifactPosition {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseArtifactPosition();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.path = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.offset = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ArtifactPosition>): ArtifactPosition {
+    return ArtifactPosition.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ArtifactPosition>): ArtifactPosition {
+    const message = createBaseArtifactPosition();
+    message.path = object.path ?? "";
+    message.offset = object.offset ?? 0;
     return message;
   },
 };
@@ -4611,6 +4708,7 @@ function createBaseArtifactPiece(): ArtifactPiece {
     target: undefined,
     mode: undefined,
     modifiedAt: undefined,
+    attempt: undefined,
   };
 }
 
@@ -4642,6 +4740,9 @@ export const ArtifactPiece: MessageFns<ArtifactPiece> = {
     }
     if (message.modifiedAt !== undefined) {
       writer.uint32(72).uint64(message.modifiedAt);
+    }
+    if (message.attempt !== undefined) {
+      writer.uint32(80).uint32(message.attempt);
     }
     return writer;
   },
@@ -4731,6 +4832,14 @@ export const ArtifactPiece: MessageFns<ArtifactPiece> = {
             message.modifiedAt = longToNumber(reader.uint64());
             continue;
           }
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.attempt = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4757,6 +4866,7 @@ export const ArtifactPiece: MessageFns<ArtifactPiece> = {
     message.target = object.target ?? undefined;
     message.mode = object.mode ?? undefined;
     message.modifiedAt = object.modifiedAt ?? undefined;
+    message.attempt = object.attempt ?? undefined;
     return message;
   },
 };
