@@ -55,7 +55,7 @@ export type Operation =
   /** Another spec, whose tasks have this `request`, under the id of an acknowledged job. */
   | { readonly name: "submit-conflicting"; readonly request: string }
   | { readonly name: "approve"; readonly request: string }
-  | { readonly name: "read" | "read-stale" | "read-output"; readonly job: string }
+  | { readonly name: "read" | "read-stale" | "read-output" | "read-file"; readonly job: string }
   | { readonly name: "cancel" | "remove"; readonly job: string }
   | { readonly name: "drain" | "undrain"; readonly node: string };
 
@@ -67,6 +67,7 @@ export type Content = {
   /** The store limit has cost the job some of its data. */
   readonly isTrimmed?: boolean;
   readonly text?: string;
+  readonly hash?: string;
 };
 
 export type Reply =
@@ -83,6 +84,9 @@ export type Fault =
   | "kill-agent"
   | "kill-task-host"
   | "crash"
+  | "cut-power"
+  | "cut-power-after-exit"
+  | "slow-link"
   | "freeze-agent"
   | "freeze-task-host"
   | "freeze-machine"
@@ -98,7 +102,16 @@ export type Fault =
 export type TaskEvent =
   | TaskStart
   | { readonly kind: "beat"; readonly task: string }
-  | { readonly kind: "end"; readonly task: string; readonly code: number; readonly lines: number }
+  | {
+      readonly kind: "end";
+      readonly task: string;
+      readonly code: number;
+      /** What the task printed: this many numbered lines, and then its item, if it has one. */
+      readonly lines: number;
+      readonly item?: string;
+      /** Of its artifact. Empty without one. */
+      readonly hash?: string;
+    }
   /** A file was produced, or arrived as an input or a download. */
   | { readonly kind: "wrote" | "received"; readonly file: string; readonly hash: string };
 

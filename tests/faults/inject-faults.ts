@@ -10,12 +10,14 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { send } from "../cluster/harness/processes.ts";
+import { slowLink } from "../cluster/harness/slow-link/slow-link.ts";
 import { until } from "../cluster/harness/until.ts";
 import { cutOff, flipped, zeroedSector } from "../support/corruption.ts";
 import { toolPath } from "../support/requirements.ts";
 import type { Draw } from "../support/seeded.ts";
 import { countMovedTasks } from "./checker/count-coverage.ts";
 import { Timeline } from "./checker/timeline.ts";
+import { cutPower, cutPowerAfterExit } from "./cut-power.ts";
 import { type Fault, readHistory } from "./history.ts";
 import { SERVERS } from "./node-names.ts";
 import { PAUSE_MILLIS, pick, type Step } from "./plan-faults.ts";
@@ -35,6 +37,10 @@ const DRAIN_MILLIS = 6_000;
 const INJECTORS: Readonly<Record<Fault, (target: Target) => Heal | Promise<Heal>>> = {
   "kill-agent": ({ node }) => kill(node, []),
   crash: ({ node }) => kill(node, node.processes()),
+  "cut-power": ({ node }) => cutPower(node),
+  "cut-power-after-exit": ({ cluster, node }) => cutPowerAfterExit(cluster, node),
+  "slow-link": async ({ cluster, node }) =>
+    (await slowLink(cluster.lab, cluster.network, node.machine)).remove,
   "kill-task-host": ({ node }) => {
     signalAll(node.taskHosts(), "SIGKILL");
     return () => {};

@@ -30,19 +30,25 @@ export const PAUSE_MILLIS = 1_500;
 /** Longer than the 30 s after which a node is lost, unless a new leader counts them again. */
 const OUTAGE_MILLIS = 35_000;
 
+/** Long enough for a file of the workload to cross a slow link. */
+const SLOW_MILLIS = 8_000;
+
+/** About what `cut-power-after-exit` takes for its own jobs. */
+const AFTER_EXIT_MILLIS = 12_000;
+
 /** An outage leaves the agent or the task host working, or stops the tasks too. */
 const OUTAGES: readonly (readonly Fault[])[] = [
   ["partition"],
   ["partition", "kill-agent"],
   ["partition", "freeze-agent"],
   ["partition", "freeze-task-host"],
-  ["crash"],
+  ["cut-power"],
 ];
 
 const WORKER_FAULTS: readonly Fault[] = [
-  ...(["kill-agent", "kill-task-host", "crash"] as const),
+  ...(["kill-agent", "kill-task-host", "crash", "cut-power"] as const),
   ...(["freeze-agent", "freeze-task-host", "freeze-machine"] as const),
-  ...(["partition", "partition-inbound", "partition-from-one"] as const),
+  ...(["partition", "partition-inbound", "partition-from-one", "slow-link"] as const),
   ...(["fill-disk", "damage-copies", "drain"] as const),
 ];
 const SERVER_FAULTS: readonly Fault[] = [...WORKER_FAULTS, "corrupt-log"];
@@ -58,8 +64,15 @@ export function planFaults(seed: number, millis: number): Plan {
     WORKERS.filter((name) => name !== doomed),
   );
   const absence = step(draw, absent, ["kill-agent"], draw(3) === 0 ? OUTAGE_MILLIS : 3_000);
+  // Every run has these, in the lanes that the outage does not fill.
+  const other = SERVERS.includes(doomed) ? pick(draw, WORKERS) : pick(draw, SERVERS);
+  const always = [
+    step(draw, absent, ["cut-power-after-exit"], 0),
+    step(draw, other, ["slow-link"], SLOW_MILLIS),
+    step(draw, other, ["cut-power"], 500),
+  ];
   const lanes = [SERVERS, ...WORKERS.map((name) => [name])].map((nodes) => {
-    const steps: Step[] = [outage, absence].filter(({ node }) => nodes.includes(node));
+    const steps: Step[] = [outage, absence, ...always].filter(({ node }) => nodes.includes(node));
     const faults = shuffle(draw, nodes === SERVERS ? SERVER_FAULTS : WORKER_FAULTS);
     while (duration(steps) < millis) {
       const fault = faults[steps.length % faults.length] ?? "crash";
@@ -90,7 +103,10 @@ const shortMillis = (draw: Draw, fault: Fault): number =>
   fault === "fill-disk" ? 4_000 + draw(3_000) : 500 + draw(4_000);
 
 const duration = (steps: readonly Step[]): number =>
-  steps.reduce((sum, { millis }) => sum + millis + PAUSE_MILLIS, 0);
+  steps.reduce((sum, { faults, millis }) => {
+    const ownMillis = faults.includes("cut-power-after-exit") ? AFTER_EXIT_MILLIS : 0;
+    return sum + ownMillis + millis + PAUSE_MILLIS;
+  }, 0);
 
 export function pick<T>(draw: Draw, choices: readonly T[]): T {
   const choice = choices[draw(choices.length)];

@@ -31,7 +31,7 @@ export class RecordingClient {
     return this.#history.call(operation, async () => {
       const response = await this.#api.send(request);
       if (response.outcome !== "ok") return response;
-      return { outcome: "ok", ...parseContent(operation, response.body.toString()) };
+      return { outcome: "ok", ...parseContent(operation, response.body) };
     });
   }
 
@@ -55,6 +55,21 @@ export class RecordingClient {
   read(job: string, name: "read" | "read-stale" = "read"): Promise<Reply> {
     const path = `/v1/jobs/${job}${name === "read" ? "" : "?stale"}`;
     return this.call({ name, job }, { method: "GET", path });
+  }
+
+  async readOutput(job: string): Promise<void> {
+    const path = `/v1/jobs/${job}/output?stream=stdout`;
+    await persist(() => this.call({ name: "read-output", job }, { method: "GET", path }));
+  }
+
+  /** Reads the artifact that `task.sh` writes. */
+  async readFile(job: string): Promise<void> {
+    const path = `/v1/jobs/${job}/artifacts/file`;
+    const reply = await persist(() =>
+      this.call({ name: "read-file", job }, { method: "GET", path }),
+    );
+    // Only a later read shows whether the file was missing because of the store limit.
+    if (reply.outcome === "rejected") await persist(() => this.read(job));
   }
 
   /** Polls the job until the condition holds or it has finished. Null if it does not exist. */
@@ -105,7 +120,9 @@ export async function persist<R extends Reply | Response>(send: () => Promise<R>
   }
 }
 
-function parseContent({ name }: Operation, text: string): Content {
+function parseContent({ name }: Operation, body: Buffer): Content {
+  if (name === "read-file") return { hash: Bun.CryptoHasher.hash("sha256", body, "hex") };
+  const text = body.toString();
   if (name === "read-output") return { text };
   const { id, runId, flowId, job, ageMillis } = JSON.parse(text);
   if (name !== "read" && name !== "read-stale") return { id: id ?? runId ?? flowId };

@@ -62,9 +62,9 @@ export class RestApi {
   }
 
   /** Throws unless the server responds with success. */
-  async get<T>(path: string, server: string): Promise<T> {
-    const response = await this.send({ method: "GET", path, server });
-    if (response.outcome !== "ok") throw new Error(`${server}${path}: ${response.message}`);
+  async get<T>(path: string, server?: string): Promise<T> {
+    const response = await this.send({ method: "GET", path, ...(server && { server }) });
+    if (response.outcome !== "ok") throw new Error(`${server ?? ""}${path}: ${response.message}`);
     return JSON.parse(response.body.toString());
   }
 }

@@ -2,6 +2,7 @@ import type { Lab } from "../cluster/harness/lab.ts";
 import { until } from "../cluster/harness/until.ts";
 import { seeded } from "../support/seeded.ts";
 import { countCoverage } from "./checker/count-coverage.ts";
+import { Timeline } from "./checker/timeline.ts";
 import { readHistory } from "./history.ts";
 import { drainAndUndrain, injectFaults } from "./inject-faults.ts";
 import { SERVERS } from "./node-names.ts";
@@ -20,6 +21,7 @@ export type FaultRun = {
 
 /** The long jobs run until the faults have ended. */
 const ENDLESS_BEATS = 1_000_000;
+const READERS = 4;
 
 /** Runs the workload under the faults of a seed, and then until it has exercised enough. */
 export async function runFaults(lab: Lab, run: FaultRun): Promise<void> {
@@ -39,12 +41,13 @@ export async function runFaults(lab: Lab, run: FaultRun): Promise<void> {
   await injectFaults(cluster, plan.upgrade, draw);
   await workload.startTriggers();
   await Promise.all(plan.lanes.map((steps) => injectFaults(cluster, steps, draw)));
-  await cluster.untilAllAlive();
+  await cluster.untilAlive();
   await drainAndUndrain(cluster, plan.drained);
   cluster.releaseTasks();
   await untilNone("the run has exercised enough", () => findShortfalls(cluster, workload));
   await workload.finish();
   await readEveryJob(cluster, workload);
+  await readCompletedJobs(cluster, workload);
   await recordStates(cluster);
 
   const coverage = countCoverage(readHistory(cluster.history.path));
@@ -71,6 +74,23 @@ async function readEveryJob({ history }: TestCluster, { client }: Workload): Pro
     return event.kind === "call" && event.operation.name === "read" ? [event.operation.job] : [];
   });
   for (const id of new Set(ids)) await persist(() => client.read(id));
+}
+
+/** Reads the output and the file of every job that has completed and still exists. */
+async function readCompletedJobs({ history }: TestCluster, { client }: Workload): Promise<void> {
+  const timeline = new Timeline(readHistory(history.path));
+  const lastReads = new Map(timeline.calls("read").map((call) => [call.operation.job, call.reply]));
+  const jobs = timeline.tasksByJob.entries().filter(([id]) => {
+    const reply = lastReads.get(id);
+    return reply?.outcome === "ok" && reply.job?.state === "completed";
+  });
+  const read = async (): Promise<void> => {
+    for (const [id, tasks] of jobs) {
+      await client.readOutput(id);
+      if (tasks.some(({ end }) => end?.hash)) await client.readFile(id);
+    }
+  };
+  await Promise.all(Array.from({ length: READERS }, read));
 }
 
 async function recordStates(cluster: TestCluster): Promise<void> {

@@ -29,7 +29,7 @@ export const HOOK_SECRET = "secret-of-the-webhook";
 export const LIMITED_PROJECT = "limited";
 export const LIMITED_JOBS = 2;
 
-const FILE_BYTES = 192 * 1024;
+export const FILE_BYTES = 192 * 1024;
 const MAP_ITEMS = 24;
 /** An upload is kept for an hour, so new ones would accumulate for as long as a soak takes. */
 const UPLOADS = 3;
@@ -58,8 +58,7 @@ export async function finishJob(
   job: string,
 ): Promise<boolean> {
   if ((await client.waitJob(request, job))?.state !== "completed") return false;
-  const path = `/v1/jobs/${job}/output?stream=stdout`;
-  await persist(() => client.call({ name: "read-output", job }, { method: "GET", path }));
+  await client.readOutput(job);
   return true;
 }
 

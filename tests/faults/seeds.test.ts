@@ -11,7 +11,7 @@ const SEEDS = hasOldRelease ? [1, 2] : [2, 4];
 /** Longer than the limit that a run sets itself, so that a failure always keeps its evidence. */
 const SEED_MILLIS = 1_200_000;
 
-describe.skipIf(isMissing("root", "ip", "nft"))("the guarantees hold", () => {
+describe.skipIf(isMissing("root", "ip", "nft", "mkfs"))("the guarantees hold", () => {
   let lab: Lab;
   let oldProgram = "";
 

@@ -6,13 +6,14 @@ witness=${0%/*}
 record() { printf '%s\n' "$1" >>"$witness/history"; }
 
 record_file() {
-  local hash
   hash=$(sha256sum <"$3") || hash=missing
-  record "{\"kind\":\"$1\",\"file\":\"$2\",\"hash\":\"${hash%% *}\"}"
+  hash=${hash%% *}
+  record "{\"kind\":\"$1\",\"file\":\"$2\",\"hash\":\"$hash\"}"
 }
 
 finish() {
-  record "{\"kind\":\"end\",\"task\":\"$task\",\"code\":$1,\"lines\":$lines}"
+  record "{\"kind\":\"end\",\"task\":\"$task\",\"code\":$1,\"lines\":$lines,\
+\"item\":\"$NL_ARRAY_ITEM\",\"hash\":\"$artifact\"}"
   exit "$1"
 }
 
@@ -21,6 +22,7 @@ trap '' TERM
 
 task=$EPOCHREALTIME-$SRANDOM
 lines=0
+artifact=
 read -r node <"$witness/../node/name"
 [ "$REQUEST" != stdin ] || read -r REQUEST
 unit=$REQUEST$STEP${NL_ARRAY_INDEX:+/$NL_ARRAY_INDEX}${TIMED:+@$NL_SCHEDULED_AT}
@@ -42,6 +44,7 @@ done
 if [ "$FILE_BYTES" -gt 0 ]; then
   head -c "$FILE_BYTES" /dev/urandom >file || finish 2
   record_file wrote "$unit" file
+  artifact=$hash
 fi
 
 [ -z "$NL_ARRAY_ITEM" ] || echo "item $NL_ARRAY_ITEM"

@@ -35,13 +35,17 @@ const NODE_FLAGS = [
  */
 export class TestCluster {
   readonly lab: Lab;
+  readonly network: Network;
   readonly history: History;
   readonly program: string;
   readonly nodes: readonly TestNode[];
   readonly api: RestApi;
 
-  private constructor(parts: Pick<TestCluster, "lab" | "history" | "program" | "nodes">) {
+  private constructor(
+    parts: Pick<TestCluster, "lab" | "network" | "history" | "program" | "nodes">,
+  ) {
     this.lab = parts.lab;
+    this.network = parts.network;
     this.history = parts.history;
     this.program = parts.program;
     this.nodes = parts.nodes;
@@ -70,7 +74,7 @@ export class TestCluster {
         new TestNode({ name, lab, machine, history, program: options.firstProgram, flags }),
       );
     }
-    const cluster = new TestCluster({ lab, history, program: options.program, nodes });
+    const cluster = new TestCluster({ lab, network, history, program: options.program, nodes });
     watchOverload(cluster);
     await cluster.#bootstrap();
     return cluster;
@@ -111,13 +115,13 @@ export class TestCluster {
     await until(`${server} is in sync`, isInSync, RECOVERY_MILLIS);
   }
 
-  async untilAllAlive(): Promise<void> {
+  async untilAlive(names: readonly string[] = NODES): Promise<void> {
     const areAlive = async (): Promise<boolean> => {
-      const { nodes } = await this.api.get<{ nodes: readonly Node[] }>("/v1/nodes", "n1");
+      const { nodes } = await this.api.get<{ nodes: readonly Node[] }>("/v1/nodes");
       const alive = nodes.filter(({ liveness, drivers }) => liveness === "alive" && drivers[0]);
-      return alive.length === NODES.length;
+      return names.every((name) => alive.some(({ id }) => id === name));
     };
-    await until("all nodes are alive", areAlive, RECOVERY_MILLIS);
+    await until(`alive: ${names.join(", ")}`, areAlive, RECOVERY_MILLIS);
   }
 
   async #bootstrap(): Promise<void> {
@@ -130,6 +134,8 @@ export class TestCluster {
     const init = this.lab.path("init");
     await succeed("cluster", "init", "--dir", init, "--listen", this.#address("n1", GRPC_PORT));
     cpSync(join(init, "n1"), first.directory, { recursive: true });
+    // The copy stands in for `nl cluster init` on that machine, long before any power cut.
+    Bun.spawnSync(["sync", "--file-system", first.directory]);
     first.start();
     const ca = readFileSync(join(init, "client", "ca.pem"), "utf8");
     const apiToken = await until("n1 serves", () => succeed("token", "create", "--ttl", "30d"));
@@ -139,7 +145,7 @@ export class TestCluster {
       const token = await succeed("cluster", "join", "--quiet", ...role);
       node.start("--name", node.name, "--join", token, "--addr", this.#address("n1", HTTPS_PORT));
     }
-    await this.untilAllAlive();
+    await this.untilAlive();
     const areVoters = async (): Promise<boolean> => {
       const { members } = await this.api.get<{ members: { seat: string }[] }>("/v1/members", "n1");
       return members.filter(({ seat }) => seat === "voter").length === SERVERS.length;

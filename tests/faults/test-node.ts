@@ -3,8 +3,8 @@ import { join } from "node:path";
 import type { Lab } from "../cluster/harness/lab.ts";
 import type { Machine } from "../cluster/harness/network.ts";
 import { argvOf, processesNaming, withDescendants } from "../cluster/harness/processes.ts";
-import { mountSmallDisk } from "../support/small-disk.ts";
 import type { History } from "./history.ts";
+import { LoopDisk } from "./loop-disk.ts";
 
 export type NodeOptions = {
   readonly name: string;
@@ -15,7 +15,6 @@ export type NodeOptions = {
   readonly flags: readonly string[];
 };
 
-const DISK_OPTIONS = "size=256m,mode=0755";
 const RESTART_MILLIS = 1_000;
 /** One path has a different directory on each machine, from which a task learns where it runs. */
 const BIND_SCRIPT = 'mkdir -p "$1"; mount --bind "$0" "$1"; shift; exec "$@"';
@@ -27,6 +26,7 @@ export class TestNode {
   /** The mount point of its file system, and the data directory in it. */
   readonly disk: string;
   readonly directory: string;
+  readonly device: LoopDisk;
   /** The binary of the next start. */
   program: string;
   readonly #options: NodeOptions;
@@ -43,8 +43,7 @@ export class TestNode {
     this.disk = lab.path("disks", name);
     this.directory = join(this.disk, "data");
     this.#log = lab.path("evidence", `${name}.log`);
-    mkdirSync(this.disk, { recursive: true });
-    mountSmallDisk(this.disk, DISK_OPTIONS);
+    this.device = new LoopDisk(this.disk);
     mkdirSync(lab.path("names", name), { recursive: true });
     writeFileSync(lab.path("names", name, "name"), `${name}\n`);
   }

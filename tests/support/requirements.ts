@@ -41,6 +41,7 @@ export const TOOLS = {
   php: debian("php", "php-cli"),
   sqlite: debian("sqlite3", "sqlite3"),
   ip: debian("ip", "iproute2"),
+  mkfs: debian("mkfs.ext4", "e2fsprogs"),
   nft: debian("nft", "nftables"),
   ssh: debian("ssh", "openssh-client"),
   sshd: { program: "usr/sbin/sshd", from: "unpacked", packages: ["openssh-server", "libwrap0"] },

@@ -13,7 +13,12 @@ export const isIsolated =
   ISOLATED_VARIABLE in process.env &&
   process.env[ISOLATED_VARIABLE] === readlinkSync("/proc/self/ns/net");
 
-export type Machine = { readonly address: string; readonly namespace: Namespace };
+export type Machine = {
+  readonly address: string;
+  readonly namespace: Namespace;
+  /** The first public address of a machine behind NAT. */
+  readonly routerAddress?: string;
+};
 
 export type MachineBehindNat = Machine & {
   /** Gives the router another public address. Open connections go silent, without a reset. */
@@ -79,7 +84,7 @@ export class Network {
       router.namespace.run(`ip -4 address flush dev uplink
         ip address add ${publicAddress}/24 dev uplink; ip route add default via ${gateway}`);
     };
-    return { ...machine, changePublicAddress };
+    return { ...machine, routerAddress: router.address, changePublicAddress };
   }
 
   async #attach(gateway: Namespace): Promise<Machine> {

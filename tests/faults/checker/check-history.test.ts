@@ -72,6 +72,11 @@ const COMPLETED = view("completed", { state: "exited", end: "exited", exitCode: 
 const LOST = view("failed", { state: "lost" });
 const CANCELLED = view("cancelled");
 const read = (job: JobView): Lines => call({ name: "read", job: "j" }, { outcome: "ok", job });
+const RUN_WITH_FILE: Lines[] = [
+  start("a"),
+  [{ kind: "end", task: "a", code: 0, lines: 1, hash: "written" }],
+];
+const readFile = (reply: Reply): Lines => call({ name: "read-file", job: "j" }, reply);
 const readNothing = (): Lines => call({ name: "read", job: "j" }, rejected("not_found"));
 const readStale = (reply: Reply): Lines => call({ name: "read-stale", job: "j" }, reply);
 const output = (text: string): Lines =>
@@ -315,7 +320,27 @@ const PAIRS: Record<Violation["check"], readonly Pair[]> = {
       fault("crash", node),
     ]),
   ],
+  artifactsAreWhole: [
+    vary("an artifact with other content", ["written", "other"], (hash) => [
+      ...RUN_WITH_FILE,
+      readFile({ outcome: "ok", hash }),
+    ]),
+    vary<Fault>("an artifact that a power cut took", ["damage-copies", "cut-power"], (name) => [
+      ...RUN_WITH_FILE,
+      fault(name),
+      readFile(rejected("not_found")),
+    ]),
+    vary("a missing artifact that was not trimmed", [true, false], (isTrimmed) => [
+      ...RUN_WITH_FILE,
+      readFile(rejected("not_found")),
+      call({ name: "read", job: "j" }, { outcome: "ok", job: COMPLETED, isTrimmed }),
+    ]),
+  ],
   outputIsWhole: [
+    vary<Fault>("a gap during a power cut", ["fill-disk", "cut-power"], (name) => [
+      run("a"),
+      fault(name, "n1", output(GAP)),
+    ]),
     vary("other output", ["a 1\n", "a 1\na 1\n"], (text) => [run("a"), output(text)]),
     vary<Fault>("a gap after an upgrade", ["fill-disk", "upgrade"], (name) => [
       run("a"),

@@ -22,6 +22,7 @@ import {
 } from "./execution.ts";
 import {
   agentsStopOnlyForTheirDisk,
+  artifactsAreWhole,
   drainedMeansEmpty,
   filesAreIntact,
   limitsGiveRetryTimes,
@@ -55,6 +56,7 @@ export const CHECKS = {
   drainedMeansEmpty,
   tasksSurviveTheAgent,
   outputIsWhole,
+  artifactsAreWhole,
   filesAreIntact,
   serversAgree,
   agentsStopOnlyForTheirDisk,

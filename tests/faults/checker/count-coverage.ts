@@ -20,6 +20,10 @@ const MEASURES: Readonly<Record<string, Measure>> = {
     least: 10,
     count: (all) => all.calls("read-output").filter(isAcknowledged).length,
   },
+  "artifacts read": {
+    least: 0,
+    count: (all) => all.calls("read-file").filter(isAcknowledged).length,
+  },
   "files received": { least: 5, count: (all) => all.events("received").length },
   "scheduled runs": { least: 10, count: ({ tasks }) => tasks.filter(isScheduled).length },
   "runs with needs": {

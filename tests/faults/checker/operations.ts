@@ -1,21 +1,26 @@
 import { ERROR_CODES } from "../../../engine/model/error-code.ts";
 import type { Fault, Reply } from "../history.ts";
 import {
+  type Call,
   type Check,
   describeTask,
+  type FaultSpan,
   isAcknowledged,
   REACH_MILLIS,
   type Task,
   type Timeline,
 } from "./timeline.ts";
 
+/** These stop the machine. What nl has reported as completed is back when the node is. */
+const STOPS: readonly Fault[] = ["crash", "cut-power", "cut-power-after-exit"];
+
 /** These can stop a task at once. */
-const HARMFUL_TO_TASKS: readonly Fault[] = ["kill-task-host", "crash", "fill-disk", "drain"];
+const HARMFUL_TO_TASKS: readonly Fault[] = [...STOPS, "kill-task-host", "fill-disk", "drain"];
 
 /** These stop a task only by costing its lease. All other faults leave the lease intact. */
 const INTERRUPTIONS: readonly Fault[] = [
   ...(["partition", "partition-inbound", "partition-from-one"] as const),
-  ...(["freeze-task-host", "freeze-machine"] as const),
+  ...(["freeze-task-host", "freeze-machine", "slow-link"] as const),
 ];
 
 /** The lease is 15 s, of which an election and reconnecting may take the rest. */
@@ -76,17 +81,12 @@ export const tasksSurviveTheAgent: Check = (timeline) => {
 };
 
 export const outputIsWhole: Check = (timeline) => {
-  const reads = timeline.calls("read-output").flatMap(({ operation, reply, from, to }) => {
+  const reads = timeline.calls("read-output").flatMap((call) => {
+    const { operation, reply, to } = call;
     const task = timeline.tasksByJob.get(operation.job)?.at(-1);
     if (task === undefined) return [];
-    const mayBeLost = faultsSince(timeline, task).some(
-      (span) =>
-        span.from < to &&
-        // A crash keeps the disk, so the output is back when the node is.
-        (HARMFUL_TO_OUTPUT.includes(span.fault) || (span.fault === "crash" && span.to > from)),
-    );
     const defect = findDefect(task, reply);
-    const isAccepted = defect === null || (defect !== "wrong" && mayBeLost);
+    const isAccepted = defect === null || (defect !== "wrong" && mayBeLost(timeline, task, call));
     return isAccepted ? [] : [`the output of ${describeTask(task)} is ${defect} (line ${to + 1})`];
   });
   const commands = timeline
@@ -95,6 +95,19 @@ export const outputIsWhole: Check = (timeline) => {
     .map(({ position }) => `a command succeeded with the wrong output (line ${position + 1})`);
   return [...reads, ...commands];
 };
+
+export const artifactsAreWhole: Check = (timeline) =>
+  timeline.calls("read-file").flatMap((call) => {
+    const { operation, reply, to } = call;
+    const task = timeline.tasksByJob.get(operation.job)?.at(-1);
+    if (task === undefined) return [];
+    const isWrong = reply.outcome === "ok" && reply.hash !== task.end?.hash;
+    const isMissing = isFinalRejection(reply) && !mayBeLost(timeline, task, call);
+    const defect = isWrong ? "wrong" : "missing";
+    return isWrong || isMissing
+      ? [`the artifact of ${describeTask(task)} is ${defect} (line ${to + 1})`]
+      : [];
+  });
 
 export const filesAreIntact: Check = (timeline) => {
   const written = new Set(timeline.events("wrote").map(({ file, hash }) => `${file} ${hash}`));
@@ -135,11 +148,9 @@ export const limitsGiveRetryTimes: Check = (timeline) =>
 
 /** `missing` is a loss that nl reports. Trimming is none, because the store limit demands it. */
 function findDefect({ task, end }: Task, reply: Reply): "wrong" | "missing" | null {
-  if (reply.outcome === "unknown") return null;
-  if (reply.outcome === "rejected") {
-    return [429, 503].includes(httpStatus(reply.code)) ? null : "missing";
-  }
+  if (reply.outcome !== "ok") return isFinalRejection(reply) ? "missing" : null;
   const lines = Array.from({ length: end?.lines ?? 0 }, (_, at) => `${task} ${at + 1}\n`);
+  if (end?.item) lines.push(`item ${end.item}\n`);
   const { text = "" } = reply;
   if (text === lines.join("")) return null;
   const gaps = text.match(GAP) ?? [];
@@ -149,6 +160,26 @@ function findDefect({ task, end }: Task, reply: Reply): "wrong" | "missing" | nu
   const isInOrder = positions.every((position, at) => position > (positions[at - 1] ?? -1));
   if (gaps.length === 0 || !isInOrder) return "wrong";
   return gaps.every((gap) => gap.includes("(quota)")) ? null : "missing";
+}
+
+const isFinalRejection = (reply: Reply): boolean =>
+  reply.outcome === "rejected" && ![429, 503].includes(httpStatus(reply.code));
+
+/** Whether the task's data may be missing from this read. A power cut is never a reason. */
+function mayBeLost(timeline: Timeline, task: Task, { from, to, reply }: Call): boolean {
+  const isTrimmed = (): boolean =>
+    timeline
+      .calls("read")
+      .some(
+        (read) =>
+          read.operation.job === task.job && read.reply.outcome === "ok" && read.reply.isTrimmed,
+      );
+  const isHarmful = (span: FaultSpan): boolean =>
+    HARMFUL_TO_OUTPUT.includes(span.fault) || (span.fault === "crash" && span.to > from);
+  return (
+    faultsSince(timeline, task).some((span) => span.from < to && isHarmful(span)) ||
+    (reply.outcome === "rejected" && isTrimmed())
+  );
 }
 
 /** The faults of the task's node that were not yet healed when it started. */

@@ -6,7 +6,7 @@ type Span = { readonly from: number; to: number };
 /** A task spans its first and last line, so it was certainly alive during all of that. */
 export type Task = TaskStart &
   Span & {
-    end: { code: number; lines: number } | null;
+    end: Extract<HistoryEvent, { kind: "end" }> | null;
     /** The time of the last line of a client before the task's last line. */
     lastMillis: number;
     /** The time of the next line of a client, which is much later if the clients were blocked. */
