@@ -192,6 +192,18 @@ paths:
           description: "read this node's local state, without a quorum; the result may be stale"
           schema:
             type: boolean
+        - name: date
+          in: query
+          required: false
+          description: "{id} is a schedule; use its run for this date or time, yesterday or last"
+          schema:
+            type: string
+        - name: step
+          in: query
+          required: false
+          description: "with date: the step, if the run has several"
+          schema:
+            type: string
       responses:
         2XX:
           description: done
@@ -239,6 +251,18 @@ paths:
         - name: id
           in: path
           required: true
+          schema:
+            type: string
+        - name: date
+          in: query
+          required: false
+          description: "{id} is a schedule; use its run for this date or time, yesterday or last"
+          schema:
+            type: string
+        - name: step
+          in: query
+          required: false
+          description: "with date: the step, if the run has several"
           schema:
             type: string
       responses:
@@ -373,6 +397,18 @@ paths:
           schema:
             &schema
             type: string
+        - name: date
+          in: query
+          required: false
+          description: "{id} is a schedule; use its run for this date or time, yesterday or last"
+          schema:
+            type: string
+        - name: step
+          in: query
+          required: false
+          description: "with date: the step, if the run has several"
+          schema:
+            type: string
         - name: Idempotency-Key
           description: a string of your choice; requests by one user with the same key create one object
           in: header
@@ -473,6 +509,18 @@ paths:
           description: the id of the last event received
           schema:
             default: ""
+            type: string
+        - name: date
+          in: query
+          required: false
+          description: "{id} is a schedule; use its run for this date or time, yesterday or last"
+          schema:
+            type: string
+        - name: step
+          in: query
+          required: false
+          description: "with date: the step, if the run has several"
+          schema:
             type: string
         - name: Last-Event-ID
           description: "resume after this event id, which may come from any node"
@@ -627,6 +675,18 @@ paths:
           description: "for an array: report missing elements instead of failing"
           schema:
             type: boolean
+        - name: date
+          in: query
+          required: false
+          description: "{id} is a schedule; use its run for this date or time, yesterday or last"
+          schema:
+            type: string
+        - name: step
+          in: query
+          required: false
+          description: "with date: the step, if the run has several"
+          schema:
+            type: string
       responses:
         2XX:
           description: done
@@ -666,6 +726,18 @@ paths:
             type: integer
             minimum: 0
             maximum: 1000000
+        - name: date
+          in: query
+          required: false
+          description: "{id} is a schedule; use its run for this date or time, yesterday or last"
+          schema:
+            type: string
+        - name: step
+          in: query
+          required: false
+          description: "with date: the step, if the run has several"
+          schema:
+            type: string
       responses:
         2XX:
           description: done
@@ -779,6 +851,12 @@ paths:
           required: true
           schema:
             type: string
+        - name: date
+          in: query
+          required: false
+          description: "{id} is a schedule; use its run for this date or time, yesterday or last"
+          schema:
+            type: string
       responses:
         2XX:
           description: done
@@ -802,6 +880,12 @@ paths:
         - name: id
           in: path
           required: true
+          schema:
+            type: string
+        - name: date
+          in: query
+          required: false
+          description: "{id} is a schedule; use its run for this date or time, yesterday or last"
           schema:
             type: string
       responses:
@@ -829,6 +913,12 @@ paths:
           required: true
           schema:
             &schema3
+            type: string
+        - name: date
+          in: query
+          required: false
+          description: "{id} is a schedule; use its run for this date or time, yesterday or last"
+          schema:
             type: string
         - name: Idempotency-Key
           description: a string of your choice; requests by one user with the same key create one object
@@ -2644,6 +2734,18 @@ paths:
           description: "for an array: a missing element is null, not an error"
           schema:
             type: boolean
+        - name: date
+          in: query
+          required: false
+          description: "{id} is a schedule; use its run for this date or time, yesterday or last"
+          schema:
+            type: string
+        - name: step
+          in: query
+          required: false
+          description: "with date: the step, if the run has several"
+          schema:
+            type: string
       responses:
         2XX:
           description: done
@@ -7535,6 +7637,27 @@ components:
             type: string
             format: date-time
             pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+        waitingRuns:
+          type: array
+          items:
+            type: object
+            properties:
+              at:
+                type: string
+                format: date-time
+                pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+              detail:
+                type: string
+                description: What it waits for
+              remedy:
+                type: string
+                description: The commands that release or cancel it
+            required:
+              - at
+              - detail
+              - remedy
+            additionalProperties: {}
+          description: Runs that wait for their needs
       required:
         - name
         - description
@@ -7564,6 +7687,7 @@ components:
         - definition
         - history
         - next
+        - waitingRuns
       additionalProperties: {}
     ScheduleDocument:
       type: object

@@ -25,6 +25,10 @@ export class Invocation {
     return new Invocation({ flags: new Map([...this.#flags, ...flags]), positionals, command });
   }
 
+  withPositionals(positionals: readonly string[]): Invocation {
+    return new Invocation({ flags: this.#flags, positionals, command: this.command });
+  }
+
   withCommand(command: readonly string[]): Invocation {
     return new Invocation({ flags: this.#flags, positionals: this.positionals, command });
   }

@@ -2,7 +2,7 @@ import type { Client } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { flowParameters, parametersUnknown } from "../../engine/model/run-parameters.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
-import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
@@ -10,14 +10,23 @@ import { newId } from "../jobs/rerun.ts";
 import { inputName } from "../jobs/submit/locate-error.ts";
 import { printId } from "../jobs/submit/run-job.ts";
 import { isForPeople, outputFormat, printRows } from "../print/print.ts";
+import {
+  DATE_ARGS,
+  type NamedRun,
+  onlyJob,
+  runName,
+  runOfFlowWord,
+} from "../schedules/named-run.ts";
+import { awaitRun } from "../schedules/wait-for-run.ts";
 import { readNewDefinition } from "./flow-file.ts";
-import { noteSingleJobRun } from "./note-single-job-run.ts";
 import { noteChangedSteps, noteKeptSteps, noteOlderItems, PLAN_PRINTING } from "./plan-lines.ts";
 import { awaitStarted, START_ARGS } from "./started-flow.ts";
 import { stepFlag } from "./step-flag.ts";
 
 const UNCHANGED_NOTE =
   "the rerun uses the definition and upload of the earlier run; to use changes, add -f FILE or --current";
+
+const STEP_FLAGS = ["from-step", "only", "file", "current", "dry-run", "here", "schedule"];
 
 export const flowRerun = command({
   name: "rerun",
@@ -26,11 +35,13 @@ export const flowRerun = command({
   examples: [
     "nl flow rerun nightly",
     "nl flow rerun --failed --wait nightly",
+    "nl flow rerun nightly --date 2026-12-24 --failed",
     "nl flow rerun etl --failed -f etl.yaml",
     "nl flow rerun etl --from-step merge --current --dry-run",
   ],
   args: {
     ...START_ARGS,
+    ...DATE_ARGS,
     failed: switchFlag("Rerun only unsuccessful steps, the steps after them and finally steps"),
     "from-step": valueFlag(
       "STEP",
@@ -58,8 +69,9 @@ export const flowRerun = command({
       current: invocation.isSet("current"),
       dryRun: invocation.isSet("dry-run"),
     };
-    const target = await flowWithDefinition(client, context);
-    await noteSingleJobRun(client, invocation.first(), world);
+    const run = await runOfFlowWord(client, invocation.first(), context);
+    if (run?.hasFlow === false) return rerunOnlyJob(client, run, context);
+    const target = await flowWithDefinition(client, run?.flow.id ?? invocation.first(), context);
     const { plan } = orFail(await client.rerunFlow({ ...options, ...target }));
     const format = outputFormat(invocation);
     if (options.dryRun) printRows(plan?.steps ?? [], PLAN_PRINTING, context);
@@ -76,19 +88,48 @@ export const flowRerun = command({
   }),
 });
 
+/** The run of a schedule with one job has no flow. */
+async function rerunOnlyJob(
+  client: Client,
+  run: NamedRun,
+  context: CommandContext,
+): Promise<number> {
+  const { invocation, world } = context;
+  const job = onlyJob(run);
+  const { schedule: name, scheduledAt: at = 0, state } = run.flow;
+  const flag = STEP_FLAGS.find((one) => invocation.isGiven(one));
+  if (flag !== undefined) {
+    const hint = `to run its present definition: nl schedule backfill ${name} --from ${run.date} --to ${run.date} --rerun`;
+    throw new UsageError(`--${flag} applies to a flow, but ${runName(run.flow)} is one job`, hint);
+  }
+  const onlyFailed = invocation.isSet("failed");
+  if (state === "running" || (onlyFailed && state === "completed")) {
+    const hint = state === "running" ? `nl flow wait ${name} --date ${run.date}` : "omit --failed";
+    throw nlFailure("wrong_state", `${runName(run.flow)} is ${state}`, hint);
+  }
+  const request = { jobId: job.id, newJobId: newId(), spec: null, onlyFailed };
+  orFail(await client.rerunJob(request));
+  printId(request.newJobId, outputFormat(invocation), world);
+  return awaitRun(client, { name, at }, context);
+}
+
 type Target = Pick<Parameters<Client["rerunFlow"]>[0], "flow" | "jobs" | "description">;
 
 /** With a file, the flow is named by its id, because the steps have its parameter values. */
-async function flowWithDefinition(client: Client, context: CommandContext): Promise<Target> {
+async function flowWithDefinition(
+  client: Client,
+  word: string,
+  context: CommandContext,
+): Promise<Target> {
   const { invocation } = context;
   const file = invocation.text("file");
   if (file === null) {
     const flag = ["here", "schedule"].find((name) => invocation.isGiven(name));
     if (flag !== undefined) throw new UsageError(`--${flag} applies to a file`, "add -f FILE");
-    return { flow: invocation.first() };
+    return { flow: word };
   }
-  const { flow, steps } = orFail(await client.getFlow(invocation.first()));
-  const { id = invocation.first(), name = "" } = flow ?? {};
+  const { flow, steps } = orFail(await client.getFlow(word));
+  const { id = word, name = "" } = flow ?? {};
   const specs = steps.flatMap(({ job }) => job?.spec ?? []);
   if (specs.length === 0) throw new NlFailure(parametersUnknown({ name }));
   const read = await readNewDefinition(file, context, { name, parameters: flowParameters(specs) });

@@ -15,15 +15,17 @@ import { fetchChanges, printChanges } from "../history/changes.ts";
 import { LIVE_STATES } from "../jobs/select/job-states.ts";
 import { isForPeople, numeric, outputFormat, type Printing, printRows } from "../print/print.ts";
 import { printData } from "../print/print-data.ts";
+import { DATE_ARGS, runName, runOfFlowWord } from "../schedules/named-run.ts";
+import { printFailures } from "../schedules/run-failures.ts";
+import { finishedRun } from "../schedules/wait-for-run.ts";
 import {
   descriptionLines,
   flowLine,
   flowLines,
-  laterRunNote,
   parameterLines,
   scheduleLines,
+  waitingLines,
 } from "./flow-lines.ts";
-import { noteSingleJobRun } from "./note-single-job-run.ts";
 import { outOfDateFlowNote, printRepairNotes } from "./repair-notes.ts";
 import { finishedFlow, flowExitCode } from "./wait-for-flow.ts";
 
@@ -46,26 +48,32 @@ export const flowShow = command({
   name: "show",
   summary: "Show a flow's jobs and their states in dependency order",
   operation: "Flows.GetFlow",
-  examples: ["nl flow show nightly", "nl flow show 01j9xk5a -o json"],
+  examples: [
+    "nl flow show nightly",
+    "nl flow show nightly --date yesterday",
+    "nl flow show 01j9xk5a -o json",
+  ],
+  args: DATE_ARGS,
   positionals: { name: "FLOW", min: 1, max: 1 },
   run: usingClient(async (client, { invocation, world }) => {
-    await noteSingleJobRun(client, invocation.first(), world);
-    const { flow, steps } = orFail(await client.getFlow(invocation.first()));
+    const run = await runOfFlowWord(client, invocation.first(), { invocation, world });
+    const { flow, steps } = run ?? orFail(await client.getFlow(invocation.first()));
     if (flow === undefined) return 0;
-    const hasFailure = steps.some(({ job }) => job?.state === "failed");
+    const hasFailure = run?.hasFlow !== false && steps.some(({ job }) => job?.state === "failed");
     const changes = hasFailure ? await fetchChanges(client, { flow: flow.id }, world) : [];
     if (isForPeople(outputFormat(invocation))) {
       const about = [
         ...descriptionLines(flow),
         ...scheduleLines(flow, steps),
         ...parameterLines(steps),
+        ...waitingLines(run?.waiting),
       ];
       const lines = [flowLine(flow), ...about, ...flowLines(steps, world.now())];
       world.out(`${lines.join("\n")}\n`);
       printChanges(changes, world);
       printRepairNotes([outOfDateFlowNote(flow)], world);
       if (flow.newerRun) world.err(`nl: flow ${flow.id} has a newer run: ${flow.newerRun}\n`);
-      if (invocation.first() === flow.name) world.err(await laterRunNote(client, flow));
+      await printFailures(client, { flow, steps }, world);
       return 0;
     }
     const data = versioned({
@@ -89,13 +97,17 @@ export const flowWait = command({
   examples: ["nl flow wait nightly", "nl flow wait --timeout 1h 01j9xk5a"],
   args: {
     timeout: TIMEOUT_ARG,
+    ...DATE_ARGS,
   },
   positionals: { name: "FLOW", min: 1, max: 1 },
   run: (invocation, world) => {
     const limit = waitLimit(invocation, world);
     return withClient({ invocation, world }, async (client) => {
-      await limit.within(noteSingleJobRun(client, invocation.first(), world));
-      const flow = await finishedFlow(client, invocation.first(), { world, limit });
+      const word = invocation.first();
+      const run = await limit.within(runOfFlowWord(client, word, { invocation, world }));
+      const flow = await (run === null
+        ? finishedFlow(client, word, { world, limit })
+        : finishedRun(client, run, { world, limit }));
       if (flow === null) {
         world.err(`nl: not finished after ${invocation.text("timeout")}\n`);
         return EXIT_NOT_MET;
@@ -112,11 +124,16 @@ export const flowCancel = command({
   name: "cancel",
   summary: "Cancel a flow's unfinished jobs; its finally steps still run",
   operation: "Jobs.CancelJob",
-  examples: ["nl flow cancel nightly"],
+  examples: ["nl flow cancel nightly", "nl flow cancel report --date 2026-12-24"],
+  args: DATE_ARGS,
   positionals: { name: "FLOW", min: 1, max: 1 },
   run: usingClient(async (client, { invocation, world }) => {
-    await noteSingleJobRun(client, invocation.first(), world);
-    const { steps } = orFail(await client.getFlow(invocation.first()));
+    const run = await runOfFlowWord(client, invocation.first(), { invocation, world });
+    if (run?.waiting !== undefined) {
+      orFail(await client.cancelWaitingRun(run.flow.schedule, run.waiting.instant));
+      world.err(`cancelled ${runName(run.flow)}, which was waiting\n`);
+    }
+    const { steps } = run ?? orFail(await client.getFlow(invocation.first()));
     const live = steps.filter(({ job }) => LIVE_STATES.includes(job?.state ?? ""));
     // Cancel in reverse order, or cancelling one job could start its dependents.
     for (const step of live.filter(({ isFinally }) => !isFinally).toReversed()) {

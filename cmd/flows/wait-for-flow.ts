@@ -8,6 +8,7 @@ import { endSentence } from "../jobs/job-exit-code.ts";
 import { NotePrinter } from "../jobs/notes/note-printer.ts";
 import { LIVE_STATES } from "../jobs/select/job-states.ts";
 import { displayLine } from "../print/display-line.ts";
+import { printFailures } from "../schedules/run-failures.ts";
 import { flowLine } from "./flow-lines.ts";
 import { reportStalledSteps } from "./report-stalled-steps.ts";
 
@@ -36,6 +37,10 @@ export async function finishedFlow(
     throw new Interrupted(`flow ${idOrName} continues: nl flow show ${idOrName}`);
   }
   if (flow !== null) world.err(`${flowLine(flow)}\n`);
+  if (flow?.state === "failed") {
+    const { steps } = orFail(await client.getFlow(flow.id));
+    await printFailures(client, { flow, steps }, world);
+  }
   return flow;
 }
 

@@ -5,6 +5,7 @@ import { failureExitCode, jobDisplayName, progressText } from "../../engine/ui/v
 import { detailText } from "../../engine/ui/view/wait-reasons.ts";
 import type { Column, Printing } from "../print/print.ts";
 import { numeric } from "../print/print.ts";
+import { runOfJob } from "../schedules/run-failures.ts";
 import { type UsageLookup, usageColumns } from "./usage/usage-columns.ts";
 
 /** How jobs are listed: one definition for `ps` and whatever else prints jobs. */
@@ -61,8 +62,12 @@ function stateText(job: Job): string {
   return reason === "" || reason === "queued" ? state : `${state} (${reason})`;
 }
 
-/** Why the job is waiting, or what went wrong. */
-const waitReason = (job: Job): string => detailText(job) || job.waitingFor;
+/** Why the job is waiting, or what went wrong and in which run of a schedule. */
+function waitReason(job: Job): string {
+  const why = detailText(job) || job.waitingFor;
+  const run = job.state === "failed" ? runOfJob(job) : "";
+  return run === "" ? why : [`in ${run}`, why].filter(Boolean).join(": ");
+}
 
 const formatLabels = ({ spec }: Job): string =>
   Object.entries(spec?.labels ?? {})

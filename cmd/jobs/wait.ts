@@ -7,9 +7,9 @@ import { orFail } from "../cli/nl-failure.ts";
 import { EXIT_INTERRUPTED, EXIT_NOT_MET, EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
-import { noteSingleJobRun } from "../flows/note-single-job-run.ts";
 import { outputFormat } from "../print/print.ts";
 import { ProgressLine } from "../print/progress-line.ts";
+import { noteLastRun } from "../schedules/named-run.ts";
 import { jobExitCode } from "./job-exit-code.ts";
 import { type ElementReader, NotePrinter } from "./notes/note-printer.ts";
 import { reportEnd } from "./notes/report-end.ts";
@@ -45,7 +45,7 @@ export const wait = command({
   async run(invocation, world) {
     const limit = waitLimit(invocation, world);
     return withClient({ invocation, world }, async (client) => {
-      await limit.within(noteSingleJobRun(client, invocation.text("flow"), world));
+      await limit.within(noteLastRun(client, invocation.text("flow"), world));
       return waitForJobs(client, { invocation, world, limit });
     });
   },

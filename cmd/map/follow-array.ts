@@ -42,6 +42,8 @@ const LARGE_BATCH = 500;
 
 type Following = {
   readonly client: Pick<Client, "waitElements" | "readOutput" | "getJob" | "cancelJob">;
+  /** Another source of finished elements than the client. Their lines are not printed as they come. */
+  readonly elements?: Pick<Client, "waitElements">;
   readonly invocation?: Invocation;
   readonly world: World;
   readonly jobId: string;
@@ -75,7 +77,7 @@ export async function followArray(following: Following): Promise<number> {
   });
   const stopCancelling = cancels ? startCancelling(following) : () => {};
   try {
-    for await (const batch of batches(reader, following)) {
+    for await (const batch of batches(following.elements ?? reader, following)) {
       const { array, elements, done } = batch;
       await output.print(elements, world.interrupted);
       addOutcomes(elements, problems.failures, world.interrupted.aborted ? null : notes);
@@ -96,10 +98,12 @@ export async function followArray(following: Following): Promise<number> {
 }
 
 function liveLines(
-  { client, array, isLineBuffered }: Following,
+  { client, array, isLineBuffered, elements }: Following,
   print: (element: Job, lines: OutputChunk) => Promise<void>,
 ): LiveLines | null {
-  return isLineBuffered ? new LiveLines({ client, only: array?.only ?? [], print }) : null;
+  return isLineBuffered && !elements
+    ? new LiveLines({ client, only: array?.only ?? [], print })
+    : null;
 }
 
 /** Makes an interrupt cancel the array, until the returned function is called. */

@@ -7,7 +7,7 @@ import { EXIT_INTERRUPTED } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
-import { resolveJobId } from "../jobs/submit/resolve-job-id.ts";
+import { resolveLatestRun } from "../jobs/submit/resolve-job-id.ts";
 import { completeSpec, idFor, printId, submitted } from "../jobs/submit/run-job.ts";
 import { SPEC_ARGS, SPEC_REPEAT } from "../jobs/submit/spec-flags.ts";
 import { outputFormat } from "../print/print.ts";
@@ -15,6 +15,7 @@ import { Uploads } from "../uploads/uploads.ts";
 import { followArray } from "./follow-array.ts";
 import { FOREIGN_FLAGS, INPUT_ARGS } from "./map-input.ts";
 import { type MapPlan, planMap } from "./plan-map.ts";
+import { waitLatestElements } from "./repaired-array.ts";
 
 const { array: _, "all-nodes": __, ...JOB_ARGS } = SPEC_ARGS;
 
@@ -53,7 +54,7 @@ export const map = command({
     attach: {
       type: "string",
       valueHint: "ID",
-      description: "Follow an existing array, and print its output from the start",
+      description: "Follow an existing array and print all its output; a name includes its reruns",
     },
     ...JOB_ARGS,
   },
@@ -81,9 +82,11 @@ function attach(invocation: Invocation, world: World): Promise<number> {
     );
   }
   return withClient({ invocation, world }, async (client) => {
-    const jobId = await resolveJobId(client, invocation.text("attach") ?? "");
+    const { id: jobId, isByName } = await resolveLatestRun(client, invocation.text("attach") ?? "");
     const { job } = orFail(await client.getJob(jobId));
+    const isPartial = isByName && job !== undefined && (job.spec?.array?.only.length ?? 0) > 0;
     return followArray({
+      ...(isPartial && { elements: { waitElements: waitLatestElements(client, job) } }),
       client,
       invocation,
       world,

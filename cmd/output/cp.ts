@@ -8,7 +8,6 @@ import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
-import { noteSingleJobRun } from "../flows/note-single-job-run.ts";
 import { printNotes } from "../jobs/notes/report-end.ts";
 import { resolveStep, STEP_ARGS } from "../jobs/select/resolve-step.ts";
 import { type Printing, printRows } from "../print/print.ts";
@@ -28,6 +27,7 @@ export const cp = command({
     "nl cp --flat 01j9xk5a: results/",
     "nl cp --ls 01j9xk5a:",
     "nl cp --flow etl merge:report.csv .",
+    "nl cp --flow etl --date yesterday merge:report.csv .",
   ],
   args: {
     ...STEP_ARGS,
@@ -44,8 +44,11 @@ export const cp = command({
     if (target === undefined && !list) throw new NlFailure(noTarget(from));
     const path = rest.join(":").replace(/^(\.(\/|$))+|\/+$/g, "");
     const attempt = invocation.integer("attempt", 1, 1_000_000) ?? 0;
-    await noteSingleJobRun(client, invocation.text("flow"), world);
-    const { id: jobId, isByName } = await resolveStep(client, word, invocation);
+    const { id: jobId, isByName } = await resolveStep(
+      client,
+      { word, fits: ({ artifacts }) => artifacts.length > 0 },
+      { invocation, world },
+    );
     const { job } = orFail(await client.getJob(jobId));
     noteNewerRun(job, world);
     const copying = {

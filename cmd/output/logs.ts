@@ -4,10 +4,10 @@ import type { Invocation } from "../cli/invocation.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
-import { noteSingleJobRun } from "../flows/note-single-job-run.ts";
 import { outOfDateNote, printRepairNotes } from "../flows/repair-notes.ts";
 import { FINISHED_STATES, LIVE_STATES } from "../jobs/select/job-states.ts";
 import { checkStepName } from "../jobs/select/resolve-step.ts";
+import { selectDatedRun, selectLastRun } from "../jobs/select/run-selection.ts";
 import {
   SELECT_ARGS,
   SELECT_REPEAT,
@@ -16,8 +16,9 @@ import {
   selectionOf,
 } from "../jobs/select/selection.ts";
 import { outputFormat } from "../print/print.ts";
+import { DATE_ARGS } from "../schedules/named-run.ts";
 import { expandArrays } from "./expand-arrays.ts";
-import { withLabels } from "./log-labels.ts";
+import { noteFailures, withLabels } from "./log-labels.ts";
 import { noteNewerRun } from "./note-newer-run.ts";
 import { type LogOptions, readLogs } from "./read-logs.ts";
 
@@ -35,6 +36,7 @@ export const logs = command({
     "nl logs 01j9xk5a",
     "nl logs -f 01j9xk5a",
     "nl logs -t --lines 20 01j9xk5a",
+    "nl logs nightly --date yesterday --state failed",
     "nl logs --state failed --lines 5",
     "nl logs -f -l batch=nightly --since 10m",
   ],
@@ -46,6 +48,7 @@ export const logs = command({
     attempt: valueFlag("N", "Attempt number (default: the latest)"),
     tail: valueFlag("BYTES", "Show only the last BYTES bytes (approximate)"),
     ...WHICH_ARGS,
+    ...DATE_ARGS,
   },
   repeat: SELECT_REPEAT,
   positionals: {
@@ -56,8 +59,10 @@ export const logs = command({
   },
   run: usingClient(async (client, { invocation, world }) => {
     const options = readLogOptions(invocation, world);
-    const context = { invocation: invocation.without("since"), world };
-    const states = options.follow ? LIVE_STATES : ["running", ...FINISHED_STATES];
+    const given = { invocation: invocation.without("since"), world };
+    const run = (await selectDatedRun(client, given)) ?? (await selectLastRun(client, given));
+    const context = { invocation: run?.invocation ?? given.invocation, world };
+    const states = defaultStates(options, run !== null);
     const groups: (readonly Selected[])[] = [];
     const {
       flow = "",
@@ -71,8 +76,8 @@ export const logs = command({
       withStanding: true,
     };
     const notes = new Set<string | null>();
-    await noteSingleJobRun(client, flow, world);
-    for await (const page of selectedJobs(client, context, { states, selects })) {
+    const pages = run?.jobs ? [run.jobs] : selectedJobs(client, context, { states, selects });
+    for await (const page of pages) {
       const writers = page.map((one) => {
         const latestRuns = one.isByName ?? isNamed;
         return expandArrays(client, one, { states: wanted, flow, latestRuns }, (job) => {
@@ -86,15 +91,22 @@ export const logs = command({
     // Lists start with the newest job, but a flow is read from its first step.
     const jobs = (flow === "" ? groups : groups.toReversed()).flat();
     if (jobs.length === 0) {
-      await checkStepName(client, invocation);
+      await checkStepName(client, context.invocation);
       world.err("no jobs match\n");
     }
     if (options.follow && jobs.some(({ job }) => (job?.array ?? "") !== "")) {
       world.err("nl: array elements that start later are not followed\n");
     }
+    noteFailures(jobs, world);
     return readLogs(client, withLabels(jobs), { options, format: outputFormat(invocation), world });
   }),
 });
+
+/** Following a run includes the steps that have finished, as following a job includes its past. */
+function defaultStates({ follow }: LogOptions, isRun: boolean): readonly string[] {
+  if (!follow) return ["running", ...FINISHED_STATES];
+  return isRun ? [...LIVE_STATES, ...FINISHED_STATES] : LIVE_STATES;
+}
 
 function readLogOptions(invocation: Invocation, world: World): LogOptions {
   const lines = invocation.integer("lines", 1, LINES_MAX);

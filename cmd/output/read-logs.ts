@@ -22,6 +22,15 @@ export type LogOptions = {
   readonly since: number;
 };
 
+export const WHOLE_LOG: LogOptions = {
+  follow: false,
+  attempt: null,
+  tailBytes: 0,
+  lines: null,
+  showsTimes: false,
+  since: 0,
+};
+
 /** `label` is the prefix of each line. */
 export type LoggedJob = { readonly id: string; readonly label: string };
 

@@ -5,11 +5,12 @@ import { command, valueFlag } from "../cli/command.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { usingClient } from "../connection/with-client.ts";
-import { noteSingleJobRun } from "../flows/note-single-job-run.ts";
 import { outOfDateNote, printRepairNotes } from "../flows/repair-notes.ts";
 import { printNotes } from "../jobs/notes/report-end.ts";
 import { resolveStep, STEP_ARGS } from "../jobs/select/resolve-step.ts";
 import { noteNewerRun } from "./note-newer-run.ts";
+
+type Spec = Parameters<typeof resultName>[0];
 
 export const result = command({
   name: "result",
@@ -19,19 +20,23 @@ export const result = command({
     "nl result 01j9xk5a",
     "nl result 01j9xk5a | jq .rows",
     "nl result --flow etl --name merge",
+    "nl result etl --date yesterday --name merge",
   ],
   args: {
     ...STEP_ARGS,
     name: valueFlag("NAME", "Name of the job, instead of ID"),
   },
-  positionals: { name: "ID", min: 1, max: 1, orFlags: ["name"] },
+  positionals: { name: "ID", min: 1, max: 1, orFlags: ["name", "date"] },
   run: usingClient(async (client, { invocation, world }) => {
     const name = invocation.text("name");
-    if (name !== null && invocation.positionals.length > 0) {
+    const [given] = invocation.positionals;
+    const isSchedule = invocation.isGiven("date") && !invocation.isGiven("flow");
+    if (name !== null && given !== undefined && !isSchedule) {
       throw new UsageError("an id cannot be combined with --name", "use one of them");
     }
-    await noteSingleJobRun(client, invocation.text("flow"), world);
-    const { id } = await resolveStep(client, name ?? invocation.first(), invocation);
+    const word = given ?? (isSchedule ? null : name) ?? "";
+    const wanted = { word, step: name, fits: (spec: Spec) => resultName(spec) !== "" };
+    const { id } = await resolveStep(client, wanted, { invocation, world });
     const { job } = orFail(await client.getJob(id));
     noteNewerRun(job, world);
     printRepairNotes([outOfDateNote(job)], world);

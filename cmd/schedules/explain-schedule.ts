@@ -13,12 +13,24 @@ export async function explainSchedule(
   context: CommandContext,
 ): Promise<boolean> {
   const found = await client.getScheduleHistory(name, { limit: HISTORY_PAGE_MAX, before: 0 });
-  const { definition, history = [] } = (found.ok && found.value.schedule) || {};
-  const waiting = history.filter(({ outcome }) => outcome === "waiting");
-  if (!definition?.triggers?.needs.length || waiting.length === 0) return false;
-  const fields = waiting.map(
-    (run) => [`${name} ${zonedTime(run.instant, definition.timezone)}`, firingText(run)] as const,
+  if (!found.ok) return false;
+  const { definition, history = [] } = found.value.schedule ?? {};
+  // A run can have waited for longer than the page of the history reaches.
+  const runs = new Map(
+    history
+      .filter(({ outcome }) => outcome === "waiting")
+      .map((run) => [run.instant, { ...run, remedy: "" }]),
   );
-  printRecord({ fields, data: { schedule: name, runs: waiting.map(firingRecord) }, name }, context);
+  for (const run of found.value.waitingRuns) {
+    runs.set(run.instant, { ...run, outcome: "waiting", jobs: [], flowState: "" });
+  }
+  const waiting = [...runs.values()].sort((a, b) => a.instant - b.instant);
+  if (!definition?.triggers?.needs.length || waiting.length === 0) return false;
+  const fields = waiting.flatMap((run) => [
+    [`${name} ${zonedTime(run.instant, definition.timezone)}`, firingText(run)] as const,
+    ...run.remedy.split("; ").flatMap((remedy) => (remedy === "" ? [] : [["", remedy] as const])),
+  ]);
+  const records = waiting.map((run) => ({ ...firingRecord(run), remedy: run.remedy }));
+  printRecord({ fields, data: { schedule: name, runs: records }, name }, context);
   return true;
 }

@@ -3,6 +3,7 @@ import { mintJobId } from "../../engine/model/ids.ts";
 import { BACKFILL_PARALLEL_MAX } from "../../engine/model/schedule.ts";
 import { bunRandom } from "../../engine/node/bun-platform.ts";
 import { backfillRecord } from "../../engine/records/schedule-record.ts";
+import { runDate } from "../../engine/ui/view/runs/run-text.ts";
 import { backfillText } from "../../engine/ui/view/schedule-text.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
@@ -12,8 +13,11 @@ import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 import { stepFlag } from "../flows/step-flag.ts";
+import { displayLine } from "../print/display-line.ts";
 import { type Printing, printRecord, printRows } from "../print/print.ts";
 import { zonedTime } from "../print/zoned-time.ts";
+import { failuresByTime, hasFailed, readHistory } from "./read-history.ts";
+import { failureLine, printRepairHint } from "./run-failures.ts";
 
 const POLL_MILLIS = 500;
 
@@ -101,7 +105,29 @@ async function report(client: Client, io: CommandContext, first: Backfill): Prom
     ["backfill", backfillText(backfill)],
   ] as const;
   printRecord({ fields, data: backfillRecord(backfill), name }, io);
+  if (backfill.failed > 0) await printFailedRuns(client, io, backfill);
   return waits && backfill.state !== "completed" ? 1 : 0;
+}
+
+/** The times of the backfill that are still failed: a rerun may have repaired some. */
+async function printFailedRuns(
+  client: Client,
+  { invocation, world }: CommandContext,
+  range: Backfill,
+): Promise<void> {
+  const name = invocation.first();
+  const { runs, timezone } = await readHistory(client, name, { from: range.from, to: range.to });
+  const failures = await failuresByTime(client, name, runs);
+  const lines = [...failures]
+    .toReversed()
+    .flatMap(([at, { jobs }]) =>
+      jobs.length === 0 ? `${name} ${runDate(at, timezone)}` : jobs.map(failureLine),
+    );
+  const more = runs.filter(hasFailed).length - failures.size;
+  if (more > 0) lines.unshift(`${more} earlier runs; see nl schedule history ${name}`);
+  for (const line of lines) world.err(`nl: failed: ${displayLine(line, world.errIsTerminal)}\n`);
+  const first = [...failures.values()].at(-1);
+  if (first !== undefined) printRepairHint(`${name} --date ${first.date}`, world);
 }
 
 async function follow(client: Client, { invocation, world }: CommandContext, first: Backfill) {

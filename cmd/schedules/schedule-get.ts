@@ -15,7 +15,7 @@ export const scheduleGet = command({
   examples: ["nl schedule get nightly", "nl schedule get nightly -o yaml"],
   positionals: { name: "NAME", min: 1, max: 1 },
   run: usingClient(async (client, { invocation, world }) => {
-    const { schedule } = orFail(await client.getSchedule(invocation.first()));
+    const { schedule, waitingRuns } = orFail(await client.getSchedule(invocation.first()));
     if (schedule?.definition === undefined) return 0;
     const { definition, principal, nextAt, history, waiting } = schedule;
     const { name, description, timezone, overlap, paused, jobs } = definition;
@@ -35,6 +35,9 @@ export const scheduleGet = command({
       ["missed runs", `${schedule.missedRuns}`],
       ["alert rules", alertRulesText(schedule) || "-"],
       ...schedule.alerts.map(({ detail }) => ["alert", detail] as const),
+      ...waitingRuns.map(
+        (run) => ["waiting", `${zonedTime(run.instant, timezone)} for ${run.detail}`] as const,
+      ),
       ["overlap", waiting.length === 0 ? overlap : `${overlap}, ${waiting.length} waiting`],
       ...schedule.parameters.map((one) => ["parameter", `${one.name}=${one.default}`] as const),
       ...backfillFields(schedule),

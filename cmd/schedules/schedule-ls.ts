@@ -25,6 +25,14 @@ function nextText({ definition, nextAt }: Schedule): string {
   return nextAt === 0 ? "-" : zonedTime(nextAt, definition?.timezone ?? "UTC");
 }
 
+/** An earlier run can still wait for its needs when later ones have finished. */
+function lastText({ history, blockedRuns = 0 }: Schedule): string {
+  const last = history.at(-1);
+  const earlier = blockedRuns - Number(last?.outcome === "waiting");
+  const text = last === undefined ? "-" : firingText(last);
+  return earlier > 0 ? `${earlier} waiting; ${text}` : text;
+}
+
 const PRINTING: Printing<Schedule> = {
   columns: [
     { title: "NAME", value: ({ definition }) => definition?.name ?? "" },
@@ -32,7 +40,7 @@ const PRINTING: Printing<Schedule> = {
     { title: "NEXT", value: nextText },
     {
       title: "LAST",
-      value: ({ history }) => history.map(firingText).at(-1) ?? "-",
+      value: lastText,
       shrinks: true,
     },
     { title: "LAST SUCCESS", value: lastSuccessText, isWide: true },

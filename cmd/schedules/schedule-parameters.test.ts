@@ -161,7 +161,7 @@ test("after a backfill, lists have each run's local date, and flow show names th
 
   const printed = await sam("flow show filled");
   expect(printed.out).toContain("scheduled for 2024-02-29T00:00:00+09:00");
-  expect(printed.err).toContain(` is ${latest?.flow}\n`);
+  expect(printed.err).toContain(` (${latest?.flow}); `);
   expect((await sam("flow ls --name filled")).out).toContain(" 2024-02-29 00:00 ");
   expect((await sam("schedule history filled")).out).toContain(` ${latest?.flow} `);
 });

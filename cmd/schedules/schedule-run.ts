@@ -1,10 +1,14 @@
+import type { Client } from "../../engine/client/client.ts";
 import { mintJobId } from "../../engine/model/ids.ts";
 import { bunRandom } from "../../engine/node/bun-platform.ts";
-import { command } from "../cli/command.ts";
-import { orFail } from "../cli/nl-failure.ts";
+import { alertText } from "../../engine/ui/view/schedule-text.ts";
+import { command, switchFlag } from "../cli/command.ts";
+import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
+import type { World } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { readParameters, TYPE_ARGS, TYPE_REPEAT } from "../templates/type-flags.ts";
+import { awaitRun } from "./wait-for-run.ts";
 
 export const scheduleRun = command({
   name: "run",
@@ -13,10 +17,12 @@ export const scheduleRun = command({
   examples: [
     "nl schedule run nightly",
     "nl schedule run etl -p region=us",
-    "nl wait $(nl schedule run nightly)",
+    "nl schedule run nightly --follow",
   ],
   args: {
     param: { ...TYPE_ARGS.param, description: "Set a parameter for this run; may be repeated" },
+    wait: switchFlag("Wait for the run to finish; exit 0 if it completed"),
+    follow: switchFlag("Like --wait, and print the output of its jobs"),
   },
   repeat: TYPE_REPEAT,
   positionals: { name: "NAME", min: 1, max: 1 },
@@ -24,8 +30,13 @@ export const scheduleRun = command({
     const name = invocation.first();
     const jobId = mintJobId((n) => bunRandom().below(n));
     const parameters = readParameters(invocation.list("param"));
-    const { jobIds } = orFail(await client.runSchedule(name, jobId, parameters));
+    const { jobIds, queuedAt } = orFail(await client.runSchedule(name, jobId, parameters));
     for (const id of jobIds) world.out(`${id}\n`);
+    await noteStuckDependents(client, name, world);
+    if (invocation.isSet("wait") || invocation.isSet("follow")) {
+      const at = queuedAt ?? (await scheduledTime(client, name, jobIds));
+      return awaitRun(client, { name, at }, { invocation, world });
+    }
     if (jobIds.length === 0) {
       const history = asTyped(`nl schedule history ${name}`, world.env);
       world.err(`no job has started yet; for the reason, see: ${history}\n`);
@@ -33,3 +44,29 @@ export const scheduleRun = command({
     return 0;
   }),
 });
+
+/** A manual run stands for the present, so it does not replace the run that an earlier one needs. */
+async function noteStuckDependents(client: Client, name: string, world: World): Promise<void> {
+  const listed = await client.listSchedules();
+  const alerts = (listed.ok ? listed.value.schedules : [])
+    .filter(
+      ({ definition, blockedRuns }) => blockedRuns && definition?.triggers?.needs.includes(name),
+    )
+    .flatMap((schedule) => schedule.alerts.filter(({ kind }) => kind === "stuck"));
+  for (const alert of alerts)
+    world.err(`nl: this run releases no earlier one; ${alertText(alert)}\n`);
+}
+
+async function scheduledTime(
+  client: Client,
+  name: string,
+  [id]: readonly string[],
+): Promise<number> {
+  const at = id === undefined ? undefined : orFail(await client.getJob(id)).job?.scheduledAt;
+  if (at !== undefined) return at;
+  throw nlFailure(
+    "wrong_state",
+    `the run of ${name} cannot be followed`,
+    `nl schedule history ${name}`,
+  );
+}

@@ -57,7 +57,12 @@ export type {
 export type { ArtifactPiece, Attempt, Job, OutputChunk } from "../../proto/gen/nl/v1/jobs.ts";
 export type { Node } from "../../proto/gen/nl/v1/nodes.ts";
 export type { QueuedJob } from "../../proto/gen/nl/v1/queue.ts";
-export type { Backfill, Schedule, ScheduleFiring } from "../../proto/gen/nl/v1/schedules.ts";
+export type {
+  Backfill,
+  GetRunResponse,
+  Schedule,
+  ScheduleFiring,
+} from "../../proto/gen/nl/v1/schedules.ts";
 export type { QuotaInfo, ResourcePool, UsageOfDay } from "../../proto/gen/nl/v1/shares.ts";
 export type { SlurmCursor, SlurmJob, SlurmSelector } from "../../proto/gen/nl/v1/slurm.ts";
 export type { Template } from "../../proto/gen/nl/v1/templates.ts";

@@ -1,4 +1,9 @@
-import type { Backfill, Schedule, ScheduleFiring } from "../../proto/gen/nl/v1/schedules.ts";
+import type {
+  Backfill,
+  Schedule,
+  ScheduleFiring,
+  WaitingRun,
+} from "../../proto/gen/nl/v1/schedules.ts";
 import { triggersToWire } from "../model/triggers/triggers.ts";
 import { knownTimes, timeOrNull } from "./job-record.ts";
 import { renderedDigest, scheduleDefinition } from "./schedule-definition.ts";
@@ -7,6 +12,7 @@ import type {
   FiringRecord,
   ScheduleRecord,
   SourceRecord,
+  WaitingRunRecord,
 } from "./schedule-schema.ts";
 
 /** A schedule. Its jobs' specs are included only when a single schedule is requested. */
@@ -78,6 +84,11 @@ export const firingRecord = (firing: ScheduleFiring): FiringRecord => ({
   ...(firing.flowId === undefined ? {} : { flow: firing.flowId }),
   ...(firing.idleMillis ? { idleMillis: firing.idleMillis } : {}),
   ...knownTimes({ startedAt: firing.startedAt, finishedAt: firing.finishedAt }),
+});
+
+export const waitingRunRecord = ({ instant, ...run }: WaitingRun): WaitingRunRecord => ({
+  at: new Date(instant).toISOString(),
+  ...run,
 });
 
 export const backfillRecord = (backfill: Backfill): BackfillRecord => ({

@@ -15,6 +15,12 @@ const firing = z.strictObject({
   idleMillis: number.describe("The part of that time that passed until a rerun").exactOptional(),
 });
 
+const waitingRun = z.strictObject({
+  at: time,
+  detail: text.describe("What it waits for"),
+  remedy: text.describe("The commands that release or cancel it"),
+});
+
 const parameter = z.strictObject({
   name: text,
   type: text,
@@ -108,10 +114,14 @@ export const scheduleSettings = z.object(
 
 export const schedule = scheduleFields.meta({ id: "Schedule" });
 
-export const scheduleWithNextRuns = scheduleFields.extend({ next: z.array(time) });
+export const scheduleWithNextRuns = scheduleFields.extend({
+  next: z.array(time),
+  waitingRuns: z.array(waitingRun).describe("Runs that wait for their needs"),
+});
 
 export type BackfillRecord = z.infer<typeof backfill>;
 export type FiringRecord = z.infer<typeof firing>;
 export type ScheduleSettings = z.infer<typeof scheduleSettings>;
+export type WaitingRunRecord = z.infer<typeof waitingRun>;
 export type SourceRecord = z.infer<typeof source>;
 export type ScheduleRecord = z.infer<typeof schedule>;

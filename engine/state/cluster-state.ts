@@ -5,9 +5,8 @@ import type { RunCause } from "../model/triggers/triggers.ts";
 import type { BlobIndex } from "./blobs/blob-index.ts";
 import type { JobLinks } from "./jobs/job-fields.ts";
 import type { JobWaits } from "./jobs/job-waits.ts";
-import type { Schedule } from "./schedules/schedule.ts";
 import type { ScheduleLink } from "./schedules/schedule-link.ts";
-import type { JobsOfSchedule } from "./schedules/scheduled-jobs.ts";
+import type { JobsOfSchedule, ScheduleKey } from "./schedules/scheduled-jobs.ts";
 import type { StateMark } from "./snapshot/state-marks.ts";
 import type { Demand } from "./store/demand.ts";
 import type { ExpiredJob } from "./store/expired-jobs.ts";
@@ -299,7 +298,7 @@ export interface ClusterView {
   /** Jobs that have a rerun, including deleted ones. */
   reranJobs(): Iterable<JobId>;
   /** The stored jobs of a schedule's runs, including reruns. */
-  scheduledJobs(schedule: Pick<Schedule, "id" | "createdIndex">): JobsOfSchedule;
+  scheduledJobs(schedule: ScheduleKey): JobsOfSchedule;
   /** Jobs whose id starts with `prefix`, at most `limit`. */
   findByPrefix(prefix: string, limit: number): readonly Job[];
 }

@@ -84,8 +84,8 @@ export const NODE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: "engine/leader/schedules/fire-schedules.ts",
-        find: "if (this.#proposed.has(schedule.id)) continue;",
-        replace: "",
+        find: "else if (!this.#proposed.has(name))",
+        replace: "else",
       },
       {
         file: "engine/state/schedules/fire-schedule.ts",

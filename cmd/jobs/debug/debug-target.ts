@@ -4,10 +4,11 @@ import { nlFailure, orFail } from "../../cli/nl-failure.ts";
 import type { CommandContext } from "../../cli/world.ts";
 import { jobPages } from "../select/job-pages.ts";
 import { checkStepName } from "../select/resolve-step.ts";
+import { selectDatedRun } from "../select/run-selection.ts";
 import { isSelection, selectionOf } from "../select/selection.ts";
 import { resolveLatestRun } from "../submit/resolve-job-id.ts";
 
-type Finder = Pick<Client, "listJobs" | "getFlow" | "getJob">;
+type Finder = Pick<Client, "listJobs" | "getFlow" | "getJob" | "getRun">;
 
 /** A selection is decided among this many of its newest jobs. */
 const CANDIDATES_MAX = 1_000;
@@ -15,15 +16,21 @@ const NAMES_MAX = 5;
 
 /** The job that the command line specifies. A failed element stands for its array. */
 export async function debugTarget(client: Finder, context: CommandContext): Promise<Job> {
-  const { invocation } = context;
-  const id = isSelection(invocation)
-    ? (await selectedJob(client, context)).id
-    : (await resolveLatestRun(client, invocation.first())).id;
-  const job = await wholeJob(client, id);
+  const job = await wholeJob(client, await targetId(client, context));
   if (job.elements === undefined) return job;
   const failed = await newestJobs(client, { array: job.id, states: ["failed"] });
   const element = failed.at(-1);
   return element === undefined ? job : wholeJob(client, element.id);
+}
+
+async function targetId(client: Finder, context: CommandContext): Promise<string> {
+  const { invocation, jobs } = (await selectDatedRun(client, context)) ?? {
+    ...context,
+    jobs: undefined,
+  };
+  if (jobs !== undefined) return (jobs[0] ?? chooseJob([])).id;
+  if (isSelection(invocation)) return (await selectedJob(client, { ...context, invocation })).id;
+  return (await resolveLatestRun(client, invocation.first())).id;
 }
 
 async function selectedJob(client: Finder, { invocation, world }: CommandContext): Promise<Job> {

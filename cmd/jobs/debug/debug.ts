@@ -6,6 +6,7 @@ import { orFail } from "../../cli/nl-failure.ts";
 import { EXIT_INTERRUPTED } from "../../cli/report-error.ts";
 import type { CommandContext } from "../../cli/world.ts";
 import { usingClient } from "../../connection/with-client.ts";
+import { DATE_ARGS } from "../../schedules/named-run.ts";
 import { runExecSession, SHELL, TERMINAL_ARGS } from "../exec-session.ts";
 import { reportEnd } from "../notes/report-end.ts";
 import { newId } from "../rerun.ts";
@@ -23,12 +24,14 @@ export const debug = command({
   examples: [
     "nl debug 01j9xk5a",
     "nl debug --flow etl --name merge",
+    "nl debug etl --date yesterday",
     "nl debug --secrets 01j9xk5a/3 -- sh -x ./load.sh",
   ],
   args: {
     secrets: switchFlag("Provide the job's secrets"),
     ...TERMINAL_ARGS,
     ...FILTER_ARGS,
+    ...DATE_ARGS,
   },
   repeat: SELECT_REPEAT,
   positionals: { name: "ID", min: 1, max: 1, orFlags: Object.keys(FILTER_ARGS) },

@@ -1,10 +1,19 @@
 import type { ArgsDef } from "citty";
-import type { Client } from "../../../engine/client/client.ts";
+import type { Client, FlowStep, Job } from "../../../engine/client/client.ts";
 import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import { valueFlag } from "../../cli/command.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { nlFailure, orFail } from "../../cli/nl-failure.ts";
 import { UsageError } from "../../cli/usage-error.ts";
+import type { CommandContext } from "../../cli/world.ts";
+import {
+  DATE_ARGS,
+  datedRun,
+  type NamedRun,
+  requireJobs,
+  runName,
+  runOfFlowWord,
+} from "../../schedules/named-run.ts";
 import { type ResolvedJob, resolveLatestRun } from "../submit/resolve-job-id.ts";
 import { jobPages } from "./job-pages.ts";
 
@@ -12,17 +21,33 @@ type Finder = Pick<Client, "listJobs" | "getFlow" | "getJob">;
 
 export const STEP_ARGS = {
   flow: valueFlag("FLOW", "Use the latest run of the step with that name in this flow"),
+  ...DATE_ARGS,
 } as const satisfies ArgsDef;
 
-/** Like `resolveLatestRun`. With `--flow`, the word is a step's name, or `STEP/INDEX`. */
+/** The job that a command reads from. `fits` chooses among the steps of a run if none is named. */
+type Wanted = {
+  readonly word: string;
+  readonly step?: string | null;
+  readonly fits: (spec: NonNullable<Job["spec"]>) => boolean;
+};
+
+/**
+ * Like `resolveLatestRun`. With `--flow`, the word is a step's name, or `STEP/INDEX`. With only
+ * `--date`, it is a schedule's name.
+ */
 export async function resolveStep(
-  client: Finder,
-  word: string,
-  invocation: Invocation,
+  client: Finder & Pick<Client, "getRun">,
+  { word, step, fits }: Wanted,
+  context: CommandContext,
 ): Promise<ResolvedJob> {
-  const flow = invocation.text("flow");
-  if (flow === null) return resolveLatestRun(client, word);
-  const { id } = await findStep(client, flow, word);
+  const flow = context.invocation.text("flow");
+  const run = await (flow === null
+    ? datedRun(client, word, context)
+    : runOfFlowWord(client, flow, context));
+  if (run === null && flow === null) return resolveLatestRun(client, word);
+  const name = flow === null ? step : word;
+  const found = run === null ? await flowSteps(client, flow ?? "") : runSteps(requireJobs(run));
+  const { id } = await findStep(client, found, name || onlyStep(found, fits));
   return { id, isByName: true };
 }
 
@@ -31,7 +56,7 @@ export async function checkStepName(client: Finder, invocation: Invocation): Pro
   const flow = invocation.text("flow") ?? "";
   const word = invocation.text("name") ?? "";
   if (flow === "" || word === "" || word.includes("*")) return;
-  const { id, isElement } = await findStep(client, flow, word);
+  const { id, isElement } = await findStep(client, await flowSteps(client, flow), word);
   if (!isElement) return;
   throw new UsageError(
     cleanLine(`--name cannot select the element ${word}; its id is ${id}`),
@@ -39,17 +64,44 @@ export async function checkStepName(client: Finder, invocation: Invocation): Pro
   );
 }
 
+/** `subject` names the flow in an error, and `words` on a command line. */
+type Steps = {
+  readonly steps: readonly FlowStep[];
+  readonly subject: string;
+  readonly words: string;
+};
+
+async function flowSteps(client: Finder, flow: string): Promise<Steps> {
+  return { steps: orFail(await client.getFlow(flow)).steps, subject: `flow ${flow}`, words: flow };
+}
+
+const runSteps = ({ steps, flow, date }: NamedRun): Steps => ({
+  steps,
+  subject: runName(flow),
+  words: `${flow.schedule} --date ${date}`,
+});
+
+function onlyStep({ steps, subject, words }: Steps, fits: Wanted["fits"]): string {
+  const fitting = steps.filter(({ job }) => job?.spec === undefined || fits(job.spec));
+  const [step, other] = fitting.length > 0 ? fitting : steps;
+  if (step !== undefined && other === undefined) return step.name;
+  const names = (fitting.length > 0 ? fitting : steps).map(({ name }) => name).join(", ");
+  throw new UsageError(
+    cleanLine(`${subject} has several steps: ${names}`),
+    `name one, with --flow ${words}`,
+  );
+}
+
 async function findStep(
   client: Finder,
-  flow: string,
+  { steps, subject, words }: Steps,
   word: string,
 ): Promise<{ readonly id: string; readonly isElement: boolean }> {
   const [, name = word, index] = /^(.+)\/(\d+)$/.exec(word) ?? [];
-  const { steps } = orFail(await client.getFlow(flow));
   const id = steps.find((step) => step.name === name)?.job?.id;
   if (id === undefined) {
-    const message = cleanLine(`flow ${flow} has no step ${name}`);
-    throw nlFailure("not_found", message, cleanLine(`to list its steps: nl flow show ${flow}`));
+    const message = cleanLine(`${subject} has no step ${name}`);
+    throw nlFailure("not_found", message, cleanLine(`to list its steps: nl flow show ${words}`));
   }
   if (index === undefined) return { id, isElement: false };
   return { id: await latestElement(client, id, index), isElement: true };

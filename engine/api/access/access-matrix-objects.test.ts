@@ -45,6 +45,9 @@ const PLAIN_PATHS = [
   /^Schedules\.BackfillSchedule (from|backfill_id)$/,
   // Dates, and names that only make a dry run skip a check.
   /^Schedules\.PutSchedule (schedule\.triggers\.except|planned\.names)$/,
+  /^Schedules\.GetRun date$/,
+  // Only the start of their intervals is read, which every user can list.
+  /^Schedules\.PutSchedule together\.names$/,
   // Steps of the flow or schedule that another field names.
   /[. ](from_steps?|only_step)$/,
   // A value for the jobs' variables: the flow is no run of a schedule with that name.
@@ -91,7 +94,7 @@ describe.each([ACCESS_LEVEL - 1, FEATURE_LEVEL])("at feature level %d", (holdLev
       holdLevel === FEATURE_LEVEL ||
       !(
         /^options\.|\.triggers\.|items_(from|hash)$/.test(field) ||
-        /(Approve|Reject|Debug)Job$/.test(rpc.path)
+        /(Approve|Reject|Debug)Job$|CancelWaitingRun$/.test(rpc.path)
       ),
   );
 

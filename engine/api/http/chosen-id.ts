@@ -12,7 +12,7 @@ import type { WebDeps } from "./web-deps.ts";
  * `part` distinguishes several objects created with one key.
  */
 export function chosenId(
-  { request, caller, deps }: ChoosingCall,
+  { request, caller, deps, keyScope }: ChoosingCall,
   part: string,
 ): Result<JobId, NlError> {
   const key = request.headers.get("idempotency-key");
@@ -20,11 +20,12 @@ export function chosenId(
   if (key === "" || key.length > KEY_LENGTH_MAX) {
     return err(invalid(`Idempotency-Key: must be 1 to ${KEY_LENGTH_MAX} characters`));
   }
-  return ok(idFromKey(authorOf(caller.principal), key + part));
+  return ok(idFromKey(authorOf(caller.principal), key + (keyScope ?? part)));
 }
 
 type ChoosingCall = {
   readonly request: Request;
   readonly caller: WebCaller;
   readonly deps: WebDeps;
+  readonly keyScope?: string;
 };

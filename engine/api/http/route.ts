@@ -23,6 +23,8 @@ export type Call = {
   /** The `{path}` path parameter, including slashes; empty if the route has none. */
   readonly path: string;
   readonly request: Request;
+  /** What an `Idempotency-Key` applies to, if `id` was not given by the caller. */
+  readonly keyScope?: string;
   /** Disables the idle timeout. Call it before a response that may pause for a long time. */
   readonly lastsLong: () => void;
 };

@@ -123,6 +123,7 @@ function row(job: Job, spec: SpecMessage): JobMessage {
     elements: progressOf(job, spec),
     schedule: job.scheduled?.schedule,
     scheduledAt: job.scheduled?.at,
+    scheduleTimezone: job.scheduled?.timezone,
     runCause: job.runCause,
     approval: job.approval,
   };

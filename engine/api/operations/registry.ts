@@ -20,6 +20,7 @@ import { callMany } from "../pipeline/call-many.ts";
 import type { Method } from "../pipeline/method.ts";
 import { QUOTA_OPERATIONS } from "../quotas/operations.ts";
 import { RESOURCE_OPERATIONS } from "../resources/operations.ts";
+import { withDateParameter } from "../schedules/dated-routes.ts";
 import { SCHEDULE_OPERATIONS } from "../schedules/operations.ts";
 import { SECRET_OPERATIONS } from "../secrets/operations.ts";
 import { SLURM_OPERATIONS } from "../slurm/operations.ts";
@@ -70,7 +71,9 @@ export const OPERATIONS: readonly Operation[] = [
 /** Every unary method by its gRPC path. gRPC, HTTP and forwarded calls all dispatch through it. */
 export const METHODS: ReadonlyMap<string, Method> = methodsByPath(OPERATIONS);
 
-export const ROUTES: readonly Route[] = OPERATIONS.flatMap(({ routes }) => routes);
+export const ROUTES: readonly Route[] = OPERATIONS.flatMap(({ routes }) => routes).map(
+  withDateParameter,
+);
 
 /** The policies by operation name, which `scripts/generate.ts` writes to `proto/operations.ts`. */
 export const DECLARED_POLICIES: Readonly<Record<string, OperationPolicy>> = Object.fromEntries(

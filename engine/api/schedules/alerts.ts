@@ -13,7 +13,9 @@ import {
   type ScheduleHealth,
 } from "../../state/alerts/schedule-health.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
+import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { needsLevel } from "../access/errors.ts";
+import { stuckDetail } from "./waiting-run.ts";
 
 /** The status is polled every second, so it stays small. The list of schedules has all alerts. */
 const STATUS_ALERTS_MAX = 100;
@@ -42,7 +44,7 @@ export function healthMessage(
   return {
     lastSuccessAt: health.lastSuccessAt ?? 0,
     missedRuns: missed + refused + stuck,
-    alerts: alertMessages(health),
+    alerts: alertMessages(health).map((alert) => withPresentDetail(view, alert)),
   };
 }
 
@@ -50,7 +52,14 @@ export const activeAlerts = (view: ClusterView): ScheduleAlert[] =>
   [...view.records(SCHEDULE_HEALTH).values()]
     .flatMap(alertMessages)
     .sort((a, b) => a.since - b.since)
-    .slice(0, STATUS_ALERTS_MAX);
+    .slice(0, STATUS_ALERTS_MAX)
+    .map((alert) => withPresentDetail(view, alert));
+
+/** The run that began the alert `stuck` may have ended while others still wait. */
+function withPresentDetail(view: ClusterView, alert: ScheduleAlert): ScheduleAlert {
+  const schedule = alert.kind === "stuck" ? view.records(SCHEDULE).get(alert.schedule) : undefined;
+  return { ...alert, detail: (schedule && stuckDetail(view, schedule)) ?? alert.detail };
+}
 
 const alertMessages = ({ id, alerts }: ScheduleHealth): ScheduleAlert[] =>
   alerts.map((alert) => ({ schedule: id, ...alert }));

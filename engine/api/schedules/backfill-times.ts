@@ -1,5 +1,5 @@
 import { type Calendar, nextInstant } from "../../calendar/instants.ts";
-import { instantOf } from "../../calendar/time-zones.ts";
+import { endOf, startOf } from "../../calendar/periods.ts";
 import { expandTimeWords } from "../../documents/time-words.ts";
 import { localTime } from "../../lib/local-time.ts";
 import { ok, type Result } from "../../lib/result.ts";
@@ -11,10 +11,6 @@ import type { Timers } from "../../platform/timers.ts";
 const TIMES_MAX = 10_000;
 /** Finding a cron time is slow, so other work gets a turn after this many. */
 const TIMES_PER_TURN = 16;
-/** Leaves space for the longest interval after the start of Unix time. */
-const EARLIEST = Date.UTC(1972, 0, 1);
-const DAY_MILLIS = 86_400_000;
-const DATE = /^\d{4}-\d\d-\d\d$/;
 
 type Range = { readonly from: string; readonly to: string };
 
@@ -59,26 +55,12 @@ function boundsOf(
   timezone: string,
 ): Result<{ readonly from: number; readonly to: number }, NlError> {
   const from = startOf(range.from, timezone);
-  const to = parseRangeEnd(range.to, timezone);
+  const to = endOf(range.to, timezone);
   const example = 'use a date such as 2026-12-01, or a time such as "2026-12-01 18:00"';
   if (from === null) return invalid(`from: "${range.from}" is not a date since 1972`, example);
   if (to === null) return invalid(`to: "${range.to}" is not a date since 1972`, example);
   if (from > to) return invalid(`from (${range.from}) is after to (${range.to})`, "swap them");
   return ok({ from, to });
-}
-
-function startOf(text: string, timezone: string): number | null {
-  const at = instantOf(DATE.test(text) ? `${text} 00:00` : text, timezone);
-  return at !== null && at >= EARLIEST ? at : null;
-}
-
-/** A date includes the whole day, however many hours it has, and a time its whole second. */
-function parseRangeEnd(text: string, timezone: string): number | null {
-  const start = startOf(text, timezone);
-  if (start === null) return null;
-  if (!DATE.test(text)) return start + 999;
-  const [nextDay = ""] = new Date(Date.parse(text) + DAY_MILLIS).toISOString().split("T");
-  return (startOf(nextDay, timezone) ?? start + DAY_MILLIS) - 1;
 }
 
 /** An interval counts from the creation of its schedule, so its origin moves back by whole steps. */

@@ -86,7 +86,8 @@ export const runSchedule: Handler<"runSchedule"> = async (
     const message = `schedule ${name} cannot start: ${firing.detail}`;
     return failWith("refused", message, `nl schedule get ${name}`);
   }
-  return ok({ index: ran.value.index, jobIds: [...startedBy(context, name, jobId)] });
+  const queuedAt = firing?.outcome === "waiting" ? instant : undefined;
+  return ok({ index: ran.value.index, jobIds: [...startedBy(context, name, jobId)], queuedAt });
 };
 
 /** The jobs that apply admitted; none if the run is queued behind another. */

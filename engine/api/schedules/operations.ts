@@ -14,7 +14,7 @@ import { BACKFILL_PARALLEL_MAX, HISTORY_PAGE_MAX } from "../../model/schedule.ts
 import { hasTriggers } from "../../model/triggers/triggers.ts";
 import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
 import { done } from "../../records/cluster-schema.ts";
-import { backfillRecord, scheduleRecord } from "../../records/schedule-record.ts";
+import { backfillRecord, scheduleRecord, waitingRunRecord } from "../../records/schedule-record.ts";
 import { backfill, schedule, scheduleWithNextRuns } from "../../records/schedule-schema.ts";
 import { time } from "../../records/schema-parts.ts";
 import { chosenId } from "../http/chosen-id.ts";
@@ -37,6 +37,7 @@ import { documentWarnings, WARNINGS_SHAPE } from "../templates/document-warnings
 import { documentError, templatesFor } from "../templates/typed-document.ts";
 import { backfillSchedule, cancelBackfill } from "./backfill-schedule.ts";
 import { pauseSchedule, removeSchedule, runSchedule } from "./change-schedule.ts";
+import { cancelWaitingRun, getRun } from "./get-run.ts";
 import { putSchedule } from "./put-schedule.ts";
 import { getSchedule, listSchedules } from "./read-schedules.ts";
 
@@ -130,9 +131,10 @@ export const SCHEDULE_OPERATIONS: readonly Operation[] = [
       historyBefore: query.before === undefined ? undefined : Math.max(1, Date.parse(query.before)),
     }),
     response: scheduleWithNextRuns,
-    toJson: ({ schedule: found, next }) => ({
+    toJson: ({ schedule: found, next, waitingRuns }) => ({
       ...(found === undefined ? {} : scheduleRecord(found)),
       next: next.map((at) => new Date(at).toISOString()),
+      waitingRuns: waitingRuns.map(waitingRunRecord),
     }),
   }),
   // An administrator may change the times of another user's schedule, but not its jobs.
@@ -153,6 +155,8 @@ export const SCHEDULE_OPERATIONS: readonly Operation[] = [
     routes: [pauseRoute("pause", "Pause a schedule"), pauseRoute("resume", "Resume a schedule")],
   }),
   idempotentWrite(SchedulesService.runSchedule, runSchedule, { roles: OWNERS, routes: [runRoute] }),
+  read(SchedulesService.getRun, getRun, { roles: USERS }),
+  write(SchedulesService.cancelWaitingRun, cancelWaitingRun, { roles: OWNERS }),
   idempotentWrite(SchedulesService.backfillSchedule, backfillSchedule, {
     roles: OWNERS_OR_ADMINS,
     route: "POST /v1/schedules/{id}/backfill",
@@ -216,7 +220,8 @@ async function handleRun(call: Call): Promise<Response> {
   if (!jobId.ok) return problemResponse(jobId.error);
   const request = { name: call.id, jobId: jobId.value, parameters: parameters.value };
   const answer = await callApi(call, SchedulesService.runSchedule, request);
-  return answer.ok ? json(answer.value) : problemResponse(answer.error);
+  if (!answer.ok) return problemResponse(answer.error);
+  return json({ index: answer.value.index, jobIds: answer.value.jobIds });
 }
 
 /** A schedule without parameters ignores any other body, because webhooks send their own. */

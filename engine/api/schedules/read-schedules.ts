@@ -9,6 +9,7 @@ import type { Handler } from "../operations/handler.ts";
 import { readView } from "../pipeline/read.ts";
 import { scheduleHistory } from "./schedule-history.ts";
 import { scheduleMessage } from "./schedule-message.ts";
+import { waitingRun } from "./waiting-run.ts";
 
 const NEXT_MAX = 1_000;
 const HISTORY_DEFAULT = 20;
@@ -41,5 +42,6 @@ export const getSchedule: Handler<"getSchedule"> = async (
     before: historyBefore || Number.POSITIVE_INFINITY,
   });
   const message = { ...scheduleMessage(schedule, view, detail), history };
-  return ok({ schedule: message, next: [...next], index: view.appliedIndex });
+  const waitingRuns = (schedule.blocked ?? []).map(({ at }) => waitingRun(view, schedule, at));
+  return ok({ schedule: message, next: [...next], waitingRuns, index: view.appliedIndex });
 };

@@ -43,6 +43,7 @@ export const scheduleMessage = (
     .slice(detail === "names" ? -LISTED_MAX : 0)
     .map((one) => firingMessage(view, schedule, one)),
   waiting: [...schedule.waiting],
+  blockedRuns: schedule.blocked?.length,
   parameters: declaredParameters(schedule).map((one) =>
     detail === "all" ? one : withoutDefault(one),
   ),

@@ -270,6 +270,10 @@ const RECORD_ROWS: readonly Row[] = [
     const webhook = { verify: "bearer", secret: await named.secret() };
     return { schedule: scheduleToMessage({ ...scheduleOf(newJobId()), webhook }) };
   }),
+  row(SchedulesService.getRun, "name", "viewer", async (named) => ({
+    name: await named.startedSchedule(),
+  })),
+  row(SchedulesService.cancelWaitingRun, "name", "operator", schedule),
   row(SchedulesService.cancelBackfill, "name", "operator", schedule),
   row(SchedulesService.putSchedule, "schedule.name", "admin", async (named) => ({
     schedule: scheduleToMessage({ ...scheduleOf(await named.schedule()), paused: true }),

@@ -55,6 +55,13 @@ export class Objects {
     return name;
   }
 
+  /** Creates a schedule that has a run. */
+  async startedSchedule(): Promise<string> {
+    const name = await this.schedule();
+    value(await this.#client.runSchedule(name, newJobId()));
+    return name;
+  }
+
   async secret(): Promise<string> {
     const name = newJobId();
     value(await this.#client.setSecret({ name, value: Buffer.from(PASSWORD), users: [] }));

@@ -3,7 +3,12 @@ import {
   SchedulesService,
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { err } from "../../lib/result.ts";
-import { PIPELINES_LEVEL, PROJECTS_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import {
+  NEEDS_LEVEL,
+  PIPELINES_LEVEL,
+  PROJECTS_LEVEL,
+  V1_LEVEL,
+} from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import { type SubmittedSpec, withDefaults } from "../../model/job-fields/spec-defaults.ts";
 import type { ScheduleDefinition } from "../../model/schedule.ts";
@@ -83,6 +88,14 @@ export const scheduleCalls = (calls: UnaryCalls) => ({
   },
   /** Stops a backfill and cancels its unfinished runs. */
   cancelBackfill: (name: string) => calls.call(SchedulesService.cancelBackfill, { name }),
+  /** Finds a run by a date or time in the schedule's time zone, `yesterday` or `last`. */
+  getRun: (name: string, date: string) => calls.call(SchedulesService.getRun, { name, date }),
+  /** Skips a run that has no jobs yet. `instant` is its scheduled time. */
+  cancelWaitingRun: async (name: string, instant: number) => {
+    const tooOld = await requireLevel(calls, NEEDS_LEVEL);
+    if (tooOld !== null) return err(tooOld);
+    return calls.call(SchedulesService.cancelWaitingRun, { name, instant });
+  },
   removeSchedule: (name: string) => calls.call(SchedulesService.removeSchedule, { name }),
   pauseSchedule: (name: string, paused: boolean) =>
     calls.call(SchedulesService.pauseSchedule, { name, paused }),

@@ -20,7 +20,6 @@ import { parseEnum } from "../parse-enum.ts";
 import { type InProject, projectAfter } from "../stored-project.ts";
 import { putWithTimes, rejectNeeds } from "./needs-graph.ts";
 import { SCHEDULE, type ScheduledJob, type ScheduleSpec } from "./schedule.ts";
-import { TRIAL_RUN_INDEX } from "./schedule-link.ts";
 
 export type PutSchedule = InProject & {
   readonly kind: "put-schedule";
@@ -120,8 +119,7 @@ function createdIndexOf({ state, index, principal }: Applying, id: string): Inde
     const jobIds = [...((latest && byTime.get(latest)) || [])];
     return jobIds.some((jobId) => state.jobs.get(jobId)?.principal === principal);
   };
-  const earlier = state.relations.scheduled.createdIndexes(id);
-  return earlier.find((one) => one !== TRIAL_RUN_INDEX && isOwn(one)) ?? index;
+  return state.relations.scheduled.indexes(id).find(isOwn) ?? index;
 }
 
 /** Grace period for a one-time schedule whose time passes while the request is in flight. */

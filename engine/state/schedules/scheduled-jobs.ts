@@ -3,14 +3,18 @@ import type { Job } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { SortedChunks } from "../store/sorted-chunks.ts";
 import type { Schedule } from "./schedule.ts";
+import { TRIAL_RUN_INDEX } from "./schedule-link.ts";
 
 /** The stored jobs of one schedule, without array elements. Each set is in submission order. */
 export type JobsOfSchedule = {
   readonly byTime: ReadonlyMap<UnixMillis, ReadonlySet<JobId>>;
   /** The keys of `byTime`, in order. */
-  readonly times: Pick<SortedChunks<UnixMillis, number>, "before">;
+  readonly times: Pick<SortedChunks<UnixMillis, number>, "before" | "after">;
   readonly unfinished: ReadonlySet<JobId>;
 };
+
+/** Without `createdIndex`, the newest schedule of that name that has jobs, even if it was removed. */
+export type ScheduleKey = Pick<Schedule, "id"> & Partial<Pick<Schedule, "createdIndex">>;
 
 type Entry = {
   readonly byTime: Map<UnixMillis, Set<JobId>>;
@@ -34,13 +38,14 @@ export class ScheduledJobs {
   /** By the name of the schedule, and then by its `createdIndex`. */
   readonly #entries = new Map<string, Map<Index, Entry>>();
 
-  of({ id, createdIndex }: Pick<Schedule, "id" | "createdIndex">): JobsOfSchedule {
-    return this.#entries.get(id)?.get(createdIndex) ?? NONE;
+  of({ id, createdIndex = this.indexes(id)[0] }: ScheduleKey): JobsOfSchedule {
+    return (createdIndex !== undefined && this.#entries.get(id)?.get(createdIndex)) || NONE;
   }
 
   /** The `createdIndex` of each schedule of this name that has jobs, newest first. */
-  createdIndexes(name: string): readonly Index[] {
-    return [...(this.#entries.get(name)?.keys() ?? [])].sort((a, b) => b - a);
+  indexes(name: string): readonly Index[] {
+    const all = [...(this.#entries.get(name)?.keys() ?? [])];
+    return all.filter((index) => index !== TRIAL_RUN_INDEX).sort((a, b) => b - a);
   }
 
   /** Adds a new job, or updates a changed one. */

@@ -82,6 +82,16 @@ export class SortedChunks<T extends Key, Key = T> {
     return chunk[this.#positionIn(chunk, item) - 1] ?? this.#chunks[at - 1]?.at(-1);
   }
 
+  /** The first item after `item`, which need not be present. */
+  after(item: Key): T | undefined {
+    const at = this.#chunkFor(item);
+    const chunk = this.#chunks[at] ?? [];
+    const position = this.#positionIn(chunk, item);
+    const there = chunk[position];
+    if (there === undefined || this.#compare(there, item) > 0) return there;
+    return chunk[position + 1] ?? this.#chunks[at + 1]?.[0];
+  }
+
   /** The number of items before `item`, which need not be present. */
   countBefore(item: Key): number {
     const at = this.#chunkFor(item);

@@ -154,6 +154,10 @@ export interface Job {
   scheduledAt?:
     | number
     | undefined;
+  /** The time zone of the schedule when the run started. */
+  scheduleTimezone?:
+    | string
+    | undefined;
   /** Why that run started, as in ScheduleFiring. */
   runCause?:
     | string
@@ -1555,6 +1559,7 @@ function createBaseJob(): Job {
     elements: undefined,
     schedule: undefined,
     scheduledAt: undefined,
+    scheduleTimezone: undefined,
     runCause: undefined,
     arrayItem: undefined,
     used: undefined,
@@ -1643,6 +1648,9 @@ export const Job: MessageFns<Job> = {
     }
     if (message.scheduledAt !== undefined) {
       writer.uint32(328).uint64(message.scheduledAt);
+    }
+    if (message.scheduleTimezone !== undefined) {
+      writer.uint32(1962).string(message.scheduleTimezone);
     }
     if (message.runCause !== undefined) {
       writer.uint32(1922).string(message.runCause);
@@ -1888,6 +1896,14 @@ export const Job: MessageFns<Job> = {
             message.scheduledAt = longToNumber(reader.uint64());
             continue;
           }
+          case 245: {
+            if (tag !== 1962) {
+              break;
+            }
+
+            message.scheduleTimezone = reader.string();
+            continue;
+          }
           case 240: {
             if (tag !== 1922) {
               break;
@@ -2027,6 +2043,7 @@ export const Job: MessageFns<Job> = {
       : undefined;
     message.schedule = object.schedule ?? undefined;
     message.scheduledAt = object.scheduledAt ?? undefined;
+    message.scheduleTimezone = object.scheduleTimezone ?? undefined;
     message.runCause = object.runCause ?? undefined;
     message.arrayItem = object.arrayItem ?? undefined;
     message.used = (object.used !== undefined && object.used !== null)

@@ -18,6 +18,7 @@ import {
   type ServiceError,
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
+import { FlowInfo, FlowStep } from "./flows.ts";
 import { JobSpec } from "./spec.ts";
 import { TemplateParameter } from "./templates.ts";
 
@@ -154,6 +155,54 @@ export interface GetScheduleResponse {
   schedule: Schedule | undefined;
   next: number[];
   index: number;
+  /** The runs that wait for their needs, oldest first. */
+  waitingRuns: WaitingRun[];
+}
+
+/** A scheduled time that has no jobs yet. */
+export interface WaitingRun {
+  instant: number;
+  /** What it waits for. */
+  detail: string;
+  /** The commands that release or cancel it. */
+  remedy: string;
+}
+
+export interface GetRunRequest {
+  name: string;
+  /**
+   * A date or a time in the schedule's time zone, "yesterday", or "last" for the latest scheduled
+   * time. Empty = the latest run that has jobs.
+   */
+  date: string;
+}
+
+export interface GetRunResponse {
+  /**
+   * The run's newest flow. A run without one is described as a flow with the id of its first job,
+   * or without an id if it waits.
+   */
+  flow: FlowInfo | undefined;
+  steps: FlowStep[];
+  hasFlow: boolean;
+  /** Set while the run waits, even if a backfill has given it jobs. */
+  waiting?:
+    | WaitingRun
+    | undefined;
+  /** A short `date` that selects this run. */
+  date: string;
+  /** The latest scheduled time, whether it has started or not. */
+  lastAt: number;
+  index: number;
+}
+
+export interface CancelWaitingRunRequest {
+  name: string;
+  instant: number;
+}
+
+export interface CancelWaitingRunResponse {
+  index: number;
 }
 
 export interface Schedule {
@@ -175,6 +224,10 @@ export interface Schedule {
   history: ScheduleFiring[];
   /** Runs that are queued behind an unfinished run. */
   waiting: number[];
+  /** The number of runs that wait for their needs; absent if none does. */
+  blockedRuns?:
+    | number
+    | undefined;
   /** The parameters that a run can set. */
   parameters: TemplateParameter[];
   /** The latest backfill, if any. */
@@ -259,6 +312,8 @@ export interface RunScheduleResponse {
   index: number;
   /** Empty if the run is queued until the previous run finishes. */
   jobIds: string[];
+  /** The time that a queued run stands for. */
+  queuedAt?: number | undefined;
 }
 
 export interface BackfillScheduleRequest {
@@ -1324,7 +1379,7 @@ export const GetScheduleRequest: MessageFns<GetScheduleRequest> = {
 };
 
 function createBaseGetScheduleResponse(): GetScheduleResponse {
-  return { schedule: undefined, next: [], index: 0 };
+  return { schedule: undefined, next: [], index: 0, waitingRuns: [] };
 }
 
 export const GetScheduleResponse: MessageFns<GetScheduleResponse> = {
@@ -1341,6 +1396,9 @@ export const GetScheduleResponse: MessageFns<GetScheduleResponse> = {
     }
     if (message.index !== 0) {
       writer.uint32(24).uint64(message.index);
+    }
+    for (const v of message.waitingRuns) {
+      WaitingRun.encode(v!, writer.uint32(34).fork()).join();
     }
     return writer;
   },
@@ -1392,6 +1450,14 @@ export const GetScheduleResponse: MessageFns<GetScheduleResponse> = {
             message.index = longToNumber(reader.uint64());
             continue;
           }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.waitingRuns.push(WaitingRun.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1414,6 +1480,404 @@ export const GetScheduleResponse: MessageFns<GetScheduleResponse> = {
       : undefined;
     message.next = object.next?.map((e) => e) || [];
     message.index = object.index ?? 0;
+    message.waitingRuns = object.waitingRuns?.map((e) => WaitingRun.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseWaitingRun(): WaitingRun {
+  return { instant: 0, detail: "", remedy: "" };
+}
+
+export const WaitingRun: MessageFns<WaitingRun> = {
+  encode(message: WaitingRun, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.instant !== 0) {
+      writer.uint32(8).uint64(message.instant);
+    }
+    if (message.detail !== "") {
+      writer.uint32(18).string(message.detail);
+    }
+    if (message.remedy !== "") {
+      writer.uint32(26).string(message.remedy);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): WaitingRun {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseWaitingRun();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.instant = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.detail = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.remedy = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<WaitingRun>): WaitingRun {
+    return WaitingRun.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<WaitingRun>): WaitingRun {
+    const message = createBaseWaitingRun();
+    message.instant = object.instant ?? 0;
+    message.detail = object.detail ?? "";
+    message.remedy = object.remedy ?? "";
+    return message;
+  },
+};
+
+function createBaseGetRunRequest(): GetRunRequest {
+  return { name: "", date: "" };
+}
+
+export const GetRunRequest: MessageFns<GetRunRequest> = {
+  encode(message: GetRunRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.date !== "") {
+      writer.uint32(18).string(message.date);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetRunRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetRunRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.date = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<GetRunRequest>): GetRunRequest {
+    return GetRunRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<GetRunRequest>): GetRunRequest {
+    const message = createBaseGetRunRequest();
+    message.name = object.name ?? "";
+    message.date = object.date ?? "";
+    return message;
+  },
+};
+
+function createBaseGetRunResponse(): GetRunResponse {
+  return { flow: undefined, steps: [], hasFlow: false, waiting: undefined, date: "", lastAt: 0, index: 0 };
+}
+
+export const GetRunResponse: MessageFns<GetRunResponse> = {
+  encode(message: GetRunResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.flow !== undefined) {
+      FlowInfo.encode(message.flow, writer.uint32(10).fork()).join();
+    }
+    for (const v of message.steps) {
+      FlowStep.encode(v!, writer.uint32(18).fork()).join();
+    }
+    if (message.hasFlow !== false) {
+      writer.uint32(24).bool(message.hasFlow);
+    }
+    if (message.waiting !== undefined) {
+      WaitingRun.encode(message.waiting, writer.uint32(34).fork()).join();
+    }
+    if (message.date !== "") {
+      writer.uint32(42).string(message.date);
+    }
+    if (message.lastAt !== 0) {
+      writer.uint32(48).uint64(message.lastAt);
+    }
+    if (message.index !== 0) {
+      writer.uint32(56).uint64(message.index);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetRunResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetRunResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.flow = FlowInfo.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.steps.push(FlowStep.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.hasFlow = reader.bool();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.waiting = WaitingRun.decode(reader, reader.uint32());
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.date = reader.string();
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.lastAt = longToNumber(reader.uint64());
+            continue;
+          }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.index = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<GetRunResponse>): GetRunResponse {
+    return GetRunResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<GetRunResponse>): GetRunResponse {
+    const message = createBaseGetRunResponse();
+    message.flow = (object.flow !== undefined && object.flow !== null) ? FlowInfo.fromPartial(object.flow) : undefined;
+    message.steps = object.steps?.map((e) => FlowStep.fromPartial(e)) || [];
+    message.hasFlow = object.hasFlow ?? false;
+    message.waiting = (object.waiting !== undefined && object.waiting !== null)
+      ? WaitingRun.fromPartial(object.waiting)
+      : undefined;
+    message.date = object.date ?? "";
+    message.lastAt = object.lastAt ?? 0;
+    message.index = object.index ?? 0;
+    return message;
+  },
+};
+
+function createBaseCancelWaitingRunRequest(): CancelWaitingRunRequest {
+  return { name: "", instant: 0 };
+}
+
+export const CancelWaitingRunRequest: MessageFns<CancelWaitingRunRequest> = {
+  encode(message: CancelWaitingRunRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.instant !== 0) {
+      writer.uint32(16).uint64(message.instant);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CancelWaitingRunRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCancelWaitingRunRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.instant = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<CancelWaitingRunRequest>): CancelWaitingRunRequest {
+    return CancelWaitingRunRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<CancelWaitingRunRequest>): CancelWaitingRunRequest {
+    const message = createBaseCancelWaitingRunRequest();
+    message.name = object.name ?? "";
+    message.instant = object.instant ?? 0;
+    return message;
+  },
+};
+
+function createBaseCancelWaitingRunResponse(): CancelWaitingRunResponse {
+  return { index: 0 };
+}
+
+export const CancelWaitingRunResponse: MessageFns<CancelWaitingRunResponse> = {
+  encode(message: CancelWaitingRunResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.index !== 0) {
+      writer.uint32(8).uint64(message.index);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CancelWaitingRunResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCancelWaitingRunResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.index = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<CancelWaitingRunResponse>): CancelWaitingRunResponse {
+    return CancelWaitingRunResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<CancelWaitingRunResponse>): CancelWaitingRunResponse {
+    const message = createBaseCancelWaitingRunResponse();
+    message.index = object.index ?? 0;
     return message;
   },
 };
@@ -1430,6 +1894,7 @@ function createBaseSchedule(): Schedule {
     alerts: [],
     history: [],
     waiting: [],
+    blockedRuns: undefined,
     parameters: [],
     backfill: undefined,
   };
@@ -1470,6 +1935,9 @@ export const Schedule: MessageFns<Schedule> = {
         writer.uint64(v);
       }
       writer.join();
+    }
+    if (message.blockedRuns !== undefined) {
+      writer.uint32(64).uint32(message.blockedRuns);
     }
     for (const v of message.parameters) {
       TemplateParameter.encode(v!, writer.uint32(162).fork()).join();
@@ -1583,6 +2051,14 @@ export const Schedule: MessageFns<Schedule> = {
 
             break;
           }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.blockedRuns = reader.uint32();
+            continue;
+          }
           case 20: {
             if (tag !== 162) {
               break;
@@ -1628,6 +2104,7 @@ export const Schedule: MessageFns<Schedule> = {
     message.alerts = object.alerts?.map((e) => ScheduleAlert.fromPartial(e)) || [];
     message.history = object.history?.map((e) => ScheduleFiring.fromPartial(e)) || [];
     message.waiting = object.waiting?.map((e) => e) || [];
+    message.blockedRuns = object.blockedRuns ?? undefined;
     message.parameters = object.parameters?.map((e) => TemplateParameter.fromPartial(e)) || [];
     message.backfill = (object.backfill !== undefined && object.backfill !== null)
       ? Backfill.fromPartial(object.backfill)
@@ -2370,7 +2847,7 @@ export const RunScheduleRequest_ParametersEntry: MessageFns<RunScheduleRequest_P
 };
 
 function createBaseRunScheduleResponse(): RunScheduleResponse {
-  return { index: 0, jobIds: [] };
+  return { index: 0, jobIds: [], queuedAt: undefined };
 }
 
 export const RunScheduleResponse: MessageFns<RunScheduleResponse> = {
@@ -2380,6 +2857,9 @@ export const RunScheduleResponse: MessageFns<RunScheduleResponse> = {
     }
     for (const v of message.jobIds) {
       writer.uint32(18).string(v!);
+    }
+    if (message.queuedAt !== undefined) {
+      writer.uint32(24).uint64(message.queuedAt);
     }
     return writer;
   },
@@ -2413,6 +2893,14 @@ export const RunScheduleResponse: MessageFns<RunScheduleResponse> = {
             message.jobIds.push(reader.string());
             continue;
           }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.queuedAt = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2432,6 +2920,7 @@ export const RunScheduleResponse: MessageFns<RunScheduleResponse> = {
     const message = createBaseRunScheduleResponse();
     message.index = object.index ?? 0;
     message.jobIds = object.jobIds?.map((e) => e) || [];
+    message.queuedAt = object.queuedAt ?? undefined;
     return message;
   },
 };
@@ -3369,6 +3858,28 @@ export const SchedulesService = {
     responseSerialize: (value: RunScheduleResponse): Buffer => Buffer.from(RunScheduleResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): RunScheduleResponse => RunScheduleResponse.decode(value),
   },
+  /** Finds a run by its date or time. */
+  getRun: {
+    path: "/nl.v1.Schedules/GetRun" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: GetRunRequest): Buffer => Buffer.from(GetRunRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): GetRunRequest => GetRunRequest.decode(value),
+    responseSerialize: (value: GetRunResponse): Buffer => Buffer.from(GetRunResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): GetRunResponse => GetRunResponse.decode(value),
+  },
+  /** Skips a run that waits for its needs or for an earlier run. Requires feature level 8. */
+  cancelWaitingRun: {
+    path: "/nl.v1.Schedules/CancelWaitingRun" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: CancelWaitingRunRequest): Buffer =>
+      Buffer.from(CancelWaitingRunRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): CancelWaitingRunRequest => CancelWaitingRunRequest.decode(value),
+    responseSerialize: (value: CancelWaitingRunResponse): Buffer =>
+      Buffer.from(CancelWaitingRunResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): CancelWaitingRunResponse => CancelWaitingRunResponse.decode(value),
+  },
   /** Runs the past times in a range. GetSchedule reports the progress. */
   backfillSchedule: {
     path: "/nl.v1.Schedules/BackfillSchedule" as const,
@@ -3417,6 +3928,10 @@ export interface SchedulesServer extends UntypedServiceImplementation {
   pauseSchedule: handleUnaryCall<PauseScheduleRequest, PauseScheduleResponse>;
   /** Starts a run now, in addition to the scheduled runs. */
   runSchedule: handleUnaryCall<RunScheduleRequest, RunScheduleResponse>;
+  /** Finds a run by its date or time. */
+  getRun: handleUnaryCall<GetRunRequest, GetRunResponse>;
+  /** Skips a run that waits for its needs or for an earlier run. Requires feature level 8. */
+  cancelWaitingRun: handleUnaryCall<CancelWaitingRunRequest, CancelWaitingRunResponse>;
   /** Runs the past times in a range. GetSchedule reports the progress. */
   backfillSchedule: handleUnaryCall<BackfillScheduleRequest, BackfillScheduleResponse>;
   /** Stops a backfill and cancels its unfinished runs. */
@@ -3518,6 +4033,38 @@ export interface SchedulesClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: RunScheduleResponse) => void,
+  ): ClientUnaryCall;
+  /** Finds a run by its date or time. */
+  getRun(
+    request: GetRunRequest,
+    callback: (error: ServiceError | null, response: GetRunResponse) => void,
+  ): ClientUnaryCall;
+  getRun(
+    request: GetRunRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: GetRunResponse) => void,
+  ): ClientUnaryCall;
+  getRun(
+    request: GetRunRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: GetRunResponse) => void,
+  ): ClientUnaryCall;
+  /** Skips a run that waits for its needs or for an earlier run. Requires feature level 8. */
+  cancelWaitingRun(
+    request: CancelWaitingRunRequest,
+    callback: (error: ServiceError | null, response: CancelWaitingRunResponse) => void,
+  ): ClientUnaryCall;
+  cancelWaitingRun(
+    request: CancelWaitingRunRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: CancelWaitingRunResponse) => void,
+  ): ClientUnaryCall;
+  cancelWaitingRun(
+    request: CancelWaitingRunRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: CancelWaitingRunResponse) => void,
   ): ClientUnaryCall;
   /** Runs the past times in a range. GetSchedule reports the progress. */
   backfillSchedule(

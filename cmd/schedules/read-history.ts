@@ -1,0 +1,58 @@
+import type { Client, Job, ScheduleFiring } from "../../engine/client/client.ts";
+import { HISTORY_PAGE_MAX } from "../../engine/model/schedule.ts";
+import { runText } from "../../engine/ui/view/schedule-text.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { failedJobs } from "./run-failures.ts";
+
+/** At most `limit` runs, for the times from `from` to `to`. */
+type Range = { readonly limit?: number | null; readonly from?: number; readonly to?: number };
+
+/** Each failed run takes a few calls, so only the latest are examined. */
+const EXAMINED_MAX = 20;
+
+/** The runs of a schedule, newest first, and its time zone. */
+export async function readHistory(
+  client: Client,
+  name: string,
+  { limit: given, from = 0, to = -1 }: Range,
+): Promise<{ readonly runs: readonly ScheduleFiring[]; readonly timezone: string }> {
+  const wanted = given ?? Number.POSITIVE_INFINITY;
+  const runs: ScheduleFiring[] = [];
+  let timezone = "UTC";
+  for (let hasMore = true; hasMore; ) {
+    const limit = Math.min(wanted - runs.length, HISTORY_PAGE_MAX);
+    const page = { limit, before: runs.at(-1)?.instant ?? to + 1 };
+    const { schedule } = orFail(await client.getScheduleHistory(name, page));
+    const history = (schedule?.history ?? []).filter(({ instant }) => instant >= from);
+    timezone = schedule?.definition?.timezone ?? timezone;
+    runs.push(...history.toReversed());
+    hasMore = history.length === limit && runs.length < wanted;
+  }
+  // An older server ignores the limit.
+  return { runs: runs.slice(0, wanted), timezone };
+}
+
+export const hasFailed = (run: ScheduleFiring): boolean =>
+  ["failed", "cancelled"].includes(runText(run));
+
+/** The failed jobs of the latest failed runs, and each run's `--date`, by its scheduled time. */
+export async function failuresByTime(
+  client: Client,
+  name: string,
+  newestFirst: readonly ScheduleFiring[],
+): Promise<ReadonlyMap<number, { readonly date: string; readonly jobs: readonly Job[] }>> {
+  const found = newestFirst
+    .filter(hasFailed)
+    .slice(0, EXAMINED_MAX)
+    .map(async ({ instant }) => {
+      const run = await client.getRun(name, new Date(instant).toISOString());
+      if (!run.ok) return [];
+      return [
+        [
+          instant,
+          { date: run.value.date, jobs: await failedJobs(client, run.value.steps) },
+        ] as const,
+      ];
+    });
+  return new Map((await Promise.all(found)).flat());
+}

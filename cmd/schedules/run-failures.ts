@@ -1,0 +1,65 @@
+import type { Client, FlowInfo, FlowStep, Job } from "../../engine/client/client.ts";
+import { jobDisplayName } from "../../engine/ui/view/job-rows.ts";
+import { runDate } from "../../engine/ui/view/runs/run-text.ts";
+import { asTyped } from "../cli/program-name.ts";
+import type { World } from "../cli/world.ts";
+import { jobPages, type Lister } from "../jobs/select/job-pages.ts";
+import { describeFailure } from "../map/array-report.ts";
+import { displayLine } from "../print/display-line.ts";
+
+type Run = { readonly flow: FlowInfo; readonly steps: readonly FlowStep[] };
+
+/** More failed elements of one step are only counted. */
+const ELEMENTS_MAX = 5;
+
+/** `sales 2026-12-24 02:00`; empty for a job that no schedule started. */
+export const runOfJob = ({ schedule, scheduledAt, scheduleTimezone }: Job): string =>
+  schedule ? `${schedule} ${runDate(scheduledAt, scheduleTimezone)}` : "";
+
+/** `sales 2026-12-24 02:00 › load/1 fr.csv: exit code 1` */
+export const failureLine = (job: Job): string =>
+  `${[runOfJob(job), jobDisplayName(job)].filter(Boolean).join(" › ")}: ${describeFailure(job)}`;
+
+/** The jobs that have failed in a run. The failed elements of an array stand for it. */
+export async function failedJobs(
+  client: Lister,
+  steps: readonly FlowStep[],
+): Promise<readonly Job[]> {
+  const failed = steps.flatMap(({ job, allowFailure }) =>
+    job?.spec === undefined || job.state !== "failed" || allowFailure ? [] : job,
+  );
+  const found = failed.map(async (job) => {
+    if (job.spec?.array === undefined) return job;
+    const selection = { array: job.id, states: ["failed"], latestRuns: true };
+    const pages = await Array.fromAsync(jobPages(client, selection, ELEMENTS_MAX));
+    const elements = pages.flatMap(({ jobs }) => jobs).sort((a, b) => a.arrayIndex - b.arrayIndex);
+    // The array's own line has the number of failures.
+    const isComplete = elements.length > 0 && elements.length < ELEMENTS_MAX;
+    return isComplete ? elements : [job, ...elements];
+  });
+  return (await Promise.all(found)).flat();
+}
+
+/** Names the schedule, day and item of each failure, which the lines of the steps do not. */
+export async function printFailures(
+  client: Lister & Pick<Client, "getRun">,
+  run: Run,
+  world: World,
+): Promise<void> {
+  const jobs = (await failedJobs(client, run.steps)).filter((job) => job.schedule || job.array);
+  for (const job of jobs) {
+    world.err(`${displayLine(`nl: failed: ${failureLine(job)}`, world.errIsTerminal)}\n`);
+  }
+  const { id, schedule, scheduledAt = 0, state } = run.flow;
+  if (schedule === "" || state !== "failed") return;
+  const found = await client.getRun(schedule, new Date(scheduledAt).toISOString());
+  // A backfill may have replaced this run, and the date then selects another.
+  if (!found.ok || found.value.flow?.id !== id) return;
+  printRepairHint(`${schedule} --date ${found.value.date}`, world);
+}
+
+/** `words` name a run on a command line. */
+export function printRepairHint(words: string, world: World): void {
+  const hint = `to read it: nl logs ${words} --state failed; to resume it: nl flow rerun ${words} --failed`;
+  world.err(`hint: ${asTyped(hint, world.env)}\n`);
+}

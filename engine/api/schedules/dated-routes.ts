@@ -1,0 +1,103 @@
+import { z } from "zod";
+import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import { type GetRunResponse, SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
+import { cleanLine } from "../../lib/clean-text.ts";
+import { nlError } from "../../model/error-code.ts";
+import { flowRecord, stepRecord } from "../../records/flow-record.ts";
+import { invalid } from "../http/input.ts";
+import { problemResponse } from "../http/problem.ts";
+import { type Call, callApi, json, type Route } from "../http/route.ts";
+
+/** `forward` calls the route with this id in place of the schedule's name. */
+type Dated = {
+  readonly call: Call;
+  readonly run: GetRunResponse;
+  readonly step: string | null;
+  readonly forward: (id: string) => Promise<Response>;
+};
+
+type Handle = (dated: Dated) => Response | Promise<Response>;
+
+const date = z
+  .string()
+  .describe("{id} is a schedule; use its run for this date or time, yesterday or last")
+  .optional();
+const step = z.string().describe("with date: the step, if the run has several").optional();
+
+const HANDLERS: Readonly<Record<string, Handle>> = {
+  "get /v1/flows/{id}": showRun,
+  "post /v1/flows/{id}/cancel": cancelRun,
+  "post /v1/flows/{id}/rerun": rerunFlow,
+  "get /v1/jobs/{id}": useStep,
+  "get /v1/jobs/{id}/wait": useStep,
+  "get /v1/jobs/{id}/output": useStep,
+  "get /v1/jobs/{id}/result": useStep,
+  "get /v1/jobs/{id}/artifacts": useStep,
+  "get /v1/jobs/{id}/artifacts/{path}": useStep,
+  "post /v1/jobs/{id}/rerun": useStep,
+};
+
+/** Adds the parameter `date` to a route for a flow or a job. Other routes are returned unchanged. */
+export function withDateParameter(route: Route): Route {
+  const handleRun = HANDLERS[`${route.verb} ${route.path}`];
+  if (handleRun === undefined) return route;
+  const added = handleRun === useStep ? { date, step } : { date };
+  const handle = async (call: Call): Promise<Response> => {
+    const url = new URL(call.request.url);
+    const [date, step] = [url.searchParams.get("date"), url.searchParams.get("step")];
+    if (date === null) return route.handle(call);
+    if (date.trim() === "") return problemResponse(invalid("date: must not be empty", "date=last"));
+    const found = await callApi(call, SchedulesService.getRun, { name: call.id, date });
+    if (!found.ok) return problemResponse(found.error);
+    // A rerun changes the id that the date selects, so a retry is recognized by the time.
+    const keyScope = `${url.pathname} ${found.value.flow?.scheduledAt} ${step}`;
+    for (const name of Object.keys(added)) url.searchParams.delete(name);
+    const forward = (id: string): Promise<Response> =>
+      route.handle({ ...call, id, keyScope, request: new Request(url.href, call.request) });
+    return handleRun({ call, run: found.value, step, forward });
+  };
+  return { ...route, query: route.query.extend(added), handle };
+}
+
+function showRun({ run: { flow, steps, index } }: Dated): Response {
+  return json({ flow: flow && flowRecord(flow), steps: steps.map(stepRecord), index });
+}
+
+async function cancelRun({ call, run, forward }: Dated): Promise<Response> {
+  const { id = "", scheduledAt: instant = 0 } = run.flow ?? {};
+  const request = { name: call.id, instant };
+  const skipped = run.waiting && (await callApi(call, SchedulesService.cancelWaitingRun, request));
+  if (skipped?.ok === false) return problemResponse(skipped.error);
+  if (run.hasFlow) return forward(id);
+  const jobs: object[] = [];
+  for (const { name, job } of run.steps) {
+    const jobId = job?.id ?? "";
+    const cancelled = await callApi(call, JobsService.cancelJob, { jobId });
+    if (cancelled.ok) jobs.push({ name, jobId });
+    else if (cancelled.error.code !== "already_over") return problemResponse(cancelled.error);
+  }
+  return json({ id, jobs });
+}
+
+function rerunFlow({ call, run, forward }: Dated): ReturnType<Handle> {
+  if (run.hasFlow) return forward(run.flow?.id ?? "");
+  if (run.steps.length === 0) return notStarted(run);
+  const hint = `POST /v1/jobs/${call.id}/rerun?date=${encodeURIComponent(run.date)}`;
+  return problemResponse(
+    nlError("wrong_state", `this run of ${call.id} is a job, not a flow`, hint),
+  );
+}
+
+function useStep({ run, step, forward }: Dated): ReturnType<Handle> {
+  if (run.steps.length === 0) return notStarted(run);
+  const [chosen, other] = run.steps.filter(({ name }) => step === null || name === step);
+  if (chosen?.job !== undefined && other === undefined) return forward(chosen.job.id);
+  const message = step === null ? "the run has several steps" : `the run has no step ${step}`;
+  const names = run.steps.map(({ name }) => name).join(", ");
+  return problemResponse(invalid(cleanLine(message), cleanLine(`set step to one of: ${names}`)));
+}
+
+const notStarted = ({ waiting }: GetRunResponse): Response =>
+  problemResponse(
+    nlError("wrong_state", `the run is waiting for ${waiting?.detail}`, waiting?.remedy),
+  );

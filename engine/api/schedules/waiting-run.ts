@@ -1,0 +1,70 @@
+import type { WaitingRun } from "../../../proto/gen/nl/v1/schedules.ts";
+import { lastInstants } from "../../calendar/instants.ts";
+import { localTime } from "../../lib/local-time.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import { blockedRun } from "../../state/schedules/blocked-runs.ts";
+import { needsStatus } from "../../state/schedules/needs-status.ts";
+import { runsAt } from "../../state/schedules/runs.ts";
+import { type NeededTime, SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
+import { dateOfRun } from "./find-run.ts";
+
+/** What a time that is blocked or queued waits for, and what its owner can do about it. */
+export function waitingRun(view: ClusterView, schedule: Schedule, instant: UnixMillis): WaitingRun {
+  const blocked = blockedRun(schedule, instant);
+  const status = blocked && needsStatus(view, schedule, blocked);
+  const release = [
+    status?.needed &&
+      status.kind !== "ready" &&
+      releaseCommand(view, { schedule, instant }, status.needed),
+    schedule.paused && `nl schedule resume ${schedule.id}`,
+  ].filter(Boolean);
+  const cancel = `nl flow cancel ${schedule.id} --date ${dateOfRun(view, schedule, instant)}`;
+  const remedies = release.length === 0 ? [] : [`to release it: ${release.join(", then ")}`];
+  return {
+    instant,
+    detail: status?.detail || (schedule.paused ? "the schedule to be resumed" : "earlier runs"),
+    remedy: [...remedies, `to cancel it: ${cancel}`].join("; "),
+  };
+}
+
+/** The present text of the alert `stuck`, if runs that wait for their needs are its cause. */
+export function stuckDetail(view: ClusterView, schedule: Schedule): string | undefined {
+  const [run, ...later] = schedule.blocked?.filter(({ reported }) => reported !== "") ?? [];
+  if (run === undefined) return undefined;
+  const { detail, remedy } = waitingRun(view, schedule, run.at);
+  const more = later.length === 0 ? "" : `; ${later.length} more: nl explain ${schedule.id}`;
+  return `the run of ${localTime(run.at, schedule.timezone)} is waiting for ${detail}; ${remedy}${more}`;
+}
+
+/** Empty if the needed run needs only time. */
+function releaseCommand(
+  view: ClusterView,
+  { schedule: dependent, instant }: { readonly schedule: Schedule; readonly instant: UnixMillis },
+  { schedule: name, at }: NeededTime,
+): string {
+  const needed = view.records(SCHEDULE).get(name);
+  if (needed?.principal !== dependent.principal) return `remove ${name} from needs`;
+  if (at === null) return "";
+  const state = runsAt(view, needed, at).at(-1)?.state;
+  if (state === "running") return "";
+  if (state === "failed" || state === "cancelled") {
+    return `nl flow rerun ${name} --date ${dateOfRun(view, needed, at)} --failed`;
+  }
+  if (blockedRun(needed, at) !== undefined) return `see nl explain ${name}`;
+  if (state === undefined && isUpcoming(needed, at)) {
+    return needed.paused ? `nl schedule resume ${name}` : "";
+  }
+  // A backfill cannot repeat a manual run, but it can run the dependent without its needs.
+  const isRegular = lastInstants(needed, at, 1)[0] === at;
+  return isRegular ? backfillCommand(needed, at) : backfillCommand(dependent, instant);
+}
+
+/** A manual run can be later than `lastAt`, but it is in the history. */
+const isUpcoming = ({ lastAt, waiting, history }: Schedule, at: UnixMillis): boolean =>
+  waiting.includes(at) || (at > lastAt && !history.some(({ instant }) => instant === at));
+
+function backfillCommand({ id, timezone }: Schedule, at: UnixMillis): string {
+  const time = localTime(at, timezone);
+  return `nl schedule backfill ${id} --from ${time} --to ${time}`;
+}
