@@ -20,6 +20,7 @@ import {
 import { awaitRun } from "../schedules/wait-for-run.ts";
 import { readNewDefinition } from "./flow-file.ts";
 import { noteChangedSteps, noteKeptSteps, noteOlderItems, PLAN_PRINTING } from "./plan-lines.ts";
+import { printRepairNotes, remainderNotes } from "./repair-notes.ts";
 import { awaitStarted, START_ARGS } from "./started-flow.ts";
 import { stepFlag } from "./step-flag.ts";
 
@@ -79,6 +80,7 @@ export const flowRerun = command({
     const isUnchanged = !options.current && target.jobs === undefined;
     if (isUnchanged && isForPeople(format)) world.err(`nl: ${UNCHANGED_NOTE}\n`);
     if (options.dryRun) return 0;
+    printRepairNotes(remainderNotes(options.newFlowId, plan?.remainder), world);
     if (plan !== undefined && !isUnchanged) {
       noteChangedSteps(plan, world);
       noteKeptSteps(plan, world);

@@ -8,6 +8,7 @@ import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
+import { outOfDateNote, printRepairNotes } from "../flows/repair-notes.ts";
 import { printNotes } from "../jobs/notes/report-end.ts";
 import { resolveStep, STEP_ARGS } from "../jobs/select/resolve-step.ts";
 import { type Printing, printRows } from "../print/print.ts";
@@ -51,6 +52,7 @@ export const cp = command({
     );
     const { job } = orFail(await client.getJob(jobId));
     noteNewerRun(job, world);
+    printRepairNotes([outOfDateNote(job)], world);
     const copying = {
       client,
       invocation,
