@@ -30,6 +30,7 @@ export const TOPICS: ReadonlyMap<string, Page> = new Map([
   ["resources", page(() => import("./resources.md", { with: { type: "text" } }))],
   ["usage", page(() => import("./usage.md", { with: { type: "text" } }))],
   ["flows", page(() => import("./flows.md", { with: { type: "text" } }))],
+  ["reruns", page(() => import("./reruns.md", { with: { type: "text" } }))],
   ["arrays", page(() => import("./arrays.md", { with: { type: "text" } }))],
   ["map", page(() => import("./map.md", { with: { type: "text" } }))],
   ["schedules", page(() => import("./schedules.md", { with: { type: "text" } }), scheduleFields)],
