@@ -1,4 +1,3 @@
-import { SLURM_PREFIX } from "../../engine/model/ids.ts";
 import { shellQuote } from "../../engine/model/script-file.ts";
 import { isShellName } from "../../engine/model/variable-name.ts";
 import { inheritedValue } from "../cli/input/invalid-utf8.ts";
@@ -10,10 +9,14 @@ import { splitExport } from "../jobs/submit/batch/directives.ts";
 
 type Variables = Readonly<Record<string, string>>;
 
-export const TASK_OPTIONS: readonly string[] = ["ntasks", "nodes", "ntasks-per-node"];
+export const PARTITION = "nl";
 
-/** Set to the option that requested several tasks, so that `srun` does not run one instead. */
+/** Describes a request that the job does not meet, so that `srun` does not run a part of its tasks. */
 export const IGNORED_TASKS = "SBATCH_IGNORED_TASKS";
+
+/** For `srun`. Snakemake removes the variables of Slurm before it calls that. */
+export const GRANTED_CPUS = "NL_SLURM_CPUS";
+export const REQUESTED_CPUS = "NL_SLURM_REQUESTED_CPUS";
 
 /** A job's variables are stored in the cluster and its backups, so these are passed only by name. */
 const CREDENTIAL_NAME =
@@ -26,20 +29,27 @@ const NOT_INHERITED = /^(?:SBATCH_\w+|CUDA_VISIBLE_DEVICES|TRACEPARENT|__proto__
 /** A spec cannot set these, but an `sbatch` within the job must reach the same cluster. */
 const CONNECTION = ["NL_ADDR", "NL_CONTEXT", "NL_DATA_DIR", "NL_CA", "NL_CERT", "NL_KEY"];
 
-/** Replaces the hashed ids. A rerun has an ordinary job id, and keeps them. */
-const SET_IDS = `nl_id=\${NL_ARRAY_ID:-$NL_JOB_ID}
-case $nl_id in ${SLURM_PREFIX}${"[0-9]".repeat(10)})
-  SLURM_JOB_ID=$((1\${nl_id#${SLURM_PREFIX}} - 10000000000))
-  [ -z "$NL_ARRAY_ID" ] ||
-    SLURM_ARRAY_JOB_ID=$SLURM_JOB_ID SLURM_JOB_ID=$((SLURM_JOB_ID + 1 + NL_ARRAY_INDEX))
-  SLURM_JOBID=$SLURM_JOB_ID
-esac`;
+const ON_NODE: Variables = {
+  SLURMD_NODENAME: `\${nl_host%%.*}`,
+  SLURM_JOB_USER: "$USER",
+  SLURM_JOB_UID: "$(id -u)",
+  SLURM_JOB_GID: "$(id -g)",
+};
+
+/** Whether a variable that is not in the spec is set on the node, or by `srun`. */
+export const isSetLater = (name: string): boolean =>
+  name in ON_NODE || name.startsWith("SLURM_STEP");
+
+/** Replaces the hashed ids. A rerun keeps them, because programs find their files by them. */
+const setIds = (firstId: number): string => `SLURM_JOB_ID=${firstId}
+[ -z "$NL_ARRAY_ID" ] ||
+  SLURM_ARRAY_JOB_ID=$SLURM_JOB_ID SLURM_JOB_ID=$((SLURM_JOB_ID + 1 + NL_ARRAY_INDEX))
+SLURM_JOBID=$SLURM_JOB_ID`;
 
 /** The variables for a value of `--export`, such as `ALL,NAME,NAME=VALUE`. */
 export function exportedVariables(option: string, own: World["env"]): Variables {
   const parts = splitExport(option).filter((part) => !/^(?:ALL|NONE|NIL)$/i.test(part));
-  const inheritsAll = splitExport(option).some((part) => /^ALL$/i.test(part));
-  const inherited = Object.keys(own).filter((name) => inheritsAll && isInherited(name, own));
+  const inherited = inheritedNames(option, own).filter((name) => !isCredential(name, own[name]));
   const entries = [...inherited, ...parts].flatMap((part) => {
     const [, name = part, value = inheritedValue(name, own)] = /^([^=]+)=(.*)$/s.exec(part) ?? [];
     return value === undefined ? [] : [[name, value] as const];
@@ -47,19 +57,42 @@ export function exportedVariables(option: string, own: World["env"]): Variables 
   return Object.fromEntries(entries);
 }
 
-const isInherited = (name: string, own: World["env"]): boolean =>
-  isShellName(name) &&
-  !NOT_INHERITED.test(name) &&
-  !SET_ON_NODE.test(name) &&
-  (!CREDENTIAL_NAME.test(name) || TOKEN_COUNT.test(`${name}=${own[name]}`)) &&
-  !CREDENTIAL_VALUE.test(own[name] ?? "");
+/** The variables that Slurm would pass on for this value of `--export`, and nl does not. */
+export function withheldVariables(option: string, own: World["env"]): readonly string[] {
+  const passed = exportedVariables(option, own);
+  const names = inheritedNames(option, own);
+  return names.filter((name) => !Object.hasOwn(passed, name)).sort();
+}
 
-/** A command that sets the remaining variables, logs `warnings`, and runs its arguments. */
-export function setupCommand(own: World["env"], warnings: readonly string[]): readonly string[] {
+function inheritedNames(option: string, own: World["env"]): readonly string[] {
+  if (!splitExport(option).some((part) => /^ALL$/i.test(part))) return [];
+  return Object.keys(own).filter(
+    (name) => isShellName(name) && !NOT_INHERITED.test(name) && !SET_ON_NODE.test(name),
+  );
+}
+
+const isCredential = (name: string, value = ""): boolean =>
+  (CREDENTIAL_NAME.test(name) && !TOKEN_COUNT.test(`${name}=${value}`)) ||
+  CREDENTIAL_VALUE.test(value);
+
+type Setup = {
+  readonly firstId: number;
+  /** Variables whose names a spec cannot have. */
+  readonly reserved: Variables;
+  readonly warnings: readonly string[];
+};
+
+/** A command that sets the remaining variables, logs the warnings, and runs its arguments. */
+export function setupCommand(own: World["env"], setup: Setup): readonly string[] {
+  const connection = CONNECTION.flatMap((name) => (own[name] ? [[name, own[name]] as const] : []));
   const script = [
-    SET_IDS,
-    ...CONNECTION.flatMap((name) => (own[name] ? `export ${name}=${shellQuote(own[name])}` : [])),
-    ...warnings.map((warning) => `printf '%s\\n' ${shellQuote(warning)} >&2`),
+    setIds(setup.firstId),
+    "read -r nl_host </proc/sys/kernel/hostname",
+    ...Object.entries(ON_NODE).map(([name, value]) => `export ${name}="${value}"`),
+    ...[...connection, ...Object.entries(setup.reserved)].map(
+      ([name, value]) => `export ${name}=${shellQuote(value)}`,
+    ),
+    ...setup.warnings.map((warning) => `printf '%s\\n' ${shellQuote(warning)} >&2`),
     'exec "$@"',
   ];
   return ["sh", "-c", script.join("\n"), "nl"];

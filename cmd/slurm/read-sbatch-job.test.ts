@@ -1,11 +1,22 @@
 import { expect, test } from "bun:test";
 import type { World } from "../cli/world.ts";
+import { isKnownOption } from "../jobs/submit/batch/directives.ts";
+import { SBATCH_HINTS } from "../jobs/submit/batch/option-hints.ts";
 import { readSbatchJob } from "./read-sbatch-job.ts";
+
+const GIB = 2 ** 30;
+const NODES = [
+  { cpus: 8, memoryBytes: 4 * GIB, gpus: 2 },
+  { cpus: 4, memoryBytes: 16 * GIB, gpus: 0 },
+];
 
 function read(line: string, directives: readonly string[] = [], env: World["env"] = {}, body = "") {
   const script = ["#!/bin/sh", ...directives.map((one) => `#SBATCH ${one}`), body].join("\n");
   const world = { env, readInput: () => Promise.resolve(script) } as unknown as World;
-  return readSbatchJob(line.match(/\S+/g) ?? [], world, (id) => Promise.resolve(`sb${id}`));
+  return readSbatchJob(line.match(/\S+/g) ?? [], world, {
+    resolveId: (id) => Promise.resolve(`sb${id}`),
+    nodeSizes: () => Promise.resolve(NODES),
+  });
 }
 
 test("the command line overrides sbatch's variables, which override the script", async () => {
@@ -68,6 +79,7 @@ test("reports ignored options, and a withheld variable that the script reads", a
   expect(warnings).toEqual([
     "--signal=USR1@60 is ignored: nl has no equivalent",
     "the script reads HF_TOKEN, which this job does not have; use --export=ALL,HF_TOKEN",
+    "withheld as credentials: AWS_SECRET_ACCESS_KEY, DATABASE; pass one with --export=ALL,NAME",
   ]);
 });
 
@@ -76,7 +88,7 @@ test.each([`HF_TOKEN=\${HF_TOKEN:-none}`, "echo HF_TOKEN=$HF_TOKEN", "MY_HF_TOKE
   async (body) => {
     const { warnings } = await read("", [], OWN, body);
 
-    expect(warnings).toEqual([expect.stringContaining("the script reads HF_TOKEN")]);
+    expect(warnings[0]).toContain("the script reads HF_TOKEN");
   },
 );
 
@@ -103,4 +115,48 @@ test.each([
   ["--wrap true job.sh", "--wrap cannot be used with the script job.sh"],
 ])("rejects %s", async (line, message) => {
   await expect(read(line)).rejects.toThrow(message);
+});
+
+test.each([
+  ["-n 4 --mem-per-cpu=4G", "4 CPUs, 16 GiB, GPUs: ", ""],
+  ["-n 2 --gpus-per-task=1 --mem-per-gpu=1G", "2 CPUs, 2 GiB, GPUs: 2", ""],
+  ["-n 2 --gres=gpu:2 --cpus-per-gpu=3 --mem=1G", "6 CPUs, 1 GiB, GPUs: 2", ""],
+  ["-n 64 --mem=1G", "8 CPUs, 1 GiB, GPUs: ", "the 64 CPUs of all tasks, so the job gets 8 CPUs"],
+  ["-n 64 --mem=8G", "4 CPUs, 8 GiB, GPUs: ", "the 64 CPUs of all tasks, so the job gets 4 CPUs"],
+  ["-n 4 --gpus-per-task=1 --mem=1G", "4 CPUs, 1 GiB, GPUs: 2", "the 4 GPUs of all tasks"],
+  ["-n 2 -c 8 --mem-per-cpu=512", "8 CPUs, 4 GiB, GPUs: ", "16 CPUs and 8192 MiB of memory of"],
+  ["-n 2 -c 16 --mem=1G", "32 CPUs, 1 GiB, GPUs: ", ""],
+  ["-N 2 -n 6 --mem=1G", "3 CPUs, 1 GiB, GPUs: ", "requests 2 nodes, but runs on one"],
+])("%s gets %s", async (line, granted, warning) => {
+  const { spec, warnings } = await read(line);
+
+  const { cpuMillis, memoryBytes } = spec.resources;
+  expect(`${cpuMillis / 1_000} CPUs, ${memoryBytes / GIB} GiB, GPUs: ${spec.gpus}`).toBe(granted);
+  expect(warnings).toEqual(warning === "" ? [] : [expect.stringContaining(warning)]);
+});
+
+test.each([
+  ["-n 2", "cd a && X=1 srun --pty bash", "the option --pty is not supported"],
+  ["-n 2", "for i in 1 2; do srun -l \\\n  -n3 a & done", "3 tasks need 3 CPUs"],
+  ["-N 2", "time srun ./solver", "srun in a job with 2 nodes"],
+  ["-n 4 --ntasks-per-node=2", "a=$(srun -n4 b)", "srun in a job with 2 nodes"],
+  ["-n 2", "srun --mpi=pmix a", "use mpirun"],
+  ["-N 2", "srun -N1 -n1 a --pty", ""],
+  ["-n 2", 'srun -n "$SLURM_NTASKS" -c $((4 / 2)) --mem=1G a; echo srun --pty # ; srun -x', ""],
+])("with %s, %j is checked at submission", async (line, body, expected) => {
+  const { warnings } = await read(line, [], {}, body);
+
+  const ofSrun = warnings.filter((warning) => warning.includes("srun"));
+
+  expect(ofSrun).toEqual(expected === "" ? [] : [expect.stringContaining(expected)]);
+});
+
+test("hints name only options of sbatch, and no --export for a variable of Slurm", async () => {
+  const line = "-p long -q high -A lab -C fast --gres=gpu:a100:1,tmp:1 --mem=x";
+  const { warnings } = await read(line, [], {}, "echo $SLURM_TMPDIR $SLURMD_NODENAME");
+
+  const named = [...warnings, ...Object.values(SBATCH_HINTS)].join().match(/(?<=--)[a-z-]+/g) ?? [];
+
+  expect(named.filter((option) => !isKnownOption(option))).toEqual([]);
+  expect(warnings.at(-1)).toBe("the script reads SLURM_TMPDIR, which this job does not have");
 });

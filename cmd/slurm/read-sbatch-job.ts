@@ -1,3 +1,4 @@
+import { hostname } from "node:os";
 import { nameOfProgram } from "../../engine/documents/jobs/plain-spec.ts";
 import { SLURM_ID_MAX } from "../../engine/model/ids.ts";
 import type { Dependency, JobSpec } from "../../engine/model/job-spec.ts";
@@ -10,11 +11,29 @@ import { SBATCH_OPTIONS } from "../jobs/submit/batch/directives.ts";
 import { batchScriptHere, ownUmask } from "../jobs/submit/here.ts";
 import { parseSpec, readText } from "../jobs/submit/spec-file.ts";
 import { rejection } from "../jobs/submit/spec-values.ts";
-import { exportedVariables, IGNORED_TASKS, TASK_OPTIONS } from "./job-environment.ts";
+import { fitTasks, reductionWarnings } from "./fit-tasks.ts";
+import {
+  exportedVariables,
+  GRANTED_CPUS,
+  isSetLater,
+  PARTITION,
+  REQUESTED_CPUS,
+  withheldVariables,
+} from "./job-environment.ts";
 import { SlurmOptions } from "./slurm-options.ts";
+import { srunWarnings } from "./srun-warnings.ts";
+import { readTaskRequest, type Size, taskOptionsIn } from "./task-request.ts";
+
+type Cluster = {
+  /** The job id of a Slurm id. */
+  readonly resolveId: (slurmId: string) => Promise<string>;
+  readonly nodeSizes: (spec: JobSpec) => Promise<readonly Size[]>;
+};
 
 type SbatchJob = {
   readonly spec: JobSpec;
+  /** Variables whose names a spec cannot have. */
+  readonly reserved: JobSpec["env"];
   readonly warnings: readonly string[];
   /** Those of `SWITCHES` that are set. */
   readonly switches: ReadonlySet<string>;
@@ -25,6 +44,8 @@ type Fields = Readonly<Record<string, unknown>>;
 
 /** Options for the command itself, rather than for the job. */
 const SWITCHES = ["parsable", "quiet", "wait"];
+
+const MEMORY_OPTIONS = ["mem", "mem-per-cpu", "mem-per-gpu"];
 
 /** These override the script's options, and the command line overrides them. */
 const INPUT_VARIABLES: Readonly<Record<string, string>> = {
@@ -40,11 +61,11 @@ const INPUT_VARIABLES: Readonly<Record<string, string>> = {
   wait: "SBATCH_WAIT",
 };
 
-/** Reads a command line of `sbatch`, and its script. `resolveId` gives the job id of a Slurm id. */
+/** Reads a command line of `sbatch`, and its script. */
 export async function readSbatchJob(
   words: readonly string[],
   world: World,
-  resolveId: (slurmId: string) => Promise<string>,
+  cluster: Cluster,
 ): Promise<SbatchJob> {
   const line = new SlurmOptions(words, { options: SBATCH_OPTIONS, takesCommand: true });
   const { text, name } = await readScript(line, world);
@@ -52,28 +73,66 @@ export async function readSbatchJob(
   const editOptions = (options: Options): void => {
     override(options, line, world.env);
     all = new Map(options);
-    for (const option of [...SWITCHES, "export"]) options.delete(option);
+    const applied = [...SWITCHES, "export", ...taskOptionsIn(all), ...neutralOptionsIn(all)];
+    for (const option of applied) options.delete(option);
   };
   const args = line.operands.slice(1);
   const script = readBatchScript(text, name, { args, isHere: true, editOptions });
   if (!script.ok) throw rejection(script.error);
   const { fields, directory, left } = script.value;
   const env = { ...jobVariables(all, world.env), ...(fields["env"] as Fields) };
-  const resolved = await Promise.all(
-    ((fields["after"] ?? []) as readonly Dependency[]).map(async ({ job, when }) => ({
-      job: await resolveId(job),
-      when,
-    })),
-  );
-  const after = [...new Map(resolved.map((one) => [`${one.job} ${one.when}`, one])).values()];
+  const after = await resolveAll((fields["after"] ?? []) as readonly Dependency[], cluster);
   const array = withoutPlainItems(fields["array"] as ArrayFields | undefined);
   const here = batchScriptHere({ ...fields, env, after, array }, world.env, directory);
-  const spec = withSlurmVariables({ ...(await parseSpec(here, () => null)), umask: ownUmask() });
-  const missing = missingVariables(spec, world.env).map(
-    (one) => `the script reads ${one}, which this job does not have; use --export=ALL,${one}`,
-  );
+  const oneTask = { ...(await parseSpec(here, () => null)), umask: ownUmask() };
+  const request = readTaskRequest(all, oneTask);
+  const { total } = request;
+  const isOneTask = Bun.deepEquals(total, request.oneTask);
+  const granted = isOneTask ? total : fitTasks(request, await cluster.nodeSizes(oneTask));
+  const spec = withSlurmVariables({
+    ...oneTask,
+    resources: {
+      ...oneTask.resources,
+      cpuMillis: granted.cpus * 1_000,
+      memoryBytes: granted.memoryBytes,
+    },
+    gpus: granted.gpus === 0 ? "" : `${granted.gpus}`,
+    env: { ...oneTask.env, ...request.variables },
+  });
+  const reserved = { [GRANTED_CPUS]: `${granted.cpus}`, [REQUESTED_CPUS]: `${total.cpus}` };
+  const warnings = [
+    ...left,
+    ...request.warnings,
+    ...reductionWarnings(total, granted),
+    ...srunWarnings(text, { ...spec.env, ...reserved }),
+    ...variableWarnings(spec, all, world.env),
+  ];
   const switches = new Set(SWITCHES.filter((option) => all.has(option)));
-  return { spec, warnings: [...left, ...missing], switches };
+  return { spec, reserved, warnings, switches };
+}
+
+async function resolveAll(
+  dependencies: readonly Dependency[],
+  { resolveId }: Cluster,
+): Promise<readonly Fields[]> {
+  const resolved = await Promise.all(
+    dependencies.map(async ({ job, when }) => ({ job: await resolveId(job), when })),
+  );
+  return [...new Map(resolved.map((one) => [`${one.job} ${one.when}`, one])).values()];
+}
+
+function variableWarnings(spec: JobSpec, options: Options, own: World["env"]): readonly string[] {
+  const missing = missingVariables(spec, own).filter((name) => !isSetLater(name));
+  const withheld = withheldVariables(options.get("export") ?? "ALL", own).filter(
+    (name) => !missing.includes(name),
+  );
+  const warnings = missing.map((name) => {
+    const hint = name.startsWith("SLURM") ? "" : `; use --export=ALL,${name}`;
+    return `the script reads ${name}, which this job does not have${hint}`;
+  });
+  if (withheld.length === 0) return warnings;
+  const names = withheld.join(", ");
+  return [...warnings, `withheld as credentials: ${names}; pass one with --export=ALL,NAME`];
 }
 
 async function readScript(
@@ -95,19 +154,30 @@ function override(options: Options, line: SlurmOptions, env: World["env"]): void
     env[name] ? [[option, env[name]] as const] : [],
   );
   for (const [option, value] of [...variables, ...line.given]) {
-    if (option.startsWith("mem-per-")) options.delete("mem");
+    if (MEMORY_OPTIONS.includes(option)) for (const one of MEMORY_OPTIONS) options.delete(one);
     if (option !== "wrap") options.set(option, value);
   }
-  // Scripts pass an empty variable for the first job of a chain.
-  if (options.get("dependency") === "") options.delete("dependency");
 }
 
+/** Options that request what a job gets without them. */
+const neutralOptionsIn = (options: Options): readonly string[] =>
+  [...options]
+    .filter(
+      ([option, value]) =>
+        // Scripts pass an empty variable for the first job of a chain.
+        (option === "dependency" && value === "") ||
+        (option === "partition" && value === PARTITION) ||
+        // 0 means all of the node's memory, and a job without a limit can use that.
+        (MEMORY_OPTIONS.includes(option) && /^0+[KMGT]?B?$/i.test(value)),
+    )
+    .map(([option]) => option);
+
 function jobVariables(options: Options, own: World["env"]): Fields {
-  const several = TASK_OPTIONS.find((name) => !/^1(?:-1)?$/.test(options.get(name) ?? "1"));
   return {
     ...exportedVariables(options.get("export") ?? "ALL", own),
+    SLURM_JOB_PARTITION: PARTITION,
+    SLURM_SUBMIT_HOST: hostname(),
     ...(options.has("open-mode") && { SLURM_OPEN_MODE: options.get("open-mode") }),
-    ...(several && { [IGNORED_TASKS]: `--${several}=${options.get(several)}` }),
   };
 }
 

@@ -13,6 +13,7 @@ const COMMANDS: Readonly<Record<SlurmCommand, () => Promise<SlurmRun>>> = {
   squeue: async () => (await import("./squeue.ts")).squeue,
   sacct: async () => (await import("./sacct.ts")).sacct,
   scancel: async () => (await import("./scancel.ts")).scancel,
+  sinfo: async () => (await import("./sinfo.ts")).sinfo,
   srun: async () => (await import("./srun.ts")).srun,
 };
 

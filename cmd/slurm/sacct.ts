@@ -1,7 +1,9 @@
 import { constants } from "node:os";
 import { UsageError } from "../cli/usage-error.ts";
+import type { CommandContext } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 import { elapsedMillis, formatTime, longDuration } from "./format-time.ts";
+import { PARTITION } from "./job-environment.ts";
 import {
   collapsePending,
   formatJobId,
@@ -18,11 +20,13 @@ type Value = (row: SlurmRow, now: number) => string;
 /** A negative width aligns to the left. */
 type Field = { readonly title: string; readonly width: number; readonly value: Value };
 
-/** `--allocations` changes nothing, because jobs have no steps. */
+/** `--allocations` and `--clusters` change nothing: steps are not recorded, and there is one cluster. */
 const OPTIONS = declareOptions(
   "allocations:X allusers:a brief:b noheader:n parsable:p parsable2:P",
-  "format:o jobs:j name starttime:S user:u",
+  "clusters:M endtime:E format:o jobs:j name starttime:S user:u",
 );
+
+const STEP_ID = /^[\d_]+\.\w+$/;
 
 const DEFAULT_FIELDS = "JobID,JobName,Partition,Account,AllocCPUS,State,ExitCode".split(",");
 const BRIEF_FIELDS = ["JobID", "State", "ExitCode"];
@@ -36,11 +40,12 @@ const FIELDS: readonly Field[] = [
   field("JobIDRaw", -12, ({ id }) => `${id}`),
   field("JobName", 10, ({ name }) => name),
   field("User", 9, ({ user }) => user),
-  field("Partition", 10, () => "nl"),
+  field("Partition", 10, () => PARTITION),
   field("Account", 10, () => ""),
   field("AllocCPUS", 10, ({ cpuMillis }) => `${Math.ceil(cpuMillis / 1_000)}`),
   field("State", 10, ({ slurmState }) => slurmState),
   field("ExitCode", 8, formatExit),
+  field("Reason", 22, () => "None"),
   field("NodeList", 15, ({ nodeId }) => nodeId || "None assigned"),
   field("Submit", 19, ({ submittedAt }) => timeOrUnknown(submittedAt)),
   field("Start", 19, ({ startedAt }) => timeOrUnknown(startedAt)),
@@ -58,17 +63,8 @@ export const sacct: SlurmRun = async (words, context) => {
   if (options.operands.length > 0) throw unsupported(`the argument ${options.operands[0]}`);
   const usual = options.has("brief") ? BRIEF_FIELDS : DEFAULT_FIELDS;
   const fields = (options.has("format") ? options.list("format") : usual).map(parseField);
-  const selectors = options.list("jobs").map(parseSelector);
   const now = world.now();
-  const isOwn = selectors.length === 0 && !options.has("allusers") && !options.has("user");
-  const start = options.last("starttime") ?? (selectors.length === 0 ? "today" : null);
-  const filter = {
-    selectors,
-    users: isOwn ? [unixUser(world.env)] : options.list("user"),
-    names: options.list("name"),
-    finishedSince: start === null ? 0 : parseStart(start, now),
-  };
-  const rows = await withClient(context, (client) => listSlurmJobs(client, filter, world.env));
+  const rows = await selectRows(options, context, now);
   const isParsable = options.has("parsable") || options.has("parsable2");
   const line = (cell: (field: Field) => string): string =>
     isParsable
@@ -84,6 +80,29 @@ export const sacct: SlurmRun = async (words, context) => {
   return 0;
 };
 
+async function selectRows(
+  options: SlurmOptions,
+  context: CommandContext,
+  now: number,
+): Promise<readonly SlurmRow[]> {
+  const { env } = context.world;
+  const ids = options.list("jobs");
+  const selectors = ids.filter((id) => !STEP_ID.test(id)).map(parseSelector);
+  if (ids.length > 0 && selectors.length === 0) return [];
+  const isOwn = ids.length === 0 && !options.has("allusers") && !options.has("user");
+  const start = options.last("starttime") ?? (ids.length === 0 ? "today" : null);
+  const end = parseTime("endtime", options.last("endtime") ?? "now", now);
+  const filter = {
+    selectors,
+    users: isOwn ? [unixUser(env)] : options.list("user"),
+    names: options.list("name"),
+    finishedSince: start === null ? 0 : parseTime("starttime", start, now),
+  };
+  const rows = await withClient(context, (client) => listSlurmJobs(client, filter, env));
+  // The cluster's clock may be ahead of this one.
+  return end === now ? rows : rows.filter(({ submittedAt }) => submittedAt <= end);
+}
+
 /** A job that could not start has no exit code, and must not look successful. */
 function formatExit({ exitCode, signal, slurmState }: SlurmRow): string {
   const number = constants.signals[signal as NodeJS.Signals] ?? 0;
@@ -98,12 +117,13 @@ function parseField(text: string): Field {
   throw unsupported(`the field ${text}`, `use ${FIELDS.map(({ title }) => title).join(", ")}`);
 }
 
-function parseStart(text: string, now: number): number {
+function parseTime(option: string, text: string, now: number): number {
+  if (text === "now") return now;
   if (text === "today") return new Date(now).setHours(0, 0, 0, 0);
   const [, date, time = "T00:00"] = /^(\d{4}-\d\d-\d\d)(T\d\d:\d\d(?::\d\d)?)?$/.exec(text) ?? [];
   const millis = date === undefined ? Number.NaN : new Date(date + time).getTime();
   if (!Number.isNaN(millis)) return Math.max(0, millis);
-  throw new UsageError(`--starttime=${text} is not supported`, "write YYYY-MM-DD[THH:MM[:SS]]");
+  throw new UsageError(`--${option}=${text} is not supported`, "write YYYY-MM-DD[THH:MM[:SS]]");
 }
 
 function fit(text: string, width: number): string {

@@ -8,12 +8,13 @@ import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 import { jobExitCode } from "../jobs/job-exit-code.ts";
 import { withOutputFiles } from "../jobs/submit/batch/batch-job.ts";
+import { nodeSizes } from "./fit-tasks.ts";
 import { setupCommand } from "./job-environment.ts";
 import { listSlurmJobs, parseSelector, unixUser } from "./list-slurm-jobs.ts";
 import { readSbatchJob } from "./read-sbatch-job.ts";
 import type { SlurmRun } from "./run-slurm-command.ts";
 
-/** An id is taken only if a user has chosen it with `--id`, or after the ids have wrapped around. */
+/** An id is rejected only if its reservation has been forgotten, or the ids have wrapped around. */
 const TRIES_MAX = 10;
 
 export const sbatch: SlurmRun = async (words, { invocation, world }) => {
@@ -21,19 +22,53 @@ export const sbatch: SlurmRun = async (words, { invocation, world }) => {
   const isMerged = sharesOnePipe(world);
   const quiet = isMerged ? { ...world, err: () => {} } : world;
   return withClient({ invocation, world: quiet }, async (client) => {
-    const resolveId = (text: string) => resolveDependency(client, text, world);
-    const { spec, warnings, switches } = await readSbatchJob(words, world, resolveId);
-    const lines = warnings.map((warning) => cleanLine(`sbatch: warning: ${warning}`));
-    if (!switches.has("quiet")) quiet.err(lines.map((line) => `${line}\n`).join(""));
-    const setup = setupCommand(world.env, isMerged ? lines : []);
+    const { spec, reserved, warnings, switches } = await readSbatchJob(words, world, {
+      resolveId: (text) => resolveDependency(client, text, world),
+      nodeSizes: (job) => nodeSizes(client, job),
+    });
+    const warn = (texts: readonly string[]): void => {
+      if (!switches.has("quiet")) quiet.err(texts.map((text) => `${warningLine(text)}\n`).join(""));
+    };
+    warn(warnings);
+    const logged = isMerged ? warnings.map(warningLine) : [];
     const after = [...spec.after, ...(await singletonDependencies(client, spec, world))];
-    const id = await submit(client, withOutputFiles({ ...spec, after }, setup));
+    const id = await submit(client, spec, (firstId) =>
+      withOutputFiles(
+        { ...spec, after },
+        setupCommand(world.env, { firstId, reserved, warnings: logged }),
+      ),
+    );
     if (switches.has("parsable")) world.out(`${id}\n`);
     else if (!switches.has("quiet")) world.out(`Submitted batch job ${id}\n`);
-    if (!switches.has("wait")) return 0;
-    return jobExitCode(orFail(await client.waitJob(slurmJobId(id), new AbortController().signal)));
+    warn(await unmetWarnings(client, id, spec));
+    return switches.has("wait") ? awaitExitCode(client, id, world) : 0;
   });
 };
+
+const warningLine = (text: string): string => cleanLine(`sbatch: warning: ${text}`);
+
+/** The job has been submitted, so a failure of this call must not fail the command. */
+async function unmetWarnings(
+  client: Client,
+  id: number,
+  { array }: JobSpec,
+): Promise<readonly string[]> {
+  const tasks = array === null ? [] : [Number(array.items[0] ?? 0)];
+  const request = { selectors: [{ id, tasks }], finishedSince: 0, cursor: undefined };
+  const listed = await client.listSlurmJobs(request);
+  const unmet = listed.ok ? listed.value.jobs[0]?.unmet : undefined;
+  return unmet
+    ? [`no node can run this job, so it waits: ${unmet}; to cancel it: scancel ${id}`]
+    : [];
+}
+
+/** For an array, the highest code of its elements. */
+async function awaitExitCode(client: Client, id: number, { env }: World): Promise<number> {
+  const job = orFail(await client.waitJob(slurmJobId(id), new AbortController().signal));
+  if (job.reason !== "elements") return jobExitCode(job);
+  const rows = await listSlurmJobs(client, { selectors: [{ id, tasks: [] }] }, env);
+  return rows.reduce((highest, { exitCode }) => Math.max(highest, exitCode), jobExitCode(job));
+}
 
 function sharesOnePipe({ errIsTerminal }: World): boolean {
   const [out, err] = [fstatSync(1), fstatSync(2)];
@@ -77,8 +112,12 @@ async function singletonDependencies(
 }
 
 /** The job id is the idempotency key, so the client's retries make one job. */
-async function submit(client: Client, spec: JobSpec): Promise<number> {
-  const count = 1 + (spec.array?.count ?? 0);
+async function submit(
+  client: Client,
+  { array }: JobSpec,
+  specFor: (firstId: number) => JobSpec,
+): Promise<number> {
+  const count = 1 + (array?.count ?? 0);
   for (let tries = 1; ; tries++) {
     const reserved = await client.reserveSlurmIds(count);
     if (!reserved.ok && reserved.error.code === "indefinite") {
@@ -89,7 +128,7 @@ async function submit(client: Client, spec: JobSpec): Promise<number> {
       );
     }
     const { firstId } = orFail(reserved);
-    const result = await client.submitJob({ jobId: slurmJobId(firstId), spec });
+    const result = await client.submitJob({ jobId: slurmJobId(firstId), spec: specFor(firstId) });
     if (result.ok) return firstId;
     const { error } = result;
     if (error.code === "job_conflict" && tries < TRIES_MAX) continue;

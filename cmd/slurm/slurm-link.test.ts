@@ -1,5 +1,5 @@
 import { afterAll, expect, test } from "bun:test";
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { lstatSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Invocation } from "../cli/invocation.ts";
@@ -20,11 +20,18 @@ function link(directory: string, PATH: string): Promise<number> {
   return slurmLink.start(invocation, { env: { PATH }, out() {}, err() {} } as unknown as World);
 }
 
-test("creates the five links, also a second time with them on the PATH", async () => {
+test("creates the six links, also a second time with them on the PATH", async () => {
   const directory = join(root, "new");
 
   expect([await link(directory, root), await link(directory, directory)]).toEqual([0, 0]);
-  expect(readdirSync(directory).sort()).toEqual(["sacct", "sbatch", "scancel", "squeue", "srun"]);
+  expect(readdirSync(directory).sort()).toEqual([
+    "sacct",
+    "sbatch",
+    "scancel",
+    "sinfo",
+    "squeue",
+    "srun",
+  ]);
 });
 
 test("creates nothing if Slurm is on the PATH, or a name is taken", () => {
@@ -33,4 +40,11 @@ test("creates nothing if Slurm is on the PATH, or a name is taken", () => {
   expect(() => link(taken, `${root}:${slurm}`)).toThrow(`on the PATH: ${slurm}/sbatch`);
   expect(() => link(taken, root)).toThrow("srun exists and is not a link to nl");
   expect(readdirSync(taken)).toEqual(["srun"]);
+});
+
+test("keeps another program named sinfo", async () => {
+  const directory = directoryWith("own", "sinfo");
+
+  expect(await link(directory, root)).toBe(0);
+  expect(lstatSync(join(directory, "sinfo")).isFile()).toBe(true);
 });

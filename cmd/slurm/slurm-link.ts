@@ -3,11 +3,11 @@ import { basename, join, resolve } from "node:path";
 import { command } from "../cli/command.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { selfProgram } from "../cli/process/self-command.ts";
-import { SLURM_COMMANDS } from "../cli/program-name.ts";
+import { SLURM_COMMANDS, shellWord } from "../cli/program-name.ts";
 
 export const slurmLink = command({
   name: "link",
-  summary: "Create sbatch, squeue, sacct, scancel and srun as links to nl",
+  summary: "Create sbatch, squeue, sacct, scancel, srun and sinfo as links to nl",
   operation: "local",
   examples: ["nl slurm link ~/.local/bin"],
   positionals: { name: "DIR", min: 1, max: 1 },
@@ -20,7 +20,9 @@ export const slurmLink = command({
       const hint = "remove it from PATH, or use nl submit -f SCRIPT --here";
       throw nlFailure("refused", `another sbatch is on the PATH: ${slurm}`, hint);
     }
-    const links = SLURM_COMMANDS.map((name) => join(directory, name));
+    const all = SLURM_COMMANDS.map((name) => join(directory, name));
+    // Some users have written their own, and the other commands do not depend on it.
+    const links = all.filter((link) => basename(link) !== "sinfo" || !isAnotherProgram(link));
     const taken = links.find(isAnotherProgram);
     if (taken !== undefined) {
       throw nlFailure(
@@ -36,6 +38,7 @@ export const slurmLink = command({
       world.out(`${link}\n`);
     }
     if (!searched.includes(directory)) world.err(`add ${directory} to PATH to use them\n`);
+    world.err(`to remove them: rm ${links.map(shellWord).join(" ")}\n`);
     return Promise.resolve(0);
   },
 });

@@ -69,7 +69,9 @@ function readOption(
   const [, written = "", attached] =
     (isLong ? /^(--[^=]*)(?:=(.*))?$/s : /^(-.)(.+)?$/s).exec(word) ?? [];
   const option = findOption(written, options);
-  if (!option.hasValue && isLong) return [option.name, attached ?? ""];
+  // `-K1` has an optional value.
+  if (!option.hasValue && (isLong || /^\d+$/.test(attached ?? "")))
+    return [option.name, attached ?? ""];
   if (!option.hasValue) {
     if (attached !== undefined) rest.push(`-${attached}`);
     return [option.name, ""];

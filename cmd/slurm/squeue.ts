@@ -1,6 +1,7 @@
 import { nlFailure } from "../cli/nl-failure.ts";
 import { withClient } from "../connection/with-client.ts";
 import { elapsedMillis, formatTime, shortDuration } from "./format-time.ts";
+import { PARTITION } from "./job-environment.ts";
 import {
   collapsePending,
   formatJobId,
@@ -9,11 +10,12 @@ import {
   type SlurmRow,
   unixUser,
 } from "./list-slurm-jobs.ts";
+import { type FormatColumn, formatRows, parseFormat } from "./percent-format.ts";
 import type { SlurmRun } from "./run-slurm-command.ts";
 import { declareOptions, SlurmOptions, unsupported } from "./slurm-options.ts";
-import { parseStates, STATE_CODES, UNFINISHED } from "./slurm-states.ts";
+import { parseStates, type SlurmState, STATE_CODES, UNFINISHED } from "./slurm-states.ts";
 
-type Column = readonly [title: string, value: (row: SlurmRow, now: number) => string];
+type Row = SlurmRow & { readonly now: number; readonly isThrottled: boolean };
 
 /** `--all` and `--partition` change nothing, because every job is in every partition. */
 const OPTIONS = declareOptions(
@@ -32,10 +34,24 @@ const PENDING_REASONS: Readonly<Record<string, string>> = {
   backoff: "BeginTime",
 };
 
-const reason = (row: SlurmRow): string =>
-  row.slurmState === "PENDING" ? (PENDING_REASONS[row.reason] ?? "Resources") : "None";
+const FINAL_REASONS: Readonly<Partial<Record<SlurmState, string>>> = {
+  FAILED: "NonZeroExitCode",
+  TIMEOUT: "TimeLimit",
+  OUT_OF_MEMORY: "OutOfMemory",
+};
 
-const COLUMNS: Readonly<Record<string, Column>> = {
+function reason(row: Row): string {
+  if (row.slurmState !== "PENDING") return FINAL_REASONS[row.slurmState] ?? "None";
+  if (row.unmet) return "PartitionConfig";
+  return PENDING_REASONS[row.reason] ?? (row.isThrottled ? "JobArrayTaskLimit" : "Resources");
+}
+
+function nodeOrReason(row: Row): string {
+  if (row.slurmState === "PENDING" && row.unmet) return `(${reason(row)}, ${row.unmet})`;
+  return reason(row) === "None" ? row.nodeId : `(${reason(row)})`;
+}
+
+const COLUMNS: Readonly<Record<string, FormatColumn<Row>>> = {
   i: ["JOBID", formatJobId],
   A: ["JOBID", ({ id }) => `${id}`],
   F: ["ARRAY_JOB_ID", ({ id, arrayId }) => `${arrayId || id}`],
@@ -45,18 +61,15 @@ const COLUMNS: Readonly<Record<string, Column>> = {
   t: ["ST", ({ slurmState }) => STATE_CODES[slurmState]],
   T: ["STATE", ({ slurmState }) => slurmState],
   r: ["REASON", reason],
-  R: [
-    "NODELIST(REASON)",
-    (row) => (row.slurmState === "PENDING" ? `(${reason(row)})` : row.nodeId),
-  ],
+  R: ["NODELIST(REASON)", nodeOrReason],
   N: ["NODELIST", (row) => (row.slurmState === "PENDING" ? "" : row.nodeId)],
-  M: ["TIME", (row, now) => shortDuration(elapsedMillis(row, now))],
+  M: ["TIME", (row) => shortDuration(elapsedMillis(row, row.now))],
   l: ["TIME_LIMIT", (row) => (row.timeoutMillis ? shortDuration(row.timeoutMillis) : "UNLIMITED")],
   V: ["SUBMIT_TIME", ({ submittedAt }) => formatTime(submittedAt)],
   S: ["START_TIME", ({ startedAt }) => (startedAt === 0 ? "N/A" : formatTime(startedAt))],
   C: ["CPUS", ({ cpuMillis }) => `${Math.ceil(cpuMillis / 1_000)}`],
   D: ["NODES", () => "1"],
-  P: ["PARTITION", () => "nl"],
+  P: ["PARTITION", () => PARTITION],
   Z: ["WORK_DIR", ({ directory }) => directory],
 };
 
@@ -64,43 +77,38 @@ export const squeue: SlurmRun = async (words, context) => {
   const { world } = context;
   const options = new SlurmOptions(words, { options: OPTIONS });
   if (options.operands.length > 0) throw unsupported(`the argument ${options.operands[0]}`);
-  const columns = parseFormat(options.last("format") ?? DEFAULT_FORMAT);
+  const columns = parseFormat(options.last("format") ?? DEFAULT_FORMAT, COLUMNS);
   const states = options.has("states") ? parseStates(options.list("states")) : UNFINISHED;
   const selectors = options.list("jobs").map(parseSelector);
   const users = [...options.list("user"), ...(options.has("me") ? [unixUser(world.env)] : [])];
   const now = world.now();
   const listsFinished = states.some((state) => !UNFINISHED.includes(state));
-  const finishedSince = listsFinished ? now - FINISHED_LISTED_MILLIS : Number.MAX_SAFE_INTEGER;
-  const found = await withClient(context, async (client) => {
+  const recent = now - FINISHED_LISTED_MILLIS;
+  const finishedSince = listsFinished ? recent : Number.MAX_SAFE_INTEGER;
+  const listed = await withClient(context, async (client) => {
     const filter = { selectors, users, names: options.list("name"), finishedSince };
     const rows = await listSlurmJobs(client, filter, world.env);
     const isUnknown =
       rows.length === 0 &&
       selectors.length === 1 &&
-      (await listSlurmJobs(client, { selectors }, world.env)).length === 0;
-    if (isUnknown) throw nlFailure("not_found", "Invalid job id specified", "list jobs: squeue");
-    return rows.filter(({ slurmState }) => states.includes(slurmState));
+      (await listSlurmJobs(client, { selectors, finishedSince: recent }, world.env)).length === 0;
+    if (isUnknown) throw nlFailure("not_found", "Invalid job id specified", "list jobs: sacct");
+    return rows;
   });
-  const rows = options.has("array") ? found : collapsePending(found);
-  const lines = rows.map((row) => columns.map(([, value]) => value(row, now)).join(""));
-  if (!options.has("noheader")) lines.unshift(columns.map(([title]) => title).join(""));
-  world.out(lines.map((line) => `${line}\n`).join(""));
+  const throttled = throttledArrays(listed);
+  const found = listed.filter(({ slurmState }) => states.includes(slurmState));
+  const rows = (options.has("array") ? found : collapsePending(found))
+    .map((row) => ({ ...row, now, isThrottled: throttled.has(row.arrayId) }))
+    .sort((a, b) => STATE_CODES[a.slurmState].localeCompare(STATE_CODES[b.slurmState]));
+  world.out(formatRows(columns, rows, !options.has("noheader")));
   return 0;
 };
 
-/** `%[.][WIDTH]LETTER`: a value is cut to the width, and the dot aligns it to the right. */
-function parseFormat(format: string): readonly Column[] {
-  return format.split(/(%\.?\d{0,4}(?:all|.)?)/s).map((part, at): Column => {
-    if (at % 2 === 0) return [part, () => part];
-    const [, dot, digits, letter = ""] = /^%(\.?)(\d*)(.*)$/s.exec(part) ?? [];
-    const column = COLUMNS[letter];
-    if (column === undefined) {
-      throw unsupported(`the format ${part}`, `use %${Object.keys(COLUMNS).join(" %")}`);
-    }
-    const width = Number(digits);
-    if (width === 0) return column;
-    const fit = (text: string): string =>
-      dot === "" ? text.slice(0, width).padEnd(width) : text.slice(0, width).padStart(width);
-    return [fit(column[0]), (row, now) => fit(column[1](row, now))];
-  });
+/** The arrays that run as many elements as they may. */
+function throttledArrays(rows: readonly SlurmRow[]): ReadonlySet<number> {
+  const running = rows.filter((row) => row.maxParallel > 0 && row.slurmState === "RUNNING");
+  const arrays = [...Map.groupBy(running, ({ arrayId }) => arrayId)];
+  return new Set(
+    arrays.flatMap(([id, all]) => (all.length >= (all[0]?.maxParallel ?? 0) ? id : [])),
+  );
 }

@@ -1,6 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { World } from "../../cmd/cli/world.ts";
+import { runSlurmCommand } from "../../cmd/slurm/run-slurm-command.ts";
 import { Lab } from "../cluster/harness/lab.ts";
 import { LocalCluster } from "../cluster/harness/local-cluster.ts";
 import { installBinary } from "../cluster/harness/program.ts";
@@ -84,10 +86,10 @@ srun -o step-%j.out sh -c 'echo step; exit 3' || echo $?`;
     expect(lines.slice(1)).toEqual([
       "error: there is no job 999",
       "             JOBID PARTITION     NAME     USER ST       TIME  NODES NODELIST(REASON)",
-      `${`${first}_[2-4,6,151-199%1]`.slice(0, 18)}        nl    queue      ann PD       0:00      1 (Resources)`,
+      `${`${first}_[2-4,6,151-199%1]`.slice(0, 18)}        nl    queue      ann PD       0:00      1 (JobArrayTaskLimit)`,
       `${next?.padStart(18)}        nl    queue      ann PD       0:00      1 (Dependency)`,
-      `${first}_0 R 1:30:00`,
       `${first}_5 CA 1:30:00`,
+      `${first}_0 R 1:30:00`,
       "JobID           JobName  Partition    Account  AllocCPUS      State ExitCode ",
       "------------ ---------- ---------- ---------- ---------- ---------- -------- ",
       `${next?.padEnd(12)}      queue         nl                     1    PENDING      0:0`,
@@ -121,6 +123,60 @@ srun -o step-%j.out sh -c 'echo step; exit 3' || echo $?`;
     expect(lines).toEqual([expect.stringMatching(/^error: permission denied/), "users"]);
   });
 
+  test("an srun that will be rejected gets a warning, and then a note on the job", async () => {
+    const lines = await run(
+      "rejected-step",
+      `id=$(sbatch --parsable --wait --wrap 'srun --pty true 2>/dev/null; true' 2>warning)
+      cat warning; sacct -nP -j $id -o State; nl inspect $(nl_id $id) | grep -om1 'srun rejected a step'`,
+    );
+
+    expect(lines).toEqual([
+      "sbatch: warning: the script's srun will fail: the option --pty is not supported; nl help slurm",
+      ...["COMPLETED", "srun rejected a step"],
+    ]);
+  });
+
+  test("a request that no node can meet gets a warning and a reason", async () => {
+    const lines = await run(
+      "unmet",
+      `for request in --mem=9000G '-c 999 -a 3-4' --gres=gpu:9 --licenses=matlab; do
+        id=$(sbatch --parsable $request --wrap true 2>warning)
+        grep -o 'no node can run this job' warning; squeue -h -j $id -o %R; scancel $id
+      done`,
+    );
+
+    expect(lines).toEqual(
+      ["MiB of memory", "cpu", "GPUs?", "matlab"].flatMap((what) => [
+        "no node can run this job",
+        expect.stringMatching(new RegExp(`^\\(PartitionConfig, n\\d .*${what}`)),
+      ]),
+    );
+  });
+
+  test("srun passes a signal on to its tasks", async () => {
+    const job = `#!/bin/bash
+#SBATCH -n 2 -o out
+srun sh -c 'trap "echo caught; exit" USR1; touch ready$SLURM_PROCID; while :; do sleep 0.1; done' 2>errors &
+until [ -e ready0 ] && [ -e ready1 ]; do sleep 0.1; done
+kill -USR1 $!; wait`;
+
+    const lines = await run("signal", "sbatch -QW job.sh; cat out", { "job.sh": job });
+
+    expect(lines).toEqual(["caught", "caught"]);
+  });
+
+  test("squeue forgets a job five minutes after it has finished", async () => {
+    const [id = ""] = await run("forgotten", "sbatch --parsable --wait --wrap true");
+    const squeueAfter = (minutes: number): Promise<number> => {
+      const now = () => Date.now() + minutes * 60_000;
+      const world = { env: cluster.env, now, out() {}, err() {} } as unknown as World;
+      return runSlurmCommand("squeue", ["-j", id], world);
+    };
+
+    expect(await squeueAfter(0)).toBe(0);
+    await expect(squeueAfter(6)).rejects.toThrow("Invalid job id specified");
+  });
+
   test("rejects by name what it does not support", async () => {
     const lines = await run(
       "rejections",
@@ -128,7 +184,7 @@ srun -o step-%j.out sh -c 'echo step; exit 3' || echo $?`;
       fails squeue -j 999; fails sbatch -d afterok:999 --wrap true
       fails sacct -j ''; fails squeue -t ''
       fails scancel; fails scancel --user=; fails scancel -s USR1 1; fails srun true
-      sbatch -QW -n 4 -o tasks --wrap 'srun echo once' || head -1 tasks`,
+      sbatch -QW -N 4 -o tasks --wrap 'srun echo once' || head -1 tasks`,
     );
 
     expect(lines.map((line) => line.replace("error: ", ""))).toEqual([
@@ -143,7 +199,7 @@ srun -o step-%j.out sh -c 'echo step; exit 3' || echo $?`;
       "the option --user needs a value",
       "--signal without --batch is not supported",
       "srun outside a batch job is not supported",
-      "srun in a job with --ntasks=4 is not supported",
+      "srun in a job with 4 nodes is not supported",
     ]);
   });
 });
@@ -186,6 +242,26 @@ print(error_text(late).split()[0])
     ]);
   });
 
+  test("submitit runs several tasks, and nl rerun repairs its failed element", async () => {
+    const main = `import os, subprocess, submitit
+def work(number):
+    assert number == 1 or os.path.exists("repaired")
+    return number * 10 + submitit.JobEnvironment().global_rank
+executor = submitit.AutoExecutor(folder="logs")
+executor.update_parameters(timeout_min=5, tasks_per_node=2)
+jobs = executor.map_array(work, [1, 2])
+array = "sb%010d" % int(jobs[0].job_id.split("_")[0])
+print(subprocess.run(["nl", "wait", array], capture_output=True).returncode)
+open("repaired", "w").close()
+subprocess.run(["nl", "rerun", "--failed", "--wait", array], capture_output=True, check=True)
+print([job.results() for job in jobs])
+`;
+
+    const lines = await run("repair", "python main.py", { "main.py": main });
+
+    expect(lines).toEqual(["1", "[[10, 11], [20, 21]]"]);
+  });
+
   test("Hydra runs a sweep as an array", async () => {
     const app = `import hydra, os
 @hydra.main(version_base=None)
@@ -218,6 +294,38 @@ with SLURMCluster(scheduler_options=local, **worker) as cluster:
 
     expect(await run("dask", script, { "main.py": main })).toEqual(["6", "True"]);
   });
+});
+
+test.skipIf(isMissing("snakemake-slurm"))("Snakemake's Slurm executor runs a rule", async () => {
+  const Snakefile = `rule count:
+    output: "count.txt"
+    threads: 2
+    resources: mem_mb=1000, runtime=10
+    shell: "echo $SLURM_STEP_ID $SLURM_CPUS_PER_TASK >{output}"
+`;
+  const polling = "--slurm-init-seconds-before-status-checks 1 --seconds-between-status-checks 1";
+  const script = `snakemake --executor slurm --jobs 1 ${polling} >&2; cat count.txt`;
+
+  expect(await run("snakemake", script, { Snakefile })).toEqual(["0 2"]);
+});
+
+test.skipIf(isMissing("parsl"))("Parsl starts a block with srun, and cancels it", async () => {
+  const main = `import parsl
+from parsl.executors import HighThroughputExecutor
+from parsl.launchers import SrunLauncher
+from parsl.providers import SlurmProvider
+@parsl.python_app
+def square(x):
+    import os
+    return x * x, os.environ["SLURM_STEP_ID"]
+provider = SlurmProvider(launcher=SrunLauncher(), cmd_timeout=120)
+executor = HighThroughputExecutor(address="127.0.0.1", max_workers_per_node=1, provider=provider)
+with parsl.load(parsl.Config(executors=[executor])):
+    print(*square(7).result())
+`;
+  const script = "python main.py; squeue -h -t PD,R -o %j | grep parsl || echo cancelled";
+
+  expect(await run("parsl", script, { "main.py": main })).toEqual(["49 0", "cancelled"]);
 });
 
 test.skipIf(isMissing("batchtools"))("batchtools maps a function and kills a job", async () => {

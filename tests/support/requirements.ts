@@ -46,6 +46,15 @@ export const TOOLS = {
   ssh: debian("ssh", "openssh-client"),
   sshd: { program: "usr/sbin/sshd", from: "unpacked", packages: ["openssh-server", "libwrap0"] },
   crontab: { program: "usr/bin/crontab", from: "unpacked", packages: ["cron"] },
+  slurm: {
+    program: "usr/sbin/slurmctld-wlm",
+    from: "unpacked",
+    packages: [
+      ...["slurmctld", "slurmd", "slurmdbd", "slurm-client", "slurm-wlm-basic-plugins"],
+      ...["slurm-wlm-mysql-plugin", "munge", "libmunge2", "libhwloc15", "libnuma1"],
+      ...["mariadb-server-core", "libmariadb3", "libaio1", "liburing2"],
+    ],
+  },
   numpy: python("numpy-config", "numpy==2.4.6"),
   uv: python("uv", "uv==0.13.15"),
   jupyter: python("jupyter-kernel", "ipykernel==7.4.0"),
@@ -61,6 +70,8 @@ export const TOOLS = {
     ...["submitit==1.5.4", "hydra-core==1.3.8", "hydra-submitit-launcher==1.2.0"],
     ...["dask-jobqueue==0.9.0", "dask==2026.11.0", "distributed==2026.11.0"],
   ),
+  "snakemake-slurm": python("snakemake", "snakemake-executor-plugin-slurm==2.8.0"),
+  parsl: python("process_worker_pool.py", "parsl==2026.10.26"),
   batchtools: debian("/usr/lib/R/site-library/batchtools/bin/linux-helper", "r-cran-batchtools"),
   seaweedfs: { program: "weed", from: "conda", packages: ["seaweedfs=4.18"] },
 } as const satisfies Record<string, Tool>;

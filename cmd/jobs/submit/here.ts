@@ -95,11 +95,15 @@ function mappingAt(value: unknown, [name, ...rest]: readonly string[]): Fields {
   return name === undefined ? value : mappingAt(value[name], rest);
 }
 
+/** Names the private directory of a batch script, where `srun` keeps its state. */
+export const SCRIPT_DIRECTORY = "NL_SLURM_DIR";
+
 /** A shell that saves the script from its variable, and runs it. */
 function scriptRunner(script: string): readonly string[] {
   const code = runScriptFile({
     directory: PRIVATE_DIRECTORY,
-    print: 'printf %s "$SBATCH_SCRIPT" | base64 -d && unset SBATCH_SCRIPT',
+    print: `export ${SCRIPT_DIRECTORY}="$nl_directory"
+printf %s "$SBATCH_SCRIPT" | base64 -d && unset SBATCH_SCRIPT`,
     interpreter: readInterpreter(script)?.words ?? ["sh"],
   });
   return ["sh", "-c", code, "nl"];

@@ -12,11 +12,13 @@ import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { SPEC_FIELD, withoutFields } from "../../state/jobs/spec-wire-fields.ts";
 import type { ExpiredJob } from "../../state/store/expired-jobs.ts";
+import { UnmetRequests } from "./unmet-requests.ts";
 
 /** Jobs from `sbatch` as compact rows: their specs have a script and a whole environment each. */
 
 type Selection = {
   readonly view: ClusterView;
+  readonly unmet: UnmetRequests;
   readonly finishedSince: number;
   /** The array indexes that are selected, or null for all, by Slurm id. Empty = every job. */
   readonly tasksById: ReadonlyMap<number, ReadonlySet<number> | null>;
@@ -43,7 +45,7 @@ export function slurmJobPage(
     scanned += 1;
     if (row === null || (isFinished(row) && row.finishedAt < request.finishedSince)) continue;
     jobs.push(row);
-    bytes += ROW_BYTES + row.name.length + row.directory.length;
+    bytes += ROW_BYTES + row.name.length + row.directory.length + (row.unmet?.length ?? 0);
   }
   return { jobs, next: undefined };
 }
@@ -69,7 +71,9 @@ function readSelection(view: ClusterView, request: ListSlurmJobsRequest): Select
   const isUnknown = (id: number): boolean =>
     !view.jobs.has(slurmJobId(id)) && view.expired(slurmJobId(id)) === undefined;
   const elementIds = [...tasksById.keys()].filter((id) => !tasksById.get(id) && isUnknown(id));
-  return { view, finishedSince: request.finishedSince, tasksById, elementIds: new Set(elementIds) };
+  const { finishedSince } = request;
+  const unmet = new UnmetRequests(view);
+  return { view, unmet, finishedSince, tasksById, elementIds: new Set(elementIds) };
 }
 
 /** The jobs that may have selected rows, in ascending order. */
@@ -86,7 +90,7 @@ function candidateIds(selection: Selection): readonly number[] {
 
 /** `rowAt` returns null for a row that is not selected, or of which nothing is known. */
 function jobRows(
-  { view, tasksById, elementIds }: Selection,
+  { view, unmet, tasksById, elementIds }: Selection,
   id: number,
 ): { readonly count: number; readonly rowAt: (position: number) => SlurmJob | null } {
   const tasks = tasksById.size === 0 ? null : tasksById.get(id);
@@ -101,7 +105,8 @@ function jobRows(
   const spec = SpecMessage.decode(
     withoutFields(job.spec.bytes, SPEC_FIELD.command, SPEC_FIELD.env),
   );
-  const common = commonFields(job, spec);
+  const lacking = isJobFinished(job) ? "" : unmet.of(job);
+  const common = { ...commonFields(job, spec), unmet: lacking || undefined };
   const { array } = spec;
   if (array === undefined) {
     return { count: 1, rowAt: () => (tasks === null ? storedRow(common, job, id) : null) };

@@ -1,3 +1,4 @@
+import { enforcedLimit } from "../../../../engine/model/here.ts";
 import {
   type Defaultable,
   hasBuiltInValue,
@@ -84,8 +85,33 @@ function withVariables(spec: JobSpec, world: Pick<World, "env" | "err">): JobSpe
 
 export const withSlurmVariables = (spec: JobSpec): JobSpec => ({
   ...spec,
-  env: { ...slurmVariables(spec), ...spec.env },
+  env: { ...slurmVariables(spec), ...spec.env, ...memoryVariables(spec) },
 });
+
+/** Slurm sets these only for a job that specifies its tasks. Null stands for an absent option. */
+export const taskVariables = (tasks: number | null, perNode: number | null): JobSpec["env"] => ({
+  ...(tasks !== null && { SLURM_NTASKS: `${tasks}`, SLURM_NPROCS: `${tasks}` }),
+  ...(perNode !== null && { SLURM_NTASKS_PER_NODE: `${perNode}` }),
+});
+
+/** Programs size their buffers by these, so each mirrors its option and never exceeds the limit. */
+function memoryVariables(spec: JobSpec): JobSpec["env"] {
+  const { env, here, resources } = spec;
+  const mebibytes = Math.floor(resources.memoryBytes / 2 ** 20);
+  if ("SLURM_MEM_PER_CPU" in env) {
+    const share = Math.floor(mebibytes / Math.ceil(resources.cpuMillis / 1_000));
+    return Number(env["SLURM_MEM_PER_CPU"]) > share ? { SLURM_MEM_PER_CPU: `${share}` } : {};
+  }
+  const isGiven =
+    here === ""
+      ? !isOmitted(spec, "memory")
+      : Number.isFinite(enforcedLimit(spec, "memoryBytes", resources.memoryBytes));
+  const isStated = "SLURM_MEM_PER_GPU" in env || "SLURM_MEM_PER_NODE" in env;
+  return isGiven && !isStated ? { SLURM_MEM_PER_NODE: `${mebibytes}` } : {};
+}
+
+const isOmitted = (spec: JobSpec, field: Defaultable): boolean =>
+  hasBuiltInValue(spec, field) && !spec.explicit.includes(field);
 
 /** The variables of Slurm and of the caller that the script reads, but the job does not have. */
 export function missingVariables(spec: JobSpec, callerEnv: World["env"]): readonly string[] {
@@ -124,13 +150,11 @@ const startsInWorkDirectory = ({ driver, upload, volumes, workdir }: JobSpec): b
 function describeDefaultLimits(spec: JobSpec, cluster: ClusterDefaults): readonly string[] {
   const { driver, network, resources, timeoutMillis } = spec;
   const { pids } = SPEC_DEFAULTS.resources;
-  const isOmitted = (field: Defaultable): boolean =>
-    hasBuiltInValue(spec, field) && !spec.explicit.includes(field);
   const timeout = formatNumber("duration", cluster.timeoutMillis || timeoutMillis);
   const memoryBytes = cluster.memoryBytes || resources.memoryBytes;
   return [
-    isOmitted("timeout") ? `a timeout of ${timeout} (--timeout)` : "",
-    isOmitted("memory") ? `${memoryBytes / 2 ** 20} MiB (--memory)` : "",
+    isOmitted(spec, "timeout") ? `a timeout of ${timeout} (--timeout)` : "",
+    isOmitted(spec, "memory") ? `${memoryBytes / 2 ** 20} MiB (--memory)` : "",
     resources.pids === pids ? `${pids} processes (--pids)` : "",
     network === "none" && driver !== "plain" ? "no network (--network)" : "",
     "only the variables that you pass (--env)",
@@ -145,19 +169,19 @@ function slurmVariables({ array, gpus, name, resources }: JobSpec): JobSpec["env
   const ids = array?.items.length ? array.items.map(Number) : [0, (array?.count ?? 1) - 1];
   const sorted = ids.toSorted((a, b) => a - b);
   const [min = 0, second = min + 1] = sorted;
+  const isRegular =
+    array?.items.length && sorted.every((id, at) => id === min + at * (second - min));
   const ofArray = [
     ...named("ARRAY_TASK_COUNT", array?.count ?? 0),
     ...named("ARRAY_TASK_MIN", min),
     ...named("ARRAY_TASK_MAX", sorted.at(-1) ?? min),
-    ...named("ARRAY_TASK_STEP", array?.items.length ? second - min : 1),
+    ...named("ARRAY_TASK_STEP", isRegular ? second - min : 1),
   ];
   return Object.fromEntries([
     ...named("JOB_NAME", name),
     ...named("CPUS_PER_TASK CPUS_ON_NODE JOB_CPUS_PER_NODE", cores),
-    ...named("MEM_PER_NODE", Math.floor(resources.memoryBytes / 2 ** 20)),
-    ...named("MEM_PER_CPU", Math.floor(resources.memoryBytes / 2 ** 20 / cores)),
-    ...named("NTASKS NPROCS NNODES JOB_NUM_NODES NTASKS_PER_NODE TASKS_PER_NODE", 1),
-    ...named("PROCID LOCALID NODEID", 0),
+    ...named("NNODES JOB_NUM_NODES TASKS_PER_NODE", 1),
+    ...named("PROCID LOCALID NODEID GTIDS", 0),
     ...named("NODELIST JOB_NODELIST", "localhost"),
     ...(/^\d/.test(gpus) ? named("GPUS GPUS_ON_NODE", gpus) : []),
     ...(array === null ? [] : ofArray),

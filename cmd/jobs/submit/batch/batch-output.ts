@@ -29,12 +29,12 @@ const NUMBERS: Readonly<Record<string, string>> = {
   J: "$SLURM_JOB_ID",
   j: "$SLURM_JOB_ID",
   n: "0",
-  t: "0",
+  t: `\${SLURM_PROCID:-0}`,
 };
 
 const NAMES: Readonly<Record<string, string>> = {
   N: "$(uname -n | cut -d. -f1)",
-  s: "batch",
+  s: `\${SLURM_STEP_ID:-batch}`,
   u: "$(id -un)",
   x: "$SLURM_JOB_NAME",
 };
@@ -51,7 +51,7 @@ const FORWARDED = TASK_SIGNALS.filter((name) => !["KILL", "STOP", "CONT", "TERM"
 const RUN = `nl_open() {
   { [ -d "\${1%/*}/" ] || mkdir -p -- "\${1%/*}"; } && true >>"$1" &&
     { [ "$nl_mode" = append ] || true >"$1"; } && return
-  echo "cannot write $1; for another file, submit with --env SBATCH_OUTPUT=FILE" >&2; exit 1
+  echo "cannot write $1; for another file, change --output or --error of the script" >&2; exit 1
 }
 nl_size() { if [ -f "$1" ]; then wc -c <"$1"; else echo 0; fi; }
 nl_copy() {
@@ -126,7 +126,8 @@ export function patternWord(pattern: string): string {
     if (part.kind === "text") return shellQuote(part.text);
     const number = NUMBERS[part.letter];
     if (number === undefined) return `"${NAMES[part.letter]}"`;
-    return part.width === 0 ? `"${number}"` : `"$(printf %0${part.width}d "${number}")"`;
+    const step = part.letter === "J" ? `\${SLURM_STEP_ID:+.$SLURM_STEP_ID}` : "";
+    return `"${part.width === 0 ? number : `$(printf %0${part.width}d "${number}")`}${step}"`;
   });
   return words.join("");
 }

@@ -120,7 +120,7 @@ test("each unsupported option is reported once, with its alternative", async () 
 
   expect(printed).toEqual([
     "standard input: --output=b.txt is ignored: use nl logs, or add --here\n",
-    "standard input: --ntasks=8 is ignored: use --array N, or --cpu N for one task\n",
+    "standard input: --ntasks=8 is ignored: the job has the CPUs and memory of one task; use --cpu and --memory, or sbatch\n",
     "standard input: --exclusive is ignored: nl has no equivalent\n",
   ]);
 });
@@ -200,6 +200,21 @@ test("Slurm's variables follow the flags, and its ids are numbers", async () => 
   for (const line of ["ARRAY_TASK_ID=1", "ARRAY_TASK_MAX=1", "CPUS_PER_TASK=4", "PROCID=0"]) {
     expect(output).toContain(`SLURM_${line}\n`);
   }
+});
+
+test.each<[string, Flags, object]>([
+  ["-c 2", {}, {}],
+  ["-c 2", { here: true }, {}],
+  ["--mem=256M", { here: true }, { SLURM_MEM_PER_NODE: "256" }],
+  ["-c 2", { memory: "1Gi" }, { SLURM_MEM_PER_NODE: "1024" }],
+  ["-c 2 --mem-per-cpu=1G", { memory: "1Gi" }, { SLURM_MEM_PER_CPU: "512" }],
+  ["-n 8", {}, { SLURM_NTASKS: "1", SLURM_NPROCS: "1" }],
+])("%s with %j sets only true variables for memory and tasks", async (options, flags, expected) => {
+  const { job } = await submit(batchScript(options), flags);
+
+  const set = Object.entries(job.env).filter(([name]) => /MEM|NTASKS|NPROCS/.test(name));
+
+  expect(Object.fromEntries(set)).toEqual({ ...expected });
 });
 
 test("indexes on the command line replace those of the script; a count does not", async () => {

@@ -3,7 +3,7 @@ import { nearest } from "../../../../engine/lib/nearest.ts";
 import { err, ok, type Result } from "../../../../engine/lib/result.ts";
 import { encodeLossless } from "../../../cli/input/decode-text.ts";
 import { parseArrayIndexes } from "../array-indexes.ts";
-import { batchCommand, SCRIPT_PATH } from "./batch-job.ts";
+import { batchCommand, SCRIPT_PATH, taskVariables } from "./batch-job.ts";
 import { STREAM_VARIABLES } from "./batch-output.ts";
 import {
   type Directives,
@@ -12,6 +12,7 @@ import {
   readDirectives,
   splitExport,
 } from "./directives.ts";
+import { hintFor, type OptionHints, SBATCH_HINTS, SUBMIT_HINTS } from "./option-hints.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -27,7 +28,7 @@ export type BatchScript = {
 /** Consumes an option, unless `read` returns null for an unsupported value. */
 type Take = <T>(option: string, read: (value: string) => T | null) => T | undefined;
 
-const GPU_OPTIONS = ["gpus", "gpus-per-node", "gpus-per-task", "gpus-per-socket"];
+export const GPU_OPTIONS = ["gpus", "gpus-per-node", "gpus-per-task", "gpus-per-socket"];
 
 /** These options decide what runs, when, or whether, so they are either obeyed or rejected. */
 const DECISIVE = [
@@ -64,6 +65,7 @@ export function readBatchScript(
   const directives = readDirectives(text);
   const { options } = directives;
   editOptions?.(options);
+  const hints = editOptions === undefined ? SUBMIT_HINTS : SBATCH_HINTS;
   const take: Take = (option, read) => {
     const value = options.get(option);
     const taken = value === undefined ? null : read(value);
@@ -72,8 +74,11 @@ export function readBatchScript(
   };
   const notes: string[] = [];
   const name = take("job-name", String) ?? scriptName;
-  const gpus = takeGpus(take, notes);
-  for (const one of ["ntasks", "nodes", "ntasks-per-node"]) take(one, onlyOne);
+  const gpus = takeGpus(take, notes, hints);
+  const { resources, memoryVariables } = takeResources(take, gpus);
+  const one = (option: string) => (options.has(option) ? 1 : null);
+  const tasks = taskVariables(one("ntasks") ?? one("ntasks-per-node"), one("ntasks-per-node"));
+  for (const option of ["ntasks", "nodes", "ntasks-per-node"]) take(option, onlyOne);
   take("begin", (value) => (/^now(?:\+0)?$/i.test(value) ? true : null));
   take("requeue", () => true);
   const content = text.isWellFormed() ? { text } : { base64: encodeLossless(text).toBase64() };
@@ -82,10 +87,12 @@ export function readBatchScript(
     command: batchCommand(args),
     files: { [SCRIPT_PATH]: { ...content, executable: true } },
     env: {
+      ...tasks,
+      ...memoryVariables,
       ...take("export", (value) => parseExport(value, notes)),
       ...(isHere && takeStreams(take)),
     },
-    resources: takeResources(take, gpus),
+    resources,
     timeout: take("time", (value) => parseTimeout(value, notes)),
     gpus: gpus === 0 ? undefined : `${gpus}`,
     reserve: take("licenses", parseLicences),
@@ -94,10 +101,11 @@ export function readBatchScript(
     ...take("dependency", (value) => parseSlurmDependency(value, name)),
   };
   const directory = isHere ? take("chdir", String) : undefined;
-  const error = errorIn(text, directives);
+  const error = errorIn(text, directives, hints);
   if (error !== null) return err(error);
   const lacksSrun = editOptions === undefined && /^[^#\n]*\bsrun\s/m.test(text);
-  const left = [...notes, ...directiveWarnings(text, directives), ...(lacksSrun ? [SRUN] : [])];
+  const ignored = directiveWarnings(text, directives, hints);
+  const left = [...notes, ...ignored, ...(lacksSrun ? [SRUN] : [])];
   return ok({ fields, directory, left });
 }
 
@@ -105,7 +113,11 @@ export function readBatchScript(
 const withUnixLines = (text: string): string =>
   text.includes("\0") ? text : text.replace(text.includes("\n") ? /\r\n/g : /\r/g, "\n");
 
-function errorIn(text: string, { options, stray }: Directives): SpecError | null {
+function errorIn(
+  text: string,
+  { options, stray }: Directives,
+  hints: OptionHints,
+): SpecError | null {
   if (!text.startsWith("#!")) {
     return specError("", "a batch script must start with #!", "make #!/bin/sh its first line");
   }
@@ -113,7 +125,7 @@ function errorIn(text: string, { options, stray }: Directives): SpecError | null
   if (other !== undefined && !hasDirectives(text)) {
     return specError("", `the script's ${other} lines are not supported`, "use #SBATCH lines");
   }
-  const errors = [...[...options].map(optionError), ...stray.map(strayError)];
+  const errors = [...[...options].map((one) => optionError(one, hints)), ...stray.map(strayError)];
   return errors.find((error) => error !== null) ?? null;
 }
 
@@ -130,12 +142,15 @@ function strayError({ word, after }: Directives["stray"][number]): SpecError | n
 }
 
 /** The error for an option that was not applied and must not be ignored. */
-function optionError([option, value]: readonly [string, string]): SpecError | null {
+function optionError(
+  [option, value]: readonly [string, string],
+  hints: OptionHints,
+): SpecError | null {
   const rejected = (hint = "") =>
     specError("", `${asWritten(option, value)} is not supported`, hint);
   const isGpu = GPU_OPTIONS.includes(option) || (option === "gres" && /\bgpu/.test(value));
-  if (isGpu) return rejected(INSTEAD["gres"]);
-  if (DECISIVE.includes(option) || option === "licenses") return rejected(INSTEAD[option]);
+  if (isGpu) return rejected(hints["gres"]);
+  if (DECISIVE.includes(option) || option === "licenses") return rejected(hints[option]);
   const meant = isKnownOption(option) ? "" : decisiveLike(option);
   return meant === "" ? null : rejected(`did you mean --${meant}?`);
 }
@@ -147,12 +162,12 @@ const decisiveLike = (option: string): string =>
 function directiveWarnings(
   text: string,
   { options, stray, unreadLines }: Directives,
+  hints: OptionHints,
 ): readonly string[] {
   const [, other] = OTHER_DIRECTIVE.exec(text) ?? [];
   return [
     ...[...options].map(
-      ([option, value]) =>
-        `${asWritten(option, value)} is ignored: ${INSTEAD[option] ?? "nl has no equivalent"}`,
+      ([option, value]) => `${asWritten(option, value)} is ignored: ${hintFor(hints, option)}`,
     ),
     ...stray.map(({ word }) => `"${word}" in an #SBATCH line is ignored: it is not an option`),
     ...unreadLines.map(
@@ -166,7 +181,7 @@ function directiveWarnings(
 const asWritten = (option: string, value: string): string =>
   value === "" ? `--${option}` : `--${option}=${value}`;
 
-const SRUN = "srun is not supported: a job is a single task, so run the command without srun";
+const SRUN = "srun needs a job from sbatch (nl help slurm): run the command without it";
 
 function takeStreams(take: Take): Fields {
   const entries = Object.entries(STREAM_VARIABLES).map(([option, name]) => [
@@ -176,20 +191,20 @@ function takeStreams(take: Take): Fields {
   return Object.fromEntries(entries.filter(([, value]) => value !== undefined));
 }
 
-/** A job has one task on one node, so all of Slurm's GPU options count the same GPUs. */
-function takeGpus(take: Take, notes: string[]): number {
+/** For one task on one node, all of Slurm's GPU options count the same GPUs. */
+function takeGpus(take: Take, notes: string[], hints: OptionHints): number {
   const read = (text: string): number | null => {
     const [, type, count] = /^(?:(?!\d+$)([\w.-]+)(?::|$))?(\d{1,2})?$/.exec(text) ?? [];
     if (type === undefined && count === undefined) return null;
-    if (type !== undefined) notes.push(`the GPU type ${type} is ignored: use --require KEY=VALUE`);
+    if (type !== undefined)
+      notes.push(`the GPU type ${type} is ignored: ${hintFor(hints, "constraint")}`);
     return Number(count ?? 1);
   };
   const readResources = (text: string): number | null => {
     const counts = text.split(",").map((resource) => {
       const match = /^(?:gres[/:])?gpu(?:[:=](.*))?$/.exec(resource);
       if (match !== null) return read(match[1] ?? "1");
-      if (resource !== "none")
-        notes.push(`the resource ${resource} is ignored: ${INSTEAD["gres"]}`);
+      if (resource !== "none") notes.push(`the resource ${resource} is ignored: ${hints["gres"]}`);
       return 0;
     });
     return counts.reduce((sum, count) => (sum === null || count === null ? null : sum + count));
@@ -209,15 +224,22 @@ function parseLicences(text: string): readonly string[] | null {
   return claims.every((claim) => claim !== undefined) ? claims : null;
 }
 
-function takeResources(take: Take, gpus: number): Fields {
-  const times = (count: number, each: number | undefined) =>
-    each === undefined ? undefined : count * each;
+/** Of the options for memory, the first that is valid counts. */
+function takeResources(take: Take, gpus: number): { resources: Fields; memoryVariables: Fields } {
   const perGpu = (option: string, read: (value: string) => number | null) =>
-    gpus === 0 ? undefined : times(gpus, take(option, read));
-  const cpu = take("cpus-per-task", parseCount) ?? perGpu("cpus-per-gpu", parseCount) ?? 1;
-  const perCore = times(cpu, take("mem-per-cpu", parseMebibytes));
-  const memory = take("mem", parseMebibytes) ?? perCore ?? perGpu("mem-per-gpu", parseMebibytes);
-  return { cpu, memory: memory === undefined ? undefined : `${memory}Mi` };
+    gpus === 0 ? undefined : take(option, read);
+  const cpu =
+    take("cpus-per-task", parseCount) ?? (gpus * (perGpu("cpus-per-gpu", parseCount) ?? 0) || 1);
+  const sized = (mebibytes: number, memoryVariables: Fields = {}) => ({
+    resources: { cpu, memory: `${mebibytes}Mi` },
+    memoryVariables,
+  });
+  const [ofNode, ofCpu] = [take("mem", parseMebibytes), take("mem-per-cpu", parseMebibytes)];
+  if (ofNode !== undefined) return sized(ofNode);
+  if (ofCpu !== undefined) return sized(cpu * ofCpu, { SLURM_MEM_PER_CPU: `${ofCpu}` });
+  const ofGpu = perGpu("mem-per-gpu", parseMebibytes);
+  if (ofGpu !== undefined) return sized(gpus * ofGpu, { SLURM_MEM_PER_GPU: `${ofGpu}` });
+  return { resources: { cpu }, memoryVariables: {} };
 }
 
 /** `ALL,NAME=VALUE`. The caller's own variables are not copied: they may hold credentials. */
@@ -237,7 +259,7 @@ function parseTimeout(text: string, notes: string[]): string | null {
   return "720h";
 }
 
-const parseCount = (text: string): number | null =>
+export const parseCount = (text: string): number | null =>
   /^[1-9]\d{0,5}$/.test(text) ? Number(text) : null;
 
 const onlyOne = (text: string): true | null => (/^1(?:-1)?$/.test(text) ? true : null);
@@ -283,37 +305,3 @@ function parseSlurmDependency(text: string, name: string): Fields | null {
   });
   return { after, concurrency: parts.includes("singleton") ? name : undefined };
 }
-
-/** The nl equivalents of unsupported options. */
-const INSTEAD: Readonly<Record<string, string>> = {
-  output: "use nl logs, or add --here",
-  error: "use nl logs, or add --here",
-  input: "use --stdin FILE, or add --here",
-  partition: "use --require partition=NAME, and start nodes with --label partition=NAME",
-  constraint: "use --require KEY=VALUE",
-  nodelist: "use --require node=NAME",
-  "mail-type": "use notify: in a job file",
-  "mail-user": "use notify: in a job file",
-  chdir: "use --here, --upload DIR, or --volume DIR:DIR --workdir DIR",
-  export: "use --env NAME",
-  gres: "use --gpus N for GPUs, and --reserve NAME=N for other resources",
-  licenses: "write NAME:COUNT, joined by commas (nl help resources)",
-  mem: "use --memory SIZE",
-  "mem-per-cpu": "use --memory SIZE",
-  "cpus-per-task": "use --cpu N",
-  time: "use --timeout TIME, at most 720h",
-  hold: "remove it, and submit the script when it should run",
-  deadline: "remove it; --timeout limits the run time",
-  reservation: "remove it; use a schedule for its time, and --require for its nodes",
-  "test-only": "remove it to run the script",
-  wrap: "put the command in the script",
-  array: "write indexes such as 0-99%10 or 1,3,5-9:2, at most 100,000 (nl help arrays)",
-  dependency: "use afterok, afternotok, afterany or singleton, joined by commas",
-  wait: "use nl submit --wait",
-  nice: "use --priority 0-100",
-  qos: "use --priority 0-100",
-  ntasks: "use --array N, or --cpu N for one task",
-  nodes: "use --array N; a job runs on one node",
-  account: "use --label account=NAME",
-  begin: "use a schedule (nl help schedules)",
-};

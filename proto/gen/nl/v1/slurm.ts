@@ -87,6 +87,8 @@ export interface SlurmJob {
   cpuMillis: number;
   memoryBytes: number;
   directory: string;
+  /** For an unfinished job that no node can run: what the closest node lacks, in words. */
+  unmet?: string | undefined;
 }
 
 function createBaseReserveSlurmIdsRequest(): ReserveSlurmIdsRequest {
@@ -530,6 +532,7 @@ function createBaseSlurmJob(): SlurmJob {
     cpuMillis: 0,
     memoryBytes: 0,
     directory: "",
+    unmet: undefined,
   };
 }
 
@@ -591,6 +594,9 @@ export const SlurmJob: MessageFns<SlurmJob> = {
     }
     if (message.directory !== "") {
       writer.uint32(154).string(message.directory);
+    }
+    if (message.unmet !== undefined) {
+      writer.uint32(162).string(message.unmet);
     }
     return writer;
   },
@@ -760,6 +766,14 @@ export const SlurmJob: MessageFns<SlurmJob> = {
             message.directory = reader.string();
             continue;
           }
+          case 20: {
+            if (tag !== 162) {
+              break;
+            }
+
+            message.unmet = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -796,6 +810,7 @@ export const SlurmJob: MessageFns<SlurmJob> = {
     message.cpuMillis = object.cpuMillis ?? 0;
     message.memoryBytes = object.memoryBytes ?? 0;
     message.directory = object.directory ?? "";
+    message.unmet = object.unmet ?? undefined;
     return message;
   },
 };
@@ -806,7 +821,10 @@ export const SlurmJob: MessageFns<SlurmJob> = {
  */
 export type SlurmService = typeof SlurmService;
 export const SlurmService = {
-  /** Returns consecutive ids that no other call has returned. Requires feature level 7. */
+  /**
+   * Returns consecutive ids that no other call has returned. Requires feature level 7. From level 8,
+   * only the caller can submit a job with the first of them, and nobody with the others.
+   */
   reserveSlurmIds: {
     path: "/nl.v1.Slurm/ReserveSlurmIds" as const,
     requestStream: false as const,
@@ -832,14 +850,20 @@ export const SlurmService = {
 } as const;
 
 export interface SlurmServer extends UntypedServiceImplementation {
-  /** Returns consecutive ids that no other call has returned. Requires feature level 7. */
+  /**
+   * Returns consecutive ids that no other call has returned. Requires feature level 7. From level 8,
+   * only the caller can submit a job with the first of them, and nobody with the others.
+   */
   reserveSlurmIds: handleUnaryCall<ReserveSlurmIdsRequest, ReserveSlurmIdsResponse>;
   /** Lists jobs in the order of their ids, and each array as its elements. */
   listSlurmJobs: handleUnaryCall<ListSlurmJobsRequest, ListSlurmJobsResponse>;
 }
 
 export interface SlurmClient extends Client {
-  /** Returns consecutive ids that no other call has returned. Requires feature level 7. */
+  /**
+   * Returns consecutive ids that no other call has returned. Requires feature level 7. From level 8,
+   * only the caller can submit a job with the first of them, and nobody with the others.
+   */
   reserveSlurmIds(
     request: ReserveSlurmIdsRequest,
     callback: (error: ServiceError | null, response: ReserveSlurmIdsResponse) => void,

@@ -1,0 +1,124 @@
+import { UsageError } from "../cli/usage-error.ts";
+import type { World } from "../cli/world.ts";
+import { parseCount } from "../jobs/submit/batch/batch-script.ts";
+import { GRANTED_CPUS, IGNORED_TASKS, REQUESTED_CPUS } from "./job-environment.ts";
+import { declareOptions, SlurmOptions, unsupported } from "./slurm-options.ts";
+
+export type StepPlan = {
+  readonly tasks: number;
+  /** How many of the job's CPUs it waits for and holds; 0 if it overlaps other steps. */
+  readonly heldCpus: number;
+  readonly jobCpus: number;
+  /** The same for all of its tasks. */
+  readonly variables: Readonly<Record<string, string>>;
+};
+
+type Shape = {
+  readonly tasks: number;
+  /** Null unless the step specifies its CPUs. */
+  readonly perTask: number | null;
+  readonly cpus: number;
+  readonly jobCpus: number;
+  /** More than `jobCpus` if no node had them all. */
+  readonly requestedCpus: number;
+};
+
+/** Steps share the job's memory and are not bound to CPUs, so those options change nothing. */
+const OPTIONS = declareOptions(
+  `exact exclusive kill-on-bad-exit:K label:l overcommit:O overlap quiet:Q unbuffered:u
+verbose:v`,
+  `chdir:D cpu-bind cpu_bind cpus-per-gpu cpus-per-task:c error:e export gpus:G job-name:J mem
+mem-per-cpu mpi nodes:N ntasks:n ntasks-per-node open-mode output:o`,
+);
+
+export const readSrunOptions = (words: readonly string[]): SlurmOptions =>
+  new SlurmOptions(words, { options: OPTIONS, takesCommand: true });
+
+/** Decides how `srun` runs in a job with these variables, or throws why it does not. */
+export function planStep(options: SlurmOptions, env: World["env"]): StepPlan {
+  checkNodes(options, env);
+  checkValues(options, env);
+  const shape = readShape(options, env);
+  const { tasks, perTask, cpus, jobCpus, requestedCpus } = shape;
+  const isOvercommitted = options.has("overcommit") || env["SLURM_OVERCOMMIT"] !== undefined;
+  if (tasks > 1 && cpus > requestedCpus && !isOvercommitted) {
+    const message = `${tasks} tasks need ${cpus} CPUs, but the job requested ${requestedCpus}`;
+    throw new UsageError(message, "request them with --ntasks of sbatch, or add --overcommit");
+  }
+  const hasOwnCpus = isExact(options) || perTask !== null;
+  const variables = {
+    ...stepVariables(tasks),
+    ...(hasOwnCpus && { SLURM_CPUS_ON_NODE: `${Math.min(cpus, jobCpus)}` }),
+    ...(perTask !== null && { SLURM_CPUS_PER_TASK: `${Math.min(perTask, jobCpus)}` }),
+    ...(countOf(options, "ntasks-per-node") === tasks && { SLURM_NTASKS_PER_NODE: `${tasks}` }),
+    ...(isOvercommitted && { SLURM_OVERCOMMIT: "1" }),
+  };
+  return { tasks, heldCpus: Math.min(heldCpus(options, env, shape), jobCpus), jobCpus, variables };
+}
+
+function readShape(options: SlurmOptions, env: World["env"]): Shape {
+  const jobCpus = Number(env[GRANTED_CPUS] ?? env["SLURM_CPUS_ON_NODE"] ?? 1);
+  const requestedCpus = Number(env[REQUESTED_CPUS] ?? jobCpus);
+  const perTask = countOf(options, "cpus-per-task") ?? parseCount(env["SRUN_CPUS_PER_TASK"] ?? "");
+  const tasks =
+    countOf(options, "ntasks") ??
+    parseCount(env["SLURM_NTASKS"] ?? "") ??
+    countOf(options, "ntasks-per-node") ??
+    Math.max(1, Math.floor(requestedCpus / (perTask ?? requestedCpus)));
+  return { tasks, perTask, cpus: tasks * (perTask ?? 1), jobCpus, requestedCpus };
+}
+
+const isExact = (options: SlurmOptions): boolean =>
+  options.has("exact") || options.has("exclusive");
+
+/** Waiting would block a step within a step, and a client whose server is the job's only task. */
+function heldCpus(options: SlurmOptions, env: World["env"], shape: Shape): number {
+  const { tasks, perTask, cpus, requestedCpus } = shape;
+  if (options.has("overlap") || env["SLURM_STEP_ID"] !== undefined) return 0;
+  if (isExact(options)) return cpus;
+  const used = tasks * (perTask ?? parseCount(env["SLURM_CPUS_PER_TASK"] ?? "") ?? 1);
+  return tasks === 1 && used >= requestedCpus ? 0 : used;
+}
+
+function checkNodes(options: SlurmOptions, env: World["env"]): void {
+  const nodes = options.last("nodes") ?? "1";
+  if (!/^1(?:-\d+)?$/.test(nodes)) throw unsupported(`--nodes=${nodes}`, ONE_NODE);
+  const tasks = countOf(options, "ntasks");
+  const isOnOneNode = tasks === 1 || (tasks !== null && options.has("nodes"));
+  if (env[IGNORED_TASKS] !== undefined && !isOnOneNode) {
+    throw unsupported(`srun in a job with ${env[IGNORED_TASKS]}`, ONE_NODE);
+  }
+}
+
+/** Each of these options is supported only with the value that changes nothing. */
+function checkValues(options: SlurmOptions, env: World["env"]): void {
+  const gpus = env["CUDA_VISIBLE_DEVICES"]?.split(",").length ?? env["SLURM_GPUS"];
+  const rules = [
+    ["mpi", "none", "use mpirun"],
+    ["export", "ALL", "use srun env NAME=VALUE COMMAND"],
+    ["gpus", `${gpus}`, "remove it: every task has all of the job's GPUs"],
+  ] as const;
+  for (const [name, supported, hint] of rules) {
+    const value = options.last(name) ?? supported;
+    if (value !== supported) throw unsupported(`--${name}=${value}`, hint);
+  }
+}
+
+const ONE_NODE = "a job runs on one node; request one, or use an array";
+
+function countOf(options: SlurmOptions, name: string): number | null {
+  const value = options.last(name);
+  const count = parseCount(value ?? "");
+  if (value === undefined || count !== null) return count;
+  throw new UsageError(`--${name}=${value} is not a number above 0`);
+}
+
+function stepVariables(tasks: number): StepPlan["variables"] {
+  const counts = ["NTASKS", "NPROCS", "TASKS_PER_NODE", "STEP_NUM_TASKS", "STEP_TASKS_PER_NODE"];
+  return {
+    ...Object.fromEntries(counts.map((name) => [`SLURM_${name}`, `${tasks}`])),
+    SLURM_GTIDS: Array.from({ length: tasks }, (_, rank) => rank).join(),
+    SLURM_STEP_NUM_NODES: "1",
+    SLURM_STEP_NODELIST: "localhost",
+  };
+}

@@ -1,0 +1,76 @@
+import type { JobSpec } from "../../engine/model/job-spec.ts";
+import { taskVariables } from "../jobs/submit/batch/batch-job.ts";
+import { GPU_OPTIONS, parseCount } from "../jobs/submit/batch/batch-script.ts";
+import { IGNORED_TASKS } from "./job-environment.ts";
+
+/** The tasks that a job from `sbatch` requests on one node, and their resources. */
+
+type Options = ReadonlyMap<string, string>;
+
+export type Size = { readonly cpus: number; readonly memoryBytes: number; readonly gpus: number };
+
+export type TaskRequest = {
+  readonly oneTask: Size;
+  readonly total: Size;
+  readonly variables: JobSpec["env"];
+  readonly warnings: readonly string[];
+};
+
+const COUNT_OPTIONS = ["ntasks", "nodes", "ntasks-per-node", "mincpus"];
+
+/** Of a range of nodes, the minimum counts. */
+const countOf = (options: Options, name: string): number | null =>
+  parseCount((options.get(name) ?? "").replace(name === "nodes" ? /-\d+$/ : /^$/, ""));
+
+/** The options that `readTaskRequest` applies. */
+export const taskOptionsIn = (options: Options): readonly string[] => [
+  "overcommit",
+  ...COUNT_OPTIONS.filter((name) => countOf(options, name) !== null),
+];
+
+/** `spec` has the resources of one task. */
+export function readTaskRequest(options: Options, spec: JobSpec): TaskRequest {
+  const { resources, gpus } = spec;
+  const { cpuMillis, memoryBytes } = resources;
+  const oneTask = { cpus: cpuMillis / 1_000, memoryBytes, gpus: Number(gpus) };
+  const [ntasks, perNode] = [countOf(options, "ntasks"), countOf(options, "ntasks-per-node")];
+  const needed = ntasks !== null && perNode !== null ? Math.ceil(ntasks / perNode) : 1;
+  const nodes = Math.max(needed, Math.min(countOf(options, "nodes") ?? 1, ntasks ?? Infinity));
+  const tasks = ntasks === null ? perNode : Math.ceil(ntasks / nodes);
+  const total = totalSize(options, oneTask, { tasks: perNode ?? tasks ?? 1, env: spec.env });
+  const invalid = ["ntasks", "nodes", "ntasks-per-node"].find(
+    (name) => options.has(name) && countOf(options, name) === null,
+  );
+  const ignored = nodes > 1 ? `${nodes} nodes` : invalid && `--${invalid}=${options.get(invalid)}`;
+  const variables = {
+    ...taskVariables(tasks, perNode),
+    SLURM_CPUS_PER_TASK: `${oneTask.cpus}`,
+    SLURM_TASKS_PER_NODE: `${perNode ?? tasks ?? Math.floor(total.cpus / oneTask.cpus)}`,
+    ...(options.has("overcommit") && { SLURM_OVERCOMMIT: "1" }),
+    ...(ignored && { [IGNORED_TASKS]: ignored }),
+  };
+  const warning = `the job requests ${nodes} nodes, but runs on one, with that node's tasks only`;
+  return { oneTask, total, variables, warnings: nodes > 1 ? [warning] : [] };
+}
+
+/** The variables of the job show which option for memory has been applied. */
+function totalSize(
+  options: Options,
+  one: Size,
+  { tasks, env }: { readonly tasks: number; readonly env: JobSpec["env"] },
+): Size {
+  const hasNodeGpus = [...GPU_OPTIONS, "gres"].some(
+    (name) => name !== "gpus-per-task" && options.has(name),
+  );
+  const gpuFactor = hasNodeGpus ? 1 : tasks;
+  const cpuFactor = options.has("overcommit") ? 1 : tasks;
+  const ofTasks =
+    one.gpus > 0 && options.has("cpus-per-gpu") && !options.has("cpus-per-task")
+      ? Math.max(one.cpus * gpuFactor, cpuFactor)
+      : one.cpus * cpuFactor;
+  const cpus = Math.max(ofTasks, countOf(options, "mincpus") ?? 1);
+  let { memoryBytes } = one;
+  if ("SLURM_MEM_PER_GPU" in env) memoryBytes *= gpuFactor;
+  if ("SLURM_MEM_PER_CPU" in env) memoryBytes = (one.memoryBytes / one.cpus) * cpus;
+  return { cpus, memoryBytes, gpus: one.gpus * gpuFactor };
+}
