@@ -83,6 +83,12 @@ paths:
           schema:
             default: ""
             type: string
+        - name: owner
+          in: query
+          required: false
+          description: the user who submitted the job
+          schema:
+            type: string
         - name: label
           in: query
           required: false
@@ -3484,6 +3490,9 @@ components:
             - decidedAt
           additionalProperties: {}
           description: "For a job with approve, once its dependencies are met"
+        cancelledBy:
+          type: string
+          description: "The user who cancelled it, such as user/alice"
         flow:
           type: string
           description: The flow that the job belongs to
@@ -4618,6 +4627,9 @@ components:
             - decidedAt
           additionalProperties: {}
           description: "For a job with approve, once its dependencies are met"
+        cancelledBy:
+          type: string
+          description: "The user who cancelled it, such as user/alice"
         flow:
           type: string
           description: The flow that the job belongs to
@@ -6526,12 +6538,15 @@ components:
       type: object
       properties:
         deadline:
-          description: "time allowed for running jobs to finish, such as 1h"
-          type:
-            - string
-            - number
+          description: "time for running jobs to finish, or none; default: 1h, or the current deadline"
+          anyOf:
+            - type: string
+              const: none
+            - type:
+                - string
+                - number
         message:
-          default: ""
+          description: "the reason; default: the current one"
           type: string
       additionalProperties: false
     DrainNodeResponse:
@@ -6780,6 +6795,34 @@ components:
             - startedAt
             - principal
             - message
+          additionalProperties: {}
+        recent:
+          type: object
+          properties:
+            events:
+              type: array
+              items:
+                type: object
+                properties:
+                  at:
+                    type: number
+                  kind:
+                    type: string
+                  nodeId:
+                    type: string
+                  state:
+                    type: string
+                  text:
+                    type: string
+                required:
+                  - at
+                  - kind
+                  - nodeId
+                  - state
+                  - text
+                additionalProperties: {}
+          required:
+            - events
           additionalProperties: {}
       required:
         - clusterId

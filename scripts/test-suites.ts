@@ -29,7 +29,7 @@ const LONG_CLUSTER_TESTS = [
   ...["backup", "broken-invariant", "dashboard", "state-divergence", "failing-disk", "failover"],
   ...["corrupted-node", "install", "joining", "leader-kills", "low-disk", "members", "overload"],
   ...["recover", "recovered-by-mistake", "rolling-restart", "saved-snapshot", "snapshots"],
-  ...["late-address", "nat", "node-status", "slow-links"],
+  ...["late-address", "nat", "node-status", "runbook", "slow-links"],
   ...["temporary-workers", "up-and-down", "upgrade"],
 ].map((name) => `tests/cluster/${name}.test.ts`);
 

@@ -16,8 +16,6 @@ import { Poller } from "./poller.ts";
 import { createPolls } from "./polls.ts";
 import { TopStore } from "./store.ts";
 
-const DRAIN_DEADLINE_MILLIS = 3_600_000;
-
 type TopOptions = {
   readonly useColor: boolean;
   readonly newId: () => JobId;
@@ -102,12 +100,13 @@ function perform(host: Host, effect: Effect, store: TopStore): void {
       host.watching?.reconnect();
       return;
     case "drain":
-      report(store, `draining ${effect.nodeId}`, () =>
-        client.drainNode({
-          nodeId: effect.nodeId,
-          deadlineMillis: DRAIN_DEADLINE_MILLIS,
-          message: "nl top",
-        }),
+      report(
+        store,
+        `draining ${effect.requests.map(({ nodeId }) => nodeId).join(", ")}`,
+        async () => {
+          const answers = await Promise.all(effect.requests.map((one) => client.drainNode(one)));
+          return answers.find((answer) => !answer.ok) ?? ok(null);
+        },
       );
       return;
     case "undrain":

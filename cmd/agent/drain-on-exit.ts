@@ -109,7 +109,7 @@ async function startDrain(client: Draining, node: OwnNode, millis: number): Prom
   const { drain, drainDeadlineAt } = findNode(orFail(await client.listNodes()).nodes, nodeId);
   const deadlineMillis = jobDeadlineMillis(millis);
   if (drain === undefined) writeFileSync(markerPath(directory), "", { mode: 0o600 });
-  else if (drainDeadlineAt <= Date.now() + deadlineMillis) return;
+  else if (drainDeadlineAt > 0 && drainDeadlineAt <= Date.now() + deadlineMillis) return;
   // Another user's drain keeps its message, so the next start does not undo it.
   const message = drain?.message ?? EXIT_MESSAGE;
   orFail(await client.drainNode({ nodeId, deadlineMillis, message }));

@@ -5,6 +5,7 @@ import { formatBytes } from "../../engine/ui/view/format.ts";
 import { describeSystemError } from "../cli/fs-failure.ts";
 import { nearestExisting } from "../data-root/data-root.ts";
 import { describePortHolder, findFreePorts, firstTaken } from "../data-root/ports.ts";
+import { findSpace } from "./check-space.ts";
 import { type Finding, failure, fine, warning } from "./finding.ts";
 import { asRoot, installCommand } from "./install-command.ts";
 
@@ -16,6 +17,7 @@ export async function findMachine(root: string, hasCluster: boolean): Promise<re
     perlFinding(),
     directoryFinding(root),
     diskFinding(root),
+    ...(await findSpace(root)),
     clockFinding(),
     ...(hasCluster ? [] : [await portsFinding()]),
   ];

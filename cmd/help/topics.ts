@@ -47,6 +47,7 @@ export const TOPICS: ReadonlyMap<string, Page> = new Map([
   ["nodes", page(() => import("./nodes.md", { with: { type: "text" } }))],
   ["node-status", page(() => import("./node-status.md", { with: { type: "text" } }))],
   ["maintenance", page(() => import("./maintenance.md", { with: { type: "text" } }))],
+  ["runbook", page(() => import("./runbook.md", { with: { type: "text" } }))],
   ["temporary-workers", page(() => import("./temporary-workers.md", { with: { type: "text" } }))],
   ["config", page(() => import("./config.md", { with: { type: "text" } }), settings)],
   ["authentication", page(() => import("./authentication.md", { with: { type: "text" } }))],

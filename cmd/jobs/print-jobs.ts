@@ -1,5 +1,6 @@
 import type { Job } from "../../engine/client/client.ts";
 import { formatDuration } from "../../engine/lib/format-duration.ts";
+import { cancellerText } from "../../engine/model/notes/job-notes.ts";
 import { jobRecord } from "../../engine/records/job-record.ts";
 import { failureExitCode, jobDisplayName, progressText } from "../../engine/ui/view/job-rows.ts";
 import { detailText } from "../../engine/ui/view/wait-reasons.ts";
@@ -64,6 +65,7 @@ function stateText(job: Job): string {
 
 /** Why the job is waiting, or what went wrong and in which run of a schedule. */
 function waitReason(job: Job): string {
+  if (job.cancelledBy) return cancellerText(job);
   const why = detailText(job) || job.waitingFor;
   const run = job.state === "failed" ? runOfJob(job) : "";
   return run === "" ? why : [`in ${run}`, why].filter(Boolean).join(": ");

@@ -1,8 +1,9 @@
 import { expect, test } from "bun:test";
 import type { Node } from "../../engine/client/client.ts";
 import { ok } from "../../engine/lib/result.ts";
+import { quorumWarning } from "../../engine/ui/view/drains/drain-request.ts";
 import type { WaitLimit } from "../cli/input/wait-timeout.ts";
-import { becomesDrained } from "./drain.ts";
+import { becomesDrained, findNode } from "./drain.ts";
 
 test.each([
   ["alive", "no other server could take a copy, so only n2 has 1 upload"],
@@ -18,4 +19,27 @@ test.each([
   );
 
   expect(warnings).toEqual([expected]);
+});
+
+test.each([
+  [["n1"], "up", ""],
+  [["n1"], "down", "stopping n1 would lose the quorum: 1 of 3 voters would be left (down: n3)"],
+  [["n3", "w1"], "down", ""],
+  [["n1", "n2"], "up", "stopping n1, n2 would lose the quorum: 1 of 3 voters would be left"],
+])("a drain of %p while n3 is %s warns: %p", (stopping, third, expected) => {
+  const voters = ["n1", "n2", "n3"].map((nodeId) => ({
+    nodeId,
+    isUp: nodeId !== "n3" || third === "up",
+  }));
+
+  expect(quorumWarning(voters, stopping)).toBe(expected);
+});
+
+test("a host name names its node, unless it has several", () => {
+  const nodes = ["one", "two", "two"].map(
+    (host, at) => ({ id: `n${at + 1}`, labels: { "nl.host": host } }) as unknown as Node,
+  );
+
+  expect(findNode(nodes, "one").id).toBe("n1");
+  expect(() => findNode(nodes, "two")).toThrow("host two has several nodes");
 });

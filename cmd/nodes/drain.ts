@@ -1,49 +1,100 @@
 import type { Client, Node } from "../../engine/client/client.ts";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
+import {
+  allowedMillis,
+  type DrainChange,
+  deadlineText,
+  drainRequest,
+  namedNode,
+  parseDeadline,
+  quorumWarning,
+} from "../../engine/ui/view/drains/drain-request.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
-import { givenDuration } from "../cli/input/duration-flag.ts";
 import { answered, TIMEOUT_ARG, type WaitLimit, waitLimit } from "../cli/input/wait-timeout.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { programName } from "../cli/program-name.ts";
 import { EXIT_INTERRUPTED, EXIT_NOT_MET } from "../cli/report-error.ts";
+import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 import { reportRunningJobs } from "./report-running-jobs.ts";
 
-const DEADLINE_DEFAULT = "1h";
 const POLL_MILLIS = 500;
 
 export const drain = command({
   name: "drain",
-  summary: "Drain a node: stop scheduling jobs on it and wait until it is empty",
+  summary: "Drain nodes: stop scheduling jobs on them and wait until they are empty",
   operation: "Nodes.DrainNode",
-  examples: ["nl drain n3", "nl drain n3 --deadline 5m", "nl drain n3 --detach"],
+  examples: [
+    "nl drain n3",
+    "nl drain n3 --deadline 5m --message 'new kernel'",
+    "nl drain n4 n5 --deadline none --detach",
+  ],
   args: {
-    deadline: valueFlag("TIME", "Time allowed for running jobs to finish (default 1h)"),
+    deadline: valueFlag(
+      "TIME",
+      "Time for running jobs to finish, or none (default 1h, or unchanged)",
+    ),
     message: valueFlag("TEXT", "Reason for the drain, shown to other users"),
     detach: switchFlag("Start the drain and return without waiting", "d"),
     timeout: TIMEOUT_ARG,
   },
-  positionals: { name: "NODE", min: 1, max: 1 },
+  positionals: { name: "NODE", min: 1, max: Number.POSITIVE_INFINITY },
   async run(invocation, world) {
-    const nodeId = invocation.first();
-    const deadline = invocation.text("deadline") ?? DEADLINE_DEFAULT;
-    const request = {
-      nodeId,
-      deadlineMillis: givenDuration("deadline", deadline),
-      message: invocation.text("message") ?? "",
-    };
+    const deadline = deadlineFlag(invocation.text("deadline"));
+    const change = { deadline, message: invocation.text("message") };
     const limit = waitLimit(invocation, world);
     return withClient({ invocation, world }, async (client) => {
-      await answered(client.drainNode(request), { limit, world });
-      await limit.within(reportRunningJobs(client, request, world));
-      if (invocation.isSet("detach")) {
-        world.err(`${nodeId} is draining; ${undoing(nodeId, world)}\n`);
-        return 0;
-      }
-      return watchDrain(client, { nodeId, world, limit });
+      const { nodes } = await answered(client.listNodes(), { limit, world });
+      const named = new Set(invocation.positionals.map((name) => findNode(nodes, name)));
+      for (const node of named) await startDrain(client, node, { change, world, limit });
+      const ids = [...named].map(({ id }) => id);
+      const warning = await limit.within(checkQuorum(client, ids));
+      if (warning) world.err(`warning: ${warning}\n`);
+      if (invocation.isSet("detach")) return 0;
+      let exitCode = 0;
+      for (const nodeId of ids) exitCode ||= await watchDrain(client, { nodeId, world, limit });
+      // A server may have failed during the wait.
+      const latest = await limit.within(checkQuorum(client, ids));
+      if (latest && latest !== warning) world.err(`warning: ${latest}\n`);
+      return exitCode;
     });
   },
 });
+
+function deadlineFlag(text: string | null): DrainChange["deadline"] {
+  const parsed = text === null ? null : parseDeadline(text);
+  if (parsed === null || parsed.ok) return parsed?.value ?? null;
+  throw new UsageError(
+    `--deadline "${text}" ${parsed.error}`,
+    "use a duration such as 90s or 1h30m, or none",
+  );
+}
+
+async function startDrain(
+  client: Client,
+  node: Node,
+  { change, world, limit }: Omit<Watching, "nodeId"> & { readonly change: DrainChange },
+): Promise<void> {
+  const request = drainRequest(node, change, world.now());
+  const isUnchanged = node.drain !== undefined && request.keepDeadline && request.keepMessage;
+  if (!isUnchanged) await answered(client.drainNode(request), { limit, world });
+  const deadlineMillis = allowedMillis(node, request);
+  const details = [deadlineText(deadlineMillis), cleanLine(request.message)].filter(Boolean);
+  world.err(`${node.id} is draining (${details.join(": ")}); ${undoing(node.id, world)}\n`);
+  if (deadlineMillis === null) return;
+  await limit.within(reportRunningJobs(client, { nodeId: node.id, deadlineMillis }, world));
+}
+
+/** Only the leader knows at once which voters respond. The drain does not depend on the answer. */
+async function checkQuorum(client: Client, ids: readonly string[]): Promise<string> {
+  const listed = await client.listMembers();
+  if (!listed.ok) return "cannot check whether the cluster would keep its quorum";
+  const voters = listed.value.members
+    .filter(({ role }) => role === "leader" || role === "voter")
+    .map(({ nodeId, active }) => ({ nodeId, isUp: active }));
+  return quorumWarning(voters, ids);
+}
 
 type Watching = { readonly nodeId: string; readonly world: World; readonly limit: WaitLimit };
 
@@ -120,9 +171,5 @@ function leaveDraining(left: string, { nodeId, world }: Watching): number {
 const undoing = (nodeId: string, { env }: World): string =>
   `undo: ${programName(env)} undrain ${nodeId}`;
 
-export function findNode(nodes: readonly Node[], nodeId: string): Node {
-  const node = nodes.find(({ id }) => id === nodeId);
-  if (node !== undefined) return node;
-  const known = nodes.map(({ id }) => id).join(", ");
-  throw nlFailure("not_found", `no node "${nodeId}"`, `available nodes: ${known}`);
-}
+export const findNode = (nodes: readonly Node[], name: string): Node =>
+  orFail(namedNode(nodes, name));

@@ -1,17 +1,21 @@
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
+import { findNode } from "./drain.ts";
 
 export const undrain = command({
   name: "undrain",
   summary: "Undo a drain, or clear a node's failures, so that it accepts jobs again",
   operation: "Nodes.UndrainNode",
-  examples: ["nl undrain n3"],
-  positionals: { name: "NODE", min: 1, max: 1 },
+  examples: ["nl undrain n3", "nl undrain n4 n5"],
+  positionals: { name: "NODE", min: 1, max: Number.POSITIVE_INFINITY },
   run: usingClient(async (client, { invocation, world }) => {
-    const nodeId = invocation.first();
-    orFail(await client.undrainNode(nodeId));
-    world.err(`${nodeId} accepts jobs again\n`);
+    const { nodes } = orFail(await client.listNodes());
+    const ids = [...new Set(invocation.positionals.map((name) => findNode(nodes, name).id))];
+    const answers = await Promise.all(ids.map((id) => client.undrainNode(id)));
+    for (const [at, { ok }] of answers.entries())
+      if (ok) world.err(`${ids[at]} accepts jobs again\n`);
+    for (const answer of answers) orFail(answer);
     return 0;
   }),
 });

@@ -15,13 +15,16 @@ afterAll(() => rm(directory, { recursive: true }));
 
 const DONE: Outcome = { kind: "ok", index: 1 as Index, existed: false };
 const ASSIGN: CommandBody = { kind: "assign-attempts", assignments: [] };
+const REVIEW: CommandBody = { kind: "review-alerts", names: ["nightly"] };
 const cancel = (id: string): CommandBody => ({ kind: "cancel-job", jobId: id as JobId });
+
+const authorOf = ({ kind }: CommandBody) => (kind === "cancel-job" ? "user/alice" : "node/n1");
 
 const entry = (index: number, body: CommandBody | null, outcome: Outcome = DONE): Applied => ({
   index: index as Index,
   term: 1 as Term,
   outcomes: [outcome],
-  command: body && { level: 2, at: 0 as UnixMillis, principal: "user/alice", body },
+  command: body && { level: 2, at: 0 as UnixMillis, principal: authorOf(body), body },
 });
 
 /** One run of a node, in which it applies these entries. */
@@ -49,7 +52,7 @@ test("audits each entry once across restarts, and records snapshot gaps", async 
     rejection: { kind: "unknown-job", jobId: "b" as JobId },
   };
 
-  await live(entry(2, null), entry(3, cancel("a")), entry(4, ASSIGN), entry(5, ASSIGN));
+  await live(entry(2, null), entry(3, cancel("a")), entry(4, REVIEW), entry(5, ASSIGN));
   await live(
     entry(3, cancel("a")),
     entry(4, ASSIGN),

@@ -12,7 +12,7 @@ import { tryReadFile } from "../storage/small-files/try-read-file.ts";
 
 export type NodeAudit = {
   readonly onDenied: (denial: Denial) => void;
-  /** Records actions that do not appear in the log, such as exec sessions and backups. */
+  /** Records actions that do not appear in the log, such as leadership transfers and backups. */
   readonly onAudit: (begun: { readonly by: string; readonly what: string }) => void;
   /** Flushes pending records. */
   stop(): Promise<void>;
@@ -31,12 +31,33 @@ const SEEN_AFTER_MILLIS = 1_000;
 /** The index of a cluster's initial snapshot. */
 const BOOTSTRAP_INDEX = 1;
 
-/** Routine internal commands, which follow from the audited ones. */
-const OWN_WORK: ReadonlySet<CommandBody["kind"]> = new Set([
-  "assign-attempts",
-  "report-attempts",
-  "collect-jobs",
+/**
+ * What a node proposes because a person, a signal or an outside system requested it. Its other
+ * entries are bookkeeping.
+ */
+const REQUESTED_THROUGH_NODES: ReadonlySet<CommandBody["kind"]> = new Set([
+  "drain-node",
+  "undrain-node",
+  "leave-node",
+  "redeem-join-token",
+  "start-delivery",
+  "add-credential",
+  "revoke-credential",
+  "set-user",
 ]);
+
+/** Steps of a user's request that has a record of its own. */
+const SIDE_EFFECTS: ReadonlySet<CommandBody["kind"]> = new Set([
+  "collect-jobs",
+  "record-blobs",
+  "reserve-slurm-ids",
+  "reseal-secret",
+]);
+
+const isRequested = ({ principal, body }: Command): boolean =>
+  principal.startsWith("user/")
+    ? !SIDE_EFFECTS.has(body.kind)
+    : REQUESTED_THROUGH_NODES.has(body.kind);
 
 /**
  * Every node audits the entries that it applies, so all nodes record the same ones. Denials are
@@ -74,7 +95,7 @@ function write(file: AuditFile, seen: SeenIndex, { index, command, outcomes }: A
     file.add({ kind: "gap", from: seen.index + 1, to: index - 1, why });
   }
   seen.advance(index);
-  if (command === null || OWN_WORK.has(command.body.kind)) return;
+  if (command === null || !isRequested(command)) return;
   file.add(recordOf(index, command, outcomes));
 }
 

@@ -137,6 +137,11 @@ export const status = z.strictObject({
   objectStore: z.strictObject({ location: text, available: boolean, backupAt: number }).optional(),
   awaitingApproval: number.optional().describe("Jobs that wait for approval, if there are any"),
   pause: z.strictObject({ startedAt: number, principal: text, message: text }).optional(),
+  recent: z
+    .strictObject({
+      events: z.array(z.strictObject({ at: number, kind: text, nodeId: text, state: text, text })),
+    })
+    .optional(),
 } satisfies ShapeOf<ClusterStatus>);
 
 export const member = z.strictObject({

@@ -26,6 +26,7 @@ export function jobRecord(job: Job): JobRecord {
     ...(job.origin === undefined ? {} : { origin: job.origin }),
     ...(job.runCause && { runCause: job.runCause }),
     ...(job.approval === undefined ? {} : { approval: approvalRecord(job.approval) }),
+    ...cancellerOf(job),
     ...scheduleOf(job),
     ...(job.used === undefined ? {} : { used: usedRecord(job.used) }),
     ...pastStateOf(job),
@@ -33,6 +34,8 @@ export function jobRecord(job: Job): JobRecord {
     definition: spec === undefined ? null : definitionOf(spec),
   };
 }
+
+const cancellerOf = ({ cancelledBy }: Job) => (cancelledBy ? { cancelledBy } : {});
 
 /** Links to other jobs, present only where they apply. */
 const linksOf = ({ flow, rerunOf, array, arrayIndex, arrayItem, elements }: Job) => ({

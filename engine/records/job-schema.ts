@@ -104,6 +104,7 @@ const jobFields = z.strictObject({
   approval: approval
     .describe("For a job with approve, once its dependencies are met")
     .exactOptional(),
+  cancelledBy: text.describe("The user who cancelled it, such as user/alice").exactOptional(),
   flow: text.describe("The flow that the job belongs to").exactOptional(),
   rerunOf: text.describe("The job that this job reruns").exactOptional(),
   newerRun: text.describe("The latest run of this job, if that is another job").exactOptional(),

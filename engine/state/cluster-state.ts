@@ -77,6 +77,8 @@ export type Job = {
   readonly runCause?: RunCause | undefined;
   /** Its run has other parameter values than the schedule. Absent below `NEEDS_LEVEL`. */
   readonly hasOwnValues?: boolean | undefined;
+  /** The user who cancelled it. Absent below `MAINTENANCE_LEVEL`. */
+  readonly cancelledBy?: string | undefined;
 };
 
 /** The fields that a job has after its first assignment, or once it has finished. */

@@ -52,6 +52,7 @@ import { CANCEL_BACKFILL, START_BACKFILL } from "./schedules/change-backfill.ts"
 import { PAUSE_SCHEDULE, REMOVE_SCHEDULE } from "./schedules/change-schedule.ts";
 import { FIRE_SCHEDULE } from "./schedules/fire-schedule.ts";
 import { PUT_SCHEDULE } from "./schedules/put-schedule.ts";
+import { REJECT_DELIVERY } from "./schedules/reject-delivery.ts";
 import { START_DELIVERY } from "./schedules/start-delivery.ts";
 import { REMOVE_SECRET } from "./secrets/remove-secret.ts";
 import { RESEAL_SECRET } from "./secrets/reseal-secret.ts";
@@ -95,6 +96,7 @@ export const COMMANDS = {
   pauseSchedule: PAUSE_SCHEDULE,
   fireSchedule: FIRE_SCHEDULE,
   startDelivery: START_DELIVERY,
+  rejectDelivery: REJECT_DELIVERY,
   startBackfill: START_BACKFILL,
   advanceBackfill: ADVANCE_BACKFILL,
   backfillSteps: BACKFILL_STEPS,

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { run } from "../../cmd/jobs/run.ts";
 import { submit } from "../../cmd/jobs/submit.ts";
@@ -7,6 +7,7 @@ import { map } from "../../cmd/map/map.ts";
 import { isLongRun } from "../support/long-run.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
+import { MANUAL, runPage, shellEnv } from "./harness/manual-page.ts";
 
 /** Runs the examples of each manual page in a shell, against a real cluster. See cmd/help/README.md. */
 
@@ -14,31 +15,9 @@ const lab = new Lab();
 const cluster = await LocalCluster.allocate(lab, "dev");
 afterAll(() => lab.close());
 
-const MANUAL = join(import.meta.dir, "../../cmd/help");
-const pages = readdirSync(MANUAL).filter((name) => name.endsWith(".md") && name !== "README.md");
-
-type Step = { readonly command: string; readonly expected: readonly string[] };
-
-/** The commands of `console` blocks, and a command that writes each "Save this as `FILE`:" block. */
-function stepsOf(page: string): readonly Step[] {
-  const text = readFileSync(join(MANUAL, page), "utf8");
-  const blocks = text.matchAll(/(?:as\s`([^`]+)`:\n\n)?```(\w+)\n(.*?)```/gs);
-  return [...blocks].flatMap(([, file, language, body = ""]): readonly Step[] => {
-    if (file !== undefined)
-      return [{ command: `printf %s ${quoted(body)} >${file}`, expected: [] }];
-    if (language !== "console") return [];
-    return body
-      .split(/^\$ /m)
-      .slice(1)
-      .map((part) => {
-        const [command = "", ...expected] = part.trimEnd().split("\n");
-        return { command, expected };
-      });
-  });
-}
-
-/** Printed before each command, to split the output of a page by command. */
-const MARK = "--- next command:";
+/** The runbook stops and removes nodes, so it has a cluster of its own. */
+const OTHERS = ["README.md", "runbook.md"];
+const pages = readdirSync(MANUAL).filter((name) => name.endsWith(".md") && !OTHERS.includes(name));
 
 const EXAMPLE_FILES = {
   "src/a": "",
@@ -51,41 +30,18 @@ const EXAMPLE_FILES = {
 /** Another program, an existing object, or time. */
 const NEEDS_MORE = /make test|flac|generate-jobs|--secret|--attach|--type|sleep/;
 
-const shellEnv = () => ({ ...cluster.env, PATH: `${lab.path("bin")}:${cluster.env["PATH"]}` });
+let env: Readonly<Record<string, string>>;
 
 describe("the manual", () => {
   beforeAll(async () => {
-    mkdirSync(lab.path("bin"));
-    const nl = `#!/bin/sh\nexec ${cluster.shellCommand()} "$@"\n`;
-    writeFileSync(lab.path("bin", "nl"), nl, { mode: 0o755 });
+    env = shellEnv(lab, cluster);
     // A container costs far more CPU time than a process sandbox.
     await cluster.up("--driver", isLongRun ? "auto" : "process");
   });
 
   test.each(pages)(
     "%s: every command succeeds and prints what the page shows",
-    async (page) => {
-      const steps = stepsOf(page);
-      const directory = lab.path(`page-${page}`);
-      mkdirSync(directory);
-      const script = steps.map(
-        ({ command }) => `printf '%s\\n' ${quoted(`${MARK} ${command}`)}\n${command}`,
-      );
-
-      const shell = Bun.spawn(["sh", "-e", "-c", ["exec 2>&1", ...script].join("\n")], {
-        cwd: directory,
-        env: shellEnv(),
-        stdin: "ignore",
-      });
-      const output = await shell.stdout.text();
-
-      expect(await shell.exited, output.slice(-1_500)).toBe(0);
-      const outputs = output.split(MARK).slice(1);
-      for (const [at, { expected }] of steps.entries()) {
-        const lines = (outputs[at] ?? "").split("\n");
-        for (const line of expected) expect(lines, outputs[at]).toContain(line);
-      }
-    },
+    async (page) => void (await runPage(page, { lab, env })),
     240_000,
   );
 
@@ -103,7 +59,7 @@ describe("the manual", () => {
         }
         const shell = Bun.spawn(["sh", "-c", `exec 2>&1; ${example}`], {
           cwd,
-          env: shellEnv(),
+          env,
           stdin: "ignore",
         });
         const output = await shell.stdout.text();
@@ -115,5 +71,3 @@ describe("the manual", () => {
     expect(failures.flat()).toEqual([]);
   }, 120_000);
 });
-
-const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;

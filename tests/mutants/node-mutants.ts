@@ -113,8 +113,8 @@ export const NODE_MUTANTS: readonly Mutant[] = [
   },
   node("N15", "a decline is reported before the task host has recorded it", {
     file: "engine/executor/reconcile.ts",
-    find: 'return [{ kind: "decline", attempt }];',
-    replace: `return attempt.state === "assigned" && !wanted.isCancelling
+    find: 'input.drain)) return [{ kind: "decline", attempt }];',
+    replace: `input.drain)) return attempt.state === "assigned" && !wanted.isCancelling
       ? [report(phaseReport(input.nodeId, attempt, "declined"))]
       : [{ kind: "decline", attempt }];`,
   }),

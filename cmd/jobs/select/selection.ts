@@ -16,6 +16,7 @@ export const SELECT_ARGS = {
   state: valueFlag("STATE", "Filter by state; may be repeated", "s"),
   node: valueFlag("NODE", "Filter by node"),
   name: valueFlag("NAME", "Filter by name; * matches any text"),
+  owner: valueFlag("USER", "Filter by the user that submitted the job"),
   label: valueFlag("KEY=VALUE", "Filter by label; may be repeated", "l"),
   since: timeArg("Select jobs submitted since this time"),
   until: timeArg("Select jobs submitted before this time"),
@@ -101,11 +102,14 @@ export function selectionOf(
   const labels = [...invocation.list("label")];
   const nameless = labels.find((label) => label.startsWith("="));
   if (nameless !== undefined) throw new UsageError(`"${nameless}" is not KEY=VALUE`);
+  const owner = invocation.text("owner");
+  if (owner === "") throw new UsageError("--owner is empty", "give the name of a user");
   const { since, until } = periodFlags(invocation, world);
   return {
     states: wanted.length > 0 ? wanted : [...states],
     nodeId: invocation.text("node") ?? "",
     name: invocation.text("name") ?? "",
+    ...(owner !== null && { owner }),
     labels,
     submittedSince: since,
     submittedBefore: until,

@@ -12,6 +12,7 @@ import { formatPrincipal } from "../../security/identity.ts";
 import type { ApiDeps } from "../pipeline/context.ts";
 import type { Leadership } from "../pipeline/leadership.ts";
 import { latencyMessage } from "./latency.ts";
+import { RecentEvents } from "./recent-events.ts";
 
 const POLL_MILLIS = 1_000;
 /** After this long without a read, the digest is fetched less often. */
@@ -35,6 +36,7 @@ type LatencyReport = { readonly logWrite: Latency | undefined; readonly atMillis
  * other servers.
  */
 export class DigestCache {
+  readonly events: RecentEvents;
   readonly #deps: ApiDeps;
   readonly #leadership: Leadership;
   #received: Received | null = null;
@@ -50,6 +52,7 @@ export class DigestCache {
 
   constructor(deps: ApiDeps, leadership: Leadership) {
     this.#deps = deps;
+    this.events = new RecentEvents(deps);
     this.#leadership = leadership;
     const { damaged, conf, id, commit } = deps.replica.status().raft;
     const isMember = [...conf.voters, ...conf.votersOutgoing, ...conf.learners].includes(id);
@@ -161,6 +164,7 @@ export class DigestCache {
   #poll(): void {
     const now = this.#deps.platform.clock.monotonicMillis();
     this.#noteFreshness();
+    if (this.#leadership.leads) this.events.observe();
     const route = this.#leadership.route();
     if (route.kind !== "other" || !this.#isDue(now, route.nodeId)) return;
     this.#requestedAtMillis = now;
@@ -181,6 +185,8 @@ export class DigestCache {
         // A leader of another version may send a digest that this node cannot decode.
         const digest = orNull(() => Digest.decode(answer.value));
         if (digest === null) return;
+        const { recent } = digest.status ?? {};
+        if (recent && !this.#leadership.leads) this.events.copy(recent.events);
         this.#received = { digest, requestedAtMillis: now, leader: route.nodeId };
         this.#noteFreshness();
       },

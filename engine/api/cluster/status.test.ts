@@ -210,7 +210,7 @@ test("a follower learns its own heartbeat latency from the leader", () => {
   if (other === undefined) throw new Error("a follower");
   const leadership = new Leadership(other.replica, node.cluster.world.timers);
   leadership.start();
-  const digests = { peers: () => ({ peers, ageMillis: 5 }) };
+  const digests = { events: node.context.digests.events, peers: () => ({ peers, ageMillis: 5 }) };
   Object.assign(node.context, { ...other, leadership, digests });
 
   const own = statusMessage(node.context).peers.find(({ nodeId }) => nodeId === other.nodeId);
@@ -231,7 +231,7 @@ test.each([
   const { peers } = statusMessage(node.context);
   const leadership = new Leadership(other.replica, node.cluster.world.timers);
   leadership.start();
-  const digests = { peers: () => ({ peers, ageMillis: 5 }) };
+  const digests = { events: node.context.digests.events, peers: () => ({ peers, ageMillis: 5 }) };
   Object.assign(node.context, { ...other, leadership, digests });
 
   expect(statusMessage(node.context).warnings).toEqual([
@@ -246,7 +246,11 @@ test("a follower without a digest from the leader reports other members as unkno
   if (other === undefined) throw new Error("a follower");
   const leadership = new Leadership(other.replica, node.cluster.world.timers);
   leadership.start();
-  Object.assign(node.context, { ...other, leadership, digests: { peers: () => null } });
+  Object.assign(node.context, {
+    ...other,
+    leadership,
+    digests: { events: node.context.digests.events, peers: () => null },
+  });
 
   const roles = statusMessage(node.context).peers.map(({ role }) => role);
 

@@ -86,6 +86,7 @@ export function statusMessage(context: ApiContext): ClusterStatus {
     awaitingApproval: view.waits.forApproval.size || undefined,
     objectStore: objectStoreMessage(view),
     pause: pauseMessage(view),
+    recent: { events: context.digests.events.list() },
     webAddress: context.webAddress(),
     ...ownLog(context, status),
   };

@@ -50,6 +50,43 @@ describe("a transfer of leadership", () => {
     expect(moved).toMatchObject({ ok: true, value: { leaderId: fit?.nodeId } });
   });
 
+  test("neither accepts nor chooses a node that would hand leadership on", async () => {
+    const { node, leader, follower } = leaderAndFollower();
+    const full = node.cluster.nodes.find((one) => one !== leader && one !== follower) ?? leader;
+    node.apply({ kind: "drain-node", nodeId: follower.nodeId, deadlineMillis: 1_000, message: "" });
+    const contact = {
+      lastHeardMillis: 0,
+      suspect: false,
+      lowOnDisk: true,
+      isPeerDown: false,
+      failures: undefined,
+    };
+    node.context.duties.contacts = () => new Map([[full.nodeId, contact]]);
+
+    const errors: string[] = [];
+    for (const to of [follower.nodeId, full.nodeId, ""]) {
+      const moved = await node.settle(transferLeader(node.context, node.caller, { to }));
+      errors.push(moved.ok ? "" : moved.error.message);
+    }
+
+    expect(errors).toEqual([
+      `node ${follower.nodeId} would hand leadership on, because it is draining`,
+      `node ${full.nodeId} would hand leadership on, because it is low on disk space`,
+      expect.stringContaining("all other voting servers"),
+    ]);
+  });
+
+  test("is audited with its user", async () => {
+    const { node, leader, follower } = leaderAndFollower();
+    const records: unknown[] = [];
+    const context = { ...node.context, onAudit: (record: unknown) => void records.push(record) };
+
+    await node.settle(transferLeader(context, node.caller, { to: follower.nodeId }));
+
+    const what = `transfer leadership from ${leader.nodeId} to ${follower.nodeId}`;
+    expect(records).toEqual([{ by: expect.stringMatching(/^user\//), what }]);
+  });
+
   test("reports a failure and its cause within one election timeout", async () => {
     const { node, leader, follower } = leaderAndFollower();
     const { clock } = node.cluster.world;

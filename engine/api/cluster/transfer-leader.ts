@@ -3,14 +3,16 @@ import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
 import type { TransferOutcome } from "../../replica/replica.ts";
 import { isName } from "../../security/identity.ts";
+import { publishedSettings } from "../../state/blobs/store-settings.ts";
 import type { NodeRecord } from "../../state/cluster-state.ts";
 import { unknownNode } from "../../state/nodes/rejection.ts";
 import type { Handler } from "../operations/handler.ts";
+import { authorOf } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { noLeader } from "../pipeline/errors.ts";
 
 /** Runs on the leader. */
-export const transferLeader: Handler<"transferLeader"> = async (context, _caller, request) => {
+export const transferLeader: Handler<"transferLeader"> = async (context, caller, request) => {
   const target = request.to === "" ? mostCaughtUp(context) : named(context, request.to);
   if (!target.ok) return target;
   const { id: nodeId, peerId, rpcAddress: address } = target.value;
@@ -20,8 +22,13 @@ export const transferLeader: Handler<"transferLeader"> = async (context, _caller
   return new Promise((resolve) => {
     context.leaderLink.greet({ nodeId, address }, () =>
       context.replica.transferLeader(peerId, (done) => {
-        if (done.ok) resolve(ok({ leaderId: nodeId, term: done.value }));
-        else resolve(err(done.error === "not-leader" ? noLeader() : failed(nodeId, done.error)));
+        if (!done.ok) {
+          resolve(err(done.error === "not-leader" ? noLeader() : failed(nodeId, done.error)));
+          return;
+        }
+        const what = `transfer leadership from ${context.nodeId} to ${nodeId}`;
+        context.onAudit({ by: authorOf(caller.principal), what });
+        resolve(ok({ leaderId: nodeId, term: done.value }));
       }),
     );
   });
@@ -31,26 +38,49 @@ function named(context: ApiContext, to: string): Result<NodeRecord, NlError> {
   const node = isName(to) ? context.replica.view.nodes.get(to as NodeId) : undefined;
   if (node === undefined) return err(unknownNode(to.replaceAll(/[^\w.-]/g, "?")));
   const { conf } = context.replica.status().raft;
-  if (conf.voters.includes(node.peerId)) return ok(node);
-  return failWith(
-    "wrong_state",
-    `node ${to} is not a voter`,
-    "leadership can be transferred only to a voting server",
-  );
+  if (!conf.voters.includes(node.peerId)) {
+    const hint = "leadership can be transferred only to a voting server";
+    return failWith("wrong_state", `node ${to} is not a voter`, hint);
+  }
+  const cause = node.id === context.nodeId ? null : whyHandsOn(context, node);
+  if (cause === null) return ok(node);
+  const message = `node ${to} would hand leadership on, because it ${cause}`;
+  return failWith("wrong_state", message, "choose another node, or omit the target");
 }
 
-/** Skips draining nodes, which would immediately transfer leadership again. */
-function mostCaughtUp({ replica }: ApiContext): Result<NodeRecord, NlError> {
+function mostCaughtUp(context: ApiContext): Result<NodeRecord, NlError> {
+  const { replica } = context;
   const nodes = [...replica.view.nodes.values()].filter(({ drain }) => drain === null);
   for (const peerId of replica.successors()) {
     const node = nodes.find((one) => one.peerId === peerId);
-    if (node !== undefined) return ok(node);
+    if (node !== undefined && whyHandsOn(context, node) === null) return ok(node);
   }
   return failWith(
     "transfer_failed",
-    "all other voting servers are disconnected or draining",
+    "all other voting servers are disconnected or draining, or would hand leadership on",
     "nl status shows the peers",
   );
+}
+
+/** A leader hands over when it has one of these problems, and a voter that stays does not. */
+function whyHandsOn(context: ApiContext, target: NodeRecord): string | null {
+  const { view } = context.replica;
+  const { voters } = context.replica.status().raft.conf;
+  const contacts = context.duties.contacts();
+  const stores = new Map(publishedSettings(view).map(({ node, store }) => [node.id, store]));
+  const problems: Readonly<Record<string, (node: NodeRecord) => boolean>> = {
+    "is draining": ({ drain }) => drain !== null,
+    "is low on disk space": ({ id }) =>
+      id === context.nodeId
+        ? context.diskShortage() !== null
+        : contacts.get(id)?.lowOnDisk === true,
+    "has no object storage setting": ({ id }) => ["", "off"].includes(stores.get(id) ?? ""),
+  };
+  const staying = [...view.nodes.values()].filter(
+    ({ peerId, liveness, drain }) => voters.includes(peerId) && liveness === "alive" && !drain,
+  );
+  const found = Object.entries(problems).find(([, has]) => has(target) && !staying.every(has));
+  return found?.[0] ?? null;
 }
 
 function failed(nodeId: NodeId, outcome: TransferOutcome): NlError {

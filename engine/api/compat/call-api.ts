@@ -15,6 +15,8 @@ export type CompatCall = {
   readonly api: Api;
   readonly caller: Caller;
   readonly nodeId: NodeId;
+  /** The `traceparent` of a gRPC call. */
+  readonly traceParent?: string | undefined;
   readonly platform: { readonly clock: Clock; readonly random: Random; readonly timers: Timers };
 };
 

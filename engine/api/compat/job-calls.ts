@@ -1,6 +1,8 @@
 import { type Job, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import { parseTraceParent, TRACE_VARIABLE } from "../../model/trace-ids.ts";
 import { unknownJob } from "../../state/jobs/rejection.ts";
 import { type CompatCall, callNativeApi, withTimeout } from "./call-api.ts";
 
@@ -34,3 +36,18 @@ export async function cancelAndWait(
 
 export const cancelMessage = (jobId: string, hasStopped: boolean): string =>
   `job ${jobId} cancelled${hasStopped ? "" : "; it is still stopping"}`;
+
+/** These clients cannot choose a job's id, so unlike nl's they must not simply retry. */
+export const submissionError = (error: NlError): NlError =>
+  error.code === "indefinite"
+    ? {
+        ...error,
+        hint: "check whether the job exists before you submit it again, or it may run twice",
+      }
+    : error;
+
+/** Makes the caller's span the parent of the job's trace. */
+export const inCallersTrace = ({ traceParent }: CompatCall, spec: JobSpec): JobSpec =>
+  traceParent !== undefined && parseTraceParent(traceParent) !== null
+    ? { ...spec, env: { ...spec.env, [TRACE_VARIABLE]: traceParent } }
+    : spec;

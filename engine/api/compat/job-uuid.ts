@@ -8,7 +8,7 @@ const BITS_A_LETTER = 5n;
 const HEX_DIGITS = 15;
 const VERSION = "4";
 
-const UUID = /^(?:[0-9a-f]{32}|[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})$/i;
+export const UUID = /^(?:[0-9a-f]{32}|[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})$/i;
 
 export function uuidOf(id: string): string {
   let bits = 0n;

@@ -40,7 +40,7 @@ export async function readOutputBytes(
   const errors: Uint8Array[] = [];
   let end = 0;
   let missing = 0;
-  for await (const chunk of api.readOutput({ ...caller, signal }, request)) {
+  for await (const chunk of api.readOutput({ ...caller, signal, isOptional: true }, request)) {
     // These clients take any error for a failure of the job, and the caller may see its state.
     if (!chunk.ok && chunk.error.code === "forbidden") break;
     if (!chunk.ok) return { output: Buffer.concat(output), stderr: "", error: chunk.error.message };

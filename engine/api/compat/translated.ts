@@ -2,6 +2,7 @@ import type { handleUnaryCall, Metadata } from "@grpc/grpc-js";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
+import { TRACE_HEADER } from "../../model/trace-ids.ts";
 import type { ServedRpc } from "../../model/wire/rpc.ts";
 import type { Random } from "../../platform/random.ts";
 import type { Timers } from "../../platform/timers.ts";
@@ -39,7 +40,11 @@ export const compatHandler = <Req, Res>(
     if (!named.ok) return denyCall(call, options, named.error);
     const request = decode(rpc, call.request);
     if (!request.ok) return request;
-    const answer = await operation(compatCall(options, named.value), request.value);
+    const traceParent = call.metadata.get(TRACE_HEADER)[0]?.toString();
+    const answer = await operation(
+      { ...compatCall(options, named.value), traceParent },
+      request.value,
+    );
     if (answer.ok) return ok(rpc.responseSerialize(answer.value));
     return err(withHint(answer.error, named.value.principal === options.defaultPrincipal));
   });

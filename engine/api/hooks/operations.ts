@@ -1,8 +1,8 @@
 import { z } from "zod";
 import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
-import { failWith, nlError } from "../../model/error-code.ts";
+import { nlError } from "../../model/error-code.ts";
 import { SPEC_FILES_BYTES_MAX } from "../../model/job-spec.ts";
-import { readBytes } from "../http/input.ts";
+import { BodyChunks, bodyTooLarge } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
 import { type Call, callApi, json, type RouteDeclaration } from "../http/route.ts";
 import { type Operation, write } from "../operations/declare.ts";
@@ -15,6 +15,9 @@ const UNVERIFIED = nlError(
   "the webhook call could not be verified",
   "check the URL, the secret and the sender's clock: nl help schedules",
 );
+
+/** The largest payload that GitHub sends. */
+const VERIFIED_BYTES_MAX = 25 * 1024 * 1024;
 
 const hookRoute: RouteDeclaration = {
   route: "POST /v1/hooks/{id}",
@@ -40,14 +43,23 @@ export const HOOK_OPERATIONS: readonly Operation[] = [
 
 async function handleHook(call: Call): Promise<Response> {
   const { id: name, request } = call;
-  const body = await readBytes(request, SPEC_FILES_BYTES_MAX).catch(() =>
-    failWith("invalid_argument", "the connection closed before the end of the body"),
-  );
-  if (!body.ok) return problemResponse(body.error);
   const headers = Object.fromEntries(
     DELIVERY_HEADERS.map((header) => [header, request.headers.get(header) ?? ""]),
   );
-  const delivery = { name, headers, body: body.value };
+  const chunks = new BodyChunks(request);
+  const head: Uint8Array[] = [];
+  for await (const chunk of chunks.upTo(SPEC_FILES_BYTES_MAX)) head.push(chunk);
+  if (chunks.bytes > SPEC_FILES_BYTES_MAX) {
+    const body = (async function* () {
+      yield* head.splice(0);
+      yield* chunks.upTo(VERIFIED_BYTES_MAX);
+    })();
+    await call.deps.api.noteOversizedDelivery(call.caller, { name, headers, body });
+    chunks.cancel();
+    return problemResponse(bodyTooLarge(SPEC_FILES_BYTES_MAX));
+  }
+  if (chunks.error !== null) return problemResponse(chunks.error);
+  const delivery = { name, headers, body: Buffer.concat(head) };
   const response = await callApi(call, SchedulesService.deliverWebhook, delivery);
   if (!response.ok) return problemResponse(response.error);
   const { outcome } = response.value;

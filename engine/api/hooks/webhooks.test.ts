@@ -158,6 +158,48 @@ describe("a delivery", () => {
   });
 });
 
+describe("a rejected delivery", () => {
+  const large = "x".repeat(3_000_000);
+
+  test("that is signed is in the history once a minute, and raises an alert", async () => {
+    const name = await create("github");
+
+    for (const _ of [1, 2]) expect((await post(name, await github(large), large)).status).toBe(413);
+
+    const detail = "a webhook delivery was rejected: the request body is larger than 65536 bytes";
+    const { schedule } = value(await owner.getSchedule(name));
+    expect(schedule?.history).toMatchObject([{ outcome: "refused", detail }]);
+    expect(schedule?.alerts).toMatchObject([{ kind: "refused", detail }]);
+  });
+
+  test("leaves no trace with a wrong signature, or above 25 MB", async () => {
+    const name = await create("github");
+    const huge = "x".repeat(27_000_000);
+
+    const wrong = await post(name, await github(), large);
+    await post(name, await github(huge), huge).catch(() => null);
+
+    expect(wrong).toEqual(await post("missing", await github(), large));
+    expect(await runs(name)).toEqual([]);
+  });
+
+  test("is recorded when the owner's quota rejects it", async () => {
+    const full = await cluster.client({ role: "submitter", user: "fred" });
+    value(await admin.setSecret({ name: "fred", value: Buffer.from(SECRET), users: ["fred"] }));
+    value(await admin.setQuota({ user: "fred", running: 0, jobs: 1, share: 0 }));
+    const schedule = hooked("bearer", "fred");
+    const more = schedule.jobs.map((job) => ({ ...job, name: "second" }));
+    value(await full.putSchedule({ ...schedule, jobs: [...schedule.jobs, ...more] }, false));
+
+    expect((await post(schedule.name, BEARER)).status).toBe(429);
+
+    const { history = [] } = value(await full.getSchedule(schedule.name)).schedule ?? {};
+    expect(history).toMatchObject([
+      { outcome: "refused", detail: expect.stringContaining("quota") },
+    ]);
+  });
+});
+
 describe("unverified calls", () => {
   test("get one response, whatever is wrong", async () => {
     const name = await create("github");

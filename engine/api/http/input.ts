@@ -12,7 +12,7 @@ import type { SpecError } from "../../documents/jobs/spec-error.ts";
 import { parseSince } from "../../documents/since.ts";
 import { nearest } from "../../lib/nearest.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { failWith, type NlError, nlError } from "../../model/error-code.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
 import { isJobId, JOB_ID_LENGTH } from "../../model/ids.ts";
 
 /** Parsing and validation of query strings and small request bodies. */
@@ -160,23 +160,50 @@ export async function readBytes(
   request: Request,
   maxBytes: number,
 ): Promise<Result<Buffer, NlError>> {
-  const chunks: Uint8Array[] = [];
-  let bytes = 0;
-  const giveUpAt = performance.now() + BODY_MILLIS_MAX;
-  for await (const chunk of request.body ?? []) {
-    chunks.push(chunk);
-    bytes += chunk.length;
-    if (bytes > maxBytes) {
-      return failWith(
-        "too_large",
-        `the request body is larger than ${maxBytes} bytes`,
-        "send a smaller request",
-      );
-    }
-    if (performance.now() > giveUpAt + bytes / BODY_BYTES_PER_MILLI)
-      return failWith("timed_out", "timed out reading the request body");
+  const body = new BodyChunks(request);
+  const chunks = await Array.fromAsync(body.upTo(maxBytes));
+  body.cancel();
+  if (body.bytes > maxBytes) return err(bodyTooLarge(maxBytes));
+  return body.error === null ? ok(Buffer.concat(chunks)) : err(body.error);
+}
+
+export const bodyTooLarge = (maxBytes: number): NlError =>
+  nlError(
+    "too_large",
+    `the request body is larger than ${maxBytes} bytes`,
+    "send a smaller request",
+  );
+
+/** Reads a request's body in parts, within one time limit. */
+export class BodyChunks {
+  readonly #reader: Pick<ReadableStreamDefaultReader<Uint8Array>, "read" | "cancel"> | undefined;
+  readonly #giveUpAt = performance.now() + BODY_MILLIS_MAX;
+  bytes = 0;
+  /** Why the body is incomplete. */
+  error: NlError | null = null;
+
+  constructor(request: Request) {
+    this.#reader = request.body?.getReader();
   }
-  return ok(Buffer.concat(chunks));
+
+  /** Discards what has not been read. */
+  cancel(): void {
+    this.#reader?.cancel().catch(() => {});
+  }
+
+  /** Ends with the body, or with the chunk that takes the total above `maxBytes`. */
+  async *upTo(maxBytes: number): AsyncGenerator<Uint8Array> {
+    while (this.bytes <= maxBytes && this.error === null) {
+      const next = await this.#reader?.read().catch(() => null);
+      if (next === null) this.error = invalid("the connection closed before the end of the body");
+      if (!next || next.done) return;
+      this.bytes += next.value.length;
+      yield next.value;
+      if (performance.now() > this.#giveUpAt + this.bytes / BODY_BYTES_PER_MILLI) {
+        this.error = nlError("timed_out", "timed out reading the request body");
+      }
+    }
+  }
 }
 
 export const invalid = (sentence: string, hint = ""): NlError =>

@@ -25,6 +25,11 @@ export function jobMatcher(view: ClusterView, request: ListJobsRequest): Test {
     // An array is listed instead of its elements, of which there may be 100,000.
     tests.push(({ links }) => (links?.array ?? "") === array);
   }
+  if (request.owner !== undefined) {
+    // A job's JSON has the user with this prefix.
+    const owner = `user/${request.owner.replace(/^user\//, "")}`;
+    tests.push(({ principal }) => principal === owner);
+  }
   if (name !== "") tests.push(nameTest(name));
   if (submittedBefore > 0) tests.push(({ submittedAt }) => submittedAt < submittedBefore);
   if (command !== "") tests.push(({ spec }) => commandLine(spec.bytes).includes(command));

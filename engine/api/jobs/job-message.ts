@@ -126,6 +126,7 @@ function row(job: Job, spec: SpecMessage): JobMessage {
     scheduleTimezone: job.scheduled?.timezone,
     runCause: job.runCause,
     approval: job.approval,
+    cancelledBy: job.cancelledBy,
   };
 }
 

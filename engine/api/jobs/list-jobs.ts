@@ -56,6 +56,7 @@ export const listJobs: Handler<"listJobs"> = async (context, caller, request) =>
     index: view.appliedIndex,
     ageMillis,
     filtered: true,
+    owner: request.owner,
     activeAt,
   });
 };
@@ -106,7 +107,7 @@ function countOf(view: ClusterView, request: ListJobsRequest): number {
   const { nodeId, name, labels, flow, array, command, deadLetters } = request;
   if (nodeId + name + flow + array + command !== "" || labels.length > 0) return 0;
   if (request.submittedSince > 0 || request.submittedBefore > 0) return 0;
-  if (request.activeAt !== undefined || request.latestRuns) return 0;
+  if (request.activeAt !== undefined || request.latestRuns || request.owner) return 0;
   if (deadLetters) return request.states.length === 0 ? view.records(DEAD_LETTER).size : 0;
   let total = 0;
   // An array counts as one job, as in the list.

@@ -7,6 +7,7 @@ import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { unknownJob } from "../../state/jobs/rejection.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { jobIdOf, UUID } from "../compat/job-uuid.ts";
 import { expiredJob } from "../pipeline/errors.ts";
 
 /** Base32 without i, l, o, u. Anything else, including invalid UTF-8, is not an id. */
@@ -14,11 +15,11 @@ const PREFIX = /^[0-9a-hjkmnp-tv-z]{4,12}$/;
 const ELEMENT = /^([0-9a-hjkmnp-tv-z]{4,12})\/(\d{1,6})$/;
 const CANDIDATES_MAX = 5;
 
-/** Finds the job with this id, or the only one with this id prefix. */
+/** Finds the job with this id or nomad-lite UUID, or the only one with this id prefix. */
 export function resolveJob(view: ClusterView, text: string): Result<Job, NlError> {
   const [, array, index] = ELEMENT.exec(text) ?? [];
   if (array !== undefined) return resolveElement(view, array, Number(index));
-  if (!PREFIX.test(text)) return err(notAnId(text));
+  if (!PREFIX.test(text)) return resolveUuid(view, text);
   if (isJobId(text)) {
     const job = view.jobs.get(text);
     if (job !== undefined) return ok(job);
@@ -29,6 +30,11 @@ export function resolveJob(view: ClusterView, text: string): Result<Job, NlError
   const [job] = found;
   if (job === undefined) return err(unknownJob(text));
   return found.length === 1 ? ok(job) : err(ambiguous(text, found));
+}
+
+function resolveUuid(view: ClusterView, text: string): Result<Job, NlError> {
+  const id = UUID.test(text) ? jobIdOf(text) : err(notAnId(text));
+  return id.ok ? resolveJob(view, id.value) : id;
 }
 
 /** `ID/7`: the element with this index. */

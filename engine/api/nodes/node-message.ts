@@ -5,6 +5,7 @@ import { reasonFor } from "../../scheduler/why-waiting.ts";
 import { isEvacuated } from "../../state/blobs/evacuation.ts";
 import { uncopiedData } from "../../state/blobs/uncopied-data.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
+import { NO_DEADLINE } from "../../state/nodes/drain-node.ts";
 import { awaitsExemptionEnd } from "../../state/nodes/lease-exemption.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 
@@ -24,7 +25,7 @@ export function nodeMessage(
     httpAddress: node.httpAddress,
     liveness: node.liveness === "alive" && contact?.suspect === true ? "suspect" : node.liveness,
     eligibility: eligibility(view, node, live.length),
-    drainDeadlineAt: node.drain?.deadlineAt ?? 0,
+    drainDeadlineAt: node.drain?.deadlineAt === NO_DEADLINE ? 0 : (node.drain?.deadlineAt ?? 0),
     cpuMillis: node.cpuMillis,
     memoryBytes: node.memoryBytes,
     slots: node.slots,

@@ -1,9 +1,11 @@
 import { type DrainNodeRequest, NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
+import { MAINTENANCE_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { isName } from "../../security/identity.ts";
 import { Ledger } from "../../state/resources/ledger.ts";
+import { needsLevel } from "../access/errors.ts";
 import type { Handler } from "../operations/handler.ts";
 import { authorOf, rejectNode } from "../pipeline/caller.ts";
 import { proposeOne } from "../pipeline/propose.ts";
@@ -35,8 +37,13 @@ export const listNodes: Handler<"listNodes"> = async (context, caller, request) 
 export const drainNode: Handler<"drainNode"> = async (context, caller, request) => {
   const nodeId = nodeName(request.nodeId);
   if (!nodeId.ok) return nodeId;
+  const { view } = context.replica;
+  const { keepDeadline, keepMessage, noDeadline } = request;
+  const level = { level: MAINTENANCE_LEVEL };
   const rejection =
-    rejectNode(caller, NodesService.drainNode.path, nodeId.value) ?? rejectDrain(request);
+    rejectNode(caller, NodesService.drainNode.path, nodeId.value) ??
+    rejectDrain(request) ??
+    (noDeadline ? needsLevel(view, "a drain without a deadline", level) : null);
   if (rejection !== null) return err(rejection);
   return proposeOne(context, caller, {
     body: {
@@ -44,6 +51,7 @@ export const drainNode: Handler<"drainNode"> = async (context, caller, request) 
       nodeId: nodeId.value,
       deadlineMillis: request.deadlineMillis || DRAIN_DEADLINE_MILLIS,
       message: request.message,
+      ...(view.featureLevel >= MAINTENANCE_LEVEL && { keepDeadline, keepMessage, noDeadline }),
     },
     subject: `draining node ${nodeId.value}`,
   });
@@ -81,7 +89,7 @@ function rejectDrain(request: DrainNodeRequest): NlError | null {
     return nlError(
       "invalid_argument",
       "deadline: must be at most 30 days",
-      "use a shorter deadline",
+      "use a shorter deadline, or none",
     );
   }
   return rejectReason(request.message);

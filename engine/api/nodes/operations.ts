@@ -62,11 +62,20 @@ export const NODE_OPERATIONS: readonly Operation[] = [
     roles: OPERATORS_OR_OWN_NODE,
     route: "POST /v1/nodes/{id}/drain",
     summary: "Drain a node",
-    body: z.strictObject({ deadline, message: z.string().default("") }),
+    body: z.strictObject({
+      deadline: z
+        .union([z.literal("none"), duration])
+        .optional()
+        .describe("time for running jobs to finish, or none; default: 1h, or the current deadline"),
+      message: z.string().optional().describe("the reason; default: the current one"),
+    }),
     request: ({ id, body }) => ({
       nodeId: id,
-      deadlineMillis: body.deadline,
-      message: body.message,
+      deadlineMillis: typeof body.deadline === "number" ? body.deadline : 0,
+      message: body.message ?? "",
+      keepDeadline: body.deadline === undefined,
+      keepMessage: body.message === undefined,
+      noDeadline: body.deadline === "none",
     }),
     response: done,
   }),

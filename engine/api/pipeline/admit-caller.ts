@@ -75,7 +75,7 @@ type Rejected = { readonly path: string; readonly rejection: NlError };
 
 /** Audits a denied call, and counts it against the caller's rate limit. */
 export function noteRejection(context: ApiContext, caller: Caller, rejected: Rejected): void {
-  if (isDenial(rejected.rejection)) context.rates.chargeRejection(caller);
+  if (isDenial(rejected.rejection) && !caller.isOptional) context.rates.chargeRejection(caller);
   auditDenial(context, caller, rejected);
 }
 
@@ -85,7 +85,7 @@ export function auditDenial(
   caller: Caller,
   { path, rejection }: Rejected,
 ): void {
-  if (!isDenial(rejection)) return;
+  if (!isDenial(rejection) || caller.isOptional) return;
   onDenied({ by: authorOf(caller.principal), what: operationName(path), code: rejection.code });
 }
 

@@ -32,6 +32,7 @@ import { readChanges } from "../changes/get-changes.ts";
 import { DigestCache } from "../cluster/digest-cache.ts";
 import { saveBackup, saveTimedBackup } from "../cluster/save-backup.ts";
 import { saveSnapshot } from "../cluster/save-snapshot.ts";
+import { noteOversized, type OversizedDelivery } from "../hooks/deliver-webhook.ts";
 import { JobChanges } from "../jobs/job-changes.ts";
 import { type SubmitChannel, SubmitPipe } from "../jobs/submit/submit-stream.ts";
 import { LegacyImports } from "../legacy/legacy-imports.ts";
@@ -98,6 +99,8 @@ export interface Api {
   readArtifacts(caller: Reader, request: ReadArtifactsRequest): Artifacts;
   readLocalArtifacts(caller: Reader, request: ReadArtifactsRequest): Artifacts;
   saveBackup(caller: Reader): AsyncIterable<Result<BackupChunk, NlError>>;
+  /** Reads a webhook delivery that is too large, and records it if it is signed. */
+  noteOversizedDelivery(caller: Caller, delivery: OversizedDelivery): Promise<void>;
   saveSnapshot(caller: Reader): AsyncIterable<Result<SavedPiece, NlError>>;
   watch(
     caller: Caller,
@@ -153,6 +156,7 @@ export function createApi(deps: ApiDeps): Api {
   deps.replica.listen({
     onFacts: (facts, view) => {
       context.jobChanges.onFacts(facts);
+      if (leadership.leads) digests.events.onFacts(facts);
       blobs.onFacts(facts);
       hub.onFacts(facts, view);
       longLived.onFacts(facts);
@@ -286,6 +290,7 @@ type LongLived = Pick<
   | "readLocalArtifacts"
   | "saveBackup"
   | "saveSnapshot"
+  | "noteOversizedDelivery"
   | "watch"
 >;
 
@@ -321,6 +326,7 @@ function longLivedOperations(
       read(original, WorkerService.readLocalArtifacts, () => readLocalArtifacts(context, request)),
     saveBackup: (original) =>
       read(original, ClusterService.saveBackup, (caller) => saveBackup(context, caller), savers),
+    noteOversizedDelivery: (caller, delivery) => noteOversized(context, caller, delivery),
     saveSnapshot: (original) =>
       read(
         original,

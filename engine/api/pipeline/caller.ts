@@ -24,6 +24,8 @@ export type Caller = {
   readonly forwarded: boolean;
   /** From the request's `traceparent`, if it has a valid one. */
   readonly traceId?: string | undefined;
+  /** The caller will not receive a denial of this call, so none is audited or counted. */
+  readonly isOptional?: boolean;
   /** Set on long-lived calls: records each ownership check, to repeat it when roles change. */
   readonly onOwnerCheck?: (method: string, object: Owned) => void;
 };

@@ -82,7 +82,7 @@ export type ApiDeps = {
   readonly onRateLimited: () => void;
   /** Called for every call that fails authentication or authorization. */
   readonly onDenied: (denial: Denial) => void;
-  /** For the audit log: `nl exec`, a backup, and who triggered an entry that is in another user's name. */
+  /** For the audit log: `nl exec`, a backup, a transfer, and who triggered an entry that is in another user's name. */
   readonly onAudit: (begun: { readonly by: string; readonly what: string }) => void;
   /** Called with every unexpected exception; the node then stops. */
   readonly onBug: (bug: unknown) => void;

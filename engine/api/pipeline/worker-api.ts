@@ -79,6 +79,7 @@ export function createWorkerApi(options: WorkerApiOptions): Api {
     saveBackup: none,
     saveTimedBackup: none,
     saveSnapshot: none,
+    noteOversizedDelivery: async () => {},
     watch: async () => err(elsewhere),
     readResult: async () => err(elsewhere.message),
     readBlob: async () => err(elsewhere.message),

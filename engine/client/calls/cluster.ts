@@ -19,7 +19,10 @@ export function clusterCalls(calls: UnaryCalls) {
     explainJob: (jobId: string) => calls.call(QueueService.explainJob, { jobId }),
     listNodes: (options?: { readonly stale?: boolean }) =>
       calls.call(NodesService.listNodes, { stale: options?.stale ?? false }),
-    drainNode: (request: DrainNodeRequest) => calls.call(NodesService.drainNode, request),
+    drainNode: async (request: DrainNodeRequest) => {
+      const error = request.noDeadline ? await requireLevel(calls, MAINTENANCE_LEVEL) : null;
+      return error ? err(error) : calls.call(NodesService.drainNode, request);
+    },
     undrainNode: (nodeId: string) => calls.call(NodesService.undrainNode, { nodeId }),
     getStatus: () => calls.call(ClusterService.getStatus, {}),
     /** An empty `to` selects the most up-to-date follower. */

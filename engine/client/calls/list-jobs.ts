@@ -17,8 +17,9 @@ export async function listJobs(
   const request = ListJobsRequest.fromPartial(some);
   const answer = await calls.call(JobsService.listJobs, request);
   if (!answer.ok) return answer;
-  const { filtered, activeAt } = answer.value;
-  if ((filtered || !isNewer(request)) && activeAt === request.activeAt) return answer;
+  const { filtered, activeAt, owner } = answer.value;
+  const isRepeated = activeAt === request.activeAt && owner === request.owner;
+  if ((filtered || !isNewer(request)) && isRepeated) return answer;
   return failWith(
     "refused",
     "the node runs an older nl that does not support these filters",

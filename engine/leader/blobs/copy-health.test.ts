@@ -256,6 +256,30 @@ describe("a drain", () => {
     expect(uncopied()).toBe("1 upload");
   });
 
+  test("does not name data that another drained node has too", () => {
+    const { run, sync, drain, uncopied, lowOnDisk } = startLeader([n1, n2]);
+    lowOnDisk.add(n3);
+    run({ kind: "drain-node", nodeId: n2, deadlineMillis: 1_000, message: "" });
+
+    drain();
+    sync(n2);
+
+    expect(uncopied()).toBe("");
+  });
+
+  test("stops naming data that has been copied since", () => {
+    const { sync, drain, wait, uncopied, lowOnDisk } = startLeader([n1]);
+    lowOnDisk.add(n2).add(n3);
+    drain();
+    wait(1_000);
+    expect(uncopied()).toBe("1 upload");
+
+    sync(n3, { changes: { ...noChanges(n3), added: [id] } });
+    wait(2_000);
+
+    expect(uncopied()).toBe("");
+  });
+
   test("waits for its own node while that is silent, but not for ever", () => {
     const { sync, drain, wait, uncopied, suspects } = startLeader([n1]);
     drain();

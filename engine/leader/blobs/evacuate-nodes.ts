@@ -1,6 +1,8 @@
 import { type Holder, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import type { NodeId } from "../../model/ids.ts";
+import { isReachable } from "../../scheduler/inputs/blob-holders.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
+import { evacuationOf } from "../../state/blobs/evacuation.ts";
 import { isObjectStoreWritable } from "../../state/blobs/object-store.ts";
 import { describeData, unsealedOn } from "../../state/blobs/uncopied-data.ts";
 import { isLeavingAutomatically } from "../../state/cluster/leave-node.ts";
@@ -23,6 +25,9 @@ export class EvacuateNodes {
   readonly #leadership: Leadership;
   readonly #repairs: RepairQueue;
   readonly #lowOnDisk: () => ReadonlySet<NodeId>;
+  readonly #suspects: () => ReadonlySet<NodeId>;
+  /** The index at which the remaining data of each drained node was last checked. */
+  readonly #correctedAt = new Map<NodeId, number>();
   readonly #responses: DrainResponses;
   readonly #proposed = new Set<NodeId>();
   /** The temporary workers whose wait for a holder has been logged. */
@@ -32,6 +37,7 @@ export class EvacuateNodes {
     this.#leadership = leadership;
     this.#repairs = repairs;
     this.#lowOnDisk = lowOnDisk;
+    this.#suspects = suspects;
     this.#responses = new DrainResponses(leadership, suspects);
   }
 
@@ -49,6 +55,7 @@ export class EvacuateNodes {
     for (const node of view.nodes.values()) {
       const { id, drain } = node;
       if (drain === null || this.#proposed.has(id) || view.liveAttempts(id).length > 0) continue;
+      this.#correct(node, drain);
       if (!this.#responses.isSettled(id) || this.#isSealing(id, drain) || this.#isCopying(id))
         continue;
       if (this.#isStranded(node)) stranded.add(id);
@@ -94,11 +101,32 @@ export class EvacuateNodes {
     return blob.holders.includes(id) && this.#repairs.need(blob) === "evacuate";
   }
 
-  #finish({ id: nodeId }: NodeRecord, { startedAt: drainStartedAt }: DrainIntent): void {
+  /** Data that had to remain is copied as soon as a server can take it. */
+  #correct(node: NodeRecord, drain: DrainIntent): void {
     const { view } = this.#leadership.options.replica;
-    const blobs = view.records(BLOB).values();
-    const alone = [...Iterator.from(blobs).filter((blob) => this.#isAlone(blob, nodeId))];
-    const remaining = describeData(alone, unsealedOn(view, nodeId));
+    const recorded = evacuationOf(view, node)?.remaining;
+    if (!recorded || this.#correctedAt.get(node.id) === view.appliedIndex) return;
+    this.#correctedAt.set(node.id, view.appliedIndex);
+    if (this.#remaining(node.id) !== recorded) this.#finish(node, drain);
+  }
+
+  /** What only this node has. A copy on another drained node counts, unless that one is leaving. */
+  #remaining(nodeId: NodeId): string {
+    const { view } = this.#leadership.options.replica;
+    const silent = this.#responses.unresponsive().union(this.#suspects());
+    const isOther = (holder: Holder): boolean =>
+      holder !== nodeId &&
+      !silent.has(holder) &&
+      (holder === OBJECT_STORE ||
+        (isReachable(view, holder) && view.nodes.get(holder)?.seat !== "leaving"));
+    const alone = Iterator.from(view.records(BLOB).values()).filter(
+      ({ holders }) => holders.includes(nodeId) && !holders.some(isOther),
+    );
+    return describeData([...alone], unsealedOn(view, nodeId));
+  }
+
+  #finish({ id: nodeId }: NodeRecord, { startedAt: drainStartedAt }: DrainIntent): void {
+    const remaining = this.#remaining(nodeId);
     this.#proposed.add(nodeId);
     const body = { kind: "finish-evacuation", nodeId, drainStartedAt, remaining } as const;
     this.#leadership.propose(body, () => this.#proposed.delete(nodeId));

@@ -18,6 +18,7 @@ export type NotedJob = {
   readonly detail: string;
   readonly signal: string;
   readonly nodeId: string;
+  readonly cancelledBy?: string | undefined;
   readonly exitCode?: number | null | undefined;
   readonly spec?: HintSpec | null | undefined;
   readonly attempts: readonly NotedAttempt[];
@@ -70,9 +71,13 @@ export function outcomeText(job: NotedJob): string {
   const bySignal = reason === "signal" || reason === "killed";
   if (bySignal && signal !== "") return `was terminated by ${signal}${why}`;
   if (reason === "skipped") return `was skipped${why}`;
-  if (state === "cancelled") return `was cancelled${why}`;
+  if (state === "cancelled") return `was ${cancellerText(job)}${why}`;
   return `${state}${nodeId && ` on ${nodeId}`} (${reason || "failed"})${why}`;
 }
+
+/** Names the user, unless nl cancelled the job. */
+export const cancellerText = ({ cancelledBy }: Pick<NotedJob, "cancelledBy">): string =>
+  cancelledBy ? `cancelled by ${cancelledBy.replace(/^user\//, "")}` : "cancelled";
 
 const SHELL_EXITS: ReadonlyMap<NotedJob["exitCode"], string> = new Map([
   [126, " (command not executable)"],

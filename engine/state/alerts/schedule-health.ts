@@ -1,4 +1,4 @@
-import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { MAINTENANCE_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Alert, AlertKind, MissKind } from "../../model/schedule.ts";
 import type { ClusterView } from "../cluster-state.ts";
@@ -14,6 +14,8 @@ export type ScheduleHealth = {
   readonly lastSuccessAt: UnixMillis | null;
   /** The time that the latest successful run stood for. For `needs`, it outlives the jobs. */
   readonly succeededFor?: UnixMillis | undefined;
+  /** When the rejection of a webhook delivery was last recorded. */
+  readonly deliveryRejectedAt?: UnixMillis | undefined;
   /** How many scheduled times did not run, by cause. */
   readonly misses: Readonly<Record<MissKind, number>>;
   /** The active alerts, at most one of each kind, oldest first. */
@@ -42,6 +44,7 @@ export const SCHEDULE_HEALTH = recordKind<ScheduleHealth>({
     misses: group({ missed: number(), refused: number(), stuck: number() }),
     alerts: list(group<Alert>({ kind: ALERT_KIND_FIELD, since: number(), detail: text() })),
     succeededFor: omittable(V1_LEVEL, number<UnixMillis>()),
+    deliveryRejectedAt: omittable(MAINTENANCE_LEVEL, number<UnixMillis>()),
   },
 });
 

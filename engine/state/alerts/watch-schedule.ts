@@ -73,7 +73,7 @@ type Miss = { readonly kind: MissKind; readonly count: number; readonly detail: 
 
 /** Call after a firing was decided. `before` is the schedule as it was before this entry. */
 export function noteFiring(applying: Applying, before: Schedule, command: FireSchedule): void {
-  const { state, at } = applying;
+  const { state } = applying;
   const schedule = state.records(SCHEDULE).get(before.id);
   if (state.featureLevel < PIPELINES_LEVEL || schedule === undefined) return;
   // The firing has dropped the finished jobs from `running`, and one of them may end an alert.
@@ -87,14 +87,19 @@ export function noteFiring(applying: Applying, before: Schedule, command: FireSc
     firing !== undefined && command.cause === "due" ? stuckRun(applying, before, firing) : null,
     command.cause === "needs" ? unmetNeed(schedule, command) : null,
   ];
-  for (const { kind, count, detail } of misses.filter((miss) => miss !== null)) {
-    const health = healthOf(state, schedule.id, at);
-    const counted = { ...health.misses, [kind]: health.misses[kind] + count };
-    applying.put(SCHEDULE_HEALTH, { ...health, misses: counted });
-    if (health.alerts.some((alert) => alert.kind === kind)) continue;
-    const event = { kind, since: at, detail, schedule: schedule.id, state: "firing" } as const;
-    changeAlert(applying, schedule, event);
-  }
+  for (const miss of misses) if (miss !== null) noteMiss(applying, schedule, miss);
+}
+
+/** Counts the runs that did not start, and begins their alert. */
+export function noteMiss(applying: Applying, schedule: Schedule, miss: Miss): void {
+  const { state, at } = applying;
+  const { kind, count, detail } = miss;
+  const health = healthOf(state, schedule.id, at);
+  const counted = { ...health.misses, [kind]: health.misses[kind] + count };
+  applying.put(SCHEDULE_HEALTH, { ...health, misses: counted });
+  if (health.alerts.some((alert) => alert.kind === kind)) return;
+  const event = { kind, since: at, detail, schedule: schedule.id, state: "firing" } as const;
+  changeAlert(applying, schedule, event);
 }
 
 function missedTimes(

@@ -1,4 +1,5 @@
 import { unreachable } from "../../lib/assert.ts";
+import { MAINTENANCE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import { cancelArray } from "../arrays/arrays.ts";
@@ -24,13 +25,14 @@ export const CANCEL_JOB: LogCommand<CancelJob, "cancelJob"> = {
  * therefore be cancelled only after the flow has released it.
  */
 function cancelForUser(applying: Applying, { jobId }: CancelJob): Outcome {
-  if (finallyStep(applying, jobId)?.status !== "waiting") return cancel(applying, jobId);
+  if (finallyStep(applying, jobId)?.status !== "waiting")
+    return cancel(applying, jobId, applying.principal);
   return { kind: "refused", rejection: { kind: "finally-step", jobId } };
 }
 
 /** Cancels a job that is replaced or has timed out. A `finally` step runs nevertheless. */
-export function applyCancelJob(applying: Applying, { jobId }: CancelJob): void {
-  if (finallyStep(applying, jobId) === null) cancel(applying, jobId);
+export function applyCancelJob(applying: Applying, { jobId }: CancelJob, by = ""): void {
+  if (finallyStep(applying, jobId) === null) cancel(applying, jobId, by);
 }
 
 function finallyStep({ state }: Applying, jobId: JobId): Step | null {
@@ -41,11 +43,14 @@ function finallyStep({ state }: Applying, jobId: JobId): Step | null {
 
 /**
  * A pending job is cancelled immediately. A job with a live attempt is only marked, and ends when
- * its executor reports, so that "cancelled" means that the task has stopped.
+ * its executor reports, so that "cancelled" means that the task has stopped. `by` is the user who
+ * requested it, if any.
  */
-function cancel(applying: Applying, jobId: JobId): Outcome {
-  const job = applying.state.jobs.get(jobId);
-  if (job === undefined) return { kind: "refused", rejection: { kind: "unknown-job", jobId } };
+function cancel(applying: Applying, jobId: JobId, by: string): Outcome {
+  const found = applying.state.jobs.get(jobId);
+  if (found === undefined) return { kind: "refused", rejection: { kind: "unknown-job", jobId } };
+  const isNamed = by !== "" && applying.state.featureLevel >= MAINTENANCE_LEVEL;
+  const job = isNamed ? { ...found, cancelledBy: by } : found;
   switch (job.state) {
     case "pending":
       return cancelPending(applying, job);
@@ -81,7 +86,7 @@ export function cancelPending(applying: Applying, job: StoredJob): Outcome {
 function requestCancel(applying: Applying, job: StoredJob): Outcome {
   if (job.run === null || job.run.cancelRequestedAt !== null) return applying.done(true);
   if (job.spec.relates && job.run.attempt === 0) {
-    for (const { id } of cancelArray(applying, job)) cancel(applying, id);
+    for (const { id } of cancelArray(applying, job)) cancel(applying, id, job.cancelledBy ?? "");
     return applying.done();
   }
   applying.putJob({

@@ -1,5 +1,10 @@
 import type { Approval } from "../../model/approval.ts";
-import { NEEDS_LEVEL, STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import {
+  MAINTENANCE_LEVEL,
+  NEEDS_LEVEL,
+  STORE_LEVEL,
+  V1_LEVEL,
+} from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { RunCause } from "../../model/triggers/triggers.ts";
 import { APPROVAL_FIELD } from "../approvals/approval-field.ts";
@@ -87,6 +92,7 @@ type JobFields = {
   readonly approval?: Approval | undefined;
   readonly runCause?: RunCause | undefined;
   readonly hasOwnValues?: boolean | undefined;
+  readonly cancelledBy?: string | undefined;
 };
 
 export type AttemptFields = {
@@ -105,6 +111,7 @@ export const JOB_FIELDS = new LaterFields<JobFields>({
   approval: APPROVAL_FIELD,
   runCause: omittable(V1_LEVEL, word<RunCause>()),
   hasOwnValues: omittable(NEEDS_LEVEL, flag()),
+  cancelledBy: omittable(MAINTENANCE_LEVEL, word()),
 });
 
 export const ATTEMPT_FIELDS = new LaterFields<AttemptFields>({

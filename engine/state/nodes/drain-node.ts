@@ -8,34 +8,57 @@ type DrainNode = {
   readonly nodeId: NodeId;
   readonly deadlineMillis: number;
   readonly message: string;
+  /** These are set only from `MAINTENANCE_LEVEL` on. They apply if the node is already draining. */
+  readonly keepDeadline?: boolean | undefined;
+  readonly keepMessage?: boolean | undefined;
+  /** Replaces `deadlineMillis`. */
+  readonly noDeadline?: boolean | undefined;
 };
+
+/** The deadline of a drain that stops no job: the latest time that a `Date` can hold. */
+export const NO_DEADLINE = 8.64e15 as UnixMillis;
 
 export const DRAIN_NODE: LogCommand<DrainNode, "drainNode"> = {
   kind: "drain-node",
   wireCase: "drainNode",
   level: 1,
-  describe: ({ nodeId, deadlineMillis }) =>
-    `drain ${nodeId} within ${Math.round(deadlineMillis / 1000)} s`,
+  describe: describeDrain,
   apply: applyDrainNode,
 };
 
 /**
- * Makes the node ineligible for new work, also across leader changes. Draining again moves the
- * deadline. "Drained" is not a stored state: it means that the node has no live attempts and no data to copy.
+ * Makes the node ineligible for new work, also across leader changes. "Drained" is not a stored
+ * state: it means that the node has no live attempts and no data to copy.
  */
 function applyDrainNode(applying: Applying, command: DrainNode): Outcome {
   const { nodeId } = command;
   const node = applying.state.nodes.get(nodeId);
   if (node === undefined) return { kind: "refused", rejection: { kind: "unknown-node", nodeId } };
   if (node.seat === "leaving") return { kind: "refused", rejection: { kind: "leaving", nodeId } };
+  const { at } = applying;
+  const { drain } = node;
+  const deadlineAt = command.noDeadline
+    ? NO_DEADLINE
+    : ((at + command.deadlineMillis) as UnixMillis);
+  const { message, principal } =
+    command.keepMessage && drain ? drain : { ...command, principal: applying.principal };
   applying.putNode({
     ...node,
     drain: {
-      startedAt: node.drain?.startedAt ?? applying.at,
-      deadlineAt: (applying.at + command.deadlineMillis) as UnixMillis,
-      message: command.message,
-      principal: applying.principal,
+      startedAt: drain?.startedAt ?? at,
+      deadlineAt: command.keepDeadline && drain ? drain.deadlineAt : deadlineAt,
+      message,
+      principal,
     },
   });
-  return applying.done(node.drain !== null);
+  return applying.done(drain !== null);
+}
+
+function describeDrain(command: DrainNode): string {
+  const { nodeId, deadlineMillis, keepDeadline, noDeadline } = command;
+  if (keepDeadline) return `drain ${nodeId}`;
+  const deadline = noDeadline
+    ? "without a deadline"
+    : `within ${Math.round(deadlineMillis / 1000)} s`;
+  return `drain ${nodeId} ${deadline}`;
 }

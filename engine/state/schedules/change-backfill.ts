@@ -99,7 +99,8 @@ function applyCancelBackfill(applying: Applying, command: CancelBackfill): Outco
   const backfill = countFinishedRuns(state, schedule, known);
   for (const { at, runId } of backfill.running) {
     const jobs = runsAt(state, schedule, at).find(({ id }) => id === runId)?.jobs ?? [];
-    for (const { id } of jobs) applyCancelJob(applying, { kind: "cancel-job", jobId: id });
+    for (const { id } of jobs)
+      applyCancelJob(applying, { kind: "cancel-job", jobId: id }, applying.principal);
   }
   applying.put(BACKFILL, { ...backfill, state: "cancelled", running: [], detail: "" });
   return applying.done();

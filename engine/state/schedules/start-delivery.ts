@@ -72,7 +72,7 @@ function applyStartDelivery(applying: Applying, command: StartDelivery): Outcome
 const rejected = (rejection: Rejection): Outcome => ({ kind: "refused", rejection });
 
 /** The history has one run for each time, and whole seconds are left to cron expressions. */
-function unusedInstant({ state, at }: Applying, schedule: Schedule): UnixMillis {
+export function unusedInstant({ state, at }: Applying, schedule: Schedule): UnixMillis {
   const { byTime } = state.scheduledJobs(schedule);
   const isTaken = (instant: UnixMillis): boolean =>
     instant % 1_000 === 0 ||

@@ -397,7 +397,7 @@ export class StateStore implements ClusterView {
       scheduled: job.scheduled,
       queueKey: queueKey(job.spec.priority, ordinal),
     };
-    const rare = job.item ?? job.approval ?? job.runCause; // More fields would enlarge every job.
+    const rare = job.item ?? job.cancelledBy ?? job.approval ?? job.runCause; // More fields would enlarge every job.
     const stored = rare === undefined ? fields : { ...job, ...fields };
     this.#nextOrdinal = ordinal + 1;
     this.#specs.count(job.spec, 1, job.item);

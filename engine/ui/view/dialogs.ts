@@ -98,17 +98,6 @@ function ofMany(jobs: readonly Job[]): readonly string[] {
   ];
 }
 
-export function drainDialog(nodeId: string, model: Model): Dialog {
-  const node = model.nodes.get(nodeId);
-  const live = node === undefined ? 0 : node.running + node.assigned;
-  const leads = model.status?.leaderId === nodeId;
-  return confirmDialog(`Drain ${nodeId}?`, `nl drain ${nodeId}`, { kind: "drain", nodeId }, [
-    `${live} active ${live === 1 ? "job has" : "jobs have"} 1h to finish before rescheduling`,
-    `${nodeId} accepts no new jobs until you run nl undrain`,
-    ...(leads ? ["leadership is transferred to another node first"] : []),
-  ]);
-}
-
 export function transferDialog(nodeId: string, model: Model): Dialog {
   const leader = model.status?.leaderId ?? "";
   const isLeader = leader === nodeId;

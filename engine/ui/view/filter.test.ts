@@ -6,6 +6,7 @@ const job = {
   name: "train-shard-23",
   state: "running",
   nodeId: "n1",
+  principal: "user/Alice",
   labels: { team: "ML" },
 };
 
@@ -22,6 +23,12 @@ test.each([
   ["label:team=ml", true],
   ["label:team,batch", true],
   ["label:ml", false],
+  ["owner:bob,alice", true],
+  ["owner:ali", false],
+  ["!shard", false],
+  ["train !heartbeat", true],
+  ["!owner:alice", false],
+  ["!state:failed ! !name:", true],
 ])("the filter %p matches: %p", (text, expected) => {
   const filter = parseFilter(text);
 

@@ -4,8 +4,9 @@ import { JOB_STATES } from "../../model/run-facts.ts";
 
 /**
  * The filter grammar shared by all interfaces: space-separated terms that must all match, such as
- * `state:running,failed node:n3 name:train id:01j9 label:team=ml word`. A bare word searches the ID,
- * the name, and the flow or schedule. A label can be matched by its key alone.
+ * `state:running,failed node:n3 name:train id:01j9 label:team=ml owner:alice word !word`. A bare word
+ * searches the ID, the name, and the flow or schedule. A label can be matched by its key alone. `!`
+ * hides what the rest of its term matches.
  */
 export type JobFilter = {
   readonly states: readonly string[];
@@ -13,7 +14,9 @@ export type JobFilter = {
   readonly names: readonly string[];
   readonly ids: readonly string[];
   readonly labels: readonly string[];
+  readonly owners: readonly string[];
   readonly words: readonly string[];
+  readonly excluded: readonly JobFilter[];
 };
 
 export type Filterable = {
@@ -23,6 +26,7 @@ export type Filterable = {
   readonly origin?: string;
   readonly state: string;
   readonly nodeId: string;
+  readonly principal: string;
   readonly labels: Readonly<Record<string, string>>;
 };
 
@@ -32,7 +36,9 @@ export const EVERYTHING: JobFilter = {
   names: [],
   ids: [],
   labels: [],
+  owners: [],
   words: [],
+  excluded: [],
 };
 
 const KEYS = {
@@ -41,19 +47,34 @@ const KEYS = {
   name: "names",
   id: "ids",
   label: "labels",
+  owner: "owners",
 } as const;
 
 /** On failure, the error is one sentence to show to the user. */
 export function parseFilter(text: string): Result<JobFilter, string> {
-  const filter: Record<keyof JobFilter, string[]> = {
+  const terms = text.trim().toLowerCase().split(/\s+/).filter(Boolean);
+  const excluded: JobFilter[] = [];
+  for (const term of terms.filter((one) => one.startsWith("!"))) {
+    const parsed = parseTerms([term.slice(1)].filter(Boolean));
+    if (!parsed.ok) return parsed;
+    // An unfinished term, such as `!` or `!name:`, would hide everything.
+    if (Object.values(parsed.value).flat().length > 0) excluded.push(parsed.value);
+  }
+  const parsed = parseTerms(terms.filter((one) => !one.startsWith("!")));
+  return parsed.ok ? ok({ ...parsed.value, excluded }) : parsed;
+}
+
+function parseTerms(terms: readonly string[]): Result<JobFilter, string> {
+  const filter: Record<Exclude<keyof JobFilter, "excluded">, string[]> = {
     states: [],
     nodes: [],
     names: [],
     ids: [],
     labels: [],
+    owners: [],
     words: [],
   };
-  for (const word of text.trim().toLowerCase().split(/\s+/).filter(Boolean)) {
+  for (const word of terms) {
     const colon = word.indexOf(":");
     if (colon < 0) {
       filter.words.push(word);
@@ -69,7 +90,9 @@ export function parseFilter(text: string): Result<JobFilter, string> {
     );
   }
   const wrong = filter.states.find((state) => !JOB_STATES.some((known) => known === state));
-  return wrong === undefined ? ok(filter) : err(unknown("state", wrong, JOB_STATES));
+  return wrong === undefined
+    ? ok({ ...filter, excluded: [] })
+    : err(unknown("state", wrong, JOB_STATES));
 }
 
 export function matches(filter: JobFilter, job: Filterable): boolean {
@@ -81,6 +104,8 @@ export function matches(filter: JobFilter, job: Filterable): boolean {
     isAny(filter.names, (part) => name.includes(part)) &&
     isAny(filter.ids, (prefix) => job.id.startsWith(prefix)) &&
     isAny(filter.labels, (label) => hasLabel(job, label)) &&
+    isAny(filter.owners, (owner) => job.principal.toLowerCase() === `user/${owner}`) &&
+    !filter.excluded.some((term) => matches(term, job)) &&
     filter.words.every((word) => [name, job.id, origin].some((text) => text.includes(word)))
   );
 }

@@ -267,7 +267,7 @@ function whySelected(model: Model, ui: UiState): string {
 function filterHint(ui: UiState): Line {
   if (ui.message !== null) return [span(`   ${ui.message.text}`, ui.message.tone)];
   if (ui.view === "job") return [span("   text to find; ↵ search, esc cancel", "muted")];
-  return [span("   state: node: name: label: or text; ↵ apply, esc cancel", "muted")];
+  return [span("   state: node: name: owner: label: text !text; ↵ apply", "muted")];
 }
 
 /** The calls behind the footer's keys, so that it omits those that the user may not make. */
@@ -289,6 +289,11 @@ const OPERATIONS: Partial<Readonly<Record<Action, OperationName>>> = {
 
 /** The view's shortcuts, dropped from the right on narrow screens. Help and quit always remain. */
 function footer({ ui, size, model }: Scene): Line {
+  if (ui.dialog?.fields !== undefined) {
+    const isTyping = ui.dialog.focus !== "no" && ui.dialog.focus !== "yes";
+    const keys = isTyping ? "↵ done  esc cancel" : "←→ select  ↵ confirm  y yes  n no";
+    return plainLine(` ↑↓ edit a field  ${keys}`, "muted");
+  }
   if (ui.dialog !== null) return plainLine(" ←→ select  ↵ confirm  y yes  n no", "muted");
   const own = BINDINGS.filter(({ views }) => views.includes(ui.view));
   const decisions = own.filter(({ action }) => action === "approve" || action === "reject");

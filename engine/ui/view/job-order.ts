@@ -100,6 +100,7 @@ function passes(job: Job, filter: JobFilter): boolean {
   const { id, nodeId, spec, origin, schedule = "", elements } = job;
   const hasFailures = (elements?.failed ?? 0) > 0 && filter.states.includes("failed");
   return matches(filter, {
+    principal: job.principal,
     id,
     name: jobDisplayName(job),
     origin: origin?.name ?? schedule,

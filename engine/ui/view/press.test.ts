@@ -35,13 +35,38 @@ test("no two bindings conflict within a view", () => {
   }
 });
 
+const UNCHANGED = { keepDeadline: true, keepMessage: true, noDeadline: false };
+const N2 = { nodeId: "n2", deadlineMillis: 3_600_000, message: "", ...UNCHANGED };
+const DRAIN_N2 = { kind: "drain", requests: [N2] } as const;
+
+test("the drain dialog takes more nodes, a deadline and a reason, and warns of the quorum", () => {
+  const fields = ["down", ..." n3", "down", ..."none", "down", ..."new kernel", "return"];
+
+  const { ui } = run(sampleModel(), "down", "d", ...fields);
+  const { effects } = run(sampleModel(), "down", "d", ...fields, "return");
+
+  expect(ui.dialog?.cli).toBe("nl drain n2 n3 --deadline none --message 'new kernel'");
+  expect(ui.dialog?.warnings).toEqual([expect.stringContaining("would lose the quorum")]);
+  const change = { message: "new kernel", noDeadline: true, keepMessage: false };
+  expect(effects).toMatchObject([
+    { requests: ["n2", "n3"].map((nodeId) => ({ nodeId, ...change })) },
+  ]);
+});
+
+test("a drain dialog with an invalid deadline stays open", () => {
+  const { ui, effects } = run(sampleModel(), "d", "down", "down", ..."soon", "return", "y");
+
+  expect(effects).toEqual([]);
+  expect(ui.dialog?.warnings).toEqual([expect.stringContaining("deadline")]);
+});
+
 test("drain needs confirmation: Enter on the default button does nothing", () => {
   expect(run(sampleModel(), "down", "d", "return").effects).toEqual([]);
 });
 
 test.each([
-  [["down", "d", "tab", "return"], { kind: "drain", nodeId: "n2" }],
-  [["down", "d", "y"], { kind: "drain", nodeId: "n2" }],
+  [["down", "d", "tab", "return"], DRAIN_N2],
+  [["down", "d", "y"], DRAIN_N2],
   [["down", "u"], { kind: "undrain", nodeId: "n2" }],
   [["down", "t", "y"], { kind: "transfer", nodeId: "n2" }],
   [["t", "y"], { kind: "transfer", nodeId: "" }],
@@ -200,7 +225,7 @@ test("the node screen lists its jobs, and closing a job returns to it", () => {
   expect(new Set(listedJobs(ui, model).map(({ nodeId }) => nodeId))).toEqual(new Set(["n2"]));
   const opened = run(model, "down", "return", "return", "escape").ui;
   expect([opened.view, opened.nodeId]).toEqual(["node", "n2"]);
-  expect(run(model, "down", "return", "d", "y").effects).toEqual([{ kind: "drain", nodeId: "n2" }]);
+  expect(run(model, "down", "return", "d", "y").effects).toEqual([DRAIN_N2]);
   expect(run(model, "down", "return", "q").ui.view).toBe("cluster");
 });
 

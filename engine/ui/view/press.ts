@@ -1,11 +1,11 @@
 import {
   approvalDialog,
   cancelDialog,
-  drainDialog,
   dropDialog,
   rerunDialog,
   transferDialog,
 } from "./dialogs.ts";
+import { drainDialog, editDrainDialog } from "./drains/drain-dialog.ts";
 import { type JobSort, SORT_KEYS } from "./job-order.ts";
 import { type Action, actionForKey } from "./keymap.ts";
 import { scrollLog } from "./logs/log-scroll.ts";
@@ -32,7 +32,10 @@ export type Pressed = { readonly ui: UiState; readonly effects: readonly Effect[
 /** Handles a key press. All screen behaviour is here, independent of the terminal. */
 export function press(ui: UiState, key: string, model: Model): Pressed {
   if (key === "ctrl-c") return { ui, effects: [{ kind: "quit" }] };
-  if (ui.dialog !== null) return pressInDialog(ui, ui.dialog, key);
+  if (ui.dialog !== null) {
+    const dialog = editDrainDialog(ui.dialog, key, model);
+    return dialog === null ? pressInDialog(ui, ui.dialog, key) : only({ ...ui, dialog });
+  }
   if (ui.draft !== null) return only(pressWhileTyping(ui, ui.draft, key));
   if (ui.help) return only({ ...ui, help: false });
   const action = actionForKey(key, ui.view);
@@ -178,8 +181,11 @@ function act(ui: UiState, action: Action, model: Model): Pressed {
   // The action moves the node in the list, and the cursor follows it.
   if (action === "undrain")
     return { ui: { ...ui, nodeId }, effects: [{ kind: "undrain", nodeId }] };
-  const dialog = action === "drain" ? drainDialog : transferDialog;
-  return only({ ...ui, nodeId, dialog: dialog(nodeId, model) });
+  const dialog =
+    action === "drain"
+      ? drainDialog({ nodes: nodeId, deadline: "", reason: "" }, model)
+      : transferDialog(nodeId, model);
+  return only({ ...ui, nodeId, dialog });
 }
 
 function openShell(ui: UiState, model: Model): Pressed {
@@ -207,7 +213,10 @@ const withDialog = (ui: UiState, dialog: Dialog | string | null): UiState =>
 function pressInDialog(ui: UiState, dialog: Dialog, key: string): Pressed {
   const closed = { ...ui, dialog: null };
   // The action consumes the marks.
-  const taken = { ui: { ...closed, marked: new Set<string>() }, effects: [dialog.effect] };
+  const { effect } = dialog;
+  const taken = effect
+    ? { ui: { ...closed, marked: new Set<string>() }, effects: [effect] }
+    : only(ui);
   switch (key) {
     case "escape":
     case "n":

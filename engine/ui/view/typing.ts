@@ -10,13 +10,16 @@ export function pressWhileTyping(ui: UiState, draft: string, key: string): UiSta
       return { ...ui, draft: null, message: null, ...(isSearch ? {} : { filter: keptFilter(ui) }) };
     case "return":
       return isSearch ? search({ ...ui, draft: null }, draft) : keepFilter(ui, draft);
-    case "backspace":
-      return typed(ui, [...draft].slice(0, -1).join(""));
-    case "ctrl-u":
-      return typed(ui, "");
     default:
-      return [...key].length === 1 ? typed(ui, draft + key) : ui;
+      return edited(draft, key) === draft ? ui : typed(ui, edited(draft, key));
   }
+}
+
+/** The text of an input line after a key press. */
+export function edited(text: string, key: string): string {
+  if (key === "backspace") return [...text].slice(0, -1).join("");
+  if (key === "ctrl-u") return "";
+  return [...key].length === 1 ? text + key : text;
 }
 
 /** Applies the filter as it is typed. An incomplete, invalid term leaves the list unchanged. */

@@ -6,6 +6,7 @@ import type {
   Schedule,
   ScheduleRun,
 } from "../../client/client.ts";
+import type { DrainRequest } from "./drains/drain-request.ts";
 import { EVERYTHING, type JobFilter } from "./filter.ts";
 import { ATTENTION_FIRST, type JobSort } from "./job-order.ts";
 import type { Size } from "./line.ts";
@@ -28,14 +29,22 @@ export type Dialog = {
   readonly title: string;
   readonly facts: readonly string[];
   readonly cli: string;
-  readonly effect: Effect;
+  /** Null while a field is invalid. */
+  readonly effect: Effect | null;
   /** Defaults to No. */
-  readonly focus: "no" | "yes";
+  readonly focus: "no" | "yes" | DrainField;
+  readonly fields?: DrainFields;
+  /** Facts that speak against the action. */
+  readonly warnings?: readonly string[];
 };
+
+export const DRAIN_FIELDS = ["nodes", "deadline", "reason"] as const;
+export type DrainField = (typeof DRAIN_FIELDS)[number];
+export type DrainFields = Readonly<Record<DrainField, string>>;
 
 /** A side effect for the renderer's host to perform. The result comes back as a message. */
 export type Effect =
-  | { readonly kind: "drain"; readonly nodeId: string }
+  | { readonly kind: "drain"; readonly requests: readonly DrainRequest[] }
   | { readonly kind: "undrain"; readonly nodeId: string }
   | { readonly kind: "transfer"; readonly nodeId: string }
   | { readonly kind: "cancel"; readonly jobIds: readonly string[] }

@@ -2,6 +2,7 @@ import type { Job, Node } from "../../client/client.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
 import { awaitsApproval } from "../../model/approval.ts";
 import { statusOf } from "../../model/node/node-status.ts";
+import { cancellerText } from "../../model/notes/job-notes.ts";
 import { overdueText } from "./attention.ts";
 import { approvalText, jobDisplayName } from "./job-rows.ts";
 import type { Polled } from "./model.ts";
@@ -23,6 +24,7 @@ const REASONS: Readonly<Record<string, string>> = {
  * single job and for the start of the queue, and is used here when present.
  */
 export function waitReason(job: Job, { nodes, jobs, polled }: Known): string {
+  if (job.cancelledBy) return cleanLine(cancellerText(job));
   if (job.detail !== "") return ownDetail(job);
   if (job.state !== "pending") {
     return cleanLine(job.waitingFor) || overdueText(job, polled?.overview ?? null);

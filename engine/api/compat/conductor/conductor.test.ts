@@ -217,6 +217,18 @@ test("a list with a limit of 0 has every job, as their SDK expects", async () =>
   expect(jobs).toHaveLength(total);
 });
 
+test("a job joins the trace of the call that submitted it", async () => {
+  const parent = `00-${"a".repeat(32)}-${"b".repeat(16)}-01`;
+  const metadata = new Metadata();
+  metadata.set("traceparent", parent);
+
+  const { jobId } = await call(plain, RPC.submitJob, SUBMISSION, metadata);
+
+  const { job } = value(await (await cluster.client()).getJob(jobId));
+  expect(job?.spec?.env["TRACEPARENT"]).toBe(parent);
+  await call(plain, RPC.cancelJob, { jobId });
+});
+
 function connected(address: string, tls = credentials.createInsecure()): MasterServiceClient {
   const named = { "grpc.ssl_target_name_override": "nl-cluster" };
   const client = new MasterServiceClient(address, tls, named);

@@ -26,7 +26,13 @@ import { TYPE_LABEL, VERSION_LABEL } from "../../../model/template-labels.ts";
 import { specFromMessage, specToMessage } from "../../../model/wire/spec-message.ts";
 import { specByType } from "../../templates/spec-by-type.ts";
 import { type CompatCall, callNativeApi } from "../call-api.ts";
-import { cancelAndWait, cancelMessage, fetchJob } from "../job-calls.ts";
+import {
+  cancelAndWait,
+  cancelMessage,
+  fetchJob,
+  inCallersTrace,
+  submissionError,
+} from "../job-calls.ts";
 import { conductorJob, conductorJobWithResult, conductorPriority, referencedJob } from "./job.ts";
 
 const RETRIES_MAX = 1_000;
@@ -46,7 +52,7 @@ export async function submitConductorJob(
   const jobId = await (original === null
     ? submitTyped(compatCall, request)
     : submitAgain(compatCall, original, request));
-  if (!jobId.ok) return jobId;
+  if (!jobId.ok) return err(submissionError(jobId.error));
   // This is the status of the call, not of the job: the client treats any other value as a failure.
   return ok({ jobId: jobId.value, status: "success", message: "the job is submitted" });
 }
@@ -79,7 +85,7 @@ async function submitAgain(
   }
   const before = specFromMessage(message);
   if (!before.ok) return failWith("invalid_spec", before.error);
-  const spec = specToMessage(withOptions(before.value, request));
+  const spec = specToMessage(inCallersTrace(compatCall, withOptions(before.value, request)));
   const newJobId = mintJobId((n) => compatCall.platform.random.below(n));
   const rerun = { jobId, newJobId, spec, onlyFailed: false };
   const again = await callNativeApi(compatCall, JobsService.rerunJob, rerun);
@@ -104,7 +110,7 @@ function networkOf({ network, labels, env }: JobSpec): JobSpec["network"] {
 
 async function submit(compatCall: CompatCall, spec: JobSpec): Promise<Result<JobId, NlError>> {
   const jobId = mintJobId((n) => compatCall.platform.random.below(n));
-  const jobs = [{ jobId, spec: specToMessage(spec) }];
+  const jobs = [{ jobId, spec: specToMessage(inCallersTrace(compatCall, spec)) }];
   const request = { jobs, featureLevel: levelOfSpec(spec) };
   const submitted = await callNativeApi(compatCall, JobsService.submitNewer, request);
   if (!submitted.ok) return submitted;
@@ -156,7 +162,7 @@ export async function retryFromDlq(
   const newJobId = mintJobId((n) => compatCall.platform.random.below(n));
   const request = { jobId, newJobId, spec: undefined, onlyFailed: false };
   const again = await callNativeApi(compatCall, JobsService.rerunJob, request);
-  if (!again.ok) return again;
+  if (!again.ok) return err(submissionError(again.error));
   return ok({ success: true, message: `it runs again as ${newJobId}` });
 }
 

@@ -103,7 +103,8 @@ export async function drainNomadNode(
   compatCall: CompatCall,
 ): Promise<Result<DrainNodeResponse, NlError>> {
   const { nodeId } = compatCall;
-  const request = { nodeId, deadlineMillis: 0, message: "requested by a nomad-lite client" };
+  const message = "requested by a nomad-lite client";
+  const request = { nodeId, deadlineMillis: 0, message, keepDeadline: true, keepMessage: true };
   const drained = await callNativeApi(compatCall, NodesService.drainNode, request);
   if (!drained.ok) return drained;
   const { clock, timers } = compatCall.platform;
@@ -114,8 +115,8 @@ export async function drainNomadNode(
     if (done.value) return ok({ success: true, message: `undo: nl undrain ${nodeId}` });
     await new Promise<void>((resolve) => timers.after(DRAIN_POLL_MILLIS, resolve));
   }
-  const message = `${nodeId} is not drained yet; the drain continues: repeat the command to wait`;
-  return ok({ success: false, message });
+  const advice = "the drain continues: repeat the command to wait";
+  return ok({ success: false, message: `${nodeId} is not drained yet; ${advice}` });
 }
 
 /** Whether this node is empty, and has transferred leadership if another server can take it. */

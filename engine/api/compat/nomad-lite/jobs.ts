@@ -13,7 +13,13 @@ import { failWith, type NlError } from "../../../model/error-code.ts";
 import { type JobId, mintJobId } from "../../../model/ids.ts";
 import { specToMessage } from "../../../model/wire/spec-message.ts";
 import { type CompatCall, callForNumbers, callNativeApi } from "../call-api.ts";
-import { cancelAndWait, cancelMessage, fetchJob } from "../job-calls.ts";
+import {
+  cancelAndWait,
+  cancelMessage,
+  fetchJob,
+  inCallersTrace,
+  submissionError,
+} from "../job-calls.ts";
 import { jobIdOf, uuidOf } from "../job-uuid.ts";
 import { readBoth } from "../output.ts";
 import { jobInfo } from "./job-info.ts";
@@ -31,9 +37,11 @@ export async function submitNomadJob(
   }
   const { random, clock } = compatCall.platform;
   const jobId = mintJobId((n) => random.below(n));
-  const spec = specToMessage({ ...plainSpec(["sh", "-c", command]), image });
+  const spec = specToMessage(
+    inCallersTrace(compatCall, { ...plainSpec(["sh", "-c", command]), image }),
+  );
   const submitted = await callNativeApi(compatCall, JobsService.submitJob, { jobId, spec });
-  if (!submitted.ok) return submitted;
+  if (!submitted.ok) return err(asTheyKnowIt(submissionError(submitted.error), jobId));
   const job = await fetchJob(compatCall, jobId);
   // The job has been submitted, even if the follow-up read fails.
   return ok({ jobId: uuidOf(jobId), createdAtMs: job.ok ? job.value.submittedAt : clock.now() });

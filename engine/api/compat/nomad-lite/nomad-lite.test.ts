@@ -7,12 +7,18 @@ import {
   SchedulerServiceService as RPC,
   SchedulerServiceClient,
 } from "../../../../proto/gen/compat/nomad_lite.ts";
+import { JobsService } from "../../../../proto/gen/nl/v1/jobs.ts";
+import { err } from "../../../lib/result.ts";
 import { attemptId, type UnixMillis } from "../../../model/ids.ts";
 import type { Rpc } from "../../../model/wire/rpc.ts";
 import { issueClientCertificate } from "../../../security/certificates/certificates.ts";
 import type { Role } from "../../../security/identity.ts";
+import type { Api } from "../../pipeline/api.ts";
+import { indefinite } from "../../pipeline/errors.ts";
+import { FakeNode } from "../../testing/fake-node.ts";
 import { freePorts, LiveCluster, newJobId, specOf, value } from "../../testing/live-cluster.ts";
-import { jobIdOf } from "../job-uuid.ts";
+import { jobIdOf, uuidOf } from "../job-uuid.ts";
+import { submitNomadJob } from "./jobs.ts";
 
 /**
  * Makes the calls of a released nomad-lite client, with its field numbers: without TLS by default,
@@ -73,6 +79,20 @@ describe("gRPC", () => {
     const again = rejection(plain, RPC.cancelJob, { jobId: failing.jobId });
     expect(await again).toMatchObject({ code: status.FAILED_PRECONDITION });
     expect((await again).details).toBe("job is already failed");
+  });
+
+  test("another user's job has empty output, and no denial is counted", async () => {
+    const [admin, jobId] = [await cluster.client(), newJobId()];
+    value(await admin.submitJob({ jobId, spec: specOf("echo", "private") }));
+    await statusOnce(uuidOf(jobId), JobStatus.RUNNING);
+    finish(uuidOf(jobId), "private", 0);
+    const denials = async () =>
+      (await (await fetch(`${web}/metrics`)).text()).match(/^nl_access_refusals_total.*/gm);
+    const before = await denials();
+
+    const done = await statusOnce(uuidOf(jobId), JobStatus.COMPLETED);
+
+    expect([done.output, await denials()]).toEqual(["", before]);
   });
 
   test("errors have the codes that its clients expect", async () => {
@@ -230,6 +250,22 @@ test("REST: the cluster, a job from submission to its output, and errors", async
     nodes: [{ node_id: 1 }, { node_id: 2 }, { node_id: 3 }],
   });
   expect(codes.map((answer) => answer.status)).toEqual([400, 400, 400, 401]);
+});
+
+test("a stalled submission names its UUID, and does not call a retry safe", async () => {
+  const { context, caller } = new FakeNode();
+  const stalled: Api["call"] = async (_path, _caller, request) =>
+    err(indefinite(`job ${JobsService.submitJob.requestDeserialize(request).jobId}`));
+  const api = { call: stalled } as Api;
+
+  const submitted = await submitNomadJob({ ...context, api, caller }, { command: "true" });
+
+  expect(submitted).toMatchObject({
+    error: {
+      message: expect.stringMatching(/^job [0-9a-f-]{36} /),
+      hint: expect.stringContaining("may run twice"),
+    },
+  });
 });
 
 test("the health probes keep nl's own response bodies", async () => {

@@ -1,7 +1,7 @@
 import { formatLatency } from "../../../lib/format-duration.ts";
 import { statusOf } from "../../../model/node/node-status.ts";
 import { type Attention, approvalsText, cachedAttention } from "../attention.ts";
-import { formatCount } from "../format.ts";
+import { fitRight, formatAge, formatCount } from "../format.ts";
 import type { Scene } from "../frame.ts";
 import { jobWindow } from "../job-list.ts";
 import { bold, EMPTY_LINE, type Line, plainLine, rule, span } from "../line.ts";
@@ -13,6 +13,9 @@ import { withPane } from "./side-pane.ts";
 
 const ALERTS_MAX = 2;
 const NOTES_MAX = 2;
+const ROWS_PER_EVENT = 8;
+/** Older events leave their rows to the jobs. */
+const EVENT_AGE_MILLIS_MAX = 24 * 3_600_000;
 
 /** The first page: the nodes and their problems, then what needs attention and what is running. */
 export function clusterScreen(scene: Scene, rows: number): readonly Line[] {
@@ -23,12 +26,23 @@ export function clusterScreen(scene: Scene, rows: number): readonly Line[] {
     ...nodeTable(scene, Math.floor(rows / 3)),
     ...(hasPeers(model.status) ? [quorumLine(scene)] : []),
     ...noteLines(scene),
+    ...eventLines(scene, Math.floor(rows / ROWS_PER_EVENT)),
     rule(size.columns, totals, BAR_LEGEND),
     ...attention.alerts.slice(0, ALERTS_MAX).map((alert) => plainLine(`!  ${alert}`, "warn")),
   ];
   const left = rows - top.length;
   return [...top, ...withPane(scene, left, (narrowed) => jobWindow(narrowed, left).lines)];
 }
+
+const eventLines = ({ model, now }: Scene, count: number): readonly Line[] =>
+  (model.status?.recent?.events ?? [])
+    .filter(({ at }) => now - at < EVENT_AGE_MILLIS_MAX)
+    .toReversed()
+    .slice(0, count)
+    .map(({ at, text }) => [
+      span(`   ${fitRight(formatAge(now - at), 3)} ago  `, "muted"),
+      span(text),
+    ]);
 
 const totalsLine = ({ failed, late }: Attention, approvals: string): Line => [
   failed === 0

@@ -257,7 +257,7 @@ test("the cursor moves from the nodes to the jobs and back, and keys follow it",
   ]);
   expect(after(morning(), [...toJobs, "d"]).ui.dialog).toBeNull();
   expect(after(morning(), [...toJobs, "up", "up", "d", "y"]).effects).toEqual([
-    { kind: "drain", nodeId: "n3" },
+    { kind: "drain", requests: [expect.objectContaining({ nodeId: "n3" })] },
   ]);
 });
 

@@ -71,7 +71,7 @@ function Search({ filter, error }: { readonly filter: string; readonly error: st
         id={id}
         type="search"
         value={typed ?? filter}
-        placeholder="state:failed node:n2 name:nightly or text"
+        placeholder="state:failed node:n2 owner:alice text !text"
         aria-invalid={error !== ""}
         aria-describedby={`${id}-fault`}
         onChange={({ target }) => change(target.value)}

@@ -17,6 +17,7 @@ import { PeerTable } from "../parts/peer-table.tsx";
 import { useFirstRows } from "../parts/use-first-rows.tsx";
 import type { Samples } from "../samples.ts";
 import { every, placeholderOf, REPORT_MILLIS, useRequest } from "../use-request.ts";
+import { OverviewEvents } from "./overview-events.tsx";
 
 type OverviewPageProps = {
   readonly model: Model;
@@ -57,6 +58,7 @@ export function OverviewPage({ model, samples, version, now, onPrompt }: Overvie
         <Nodes rows={rows} />
         {toggle}
       </section>
+      <OverviewEvents model={model} now={now} />
       {value === null ? null : <DayCharts overview={value} />}
       <section aria-labelledby="cluster">
         <h2 id="cluster">Cluster</h2>

@@ -218,7 +218,28 @@ export interface ClusterStatus {
     | number
     | undefined;
   /** Absent unless the cluster is paused. */
-  pause?: ClusterPause | undefined;
+  pause?:
+    | ClusterPause
+    | undefined;
+  /** Absent from older servers. */
+  recent?: RecentEvents | undefined;
+}
+
+/** What leaders have observed. It is kept in memory, so it is lost when all servers stop. */
+export interface RecentEvents {
+  /** At most 20, oldest first. */
+  events: RecentEvent[];
+}
+
+export interface RecentEvent {
+  at: number;
+  /** leader, node or pause */
+  kind: string;
+  /** Empty for a pause. */
+  nodeId: string;
+  /** The leader's term, the node's status or "removed", or "paused" or "resumed". */
+  state: string;
+  text: string;
 }
 
 export interface ClusterPause {
@@ -1867,6 +1888,7 @@ function createBaseClusterStatus(): ClusterStatus {
     objectStore: undefined,
     awaitingApproval: undefined,
     pause: undefined,
+    recent: undefined,
   };
 }
 
@@ -1976,6 +1998,9 @@ export const ClusterStatus: MessageFns<ClusterStatus> = {
     }
     if (message.pause !== undefined) {
       ClusterPause.encode(message.pause, writer.uint32(322).fork()).join();
+    }
+    if (message.recent !== undefined) {
+      RecentEvents.encode(message.recent, writer.uint32(330).fork()).join();
     }
     return writer;
   },
@@ -2273,6 +2298,14 @@ export const ClusterStatus: MessageFns<ClusterStatus> = {
             message.pause = ClusterPause.decode(reader, reader.uint32());
             continue;
           }
+          case 41: {
+            if (tag !== 330) {
+              break;
+            }
+
+            message.recent = RecentEvents.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2341,6 +2374,167 @@ export const ClusterStatus: MessageFns<ClusterStatus> = {
     message.pause = (object.pause !== undefined && object.pause !== null)
       ? ClusterPause.fromPartial(object.pause)
       : undefined;
+    message.recent = (object.recent !== undefined && object.recent !== null)
+      ? RecentEvents.fromPartial(object.recent)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseRecentEvents(): RecentEvents {
+  return { events: [] };
+}
+
+export const RecentEvents: MessageFns<RecentEvents> = {
+  encode(message: RecentEvents, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.events) {
+      RecentEvent.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RecentEvents {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRecentEvents();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.events.push(RecentEvent.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<RecentEvents>): RecentEvents {
+    return RecentEvents.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<RecentEvents>): RecentEvents {
+    const message = createBaseRecentEvents();
+    message.events = object.events?.map((e) => RecentEvent.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseRecentEvent(): RecentEvent {
+  return { at: 0, kind: "", nodeId: "", state: "", text: "" };
+}
+
+export const RecentEvent: MessageFns<RecentEvent> = {
+  encode(message: RecentEvent, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.at !== 0) {
+      writer.uint32(8).uint64(message.at);
+    }
+    if (message.kind !== "") {
+      writer.uint32(18).string(message.kind);
+    }
+    if (message.nodeId !== "") {
+      writer.uint32(26).string(message.nodeId);
+    }
+    if (message.state !== "") {
+      writer.uint32(34).string(message.state);
+    }
+    if (message.text !== "") {
+      writer.uint32(42).string(message.text);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RecentEvent {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRecentEvent();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.at = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.kind = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.nodeId = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.state = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.text = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<RecentEvent>): RecentEvent {
+    return RecentEvent.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<RecentEvent>): RecentEvent {
+    const message = createBaseRecentEvent();
+    message.at = object.at ?? 0;
+    message.kind = object.kind ?? "";
+    message.nodeId = object.nodeId ?? "";
+    message.state = object.state ?? "";
+    message.text = object.text ?? "";
     return message;
   },
 };

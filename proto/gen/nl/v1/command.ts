@@ -21,6 +21,7 @@ import {
   FireSchedule,
   PauseSchedule,
   PutSchedule,
+  RejectDelivery,
   RemoveSchedule,
   ReviewAlerts,
   StartBackfill,
@@ -98,6 +99,7 @@ export interface Command {
     | { $case: "backfillSteps"; value: BackfillSteps }
     | { $case: "startDelivery"; value: StartDelivery }
     | { $case: "cancelWaitingRun"; value: CancelWaitingRun }
+    | { $case: "rejectDelivery"; value: RejectDelivery }
     | { $case: "reviewAlerts"; value: ReviewAlerts }
     | { $case: "feedItems"; value: FeedItems }
     | { $case: "recallAttempts"; value: RecallAttempts }
@@ -428,6 +430,10 @@ export interface DrainNode {
   nodeId: string;
   deadlineMillis: number;
   message: string;
+  /** Since feature level 8; see `DrainNodeRequest`. */
+  keepDeadline?: boolean | undefined;
+  keepMessage?: boolean | undefined;
+  noDeadline?: boolean | undefined;
 }
 
 export interface UndrainNode {
@@ -739,6 +745,9 @@ export const Command: MessageFns<Command> = {
         break;
       case "cancelWaitingRun":
         CancelWaitingRun.encode(message.kind.value, writer.uint32(474).fork()).join();
+        break;
+      case "rejectDelivery":
+        RejectDelivery.encode(message.kind.value, writer.uint32(2202).fork()).join();
         break;
       case "reviewAlerts":
         ReviewAlerts.encode(message.kind.value, writer.uint32(602).fork()).join();
@@ -1248,6 +1257,14 @@ export const Command: MessageFns<Command> = {
             message.kind = { $case: "cancelWaitingRun", value: CancelWaitingRun.decode(reader, reader.uint32()) };
             continue;
           }
+          case 275: {
+            if (tag !== 2202) {
+              break;
+            }
+
+            message.kind = { $case: "rejectDelivery", value: RejectDelivery.decode(reader, reader.uint32()) };
+            continue;
+          }
           case 75: {
             if (tag !== 602) {
               break;
@@ -1668,6 +1685,12 @@ export const Command: MessageFns<Command> = {
       case "cancelWaitingRun": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "cancelWaitingRun", value: CancelWaitingRun.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "rejectDelivery": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "rejectDelivery", value: RejectDelivery.fromPartial(object.kind.value) };
         }
         break;
       }
@@ -5104,7 +5127,14 @@ export const ResumeCluster: MessageFns<ResumeCluster> = {
 };
 
 function createBaseDrainNode(): DrainNode {
-  return { nodeId: "", deadlineMillis: 0, message: "" };
+  return {
+    nodeId: "",
+    deadlineMillis: 0,
+    message: "",
+    keepDeadline: undefined,
+    keepMessage: undefined,
+    noDeadline: undefined,
+  };
 }
 
 export const DrainNode: MessageFns<DrainNode> = {
@@ -5117,6 +5147,15 @@ export const DrainNode: MessageFns<DrainNode> = {
     }
     if (message.message !== "") {
       writer.uint32(26).string(message.message);
+    }
+    if (message.keepDeadline !== undefined) {
+      writer.uint32(320).bool(message.keepDeadline);
+    }
+    if (message.keepMessage !== undefined) {
+      writer.uint32(328).bool(message.keepMessage);
+    }
+    if (message.noDeadline !== undefined) {
+      writer.uint32(336).bool(message.noDeadline);
     }
     return writer;
   },
@@ -5158,6 +5197,30 @@ export const DrainNode: MessageFns<DrainNode> = {
             message.message = reader.string();
             continue;
           }
+          case 40: {
+            if (tag !== 320) {
+              break;
+            }
+
+            message.keepDeadline = reader.bool();
+            continue;
+          }
+          case 41: {
+            if (tag !== 328) {
+              break;
+            }
+
+            message.keepMessage = reader.bool();
+            continue;
+          }
+          case 42: {
+            if (tag !== 336) {
+              break;
+            }
+
+            message.noDeadline = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5178,6 +5241,9 @@ export const DrainNode: MessageFns<DrainNode> = {
     message.nodeId = object.nodeId ?? "";
     message.deadlineMillis = object.deadlineMillis ?? 0;
     message.message = object.message ?? "";
+    message.keepDeadline = object.keepDeadline ?? undefined;
+    message.keepMessage = object.keepMessage ?? undefined;
+    message.noDeadline = object.noDeadline ?? undefined;
     return message;
   },
 };

@@ -162,6 +162,10 @@ export interface Job {
   runCause?:
     | string
     | undefined;
+  /** The user who cancelled it. Absent if nl did, or if the cluster was below feature level 8. */
+  cancelledBy?:
+    | string
+    | undefined;
   /** For an element of an array with items: its item. */
   arrayItem?:
     | string
@@ -368,7 +372,11 @@ export interface ListJobsRequest {
     | boolean
     | undefined;
   /** Set `standing` in each job. */
-  withStanding?: boolean | undefined;
+  withStanding?:
+    | boolean
+    | undefined;
+  /** Only the jobs of the user with this name. */
+  owner?: string | undefined;
 }
 
 export interface ListJobsResponse {
@@ -384,7 +392,11 @@ export interface ListJobsResponse {
    */
   filtered: boolean;
   /** Repeats the request's value. Absent from older servers, which ignore that filter. */
-  activeAt?: number | undefined;
+  activeAt?:
+    | number
+    | undefined;
+  /** Repeated in the same way. */
+  owner?: string | undefined;
 }
 
 export interface CancelJobRequest {
@@ -1561,6 +1573,7 @@ function createBaseJob(): Job {
     scheduledAt: undefined,
     scheduleTimezone: undefined,
     runCause: undefined,
+    cancelledBy: undefined,
     arrayItem: undefined,
     used: undefined,
     stateThen: undefined,
@@ -1654,6 +1667,9 @@ export const Job: MessageFns<Job> = {
     }
     if (message.runCause !== undefined) {
       writer.uint32(1922).string(message.runCause);
+    }
+    if (message.cancelledBy !== undefined) {
+      writer.uint32(2186).string(message.cancelledBy);
     }
     if (message.arrayItem !== undefined) {
       writer.uint32(922).string(message.arrayItem);
@@ -1912,6 +1928,14 @@ export const Job: MessageFns<Job> = {
             message.runCause = reader.string();
             continue;
           }
+          case 273: {
+            if (tag !== 2186) {
+              break;
+            }
+
+            message.cancelledBy = reader.string();
+            continue;
+          }
           case 115: {
             if (tag !== 922) {
               break;
@@ -2045,6 +2069,7 @@ export const Job: MessageFns<Job> = {
     message.scheduledAt = object.scheduledAt ?? undefined;
     message.scheduleTimezone = object.scheduleTimezone ?? undefined;
     message.runCause = object.runCause ?? undefined;
+    message.cancelledBy = object.cancelledBy ?? undefined;
     message.arrayItem = object.arrayItem ?? undefined;
     message.used = (object.used !== undefined && object.used !== null)
       ? MeasuredUse.fromPartial(object.used)
@@ -3281,6 +3306,7 @@ function createBaseListJobsRequest(): ListJobsRequest {
     activeAt: undefined,
     latestRuns: undefined,
     withStanding: undefined,
+    owner: undefined,
   };
 }
 
@@ -3333,6 +3359,9 @@ export const ListJobsRequest: MessageFns<ListJobsRequest> = {
     }
     if (message.withStanding !== undefined) {
       writer.uint32(2000).bool(message.withStanding);
+    }
+    if (message.owner !== undefined) {
+      writer.uint32(2186).string(message.owner);
     }
     return writer;
   },
@@ -3478,6 +3507,14 @@ export const ListJobsRequest: MessageFns<ListJobsRequest> = {
             message.withStanding = reader.bool();
             continue;
           }
+          case 273: {
+            if (tag !== 2186) {
+              break;
+            }
+
+            message.owner = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3511,12 +3548,22 @@ export const ListJobsRequest: MessageFns<ListJobsRequest> = {
     message.activeAt = object.activeAt ?? undefined;
     message.latestRuns = object.latestRuns ?? undefined;
     message.withStanding = object.withStanding ?? undefined;
+    message.owner = object.owner ?? undefined;
     return message;
   },
 };
 
 function createBaseListJobsResponse(): ListJobsResponse {
-  return { jobs: [], nextCursor: "", total: 0, index: 0, ageMillis: 0, filtered: false, activeAt: undefined };
+  return {
+    jobs: [],
+    nextCursor: "",
+    total: 0,
+    index: 0,
+    ageMillis: 0,
+    filtered: false,
+    activeAt: undefined,
+    owner: undefined,
+  };
 }
 
 export const ListJobsResponse: MessageFns<ListJobsResponse> = {
@@ -3541,6 +3588,9 @@ export const ListJobsResponse: MessageFns<ListJobsResponse> = {
     }
     if (message.activeAt !== undefined) {
       writer.uint32(1200).uint64(message.activeAt);
+    }
+    if (message.owner !== undefined) {
+      writer.uint32(2186).string(message.owner);
     }
     return writer;
   },
@@ -3614,6 +3664,14 @@ export const ListJobsResponse: MessageFns<ListJobsResponse> = {
             message.activeAt = longToNumber(reader.uint64());
             continue;
           }
+          case 273: {
+            if (tag !== 2186) {
+              break;
+            }
+
+            message.owner = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3638,6 +3696,7 @@ export const ListJobsResponse: MessageFns<ListJobsResponse> = {
     message.ageMillis = object.ageMillis ?? 0;
     message.filtered = object.filtered ?? false;
     message.activeAt = object.activeAt ?? undefined;
+    message.owner = object.owner ?? undefined;
     return message;
   },
 };

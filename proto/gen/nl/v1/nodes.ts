@@ -44,6 +44,7 @@ export interface Node {
   liveness: string;
   /** ready, draining, drained */
   eligibility: string;
+  /** 0 unless the node has a drain with a deadline. */
   drainDeadlineAt: number;
   cpuMillis: number;
   memoryBytes: number;
@@ -107,8 +108,16 @@ export interface Drain {
 
 export interface DrainNodeRequest {
   nodeId: string;
+  /** Time allowed for running jobs to finish; 0 = one hour. */
   deadlineMillis: number;
   message: string;
+  /** A node that is already draining keeps its deadline, or its message. Ignored below feature level 8. */
+  keepDeadline?: boolean | undefined;
+  keepMessage?:
+    | boolean
+    | undefined;
+  /** Stop no job. Requires feature level 8. */
+  noDeadline?: boolean | undefined;
 }
 
 export interface DrainNodeResponse {
@@ -785,7 +794,14 @@ export const Drain: MessageFns<Drain> = {
 };
 
 function createBaseDrainNodeRequest(): DrainNodeRequest {
-  return { nodeId: "", deadlineMillis: 0, message: "" };
+  return {
+    nodeId: "",
+    deadlineMillis: 0,
+    message: "",
+    keepDeadline: undefined,
+    keepMessage: undefined,
+    noDeadline: undefined,
+  };
 }
 
 export const DrainNodeRequest: MessageFns<DrainNodeRequest> = {
@@ -798,6 +814,15 @@ export const DrainNodeRequest: MessageFns<DrainNodeRequest> = {
     }
     if (message.message !== "") {
       writer.uint32(26).string(message.message);
+    }
+    if (message.keepDeadline !== undefined) {
+      writer.uint32(320).bool(message.keepDeadline);
+    }
+    if (message.keepMessage !== undefined) {
+      writer.uint32(328).bool(message.keepMessage);
+    }
+    if (message.noDeadline !== undefined) {
+      writer.uint32(336).bool(message.noDeadline);
     }
     return writer;
   },
@@ -839,6 +864,30 @@ export const DrainNodeRequest: MessageFns<DrainNodeRequest> = {
             message.message = reader.string();
             continue;
           }
+          case 40: {
+            if (tag !== 320) {
+              break;
+            }
+
+            message.keepDeadline = reader.bool();
+            continue;
+          }
+          case 41: {
+            if (tag !== 328) {
+              break;
+            }
+
+            message.keepMessage = reader.bool();
+            continue;
+          }
+          case 42: {
+            if (tag !== 336) {
+              break;
+            }
+
+            message.noDeadline = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -859,6 +908,9 @@ export const DrainNodeRequest: MessageFns<DrainNodeRequest> = {
     message.nodeId = object.nodeId ?? "";
     message.deadlineMillis = object.deadlineMillis ?? 0;
     message.message = object.message ?? "";
+    message.keepDeadline = object.keepDeadline ?? undefined;
+    message.keepMessage = object.keepMessage ?? undefined;
+    message.noDeadline = object.noDeadline ?? undefined;
     return message;
   },
 };

@@ -163,6 +163,12 @@ export interface CancelBackfill {
   mayChangeAny: boolean;
 }
 
+/** Records that a verified delivery started no run. Since feature level 8. */
+export interface RejectDelivery {
+  name: string;
+  detail: string;
+}
+
 /** Starts the run for an event, such as a verified webhook call, unless it exists. Since feature level 7. */
 export interface StartDelivery {
   name: string;
@@ -1561,6 +1567,73 @@ export const CancelBackfill: MessageFns<CancelBackfill> = {
     message.name = object.name ?? "";
     message.backfillId = object.backfillId ?? "";
     message.mayChangeAny = object.mayChangeAny ?? false;
+    return message;
+  },
+};
+
+function createBaseRejectDelivery(): RejectDelivery {
+  return { name: "", detail: "" };
+}
+
+export const RejectDelivery: MessageFns<RejectDelivery> = {
+  encode(message: RejectDelivery, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.detail !== "") {
+      writer.uint32(18).string(message.detail);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RejectDelivery {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRejectDelivery();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.detail = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<RejectDelivery>): RejectDelivery {
+    return RejectDelivery.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<RejectDelivery>): RejectDelivery {
+    const message = createBaseRejectDelivery();
+    message.name = object.name ?? "";
+    message.detail = object.detail ?? "";
     return message;
   },
 };

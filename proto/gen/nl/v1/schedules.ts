@@ -388,6 +388,8 @@ export interface DeliverWebhookRequest {
   /** The headers that carry signatures and ids, by their names in lower case. */
   headers: { [key: string]: string };
   body: Uint8Array;
+  /** The calling server has verified a body that is too large to send. It is only recorded. */
+  oversized?: boolean | undefined;
 }
 
 export interface DeliverWebhookRequest_HeadersEntry {
@@ -3571,7 +3573,7 @@ export const CancelBackfillResponse: MessageFns<CancelBackfillResponse> = {
 };
 
 function createBaseDeliverWebhookRequest(): DeliverWebhookRequest {
-  return { name: "", headers: {}, body: new Uint8Array(0) };
+  return { name: "", headers: {}, body: new Uint8Array(0), oversized: undefined };
 }
 
 export const DeliverWebhookRequest: MessageFns<DeliverWebhookRequest> = {
@@ -3584,6 +3586,9 @@ export const DeliverWebhookRequest: MessageFns<DeliverWebhookRequest> = {
     });
     if (message.body.length !== 0) {
       writer.uint32(26).bytes(message.body);
+    }
+    if (message.oversized !== undefined) {
+      writer.uint32(32).bool(message.oversized);
     }
     return writer;
   },
@@ -3628,6 +3633,14 @@ export const DeliverWebhookRequest: MessageFns<DeliverWebhookRequest> = {
             message.body = reader.bytes();
             continue;
           }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.oversized = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3656,6 +3669,7 @@ export const DeliverWebhookRequest: MessageFns<DeliverWebhookRequest> = {
       {},
     );
     message.body = object.body ?? new Uint8Array(0);
+    message.oversized = object.oversized ?? undefined;
     return message;
   },
 };

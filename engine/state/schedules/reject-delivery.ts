@@ -1,0 +1,51 @@
+import { MAINTENANCE_LEVEL } from "../../model/feature-level.ts";
+import { healthOf, SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
+import { noteMiss } from "../alerts/watch-schedule.ts";
+import type { Applying } from "../applying.ts";
+import type { ClusterView } from "../cluster-state.ts";
+import type { Outcome } from "../command.ts";
+import type { LogCommand } from "../log-command.ts";
+import { recorded } from "./recent-firings.ts";
+import { SCHEDULE } from "./schedule.ts";
+import { unusedInstant } from "./start-delivery.ts";
+import { keepUnstartedRuns } from "./unstarted-run.ts";
+
+/** Records that a verified delivery started no run, which its sender may never report. */
+type RejectDelivery = {
+  readonly kind: "reject-delivery";
+  readonly name: string;
+  readonly detail: string;
+};
+
+export const REJECT_DELIVERY: LogCommand<RejectDelivery, "rejectDelivery"> = {
+  kind: "reject-delivery",
+  wireCase: "rejectDelivery",
+  level: MAINTENANCE_LEVEL,
+  describe: ({ name, detail }) => `reject a delivery to schedule ${name}: ${detail}`,
+  apply: applyRejectDelivery,
+};
+
+const INTERVAL_MILLIS = 60_000;
+
+/** At most one rejection a minute is recorded for each schedule. */
+export function mayRecordRejection(view: ClusterView, name: string, now: number): boolean {
+  const last = view.records(SCHEDULE_HEALTH).get(name)?.deliveryRejectedAt;
+  return (
+    view.featureLevel >= MAINTENANCE_LEVEL && (last === undefined || now - last >= INTERVAL_MILLIS)
+  );
+}
+
+function applyRejectDelivery(applying: Applying, command: RejectDelivery): Outcome {
+  const { state, at } = applying;
+  const { name } = command;
+  const before = state.records(SCHEDULE).get(name);
+  if (before === undefined || !mayRecordRejection(state, name, at)) return applying.done(true);
+  const detail = `a webhook delivery was rejected: ${command.detail}`;
+  const instant = unusedInstant(applying, before);
+  const schedule = recorded(before, { instant, outcome: "refused", jobIds: [], detail });
+  applying.put(SCHEDULE, schedule);
+  keepUnstartedRuns(applying, before, schedule);
+  applying.put(SCHEDULE_HEALTH, { ...healthOf(state, name, at), deliveryRejectedAt: at });
+  noteMiss(applying, schedule, { kind: "refused", count: 1, detail });
+  return applying.done();
+}

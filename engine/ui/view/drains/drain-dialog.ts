@@ -1,0 +1,96 @@
+import type { Node } from "../../../client/client.ts";
+import { counted } from "../format.ts";
+import type { Model } from "../model.ts";
+import { isUp } from "../peer-rows.ts";
+import { edited } from "../typing.ts";
+import { type Dialog, DRAIN_FIELDS, type DrainFields } from "../ui-state.ts";
+import {
+  allowedMillis,
+  type DrainChange,
+  deadlineText,
+  drainRequest,
+  namedNode,
+  parseDeadline,
+  quorumWarning,
+} from "./drain-request.ts";
+
+/** More nodes than this share one line. */
+const NODE_LINES_MAX = 2;
+
+/** An empty field is like a flag that `nl drain` was not given. */
+export function drainDialog(
+  fields: DrainFields,
+  model: Model,
+  focus: Dialog["focus"] = "no",
+): Dialog {
+  const names = fields.nodes.split(/[\s,]+/).filter(Boolean);
+  const deadlineWord = fields.deadline.trim();
+  const flags = [
+    ...(deadlineWord === "" ? [] : [`--deadline ${deadlineWord}`]),
+    ...(fields.reason === "" ? [] : [`--message '${fields.reason.replaceAll("'", "'\\''")}'`]),
+  ];
+  const cli = ["nl drain", ...names, ...flags].join(" ");
+  const dialog = { title: `Drain ${names.join(", ")}?`, cli, fields, focus };
+  const invalid = (problem: string): Dialog => ({
+    ...dialog,
+    facts: [],
+    warnings: [problem],
+    effect: null,
+  });
+  const found = names.map((name) => namedNode([...model.nodes.values()], name));
+  const deadline = deadlineWord === "" ? null : parseDeadline(deadlineWord);
+  for (const node of found) if (!node.ok) return invalid(node.error.message);
+  if (names.length === 0) return invalid("name at least one node");
+  if (deadline?.ok === false) return invalid("deadline: use a duration such as 90s or 2h, or none");
+  const nodes = [...new Set(found.flatMap((node) => (node.ok ? node.value : [])))];
+  const change = { deadline: deadline?.value ?? null, message: fields.reason || null };
+  return { ...dialog, ...consequences(nodes, change, model) };
+}
+
+function consequences(
+  nodes: readonly Node[],
+  change: DrainChange,
+  { status, updatedAt }: Model,
+): Pick<Dialog, "facts" | "warnings" | "effect"> {
+  const requestOf = (node: Node) => drainRequest(node, change, updatedAt);
+  const ids = nodes.map(({ id }) => id);
+  const lines = nodes.map((node) => {
+    const jobs = counted(node.running + node.assigned, "active job");
+    return `${node.id}: ${jobs}, ${deadlineText(allowedMillis(node, requestOf(node)))}`;
+  });
+  const voters = (status?.peers ?? [])
+    .filter(({ role }) => role !== "learner")
+    .map((peer) => ({ nodeId: peer.nodeId, isUp: isUp(peer) }));
+  const active = nodes.reduce((sum, { running, assigned }) => sum + running + assigned, 0);
+  return {
+    facts: [
+      ...(nodes.length > NODE_LINES_MAX ? [counted(active, "active job")] : lines),
+      "jobs move at the deadline; none start until nl undrain",
+      ...(ids.includes(status?.leaderId ?? "") ? ["leadership moves to another node"] : []),
+    ],
+    warnings: [
+      quorumWarning(voters, ids),
+      ...nodes.map(({ id, uncopiedData }) => uncopiedData && `only ${id} has ${uncopiedData}`),
+    ].flatMap((warning) => warning || []),
+    effect: { kind: "drain", requests: nodes.map(requestOf) },
+  };
+}
+
+/** Moves between the fields and edits them. Null if the key is for the buttons. */
+export function editDrainDialog(dialog: Dialog, key: string, model: Model): Dialog | null {
+  const { fields, focus } = dialog;
+  if (fields === undefined || key === "escape") return null;
+  const field = DRAIN_FIELDS.find((name) => name === focus);
+  const stops = [...DRAIN_FIELDS, "yes"] as const;
+  const at = stops.indexOf(field ?? "yes");
+  const moved = (by: number): Dialog => ({
+    ...dialog,
+    focus: stops.at((at + by) % stops.length) ?? "no",
+  });
+  if (key === "up") return moved(-1);
+  if (key === "down") return moved(1);
+  if (field === undefined) return null;
+  if (key === "tab") return moved(1);
+  if (key === "return") return { ...dialog, focus: "yes" };
+  return drainDialog({ ...fields, [field]: edited(fields[field], key) }, model, field);
+}

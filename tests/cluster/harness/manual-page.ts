@@ -1,0 +1,70 @@
+import { expect } from "bun:test";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Lab } from "./lab.ts";
+import type { LocalCluster } from "./local-cluster.ts";
+
+export const MANUAL = join(import.meta.dir, "../../../cmd/help");
+
+type Env = Readonly<Record<string, string>>;
+
+type Step = { readonly command: string; readonly expected: readonly string[] };
+
+/** The commands of `console` blocks, and a command that writes each "Save this as `FILE`:" block. */
+function stepsOf(page: string): readonly Step[] {
+  const text = readFileSync(join(MANUAL, page), "utf8");
+  const blocks = text.matchAll(/(?:as\s`([^`]+)`:\n\n)?```(\w+)\n(.*?)```/gs);
+  return [...blocks].flatMap(([, file, language, body = ""]): readonly Step[] => {
+    if (file !== undefined)
+      return [{ command: `printf %s ${quoted(body)} >${file}`, expected: [] }];
+    if (language !== "console") return [];
+    return body
+      .split(/^\$ /m)
+      .slice(1)
+      .map((part) => {
+        const [command = "", ...expected] = part.trimEnd().split("\n");
+        return { command, expected };
+      });
+  });
+}
+
+/** Printed before each command, to split the output of a page by command. */
+const MARK = "--- next command:";
+
+/** The environment of a shell in which `nl` uses this cluster. */
+export function shellEnv(lab: Lab, cluster: LocalCluster): Env {
+  mkdirSync(lab.path("bin"));
+  const nl = `#!/bin/sh\nexec ${cluster.shellCommand()} "$@"\n`;
+  writeFileSync(lab.path("bin", "nl"), nl, { mode: 0o755 });
+  return { ...cluster.env, PATH: `${lab.path("bin")}:${cluster.env["PATH"]}` };
+}
+
+/** Expects every command to succeed and to print what the page shows. Returns all output. */
+export async function runPage(
+  page: string,
+  { lab, env }: { readonly lab: Lab; readonly env: Env },
+): Promise<string> {
+  const steps = stepsOf(page);
+  const directory = lab.path(`page-${page}`);
+  mkdirSync(directory);
+  const script = steps.map(
+    ({ command }) => `printf '%s\\n' ${quoted(`${MARK} ${command}`)}\n${command}`,
+  );
+
+  const shell = Bun.spawn(["sh", "-e", "-c", ["exec 2>&1", ...script].join("\n")], {
+    cwd: directory,
+    env,
+    stdin: "ignore",
+  });
+  const output = await shell.stdout.text();
+
+  expect(await shell.exited, output.slice(-1_500)).toBe(0);
+  const outputs = output.split(MARK).slice(1);
+  for (const [at, { expected }] of steps.entries()) {
+    const lines = (outputs[at] ?? "").split("\n");
+    for (const line of expected) expect(lines, outputs[at]).toContain(line);
+  }
+  return output;
+}
+
+const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
