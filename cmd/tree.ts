@@ -155,6 +155,7 @@ export const tree: NlGroup = group(
         members: async () => (await import("./cluster/cluster-members.ts")).clusterMembers,
         init: async () => (await import("./cluster/cluster-init.ts")).clusterInit,
         add: async () => (await import("./cluster/add/cluster-add.ts")).clusterAdd,
+        remove: async () => (await import("./cluster/add/cluster-remove.ts")).clusterRemove,
         join: async () => (await import("./cluster/cluster-join.ts")).clusterJoin,
         leave: async () => (await import("./cluster/cluster-leave.ts")).clusterLeave,
         promote: async () => (await import("./cluster/cluster-promote.ts")).clusterPromote,

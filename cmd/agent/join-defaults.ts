@@ -35,6 +35,17 @@ export async function ownAddresses(members: readonly string[]): Promise<NodeAddr
   throw nlFailure("unreachable", sentence, `${hint} with --addr`);
 }
 
+/** A node that can join over HTTPS but reaches no gRPC port would be a member without contact. */
+export async function requireServer(rpcAddresses: readonly string[]): Promise<void> {
+  const hosts = await Promise.all(rpcAddresses.map((one) => hostTowards(splitAddress(one))));
+  if (hosts.length === 0 || hosts.some((host) => host !== null)) return;
+  throw nlFailure(
+    "unreachable",
+    `the host cannot connect to the gRPC port of any server (${rpcAddresses.join(", ")})`,
+    "open these ports in the firewall: nl help nodes",
+  );
+}
+
 function hostTowards(member: ReturnType<typeof splitAddress>): Promise<string | null> {
   return new Promise((resolve) => {
     const socket = connect(member);

@@ -1,13 +1,26 @@
-import type { ListMembersResponse } from "../../engine/client/client.ts";
+import type { Client, ListMembersResponse } from "../../engine/client/client.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { givenDuration } from "../cli/input/duration-flag.ts";
 import { answered, TIMEOUT_ARG, waitLimit } from "../cli/input/wait-timeout.ts";
+import type { Invocation } from "../cli/invocation.ts";
 import { asTyped, programName } from "../cli/program-name.ts";
+import type { CommandContext } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 import { forgetLocalNode } from "../dev-cluster/forget-local-node.ts";
 import { reportRunningJobs } from "../nodes/report-running-jobs.ts";
 import { awaitMembers } from "./await-members.ts";
 import { describeTolerance } from "./cluster-members.ts";
+
+type Leaving = CommandContext & {
+  readonly client: Client;
+  readonly nodeId: string;
+  readonly limit: ReturnType<typeof waitLimit>;
+};
+
+export const DEADLINE_ARG = valueFlag(
+  "TIME",
+  "Time allowed for running jobs to finish (default 1h)",
+);
 
 export const clusterLeave = command({
   name: "leave",
@@ -19,41 +32,58 @@ export const clusterLeave = command({
     "nl cluster leave n3 --detach",
   ],
   args: {
-    deadline: valueFlag("TIME", "Time allowed for running jobs to finish (default 1h)"),
+    deadline: DEADLINE_ARG,
     detach: switchFlag("Start the removal and return without waiting", "d"),
     timeout: TIMEOUT_ARG,
   },
   positionals: { name: "NODE", min: 1, max: 1 },
   async run(invocation, world) {
     const nodeId = invocation.first();
-    const deadlineMillis = givenDuration("deadline", invocation.text("deadline") ?? "1h");
+    const deadlineMillis = leaveDeadline(invocation);
     const limit = waitLimit(invocation, world);
     return withClient({ invocation, world }, async (client) => {
-      await answered(client.removeMember({ nodeId, deadlineMillis }), { limit, world });
-      await limit.within(reportRunningJobs(client, { nodeId, deadlineMillis }, world));
+      const leaving = { client, nodeId, limit, invocation, world };
+      await startLeave(leaving, deadlineMillis);
       if (invocation.isSet("detach")) {
         world.err(
           `${nodeId} is leaving; check progress with: ${programName(world.env)} cluster members\n`,
         );
         return 0;
       }
-      let voters = 0;
-      await awaitMembers({ client, world, limit }, (listed) => {
-        voters = listed.members.filter(({ role }) => role === "voter" || role === "leader").length;
-        return leaveProgress(listed, nodeId);
-      });
-      const left = await client.listMembers({ formerNodeId: nodeId });
-      if (!left.ok) world.err(`warning: cannot check whether all data of ${nodeId} was copied\n`);
-      else if (left.value.uncopiedData) {
-        world.err(`warning: only the disk of ${nodeId} has ${left.value.uncopiedData}\n`);
-      }
-      await forgetLocalNode(nodeId, { invocation, world });
-      world.err(`${nodeId} has left the cluster; its name cannot be reused\n`);
-      world.err(`${asTyped(describeTolerance(voters), world.env)}\n`);
+      await awaitLeave(leaving);
       return 0;
     });
   },
 });
+
+export function leaveDeadline(invocation: Invocation): number {
+  return givenDuration("deadline", invocation.text("deadline") ?? "1h");
+}
+
+/** Starts the drain that ends with the node's removal. */
+export async function startLeave(leaving: Leaving, deadlineMillis: number): Promise<void> {
+  const { client, nodeId, limit, world } = leaving;
+  await answered(client.removeMember({ nodeId, deadlineMillis }), { limit, world });
+  await limit.within(reportRunningJobs(client, { nodeId, deadlineMillis }, world));
+}
+
+/** Waits until the node has left, and reports what that means for the cluster. */
+export async function awaitLeave(leaving: Leaving): Promise<void> {
+  const { client, nodeId, limit, invocation, world } = leaving;
+  let voters = 0;
+  await awaitMembers({ client, world, limit }, (listed) => {
+    voters = listed.members.filter(({ role }) => role === "voter" || role === "leader").length;
+    return leaveProgress(listed, nodeId);
+  });
+  const left = await client.listMembers({ formerNodeId: nodeId });
+  if (!left.ok) world.err(`warning: cannot check whether all data of ${nodeId} was copied\n`);
+  else if (left.value.uncopiedData) {
+    world.err(`warning: only the disk of ${nodeId} has ${left.value.uncopiedData}\n`);
+  }
+  await forgetLocalNode(nodeId, { invocation, world });
+  world.err(`${nodeId} has left the cluster; its name cannot be reused\n`);
+  world.err(`${asTyped(describeTolerance(voters), world.env)}\n`);
+}
 
 /** Describes what the removal is waiting for; null once the node has left. */
 function leaveProgress({ members }: ListMembersResponse, nodeId: string): string | null {

@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, statSync } from "node:fs";
-import { join } from "node:path";
-import { isHostDirectory } from "../../engine/model/node/host-directories.ts";
+import { basename, join } from "node:path";
+import { hostRank, isHostDirectory } from "../../engine/model/node/host-directories.ts";
 import { nodeEnvironment } from "../../engine/model/node/runtime-environment.ts";
 import { selfCommand } from "../cli/process/self-command.ts";
 import type { SavedSettings } from "./cluster-file.ts";
@@ -25,6 +25,12 @@ export function taskHosts(
     const pid = livingProcess(join(directory, "task-host.pid"));
     return pid === null ? [] : [{ pid, directory }];
   });
+}
+
+/** The directory of the running task host that gets new jobs. */
+export function currentTaskHost(root: string, id: string): string | null {
+  const directories = taskHosts(root, id).map(({ directory }) => directory);
+  return directories.sort((a, b) => hostRank(basename(a)) - hostRank(basename(b))).at(-1) ?? null;
 }
 
 type Start = {

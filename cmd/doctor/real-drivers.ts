@@ -1,11 +1,9 @@
 import { readdirSync } from "node:fs";
-import { basename } from "node:path";
 import { orNull } from "../../engine/lib/result.ts";
-import { hostRank } from "../../engine/model/node/host-directories.ts";
 import type { DriverStatus } from "../../engine/platform/task-host.ts";
 import { hostDrivers, scopedHostDrivers } from "../../engine/task-host/client/host-drivers.ts";
 import { selfCommand } from "../cli/process/self-command.ts";
-import { taskHosts } from "../data-root/node-process.ts";
+import { currentTaskHost } from "../data-root/node-process.ts";
 
 /** Where the package and the manual put a node that runs as a system service. */
 const SERVICE_ROOT = "/var/lib/nl";
@@ -26,12 +24,6 @@ export async function realDrivers(root: string): Promise<readonly (readonly Driv
 
 function currentHosts(root: string): readonly string[] {
   const nodeIds = orNull(() => readdirSync(root)) ?? [];
-  return nodeIds.flatMap((id) => {
-    try {
-      const directories = taskHosts(root, id).map(({ directory }) => directory);
-      return directories.sort((a, b) => hostRank(basename(a)) - hostRank(basename(b))).slice(-1);
-    } catch {
-      return []; // Not a directory, or another user's.
-    }
-  });
+  // An entry may not be a directory, or may be another user's.
+  return nodeIds.flatMap((id) => orNull(() => currentTaskHost(root, id)) ?? []);
 }

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { readNodeBinary, requireSystem } from "./node-binary.ts";
+import { replacedSettings } from "./replaced-settings.ts";
 import { checkDestination } from "./ssh-session.ts";
 import { Turns } from "./turns.ts";
 
@@ -27,9 +28,33 @@ test.each([
 
 test("a binary must be a Linux program for the architecture of the host", async () => {
   await expect(readNodeBinary(import.meta.path)).rejects.toThrow("is not a Linux binary");
-  expect(() => requireSystem({ system: "Linux x86_64" }, "Linux aarch64")).toThrow(
-    "the host is Linux aarch64, but the binary is for Linux x86_64",
+  expect(() =>
+    requireSystem({ system: "Linux x86_64", loader: "" }, { system: "Linux aarch64", loaders: "" }),
+  ).toThrow("the host is Linux aarch64, but the binary is for Linux x86_64");
+});
+
+test("a binary needs the C library of the host", async () => {
+  const binary = await readNodeBinary("/bin/sh");
+  const check = (loaders: string) => () =>
+    requireSystem(binary, { system: binary.system, loaders });
+
+  expect(check("/lib/ld-other.so.1")).toThrow(/needs (glibc|musl) .*, which the host lacks/);
+  expect(check(`/lib/ld-other.so.1 ${binary.loader}`)).not.toThrow();
+});
+
+test.each(["box:2222", "me@10.0.0.2:22", "me@[fd00::1]:22"])("suggests ssh:// for %s", (host) => {
+  expect(() => checkDestination(host)).toThrow(
+    expect.objectContaining({ hint: `to specify a port, use ssh://${host}` }),
   );
+});
+
+test("names the saved settings that new flags replace or remove", () => {
+  const saved = { label: ["disk=ssd", "zone=a"], slots: "2", driver: "process" };
+
+  expect(replacedSettings(saved, { label: ["rack=2"], slots: "2", gpu: ["0"] })).toEqual([
+    "replaces the saved --label disk=ssd --label zone=a with --label rack=2",
+    "removes the saved --driver process",
+  ]);
 });
 
 test("a turn starts when an earlier one has ended, even with an error", async () => {

@@ -2,7 +2,7 @@ import { SETTING_ARGS, SETTINGS_REPEAT } from "../../agent/settings/settings.ts"
 import { command, switchFlag, valueFlag } from "../../cli/command.ts";
 import { givenDuration } from "../../cli/input/duration-flag.ts";
 import type { Invocation } from "../../cli/invocation.ts";
-import { nlFailure, orFail } from "../../cli/nl-failure.ts";
+import { orFail } from "../../cli/nl-failure.ts";
 import { asTyped } from "../../cli/program-name.ts";
 import { EXIT_FAILED, EXIT_INTERRUPTED, reportError } from "../../cli/report-error.ts";
 import { UsageError } from "../../cli/usage-error.ts";
@@ -17,6 +17,7 @@ import { type AddPlan, type AddResult, HostAddition } from "./host-addition.ts";
 import { HostProgress } from "./host-progress.ts";
 import type { NodeFlags } from "./messages.ts";
 import { readNodeBinary } from "./node-binary.ts";
+import { requireSsh } from "./open-host.ts";
 import { checkDestination } from "./ssh-session.ts";
 import { Turns } from "./turns.ts";
 
@@ -57,9 +58,7 @@ async function runAdd(invocation: Invocation, world: World): Promise<number> {
   checkArguments(invocation, hosts);
   const format = outputFormat(invocation);
   const timeoutMillis = givenDuration("timeout", invocation.text("timeout") ?? "2m");
-  if (Bun.which("ssh", { PATH: world.env["PATH"] ?? "" }) === null) {
-    throw nlFailure("refused", "ssh is not installed", "install OpenSSH, or use nl cluster join");
-  }
+  requireSsh(world, "nl cluster join");
   const binary = await readNodeBinary(invocation.text("binary"));
   return withClient({ invocation, world }, async (client) => {
     // Fail before any host is contacted if the cluster is down.

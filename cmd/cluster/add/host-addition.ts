@@ -11,7 +11,7 @@ import { joinAddresses, LOOPBACK_ONLY } from "../join-addresses.ts";
 import type { HostProgress } from "./host-progress.ts";
 import type { NodeFlags, Replies } from "./messages.ts";
 import { type NodeBinary, requireSystem } from "./node-binary.ts";
-import { REMOTE_SCRIPT } from "./remote-script.ts";
+import { greetHost, sendBinary } from "./open-host.ts";
 import { awaitTestJob, submitTestJob } from "./run-test-job.ts";
 import { SshSession } from "./ssh-session.ts";
 import type { Turns } from "./turns.ts";
@@ -42,7 +42,6 @@ export type AddResult = {
 };
 
 const TOKEN_MILLIS = 10 * 60_000;
-const CHUNK_BYTES = 2 ** 20;
 const REMOVAL_MILLIS = 60_000;
 
 /** Adds or upgrades the node of one host. */
@@ -53,6 +52,7 @@ export class HostAddition {
   #session: SshSession | null = null;
   #nodeId: string | null = null;
   #jobId: JobId | null = null;
+  #canDiagnose = false;
   /** Set while a failure must be undone: from the creation of the token until the job has run. */
   #joining: { tokenId: string; earlier: readonly string[]; rpcAddress: string } | null = null;
 
@@ -86,15 +86,17 @@ export class HostAddition {
   }
 
   async #add(): Promise<AddResult["result"]> {
-    const { client, flags, isServer, logins, serverRestarts } = this.#plan;
+    const { client, flags, isServer, logins, progress, serverRestarts } = this.#plan;
     const { session, host } = await logins.take(() => this.#connect());
     this.#begin("check the host");
-    requireSystem(this.#plan.binary, host.system);
+    requireSystem(this.#plan.binary, host);
     requireRoute(orFail(await client.listMembers()).members, host.connection);
     await this.#copy(session, host.sha256);
     this.#begin("check the host");
     await session.send("inspect", { flags });
-    const member = await this.#existingMember(await session.receive("inspected"));
+    const inspected = await session.receive("inspected");
+    const member = await this.#existingMember(inspected);
+    for (const change of inspected.replaced ?? []) progress.warn(this.#host, `this ${change}`);
     const nodeId = member?.nodeId ?? (await this.#join(session));
     this.#nodeId = nodeId;
     const isChanged = await (member?.seat === "voter"
@@ -110,10 +112,7 @@ export class HostAddition {
     this.#begin("connect");
     const session = new SshSession(this.#host, this.#plan.world);
     this.#session = session;
-    const host = await this.#plan.progress.whilePaused(async () => {
-      await session.write(REMOTE_SCRIPT);
-      return session.receive("host");
-    });
+    const host = await greetHost(session, this.#plan.progress);
     this.#done(`connected, ${host.system}`);
     return { session, host };
   }
@@ -122,15 +121,9 @@ export class HostAddition {
     const { binary, progress } = this.#plan;
     const bytes = binary.sha256 === installedSha256 ? new Uint8Array() : binary.bytes;
     this.#begin("copy the binary");
-    let isOpen = await session.write(`${bytes.length}\n`);
-    for (let at = 0; isOpen && at < bytes.length; at += CHUNK_BYTES) {
-      progress.show(this.#host, `copy ${Math.floor((100 * at) / bytes.length)} %`);
-      isOpen = await session.write(bytes.subarray(at, at + CHUNK_BYTES));
-    }
-    await session.receive("copied");
-    if (bytes.length > 0) this.#done(`copied ${Math.ceil(bytes.length / CHUNK_BYTES)} MiB`);
+    await sendBinary(session, bytes, { host: this.#host, progress });
     this.#begin("run the binary");
-    await session.receive("ready");
+    this.#canDiagnose = (await session.receive("ready")).protocol !== undefined;
   }
 
   /** Null if the host has no node, or one that the cluster has removed. */
@@ -155,14 +148,21 @@ export class HostAddition {
   async #join(session: SshSession): Promise<string> {
     const { client, isServer, claimed } = this.#plan;
     this.#begin("join the cluster");
-    const earlier = orFail(await client.listMembers()).members.map(({ nodeId }) => nodeId);
+    const { members } = orFail(await client.listMembers());
+    const earlier = members.map(({ nodeId }) => nodeId);
+    const rpcAddresses = members.flatMap((one) => (one.peerId === 0 ? [] : one.rpcAddress));
     const role = isServer ? "server" : "worker";
     const { token, tokenId, addresses } = orFail(
       await client.createJoinToken({ role, uses: 1, lifetimeMillis: TOKEN_MILLIS }),
     );
     const joining = { tokenId, earlier, rpcAddress: "" };
     this.#joining = joining;
-    await session.send("join", { token, addresses: joinAddresses(addresses), isServer });
+    await session.send("join", {
+      token,
+      addresses: joinAddresses(addresses),
+      isServer,
+      rpcAddresses,
+    });
     joining.rpcAddress = (await session.receive("joining")).rpcAddress;
     const { nodeId } = await session.receive("joined");
     // A failure removes this node, so a host must not be able to name another.
@@ -193,6 +193,12 @@ export class HostAddition {
       jobId: this.#jobId,
       nodeId,
       signal: this.#limit(),
+      isNew: this.#joining !== null,
+      readDrivers: async () => {
+        if (!this.#canDiagnose) return [];
+        await session.send("diagnose", {});
+        return (await session.receive("diagnosed")).drivers;
+      },
     });
     this.#done(`${nodeId} ${outcome}`);
     return isChanged;

@@ -1,11 +1,22 @@
-import { existsSync, linkSync, readdirSync, renameSync, rmSync, statfsSync } from "node:fs";
-import { join, resolve } from "node:path";
+import {
+  existsSync,
+  linkSync,
+  readdirSync,
+  renameSync,
+  rmdirSync,
+  rmSync,
+  statfsSync,
+} from "node:fs";
+import { basename, dirname, join, resolve } from "node:path";
+import { orNull } from "../../../engine/lib/result.ts";
 import { tryParseJson } from "../../../engine/lib/try-parse-json.ts";
 import { isWorkerOnly, KnownServers } from "../../../engine/node/known-servers.ts";
 import { directoryOwner } from "../../../engine/node/open-node.ts";
+import type { DriverStatus } from "../../../engine/platform/task-host.ts";
 import { replaceFile } from "../../../engine/storage/small-files/replace-file.ts";
 import { tryReadFile } from "../../../engine/storage/small-files/try-read-file.ts";
-import { joinedDirectory, ownAddresses } from "../../agent/join-defaults.ts";
+import { hostDrivers } from "../../../engine/task-host/client/host-drivers.ts";
+import { joinedDirectory, ownAddresses, requireServer } from "../../agent/join-defaults.ts";
 import { joinOrMove } from "../../agent/join-or-move.ts";
 import { machineName } from "../../agent/service-unit.ts";
 import { listenAddresses } from "../../agent/settings/listen-addresses.ts";
@@ -14,8 +25,10 @@ import { Invocation } from "../../cli/invocation.ts";
 import { nlFailure, orFail } from "../../cli/nl-failure.ts";
 import type { World } from "../../cli/world.ts";
 import { nearestExisting, withoutLinks } from "../../data-root/data-root.ts";
+import { currentTaskHost } from "../../data-root/node-process.ts";
 import type { FoundNode, NodeFlags, Replies, Requests } from "./messages.ts";
 import { NodeService } from "./node-service.ts";
+import { replacedSettings } from "./replaced-settings.ts";
 
 /** `added.json` in the directory of a node that `nl cluster add` installed. */
 type Installation = Pick<Replies["started"], "how" | "warning"> & {
@@ -51,6 +64,13 @@ export class HostNode {
   /** Changes nothing. Throws if no node can be installed here. */
   async inspect(): Promise<FoundNode | null> {
     this.#service.requireOwnUnit();
+    const found = this.find();
+    await nodeSettings(invocationWith(this.#flags()), this.#world);
+    return found;
+  }
+
+  /** The node in the directory. Throws if that belongs to another machine. */
+  find(): FoundNode | null {
     const installed = this.#installation();
     if (installed !== null && installed.machine !== machineName()) {
       throw nlFailure(
@@ -59,15 +79,24 @@ export class HostNode {
         "use a directory that the hosts do not share: --dir DIR",
       );
     }
-    await nodeSettings(invocationWith(this.#flags()), this.#world);
     if (!existsSync(this.directory) || readdirSync(this.directory).length === 0) return null;
     const { clusterId, nodeId } = orFail(directoryOwner(this.directory));
     return { clusterId, nodeId, isManaged: installed !== null };
   }
 
+  replacedSettings(): readonly string[] {
+    return replacedSettings(this.#installation()?.flags ?? {}, this.#flags());
+  }
+
+  /** As the task host that gets new jobs reports them. */
+  async drivers(): Promise<readonly DriverStatus[]> {
+    const current = currentTaskHost(dirname(this.directory), basename(this.directory));
+    return (current === null ? null : await hostDrivers(current)) ?? [];
+  }
+
   /** A server joins as a learner, so that a failure cannot cost the cluster its quorum. */
   async join(
-    { token, addresses, isServer }: Requests["join"],
+    { token, addresses, isServer, rpcAddresses = [] }: Requests["join"],
     onAddress: (rpcAddress: string) => void,
   ): Promise<string> {
     const flags = {
@@ -76,6 +105,7 @@ export class HostNode {
     };
     await this.#requireFreeSpace(flags);
     const own = listenAddresses(invocationWith(this.#identity)) ?? (await ownAddresses(addresses));
+    await requireServer(rpcAddresses);
     await this.#moveAside();
     onAddress(own.rpcAddress);
     const joining = {
@@ -122,6 +152,15 @@ export class HostNode {
     await this.#service.remove();
     rmSync(this.directory, { recursive: true, force: true });
     if (!this.#hadProgram && !this.#service.mayShareHome) rmSync(this.#program, { force: true });
+  }
+
+  /** The reverse of `start`. The directory stays, because it may have the only copy of job data. */
+  async uninstall(): Promise<Replies["uninstalled"]> {
+    await this.#service.remove();
+    if (this.#service.mayShareProgram()) return { keptProgram: this.#program };
+    rmSync(this.#program, { force: true });
+    orNull(() => rmdirSync(dirname(this.#program)));
+    return { keptProgram: "" };
   }
 
   /** Returns whether the node had lost all servers. Otherwise it learns the others by itself. */

@@ -16,7 +16,7 @@ type NextRequest = () => Promise<Request | null>;
 export const installNode = command({
   name: "install-node",
   ignoresContext: true,
-  summary: "Install a node on this machine (started by nl cluster add)",
+  summary: "Install or uninstall a node on this machine (started by nl cluster add and remove)",
   operation: "local",
   examples: [],
   positionals: { name: "PROGRAM", min: 1, max: 1 },
@@ -25,22 +25,40 @@ export const installNode = command({
     const lines = world.inputLines()[Symbol.asyncIterator]();
     const next: NextRequest = async () => {
       const line = await createWaitLimit(AbortSignal.timeout(SILENCE_MILLIS)).within(lines.next());
-      return line?.done === false ? Object(tryParseJson(line.value)) : null;
+      const request = line?.done === false ? Object(tryParseJson(line.value)) : null;
+      return request?.kind === "wait" ? next() : request;
     };
-    reply("ready", {});
+    reply("ready", { protocol: 2 });
     const first = await next();
-    if (first?.kind !== "inspect") return EXIT_FAILED;
+    if (first?.kind !== "inspect" && first?.kind !== "find") return EXIT_FAILED;
     const node = new HostNode(invocation.first(), first.flags, world);
-    if (!(await withRootLock(node.directory, world, () => install(node, next)))) return 0;
+    if (first.kind === "find") {
+      await withRootLock(node.directory, world, () => uninstall(node, next));
+      return 0;
+    }
+    const isNew = await withRootLock(node.directory, world, () => install(node, next));
+    let request = await next();
+    for (; request?.kind === "diagnose"; request = await next()) {
+      reply("diagnosed", { drivers: await node.drivers() });
+    }
     // The node may be a member by now, so silence is no reason to delete it.
-    if ((await next())?.kind === "undo") await node.remove();
+    if (isNew && request?.kind === "undo") await node.remove();
     return 0;
   },
 });
 
+async function uninstall(node: HostNode, next: NextRequest): Promise<void> {
+  reply("inspected", { node: node.find(), directory: node.directory });
+  if ((await next())?.kind === "uninstall") reply("uninstalled", await node.uninstall());
+}
+
 /** Returns whether a new node is running. One that was not reported as started is deleted. */
 async function install(node: HostNode, next: NextRequest): Promise<boolean> {
-  reply("inspected", { node: await node.inspect(), directory: node.directory });
+  reply("inspected", {
+    node: await node.inspect(),
+    directory: node.directory,
+    replaced: node.replacedSettings(),
+  });
   const request = await next();
   if (request?.kind === "start") reply("started", await node.start(request));
   if (request?.kind !== "join") return false;

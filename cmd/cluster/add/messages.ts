@@ -1,4 +1,5 @@
 import type { NodeId } from "../../../engine/model/ids.ts";
+import type { DriverStatus } from "../../../engine/platform/task-host.ts";
 import type { FlagValue } from "../../cli/invocation.ts";
 
 /** The messages between `nl cluster add` and a host: one line of JSON each, in strict turns. */
@@ -11,28 +12,55 @@ export type NodeFlags = Readonly<Record<string, FlagValue>>;
 
 export type Requests = {
   readonly inspect: { readonly flags: NodeFlags };
+  /** Like `inspect`, for a node that is to be uninstalled. */
+  readonly find: { readonly flags: NodeFlags };
+  /** Keeps the session alive. It has no reply. */
+  readonly wait: object;
+  /** Removes the service of the node that `find` found, which has left the cluster. */
+  readonly uninstall: object;
   /** Replaces a node that `inspect` found, which the cluster has removed. */
   readonly join: {
     readonly token: string;
     readonly addresses: readonly string[];
     readonly isServer: boolean;
+    /** The gRPC addresses of the servers, of which the host must reach one. */
+    readonly rpcAddresses?: readonly string[];
   };
   /** A worker node needs the list of servers if all of them have moved. */
   readonly start: {
     readonly servers: readonly { readonly nodeId: NodeId; readonly address: string }[];
   };
+  /** Requests the state of the started node's drivers. */
+  readonly diagnose: object;
   /** Deletes the node that `join` created. The cluster has removed it. */
   readonly undo: object;
 };
 
 export type Replies = {
-  /** From the shell: `uname -sm`, SSH_CONNECTION and the SHA-256 of the installed binary. */
-  readonly host: { readonly system: string; readonly connection: string; readonly sha256: string };
+  /** From the shell. */
+  readonly host: {
+    /** As `uname -sm` prints it. */
+    readonly system: string;
+    /** The paths of the host's dynamic loaders, separated by spaces. */
+    readonly loaders: string;
+    /** SSH_CONNECTION. */
+    readonly connection: string;
+    /** Of the installed binary; empty if there is none. */
+    readonly sha256: string;
+  };
   /** From the shell: the binary is complete. */
   readonly copied: object;
-  /** The binary runs. */
-  readonly ready: object;
-  readonly inspected: { readonly node: FoundNode | null; readonly directory: string };
+  /** The binary runs. That of 1.0.0 has no `protocol`, and knows neither `find` nor `diagnose`. */
+  readonly ready: { readonly protocol?: 2 };
+  readonly inspected: {
+    readonly node: FoundNode | null;
+    readonly directory: string;
+    /** What the given flags do to the saved ones, as sentences. */
+    readonly replaced?: readonly string[];
+  };
+  readonly diagnosed: { readonly drivers: readonly DriverStatus[] };
+  /** `keptProgram` is the path of the binary, or empty if it was deleted. */
+  readonly uninstalled: { readonly keptProgram: string };
   /** Precedes the join request, so that a member can be found even if `joined` is lost. */
   readonly joining: { readonly rpcAddress: string };
   readonly joined: { readonly nodeId: string };

@@ -3,13 +3,14 @@ import {
   existsSync,
   mkdirSync,
   openSync,
+  readdirSync,
   readFileSync,
   rmSync,
   statSync,
   writeFileSync,
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import type { Result } from "../../../engine/lib/result.ts";
+import { orNull, type Result } from "../../../engine/lib/result.ts";
 import { tryReadFile } from "../../../engine/storage/small-files/try-read-file.ts";
 import { joinedDirectory } from "../../agent/join-defaults.ts";
 import { type Manager, machineName, quoted, unitDirectory } from "../../agent/service-unit.ts";
@@ -17,7 +18,7 @@ import { nlFailure } from "../../cli/nl-failure.ts";
 import { nodeLog } from "../../data-root/cluster-file.ts";
 import { withoutLinks } from "../../data-root/data-root.ts";
 import { agentPid, logBytes, logSince, stopAgent } from "../../data-root/node-process.ts";
-import { cronWord, setRebootLine } from "../../dev-cluster/at-boot/cron-line.ts";
+import { cronWord, readCronLines, setRebootLine } from "../../dev-cluster/at-boot/cron-line.ts";
 import { enableLingering, isLingering } from "../../dev-cluster/at-boot/lingering.ts";
 import { runTool } from "../../dev-cluster/at-boot/run-tool.ts";
 import { exitReason } from "../../dev-cluster/start-report.ts";
@@ -89,12 +90,28 @@ export class NodeService {
   async remove(): Promise<void> {
     if (this.#hasOwnUnit()) {
       this.#systemctl("disable", "--now", this.#name);
+      this.#systemctl("reset-failed", this.#name);
       rmSync(this.#unit);
       this.#systemctl("daemon-reload");
     }
     this.#setRebootLine(null);
     const only = [basename(this.#directory)];
-    await stopCluster(dirname(this.#directory), { graceMillis: 0, only });
+    const { stuck } = await stopCluster(dirname(this.#directory), { graceMillis: 0, only });
+    if (stuck.length > 0) throw nlFailure("refused", "a process of the node does not stop");
+  }
+
+  /** Call after `remove`. Whether another node, also of another host, may need the program. */
+  mayShareProgram(): boolean {
+    const directory = dirname(this.#unit);
+    const names = orNull(() => readdirSync(directory)) ?? [];
+    const units = names.map(
+      (name) => orNull(() => readFileSync(join(directory, name), "utf8")) ?? "",
+    );
+    const crontab = readCronLines(process.env);
+    const isListed =
+      units.some((unit) => unit.includes(quoted(this.#program))) ||
+      (crontab.ok && crontab.value.some((line) => line.includes(cronWord(this.#program))));
+    return this.mayShareHome || isListed || isRunByOthers(this.#program);
   }
 
   #hasOwnUnit(): boolean {
@@ -189,6 +206,13 @@ export class NodeService {
   #systemctl(...words: readonly string[]): Result<string, string> {
     return run(["systemctl", `--${this.#manager}`, ...words]);
   }
+}
+
+function isRunByOthers(program: string): boolean {
+  const pids = readdirSync("/proc").filter(
+    (name) => /^\d+$/.test(name) && name !== `${process.pid}`,
+  );
+  return pids.some((pid) => tryReadFile(`/proc/${pid}/cmdline`)?.startsWith(`${program}\0agent\0`));
 }
 
 /** With `=`, a value that starts with a dash stays a value. */

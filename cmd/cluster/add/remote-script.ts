@@ -9,8 +9,8 @@ export const REMOTE_SCRIPT = `{
   set -eu
   if [ "$(id -u)" = 0 ]; then lib=/usr/local/lib/nl; else lib=$HOME/.local/lib/nl; fi
   sum=$(sha256sum 2>/dev/null <"$lib/nl") || sum=
-  printf '\\n${MESSAGE_PREFIX}{"kind":"host","system":"%s","connection":"%s","sha256":"%s"}\\n' \\
-    "$(uname -sm)" "\${SSH_CONNECTION:-}" "\${sum%% *}"
+  printf '\\n${MESSAGE_PREFIX}{"kind":"host","system":"%s","loaders":"%s","connection":"%s","sha256":"%s"}\\n' \\
+    "$(uname -sm)" "$(echo /lib*/ld-*.so.*)" "\${SSH_CONNECTION:-}" "\${sum%% *}"
   read -r size
   run() { echo '${MESSAGE_PREFIX}{"kind":"copied"}'; "$1" install-node "$lib/nl"; exit; }
   [ "$size" != 0 ] || run "$lib/nl"
@@ -19,9 +19,14 @@ export const REMOTE_SCRIPT = `{
   new=$(mktemp "$lib/nl.new.XXXXXX")
   trap 'rm -f "$new"' EXIT
   trap 'exit 1' HUP PIPE TERM
+  chmod 755 "$new"
+  if [ ! -x "$new" ]; then
+    echo "error: programs cannot run from $lib, which is mounted with noexec" >&2
+    echo "hint: log in as another user, or make that path a link to another file system" >&2
+    exit 1
+  fi
   head -c "$size" >"$new"
   [ "$(wc -c <"$new")" -eq "$size" ]
-  chmod 755 "$new"
   run "$new"
 }
 `;

@@ -2,7 +2,17 @@ import type { Client, Job, Node } from "../../../engine/client/client.ts";
 import { plainSpec } from "../../../engine/documents/jobs/plain-spec.ts";
 import { type JobId, mintJobId } from "../../../engine/model/ids.ts";
 import { bunRandom } from "../../../engine/node/bun-platform.ts";
+import type { DriverStatus } from "../../../engine/platform/task-host.ts";
 import { type NlFailure, nlFailure, orFail } from "../../cli/nl-failure.ts";
+
+type TestJob = {
+  readonly jobId: JobId;
+  readonly nodeId: string;
+  readonly signal: AbortSignal;
+  readonly isNew: boolean;
+  /** Queries the host. Empty if its task host does not respond. */
+  readonly readDrivers: () => Promise<readonly DriverStatus[]>;
+};
 
 const POLL_MILLIS = 250;
 /** A node that runs other jobs for this long, and has no free slot for the test job, evidently works. */
@@ -23,28 +33,58 @@ export async function submitTestJob(client: Client, nodeId: string): Promise<Job
 }
 
 /** Waits until the job has completed, or cannot run for a harmless reason. Returns which. */
-export async function awaitTestJob(
-  client: Client,
-  {
-    jobId,
-    nodeId,
-    signal,
-  }: { readonly jobId: JobId; readonly nodeId: string; readonly signal: AbortSignal },
-): Promise<string> {
+export async function awaitTestJob(client: Client, test: TestJob): Promise<string> {
+  const { jobId, nodeId, signal } = test;
   const startedAt = performance.now();
   for (;;) {
+    // Read first, so that the job's reason is not older than the node's registration.
+    const node = orFail(await client.listNodes()).nodes.find(({ id }) => id === nodeId);
     const { job, remedy } = orFail(await client.getJob(jobId));
     if (job?.state === "completed") return `ran job ${jobId}`;
     if (job === undefined || job.finishedAt > 0) {
       throw nlFailure("refused", describeJob(jobId, job), `see: nl inspect ${jobId}`);
     }
-    const node = orFail(await client.listNodes()).nodes.find(({ id }) => id === nodeId);
     const reason = harmlessReason(job, node, performance.now() - startedAt);
     if (reason !== null) return reason;
+    await requireAbleNode({ job, node, remedy }, test);
     if (signal.aborted) throw timedOut(job, node, remedy);
     await Bun.sleep(POLL_MILLIS);
   }
 }
+
+/** Throws if the job waits for something that no wait can change. */
+async function requireAbleNode(
+  { job, node, remedy }: { job: Job; node: Node | undefined; remedy: string | undefined },
+  test: TestJob,
+): Promise<void> {
+  if (job.state !== "pending" || node === undefined || !isConnected(node)) return;
+  await requireDriver(job, node, test);
+  // An upgraded node may still be listed with its previous settings.
+  if (test.isNew && remedy) throw nlFailure("refused", describeJob(job.id, job), flagHint(remedy));
+}
+
+/** Only the host knows why its node has no driver. */
+async function requireDriver(job: Job, node: Node, { readDrivers }: TestJob): Promise<void> {
+  const fits = (name: string): boolean => driverFits(name, job.spec?.driver ?? "");
+  if (node.drivers.some(fits)) return;
+  const drivers = (await readDrivers()).filter(({ name }) => fits(name));
+  if (drivers.length === 0 || drivers.some(({ usable }) => usable)) return;
+  const causes = drivers.filter(({ name }) => name !== "plain");
+  throw nlFailure(
+    "refused",
+    `the host has no sandbox: ${causes.map(({ name, detail }) => `${name}: ${detail}`).join("; ")}`,
+    "fix one of these, add the host as root, or allow jobs without a sandbox: --allow plain",
+  );
+}
+
+/** `choice` is the job's driver, which the cluster's defaults may have set. */
+function driverFits(name: string, choice: string): boolean {
+  if (choice === "process") return name === "bubblewrap" || name === "unshare";
+  return choice === name || (choice !== "docker" && choice !== "plain");
+}
+
+const flagHint = (remedy: string): string =>
+  remedy.replace(/^(?:restart \S+ with )?nl agent --/, "repeat the command with --");
 
 function harmlessReason(job: Job, node: Node | undefined, waitedMillis: number): string | null {
   if (job.state !== "pending" || node === undefined || !isConnected(node)) return null;
@@ -59,8 +99,8 @@ function timedOut(job: Job, node: Node | undefined, remedy = ""): NlFailure {
       "the host must reach the servers' gRPC ports, and they a new server's: nl help nodes";
     return nlFailure("timed_out", "the node has no contact with the cluster", hint);
   }
-  const hint = remedy.replace(/^(?:restart \S+ with )?nl agent --/, "repeat the command with --");
-  return nlFailure("timed_out", describeJob(job.id, job), hint || "to wait longer: --timeout TIME");
+  const hint = flagHint(remedy) || "to wait longer: --timeout TIME";
+  return nlFailure("timed_out", describeJob(job.id, job), hint);
 }
 
 /** A node reports its CPUs when it first registers. */

@@ -26,6 +26,10 @@ const OPTIONS = [
 
 /** ssh passes parts of a destination to a shell (ProxyCommand), so only plain names are accepted. */
 export function checkDestination(text: string): void {
+  // ssh would take HOST:PORT for a name. An IPv6 address has more than one colon.
+  if (/^(?:[\w.@+-]+|(?:[\w.@+-]+@)?\[[\da-f:]+\]):\d+$/i.test(text)) {
+    throw new UsageError(`"${text}" is not a host`, `to specify a port, use ssh://${text}`);
+  }
   if (DESTINATION.test(text)) return;
   throw new UsageError(
     `"${text}" is not a host`,
@@ -47,9 +51,7 @@ export class SshSession {
     this.#lines = createInterface({ input: stdout })[Symbol.asyncIterator]();
     // A failed write is reported by the `receive` that follows, which knows the reason.
     stdin.on("error", () => {});
-    stderr.setEncoding("utf8").on("data", (text: string) => {
-      this.#errors = (this.#errors + text).slice(-ERROR_CHARACTERS_MAX);
-    });
+    stderr.setEncoding("utf8").on("data", (text: string) => this.#remember(text));
     this.#closed = new Promise((resolve) => {
       this.#child.once("error", () => resolve(SSH_FAILED));
       this.#child.once("close", resolve);
@@ -75,7 +77,11 @@ export class SshSession {
     for (;;) {
       const next = await Promise.race([this.#lines.next(), this.#closed.then(() => null)]);
       if (next === null || next.done === true) throw this.#failure(await this.#closed);
-      if (!next.value.startsWith(MESSAGE_PREFIX)) continue;
+      if (!next.value.startsWith(MESSAGE_PREFIX)) {
+        // A login that is denied, as root's on cloud images, may print why on standard output.
+        this.#remember(`${next.value}\n`);
+        continue;
+      }
       const reply = Object(tryParseJson(next.value.slice(MESSAGE_PREFIX.length)));
       if (reply.kind !== kind) throw nlFailure("refused", "the host sent an unexpected reply");
       this.#errors = "";
@@ -91,6 +97,10 @@ export class SshSession {
     clearTimeout(limit);
     this.#child.stdout.destroy();
     this.#child.stderr.destroy();
+  }
+
+  #remember(text: string): void {
+    this.#errors = (this.#errors + text).slice(-ERROR_CHARACTERS_MAX);
   }
 
   #failure(code: number | null): Error {

@@ -1,0 +1,162 @@
+import type { Client } from "../../../engine/client/client.ts";
+import { cleanLine } from "../../../engine/lib/clean-text.ts";
+import { command, valueFlag } from "../../cli/command.ts";
+import { TIMEOUT_ARG, waitLimit } from "../../cli/input/wait-timeout.ts";
+import { Interrupted } from "../../cli/interrupted.ts";
+import { NlFailure, nlFailure, orFail } from "../../cli/nl-failure.ts";
+import type { CommandContext } from "../../cli/world.ts";
+import { withClient } from "../../connection/with-client.ts";
+import { awaitLeave, DEADLINE_ARG, leaveDeadline, startLeave } from "../cluster-leave.ts";
+import { HostProgress } from "./host-progress.ts";
+import type { FoundNode, Replies } from "./messages.ts";
+import { readNodeBinary, requireSystem } from "./node-binary.ts";
+import { greetHost, requireSsh, sendBinary } from "./open-host.ts";
+import { checkDestination, SshSession } from "./ssh-session.ts";
+
+/** The host gives up on a session that is silent for five minutes, and a drain can take longer. */
+const KEEPALIVE_MILLIS = 60_000;
+const LEAVE_HINT = "to remove a node that was installed in another way: nl cluster leave NODE";
+
+export const clusterRemove = command({
+  name: "remove",
+  summary: "Remove a machine that nl cluster add added: drain, leave, then uninstall",
+  operation: "Cluster.RemoveMember",
+  examples: ["nl cluster remove me@box", "nl cluster remove --deadline 5m root@two"],
+  args: {
+    dir: valueFlag("DIR", "Data directory on the host, if nl cluster add was given one"),
+    deadline: DEADLINE_ARG,
+    timeout: TIMEOUT_ARG,
+    binary: valueFlag("FILE", "Binary to run on a host that has nl 1.0.0 (default: this one)"),
+  },
+  positionals: { name: "HOST", min: 1, max: 1 },
+  run(invocation, world) {
+    checkDestination(invocation.first());
+    requireSsh(world, "nl cluster leave");
+    return withClient({ invocation, world }, async (client) => {
+      await new HostRemoval(client, { invocation, world }).run();
+      return 0;
+    });
+  },
+});
+
+/** Removes the node of one host. After a failure, running it again continues where it stopped. */
+class HostRemoval {
+  readonly #client: Client;
+  readonly #context: CommandContext;
+  readonly #host: string;
+  readonly #progress: HostProgress;
+  #session: SshSession | null = null;
+
+  constructor(client: Client, context: CommandContext) {
+    this.#client = client;
+    this.#context = context;
+    this.#host = context.invocation.first();
+    this.#progress = new HostProgress(context.world);
+  }
+
+  async run(): Promise<void> {
+    const { interrupted } = this.#context.world;
+    const disconnect = (): void => void this.#session?.close();
+    interrupted.addEventListener("abort", disconnect);
+    const repeat = `to continue, run nl cluster remove ${this.#host} again`;
+    try {
+      await this.#remove();
+    } catch (cause) {
+      if (interrupted.aborted) throw new Interrupted(repeat);
+      if (!(cause instanceof NlFailure)) throw cause;
+      const { message, hint } = cause.error;
+      throw new NlFailure({
+        ...cause.error,
+        message: `${this.#host}: ${message}`,
+        hint: hint || repeat,
+      });
+    } finally {
+      interrupted.removeEventListener("abort", disconnect);
+      await this.#session?.close();
+      this.#progress.end(this.#host);
+    }
+  }
+
+  async #remove(): Promise<void> {
+    const { invocation, world } = this.#context;
+    const deadlineMillis = leaveDeadline(invocation);
+    const limit = waitLimit(invocation, world);
+    const { clusterId } = orFail(await this.#client.getStatus());
+    const session = await this.#open();
+    const dir = invocation.text("dir");
+    await session.send("find", { flags: dir === null ? {} : { dir } });
+    const found = await session.receive("inspected");
+    const { nodeId } = requireOwnNode(found, clusterId);
+    const { members } = orFail(await this.#client.listMembers());
+    if (members.some((member) => member.nodeId === nodeId)) {
+      const leaving = { ...this.#context, client: this.#client, nodeId, limit };
+      const keepalive = setInterval(() => void session.send("wait", {}), KEEPALIVE_MILLIS);
+      try {
+        await startLeave(leaving, deadlineMillis);
+        await awaitLeave(leaving);
+      } finally {
+        clearInterval(keepalive);
+      }
+    }
+    await session.send("uninstall", {});
+    const { keptProgram } = await session.receive("uninstalled");
+    const removed = keptProgram === "" ? "its service and the binary" : "its service";
+    this.#progress.done(this.#host, `stopped ${nodeId}, and removed ${removed}`);
+    if (keptProgram !== "") this.#report(`kept ${keptProgram}, which other nodes may use`);
+    this.#report(
+      `kept the data directory ${found.directory}; delete it when you no longer need it`,
+    );
+  }
+
+  /** Uses the installed binary, unless that is too old to uninstall a node. */
+  async #open(): Promise<SshSession> {
+    const installed = await this.#connect();
+    if (installed.host.sha256 === "") {
+      throw nlFailure(
+        "not_found",
+        "nl cluster add has installed nothing for this login",
+        LEAVE_HINT,
+      );
+    }
+    const opening = { host: this.#host, progress: this.#progress };
+    await sendBinary(installed.session, new Uint8Array(), opening);
+    if ((await installed.session.receive("ready")).protocol) return installed.session;
+    await installed.session.close();
+    const binary = await readNodeBinary(this.#context.invocation.text("binary"));
+    requireSystem(binary, installed.host);
+    const { session } = await this.#connect();
+    await sendBinary(session, binary.bytes, opening);
+    if ((await session.receive("ready")).protocol) return session;
+    throw nlFailure("refused", "this binary cannot uninstall a node", "use a later one");
+  }
+
+  async #connect(): Promise<{ readonly session: SshSession; readonly host: Replies["host"] }> {
+    const session = new SshSession(this.#host, this.#context.world);
+    this.#session = session;
+    try {
+      return { session, host: await greetHost(session, this.#progress) };
+    } catch (cause) {
+      if (!(cause instanceof NlFailure)) throw cause;
+      const hint = "to remove a node without its host: nl cluster leave NODE (nl node ls)";
+      throw nlFailure(cause.error.code, `cannot connect: ${cause.error.message}`, hint);
+    }
+  }
+
+  #report(text: string): void {
+    this.#context.world.err(`${this.#host}: ${cleanLine(text)}\n`);
+  }
+}
+
+function requireOwnNode({ node, directory }: Replies["inspected"], clusterId: string): FoundNode {
+  if (node === null) {
+    const hint = "if nl cluster add was given --dir, give it here too";
+    throw nlFailure("not_found", `${directory} contains no node`, hint);
+  }
+  const subject = `${directory} contains node ${node.nodeId}`;
+  if (node.clusterId !== clusterId) {
+    const hint = "run the command against that cluster: nl context use NAME";
+    throw nlFailure("wrong_state", `${subject}, of another cluster (${node.clusterId})`, hint);
+  }
+  if (node.isManaged) return node;
+  throw nlFailure("wrong_state", `${subject}, which nl cluster add did not install`, LEAVE_HINT);
+}
