@@ -67,3 +67,9 @@ test("reports that no driver works, and why", () => {
     "jobs without an image cannot run here (docker: no daemon)",
   );
 });
+
+test("a Docker daemon without cgroups is not blamed on nl's account", () => {
+  const docker = { name: "docker", usable: true, detail: "", limits: [] } as const;
+
+  expect(driverFallback([docker], "auto", false)).toContain("the daemon has no cgroups");
+});

@@ -4,10 +4,14 @@ import type { DriverStatus } from "../../platform/task-host.ts";
 import { allowedBy } from "./driver-ladder.ts";
 
 /** An ordinary user can create cgroups only where their service manager delegates them. */
-const unlimited = (isRoot: boolean): string =>
-  isRoot
+function unlimited(driver: DriverStatus["name"] | undefined, isRoot: boolean): string {
+  if (driver === "docker") {
+    return "memory and cpu are not limited, because the daemon has no cgroups: nl help docker";
+  }
+  return isRoot
     ? "memory and cpu are not limited, because nl cannot create cgroups here"
     : "memory and cpu are limited only if nl runs as root or systemd delegates cgroups to its user";
+}
 
 /**
  * A warning, with the reason, if jobs without an image do not run in the best driver that the
@@ -27,7 +31,7 @@ export function driverFallback(
       .slice(0, first < 0 ? allowed.length : first)
       .map(({ name, detail }) => `${name}: ${detail}`),
     ...(allowed[first]?.limits.includes("memory") === false
-      ? [`${chosen}: ${unlimited(isRoot)}`]
+      ? [`${chosen}: ${unlimited(chosen, isRoot)}`]
       : []),
   ].join("; ");
   if (chosen === undefined) return `jobs without an image cannot run here (${why})`;

@@ -100,7 +100,8 @@ export class DockerDriver implements TaskDriver {
     const start = () => this.#startNow({ docker, gate, files }, launch, image.value);
     const started = (await this.#slots.run(start, gate.signal)) ?? aborted();
     if (started.ok) return ok(returningFiles(started.value, files));
-    await files.takeBack();
+    // A failed start does not wait for a daemon that hangs.
+    await unlessAborted(AbortSignal.timeout(TRIAL_MILLIS), files.takeBack()).catch(() => undefined);
     return started;
   }
 

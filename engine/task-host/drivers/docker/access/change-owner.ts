@@ -1,7 +1,8 @@
 import { existsSync, realpathSync } from "node:fs";
 import type Dockerode from "dockerode";
 import type { Ids } from "../../../files/job-directory.ts";
-import { createContainer, discard, discardQuietly } from "../create.ts";
+import { unlessAborted } from "../../unless-aborted.ts";
+import { createContainer, discardQuietly } from "../create.ts";
 import { emptyImage } from "../image.ts";
 
 export type OwnerChange = {
@@ -40,9 +41,7 @@ function chownCommand({ uid, gid }: Ids, paths: readonly string[]): string[] {
 async function changeInContainer(change: OwnerChange): Promise<boolean> {
   const { docker, name, signal: abortSignal } = change;
   const container = docker.getContainer(name);
-  const options = helperOptions(change, await emptyImage(docker));
-  // A host that died may have left one.
-  await discard(container);
+  const options = helperOptions(change, await unlessAborted(abortSignal, emptyImage(docker)));
   try {
     await createContainer(docker, options, abortSignal);
     await container.start({ abortSignal });

@@ -68,7 +68,8 @@ export class TaskFiles {
   }
 
   #change(directories: readonly string[], owner: Ids, signal: AbortSignal): Promise<boolean> {
-    const name = `${containerName(this.#launch)}-chown`;
+    // A busy daemon frees the name of the previous helper long after its removal.
+    const name = `${containerName(this.#launch)}-chown-${crypto.randomUUID().slice(0, 8)}`;
     const labels = labelsOf(this.#hostKey, this.#launch);
     return changeOwner({ docker: this.#docker, name, labels, directories, owner, signal });
   }
