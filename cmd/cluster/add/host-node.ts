@@ -103,7 +103,8 @@ export class HostNode {
       ...this.#flags(),
       roles: this.#given["roles"] ?? (isServer ? "server,worker" : "worker"),
     };
-    await this.#requireFreeSpace(flags);
+    const { config } = await nodeSettings(invocationWith(flags), this.#world);
+    this.#requireFreeSpace(config.minFreeBytes);
     const own = listenAddresses(invocationWith(this.#identity)) ?? (await ownAddresses(addresses));
     await requireServer(rpcAddresses);
     await this.#moveAside();
@@ -113,6 +114,8 @@ export class HostNode {
       addr: addresses.join(),
       listen: own.rpcAddress,
       learner: isServer,
+      // A configuration file may set it.
+      ...withoutEmpty({ bind: config.bindHost ?? "" }),
     };
     const invocation = invocationWith({ ...flags, ...this.#identity, ...joining });
     await joinOrMove(this.directory, invocation, { ...this.#world, err: () => {} });
@@ -179,8 +182,7 @@ export class HostNode {
   }
 
   /** A node below its limit would join, but never run a job. */
-  async #requireFreeSpace(flags: NodeFlags): Promise<void> {
-    const { minFreeBytes } = (await nodeSettings(invocationWith(flags), this.#world)).config;
+  #requireFreeSpace(minFreeBytes: number): void {
     const { bavail, bsize } = statfsSync(nearestExisting(this.directory));
     if (bavail * bsize > minFreeBytes) return;
     const [free, needed] = [bavail * bsize, minFreeBytes].map((bytes) => Math.floor(bytes / MIB));
