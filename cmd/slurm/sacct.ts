@@ -45,7 +45,7 @@ const FIELDS: readonly Field[] = [
   field("AllocCPUS", 10, ({ cpuMillis }) => `${Math.ceil(cpuMillis / 1_000)}`),
   field("State", 10, ({ slurmState }) => slurmState),
   field("ExitCode", 8, formatExit),
-  field("Reason", 22, () => "None"),
+  field("Reason", 22, () => ""),
   field("NodeList", 15, ({ nodeId }) => nodeId || "None assigned"),
   field("Submit", 19, ({ submittedAt }) => timeOrUnknown(submittedAt)),
   field("Start", 19, ({ startedAt }) => timeOrUnknown(startedAt)),

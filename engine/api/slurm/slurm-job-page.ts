@@ -12,13 +12,13 @@ import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { SPEC_FIELD, withoutFields } from "../../state/jobs/spec-wire-fields.ts";
 import type { ExpiredJob } from "../../state/store/expired-jobs.ts";
-import { UnmetRequests } from "./unmet-requests.ts";
+import { type UnmetRequest, unmetRequests } from "./unmet-requests.ts";
 
 /** Jobs from `sbatch` as compact rows: their specs have a script and a whole environment each. */
 
 type Selection = {
   readonly view: ClusterView;
-  readonly unmet: UnmetRequests;
+  readonly unmet: UnmetRequest;
   readonly finishedSince: number;
   /** The array indexes that are selected, or null for all, by Slurm id. Empty = every job. */
   readonly tasksById: ReadonlyMap<number, ReadonlySet<number> | null>;
@@ -72,7 +72,7 @@ function readSelection(view: ClusterView, request: ListSlurmJobsRequest): Select
     !view.jobs.has(slurmJobId(id)) && view.expired(slurmJobId(id)) === undefined;
   const elementIds = [...tasksById.keys()].filter((id) => !tasksById.get(id) && isUnknown(id));
   const { finishedSince } = request;
-  const unmet = new UnmetRequests(view);
+  const unmet = unmetRequests(view);
   return { view, unmet, finishedSince, tasksById, elementIds: new Set(elementIds) };
 }
 
@@ -105,7 +105,7 @@ function jobRows(
   const spec = SpecMessage.decode(
     withoutFields(job.spec.bytes, SPEC_FIELD.command, SPEC_FIELD.env),
   );
-  const lacking = isJobFinished(job) ? "" : unmet.of(job);
+  const lacking = isJobFinished(job) ? "" : unmet(job);
   const common = { ...commonFields(job, spec), unmet: lacking || undefined };
   const { array } = spec;
   if (array === undefined) {

@@ -1,46 +1,34 @@
-import { type Capacity, capacitiesOf, demandOf } from "../../scheduler/capacity.ts";
-import { closedTo, type Obstacle, permanentObstacle } from "../../scheduler/feasibility.ts";
+import { capacitiesOf, demandOf } from "../../scheduler/capacity.ts";
+import { closedTo, permanentObstacle } from "../../scheduler/feasibility.ts";
 import { MissingUnits } from "../../scheduler/missing-units.ts";
 import { reasonFor } from "../../scheduler/why-waiting.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import type { Demand } from "../../state/store/demand.ts";
 
-/** Finds jobs that no node could run, even if it were idle, reachable and not draining. */
-export class UnmetRequests {
-  readonly #nodes: readonly Capacity[];
-  readonly #units: MissingUnits;
-  readonly #known = new Map<string, string>();
+/** What the closest node lacks; empty if a node could run the job once it is idle and open. */
+export type UnmetRequest = (job: Job) => string;
 
-  constructor(view: ClusterView) {
-    const all = capacitiesOf({ view, suspects: new Set(), lowOnDisk: new Set(), inFlight: [] });
-    this.#nodes = all
-      .map((one) => ({ ...one, node: { ...one.node, liveness: "alive", drain: null } as const }))
-      .filter((one) => closedTo(one) === null);
-    this.#units = new MissingUnits(view);
-  }
-
-  /** What the closest node lacks; empty if a node can run the job. */
-  of(job: Job): string {
-    const demand = demandOf(job);
-    const words = this.#known.get(demand.key) ?? this.#describe(demand);
-    this.#known.set(demand.key, words);
-    return words;
-  }
-
-  #describe(demand: Demand): string {
+export function unmetRequests(view: ClusterView): UnmetRequest {
+  const nodes = capacitiesOf({ view, suspects: new Set(), lowOnDisk: new Set(), inFlight: [] })
+    .map((one) => ({ ...one, node: { ...one.node, liveness: "alive", drain: null } as const }))
+    .filter((one) => closedTo(one) === null);
+  const units = new MissingUnits(view);
+  const describe = (demand: Demand): string => {
     let closest = "";
-    for (const capacity of this.#nodes) {
-      const obstacle = this.#obstacleOn(capacity, demand);
-      if (obstacle === null) return "";
-      if (closest === "" || obstacle.kind !== "lacks") {
-        closest = `${capacity.node.id} ${reasonFor(obstacle)}`;
-      }
+    for (const one of nodes) {
+      const obstacle =
+        permanentObstacle(one, demand) ?? units.on(one.node, demand.requirements.claims);
+      if (obstacle === null || obstacle.kind === "units-held") return "";
+      const words = `${one.node.id} ${reasonFor(obstacle)}`;
+      if (closest === "" || obstacle.kind !== "lacks") closest = words;
     }
     return closest;
-  }
-
-  #obstacleOn(capacity: Capacity, demand: Demand): Obstacle | null {
-    const units = this.#units.on(capacity.node, demand.requirements.claims);
-    return permanentObstacle(capacity, demand) ?? (units?.kind === "too-few-units" ? units : null);
-  }
+  };
+  const known = new Map<string, string>();
+  return (job) => {
+    const demand = demandOf(job);
+    const words = known.get(demand.key) ?? describe(demand);
+    known.set(demand.key, words);
+    return words;
+  };
 }
