@@ -1,6 +1,7 @@
 import { RETENTION_LEVEL } from "../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../model/ids.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
+import { finishTime, mayExpire } from "../state/lineage/retention.ts";
 import type { ExpiryRule } from "../state/store/expired-jobs.ts";
 import type { Leadership } from "./leadership.ts";
 import type { LeaderSettings } from "./settings.ts";
@@ -77,7 +78,7 @@ export class CollectJobs {
     if (replica.status().strayClocks.length > 0) return null;
     const before = (replica.time() - settings.jobsKeptMillis) as UnixMillis;
     const isOld = (job: Job): boolean => finishTime(job) < before;
-    const mayGo = (job: Job): boolean => isOld(job) && view.neededBy(job) === null;
+    const mayGo = (job: Job): boolean => isOld(job) && mayExpire(view, job, before);
     const old = this.#choose(finishedAfter(view, this.#passed), JOBS_PER_ENTRY_MAX, mayGo);
     if (old.length > 0) return collect(old, "age");
     const [next] = finishedAfter(view, this.#passed + SCAN_MAX);
@@ -108,10 +109,6 @@ const finishedAfter = (view: ClusterView, passed: number): Iterable<Job> =>
 
 const collect = (jobIds: readonly JobId[], rule: ExpiryRule) =>
   ({ kind: "collect-jobs", jobIds, rule }) as const;
-
-/** A node whose clock is far behind must not make its jobs look old. */
-const finishTime = ({ run, submittedAt }: Job): UnixMillis =>
-  Math.max(run?.finishedAt ?? 0, submittedAt) as UnixMillis;
 
 function excessOf(
   { counts, jobs, specBytes }: ClusterView,

@@ -8,8 +8,8 @@ import { mayStillUse } from "../state/access/owner-rights.ts";
 import { itemOf } from "../state/arrays/element-id.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
 import { flowById } from "../state/flows/flow.ts";
-import { flowState } from "../state/flows/flow-state.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
+import { flowState } from "../state/lineage/flow-outcome.ts";
 import type { NotificationContent } from "../state/notifications/notification.ts";
 import { SECRET } from "../state/secrets/secret.ts";
 

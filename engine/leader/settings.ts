@@ -1,6 +1,6 @@
 import { COPY_LIMIT_BYTES } from "../model/blobs/store-limits.ts";
 import { RETRY_WAIT_MILLIS } from "../scheduler/failures/avoided-nodes.ts";
-import { STATE_LIMITS } from "../state/store/state-store.ts";
+import { STATE_LIMITS } from "../state/store/state-limits.ts";
 
 /**
  * Settings of the leader's duties. Times are in milliseconds; the simulator uses a tenth of each.

@@ -54,6 +54,12 @@ export const PROJECTS_LEVEL = 8;
 /** From this level on, a Slurm id can be used only by the user who reserved it. */
 export const OWNED_SLURM_IDS_LEVEL = 8;
 
+/**
+ * From this level on a job records what it followed and why it is a rerun, and apply derives the
+ * outcome of a run from the lineages of its steps.
+ */
+export const LINEAGE_LEVEL = 8;
+
 /** The highest feature level that this version supports. */
 export const FEATURE_LEVEL = 8;
 

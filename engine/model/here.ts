@@ -94,3 +94,25 @@ export function enforcedLimit(
   const isEnforced = here === "" || value !== DEFAULT_LIMITS[limit] || givenLimits.includes(limit);
   return isEnforced ? value : Number.POSITIVE_INFINITY;
 }
+
+/** Other variables may hold credentials, and a job's variables are stored in the cluster. */
+export const INHERITED_VARIABLE =
+  /^(?:PATH|HOME|LANG|LANGUAGE|LC_[A-Z]+|TZ|VIRTUAL_ENV|CONDA_(?:PREFIX|DEFAULT_ENV)|PYENV_(?:ROOT|VERSION))$/;
+
+/**
+ * On a step, it lists the variables that nl took from the caller's shell, and `umask`. A label,
+ * because every released version stores those unchanged.
+ */
+export const FROM_CALLER_LABEL = "nl.from-caller";
+
+/** Whether a variable, or `umask`, differs only because two definitions came from different shells. */
+export function differsByCaller(before: JobSpec, after: JobSpec, name: string): boolean {
+  const listed = ({ labels }: JobSpec) => labels[FROM_CALLER_LABEL]?.split(",");
+  const isUnwritten = (spec: JobSpec): boolean =>
+    listed(spec)?.includes(name) || (name === "umask" ? spec.umask === "" : !(name in spec.env));
+  // Version 1.0.0 did not list them.
+  const isUnlisted =
+    before.here !== "" && listed(before) === undefined && listed(after) !== undefined;
+  const isInherited = name === "umask" || INHERITED_VARIABLE.test(name);
+  return isInherited && isUnwritten(after) && (isUnwritten(before) || isUnlisted);
+}

@@ -3,7 +3,8 @@ import { resultName } from "../model/artifact-paths.ts";
 import type { AttemptId, JobId } from "../model/ids.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
-import { dependencyRuns } from "./inputs/job-inputs.ts";
+import { dependentOf, sourcesOf } from "../state/lineage/dependency-runs.ts";
+import { producerJob } from "./inputs/job-inputs.ts";
 
 /** The result file that lists the items of an array, and the name of the job that wrote it. */
 export type ItemsSource = {
@@ -15,7 +16,9 @@ export type ItemsSource = {
 /** The result to read: that of the source's latest completed run, as for any other input. */
 export function itemsSource(view: ClusterView, job: Job): Result<ItemsSource, string> {
   const id = specOf(job.spec).array?.itemsFrom as JobId;
-  const source = dependencyRuns(view, job, id).at(-1);
+  const [source] = sourcesOf(view, dependentOf(view, job), [{ job: id, when: "any" }]).map(
+    producerJob,
+  );
   if (source === undefined) {
     const cause = view.jobs.has(id)
       ? "belongs to another user"

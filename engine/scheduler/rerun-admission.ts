@@ -5,7 +5,6 @@ import { specOf } from "../state/jobs/spec-of.ts";
 import { rejectExcess } from "../state/jobs/submit-jobs.ts";
 import { rejectOverlap } from "../state/schedules/overlap.ts";
 import { SECRET } from "../state/secrets/secret.ts";
-import { jobInputs } from "./inputs/job-inputs.ts";
 import { removedInput, uncertainDependency } from "./inputs/removed-input.ts";
 
 /**
@@ -29,8 +28,7 @@ export function rerunObstacle(view: ClusterView, job: Job): string | null {
       return `${subjectName(job.principal)} may not use the secret ${name}`;
   }
   const removed =
-    removedInput(view, job, jobInputs(view, job))?.jobId ??
-    uncertainDependency(view, job, specOf(job.spec).after);
+    removedInput(view, job)?.jobId ?? uncertainDependency(view, job, specOf(job.spec).after);
   return removed === null ? null : `its dependency ${removed} has been deleted`;
 }
 

@@ -1,5 +1,5 @@
 import { assert } from "../lib/assert.ts";
-import { ACCESS_LEVEL } from "../model/feature-level.ts";
+import { ACCESS_LEVEL, LINEAGE_LEVEL } from "../model/feature-level.ts";
 import type { AttemptId, Index, PeerId, UnixMillis } from "../model/ids.ts";
 import { isGated } from "./approvals/is-gated.ts";
 import { forgetData, hasDataRecord } from "./blobs/attempt-data.ts";
@@ -12,13 +12,14 @@ import type { Attempt, JoinToken, NodeRecord } from "./cluster-state.ts";
 import type { Outcome } from "./command.ts";
 import type { ClusterState } from "./create-state.ts";
 import type { Fact } from "./fact.ts";
-import { linkToRecord } from "./flows/rerun-links.ts";
 import { assertAttemptChange } from "./jobs/attempts/attempt-invariants.ts";
 import { isFinished, isJobFinished } from "./jobs/attempts/attempt-lifecycle.ts";
 import { DEAD_LETTER } from "./jobs/dead-letter.ts";
 import { withWaitStart } from "./jobs/pending-deadline.ts";
 import { outputsToRecord } from "./jobs/removed-outputs.ts";
 import { submittedSpec } from "./jobs/submitted-spec.ts";
+import { linkBefore8 } from "./legacy/rerun-links.ts";
+import { lineageToRecord } from "./lineage/run-record.ts";
 import { NODE } from "./nodes/node.ts";
 import { RESERVATION } from "./resources/reservation.ts";
 import type { StartingRun } from "./schedules/schedule-link.ts";
@@ -88,7 +89,8 @@ export class Applying {
     const { exitCode = null, signal = "", attempt = 0 } = run ?? {};
     const outputs = outputsToRecord(this.state, job);
     const wasGated = isGated(this.state, job);
-    const link = linkToRecord(this.state, job);
+    const toRecord = this.state.featureLevel < LINEAGE_LEVEL ? linkBefore8 : lineageToRecord;
+    const lineage = toRecord(this.state, job);
     forgetData(this, job);
     assert(!hasDataRecord(this.state, job), "no blob record outlives its job");
     this.state.removeJob(id);
@@ -103,7 +105,7 @@ export class Applying {
       principal: this.state.featureLevel >= ACCESS_LEVEL ? job.principal : "",
       outputs,
       isGated: wasGated,
-      ...(link && { link }),
+      ...lineage,
       removedAt: this.at,
       specHash:
         job.spec.relates || job.spec.hasMemoryMax

@@ -5,6 +5,7 @@ import type { RunCause } from "../model/triggers/triggers.ts";
 import type { BlobIndex } from "./blobs/blob-index.ts";
 import type { JobLinks } from "./jobs/job-fields.ts";
 import type { JobWaits } from "./jobs/job-waits.ts";
+import type { RerunCause } from "./lineage/run-record.ts";
 import type { ScheduleLink } from "./schedules/schedule-link.ts";
 import type { JobsOfSchedule, ScheduleKey } from "./schedules/scheduled-jobs.ts";
 import type { StateMark } from "./snapshot/state-marks.ts";
@@ -79,6 +80,10 @@ export type Job = {
   readonly hasOwnValues?: boolean | undefined;
   /** The user who cancelled it. Absent below `MAINTENANCE_LEVEL`. */
   readonly cancelledBy?: string | undefined;
+  /** It followed the runs of its dependencies that had finished by this log index. */
+  readonly followedIndex?: Index | undefined;
+  /** Set for every rerun from `LINEAGE_LEVEL` on. */
+  readonly rerunCause?: RerunCause | undefined;
 };
 
 /** The fields that a job has after its first assignment, or once it has finished. */
@@ -232,6 +237,8 @@ export interface ClusterView {
   readonly counts: JobCounts;
   /** The subset of `counts` that are array elements. */
   readonly elementCounts: JobCounts;
+  /** Grows whenever a record changes. Local to this process. */
+  readonly changeCount: number;
   /** Hex of the incremental state hash. */
   stateHash(): string;
   /**
@@ -295,10 +302,11 @@ export interface ClusterView {
   dependentsOf(id: JobId): readonly Job[];
   /** The element of an array with this index, while its record exists. */
   element(array: JobId, index: number): Job | undefined;
-  /** The reruns of this job, oldest first. A deleted rerun or element is replaced by its own. */
-  rerunsOf(id: JobId): readonly Job[];
-  /** Jobs that have a rerun, including deleted ones. */
-  reranJobs(): Iterable<JobId>;
+  /**
+   * The direct reruns of this job, stored or deleted, and its elements that have any, in no
+   * particular order. Only for `lineage`, which knows which of them count.
+   */
+  rerunIds(id: JobId): readonly JobId[];
   /** The stored jobs of a schedule's runs, including reruns. */
   scheduledJobs(schedule: ScheduleKey): JobsOfSchedule;
   /** Jobs whose id starts with `prefix`, at most `limit`. */

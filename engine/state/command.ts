@@ -3,6 +3,7 @@ import type { RunFacts } from "../model/run-facts.ts";
 import type { AttemptCause, NodeRole, RaftRole } from "./cluster-state.ts";
 import type { COMMANDS } from "./command-table.ts";
 import type { GraphStep } from "./flows/flow-graph.ts";
+import type { RerunCause } from "./lineage/run-record.ts";
 import type { REJECTIONS } from "./rejection-table.ts";
 import type { FlowRun } from "./schedules/schedule-link.ts";
 
@@ -30,6 +31,8 @@ export type SubmittedJob = {
   readonly secrets?: readonly string[];
   /** The job that this one reruns. */
   readonly rerunOf?: JobId;
+  /** Only from `LINEAGE_LEVEL` on. Absent = `request`. */
+  readonly rerunCause?: RerunCause;
 };
 
 /** Jobs that are submitted atomically, each listed after its dependencies. */

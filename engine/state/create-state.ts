@@ -2,7 +2,8 @@ import { FEATURE_LEVEL_FIRST } from "../model/feature-level.ts";
 import { type Index, NOBODY, type PeerId, type UnixMillis } from "../model/ids.ts";
 import type { Bootstrap } from "./command.ts";
 import { NODE } from "./nodes/node.ts";
-import { STATE_LIMITS, StateStore } from "./store/state-store.ts";
+import { STATE_LIMITS } from "./store/state-limits.ts";
+import { StateStore } from "./store/state-store.ts";
 
 /** The writable state: `createState` creates it and `apply` changes it. Other code gets a view. */
 export type ClusterState = StateStore;

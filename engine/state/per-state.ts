@@ -1,13 +1,13 @@
 import type { ClusterView } from "./cluster-state.ts";
 
-/** Caches a value until the next entry. Not for apply, which changes the state within an entry. */
+/** Caches a value until any record changes, so it is also valid while an entry is applied. */
 export function perState<T>(create: (view: ClusterView) => T): (view: ClusterView) => T {
-  const cache = new WeakMap<ClusterView, { readonly appliedIndex: number; readonly value: T }>();
+  const cache = new WeakMap<ClusterView, { readonly changeCount: number; readonly value: T }>();
   return (view) => {
     const known = cache.get(view);
-    if (known?.appliedIndex === view.appliedIndex) return known.value;
+    if (known?.changeCount === view.changeCount) return known.value;
     const value = create(view);
-    cache.set(view, { appliedIndex: view.appliedIndex, value });
+    cache.set(view, { changeCount: view.changeCount, value });
     return value;
   };
 }

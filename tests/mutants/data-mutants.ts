@@ -24,14 +24,14 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     replace: "",
   }),
   mutant("I3", "a partial rerun replaces a removed array", {
-    file: `${INPUTS}/removed-input.ts`,
-    find: "? isIncomplete(view, dependency, successor)",
-    replace: "? false",
+    file: `${INPUTS}/job-inputs.ts`,
+    find: "isRemoved: isDone &&",
+    replace: "isRemoved: run.job !== undefined && isDone &&",
   }),
   mutant("I4", "an array that a partial rerun has completed is optional", {
     file: `${INPUTS}/job-inputs.ts`,
-    find: "!runs.some(isCompleted) ||",
-    replace: "!runs.every(isCompleted) ||",
+    find: "isOptional: !isComplete",
+    replace: "isOptional: !runs.jobs.every(isCompleted)",
   }),
   mutant("I5", "a required input that cannot be fetched is left out", {
     file: "engine/model/blobs/manifest.ts",
@@ -44,9 +44,9 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     replace: 'isCompleted, result: "", files };',
   }),
   mutant("I7", "the rerun of an element moves its files to another directory", {
-    file: `${INPUTS}/job-inputs.ts`,
-    find: "withElementReruns(view, after, all)",
-    replace: "[...all]",
+    file: "engine/state/lineage/dependency-runs.ts",
+    find: "return job?.links?.array ? job : undefined;",
+    replace: "return job?.links?.array && view.rerunIds(id).length === 0 ? job : undefined;",
   }),
   mutant("I8", "the lost files of a failed job stop its alarm", {
     file: `${INPUTS}/input-obstacle.ts`,

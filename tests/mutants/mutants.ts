@@ -9,6 +9,7 @@ import { NODE_MUTANTS } from "./node-mutants.ts";
 import { NOTIFICATION_MUTANTS } from "./notification-mutants.ts";
 import { ORDER_MUTANTS } from "./order-mutants.ts";
 import { OWN_MUTANTS } from "./own-mutants.ts";
+import { RERUN_MUTANTS } from "./rerun-mutants.ts";
 import { RESOURCE_MUTANTS } from "./resource-mutants.ts";
 import { STORE_MUTANTS } from "./store-mutants.ts";
 import { TABLE_MUTANTS } from "./table-mutants.ts";
@@ -33,4 +34,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...BUCKET_MUTANTS,
   ...LEASE_MUTANTS,
   ...TRIGGER_MUTANTS,
+  ...RERUN_MUTANTS,
 ];

@@ -62,3 +62,17 @@ test.each([{ umask: "77" }, { umask: "088" }, { umask: "u=rwx" }, { umask: 77 },
     expect(parsed).toMatchObject({ error: { field: "umask" } });
   },
 );
+
+test("a step lists the values that it took from the caller, and none that were written", async () => {
+  const jobs = { a: { run: "true" }, b: { run: "true", umask: "002", env: { TZ: "UTC" } } };
+  const context = { invocation: given({}), world: { env: { PATH: "/bin", TZ: "CET" } } };
+
+  const flow = await withHere({ defaults: { here: "." }, jobs }, "/srv/flow.yaml", context);
+
+  expect(flow).toMatchObject({
+    jobs: {
+      a: { labels: { "nl.from-caller": "PATH,TZ,umask" } },
+      b: { labels: { "nl.from-caller": "PATH" } },
+    },
+  });
+});

@@ -1,9 +1,16 @@
 import { hostname } from "node:os";
 import { dirname, resolve } from "node:path";
-import { eachJob } from "../../../engine/documents/flows/each-job.ts";
+import { eachJob, STEP_PARTS } from "../../../engine/documents/flows/each-job.ts";
 import { HERE_HAS_NETWORK } from "../../../engine/documents/jobs/here-rules.ts";
+import { LABEL_LENGTH_MAX } from "../../../engine/documents/jobs/spec-rules.ts";
 import { isMapping } from "../../../engine/lib/is-mapping.ts";
-import { DEFAULT_UMASK, type Limit, withGivenLimits } from "../../../engine/model/here.ts";
+import {
+  DEFAULT_UMASK,
+  FROM_CALLER_LABEL,
+  INHERITED_VARIABLE,
+  type Limit,
+  withGivenLimits,
+} from "../../../engine/model/here.ts";
 import {
   PRIVATE_DIRECTORY,
   readInterpreter,
@@ -19,12 +26,10 @@ import { rejection, type SpecChange } from "./spec-values.ts";
 type Fields = Readonly<Record<string, unknown>>;
 type CommandContext = { readonly invocation: Invocation; readonly world: Pick<World, "env"> };
 
-/** Other variables may hold credentials, and a job's variables are stored in the cluster. */
-const INHERITED =
-  /^(?:PATH|HOME|LANG|LANGUAGE|LC_[A-Z]+|TZ|VIRTUAL_ENV|CONDA_(?:PREFIX|DEFAULT_ENV)|PYENV_(?:ROOT|VERSION))$/;
-
 function inheritedVariables(own: World["env"]): Readonly<Record<string, string>> {
-  const names = Object.keys(own).filter((name) => INHERITED.test(name) && own[name] !== undefined);
+  const names = Object.keys(own).filter(
+    (name) => INHERITED_VARIABLE.test(name) && own[name] !== undefined,
+  );
   return Object.fromEntries(names.map((name) => [name, inheritedValue(name, own) ?? ""]));
 }
 
@@ -60,13 +65,19 @@ export function hereFlag(invocation: Invocation, own: World["env"]): SpecChange 
  * Resolves each `here:` relative to `file`, and applies `--here` to the jobs without one. A job that
  * names its `machine` is complete, so a printed definition is submitted unchanged.
  */
-export function withHere(
+export async function withHere(
   document: unknown,
   file: string,
   context: CommandContext,
 ): Promise<unknown> {
   const isFlagged = context.invocation.isSet("here");
-  return eachJob(document, (job, path) => {
+  const labelled = await eachJob(document, (job, path) => {
+    const defaults = mappingAt(document, [...path.slice(0, -2), "defaults"]);
+    const isHere = isFlagged || Boolean(job["here"] ?? defaults["here"]);
+    const isStep = STEP_PARTS.includes(path.at(-2) ?? "");
+    return isHere && isStep ? withCallerLabel(job, defaults, context.world.env) : job;
+  });
+  return eachJob(labelled, (job, path) => {
     const defaults = mappingAt(document, [...path.slice(0, -2), "defaults"]);
     const isJob = ["run", "command", "type", "approve"].some((field) => field in job);
     const wantsFlag = isFlagged && isJob && !("here" in defaults);
@@ -79,6 +90,18 @@ export function withHere(
     const own = fromCaller(defaults, context.world.env);
     return { ...own, ...job, here, env: { ...own.env, ...env } };
   });
+}
+
+/** A rerun counts a changed value only if the user wrote it, so a step lists the others. */
+function withCallerLabel(step: Fields, defaults: Fields, own: World["env"]): Fields {
+  const { labels = {} } = step;
+  if ("machine" in step || "machine" in defaults || !isMapping(labels)) return step;
+  const { env, ...others } = fromCaller(defaults, own);
+  const names = Object.keys(env).filter((name) => !(name in mappingAt(step, ["env"])));
+  if ("umask" in others && !("umask" in step)) names.push("umask");
+  const listed = names.sort().join();
+  const fits = listed !== "" && listed.length <= LABEL_LENGTH_MAX;
+  return fits ? { ...step, labels: { ...labels, [FROM_CALLER_LABEL]: listed } } : step;
 }
 
 /** What a job of a file takes from the caller, unless its flow has a default for it. */

@@ -12,6 +12,7 @@ import type { CommandBody, SubmittedJob } from "../../state/command.ts";
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { submittedSpec } from "../../state/jobs/submitted-spec.ts";
+import { repeatedJob } from "../../state/lineage/find-lineage.ts";
 import { isSameBytes } from "../../state/store/spec-table.ts";
 import { authorOf, type Caller } from "../pipeline/caller.ts";
 
@@ -44,7 +45,7 @@ function specToStore(job: SubmittedJob, caller: Caller, view: ClusterView): Uint
   const record = view.jobs.get(job.jobId)?.spec;
   const known = record && submittedSpec(record);
   if (known !== undefined && isSameWork(known, job.spec)) return known;
-  const original = job.rerunOf === undefined ? undefined : view.jobs.get(job.rerunOf);
+  const original = repeatedJob(view, job.rerunOf);
   const wasRestricted = original !== undefined && isRestrictedSpec(original.spec.bytes);
   return wasRestricted ? restrictSpec(job.spec) : restrictFor(caller, job.spec);
 }

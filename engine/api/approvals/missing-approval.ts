@@ -1,7 +1,6 @@
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Dependency } from "../../model/job-spec.ts";
-import { mayAccess } from "../../security/ownership.ts";
 import { hasStarted } from "../../state/approvals/is-gated.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
@@ -9,8 +8,11 @@ import { stepsOf } from "../../state/flows/flow-state.ts";
 import { wasNotNeeded } from "../../state/flows/not-needed.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { familyOf, lineageOf, memberOf } from "../../state/lineage/find-lineage.ts";
+import { originalFlow } from "../../state/lineage/latest-runs.ts";
+import { newerDependency } from "../../state/lineage/out-of-date.ts";
+import { isRerun } from "../../state/lineage/run.ts";
 import { jobName } from "../history/spec-texts.ts";
-import { firstRun, originalFlow, RunFinder } from "../reruns/latest-runs.ts";
 
 export const needsSuccess = ({ when }: Dependency): boolean =>
   when === "success" || when === "not_failed";
@@ -25,26 +27,34 @@ export function rejectMissingApproval(
   after: readonly Dependency[],
 ): NlError | null {
   const awaited = new Set(after.filter(needsSuccess).map(({ job }) => job));
-  const runs = new RunFinder(view);
-  const latestRun = (id: string): Job | undefined => {
-    const job = view.jobs.get(id as JobId) ?? replacement(view, id as JobId);
-    const whole = job?.links?.array ? view.jobs.get(job.links.array) : job;
-    return whole && runs.all(whole).at(-1);
-  };
   const isCovered = (job: Job): boolean =>
     isApproved(job) || (!isJobFinished(job) && awaited.has(job.id));
   const rejectUncovered = (job: Job): NlError | null =>
-    isCovered(job) || specOf(job.spec).approve === "" ? null : notApproved(view, job);
+    isCovered(job) || specOf(job.spec).approve === ""
+      ? rejectOutOfDate(view, job)
+      : notApproved(view, job);
   // With each id, whether it is a dependency of a job that never started.
   const ids = new Map(required.map((id) => [id, false]));
   for (const [id, mayHaveBlocked] of ids) {
-    const job = latestRun(id);
-    const rejection = job ? rejectUncovered(job) : rejectDeleted(view, id, mayHaveBlocked);
+    const { job, latest } = lineageOf(view, id).latest();
+    const rejection = job ? rejectUncovered(job) : rejectDeleted(view, latest.id, mayHaveBlocked);
     if (rejection !== null) return rejection;
     if (job === undefined || job.state === "completed" || isCovered(job)) continue;
     for (const before of requiredJobs(view, job)) ids.set(before, !hasStarted(job));
   }
   return null;
+}
+
+/** In a flow, the graph shows which approvals are out of date. */
+function rejectOutOfDate(view: ClusterView, job: Job): NlError | null {
+  const isAlone = isApproved(job) && originalFlow(view, job) === "";
+  const newer = isAlone ? newerDependency(view, job) : undefined;
+  if (newer === undefined) return null;
+  return nlError(
+    "wrong_state",
+    `the rerun comes after ${jobName(job)} (${job.id}), whose approval is out of date: ${jobName(newer)} has run again since`,
+    `request a new approval: nl rerun ${job.id}`,
+  );
 }
 
 function rejectDeleted(view: ClusterView, id: string, mayHaveBlocked: boolean): NlError | null {
@@ -58,8 +68,8 @@ function rejectDeleted(view: ClusterView, id: string, mayHaveBlocked: boolean): 
 
 /** Without a run that came after an approval and was not approved, that approval would count again. */
 export function rejectRevivedApproval(view: ClusterView, job: Job): NlError | null {
-  if (specOf(job.spec).approve === "" || !job.links?.rerunOf) return null;
-  const runs = new RunFinder(view).all(job);
+  if (specOf(job.spec).approve === "" || !isRerun(job)) return null;
+  const runs = familyOf(view, job.id).lineages.flatMap(({ jobs }) => jobs);
   const earlier = runs.find((run) => isApproved(run) && run.submittedIndex < job.submittedIndex);
   if (earlier === undefined || isApproved(runs.at(-1))) return null;
   const message = `job ${job.id} replaces the approval of job ${earlier.id}, which would count again`;
@@ -68,21 +78,21 @@ export function rejectRevivedApproval(view: ClusterView, job: Job): NlError | nu
 
 const isApproved = (job: Job | undefined): boolean => job?.approval?.decision === "approved";
 
-/** A rerun of a deleted job by its owner. */
-function replacement(view: ClusterView, id: JobId): Job | undefined {
-  const expired = view.expired(id);
-  return expired && view.rerunsOf(id).find((run) => mayAccess(expired, run));
-}
-
 /** The jobs whose success a job needs. The spec of a rerun no longer has these conditions. */
 export function requiredJobs(view: ClusterView, job: Job): readonly string[] {
-  const first = firstRun(view, job);
+  const first = stepJob(view, job);
   const isNeeded = !wasNotNeeded(view, first.id, null);
   const isOtherBranch = ({ job: id, when }: Dependency): boolean =>
     isNeeded && when === "not_failed" && wasNotNeeded(view, id as JobId, null);
   return [...specOf(first.spec).after, ...flowEdges(view, first)]
     .filter((dependency) => needsSuccess(dependency) && !isOtherBranch(dependency))
     .map(({ job: id }) => id);
+}
+
+/** The step that a job or its array is or reruns; outside a flow, its oldest stored run. */
+function stepJob(view: ClusterView, job: Job): Job {
+  const { step, lineage } = memberOf(view, job.id);
+  return step.job ?? lineage.jobs[0] ?? job;
 }
 
 function flowEdges(view: ClusterView, { id, links }: Job): readonly Dependency[] {

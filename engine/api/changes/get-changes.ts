@@ -4,6 +4,7 @@ import { failWith, type NlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Change } from "../../model/notes/change-text.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { stepRuns } from "../../state/lineage/latest-runs.ts";
 import { ownerName } from "../access/as-owner.ts";
 import { findFlow } from "../flows/flows.ts";
 import { maySeeValues } from "../jobs/redact-job.ts";
@@ -11,7 +12,6 @@ import { resolveJob } from "../jobs/resolve-job.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
-import { stepRuns } from "../reruns/latest-runs.ts";
 import { COMPARED_JOBS_MAX, findChanges, withoutNames } from "./find-changes.ts";
 
 /** A notification is sent without the changes rather than late. */
@@ -62,9 +62,7 @@ function requestedJobs(
   if (name !== "") {
     const flow = findFlow(view, caller, name);
     if (!flow.ok) return flow;
-    return ok(
-      flow.value.jobs.flatMap(({ jobId }) => stepRuns(view, flow.value, jobId)?.latest ?? []),
-    );
+    return ok(flow.value.jobs.flatMap(({ jobId }) => stepRuns(view, jobId).job ?? []));
   }
   const jobs: Job[] = [];
   for (const id of jobIds) {

@@ -2,9 +2,9 @@ import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
+import { originalFlow } from "../../state/lineage/latest-runs.ts";
 import { type Sliced, scanJobs } from "../history/slices.ts";
 import { jobName } from "../history/spec-texts.ts";
-import { originalFlow } from "../reruns/latest-runs.ts";
 
 /**
  * For each job that has one, the newest completed job or array of the same name and owner that was

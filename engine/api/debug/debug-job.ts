@@ -11,13 +11,13 @@ import { specOf } from "../../state/jobs/spec-of.ts";
 import { elementError, taskSpec } from "../../state/jobs/task-spec.ts";
 import { isOwner, ownerName } from "../access/as-owner.ts";
 import { situationOf } from "../blobs/get-inputs.ts";
-import { rejectUncertainInputs } from "../flows/rerun-dependencies.ts";
 import { resolveJob } from "../jobs/resolve-job.ts";
 import { admitJob, submission } from "../jobs/submit/submit-job.ts";
 import { withView } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
+import { rejectUncertainInputs } from "../reruns/uncertain-inputs.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
 import { debugSpec } from "./debug-spec.ts";
 

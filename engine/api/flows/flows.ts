@@ -7,9 +7,12 @@ import type { JobId } from "../../model/ids.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { allFlows, type Flow, type FlowMember, flowById } from "../../state/flows/flow.ts";
 import { type Step, stepDependencies } from "../../state/flows/flow-progress.ts";
-import { failedStep, positionsOf, stepsOf } from "../../state/flows/flow-state.ts";
+import { failsFlow, positionsOf } from "../../state/flows/flow-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { isPartialRerun, lastFlow } from "../../state/lineage/flow-chain.ts";
+import { flowOutcome } from "../../state/lineage/flow-outcome.ts";
+import { stepRuns } from "../../state/lineage/latest-runs.ts";
 import { isOwner } from "../access/as-owner.ts";
 import { jobMessage } from "../jobs/job-message.ts";
 import { redactJob } from "../jobs/redact-job.ts";
@@ -18,9 +21,8 @@ import type { Handler } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
+import { outOfDateOf } from "../reruns/job-standing.ts";
 import { mergedProgress } from "../reruns/latest-row.ts";
-import { stepRuns } from "../reruns/latest-runs.ts";
-import { latestFlowState, latestSteps, newerFlow } from "../reruns/latest-steps.ts";
 import { flowTimes } from "./flow-times.ts";
 
 export const listFlows: Handler<"listFlows"> = async (context, caller, request) => {
@@ -48,22 +50,23 @@ function stepMessages(context: ApiContext, caller: Caller, flow: Flow): FlowStep
   const members = positionsOf(flow.jobs);
   const isKept = ({ jobId }: FlowMember): boolean =>
     (view.jobs.get(jobId)?.links?.flow ?? flow.id) !== flow.id;
-  const isPartial = (flow.progress?.rerunOf ?? "") !== "" || flow.jobs.some(isKept);
-  return stepsOf(view, flow).map((step, position) => {
-    const { name, jobId } = flow.jobs[position] as FlowMember;
-    const { isFinally, allowFailure } = step;
+  const isPartial = isPartialRerun(flow) || flow.jobs.some(isKept);
+  const { steps } = flowOutcome(view, flow);
+  return steps.map((step) => {
+    const { name, jobId, isFinally, allowFailure } = step;
+    const outOfDate = outOfDateOf(step, steps);
     const own = view.jobs.get(jobId);
-    const runs = stepRuns(view, flow, jobId);
-    const job = own !== undefined && !isJobFinished(own) ? own : runs?.latest;
+    const runs = stepRuns(view, jobId);
+    const job = own !== undefined && !isJobFinished(own) ? own : runs.job;
     const inside = stepDependencies(step)
       .toSorted((a, b) => a - b)
       .map((before) => flow.jobs[before]?.name ?? "");
     if (job === undefined) {
       const deleted = JobMessage.fromPartial({
-        id: jobId,
+        id: runs.latest.id,
         ...deletedStepOutcome(view, jobId, step),
       });
-      return { name, job: deleted, after: inside, isFinally, allowFailure };
+      return { name, job: deleted, after: inside, isFinally, allowFailure, outOfDate };
     }
     // The spec of a rerun step also names earlier runs, which only provide its inputs.
     const after =
@@ -72,18 +75,26 @@ function stepMessages(context: ApiContext, caller: Caller, flow: Flow): FlowStep
         : specOf(own.spec).after.map(({ job: id }) => flow.jobs[members.get(id) ?? -1]?.name ?? id);
     const message = {
       ...jobMessage(job, view, whyWaiting(context).inWords(job.id)),
-      ...(runs !== null && mergedProgress(runs, job)),
+      ...mergedProgress(runs, job),
     };
-    return { name, job: redactJob(caller, job, message), after, isFinally, allowFailure };
+    return {
+      name,
+      job: redactJob(caller, job, message),
+      after,
+      isFinally,
+      allowFailure,
+      outOfDate,
+    };
   });
 }
 
 export function infoOf(view: ClusterView, flow: Flow): FlowInfo {
   const counts: Record<string, number> = {};
-  const steps = latestSteps(view, flow);
-  for (const [position, step] of steps.entries()) {
-    const { state, reason } = deletedStepOutcome(view, flow.jobs[position]?.jobId as JobId, step);
-    const word = reason === "skipped" ? reason : state;
+  const { state: outcome, steps } = flowOutcome(view, flow);
+  const last = lastFlow(view, flow);
+  for (const step of steps) {
+    const { state, reason } = deletedStepOutcome(view, step.jobId, step);
+    const word = step.rerun?.state ?? (reason === "skipped" ? reason : state);
     counts[word] = (counts[word] ?? 0) + 1;
   }
   const { id, name, submittedAt, principal, schedule, progress } = flow;
@@ -94,12 +105,13 @@ export function infoOf(view: ClusterView, flow: Flow): FlowInfo {
     submittedAt,
     principal,
     schedule,
-    state: latestFlowState(view, flow, steps),
+    state: outcome,
     ...flowTimes(view, flow),
-    newerRun: newerFlow(view, flow),
+    newerRun: last.id === flow.id ? undefined : last.id,
     counts,
-    failedStep: failedStep(view, flow, steps)?.name ?? "",
-    timedOut: progress?.timedOut ?? false,
+    failedStep: steps.find((step) => failsFlow(step) && !step.rerun)?.name ?? "",
+    timedOut: progress?.timedOut === true && outcome !== "completed",
+    outOfDateSteps: steps.filter((step) => outOfDateOf(step, steps)).length || undefined,
     rerunOf: progress?.rerunOf ?? "",
     isStepTrial: flow.isStepTrial || undefined,
   };

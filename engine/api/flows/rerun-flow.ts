@@ -112,9 +112,10 @@ export async function checkedPlan(
   return checked.ok ? checked.value : checked;
 }
 
-export const planMessage = ({ earlier, steps }: Plan): RerunPlan => ({
+export const planMessage = ({ earlier, steps, remainder }: Plan): RerunPlan => ({
   earlierFlowId: earlier.id,
   steps: [...steps],
+  remainder,
 });
 
 /** The response to a repeated request. */

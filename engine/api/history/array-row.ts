@@ -1,8 +1,8 @@
 import type { SlowestElement, TimeSpan } from "../../../proto/gen/nl/v1/history.ts";
 import { itemOf } from "../../state/arrays/element-id.ts";
-import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import type { Job } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
-import { type CurrentRuns, newestElements } from "../reruns/current-runs.ts";
+import type { Generation } from "../../state/lineage/generation.ts";
 import { durationOf } from "./job-times.ts";
 import { mapInSlices, type Sliced } from "./slices.ts";
 
@@ -49,13 +49,9 @@ export class ArrayRow {
 }
 
 /** Among the latest runs of the elements. Undefined for a job that is not an array. */
-export function* slowestElement(
-  view: ClusterView,
-  runs: CurrentRuns,
-  now: number,
-): Sliced<SlowestElement | undefined> {
+export function* slowestElement(runs: Generation, now: number): Sliced<SlowestElement | undefined> {
   const row = new ArrayRow();
   const add = (element: Job): void => row.add(element, [], now);
-  yield* mapInSlices(newestElements(view, runs.all), () => 1, add);
+  yield* mapInSlices(runs.newestElements(), () => 1, add);
   return row.slowest();
 }

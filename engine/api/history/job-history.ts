@@ -7,9 +7,9 @@ import {
 import { patternTest } from "../../lib/text-pattern.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { allFlows, type Flow } from "../../state/flows/flow.ts";
-import { flowState } from "../../state/flows/flow-state.ts";
-import { originalFlow } from "../reruns/latest-runs.ts";
-import { lastContinuations, latestFlowState } from "../reruns/latest-steps.ts";
+import { isPartialRerun, lastFlow } from "../../state/lineage/flow-chain.ts";
+import { flowOutcome } from "../../state/lineage/flow-outcome.ts";
+import { originalFlow } from "../../state/lineage/latest-runs.ts";
 import { isArray, wasLeftOut } from "./job-times.ts";
 import type { Period } from "./period.ts";
 import { jobHistory, RunGroup } from "./run-group.ts";
@@ -116,15 +116,14 @@ function* histories(view: ClusterView, groups: readonly RunGroup[]): Sliced<JobH
 /** A partial rerun is no run of its own: it decides the outcome of the run that it continues. */
 function* flowHistories(view: ClusterView, flows: readonly Flow[]): Sliced<JobHistory[]> {
   const groups = new RunGroups();
-  const lastContinuation = lastContinuations(view);
   const finished = new Map<RunGroup, PastRun[]>();
   yield* mapInSlices(
-    flows.filter(({ progress }) => !progress?.rerunOf),
+    flows.filter((flow) => !isPartialRerun(flow)),
     ({ jobs }) => jobs.length,
     (flow) => {
       const group = groups.of(flow.name, flow.principal);
       if (group === null) return;
-      const run = pastRun(view, flow, lastContinuation(flow));
+      const run = pastRun(view, flow, lastFlow(view, flow));
       group.add({ id: run.id, state: run.state, durationMillis: run.durationMillis });
       if (!finished.has(group)) finished.set(group, []);
       if (run.state !== "running") finished.get(group)?.push(run);
@@ -136,9 +135,10 @@ function* flowHistories(view: ClusterView, flows: readonly Flow[]): Sliced<JobHi
 function pastRun(view: ClusterView, flow: Flow, last: Flow): PastRun {
   const { id, submittedAt, progress } = flow;
   const finishedAt = progress?.finishedAt ?? null;
-  const state = latestFlowState(view, last);
+  const { state, steps } = flowOutcome(view, last);
   // A run that stopped at a failure says nothing about the duration of a complete one.
-  const isTimed = finishedAt !== null && state === flowState(view, flow);
+  const isTimed =
+    finishedAt !== null && steps.every(({ status }, i) => status === progress?.steps[i]?.status);
   const durationMillis = isTimed ? finishedAt - submittedAt : undefined;
   return { id, state, submittedAt, durationMillis, retries: 0 };
 }

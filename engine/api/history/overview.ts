@@ -13,7 +13,6 @@ import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { isCurrentFailure } from "../reruns/latest-row.ts";
-import { RunFinder } from "../reruns/latest-runs.ts";
 import { healthMessage } from "../schedules/alerts.ts";
 import { durationOf, isArray, spansOf, wasLeftOut } from "./job-times.ts";
 import { median } from "./median.ts";
@@ -85,7 +84,6 @@ class JobLists {
   readonly failed: TopList<Job>;
   readonly running: TopList<Job>;
   readonly waiting: TopList<Late>;
-  readonly #runs: RunFinder;
   readonly #view: ClusterView;
   readonly #now: number;
 
@@ -93,7 +91,6 @@ class JobLists {
     this.failed = new TopList(limit);
     this.running = new TopList(limit);
     this.waiting = new TopList(limit);
-    this.#runs = new RunFinder(view);
     this.#view = view;
     this.#now = now;
   }
@@ -107,7 +104,7 @@ class JobLists {
       this.waiting.add({ job, since }, -since);
     }
     if (isElement(job)) return;
-    if (isCurrentFailure(this.#view, job, this.#runs)) this.failed.add(job, run?.finishedAt ?? 0);
+    if (isCurrentFailure(this.#view, job)) this.failed.add(job, run?.finishedAt ?? 0);
     if (state === "running" || state === "assigned") {
       this.running.add(job, -(run?.startedAt ?? this.#now));
     }

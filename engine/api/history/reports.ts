@@ -21,7 +21,6 @@ import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
 import { latestRow } from "../reruns/latest-row.ts";
-import { RunFinder } from "../reruns/latest-runs.ts";
 import { history } from "./job-history.ts";
 import { overview } from "./overview.ts";
 import { DAY_MILLIS, periodOf } from "./period.ts";
@@ -92,7 +91,7 @@ export function* getOverview(
     const current = view.jobs.get(job.id);
     if (current === undefined) return undefined;
     const waitingFor = whyWaiting(context).inWords(job.id);
-    const latest = latestRow(view, current, new RunFinder(view));
+    const latest = latestRow(view, current);
     return redactJob(caller, job, { ...jobSummaryMessage(current, view), ...latest, waitingFor });
   });
   return ok(answer);

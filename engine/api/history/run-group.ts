@@ -3,9 +3,9 @@ import type { JobId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { itemOf } from "../../state/arrays/element-id.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import { isElement } from "../../state/flows/job-relations.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { memberOf } from "../../state/lineage/find-lineage.ts";
 import { durationOf, readyAt, retriesOf, spansOf } from "./job-times.ts";
 import { median } from "./median.ts";
 import { peakMemoryOf, resourceFit } from "./resource-fit.ts";
@@ -123,12 +123,9 @@ function isFlaky(view: ClusterView, job: Job): boolean {
 }
 
 /** An element repeats an element that was rerun alone, or the same index of the rerun array. */
-function repeatedRun(view: ClusterView, { links }: Job): Job | undefined {
-  const array = links?.array ? view.jobs.get(links.array as JobId) : undefined;
-  const id = (array?.links ?? links)?.rerunOf;
-  const original = id ? view.jobs.get(id) : undefined;
-  if (array === undefined || original === undefined || isElement(original)) return original;
-  return view.element(original.id, links?.index ?? 0);
+function repeatedRun(view: ClusterView, { id, links }: Job): Job | undefined {
+  const earlier = links === null ? null : memberOf(view, id).earlier;
+  return earlier && links?.array ? view.element(earlier.id, links.index) : earlier?.job;
 }
 
 function isUnchanged(original: Job, rerun: Job): boolean {

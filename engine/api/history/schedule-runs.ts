@@ -7,6 +7,7 @@ import type { ScheduleFiring } from "../../../proto/gen/nl/v1/schedules.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
+import { memberOf } from "../../state/lineage/find-lineage.ts";
 import { runsAt } from "../../state/schedules/runs.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { scheduleHistory } from "../schedules/schedule-history.ts";
@@ -70,7 +71,7 @@ function runMessage(
 
 /** A step can give its job another name, and a step that was rerun by itself is in no flow. */
 function stepName(view: ClusterView, schedule: Schedule, job: Job): string {
-  const original = view.jobs.get(job.scheduled?.step as JobId) ?? job;
+  const original = memberOf(view, job.id).step.job ?? job;
   const flow = flowById(view, original.links?.flow ?? "");
   const member = flow?.jobs.find(({ jobId }) => jobId === original.id);
   const only = schedule.jobs.length === 1 && job.scheduled?.jobCount === 1;

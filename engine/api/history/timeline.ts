@@ -11,10 +11,10 @@ import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import type { Flow, FlowMember } from "../../state/flows/flow.ts";
 import { type Step, stepDependencies } from "../../state/flows/flow-progress.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
+import { flowOutcome } from "../../state/lineage/flow-outcome.ts";
+import { stepRuns } from "../../state/lineage/latest-runs.ts";
 import { deletedStepOutcome, infoOf } from "../flows/flows.ts";
 import { jobOrigin } from "../reruns/latest-row.ts";
-import { stepRuns } from "../reruns/latest-runs.ts";
-import { latestSteps } from "../reruns/latest-steps.ts";
 import { ArrayRow, slowestElement } from "./array-row.ts";
 import { displayState, isArray, spansOf } from "./job-times.ts";
 import { Buckets, type Period } from "./period.ts";
@@ -109,7 +109,7 @@ export function* flowTimeline(
   now: number,
 ): Sliced<GetTimelineResponse> {
   const info = infoOf(view, flow);
-  const steps = latestSteps(view, flow);
+  const { steps } = flowOutcome(view, flow);
   const rows: TimelineRow[] = [];
   let records = 0;
   for (const [at, member] of flow.jobs.entries()) {
@@ -141,18 +141,18 @@ function* stepRow(
   now: number,
 ): Sliced<TimelineRow> {
   const { state, reason } = deletedStepOutcome(view, jobId, step);
-  const runs = stepRuns(view, flow, jobId);
-  if (runs === null) return { jobId, name, state: reason || state, spans: [] };
+  const runs = stepRuns(view, jobId);
+  if (runs.job === undefined) return { jobId, name, state: reason || state, spans: [] };
   // A partial rerun keeps steps and elements that ran before it.
-  const own = runs.all.filter(({ links, submittedAt }) =>
+  const own = runs.jobs.filter(({ links, submittedAt }) =>
     links?.flow ? links.flow === flow.id : submittedAt >= flow.submittedAt,
   );
   return {
-    jobId: runs.latest.id,
+    jobId: runs.job.id,
     name,
-    state: runs.latest.id === jobId && runs.all.length === 1 ? reason || state : runs.state,
+    state: runs.latest.id === jobId && runs.runs.length === 1 ? reason || state : runs.state,
     spans: own.flatMap((job) => spansOf(view, job, now)).slice(-SPANS_MAX),
-    slowest: own.length === 0 ? undefined : yield* slowestElement(view, runs, now),
+    slowest: own.length === 0 ? undefined : yield* slowestElement(runs, now),
   };
 }
 

@@ -3,13 +3,14 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Job } from "../../state/cluster-state.ts";
+import { newerRun } from "../../state/lineage/latest-runs.ts";
 import type { ExpiredJob } from "../../state/store/expired-jobs.ts";
 import type { Handler } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { draining, overloaded } from "../pipeline/errors.ts";
 import { type Reading, readView } from "../pipeline/read.ts";
-import { newerRun } from "../reruns/latest-runs.ts";
+import { jobStanding } from "../reruns/job-standing.ts";
 import { jobMessage } from "./job-message.ts";
 import { redactJob } from "./redact-job.ts";
 import { resolveJob } from "./resolve-job.ts";
@@ -25,9 +26,9 @@ export const getJob: Handler<"getJob"> = async (context, caller, request) => {
   if (!found.ok || found.value.job === undefined) return found;
   const { view } = context.replica;
   const job = view.jobs.get(found.value.job.id as JobId);
-  const newer = job && newerRun(view, job);
-  if (newer === undefined) return found;
-  return ok({ ...found.value, job: { ...found.value.job, newerRun: newer.id } });
+  if (job === undefined) return found;
+  const runs = { newerRun: newerRun(view, job)?.id, standing: jobStanding(view, job) };
+  return ok({ ...found.value, job: { ...found.value.job, ...runs } });
 };
 
 const readJob: Handler<"getJob"> = async (context, caller, request) => {

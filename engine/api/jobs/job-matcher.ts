@@ -5,10 +5,10 @@ import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { SPEC_FIELD, wireFields } from "../../state/jobs/spec-wire-fields.ts";
+import { stepRuns } from "../../state/lineage/latest-runs.ts";
 import { stateAt } from "../history/job-times.ts";
 import { jobName } from "../history/spec-texts.ts";
 import { latestRunFilter } from "../reruns/latest-run-filter.ts";
-import { stepRuns } from "../reruns/latest-runs.ts";
 
 type Test = (job: Job) => boolean;
 
@@ -66,8 +66,7 @@ function flowTest(view: ClusterView, { flow, deadLetters }: ListJobsRequest): Te
   const steps = new Set<string>();
   for (const { jobId } of record?.jobs ?? []) {
     steps.add(jobId);
-    const runs = deadLetters && record !== undefined ? stepRuns(view, record, jobId) : null;
-    if (runs !== null) steps.add(runs.latest.id);
+    for (const { id } of deadLetters ? stepRuns(view, jobId).runs : []) steps.add(id);
   }
   return ({ id, links }) => links !== null && (links.flow === flow || steps.has(links.array || id));
 }

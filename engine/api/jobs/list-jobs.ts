@@ -5,10 +5,11 @@ import type { Index, JobId } from "../../model/ids.ts";
 import { JOB_STATES } from "../../model/run-facts.ts";
 import type { ClusterView, Job, JobState, Submission } from "../../state/cluster-state.ts";
 import { DEAD_LETTER } from "../../state/jobs/dead-letter.ts";
+import { newerRun } from "../../state/lineage/latest-runs.ts";
 import { stateAt } from "../history/job-times.ts";
 import type { Handler } from "../operations/handler.ts";
 import { readView } from "../pipeline/read.ts";
-import { RunFinder } from "../reruns/latest-runs.ts";
+import { jobStanding } from "../reruns/job-standing.ts";
 import { usedBy } from "../usage/used-by.ts";
 import { jobMatcher } from "./job-matcher.ts";
 import { jobListMessage } from "./job-message.ts";
@@ -38,13 +39,13 @@ export const listJobs: Handler<"listJobs"> = async (context, caller, request) =>
   const isAll = cursor.value === null && page.nextCursor === "";
   const why = whyWaiting(context);
   const { activeAt } = request;
-  const runs = new RunFinder(view);
   const row = (job: Job) => {
     const message = {
       ...jobListMessage(job),
       waitingFor: why.inWords(job.id),
       used: usedBy(job, view),
-      newerRun: runs.newer(job)?.id,
+      newerRun: newerRun(view, job)?.id,
+      standing: request.withStanding ? jobStanding(view, job) : undefined,
     };
     const then = activeAt === undefined ? null : stateAt(view, job, activeAt);
     return then === null ? message : { ...message, stateThen: then.state, nodeThen: then.nodeId };

@@ -5,28 +5,28 @@ import { type NlError, nlError } from "../../model/error-code.ts";
 import { hasLayout, type ItemLayout } from "../../model/job-fields/item-values.ts";
 import {
   isListedAtStart,
-  lacksItems,
   renameItemsSource,
   withoutItems,
 } from "../../model/job-fields/items-from.ts";
 import type { ArraySpec, JobSpec } from "../../model/job-spec.ts";
-import { expiredElement } from "../../state/arrays/displaced-elements.ts";
-import { indexesOf } from "../../state/arrays/element-id.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { NO_DEFAULTS } from "../../state/defaults/job-defaults.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
-import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { oldApprovalBefore } from "../../state/lineage/approvals.ts";
+import { dependentOf, rerunDependencies } from "../../state/lineage/dependency-runs.ts";
+import { currentFlow } from "../../state/lineage/latest-runs.ts";
+import { withCause } from "../../state/lineage/run-record.ts";
 import { asOwner, auditOnBehalf, isOwner, ownerName } from "../access/as-owner.ts";
 import { needsLevel } from "../access/errors.ts";
 import { rejectMissingApproval, requiredJobs } from "../approvals/missing-approval.ts";
-import { rejectUncertainInputs, rerunDependencies } from "../flows/rerun-dependencies.ts";
 import { withView } from "../operations/handler.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import { proposeOne } from "../pipeline/propose.ts";
-import type { CurrentRuns } from "../reruns/current-runs.ts";
-import { newerRun, ownRuns } from "../reruns/latest-runs.ts";
+import { failedIndexes, isRepaired, remainderAfter } from "../reruns/failed-work.ts";
+import { oldApproval } from "../reruns/rerun-errors.ts";
+import { rejectUncertainInputs } from "../reruns/uncertain-inputs.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
 import { hasFinished } from "./get-job.ts";
 import { resolveJob } from "./resolve-job.ts";
@@ -56,14 +56,19 @@ export const rerunJob = withView<"rerunJob">(async ({ context, caller, view, req
   // The job already has the defaults that applied when it was submitted.
   const admitted = admitJob(context, { jobId: newJobId, spec: bytes.value }, NO_DEFAULTS);
   if (!admitted.ok) return admitted;
+  const remainder = remainderAfter(view, job, onlyIndexes(bytes.value));
+  const cause = remainder.unmet.length > 0 && withCause(view, "forced");
   const submitted = await proposeOne(context, submitter.value.caller, {
-    body: submission([{ ...admitted.value, rerunOf: job.id }], submitter.value.mayUseAll),
+    body: submission([{ ...admitted.value, rerunOf: job.id, ...cause }], submitter.value.mayUseAll),
     subject: `submitting job ${newJobId}`,
   });
   if (!submitted.ok) return submitted;
   auditOnBehalf(context, caller, { owner: job, what: `rerun job ${job.id} as ${newJobId}` });
-  return ok({ jobId: newJobId, ...submitted.value });
+  return ok({ jobId: newJobId, ...submitted.value, remainder });
 });
+
+const onlyIndexes = (spec: Uint8Array): readonly number[] =>
+  SpecMessage.decode(spec).array?.only ?? [];
 
 /** It would run one user's command with another user's rights, whichever of them owned it. */
 function rejectChanged(caller: Caller, job: Job, { spec }: RerunJobRequest): NlError | null {
@@ -80,18 +85,16 @@ function specBytes(
   job: Job,
   { spec, onlyFailed }: RerunJobRequest,
 ): Result<Uint8Array, NlError> {
-  const after = rerunDependencies(view, specOf(job.spec).after, job.principal);
+  const after = rerunDependencies(view, dependentOf(view, job), specOf(job.spec).after);
   const again = rerunSpec(view, job, { onlyFailed, after });
-  const isDone =
-    job.state === "completed" ||
-    isRepaired(view, job) ||
-    (again.array?.only.length === 0 && !lacksItems(again.array));
-  if (onlyFailed && isDone) return err(nothingFailed(job));
+  if (onlyFailed && isRepaired(view, job)) return err(nothingFailed(job));
   // A replacement spec may have dropped the dependency.
   const kept = after.filter((one) => spec?.after.some(({ job: id }) => id === one.job) ?? true);
+  const approval = oldApprovalBefore(view, job, { isRerun: true });
   const rejection =
     rejectUncertainInputs(view, job, kept) ??
-    rejectMissingApproval(view, requiredJobs(view, job), kept);
+    rejectMissingApproval(view, requiredJobs(view, job), kept) ??
+    (approval && oldApproval(approval, currentFlow(view, job)?.id ?? ""));
   if (rejection !== null) return err(rejection);
   const isPart = onlyFailed || isElement(job);
   return ok(spec === undefined ? encodeSpec(again) : changedSpec(spec, job, { again, isPart }));
@@ -157,52 +160,20 @@ type Rerunning = { readonly onlyFailed: boolean; readonly after: JobSpec["after"
 /** The spec of a rerun, with its updated dependencies. */
 export function rerunSpec(view: ClusterView, job: Job, { onlyFailed, after }: Rerunning): JobSpec {
   const spec = specOf(job.spec);
-  const part = arrayAgain(view, job, spec.array, onlyFailed ? ownRuns(view, job) : null);
+  const part = arrayAgain(view, job, onlyFailed);
   // A part keeps the items that its indexes refer to.
   const array = part?.only.length === 0 && !onlyFailed ? withoutItems(part) : part;
   const latestRun = (id: string): string =>
-    rerunDependencies(view, [{ job: id, when: "any" }], job.principal).at(-1)?.job ?? id;
+    rerunDependencies(view, dependentOf(view, job), [{ job: id, when: "any" }]).at(-1)?.job ?? id;
   return renameItemsSource({ ...spec, held: false, after, array }, latestRun);
 }
 
-/** Whether a later run has completed the work of a job or an element. */
-const isRepaired = (view: ClusterView, job: Job): boolean =>
-  isElement(job)
-    ? newerRun(view, job)?.state === "completed"
-    : ownRuns(view, job).state === "completed";
-
-/** With `runs`, only the elements whose latest run among them did not complete. */
-function arrayAgain(
-  view: ClusterView,
-  job: Job,
-  array: ArraySpec | null,
-  runs: CurrentRuns | null,
-): ArraySpec | null {
+function arrayAgain(view: ClusterView, job: Job, onlyFailed: boolean): ArraySpec | null {
+  const { array } = specOf(job.spec);
   if (array === null) return null;
   // An element that is rerun alone keeps its index.
   if (job.links !== null && isElement(job)) return { ...array, only: [job.links.index] };
-  if (runs === null) return array;
-  const isDone = doneElements(view, job, runs);
-  return { ...array, only: indexesOf(array).filter((index) => !isDone(index)) };
-}
-
-/** Returns whether the element of an array with a given index needs no rerun. */
-export function doneElements(
-  view: ClusterView,
-  job: Job,
-  runs: CurrentRuns,
-): (index: number) => boolean {
-  const { items } = specOf(job.spec).array ?? {};
-  // A later full run may have other items, and an index then means another element.
-  const hasSameItems = Bun.deepEquals(specOf(runs.full.spec).array?.items, items);
-  return (index) => {
-    const isRerun = hasSameItems && runs.runWith(index).id !== job.id;
-    if (isRerun && runs.elementState(index) === "completed") return true;
-    const element = view.element(job.id, index) ?? expiredElement(view, job, index);
-    if (element?.state === "completed") return !isRerun || runs.elementState(index) !== "failed";
-    // It may still complete.
-    return !isJobFinished(job) && (element === undefined || !isJobFinished(element));
-  };
+  return onlyFailed ? { ...array, only: failedIndexes(view, job) } : array;
 }
 
 function rejectStreamed(job: Job, request: RerunJobRequest): NlError | null {

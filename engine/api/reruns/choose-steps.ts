@@ -43,11 +43,10 @@ export function chooseSteps(
   const chosen = new Map<string, Choice>();
   for (const step of steps) {
     const upstream = step.spec.after.find(({ job }) => chosen.has(job));
-    const newer = step.spec.after.find(({ job }) => ranLater(earlier.get(job), step.earlier));
     const reason =
       ownReason(step, selection) ??
       (upstream && `after ${upstream.job}`) ??
-      (newer && `${newer.job} has run again since`);
+      outOfDateReason(step, earlier);
     const choice = reason === undefined ? byOutcome(step, selection) : whole(reason);
     if (choice !== null) chosen.set(step.name, choice);
   }
@@ -84,15 +83,15 @@ export function changeText({ changes }: WantedStep): string {
   return `changed: ${listed}${more > 0 ? ` and ${more} more` : ""}`;
 }
 
-/**
- * Whether a step has not seen the present work of its dependency. A rerun of a completed job alone
- * does not count, because that is also how lost files are recomputed.
- */
-function ranLater(dependency: EarlierStep | undefined, step: EarlierStep | undefined): boolean {
-  if (dependency === undefined || !step?.runs) return false;
-  const isRepaired = dependency.status === "completed" && dependency.job?.state !== "completed";
-  const run = isRepaired ? dependency.runs?.latest : dependency.job;
-  return run !== undefined && run.submittedIndex > step.runs.full.submittedIndex;
+/** A step also runs if it will be out of date as soon as the rerun of a dependency has completed. */
+function outOfDateReason(
+  { earlier, spec }: WantedStep,
+  steps: ReadonlyMap<string, EarlierStep | undefined>,
+): string | undefined {
+  const newer = earlier?.outOfDate.find((name) => steps.has(name));
+  if (newer !== undefined) return `${newer} has run again since`;
+  const running = spec.after.find(({ job }) => steps.get(job)?.rerun);
+  return running && `${running.job} is running again`;
 }
 
 /** Whether the outcome of a kept step lets a step with this dependency on it start. */

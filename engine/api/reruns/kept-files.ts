@@ -1,18 +1,16 @@
 import { leavesFiles } from "../../model/artifact-paths.ts";
 import type { NlError } from "../../model/error-code.ts";
-import type { ArraySpec } from "../../model/job-spec.ts";
 import { filesAvailability, type Situation } from "../../scheduler/inputs/availability.ts";
 import { mayRecompute } from "../../scheduler/inputs/lost-work.ts";
 import type { Owned } from "../../security/ownership.ts";
-import { expiredElement } from "../../state/arrays/displaced-elements.ts";
-import { indexesOf } from "../../state/arrays/element-id.ts";
+import { elementId } from "../../state/arrays/element-id.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import { removedOutputs } from "../../state/jobs/removed-outputs.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import type { Generation } from "../../state/lineage/generation.ts";
 import { SLICE_RECORDS, type Sliced } from "../history/slices.ts";
 import type { WantedStep } from "./choose-steps.ts";
-import type { CurrentRuns } from "./current-runs.ts";
-import { type EarlierStep, sourceRuns } from "./earlier-steps.ts";
+import type { EarlierStep } from "./earlier-steps.ts";
 import type { Plan } from "./plan-rerun.ts";
 import { missingFilesError } from "./rerun-errors.ts";
 
@@ -47,29 +45,25 @@ function keptWork({ name, earlier }: WantedStep, { chosen }: Plan): EarlierStep 
 
 function* lacksFiles(situation: Situation, owner: Owned, step: EarlierStep): Sliced<boolean> {
   const { view } = situation;
-  const { runs } = step;
-  if (runs === null) return removedOutputs(view, owner, step.jobId) === "some";
-  const spec = specOf(runs.full.spec);
-  if (!leavesFiles(spec)) return false;
-  if (spec.array === null) return isBeyondRecovery(situation, runs.full);
-  const lacksFirstRun = sourceRuns(view, step).length > runs.all.length;
-  return lacksFirstRun || (yield* lacksElementFiles(situation, runs, spec.array));
+  const { settled: runs } = step;
+  const { job } = runs;
+  if (job === undefined)
+    return runs.runs.some(({ id }) => removedOutputs(view, owner, id) === "some");
+  if (!leavesFiles(specOf(job.spec))) return false;
+  if (runs.shape === null) return isBeyondRecovery(situation, job);
+  return runs.full.lacksRecord || (yield* lacksElementFiles(situation, runs));
 }
 
-function* lacksElementFiles(
-  situation: Situation,
-  runs: CurrentRuns,
-  array: ArraySpec,
-): Sliced<boolean> {
+function* lacksElementFiles(situation: Situation, runs: Generation): Sliced<boolean> {
   const { view } = situation;
-  for (const [position, index] of indexesOf(array).entries()) {
+  for (const [position, index] of runs.indexes.entries()) {
     if (position % SLICE_RECORDS === 0) yield;
     if (runs.elementState(index) !== "completed") continue;
-    const run = runs.runWith(index);
-    const element = view.element(run.id, index);
+    const { id } = runs.runWith(index);
+    const element = view.element(id, index);
     const isMissing = element
       ? isBeyondRecovery(situation, element)
-      : expiredElement(view, run, index)?.outputs !== "none";
+      : view.expired(elementId(id, index))?.outputs !== "none";
     if (isMissing) return true;
   }
   return false;

@@ -3,40 +3,39 @@ import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
-import type { CurrentRuns } from "./current-runs.ts";
-import { originalFlow, ownRuns, type RunFinder } from "./latest-runs.ts";
+import { firstFlowId } from "../../state/lineage/flow-chain.ts";
+import type { Generation } from "../../state/lineage/generation.ts";
+import { newerRun, originalFlow, ownRuns } from "../../state/lineage/latest-runs.ts";
+import { isRerun } from "../../state/lineage/run.ts";
 
 /** What a table row needs in order to show only the latest run of each job, grouped by run. */
-export function latestRow(view: ClusterView, job: Job, finder: RunFinder): Partial<JobMessage> {
-  if (isElement(job)) return {};
+export function latestRow(view: ClusterView, job: Job): Partial<JobMessage> {
+  const newer = newerRun(view, job);
+  if (isElement(job)) return newer === undefined ? {} : { newerRun: newer.id };
   const origin = jobOrigin(view, job);
-  const newer = finder.newer(job);
   if (newer !== undefined) return { origin, newerRun: newer.id };
-  return { origin, ...(job.links?.rerunOf ? mergedProgress(ownRuns(view, job), job) : {}) };
+  return { origin, ...(isRerun(job) ? mergedProgress(ownRuns(view, job), job) : {}) };
 }
 
 /** A partial rerun of an array is shown with the elements that it keeps. */
-export function mergedProgress(runs: CurrentRuns, job: Job): Partial<JobMessage> {
-  if (runs.all.length === 1) return {};
+export function mergedProgress(runs: Generation, job: Job): Partial<JobMessage> {
+  if (runs.runs.length === 1 || runs.shape === null) return {};
   const { state, progress } = runs;
   const differs = isJobFinished(job) && state !== job.state;
-  return { elements: progress, ...(differs && { state, reason: "elements", detail: "" }) };
+  const reason = state === "completed" ? "" : "elements";
+  return { elements: progress, ...(differs && { state, reason, detail: "" }) };
 }
 
 /** Whether a job is the latest run of its work, and that work has failed. */
-export function isCurrentFailure(view: ClusterView, job: Job, finder: RunFinder): boolean {
-  if (job.state !== "failed" && !job.links?.rerunOf) return false;
-  return finder.newer(job) === undefined && ownRuns(view, job).state === "failed";
+export function isCurrentFailure(view: ClusterView, job: Job): boolean {
+  if (job.state !== "failed" && !isRerun(job)) return false;
+  return newerRun(view, job) === undefined && ownRuns(view, job).state === "failed";
 }
 
 export function jobOrigin(view: ClusterView, job: Job): JobOrigin | undefined {
   const { schedule = "", timezone = "" } = job.scheduled ?? {};
-  const chain = new Set([originalFlow(view, job)]);
-  let [flowId, name] = ["", ""];
-  for (const id of chain) {
-    const flow = flowById(view, id);
-    [flowId, name] = [id, flow?.name ?? (name || id)];
-    if (flow?.progress?.rerunOf) chain.add(flow.progress.rerunOf);
-  }
-  return name + schedule === "" ? undefined : { flowId, name: schedule || name, timezone };
+  const own = originalFlow(view, job);
+  const flowId = own && firstFlowId(view, own);
+  const name = schedule || ((flowById(view, flowId) ?? flowById(view, own))?.name ?? own);
+  return name === "" ? undefined : { flowId, name, timezone };
 }

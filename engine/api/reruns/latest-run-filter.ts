@@ -4,8 +4,10 @@ import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
-import type { CurrentRuns } from "./current-runs.ts";
-import { currentRuns, namedRuns, stepRuns } from "./latest-runs.ts";
+import { lineageOf } from "../../state/lineage/find-lineage.ts";
+import type { Generation } from "../../state/lineage/generation.ts";
+import { latestAlike, stepRuns } from "../../state/lineage/latest-runs.ts";
+import { jobName } from "../history/spec-texts.ts";
 
 type Selection = Pick<ListJobsRequest, "flow" | "array" | "states">;
 
@@ -16,7 +18,7 @@ export function latestRunFilter(view: ClusterView, selection: Selection): (job: 
   if (selection.array === "") {
     return (job) => {
       const runs = isElement(job) ? undefined : find(job);
-      return runs?.latest.id === job.id && (states.size === 0 || hasState(runs, states));
+      return runs?.job?.id === job.id && (states.size === 0 || hasState(runs, states));
     };
   }
   const array = view.jobs.get(selection.array as JobId);
@@ -27,33 +29,31 @@ export function latestRunFilter(view: ClusterView, selection: Selection): (job: 
     (states.size === 0 || states.has(state));
 }
 
-function runFinder(view: ClusterView, flowId: string): (job: Job) => CurrentRuns | undefined {
-  const known = new Map<JobId, CurrentRuns>();
-  const remember = (runs: CurrentRuns | null, jobs = runs?.all ?? []): void => {
-    if (runs !== null) for (const { id } of jobs) known.set(id, runs);
-  };
+function runFinder(view: ClusterView, flowId: string): (job: Job) => Generation | undefined {
   const flow = flowById(view, flowId);
   if (flow !== undefined) {
-    for (const { jobId } of flow.jobs) remember(stepRuns(view, flow, jobId));
-    return ({ id }) => known.get(id);
+    const steps = flow.jobs.map(({ jobId }) => stepRuns(view, jobId));
+    const byRun = new Map(steps.flatMap((step) => step.runs.map(({ id }) => [id, step] as const)));
+    return ({ id }) => byRun.get(id);
   }
+  // A job can outlive the record of its flow, and is then the only known run of its step.
+  if (flowId !== "")
+    return ({ id, links }) => (links?.flow === flowId ? stepRuns(view, id) : undefined);
+  const known = new Map<string, Generation>();
   return (job) => {
-    // A job can outlive the record of its flow, and is then the only known run of its step.
-    if (flowId !== "") {
-      return job.links?.flow === flowId ? (stepRuns(view, job, job.id) ?? undefined) : undefined;
-    }
-    if (!known.has(job.id)) {
-      const runs = namedRuns(view, job);
-      remember(currentRuns(view, runs), runs);
-    }
-    return known.get(job.id);
+    // A rerun under another name is listed apart.
+    const name = jobName(job);
+    const key = `${lineageOf(view, job.id).first.id} ${name}`;
+    const runs = known.get(key) ?? latestAlike(view, job, (run) => jobName(run) === name);
+    known.set(key, runs);
+    return runs;
   };
 }
 
 /** An array also matches if one of its elements may have one of the states. */
-function hasState(runs: CurrentRuns, states: ReadonlySet<string>): boolean {
+function hasState(runs: Generation, states: ReadonlySet<string>): boolean {
   if (states.has(runs.state)) return true;
-  if (runs.full.links?.elements == null) return false;
+  if (runs.full.elements === null && runs.runs.length === 1) return false;
   const { progress } = runs;
   const finished = ["completed", "failed", "cancelled"] as const;
   if (finished.some((state) => states.has(state) && progress[state] > 0)) return true;

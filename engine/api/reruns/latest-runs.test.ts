@@ -9,6 +9,8 @@ import { bindFlow } from "../../state/flows/bind-flow.ts";
 import { flowById } from "../../state/flows/flow.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { lastFlow } from "../../state/lineage/flow-chain.ts";
+import { newerRun, originalFlow, ownRuns } from "../../state/lineage/latest-runs.ts";
 import { job, specWith, TestCluster } from "../../state/testing/test-cluster.ts";
 import { infoOf } from "../flows/flows.ts";
 import { idleMillis } from "../history/job-times.ts";
@@ -21,8 +23,6 @@ import { lastRevisionAt } from "../watch/revision.ts";
 import { SnapshotWalk } from "../watch/snapshot.ts";
 import { WatchedRuns } from "../watch/watched-runs.ts";
 import { isCurrentFailure } from "./latest-row.ts";
-import { newerRun, originalFlow, ownRuns, RunFinder } from "./latest-runs.ts";
-import { lastContinuations } from "./latest-steps.ts";
 import { planRerun } from "./plan-rerun.ts";
 
 const FLOW = job(100);
@@ -117,7 +117,7 @@ describe("after a step is rerun alone", () => {
     expect(jobs.map(({ name }) => name)).toEqual(["merge"]);
     expect(cluster.stored(jobs[0]?.jobId ?? MERGE).state).toBe("completed");
     expect(infoOf(cluster.state, cluster.flow(job(200))).state).toBe("completed");
-    expect(lastContinuations(cluster.state)(cluster.flow()).id).toBe(job(200));
+    expect(lastFlow(cluster.state, cluster.flow()).id).toBe(job(200));
   });
 
   test("it runs again while older servers may be in the cluster", () => {
@@ -259,7 +259,7 @@ describe("tables and timelines", () => {
     const failures = () =>
       [LOAD, job(1), job(2)].filter((id) => {
         const found = cluster.state.jobs.get(id);
-        return found && isCurrentFailure(cluster.state, found, new RunFinder(cluster.state));
+        return found && isCurrentFailure(cluster.state, found);
       });
     const before = failures();
 

@@ -1,11 +1,11 @@
 import { expect, spyOn, test } from "bun:test";
 import { jobInputs } from "../../scheduler/inputs/job-inputs.ts";
 import { InputsCluster, shards } from "../../scheduler/inputs/testing/inputs-cluster.ts";
+import { rerunDependencies } from "../../state/lineage/dependency-runs.ts";
+import { newerRun } from "../../state/lineage/latest-runs.ts";
 import { job } from "../../state/testing/test-cluster.ts";
-import { rerunDependencies } from "../flows/rerun-dependencies.ts";
 import { jobOrigin } from "./latest-row.ts";
 import { latestRunFilter } from "./latest-run-filter.ts";
-import { RunFinder } from "./latest-runs.ts";
 
 const RUNS = 200;
 const LOOKUPS_PER_RUN_MAX = 50;
@@ -29,7 +29,7 @@ const READS: Readonly<Record<string, (cluster: InputsCluster) => unknown>> = {
   "the origins of all jobs": ({ state }) =>
     [...state.newestFirst()].map((one) => jobOrigin(state, one)),
   "the dependencies of a rerun": ({ state }) =>
-    rerunDependencies(state, after(job(1)), "user/alice"),
+    rerunDependencies(state, { principal: "user/alice", isStep: false }, after(job(1))),
   "the inputs of the first run": (cluster) => jobInputs(cluster.state, cluster.job(RUNS + 1)),
   "the inputs of the last run": (cluster) => jobInputs(cluster.state, cluster.job(2 * RUNS)),
 };
@@ -48,11 +48,10 @@ test("a list is linear in a chain of which every second run was removed", () => 
   for (let n = 1; n <= RUNS; n++) cluster.produce(n, {}, [0], n === 1 ? undefined : job(n - 1));
   for (let n = 1; n < RUNS; n += 2) cluster.remove(job(n));
   const jobs = [...cluster.state.newestFirst()];
-  const finder = new RunFinder(cluster.state);
   const lookups = spyOn(cluster.state.jobs, "get");
 
   const latest = jobs.filter(latestRunFilter(cluster.state, { flow: "", array: "", states: [] }));
-  const withoutNewer = jobs.filter((one) => finder.newer(one) === undefined);
+  const withoutNewer = jobs.filter((one) => newerRun(cluster.state, one) === undefined);
 
   expect([...latest, ...withoutNewer].map(({ id }) => id)).toEqual([job(RUNS), job(RUNS)]);
   expect(lookups.mock.calls.length).toBeLessThan(RUNS * LOOKUPS_PER_RUN_MAX);

@@ -5,9 +5,10 @@ import { jobInputs } from "../../scheduler/inputs/job-inputs.ts";
 import { lostWork } from "../../scheduler/inputs/lost-work.ts";
 import { elementId } from "../../state/arrays/element-id.ts";
 import type { Job } from "../../state/cluster-state.ts";
-import { flowState } from "../../state/flows/flow-state.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { flowState } from "../../state/lineage/flow-outcome.ts";
+import { ownRuns } from "../../state/lineage/latest-runs.ts";
 import { BACKFILL } from "../../state/schedules/backfill.ts";
 import { runsAt } from "../../state/schedules/runs.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
@@ -16,7 +17,6 @@ import { job, specWith } from "../../state/testing/test-cluster.ts";
 import { minute, putNightly, scheduledJob } from "../../state/testing/test-schedule.ts";
 import { value } from "../testing/live-cluster.ts";
 import { rejectMissingFiles } from "./kept-files.ts";
-import { ownRuns } from "./latest-runs.ts";
 import { planBackfillRun } from "./plan-backfill-run.ts";
 import { RerunCluster } from "./testing/rerun-cluster.ts";
 
@@ -307,4 +307,28 @@ describe("an array that keeps its items", () => {
     expect(reasons("c", false)[1]).toBe("");
     expect(reasons("b", true, { fromSteps: ["b"] })[1]).toBe("selected");
   });
+});
+
+const shell = (env: JobSpec["env"], listed: string): Partial<JobSpec> => ({
+  here: "/srv",
+  env,
+  labels: listed === "" ? {} : { "nl.from-caller": listed },
+});
+
+test.each([
+  ["another PATH", shell({ PATH: "a" }, "PATH"), shell({ PATH: "b" }, "PATH"), false],
+  ["a new LANG", shell({ PATH: "a" }, "PATH"), shell({ PATH: "a", LANG: "C" }, "LANG,PATH"), false],
+  ["a run of 1.0.0", shell({ PATH: "a", TZ: "x" }, ""), shell({ PATH: "b" }, "PATH"), false],
+  ["a written PATH", shell({ PATH: "a" }, "PATH"), shell({ PATH: "b" }, ""), true],
+  ["a removed TZ", shell({ PATH: "a", TZ: "x" }, "PATH"), shell({ PATH: "a" }, "PATH"), true],
+  ["values that no client took", shell({ TZ: "x" }, ""), shell({}, ""), true],
+])("only written values change a step with here: %s", (_, before, after, isChanged) => {
+  const cluster = new RerunCluster(V1_LEVEL);
+  cluster.submitFile([step("load", "", before), step("check", "load")]);
+  cluster.runJobs((name) => name === "check/0");
+
+  const file = [step("load", "", after), step("check", "load")];
+  const runs = value(cluster.rerun({ onlyFailed: true, file }));
+
+  expect(runs.has("load")).toBe(isChanged);
 });

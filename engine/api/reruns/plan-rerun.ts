@@ -1,4 +1,5 @@
 import type { PlannedStep } from "../../../proto/gen/nl/v1/flows.ts";
+import type { Remainder } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
@@ -12,13 +13,19 @@ import { bindFlow, inOrder, type NamedSpec } from "../../state/flows/bind-flow.t
 import { type Flow, flowById } from "../../state/flows/flow.ts";
 import type { GraphStep } from "../../state/flows/flow-graph.ts";
 import { isStepFinished, isUnsuccessful } from "../../state/flows/flow-progress.ts";
-import { flowState, newStep, stepsOf } from "../../state/flows/flow-state.ts";
+import { newStep } from "../../state/flows/flow-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { oldApprovalAt } from "../../state/lineage/approvals.ts";
+import { rerunDependencies } from "../../state/lineage/dependency-runs.ts";
+import { memberOf } from "../../state/lineage/find-lineage.ts";
+import { continuedFlows, lastFlow } from "../../state/lineage/flow-chain.ts";
+import { flowOutcome, isInProgress } from "../../state/lineage/flow-outcome.ts";
+import { remainingSteps } from "../../state/lineage/remaining-steps.ts";
+import { rejectSecondRerun } from "../../state/lineage/second-rerun.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import type { FlowRun } from "../../state/schedules/schedule-link.ts";
 import { needsSuccess } from "../approvals/missing-approval.ts";
 import { flowRejection } from "../flows/flow-rejection.ts";
-import { rerunDependencies } from "../flows/rerun-dependencies.ts";
 import type { Sliced } from "../history/slices.ts";
 import {
   type Choice,
@@ -29,12 +36,12 @@ import {
   selectsAll,
   type WantedStep,
 } from "./choose-steps.ts";
-import { continuedFlows, type EarlierStep, earlierSteps } from "./earlier-steps.ts";
-import { lastContinuations, latestSteps } from "./latest-steps.ts";
+import { type EarlierStep, earlierSteps } from "./earlier-steps.ts";
 import {
   lacksStep,
   newApproval,
   nothingToRun,
+  oldApproval,
   stillRuns,
   timeUnknown,
   unknownStep,
@@ -60,6 +67,8 @@ export type Plan = {
   readonly wanted: readonly WantedStep[];
   readonly chosen: ReadonlyMap<string, Choice>;
   readonly steps: readonly PlannedStep[];
+  /** Undefined for a trial. */
+  readonly remainder: Remainder | undefined;
 };
 
 /** The flow that a rerun of the named one starts from. */
@@ -68,7 +77,7 @@ export function flowToRerun(
   flow: Flow,
   request: StepSelection & { readonly hasChanges: boolean },
 ): Flow {
-  if (!selectsAll(request)) return lastContinuations(view)(flow);
+  if (!selectsAll(request)) return lastFlow(view, flow);
   // The last full run may still have the jobs that this one lacks.
   const hasJobs = flow.progress !== null && flow.jobs.every(({ jobId }) => view.jobs.has(jobId));
   return hasJobs || request.hasChanges ? flow : lastFullRun(view, flow);
@@ -94,22 +103,26 @@ export function* planInSlices(
   request: RerunRequest,
 ): Sliced<Result<Plan, NlError>> {
   const { trial } = request;
-  if (!selectsAll(request) && !trial && flowState(view, flow) === "running") {
+  if (!selectsAll(request) && !trial && isInProgress(view, flow)) {
     return err(stillRuns(flow));
   }
-  const outcomes = view.featureLevel >= V1_LEVEL ? latestSteps(view, flow) : stepsOf(view, flow);
-  const earlier = earlierSteps(view, flow, outcomes);
+  const earlier = earlierSteps(view, flow);
   const steps = wantedSteps(view, flow, { ...request, earlier });
   if (!steps.ok) return steps;
   const wanted = trial ? trialSteps(steps.value, request.onlyStep) : steps.value;
   const chosen = chooseSteps(wanted, request);
   const choice = { wanted, chosen, request };
   const rejection =
-    rejectChoice(flow, choice) ?? rejectNewApproval(choice) ?? rejectForeignJob(flow, choice);
+    rejectChoice(flow, choice) ??
+    rejectNewApproval(choice) ??
+    rejectOldApproval(view, flow, choice) ??
+    rejectForeignJob(flow, choice);
   if (rejection !== null) return err(rejection);
   yield;
   const submitted = yield* newFlow(view, flow, choice);
   if (!submitted.ok) return submitted;
+  const second = rejectSecondRerun(view, submitted.value);
+  if (second !== null) return err(rejectionError(second));
   const names = new Set(steps.value.map(({ name }) => name));
   const removed = earlier
     .filter(({ name }) => !names.has(name))
@@ -125,6 +138,7 @@ export function* planInSlices(
     wanted,
     chosen,
     steps: [...listed, ...removed],
+    remainder: trial ? undefined : remainderOf(choice),
   });
 }
 
@@ -188,7 +202,7 @@ function definedSteps(view: ClusterView, flow: Flow, request: WithEarlier): read
   const names = new Set(request.definition?.map(({ name }) => name));
   const byName = new Map(request.earlier.map((step) => [step.name, step]));
   const resolve = (outside: readonly Dependency[]) =>
-    rerunDependencies(view, outside, flow.principal);
+    rerunDependencies(view, { principal: flow.principal, isStep: false }, outside);
   // The body of a webhook belongs to the run, like its parameters.
   const delivered = request.earlier.find(({ job }) => job?.runCause === "webhook");
   return (request.definition ?? []).map(({ name, spec: own }) => {
@@ -264,6 +278,26 @@ function rejectNewApproval({ wanted, request: { onlyStep } }: Chosen): NlError |
   return gate === undefined ? null : newApproval(onlyStep, gate.name);
 }
 
+/** Any other selection runs an approval that is out of date. */
+function rejectOldApproval(view: ClusterView, flow: Flow, { wanted, request }: Chosen) {
+  const { steps } = flowOutcome(view, flow);
+  const required = wanted.find(({ name }) => name === request.onlyStep)?.spec.after ?? [];
+  const names = new Set(required.filter(needsSuccess).map(({ job }) => job));
+  const positions = steps.flatMap(({ name }, position) => (names.has(name) ? position : []));
+  const approval = oldApprovalAt(view, steps, positions);
+  return approval && oldApproval(approval, flow.id);
+}
+
+function remainderOf({ wanted, chosen, request }: Chosen): Remainder {
+  const positions = new Map(wanted.map(({ name }, position) => [name, position]));
+  const steps = wanted.map(({ name, spec, earlier }) => {
+    const { status = "waiting", outOfDate = [] } = earlier ?? {};
+    return { ...newStep(spec, positions), name, status, outOfDate } as const;
+  });
+  const remaining = remainingSteps(steps, new Set(chosen.keys()));
+  return { ...remaining, flowId: request.flowId, elements: 0, unmet: [] };
+}
+
 /** The run of a schedule that the flow is or continues. Its jobs record it. */
 export function scheduledRun(view: ClusterView, flow: Flow): Result<FlowRun | undefined, NlError> {
   const flows = continuedFlows(view, flow);
@@ -299,7 +333,7 @@ function plannedStep(
   { request, source }: { readonly request: RerunRequest; readonly source: EarlierStep | undefined },
 ): PlannedStep {
   const { name, earlier, definition } = step;
-  const runs = earlier?.runs?.all ?? [];
+  const runs = earlier?.settled.jobs ?? [];
   const keepsWork =
     choice === undefined
       ? earlier?.status === "completed"
@@ -319,10 +353,10 @@ function plannedStep(
 
 /** Later steps receive the newest list, which may no longer match the elements. */
 function olderItems(array: EarlierStep | undefined, source: EarlierStep | undefined): string {
-  const full = array?.runs?.full;
-  if (full === undefined || lacksItems(specOf(full.spec).array) || !source?.runs) return "";
-  const { state, submittedIndex } = source.runs.latest;
-  const isNewer = state === "completed" && submittedIndex > full.submittedIndex;
+  const full = array?.settled.full.job;
+  const list = source?.settled.full;
+  if (!full || !source || lacksItems(specOf(full.spec).array)) return "";
+  const isNewer = list?.state === "completed" && list.order > array.settled.full.order;
   return isNewer ? `${OLDER_ITEMS_REASON} ${source.name}` : "";
 }
 
@@ -331,20 +365,21 @@ function caveat(step: WantedStep, { definition }: RerunRequest): string {
   if (earlier === undefined) return "";
   if (changes.length > 0) return changeText(step);
   if (isUnsuccessful(earlier)) return "did not complete";
-  return definition !== null && earlier.runs === null ? "deleted, so changes are not detected" : "";
+  return definition !== null && earlier.settled.job === undefined
+    ? "deleted, so changes are not detected"
+    : "";
 }
 
 /** The specs of a partial rerun may cover only part of an array. */
 function lastFullRun(view: ClusterView, flow: Flow): Flow {
-  const original = flowById(view, flow.progress?.rerunOf ?? "") ?? largerFlow(view, flow);
+  const original = continuedFlows(view, flow).slice(1).at(-1) ?? largerFlow(view, flow);
   return original !== undefined && mayAccess(flow, original) ? lastFullRun(view, original) : flow;
 }
 
 /** Below `PIPELINES_LEVEL` a partial rerun contains only the rerun jobs. */
 function largerFlow(view: ClusterView, flow: Flow): Flow | undefined {
   const [first] = flow.jobs;
-  const rerunOf = view.jobs.get(first?.jobId ?? ("" as JobId))?.links?.rerunOf ?? "";
-  const before = rerunOf === "" ? undefined : view.jobs.get(rerunOf)?.links?.flow;
+  const before = first && memberOf(view, first.jobId, flow).earlier?.flow;
   const larger = flowById(view, before ?? "");
   return larger !== undefined && larger.jobs.length > flow.jobs.length ? larger : undefined;
 }

@@ -4,6 +4,7 @@ import { nearest } from "../../lib/nearest.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { Dependency } from "../../model/job-spec.ts";
 import type { Flow } from "../../state/flows/flow.ts";
+import type { OldApproval } from "../../state/lineage/approvals.ts";
 import type { EarlierStep } from "./earlier-steps.ts";
 
 const LISTED_STEPS_MAX = 20;
@@ -104,3 +105,10 @@ export function noEarlierRun(
     "run the flow once without --only",
   );
 }
+
+export const oldApproval = ({ gate, becauseOf }: OldApproval, flowId: string): NlError =>
+  nlError(
+    "wrong_state",
+    `the rerun comes after ${gate}, whose approval is out of date: ${becauseOf} has changed since`,
+    `request a new approval: nl flow rerun ${flowId} --failed`,
+  );

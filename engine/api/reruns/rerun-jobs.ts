@@ -1,21 +1,22 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
-import { renameItemsSource } from "../../model/job-fields/items-from.ts";
+import { isListedAtStart, renameItemsSource } from "../../model/job-fields/items-from.ts";
 import type { ArraySpec, Dependency, JobSpec } from "../../model/job-spec.ts";
-import { indexesOf } from "../../state/arrays/element-id.ts";
-import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
 import type { NamedSpec } from "../../state/flows/bind-flow.ts";
-import type { Flow } from "../../state/flows/flow.ts";
+import { type Flow, flowById } from "../../state/flows/flow.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { rerunDependencies } from "../../state/lineage/dependency-runs.ts";
+import { memberOf } from "../../state/lineage/find-lineage.ts";
+import { firstFlowId } from "../../state/lineage/flow-chain.ts";
 import type { FlowRun } from "../../state/schedules/schedule-link.ts";
 import { needsSuccess, rejectMissingApproval } from "../approvals/missing-approval.ts";
-import { rejectUncertainInputs, rerunDependencies } from "../flows/rerun-dependencies.ts";
 import { mapInSlices, type Sliced } from "../history/slices.ts";
-import { doneElements } from "../jobs/rerun-job.ts";
 import type { Choice, WantedStep } from "./choose-steps.ts";
-import { type EarlierStep, sourceRuns } from "./earlier-steps.ts";
+import type { EarlierStep } from "./earlier-steps.ts";
 import { stepDeleted } from "./rerun-errors.ts";
+import { rejectUncertainInputs } from "./uncertain-inputs.ts";
 
 type Rerun = {
   readonly wanted: readonly WantedStep[];
@@ -36,12 +37,8 @@ export function* rerunJobs(
   const jobs: NamedSpec[] = [];
   for (const step of wanted.filter(({ name }) => chosen.has(name))) {
     const { name } = step;
-    const original = replacedStep(step, rerun);
-    const work = yield* remainingWork(
-      view,
-      step,
-      chosen.get(name)?.keepsElements ? original : undefined,
-    );
+    const original = replacedStep(view, { step, flow }, rerun);
+    const work = yield* remainingWork(step, chosen.get(name)?.keepsElements ? original : undefined);
     if (work === null) return err(stepDeleted(flow, name));
     const spec = dependencies.resolve(work.spec);
     dependencies.run(name, work.keptRuns);
@@ -71,9 +68,17 @@ function keptRequirements({ wanted, chosen }: Rerun): readonly string[] {
 }
 
 /** The earlier step, if the new job counts as a rerun of its job. */
-function replacedStep(step: WantedStep, { run, isTrial }: Rerun): EarlierStep | undefined {
+function replacedStep(
+  view: ClusterView,
+  { step, flow }: { readonly step: WantedStep; readonly flow: Flow },
+  { run, isTrial }: Rerun,
+): EarlierStep | undefined {
   const { earlier, definition, changes } = step;
-  const isSameRun = !isTrial && earlier?.job?.scheduled?.runId === run?.runId;
+  // A trial, and so a rerun of it, also lists the jobs of another run.
+  const first = flowById(view, firstFlowId(view, flow.id));
+  const isBorrowed = first?.isStepTrial && earlier?.own.lineage.firstFlow !== first.id;
+  const isSameTime = !earlier?.job || earlier.job.scheduled?.runId === run?.runId;
+  const isSameRun = !isTrial && !isBorrowed && isSameTime;
   // With `only`, a changed array would pass for a part of the earlier one.
   const isAmbiguous = changes.length > 0 && (definition?.array?.only.length ?? 0) > 0;
   return isSameRun && !isAmbiguous ? earlier : undefined;
@@ -81,29 +86,35 @@ function replacedStep(step: WantedStep, { run, isTrial }: Rerun): EarlierStep | 
 
 /** The completed elements of `continued` are kept. Null if the definition has been deleted. */
 function* remainingWork(
-  view: ClusterView,
   { definition, earlier }: WantedStep,
   continued: EarlierStep | undefined,
 ): Sliced<{ readonly spec: JobSpec; readonly keptRuns: readonly JobId[] } | null> {
   if (definition === null) return null;
-  const array = continued && (yield* failedPart(view, continued, definition));
-  if (array) return { spec: { ...definition, array }, keptRuns: sourceRuns(view, continued) };
+  const array = continued && (yield* failedPart(continued, definition));
+  if (array) {
+    const keptRuns = continued.settled.runs.flatMap(({ id, order }) => (order < 0 ? [] : id));
+    return { spec: { ...definition, array }, keptRuns };
+  }
   const isPart = definition === earlier?.definition && !earlier.isWhole;
   return isPart ? null : { spec: definition, keptRuns: [] };
 }
 
 /** The elements that did not complete, with the items that their indexes refer to. */
-function* failedPart(
-  view: ClusterView,
-  { job, runs }: EarlierStep,
-  { array }: JobSpec,
-): Sliced<ArraySpec | null> {
-  const before = job && specOf(job.spec).array;
-  if (array === null || !before || runs === null) return null;
-  const indexes = indexesOf(before);
-  const isDone = yield* mapInSlices(indexes, () => 1, doneElements(view, job, runs));
-  const only = indexes.filter((_, position) => !isDone[position]);
-  return only.length === 0 ? null : { ...array, count: before.count, items: before.items, only };
+function* failedPart({ job, settled }: EarlierStep, { array }: JobSpec): Sliced<ArraySpec | null> {
+  const before = settled.job && specOf(settled.job.spec).array;
+  if (array === null || !before || job === undefined) return null;
+  const { count, items } = before;
+  // A rerun with changes may have replaced the elements of the definition.
+  const isSame = count === array.count && Bun.deepEquals(items, array.items);
+  if (!isSame && !isListedAtStart(array)) return null;
+  const { indexes } = settled;
+  const states = yield* mapInSlices(
+    indexes,
+    () => 1,
+    (index) => settled.elementState(index),
+  );
+  const only = indexes.filter((_, position) => states[position] !== "completed");
+  return only.length === 0 ? null : { ...array, count, items, only };
 }
 
 /** Translates the dependencies of a step, once the steps before it are known. */
@@ -148,15 +159,17 @@ class Dependencies {
   #earlierRuns({ job, when }: Dependency): readonly Dependency[] {
     const view = this.#view;
     const step = this.#kept.get(job);
-    const ids = step === undefined ? [job] : sourceRuns(view, step);
-    const after = ids.map((id) => ({ job: id, when }));
+    const dependent = { principal: this.#flow.principal, isStep: step !== undefined };
+    const runs = rerunDependencies(view, dependent, [{ job: step?.settled.full.id ?? job, when }]);
+    if (step === undefined) return runs;
+    // Apply finds the step through the runs that repeat its job, and others may have replaced it.
+    const isNamed = runs.some(({ job: id }) => memberOf(view, id).step.id === step.jobId);
     // The condition also makes a missing result an error, so it stays where it is already met.
     const isMet = (id: string): boolean =>
       when === "success" && view.jobs.get(id as JobId)?.state === "completed";
-    // The reruns of a kept step in another flow belong to that flow.
-    const counts = ({ links }: Job): boolean => step === undefined || !links?.flow;
-    return rerunDependencies(view, after, this.#flow.principal, counts).map((one) =>
-      step !== undefined && isMet(one.job) ? { ...one, when } : one,
-    );
+    return [
+      ...(isNamed ? [] : [{ job: step.jobId, when: "any" } as const]),
+      ...runs.map((one) => (isMet(one.job) ? { ...one, when } : one)),
+    ];
   }
 }

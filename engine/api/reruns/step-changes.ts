@@ -1,3 +1,4 @@
+import { differsByCaller } from "../../model/here.ts";
 import { withoutItems } from "../../model/job-fields/items-from.ts";
 import { JOB_FIELDS } from "../../model/job-fields/job-fields.ts";
 import type { Dependency, JobSpec } from "../../model/job-spec.ts";
@@ -26,10 +27,10 @@ export function stepChanges(
   wanted: JobSpec,
   resolve: Resolve,
 ): readonly string[] {
-  const { definition, job, runs, isWhole } = step;
+  const { definition, job, settled, isWhole } = step;
   // The failed elements are rerun from the step's own job.
   const own = job === undefined || step.status === "completed" ? [] : [job];
-  const done = [...(runs?.all ?? []), ...own];
+  const done = [...settled.jobs, ...own];
   const changes = new Set(done.flatMap(({ spec }) => fieldChanges(specOf(spec), wanted)));
   const [before, now] = [definition?.array, wanted.array];
   const hasOtherIndexes = isWhole && `${before?.only ?? ""}` !== `${now?.only ?? ""}`;
@@ -42,13 +43,15 @@ export function stepChanges(
 
 function fieldChanges(before: JobSpec, after: JobSpec): readonly string[] {
   const [one, other] = [comparable(before), comparable(after)];
+  const isWritten = (name: string): boolean => !differsByCaller(before, after, name);
   return Object.entries(JOB_FIELDS).flatMap(([field, row]) => {
     const key = field as keyof JobSpec;
     if (NEUTRAL.has(key) || GRAPH_FIELDS.has(key) || Bun.deepEquals(one[key], other[key]))
       return [];
+    if (key === "umask" && !isWritten(key)) return [];
     if (key !== "env") return ("name" in row && row.name) || key;
     return Object.keys({ ...before.env, ...after.env })
-      .filter((name) => before.env[name] !== after.env[name])
+      .filter((name) => before.env[name] !== after.env[name] && isWritten(name))
       .map((name) => `env.${name}`);
   });
 }

@@ -1,14 +1,15 @@
 import type { ScheduleFiring } from "../../../proto/gen/nl/v1/schedules.ts";
-import type { UnixMillis } from "../../model/ids.ts";
+import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
+import { flowState } from "../../state/lineage/flow-outcome.ts";
+import { ownRuns } from "../../state/lineage/latest-runs.ts";
 import { blockedRun } from "../../state/schedules/blocked-runs.ts";
 import { needsStatus } from "../../state/schedules/needs-status.ts";
 import { runsAt } from "../../state/schedules/runs.ts";
 import type { Firing, Schedule } from "../../state/schedules/schedule.ts";
 import { UNSTARTED_RUN } from "../../state/schedules/unstarted-run.ts";
 import { idleMillis, runTimes } from "../history/job-times.ts";
-import { latestFlowState } from "../reruns/latest-steps.ts";
 
 /** The latest `limit` scheduled times before `before`. */
 export type HistoryPage = { readonly limit: number; readonly before: number };
@@ -60,7 +61,7 @@ export function firingMessage(
   const ids = isOriginal ? jobIds : run.jobs.map(({ id }) => id);
   const jobs = ids.map((id) => ({
     id,
-    state: (view.jobs.get(id) ?? view.expired(id))?.state ?? "",
+    state: latestState(view, id),
   }));
   const stored = ids.flatMap((id) => view.jobs.get(id) ?? []);
   const newestFirst = stored.toSorted((a, b) => b.submittedIndex - a.submittedIndex);
@@ -73,10 +74,16 @@ export function firingMessage(
     ...(stored.length === ids.length && { ...runTimes(stored), idleMillis: idleMillis(stored) }),
   };
   // The states of the jobs do not show it: a flow completes in spite of skipped steps.
-  const flow = flowById(view, newestFirst[0]?.links?.flow ?? "");
-  const state = flow === undefined ? "" : latestFlowState(view, flow);
+  const flow = flowById(view, facts.flowId ?? "");
+  const state = flow === undefined ? "" : flowState(view, flow);
   if (isOriginal) return { ...facts, outcome, detail, flowState: state };
   // A step that was rerun by itself is in no flow.
   const hasOwnState = state === "" && ids.length > 1 && run.state !== "expired";
   return { ...facts, outcome: "started", detail: "", flowState: hasOwnState ? run.state : state };
+}
+
+/** The rerun of some elements stands for its whole array. */
+function latestState(view: ClusterView, id: JobId): string {
+  const job = view.jobs.get(id);
+  return job === undefined ? (view.expired(id)?.state ?? "") : ownRuns(view, job).state;
 }

@@ -3,6 +3,7 @@ import type { NlError } from "../../model/error-code.ts";
 import { type Actor, mayAccess, type Owned } from "../../security/ownership.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { CommandBody, SubmittedJob } from "../../state/command.ts";
+import { repeatedJob } from "../../state/lineage/find-lineage.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import {
   blobsOf,
@@ -33,7 +34,7 @@ function namedBy(view: ClusterView, body: CommandBody): readonly string[] {
 
 /** Without those that a rerun keeps from its job: permission to rerun is checked elsewhere. */
 export function newBlobsOf(view: ClusterView, { spec, rerunOf }: SubmittedJob): readonly string[] {
-  const before = rerunOf === undefined ? undefined : view.jobs.get(rerunOf);
+  const before = repeatedJob(view, rerunOf);
   const kept = before === undefined ? [] : blobsOfRecord(before.spec);
   return blobsOf(spec).filter((hash) => !kept.includes(hash));
 }

@@ -1,8 +1,8 @@
 import type { WatchSnapshot } from "../../../proto/gen/nl/v1/watch.ts";
 import type { JobId, NodeId } from "../../model/ids.ts";
 import type { ClusterView, Job, JobCounts } from "../../state/cluster-state.ts";
+import { ownRuns } from "../../state/lineage/latest-runs.ts";
 import { hasFinished } from "../jobs/get-job.ts";
-import { newestElements } from "../reruns/current-runs.ts";
 import { FRAME_ROWS_MAX, jobRow, nodeRow, type RowSource, SharedFrame } from "./frames.ts";
 import { isVisible, type WatchFilter } from "./pending-changes.ts";
 import type { Revision } from "./revision.ts";
@@ -128,9 +128,10 @@ function* newestFinished(view: ClusterView): Iterable<Job> {
 
 /** The newest element of each index. If there are too many, failed and unfinished ones are kept. */
 function firstElementIds(view: ClusterView, arrays: ReadonlySet<JobId>, limit: number): JobId[] {
-  const runs = [...arrays].flatMap((id) => view.jobs.get(id) ?? []);
+  const [job] = [...arrays].flatMap((id) => view.jobs.get(id) ?? []);
+  if (job === undefined) return [];
   const [first, others]: [JobId[], JobId[]] = [[], []];
-  for (const element of newestElements(view, runs)) {
+  for (const element of ownRuns(view, job).newestElements(arrays)) {
     const isFirst = element.state === "failed" || !hasFinished(element);
     (isFirst ? first : others).push(element.id);
   }

@@ -24,7 +24,7 @@ export const PLAIN_HAS_NETWORK = specError(
 const NAME_LENGTH_MAX = 128;
 const ENV_COUNT_MAX = 1_024;
 const LABEL_COUNT_MAX = 64;
-const LABEL_LENGTH_MAX = 255;
+export const LABEL_LENGTH_MAX = 255;
 
 /**
  * Names that nl sets itself, except for template parameters. Other variables are safe to allow,

@@ -6,6 +6,7 @@ import { NOTHING_RAN } from "../../model/run-facts.ts";
 import { FakeCluster } from "../../replica/testing/fake-cluster.ts";
 import type { CommandBody } from "../../state/command.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
+import { lineageOf } from "../../state/lineage/find-lineage.ts";
 import { job, node, nodeInfo, specWith } from "../../state/testing/test-cluster.ts";
 import { Leadership } from "../leadership.ts";
 import { LEADER_DEFAULTS } from "../settings.ts";
@@ -68,7 +69,10 @@ function waiting(
 test("output with no copy on a silent node is recomputed once, as its own user", () => {
   const cluster = waiting();
   const { view } = cluster.leader().replica;
-  const reruns = () => view.rerunsOf(job(1)).map(({ principal }) => principal);
+  const reruns = () =>
+    lineageOf(view, job(1))
+      .jobs.slice(1)
+      .map(({ principal }) => principal);
 
   cluster.world.advance(60 * SECOND);
   expect(reruns()).toEqual([]);

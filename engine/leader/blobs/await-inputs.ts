@@ -12,6 +12,7 @@ import type { Fact } from "../../state/fact.ts";
 import { isArray } from "../../state/flows/job-relations.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { withCause } from "../../state/lineage/run-record.ts";
 import type { Leadership } from "../leadership.ts";
 
 /** The wait before a rerun, as a multiple of the lost-node timeout. A restarting node is back by then. */
@@ -128,8 +129,9 @@ export class AwaitInputs {
     const obstacles = new Map(due.map(({ job, obstacle }) => [obstacle, job]));
     const lost = new Set([...obstacles.keys()].flatMap(({ recomputable }) => recomputable));
     const reruns = lostWork(replica.view, { waiting: [...obstacles.values()], lost });
+    const cause = withCause(replica.view, "lost-files");
     for (const { principal, spec, ...ids } of reruns) {
-      const job = { ...ids, spec: encodeSpec(spec), secrets: secretsOf(spec) };
+      const job = { ...ids, ...cause, spec: encodeSpec(spec), secrets: secretsOf(spec) };
       logger.log("info", "rerunning a job whose files are unavailable", ids);
       // The original job was admitted with these secrets, so its rerun may use them.
       const mayUse = job.secrets.length > 0 ? ({ mayUseAll: true } as const) : {};

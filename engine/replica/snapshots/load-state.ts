@@ -6,7 +6,7 @@ import type { SnapshotStore } from "../../platform/snapshot-store.ts";
 import type { SnapshotMeta } from "../../raft/types.ts";
 import type { ClusterState } from "../../state/create-state.ts";
 import { StateLoader } from "../../state/snapshot/state-loader.ts";
-import { STATE_LIMITS } from "../../state/store/state-store.ts";
+import { STATE_LIMITS } from "../../state/store/state-limits.ts";
 
 /**
  * Time and size limits of one slice on the node's only thread. A garbage collection step may add to

@@ -5,7 +5,8 @@ import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { RUNNING_FLOW } from "../../state/flows/flow.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
-import { dependencyRuns } from "./job-inputs.ts";
+import { isRerun } from "../../state/lineage/run.ts";
+import { jobSources } from "./job-inputs.ts";
 
 const NO_NODES: readonly NodeId[] = [];
 
@@ -36,7 +37,7 @@ export class HeldBackJobs {
     const array = job.links?.array ? this.#view.jobs.get(job.links.array) : undefined;
     const run = array ?? job;
     // It recreates files that another job waits for.
-    if (run.links?.rerunOf && this.#view.neededBy(run) !== null) return NO_NODES;
+    if (isRerun(run) && this.#view.neededBy(run) !== null) return NO_NODES;
     const isExempt = this.#isExempt.get(run.id) ?? this.#leadsToConsumer(run);
     if (array !== undefined) this.#isExempt.set(array.id, isExempt);
     return isExempt ? NO_NODES : nodes;
@@ -75,8 +76,9 @@ export class HeldBackJobs {
   /** Whether files that it will receive exist already. */
   #isConsumer(job: Job): boolean {
     if (!job.spec.relates) return false;
-    const { after } = specOf(job.spec);
-    const producers = after.flatMap(({ job: id }) => dependencyRuns(this.#view, job, id as JobId));
+    const producers = jobSources(this.#view, job).flatMap(
+      ({ element, runs }) => element ?? runs.jobs,
+    );
     return producers.some((producer) => {
       if (producer.principal !== job.principal || !leavesFiles(specOf(producer.spec))) return false;
       const { completed = 0, failed = 0 } = producer.links?.elements ?? {};

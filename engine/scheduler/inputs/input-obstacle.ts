@@ -1,11 +1,10 @@
 import { uploadBlob } from "../../model/blobs/blob-id.ts";
 import { omissionNote } from "../../model/blobs/omitted-artifacts.ts";
-import type { JobId } from "../../model/ids.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
-import { earlierRun } from "../../state/flows/rerun-links.ts";
-import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { type OldApproval, oldApprovalBefore } from "../../state/lineage/approvals.ts";
+import { lineageOf } from "../../state/lineage/find-lineage.ts";
 import { rerunObstacle } from "../rerun-admission.ts";
 import {
   type Availability,
@@ -21,7 +20,7 @@ export type InputObstacle = {
   /**
    * `sealing`: it passes by itself. `unknown`: only a start can show whether a copy exists. `away`:
    * a node must return, or the files be recomputed. `lost`: no node will return with them.
-   * `removed`: the job that had them has been deleted.
+   * `removed`: the job that had them has been deleted, or their approval is out of date.
    */
   readonly kind: "sealing" | "unknown" | "away" | "lost" | "removed";
   /** No node that is down has the data, so a rerun need not wait for one to return. */
@@ -50,6 +49,8 @@ const WORST_FIRST = ["lost", "away", "unknown", "sealing"] as const;
 export function inputObstacle(situation: Situation, job: Job): InputObstacle | null {
   if (!job.spec.relates && !job.spec.hasUploads) return null;
   const { view } = situation;
+  const approval = oldApprovalBefore(view, job);
+  if (approval !== null) return approvalObstacle(approval);
   const inputs = jobInputs(view, job);
   const removed = removedInput(view, job, inputs);
   if (removed !== null) return removalObstacle(removed);
@@ -65,9 +66,7 @@ export function inputObstacle(situation: Situation, job: Job): InputObstacle | n
       : [];
   });
   const producers = new Set(problems.flatMap(({ attempt }) => producerOf(view, attempt) ?? []));
-  const lostRuns = recomputable.flatMap(({ jobId }) => view.jobs.get(jobId) ?? []);
-  const repeated = withEarlierRuns(view, [...producers, ...lostRuns]);
-  const reruns = [...new Set(repeated.flatMap((run) => unfinishedRuns(view, run)))];
+  const reruns = [...new Set([...producers].flatMap((run) => unfinishedRuns(view, run)))];
   const producer = worst.kind === "sealing" ? undefined : producerOf(view, worst.attempt);
   const rejection = producer === undefined ? null : rerunObstacle(view, producer);
   const words = wordsFor(view, worst, rejection);
@@ -80,6 +79,13 @@ function removalObstacle({ jobId, directory }: RemovedInput): InputObstacle {
   const name = directory === null ? `job ${jobId}` : `job ${jobId} (${directory})`;
   const words = `${name} has been deleted, with its files`;
   const failure = `${words}; submit it again, together with this job`;
+  return { kind: "removed", isNotFound: false, words, failure, recomputable: [], reruns: [] };
+}
+
+/** A dependency ran again after the job was submitted. */
+function approvalObstacle({ gate, becauseOf }: OldApproval): InputObstacle {
+  const words = `${becauseOf} has changed since ${gate} was approved`;
+  const failure = `${words}; request a new approval with nl flow rerun --failed`;
   return { kind: "removed", isNotFound: false, words, failure, recomputable: [], reruns: [] };
 }
 
@@ -142,22 +148,11 @@ function problemKind(availability: Availability): Problem["kind"] | null {
 /** The job that is run again to recreate an attempt's files: for an element, its array. */
 function producerOf(view: ClusterView, attempt: Attempt | null): Job | undefined {
   const job = attempt === null ? undefined : view.jobs.get(attempt.jobId);
-  const run = job?.links?.array ? view.jobs.get(job.links.array as JobId) : job;
-  return (run?.links?.rerunOf && view.jobs.get(run.links.rerunOf as JobId)) || run;
+  return job?.links?.array ? view.jobs.get(job.links.array) : job;
 }
 
-/** Lost files are computed again by their own run, or by one that it repeats. */
-function withEarlierRuns(view: ClusterView, runs: readonly Job[]): readonly Job[] {
-  const all = new Set(runs);
-  for (const { id } of all) {
-    const earlier = view.jobs.get((earlierRun(view, id) ?? "") as JobId);
-    if (earlier !== undefined) all.add(earlier);
-  }
-  return [...all];
-}
-
-const unfinishedRuns = (view: ClusterView, producer: Job): readonly Job[] =>
-  [producer, ...view.rerunsOf(producer.id)].filter((run) => !isJobFinished(run));
+const unfinishedRuns = (view: ClusterView, { id }: Job): readonly Job[] =>
+  lineageOf(view, id).unfinished.flatMap(({ job }) => job ?? []);
 
 function wordsFor(view: ClusterView, problem: Problem, rejection: string | null): string {
   const { kind, name, attempt } = problem;

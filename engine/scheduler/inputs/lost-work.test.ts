@@ -3,6 +3,7 @@ import type { NodeId, UnixMillis } from "../../model/ids.ts";
 import type { ConcurrencyOverlap, JobSpec } from "../../model/job-spec.ts";
 import { elementId } from "../../state/arrays/element-id.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
+import { lineageOf } from "../../state/lineage/find-lineage.ts";
 import { job, node, specWith, TestCluster } from "../../state/testing/test-cluster.ts";
 import { inputObstacle } from "./input-obstacle.ts";
 import { lostWork } from "./lost-work.ts";
@@ -76,7 +77,11 @@ test.each<ConcurrencyOverlap>(["queue", "replace", "refuse"])(
       cluster.run({ kind: "submit-jobs", jobs: [{ jobId, rerunOf, spec: encodeSpec(spec) }] });
     }
 
-    expect(cluster.state.rerunsOf(job(1)).map(({ reason }) => reason)).toEqual(["queued"]);
+    expect(
+      lineageOf(cluster.state, job(1))
+        .jobs.slice(1)
+        .map(({ reason }) => reason),
+    ).toEqual(["queued"]);
     expect(cluster.job(2)).toMatchObject({ state: "assigned", reason: "" });
   },
 );
@@ -99,12 +104,13 @@ test("a rerun's artifacts are lost only with its own node, which triggers anothe
   };
 
   runAgain(node(2));
+  const rerun = lineageOf(cluster.state, job(1)).latest().latest.id;
   const lostNow = (...silent: readonly NodeId[]) =>
     lostIn(cluster, silent).map(({ rerunOf }) => rerunOf);
 
   expect(lostNow(node(1))).toEqual([]);
-  expect(lostNow(node(1), node(2))).toEqual([job(1)]);
-  expect(lostNow(node(2))).toEqual([job(1)]);
+  expect(lostNow(node(1), node(2))).toEqual([rerun]);
+  expect(lostNow(node(2))).toEqual([rerun]);
   expect(obstacleIn(cluster, [node(2)])?.words).toBe(
     "waits for node n2, which has the files of build",
   );

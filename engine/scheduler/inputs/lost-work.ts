@@ -1,15 +1,15 @@
 import type { JobId, NodeId } from "../../model/ids.ts";
 import type { Concurrency, JobSpec } from "../../model/job-spec.ts";
-import { mayAccess } from "../../security/ownership.ts";
 import { rejectJobIds } from "../../state/access/id-owners.ts";
-import { elementId, indexesOf } from "../../state/arrays/element-id.ts";
+import { elementId } from "../../state/arrays/element-id.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
-import { isElement } from "../../state/flows/job-relations.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import type { Source } from "../../state/lineage/dependency-runs.ts";
+import { lineageOf } from "../../state/lineage/find-lineage.ts";
 import { rerunObstacle } from "../rerun-admission.ts";
-import { mayReplace, replacingRuns } from "./replacing-runs.ts";
+import { jobSources } from "./job-inputs.ts";
 
 /** A job to submit on behalf of the user whose artifacts were lost. */
 export type LostWork = {
@@ -36,54 +36,42 @@ type Loss = { readonly run: Job; readonly nodeId: NodeId; readonly index: number
 export function lostWork(view: ClusterView, { waiting, lost }: Losses): readonly LostWork[] {
   if (lost.size === 0) return [];
   const lostJobs = new Map([...lost].map(({ jobId, nodeId }) => [jobId, nodeId]));
-  // Check each job once, however many wait for it: scanning a large array takes the leader 0.1 s.
-  // Steps are checked apart from other jobs, because fewer reruns count for them.
-  const work = Map.groupBy(waiting, ({ links }) => Boolean(links?.flow))
-    .values()
-    .flatMap(
-      (jobs) => new Map(jobs.flatMap((job) => dependencyJobs(view, job).map((one) => [one, job]))),
-    )
-    .flatMap(([job, dependent]) => lostOf(view, { job, dependent }, lostJobs));
+  // Check each source once, however many wait for it: scanning a large array takes the leader 0.1 s.
+  const sources = new Map(
+    waiting
+      .flatMap((job) => jobSources(view, job))
+      .map((source) => [source.element?.id ?? source.runs.full.id, source]),
+  );
+  const work = [...sources.values()].flatMap((source) => lostOf(view, source, lostJobs));
   return [...new Map(work.map((one) => [one.jobId, one])).values()];
 }
 
 export const mayRecompute = ({ once, interactive, onLost, approve }: JobSpec): boolean =>
   !once && !interactive && approve === "" && onLost === "rerun";
 
-function dependencyJobs(view: ClusterView, job: Job): readonly Job[] {
-  return specOf(job.spec).after.flatMap(({ job: id }) => {
-    const before = view.jobs.get(id as JobId);
-    if (before === undefined) return replacingRuns(view, job, id as JobId);
-    // A job does not receive the artifacts of another user's job.
-    return mayAccess(job, before) ? [before] : [];
-  });
-}
-
 function lostOf(
   view: ClusterView,
-  { job, dependent }: { readonly job: Job; readonly dependent: Job },
+  source: Source,
   lostJobs: ReadonlyMap<JobId, NodeId>,
 ): readonly LostWork[] {
-  const runs = [job, ...replacingRuns(view, dependent, job.id)];
-  const losses = lossesIn(view, runs, lostJobs);
-  if (losses.length === 0) return [];
+  const losses = lossesIn(view, source, lostJobs);
   // A rerun with changes has other files, so only a run with the same work is repeated in its place.
-  const work = new Map(runs.map((run) => [run, workKey(run)]));
-  const isComing = (run: Job): boolean => isUnderWay(run) && mayReplace(dependent, run);
+  const runs = new Set([...source.runs.jobs, ...losses.map(({ run }) => run)]);
+  const work = new Map(losses.length === 0 ? [] : [...runs].map((run) => [run, workKey(run)]));
   const groups = Map.groupBy(losses, ({ run, nodeId }) => `${nodeId} ${work.get(run)}`);
   return [...groups.values()].flatMap((group) => {
     const { run, nodeId } = group[0] as Loss;
-    const alike = runs.filter((one) => work.get(one) === work.get(run));
-    const source = alike.includes(job) ? job : run;
+    const alike = [...runs].filter((one) => work.get(one) === work.get(run));
+    const [first = run] = alike;
     // A newer run counts for more, so this one would undo the changes of a rerun in progress.
-    const coming = [job, run].flatMap(({ id }) => view.rerunsOf(id)).filter(isComing);
-    if (coming.some((one) => workKey(one) !== work.get(run))) return [];
-    if (!mayRepeat(view, source)) return [];
-    const jobId = ownId(view, job, `${alike.at(-1)?.id} ${nodeId}`);
+    const coming = lineageOf(view, run.id).unfinished.flatMap(({ job }) => job ?? []);
+    if (coming.some((one) => isUnderWay(one) && workKey(one) !== work.get(run))) return [];
+    if (!mayRepeat(view, first)) return [];
+    const jobId = ownId(view, run, `${alike.at(-1)?.id} ${nodeId}`);
     if (view.jobs.has(jobId) || view.expired(jobId)) return [];
     const only = group.map(({ index }) => index).sort((a, b) => a - b);
-    const spec = repeatedSpec(view, specOf(source.spec), { dependency: job.id, only });
-    return { jobId, rerunOf: source.id, principal: source.principal, spec };
+    const spec = repeatedSpec(view, specOf(first.spec), { dependencies: source.after, only });
+    return { jobId, rerunOf: first.id, principal: first.principal, spec };
   });
 }
 
@@ -97,39 +85,33 @@ function mayRepeat(view: ClusterView, job: Job): boolean {
 const repeatedSpec = (
   view: ClusterView,
   spec: JobSpec,
-  { dependency, only }: { readonly dependency: JobId; readonly only: readonly number[] },
+  {
+    dependencies,
+    only,
+  }: { readonly dependencies: Source["after"]; readonly only: readonly number[] },
 ): JobSpec => ({
   ...spec,
   held: false,
   notify: [],
   after: spec.after.map((one) => ({ ...one, when: "any" })),
   array: spec.array && { ...spec.array, only },
-  concurrency: keyFor(view, dependency, spec),
+  concurrency: keyFor(view, dependencies, spec),
 });
 
-/** Only the newest completed run of a job or an element counts. `runs` is oldest first. */
+/** The losses among the jobs and elements that a dependent job would receive. */
 function lossesIn(
   view: ClusterView,
-  runs: readonly Job[],
+  { element, runs }: Source,
   lostJobs: ReadonlyMap<JobId, NodeId>,
 ): readonly Loss[] {
-  const newest = new Map<number, { readonly run: Job; readonly id: JobId }>();
-  for (const run of runs) {
-    for (const { id, state, links } of producersIn(view, run)) {
-      if (state === "completed") newest.set(links?.index ?? 0, { run, id });
-    }
-  }
-  return [...newest].flatMap(([index, { run, id }]) => {
-    const nodeId = lostJobs.get(id);
-    return nodeId === undefined ? [] : { run, nodeId, index };
+  const elementAt = (index: number): Job | [] =>
+    view.element((runs.completedRunWith(index) ?? runs.full).id, index) ?? [];
+  const single = element ?? (runs.shape === null ? runs.job : undefined);
+  return (single ? [single] : runs.indexes.flatMap(elementAt)).flatMap((job) => {
+    const nodeId = lostJobs.get(job.id);
+    const run = job.links?.array ? view.jobs.get(job.links.array) : job;
+    return nodeId && run ? { run, nodeId, index: job.links?.index ?? 0 } : [];
   });
-}
-
-/** An element that a job depends on by itself is its own first run. */
-function producersIn(view: ClusterView, run: Job): readonly Job[] {
-  const { array } = specOf(run.spec);
-  if (array === null || isElement(run)) return [run];
-  return indexesOf(array).flatMap((index) => view.element(run.id, index) ?? []);
 }
 
 /** A run that is held or blocked may itself wait for the job that needs the files. */
@@ -155,11 +137,16 @@ function ownId(view: ClusterView, { principal }: Job, seed: string): JobId {
 /**
  * The rerun serves the waiting job: it may run while that job holds the key, and replaces no job.
  */
-function keyFor(view: ClusterView, id: JobId, { concurrency }: JobSpec): Concurrency | null {
+function keyFor(
+  view: ClusterView,
+  ids: Source["after"],
+  { concurrency }: JobSpec,
+): Concurrency | null {
   if (concurrency === null) return null;
   const { key } = concurrency;
   const holderId = view.keyHolder(key);
   const holder = holderId === null ? undefined : view.jobs.get(holderId);
-  const waits = holder !== undefined && specOf(holder.spec).after.some(({ job }) => job === id);
+  const after = holder === undefined ? [] : specOf(holder.spec).after;
+  const waits = after.some(({ job }) => ids.some((one) => one.job === job));
   return waits ? null : { key, overlap: "queue" };
 }

@@ -214,7 +214,7 @@ describe("a job that depends on one element", () => {
     const cluster = withDependent(element);
     cluster.loseData();
 
-    expect(cluster.recomputed()).toEqual([element]);
+    expect(cluster.recomputed()).toEqual([job(1)]);
   });
 });
 

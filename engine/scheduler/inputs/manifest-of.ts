@@ -1,11 +1,11 @@
 import { type BlobId, uploadBlob } from "../../model/blobs/blob-id.ts";
 import type { BlobLocation, InputPart, ManifestAnswer } from "../../model/blobs/manifest.ts";
-import type { JobId } from "../../model/ids.ts";
 import { neverStarted } from "../../model/run-facts.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
 import { activeMillis } from "../../state/cluster/pause.ts";
 import type { Attempt, Job } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { memberOf } from "../../state/lineage/find-lineage.ts";
 import { predatesRestore } from "../../state/snapshot/restore-state.ts";
 import type { Situation } from "./availability.ts";
 import { liveServers, locationOf } from "./blob-holders.ts";
@@ -41,8 +41,8 @@ export function manifestOf(
 
 /** A rerun has the upload of the job that it repeats. */
 function originalRun({ view }: Situation, job: Job): Job {
-  const run = view.jobs.get((job.links?.array ?? "") as JobId) ?? job;
-  return view.jobs.get((run.links?.rerunOf ?? "") as JobId) ?? run;
+  const run = memberOf(view, job.id);
+  return run.earlier?.job ?? run.job ?? job;
 }
 
 function obstacleOf(situation: Situation, job: Job): ManifestAnswer | null {

@@ -1,15 +1,17 @@
 import { utcTime } from "../../lib/local-time.ts";
-import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { LINEAGE_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { MissKind } from "../../model/schedule.ts";
 import type { Applying } from "../applying.ts";
 import { pausedMillis } from "../cluster/pause.ts";
-import type { Job } from "../cluster-state.ts";
+import type { ClusterView, Job } from "../cluster-state.ts";
 import { flowById } from "../flows/flow.ts";
-import { flowState } from "../flows/flow-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
+import { flowStateBefore8 } from "../legacy/run-outcome.ts";
+import { flowState } from "../lineage/flow-outcome.ts";
+import { countsForRun, currentFlow, hasSeveralLineages } from "../lineage/latest-runs.ts";
 import type { FireSchedule } from "../schedules/fire-schedule.ts";
 import { hasOwnValues } from "../schedules/needed-run.ts";
-import { runsAt } from "../schedules/runs.ts";
+import { runsAt, type ScheduledRun } from "../schedules/runs.ts";
 import { type Firing, SCHEDULE, type Schedule } from "../schedules/schedule.ts";
 import type { ScheduleLink } from "../schedules/schedule-link.ts";
 import { lastStartOf, scheduleJobs } from "./alert-changes.ts";
@@ -45,19 +47,44 @@ export function noteJobEnd(applying: Applying, job: Job): boolean {
   const { scheduled } = job;
   const schedule = scheduled === null ? undefined : state.records(SCHEDULE).get(scheduled.schedule);
   if (schedule === undefined || schedule.createdIndex !== scheduled?.createdIndex) return false;
+  const result = resultAfter(state, { schedule, job });
   // The success of an earlier date says nothing about the current runs.
-  if (scheduled.at < schedule.lastAt && !schedule.running.includes(job.id)) return false;
-  const flow = flowById(state, job.links?.flow ?? "");
-  const result =
-    flow === undefined
-      ? runsAt(state, schedule, scheduled.at).find(({ id }) => id === scheduled.runId)?.state
-      : flowState(state, flow);
+  if (scheduled.at < schedule.lastAt && !schedule.running.includes(job.id)) {
+    const isRepair = result === "completed" && state.featureLevel >= LINEAGE_LEVEL;
+    const isLast = state.scheduledJobs(schedule).times.before(Infinity) === scheduled.at;
+    if (isRepair && isLast) noteRecovery(applying, schedule, job);
+    return false;
+  }
+  if (result === "ignored") return false;
   noteLatestResult(applying, scheduled, result === "completed");
   if (result !== "completed") return noteFailure(applying, schedule, job);
-  applying.put(SCHEDULE_HEALTH, { ...healthOf(state, schedule.id, at), lastSuccessAt: at });
+  const health = healthOf(state, schedule.id, at);
+  if (health.lastSuccessAt !== at) applying.put(SCHEDULE_HEALTH, { ...health, lastSuccessAt: at });
   noteRecovery(applying, schedule, job);
   reviewAlerts(applying, schedule);
   return false;
+}
+
+/** The state of the run that a job has just ended in, unless the job does not count for it. */
+function resultAfter(
+  view: ClusterView,
+  { schedule, job }: { readonly schedule: Schedule; readonly job: Job },
+): ScheduledRun["state"] | "ignored" | undefined {
+  const { links, scheduled } = job;
+  const ofRun = () =>
+    scheduled === null
+      ? undefined
+      : runsAt(view, schedule, scheduled.at).find(({ id }) => id === scheduled.runId);
+  if (view.featureLevel < LINEAGE_LEVEL) {
+    const flow = flowById(view, links?.flow ?? "");
+    return flow === undefined ? ofRun()?.state : flowStateBefore8(view, flow);
+  }
+  if (!countsForRun(view, job)) return "ignored";
+  const flow = currentFlow(view, job);
+  if (flow === undefined) return ofRun()?.state;
+  // Of several full runs of its flow, a scheduled run follows the newest.
+  const isReplaced = hasSeveralLineages(view, job) && ofRun()?.flowId !== flow.id;
+  return isReplaced ? "ignored" : flowState(view, flow);
 }
 
 function noteLatestResult(applying: Applying, run: ScheduleLink, hasSucceeded: boolean): void {

@@ -9,6 +9,7 @@ import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { NEVER_RUN } from "../jobs/attempts/never-run.ts";
 import { cancelPending } from "../jobs/cancel-job.ts";
 import { specOf } from "../jobs/spec-of.ts";
+import { withFollowed } from "../lineage/run-record.ts";
 import type { LogCommand } from "../log-command.ts";
 import type { StoredJob } from "../store/state-store.ts";
 
@@ -38,7 +39,7 @@ function applyDecideApproval(applying: Applying, { jobId, isApproved }: DecideAp
     return { kind: "refused", rejection: whyUndecidable(job) };
   }
   const approval = { ...open, decision, decidedBy: principal, decidedAt: at } as const;
-  const decided = { ...job, approval, updatedIndex: index };
+  const decided = { ...withFollowed(state, job), approval, updatedIndex: index };
   if (!isApproved) {
     const detail = `rejected by ${principal.replace(/^user\//, "")}`;
     return cancelPending(applying, { ...decided, run: { ...NEVER_RUN, detail } });

@@ -15,6 +15,7 @@ import { NEVER_RUN } from "../jobs/attempts/never-run.ts";
 import type { Elements, JobLinks } from "../jobs/job-fields.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
 import { specOf } from "../jobs/spec-of.ts";
+import { withFollowed } from "../lineage/run-record.ts";
 import type { StoredJob } from "../store/state-store.ts";
 import { elementId } from "./element-id.ts";
 import { ITEM_BUFFER } from "./item-buffer.ts";
@@ -46,7 +47,7 @@ const NOTHING_MADE: Elements = { created: 0, completed: 0, failed: 0, cancelled:
 export function beginArray(applying: Applying, job: StoredJob, array: ArraySpec): void {
   const { at, index } = applying;
   const begun: StoredJob = {
-    ...job,
+    ...withFollowed(applying.state, job),
     state: "running",
     reason: "",
     updatedIndex: index,

@@ -6,6 +6,7 @@ import type { NotifyWhen } from "../../model/job-spec.ts";
 import { elementId } from "../arrays/element-id.ts";
 import { DEAD_LETTER } from "../jobs/dead-letter.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
+import { flowOutcome } from "../lineage/flow-outcome.ts";
 import { NOTIFICATION } from "../notifications/notification.ts";
 import { SCHEDULE } from "../schedules/schedule.ts";
 import { firingIds } from "../schedules/start-run.ts";
@@ -14,7 +15,7 @@ import { job, node, nodeInfo, START, specWith, TestCluster } from "../testing/te
 import { submitSteps, TestFlow, type TestSteps } from "../testing/test-flow.ts";
 import { bindFlow } from "./bind-flow.ts";
 import { FLOW, RUNNING_FLOW } from "./flow.ts";
-import { failedStep } from "./flow-state.ts";
+import { failsFlow } from "./flow-state.ts";
 
 const after = (when: NotifyWhen, ...jobs: readonly string[]) => ({
   after: jobs.map((name) => ({ job: name, when })),
@@ -65,7 +66,7 @@ describe("a step whose condition is not met", () => {
     flow.finish("a", 1);
 
     expect(flow.words).toMatchObject({ merge: "skipped", alarm: "queued", report: "blocked" });
-    expect(failedStep(cluster.state, flow.record)?.name).toBe("a");
+    expect(flowOutcome(cluster.state, flow.record).steps.find(failsFlow)?.name).toBe("a");
   });
 
   test("fails if it needs the success of a job outside the flow", () => {

@@ -2,9 +2,9 @@ import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { Rejection, SubmittedFlow } from "../command.ts";
 import type { ClusterState } from "../create-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
+import { withEarlierRuns } from "../lineage/find-lineage.ts";
 import type { Flow, FlowMember } from "./flow.ts";
 import { type Step, stepDependencies } from "./flow-progress.ts";
-import { withEarlierRuns } from "./rerun-links.ts";
 
 /** A step of a flow that keeps steps of an earlier one. It is `waiting` if it runs. */
 export type GraphStep = FlowMember & Step;

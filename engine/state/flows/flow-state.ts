@@ -1,53 +1,16 @@
-import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Condition, JobSpec } from "../../model/job-spec.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../jobs/spec-of.ts";
-import { failedDependencies, stepOutcomes } from "./failed-dependencies.ts";
 import type { Flow, FlowMember } from "./flow.ts";
-import { isStepFinished, type Step, type StepStatus } from "./flow-progress.ts";
+import type { Step, StepStatus } from "./flow-progress.ts";
 import { isSkipped } from "./skip-step.ts";
 
 export type FlowState = "running" | "completed" | "failed" | "cancelled";
 
-/** A flow runs until its last step has finished, including the `finally` steps. */
-export function flowState(view: ClusterView, flow: Flow): FlowState {
-  const steps = stepsOf(view, flow);
-  if (!steps.every(isStepFinished)) return "running";
-  const outcome = flowOutcome(flow, steps);
-  const isUnfinished =
-    view.featureLevel >= V1_LEVEL && steps.some((step) => isLeftOut(step, steps));
-  return outcome === "completed" && isUnfinished ? "failed" : outcome;
-}
-
-/** A failure held the step back, and a rerun has fixed that failure without running the step. */
-function isLeftOut(step: Step, steps: readonly Step[]): boolean {
-  if (step.status !== "upstream-failed") return false;
-  return failedDependencies(step, stepOutcomes(steps)).length === 0;
-}
-
-/** `NL_FLOW_STATE`: the outcome of the flow without its `finally` steps. */
-export function stateBeforeFinally(view: ClusterView, flow: Flow): FlowState {
-  const steps = stepsOf(view, flow).filter(({ isFinally }) => !isFinally);
-  return flowOutcome(flow, steps);
-}
-
-/** The first step that fails the flow, also while other steps still run. A timeout has none. */
-export function failedStep(
-  view: ClusterView,
-  flow: Flow,
-  steps = stepsOf(view, flow),
-): FlowMember | null {
-  return flow.jobs[steps.findIndex(failsFlow)] ?? null;
-}
-
-export function flowOutcome({ progress }: Flow, steps: readonly Step[]): FlowState {
-  if (progress?.timedOut || steps.some(failsFlow)) return "failed";
-  return steps.some(({ status }) => status === "cancelled") ? "cancelled" : "completed";
-}
-
-const failsFlow = ({ status, allowFailure }: Step): boolean => status === "failed" && !allowFailure;
+export const failsFlow = ({ status, allowFailure }: Step): boolean =>
+  status === "failed" && !allowFailure;
 
 /** A flow from below `PIPELINES_LEVEL` does not store its steps, so they are read from its jobs. */
 export function stepsOf(view: ClusterView, { progress, jobs }: Flow): readonly Step[] {

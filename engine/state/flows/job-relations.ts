@@ -3,6 +3,7 @@ import { DisplacedElements } from "../arrays/displaced-elements.ts";
 import type { Job } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../jobs/spec-of.ts";
+import { RerunIndex } from "../lineage/rerun-index.ts";
 import { ScheduledJobs } from "../schedules/scheduled-jobs.ts";
 import { byQueuePosition, ordinalOf } from "../store/pending-queue.ts";
 import { SortedChunks } from "../store/sorted-chunks.ts";
@@ -27,6 +28,7 @@ const NONE: ReadonlySet<JobId> = new Set();
  */
 export class JobRelations {
   readonly displaced = new DisplacedElements();
+  readonly reruns = new RerunIndex();
   readonly scheduled = new ScheduledJobs();
   readonly #dependents = new Map<JobId, Set<JobId>>();
   /** Unfinished jobs, by owner and dependency. */
@@ -35,8 +37,6 @@ export class JobRelations {
   /** Keys released in the current entry. */
   readonly #freed = new Set<string>();
   readonly #elements = new Map<JobId, LiveElements>();
-  /** Reruns by original job. Deleted reruns are removed. */
-  readonly #reruns = new Map<JobId, Set<JobId>>();
 
   /** Updates the indexes. `before` is null for a new job. */
   note(before: StoredJob | null, job: StoredJob): void {
@@ -66,6 +66,10 @@ export class JobRelations {
     const key = spec?.relates ? specOf(spec).concurrency?.key : undefined;
     const isHolder = key !== undefined && this.holderOf(key) === id;
     return isHolder ? [...dependents, ...this.blockedWith(key)] : dependents;
+  }
+
+  get hasFollowers(): boolean {
+    return this.#followers.size > 0;
   }
 
   /** An unfinished job of this user that depends on the given job. */
@@ -99,30 +103,15 @@ export class JobRelations {
   }
 
   /** Any new job, whether or not its spec relates it to others. */
-  add(job: StoredJob): void {
-    const { id, links } = job;
+  add(job: StoredJob, jobs: ReadonlyMap<JobId, StoredJob>): void {
     this.displaced.add(job);
-    if (links === null || links.rerunOf === "") return;
-    const reruns = this.#reruns.get(links.rerunOf) ?? new Set<JobId>();
-    this.#reruns.set(links.rerunOf, reruns.add(id));
+    this.reruns.add(job, jobs);
   }
 
   remove(job: StoredJob): void {
-    const { id, links } = job;
     this.displaced.remove(job);
     this.scheduled.remove(job);
-    if (links === null || links.rerunOf === "") return;
-    const reruns = this.#reruns.get(links.rerunOf);
-    if (reruns?.delete(id) && reruns.size === 0) this.#reruns.delete(links.rerunOf);
-  }
-
-  /** In submission order. */
-  rerunsOf(id: JobId): ReadonlySet<JobId> {
-    return this.#reruns.get(id) ?? NONE;
-  }
-
-  reranJobs(): Iterable<JobId> {
-    return this.#reruns.keys();
+    this.reruns.remove(job);
   }
 
   #noteElement(before: StoredJob | null, job: StoredJob): void {

@@ -1,4 +1,9 @@
-import { ACCESS_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import {
+  ACCESS_LEVEL,
+  LINEAGE_LEVEL,
+  PIPELINES_LEVEL,
+  V1_LEVEL,
+} from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
 import { idsOf, rejectFlowIds } from "../access/id-owners.ts";
 import type { Applying } from "../applying.ts";
@@ -11,6 +16,7 @@ import {
   submittedFromWire,
   submittedToWire,
 } from "../jobs/submit-jobs.ts";
+import { rejectSecondRerun } from "../lineage/second-rerun.ts";
 import { type LogCommand, summarize, type WireMessage } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
 import { FLOW, type Flow, flowById, RUNNING_FLOW, storedDescription } from "./flow.ts";
@@ -61,7 +67,10 @@ export function submitFlow(
   if (flowById(applying.state, flowId) !== undefined) return applying.done(true);
   const original = flowById(applying.state, flow.rerunOf ?? "");
   const submitting: Submitting = { ...rights, flow: flowId };
-  const rejection = rejectSteps(applying, flow, original) ?? rejectJobs(applying, flow, submitting);
+  const rejection =
+    rejectSteps(applying, flow, original) ??
+    (state.featureLevel < LINEAGE_LEVEL ? null : rejectSecondRerun(state, flow)) ??
+    rejectJobs(applying, flow, submitting);
   if (rejection !== null) return { kind: "refused", rejection };
   const progress = firstProgress(applying, flow, original);
   const record: Flow = {

@@ -1,3 +1,4 @@
+import { LINEAGE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
@@ -34,12 +35,18 @@ export const COLLECT_JOBS: LogCommand<CollectJobs, "collectJobs"> = {
  * deletes the same ones. Jobs that were already removed are skipped.
  */
 function applyCollectJobs(applying: Applying, command: CollectJobs): Outcome {
-  for (const jobId of command.jobIds) {
-    const job = applying.state.jobs.get(jobId);
-    if (job === undefined || !isJobFinished(job)) continue;
-    // When the cluster is full, new jobs take precedence over needed files.
-    const stays = command.rule === "age" && applying.state.neededBy(job) !== null;
-    if (!stays) applying.removeJob(job, command.rule);
+  const { state } = applying;
+  // When the cluster is full, new jobs take precedence over needed files.
+  const mayDelete = (jobId: JobId): boolean => {
+    const job = state.jobs.get(jobId);
+    if (job === undefined || !isJobFinished(job)) return false;
+    return command.rule !== "age" || state.neededBy(job) === null;
+  };
+  // Deciding first reads each lineage once. Earlier levels decide after each deletion.
+  const decidesFirst = state.featureLevel >= LINEAGE_LEVEL;
+  for (const jobId of decidesFirst ? command.jobIds.filter(mayDelete) : command.jobIds) {
+    const job = state.jobs.get(jobId);
+    if (job && (decidesFirst || mayDelete(jobId))) applying.removeJob(job, command.rule);
   }
   return applying.done();
 }

@@ -1,6 +1,8 @@
+import { LINEAGE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
+import { replacedFailures } from "../lineage/standing-failures.ts";
 import { type LogCommand, summarize } from "../log-command.ts";
 import { evictOldest } from "../quotas/evict-oldest.ts";
 import type { StoredJob } from "../store/state-store.ts";
@@ -25,11 +27,19 @@ export function addDeadLetter(applying: Applying, job: StoredJob): void {
   if (state.records(DEAD_LETTER).size >= DEAD_LETTERS_MAX)
     evictOldest(applying, DEAD_LETTER, ({ id }) => state.jobs.get(id)?.principal);
   applying.put(DEAD_LETTER, { id: job.id, failedAt: at });
+  dropReplacedLetters(applying, job.id);
 }
 
 /** Called when the job is rerun or dismissed. */
 export const dropDeadLetter = (applying: Applying, id: JobId): void =>
   applying.remove(DEAD_LETTER, id);
+
+/** A failure stays in the queue only while no other run has taken over its work. */
+export function dropReplacedLetters(applying: Applying, id: JobId): void {
+  const { state } = applying;
+  if (state.featureLevel < LINEAGE_LEVEL || state.records(DEAD_LETTER).size === 0) return;
+  for (const replaced of replacedFailures(state, id)) dropDeadLetter(applying, replaced);
+}
 
 function applyDropDeadLetters(applying: Applying, { jobIds }: DropDeadLetters): Outcome {
   for (const jobId of jobIds) dropDeadLetter(applying, jobId);

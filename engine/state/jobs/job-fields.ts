@@ -1,14 +1,16 @@
 import type { Approval } from "../../model/approval.ts";
 import {
+  LINEAGE_LEVEL,
   MAINTENANCE_LEVEL,
   NEEDS_LEVEL,
   STORE_LEVEL,
   V1_LEVEL,
 } from "../../model/feature-level.ts";
-import type { JobId } from "../../model/ids.ts";
+import type { Index, JobId } from "../../model/ids.ts";
 import type { RunCause } from "../../model/triggers/triggers.ts";
 import { APPROVAL_FIELD } from "../approvals/approval-field.ts";
 import type { Attempt } from "../cluster-state.ts";
+import type { RerunCause } from "../lineage/run-record.ts";
 import { SCHEDULE_LINK, type ScheduleLink } from "../schedules/schedule-link.ts";
 import { LaterFields } from "../store/later-fields.ts";
 import {
@@ -16,6 +18,7 @@ import {
   type Field,
   flag,
   later,
+  number,
   omittable,
   optional,
   text,
@@ -93,6 +96,8 @@ type JobFields = {
   readonly runCause?: RunCause | undefined;
   readonly hasOwnValues?: boolean | undefined;
   readonly cancelledBy?: string | undefined;
+  readonly followedIndex?: Index | undefined;
+  readonly rerunCause?: RerunCause | undefined;
 };
 
 export type AttemptFields = {
@@ -112,6 +117,8 @@ export const JOB_FIELDS = new LaterFields<JobFields>({
   runCause: omittable(V1_LEVEL, word<RunCause>()),
   hasOwnValues: omittable(NEEDS_LEVEL, flag()),
   cancelledBy: omittable(MAINTENANCE_LEVEL, word()),
+  followedIndex: omittable(LINEAGE_LEVEL, number<Index>()),
+  rerunCause: omittable(LINEAGE_LEVEL, word<RerunCause>()),
 });
 
 export const ATTEMPT_FIELDS = new LaterFields<AttemptFields>({

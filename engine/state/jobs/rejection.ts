@@ -46,6 +46,12 @@ export const JOB_REJECTIONS = {
       `step ${name} would start without its dependency ${after}`,
       "the earlier run may have changed meanwhile; try again",
     ),
+  "still-rerunning": ({ name, jobId }: OnJob & { readonly name: string }) =>
+    nlError(
+      "wrong_state",
+      `step ${name} is already being rerun by job ${jobId}`,
+      `wait for it with nl wait ${jobId}, or cancel it with nl cancel ${jobId}`,
+    ),
   "not-waiting": ({ jobId, state }: InState) =>
     nlError(
       "wrong_state",

@@ -1,4 +1,4 @@
-import { ACCESS_LEVEL } from "../../model/feature-level.ts";
+import { ACCESS_LEVEL, LINEAGE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Concurrency, JobSpec } from "../../model/job-spec.ts";
 import { mayAccess } from "../../security/ownership.ts";
@@ -8,7 +8,10 @@ import { NO_LINKS } from "../arrays/arrays.ts";
 import type { ClusterView, SpecRecord } from "../cluster-state.ts";
 import type { Outcome, Rejection, SubmittedJob } from "../command.ts";
 import { reconsider } from "../flows/follow-jobs.ts";
+import { repeatedJob } from "../lineage/find-lineage.ts";
+import { RERUN_CAUSES } from "../lineage/run-record.ts";
 import { type LogCommand, summarize, type WireMessage } from "../log-command.ts";
+import { parseEnum } from "../parse-enum.ts";
 import { QUOTA, quotaOf, quotaSubjectsOf } from "../quotas/quota.ts";
 import { rejectOverlap } from "../schedules/overlap.ts";
 import { isUserOf, SECRET } from "../secrets/secret.ts";
@@ -18,7 +21,7 @@ import type { ExpiredJob } from "../store/expired-jobs.ts";
 import { isSameBytes } from "../store/spec-table.ts";
 import type { StoredJob } from "../store/state-store.ts";
 import { applyCancelJob } from "./cancel-job.ts";
-import { dropDeadLetter } from "./dead-letters.ts";
+import { dropDeadLetter, dropReplacedLetters } from "./dead-letters.ts";
 import type { JobLinks } from "./job-fields.ts";
 import { specOf } from "./spec-of.ts";
 import { submittedSpec } from "./submitted-spec.ts";
@@ -98,8 +101,9 @@ export function admitJob(
   { flow = "" }: Pick<Submitting, "flow">,
 ): void {
   const { rerunOf = "" } = submitted;
-  if (rerunOf !== "") dropDeadLetter(applying, rerunOf);
+  if (rerunOf !== "" && submitted.rerunCause !== "lost-files") dropDeadLetter(applying, rerunOf);
   addJob(applying, submitted, flow + rerunOf === "" ? null : { ...NO_LINKS, flow, rerunOf });
+  if (rerunOf !== "") dropReplacedLetters(applying, submitted.jobId);
 }
 
 /** Null if the job is admissible. `others` are the earlier jobs of the same flow. */
@@ -112,7 +116,7 @@ export function rejectionOf(
   const { state } = applying;
   const limit = state.limits.jobsMax;
   if (state.jobs.size + others.size >= limit) return { kind: "queue-full", limit };
-  const original = submitted.rerunOf === undefined ? undefined : state.jobs.get(submitted.rerunOf);
+  const original = repeatedJob(state, submitted.rerunOf);
   const rejection =
     rejectUnreservedId(applying, submitted) ??
     rejectSecrets(applying, submitted, mayUseAll) ??
@@ -155,6 +159,7 @@ function rejectTaken({ state }: Applying, key: string): Rejection | null {
 function addJob(applying: Applying, submitted: SubmittedJob, links: JobLinks | null): void {
   const { at, index, principal, state } = applying;
   const spec = state.internSpec(submitted.spec);
+  const recordsCause = submitted.rerunOf !== undefined && state.featureLevel >= LINEAGE_LEVEL;
   const job = applying.addJob({
     id: submitted.jobId,
     spec,
@@ -167,6 +172,7 @@ function addJob(applying: Applying, submitted: SubmittedJob, links: JobLinks | n
     run: null,
     links,
     ...runFields(applying, submitted),
+    ...(recordsCause && { rerunCause: submitted.rerunCause ?? "request" }),
   });
   if (spec.relates) enqueue(applying, job, specOf(spec));
 }
@@ -175,7 +181,7 @@ function runFields(
   { run, state }: Applying,
   { jobId, rerunOf }: SubmittedJob,
 ): Pick<StoredJob, "scheduled" | "runCause" | "hasOwnValues"> {
-  const earlier = rerunOf === undefined ? undefined : state.jobs.get(rerunOf);
+  const earlier = repeatedJob(state, rerunOf);
   const runCause = run?.cause ?? earlier?.runCause;
   const hasOwnValues = run?.hasOwnValues ?? earlier?.hasOwnValues;
   const origin = { ...(runCause && { runCause }), ...(hasOwnValues && { hasOwnValues }) };
@@ -236,6 +242,7 @@ export const submittedToWire = (job: SubmittedJob): WireJob => ({
   spec: job.spec as Buffer,
   secrets: job.secrets === undefined ? [] : [...job.secrets],
   rerunOf: job.rerunOf ?? "",
+  rerunCause: job.rerunCause,
 });
 
 export const submittedFromWire = (job: WireJob): SubmittedJob => ({
@@ -243,4 +250,5 @@ export const submittedFromWire = (job: WireJob): SubmittedJob => ({
   spec: job.spec,
   ...(job.secrets.length === 0 ? {} : { secrets: job.secrets }),
   ...(job.rerunOf === "" ? {} : { rerunOf: job.rerunOf as JobId }),
+  ...(job.rerunCause && { rerunCause: parseEnum(RERUN_CAUSES, job.rerunCause) }),
 });

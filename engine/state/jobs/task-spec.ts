@@ -7,8 +7,8 @@ import { isRestricted, restricted } from "../../model/restricted.ts";
 import { ownerRights } from "../access/owner-rights.ts";
 import { itemOf } from "../arrays/element-id.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
-import { flowById } from "../flows/flow.ts";
-import { stateBeforeFinally } from "../flows/flow-state.ts";
+import { stateBeforeFinally } from "../lineage/flow-outcome.ts";
+import { currentFlow } from "../lineage/latest-runs.ts";
 import { withUnitVariables } from "../resources/unit-variables.ts";
 import { SCHEDULE } from "../schedules/schedule.ts";
 
@@ -32,11 +32,9 @@ export function taskSpec(view: ClusterView, job: Job, spec: JobSpec): JobSpec {
   return withLinks(job, withFlowState(view, job, allowed));
 }
 
-/** A `finally` step that is rerun by itself gets the state of the flow that it came from. */
-function withFlowState(view: ClusterView, { links }: Job, spec: JobSpec): JobSpec {
-  if (!spec.isFinally || links === null) return spec;
-  const original = links.rerunOf === "" ? undefined : view.jobs.get(links.rerunOf);
-  const flow = flowById(view, links.flow || (original?.links?.flow ?? ""));
+/** A `finally` step that is rerun by itself gets the present state of the run that it came from. */
+function withFlowState(view: ClusterView, job: Job, spec: JobSpec): JobSpec {
+  const flow = spec.isFinally ? currentFlow(view, job) : undefined;
   if (flow === undefined) return spec;
   return { ...spec, env: { ...spec.env, NL_FLOW_STATE: stateBeforeFinally(view, flow) } };
 }

@@ -6,7 +6,7 @@ import type { ClusterView } from "../cluster-state.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
 import { BACKFILL, type Backfill, rerunsSteps } from "./backfill.ts";
-import { activeJobs } from "./overlap.ts";
+import { activeJobs, isLive } from "./overlap.ts";
 import { runsAt } from "./runs.ts";
 import { SCHEDULE, type Schedule } from "./schedule.ts";
 import { firingIds, type RunRejection, startRun } from "./start-run.ts";
@@ -106,7 +106,8 @@ export function advanceBackfill(
 export function mayTakeNext(view: ClusterView, schedule: Schedule, backfill: Backfill): boolean {
   const { nextAt, running, maxParallel } = backfill;
   if (nextAt === null || running.length >= maxParallel) return false;
-  if (runsAt(view, schedule, nextAt).some(({ state }) => state === "running")) return false;
+  const jobIds = view.scheduledJobs(schedule).byTime.get(nextAt) ?? [];
+  if ([...jobIds].some((jobId) => isLive(view, jobId))) return false;
   if (schedule.overlap === "allow") return true;
   const hasQueue = schedule.waiting.length > 0 && !schedule.paused;
   return !hasQueue && activeJobs(view, schedule).regular.length === 0;

@@ -8,6 +8,7 @@ import { isElement } from "../flows/job-relations.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { removedOutputs } from "../jobs/removed-outputs.ts";
 import { specOf } from "../jobs/spec-of.ts";
+import { newerRun } from "../lineage/latest-runs.ts";
 import { SECRET } from "../secrets/secret.ts";
 import { blobsOfRecord, neededUploads } from "../uploads/pinned-uploads.ts";
 import { outlivesNodes } from "./restore-objects.ts";
@@ -101,7 +102,7 @@ function isRepeatable(view: ClusterView, job: Job, uploads: ReadonlySet<string>)
     spec.approve === "" &&
     spec.onLost === "rerun" &&
     // Dependents read the outputs of the newest rerun instead.
-    view.rerunsOf(job.id).length === 0 &&
+    newerRun(view, job) === undefined &&
     (spec.upload === "" || uploads.has(spec.upload)) &&
     spec.after.every(({ job: id }) => removedOutputs(view, job, id as JobId) === "none") &&
     secretsOf(spec).every((name) => view.records(SECRET).has(name)) &&

@@ -8,6 +8,7 @@ import type {
   JobState,
 } from "../cluster-state.ts";
 import { ATTEMPT_FIELDS, JOB_FIELDS } from "../jobs/job-fields.ts";
+import { RUN_RECORD } from "../lineage/run-record.ts";
 import type { ExpiredJob, ExpiryRule, Outputs } from "../store/expired-jobs.ts";
 import type { RecordKind, SmallRecord } from "../store/record-kind.ts";
 import { type HashLanes, RecordHasher } from "./record-hasher.ts";
@@ -146,6 +147,7 @@ export function hashExpired(job: ExpiredJob): HashLanes {
   if (job.isGated) hasher.word(1);
   if (job.link !== undefined) hasher.text(job.link.earlier);
   if (job.link?.isPartial) hasher.word(1);
+  if (job.run !== undefined) RUN_RECORD.feed(hasher, job.run);
   hasher.end();
   return hasher;
 }

@@ -1,4 +1,9 @@
-import { ACCESS_LEVEL, EXTENSIBLE_RECORDS_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import {
+  ACCESS_LEVEL,
+  EXTENSIBLE_RECORDS_LEVEL,
+  LINEAGE_LEVEL,
+  V1_LEVEL,
+} from "../../model/feature-level.ts";
 import {
   type AttemptId,
   attemptId,
@@ -18,6 +23,7 @@ import type {
   JobState,
 } from "../cluster-state.ts";
 import type { AttemptFields } from "../jobs/job-fields.ts";
+import { RUN_RECORD } from "../lineage/run-record.ts";
 import type { ExpiredJob, ExpiryRule } from "../store/expired-jobs.ts";
 import type { NewJob, StoredJob } from "../store/state-store.ts";
 import { enumNamesOf, readEnum } from "./enum-numbers.ts";
@@ -223,6 +229,8 @@ export function writeExpired(writer: ByteWriter, job: ExpiredJob, level: number)
   if (level >= V1_LEVEL) writer.flag(job.isGated);
   if (level >= V1_LEVEL) writer.text(job.link?.earlier ?? "");
   if (level >= V1_LEVEL && job.link) writer.flag(job.link.isPartial);
+  if (level >= LINEAGE_LEVEL) writer.flag(job.run !== undefined);
+  if (job.run !== undefined) RUN_RECORD.write(writer, job.run);
 }
 
 export const readExpired = (reader: ByteReader, level: number): ExpiredJob => ({
@@ -239,6 +247,7 @@ export const readExpired = (reader: ByteReader, level: number): ExpiredJob => ({
   outputs: level >= V1_LEVEL ? readEnum(OUTPUTS, reader) : "unknown",
   isGated: level >= V1_LEVEL && reader.flag(),
   ...(level >= V1_LEVEL && readLink(reader)),
+  ...(level >= LINEAGE_LEVEL && reader.flag() && { run: RUN_RECORD.read(reader) }),
 });
 
 function readLink(reader: ByteReader): Pick<ExpiredJob, "link"> {

@@ -9,13 +9,17 @@ import type { HashLanes } from "./record-hasher.ts";
 export class StateHash {
   #low = 0;
   #high = 0;
+  /** Grows with every change of a record. */
+  changes = 0;
 
   add(record: HashLanes): void {
+    this.changes += 1;
     this.#low = (this.#low + record.low) | 0;
     this.#high = (this.#high + record.high) | 0;
   }
 
   subtract(record: HashLanes): void {
+    this.changes += 1;
     this.#low = (this.#low - record.low) | 0;
     this.#high = (this.#high - record.high) | 0;
   }

@@ -7,7 +7,8 @@ import { ATTEMPT_FIELDS, JOB_FIELDS } from "../jobs/job-fields.ts";
 import { NODE } from "../nodes/node.ts";
 import type { RecordKind } from "../store/record-kind.ts";
 import { RECORD_KINDS } from "../store/record-kinds.ts";
-import { STATE_LIMITS, StateStore, type StoredJob } from "../store/state-store.ts";
+import { STATE_LIMITS } from "../store/state-limits.ts";
+import { StateStore, type StoredJob } from "../store/state-store.ts";
 import { ByteReader } from "./snapshot-bytes.ts";
 import { damaged, type Frame, FrameCutter, SECTIONS } from "./snapshot-frames.ts";
 import {

@@ -5,6 +5,7 @@ import type { ClusterState } from "../create-state.ts";
 import { isElement } from "../flows/job-relations.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../jobs/spec-of.ts";
+import { lineageOf } from "../lineage/find-lineage.ts";
 import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
 import { producersOf, unfinishedJobs } from "./lost-outputs.ts";
 
@@ -86,7 +87,9 @@ export function restoredJobs(view: ClusterView): readonly RestoredJob[] {
     const { name, once: isOnce } = specOf(job.spec);
     const producers = isJobFinished(job) ? [] : producersOf(view, job);
     const lostInputs = producers
-      .filter(({ id, state }) => state === "completed" && view.rerunsOf(id).every(isJobFinished))
+      .filter(
+        ({ id, state }) => state === "completed" && lineageOf(view, id).unfinished.length === 0,
+      )
       .map(({ id }) => id);
     return { id: job.id, name, isOnce, kind: kindOf(job), lostInputs };
   });

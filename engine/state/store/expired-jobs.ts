@@ -1,6 +1,7 @@
 import { assert } from "../../lib/assert.ts";
 import { BASE32, JOB_ID_LENGTH, type JobId, type UnixMillis } from "../../model/ids.ts";
 import type { JobReason, JobState } from "../cluster-state.ts";
+import type { RunRecord } from "../lineage/run-record.ts";
 import { SlotIndex } from "./slot-index.ts";
 
 /** Why a job was deleted: its age, lack of capacity (`room`), or a user's request. */
@@ -22,8 +23,10 @@ export type ExpiredJob = {
   readonly outputs: Outputs;
   /** It needed an approval, or was held back by a job that did. */
   readonly isGated: boolean;
-  /** Set if it had reruns: they still replace the earlier run. */
+  /** Set for a rerun, and for an element that has one. Below `LINEAGE_LEVEL`, not for all. */
   readonly link?: RunLink;
+  /** Set from `LINEAGE_LEVEL` on if it is a rerun, or a rerun concerns it. */
+  readonly run?: RunRecord;
   readonly removedAt: UnixMillis;
   /** Half of the spec's hash, to detect a different spec submitted under the same id. */
   readonly specHash: number;
@@ -35,7 +38,7 @@ export type ExpiredJob = {
 export type RunLink = { readonly earlier: JobId; readonly isPartial: boolean };
 
 /** There are few distinct values, so each is stored once. */
-type End = Omit<ExpiredJob, "id" | "link" | "removedAt" | "specHash" | "ordinal">;
+type End = Omit<ExpiredJob, "id" | "link" | "run" | "removedAt" | "specHash" | "ordinal">;
 
 const CHUNK_BITS = 9;
 const CHUNK_SIZE = 2 ** CHUNK_BITS;
@@ -52,7 +55,7 @@ type Chunk = {
   readonly ordinals: Float64Array;
   readonly ends: End[];
   /** By position in the chunk; few tombstones have one. */
-  readonly links: Map<number, RunLink>;
+  readonly lineages: Map<number, Pick<ExpiredJob, "link" | "run">>;
 };
 
 /**
@@ -64,7 +67,7 @@ export class ExpiredJobs {
   readonly #chunks: (Chunk | undefined)[] = [];
   readonly #index: SlotIndex;
   readonly #ends = new Map<string, End>();
-  readonly #reruns = new Map<JobId, readonly JobId[]>();
+  readonly #reruns = new Map<JobId, JobId[]>();
   #last: End | null = null;
   #first = 0;
   #next = 0;
@@ -87,10 +90,6 @@ export class ExpiredJobs {
     return this.#reruns.get(id) ?? [];
   }
 
-  reranJobs(): Iterable<JobId> {
-    return this.#reruns.keys();
-  }
-
   /** The job must not be present. */
   add(job: ExpiredJob): void {
     const slot = this.#next % SLOTS;
@@ -103,9 +102,10 @@ export class ExpiredJobs {
     chunk.removedAt[at] = job.removedAt;
     chunk.ordinals[at] = job.ordinal;
     chunk.ends[at] = this.#shared(job);
-    if (job.link !== undefined) {
-      chunk.links.set(at, job.link);
-      this.#reruns.set(job.link.earlier, [...this.rerunsOf(job.link.earlier), job.id]);
+    const { link, run } = job;
+    if (link ?? run) chunk.lineages.set(at, { ...(link && { link }), ...(run && { run }) });
+    if (link && this.#reruns.get(link.earlier)?.push(job.id) === undefined) {
+      this.#reruns.set(link.earlier, [job.id]);
     }
     this.#next += 1;
     this.#index.add(job.id, slot);
@@ -166,7 +166,7 @@ const newChunk = (): Chunk => ({
   removedAt: new Float64Array(CHUNK_SIZE),
   ordinals: new Float64Array(CHUNK_SIZE),
   ends: [],
-  links: new Map(),
+  lineages: new Map(),
 });
 
 type Chunks = readonly (Chunk | undefined)[];
@@ -186,10 +186,9 @@ function recordAt(chunks: Chunks, slot: number): ExpiredJob {
   const at = slot & CHUNK_MASK;
   const end = chunk.ends[at];
   assert(end !== undefined, "a slot in use has its record");
-  const link = chunk.links.get(at);
   return {
     ...end,
-    ...(link && { link }),
+    ...chunk.lineages.get(at),
     id: idAt(chunks, slot),
     removedAt: (chunk.removedAt[at] ?? 0) as UnixMillis,
     specHash: chunk.specHashes[at] ?? 0,

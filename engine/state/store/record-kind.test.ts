@@ -9,7 +9,8 @@ import { node, START } from "../testing/test-cluster.ts";
 import { flag, later, list, number, text, word } from "./record-fields.ts";
 import { type RecordKind, recordKind } from "./record-kind.ts";
 import { RECORD_KINDS } from "./record-kinds.ts";
-import { STATE_LIMITS, StateStore } from "./state-store.ts";
+import { STATE_LIMITS } from "./state-limits.ts";
+import { StateStore } from "./state-store.ts";
 
 /** An example kind with a field that was added later. */
 type Note = {

@@ -17,10 +17,9 @@ import type {
   Submission,
 } from "../cluster-state.ts";
 import { JobRelations } from "../flows/job-relations.ts";
-import { neededBy } from "../flows/needed-by.ts";
-import { storedReruns } from "../flows/rerun-links.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { JobWaits } from "../jobs/job-waits.ts";
+import { neededBy } from "../lineage/retention.ts";
 import { NODE } from "../nodes/node.ts";
 import { hashAttempt, hashExpired, hashJob, hashScalars } from "../snapshot/record-hash.ts";
 import { RecordWalk } from "../snapshot/record-walk.ts";
@@ -49,19 +48,13 @@ import { SharedWords } from "./shared-words.ts";
 import { NO_SLOT, SlotLists } from "./slot-lists.ts";
 import { SlotQueues } from "./slot-queues.ts";
 import { type InternedSpec, SpecTable } from "./spec-table.ts";
+import type { StateLimits } from "./state-limits.ts";
 
 /** A stored job. Its queue key is computed once, at submission. */
 export type StoredJob = NewJob & { readonly queueKey: number };
 
 /** A job to add. Its spec is interned, so its hash is already known. */
 export type NewJob = Job & { readonly spec: InternedSpec };
-
-export type StateLimits = {
-  /** Limit on job records, finished or not. The same number of tombstones is kept. */
-  readonly jobsMax: number;
-};
-
-export const STATE_LIMITS: StateLimits = { jobsMax: 1_000_000 };
 
 const NO_ATTEMPTS: readonly Attempt[] = [];
 
@@ -191,6 +184,10 @@ export class StateStore implements ClusterView {
     return this.#hash.hexWith(hashScalars(this));
   }
 
+  get changeCount(): number {
+    return this.#hash.changes;
+  }
+
   get newestMark(): StateMark {
     return this.#marks.newest;
   }
@@ -297,12 +294,8 @@ export class StateStore implements ClusterView {
     return this.relations.displaced.find(this.jobs, array, index);
   }
 
-  rerunsOf(id: JobId): readonly Job[] {
-    return storedReruns(this, this.#expired, id).map((again) => this.#known(again));
-  }
-
-  reranJobs(): Iterable<JobId> {
-    return new Set([...this.relations.reranJobs(), ...this.#expired.reranJobs()]);
+  rerunIds(id: JobId): readonly JobId[] {
+    return this.relations.reruns.of(id, this.#expired);
   }
 
   findByPrefix(prefix: string, limit: number): readonly Job[] {
@@ -397,12 +390,14 @@ export class StateStore implements ClusterView {
       scheduled: job.scheduled,
       queueKey: queueKey(job.spec.priority, ordinal),
     };
-    const rare = job.item ?? job.cancelledBy ?? job.approval ?? job.runCause; // More fields would enlarge every job.
+    // More fields would enlarge every job.
+    const ofRun = job.runCause ?? job.rerunCause ?? job.followedIndex;
+    const rare = job.item ?? job.cancelledBy ?? job.approval ?? ofRun;
     const stored = rare === undefined ? fields : { ...job, ...fields };
     this.#nextOrdinal = ordinal + 1;
     this.#specs.count(job.spec, 1, job.item);
     this.#prefixes.add(job.id, this.#writeJob(null, stored));
-    this.relations.add(stored);
+    this.relations.add(stored, this.#jobs);
     return stored;
   }
 
@@ -459,6 +454,7 @@ export class StateStore implements ClusterView {
   rememberExpired(job: ExpiredJob): void {
     this.#hash.add(hashExpired(job));
     this.#expired.add(job);
+    this.relations.reruns.noteRepeated(job.link?.earlier, this.#jobs);
     if (this.#expired.size <= this.limits.jobsMax) return;
     this.#hash.subtract(hashExpired(this.#expired.removeOldest()));
   }

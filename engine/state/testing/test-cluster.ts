@@ -20,7 +20,8 @@ import { encodeCommand } from "../command-codec.ts";
 import { type ClusterState, createState } from "../create-state.ts";
 import { grownMemoryOf } from "../jobs/attempts/grow-memory.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
-import { STATE_LIMITS, type StateLimits, type StoredJob } from "../store/state-store.ts";
+import { STATE_LIMITS, type StateLimits } from "../store/state-limits.ts";
+import type { StoredJob } from "../store/state-store.ts";
 
 export const START = 1_000_000 as UnixMillis;
 

@@ -4,9 +4,10 @@ import type { JobSpec } from "../../model/job-spec.ts";
 import type { Outcome } from "../command.ts";
 import { bindFlow } from "../flows/bind-flow.ts";
 import { type Flow, flowById } from "../flows/flow.ts";
-import { type FlowState, flowState } from "../flows/flow-state.ts";
+import type { FlowState } from "../flows/flow-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { taskSpec } from "../jobs/task-spec.ts";
+import { flowState } from "../lineage/flow-outcome.ts";
 import type { StoredJob } from "../store/state-store.ts";
 import { node, reportOf, specWith, type TestCluster } from "./test-cluster.ts";
 

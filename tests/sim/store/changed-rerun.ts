@@ -3,7 +3,6 @@ import type { RerunRequest } from "../../../engine/api/reruns/plan-rerun.ts";
 import type { ClusterView } from "../../../engine/state/cluster-state.ts";
 import type { NamedSpec } from "../../../engine/state/flows/bind-flow.ts";
 import type { Flow } from "../../../engine/state/flows/flow.ts";
-import { stepsOf } from "../../../engine/state/flows/flow-state.ts";
 import type { SimRandom } from "../world/sim-random.ts";
 
 type Request = Omit<RerunRequest, "flowId">;
@@ -19,7 +18,7 @@ const ADDED = "added";
 
 /** A rerun in which one step has changed, and a step that reads its files is added or removed. */
 export function changedRerun(random: SimRandom, view: ClusterView, flow: Flow): Request {
-  const steps = earlierSteps(view, flow, stepsOf(view, flow));
+  const steps = earlierSteps(view, flow);
   const others = steps.filter(({ name }) => name !== ADDED);
   const file = others.flatMap(({ name, definition: spec, isWhole }) =>
     spec !== null && isWhole ? { name, spec } : [],

@@ -1,4 +1,3 @@
-import { rerunDependencies } from "../../../engine/api/flows/rerun-dependencies.ts";
 import { rerunSpec } from "../../../engine/api/jobs/rerun-job.ts";
 import { planRerun } from "../../../engine/api/reruns/plan-rerun.ts";
 import { type JobId, mintJobId } from "../../../engine/model/ids.ts";
@@ -7,6 +6,7 @@ import type { ClusterView } from "../../../engine/state/cluster-state.ts";
 import type { CommandBody } from "../../../engine/state/command.ts";
 import { FLOW } from "../../../engine/state/flows/flow.ts";
 import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
+import { dependentOf, rerunDependencies } from "../../../engine/state/lineage/dependency-runs.ts";
 import type { SimCluster } from "../cluster.ts";
 import { RepeatedCommands } from "../node/repeated-commands.ts";
 import type { SimNode } from "../node/sim-node.ts";
@@ -136,7 +136,7 @@ export class DataUsers {
     const job = view.jobs.get(id);
     if (job === undefined) return;
     const onlyFailed = state !== "completed" && this.#random.chance(0.8);
-    const after = rerunDependencies(view, spec.after, owner);
+    const after = rerunDependencies(view, dependentOf(view, job), spec.after);
     const again = rerunSpec(view, job, { onlyFailed, after });
     const isPartial = (again.array?.only.length ?? 0) > 0;
     this.#send(owner, this.#submission(again, id), isPartial ? "partialReruns" : "jobReruns");

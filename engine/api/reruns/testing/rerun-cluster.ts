@@ -12,8 +12,8 @@ import { stepsOf } from "../../../state/flows/flow-state.ts";
 import { isArray } from "../../../state/flows/job-relations.ts";
 import { decodeSpec } from "../../../state/jobs/spec-codec.ts";
 import { specOf } from "../../../state/jobs/spec-of.ts";
+import { stepRuns } from "../../../state/lineage/latest-runs.ts";
 import { job, node, reportOf, TestCluster } from "../../../state/testing/test-cluster.ts";
-import { stepRuns } from "../latest-runs.ts";
 import { type Plan, planRerun, type RerunRequest } from "../plan-rerun.ts";
 
 type Request = Partial<Omit<RerunRequest, "definition">> & { readonly file?: readonly JobSpec[] };
@@ -91,11 +91,11 @@ export class RerunCluster extends TestCluster {
   results(file: readonly JobSpec[]): readonly unknown[] {
     return file.map(({ name, array }) => {
       const position = this.flow.jobs.findIndex((member) => member.name === name);
-      const runs = stepRuns(this.state, this.flow, this.flow.jobs[position]?.jobId ?? job(0));
+      const runs = stepRuns(this.state, this.flow.jobs[position]?.jobId ?? job(0));
       const ids =
         array === null
-          ? [runs?.latest.id]
-          : indexesOf(array).map((i) => runs && this.state.element(runs.runWith(i).id, i)?.id);
+          ? [runs.latest.id]
+          : indexesOf(array).map((i) => this.state.element(runs.runWith(i).id, i)?.id);
       const { status } = stepsOf(this.state, this.flow)[position] ?? {};
       return [name, status, ids.map((id) => this.#results.get(id ?? ""))];
     });

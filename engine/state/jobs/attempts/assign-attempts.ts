@@ -7,6 +7,7 @@ import { currentPause } from "../../cluster/pause.ts";
 import type { Attempt, JobRun, NodeRecord } from "../../cluster-state.ts";
 import { ATTEMPT_CAUSES } from "../../cluster-state.ts";
 import type { Assignment, Outcome } from "../../command.ts";
+import { withFollowed } from "../../lineage/run-record.ts";
 import { type LogCommand, summarize, type WireMessage } from "../../log-command.ts";
 import { awaitsExemptionEnd } from "../../nodes/lease-exemption.ts";
 import { parseEnum } from "../../parse-enum.ts";
@@ -107,7 +108,7 @@ function assign(applying: Applying, { job, node, assignment }: Chosen): void {
     ...NOTHING_RAN,
   };
   applying.putJob({
-    ...job,
+    ...withFollowed(applying.state, job),
     state: "assigned",
     reason: "",
     updatedIndex: applying.index,

@@ -367,10 +367,11 @@ test("a job that has been rerun is listed only by its ID, with a note", () => {
 
 test("the table of elements has the latest run of each", () => {
   const model = createModel(NOW);
+  const again = job("new", { array: "b", arrayIndex: 1, submittedOrder: 3 });
   const runs = [
-    job("old", { ...failed(9), array: "a", arrayIndex: 1, submittedOrder: 2 }),
+    job("old", { ...failed(9), array: "a", arrayIndex: 1, submittedOrder: 2, newerRun: again.id }),
     job("kept", { ...ran("completed", 9), array: "a", arrayIndex: 0, submittedOrder: 1 }),
-    job("new", { array: "b", arrayIndex: 1, submittedOrder: 3 }),
+    again,
   ];
   for (const one of runs) model.jobs.set(one.id, one);
 

@@ -126,6 +126,8 @@ export interface SubmittedJob {
   secrets: string[];
   /** The job that this one reruns; since feature level 3. */
   rerunOf: string;
+  /** "forced" or "lost-files"; absent for any other rerun. Since feature level 8. */
+  rerunCause?: string | undefined;
 }
 
 /** The items of an array with `items_from` or `all_nodes`, or the reason why it has none. */
@@ -1821,7 +1823,7 @@ export const SubmitJobs: MessageFns<SubmitJobs> = {
 };
 
 function createBaseSubmittedJob(): SubmittedJob {
-  return { jobId: "", spec: new Uint8Array(0), secrets: [], rerunOf: "" };
+  return { jobId: "", spec: new Uint8Array(0), secrets: [], rerunOf: "", rerunCause: undefined };
 }
 
 export const SubmittedJob: MessageFns<SubmittedJob> = {
@@ -1837,6 +1839,9 @@ export const SubmittedJob: MessageFns<SubmittedJob> = {
     }
     if (message.rerunOf !== "") {
       writer.uint32(34).string(message.rerunOf);
+    }
+    if (message.rerunCause !== undefined) {
+      writer.uint32(42).string(message.rerunCause);
     }
     return writer;
   },
@@ -1886,6 +1891,14 @@ export const SubmittedJob: MessageFns<SubmittedJob> = {
             message.rerunOf = reader.string();
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.rerunCause = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1907,6 +1920,7 @@ export const SubmittedJob: MessageFns<SubmittedJob> = {
     message.spec = object.spec ?? new Uint8Array(0);
     message.secrets = object.secrets?.map((e) => e) || [];
     message.rerunOf = object.rerunOf ?? "";
+    message.rerunCause = object.rerunCause ?? undefined;
     return message;
   },
 };

@@ -2,6 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { STORE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, NodeId } from "../../model/ids.ts";
 import { elementId } from "../../state/arrays/element-id.ts";
+import { lineageOf } from "../../state/lineage/find-lineage.ts";
 import { decodeState } from "../../state/snapshot/state-loader.ts";
 import { encodeState } from "../../state/snapshot/state-walk.ts";
 import { job } from "../../state/testing/test-cluster.ts";
@@ -36,8 +37,8 @@ describe("a rerun of a rerun", () => {
     const cluster = withChain(0);
     cluster.loseData();
 
-    expect(cluster.recomputed()).toEqual([job(1)]);
-    cluster.produce(4, BUILD, [], job(1));
+    expect(cluster.recomputed()).toEqual([job(3)]);
+    cluster.produce(4, BUILD, [], job(3));
     const situation = { view: cluster.state, now: cluster.now, suspects: new Set<NodeId>() };
     expect(inputObstacle(situation, cluster.job(DEPENDENT))?.reruns).toEqual([cluster.job(4)]);
   });
@@ -53,7 +54,7 @@ describe("a rerun of a rerun", () => {
 
     expect(usedRuns(cluster)).toEqual([job(4)]);
     expect(cluster.state.neededBy(cluster.job(4))).toBe(job(DEPENDENT));
-    expect(loaded.ok && loaded.value.rerunsOf(job(1)).map(({ id }) => id)).toEqual([job(4)]);
+    expect(loaded.ok && lineageOf(loaded.value, job(1)).latest().job?.id).toBe(job(4));
   });
 
   test("replaces a removed first run after the run between them is removed", () => {
@@ -148,7 +149,7 @@ describe("a job that waits for an array", () => {
 
     expectElements(cluster, [1, 3, 1]);
     expect(cluster.state.neededBy(cluster.job(3))).toBe(job(DEPENDENT));
-    expect(loaded.ok && loaded.value.rerunsOf(first).map(({ id }) => id)).toEqual([job(3)]);
+    expect(loaded.ok && lineageOf(loaded.value, first).latest().job?.id).toBe(job(3));
   });
 
   test("gets the rerun of a failed element that has been removed", () => {

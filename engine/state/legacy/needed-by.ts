@@ -2,15 +2,11 @@ import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Job } from "../cluster-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
+import { earlierRun } from "../lineage/find-lineage.ts";
 import type { StateStore } from "../store/state-store.ts";
-import { earlierRun } from "./rerun-links.ts";
 
-/**
- * An unfinished job that receives this job's files, or null. The files are found through the
- * record, so without it the dependent would start with no inputs. Files are never staged for
- * another user's job, so such a job does not count.
- */
-export function neededBy(
+/** `neededBy` below `LINEAGE_LEVEL`: only the followers of a job and of the runs before it count. */
+export function neededByBefore8(
   state: Pick<StateStore, "jobs" | "expired" | "relations" | "featureLevel">,
   job: Job,
 ): JobId | null {

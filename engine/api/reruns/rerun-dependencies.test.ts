@@ -7,9 +7,11 @@ import { elementId } from "../../state/arrays/element-id.ts";
 import { bindFlow } from "../../state/flows/bind-flow.ts";
 import { flowById } from "../../state/flows/flow.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
+import { rerunDependencies } from "../../state/lineage/dependency-runs.ts";
 import { job, specWith, TestCluster } from "../../state/testing/test-cluster.ts";
-import { planRerun } from "../reruns/plan-rerun.ts";
-import { rerunDependencies } from "./rerun-dependencies.ts";
+import { planRerun } from "./plan-rerun.ts";
+
+const ALICE = { principal: "user/alice", isStep: false };
 
 test("a rerun element is found without scanning a large array", () => {
   const cluster = new TestCluster({ nodes: 1, featureLevel: 3 });
@@ -29,16 +31,11 @@ test("a rerun element is found without scanning a large array", () => {
     cluster.run({ kind: "submit-jobs", jobs: [{ jobId, rerunOf, spec }] });
   };
   again(job(2), elementId(job(1), 0), 0);
-  // The original element has been removed.
-  again(job(3), elementId(job(1), 70_000), 70_000);
+  again(job(3), job(1), 70_000);
   again(job(4), job(99), 5);
-  const lookups = spyOn(cluster.state, "rerunsOf");
+  const lookups = spyOn(cluster.state, "rerunIds");
 
-  const after = rerunDependencies(
-    cluster.state,
-    [{ job: job(1), when: "success" }],
-    cluster.job(1).principal,
-  );
+  const after = rerunDependencies(cluster.state, ALICE, [{ job: job(1), when: "success" }]);
 
   expect(after.map((one) => one.job)).toEqual([job(1), job(2), job(3)]);
   expect(lookups.mock.calls.length).toBeLessThan(100);
@@ -56,7 +53,7 @@ test.each([
   cluster.run({ kind: "submit-jobs", jobs });
   cluster.cancel(2);
 
-  const after = rerunDependencies(cluster.state, [{ job: job(1), when }], "user/alice");
+  const after = rerunDependencies(cluster.state, ALICE, [{ job: job(1), when }]);
 
   expect(after).toEqual([{ job: job(expected), when: "any" }]);
 });
@@ -76,7 +73,7 @@ test.each([
   cluster.produce(2, shards(), [0, 1, 1], job(1));
   cluster.produce(3, shards(...only), exitCodes, job(2));
 
-  const after = rerunDependencies(cluster.state, [{ job: job(1), when: "success" }], "user/alice");
+  const after = rerunDependencies(cluster.state, ALICE, [{ job: job(1), when: "success" }]);
 
   expect(after.map((one) => one.job)).toEqual(expected.map((number) => job(number)));
 });
@@ -92,7 +89,7 @@ test.each([
   cluster.cancel(2);
   cluster.produce(3, shards(...only), [], job(2));
 
-  const after = rerunDependencies(cluster.state, [{ job: job(1), when: "success" }], "user/alice");
+  const after = rerunDependencies(cluster.state, ALICE, [{ job: job(1), when: "success" }]);
 
   expect(after.map((one) => one.job)).toEqual(expected.map((number) => job(number)));
 });

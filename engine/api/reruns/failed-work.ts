@@ -1,0 +1,83 @@
+import type { Remainder } from "../../../proto/gen/nl/v1/jobs.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
+import { memberOf } from "../../state/lineage/find-lineage.ts";
+import { type StepInFlow, stepOf, unmetDependencies } from "../../state/lineage/flow-outcome.ts";
+import type { Generation } from "../../state/lineage/generation.ts";
+import { remainingSteps } from "../../state/lineage/remaining-steps.ts";
+
+/** Whether `--failed` has nothing to run for a job or an element. */
+export function isRepaired(view: ClusterView, job: Job): boolean {
+  const runs = repairedRuns(view, job);
+  if (job.links?.array) return runs.elementState(job.links.index) === "completed";
+  return (
+    runs.state === "completed" || (!!runs.shape?.count && failedIndexes(view, job).length === 0)
+  );
+}
+
+/**
+ * The elements whose latest run did not complete. For a partial rerun, only its own while it has
+ * any, so that the runs of one array can be repaired together.
+ */
+export function failedIndexes(view: ClusterView, job: Job): readonly number[] {
+  const runs = repairedRuns(view, job);
+  const own = memberOf(view, job.id);
+  const hasFailed = (index: number): boolean => {
+    // An unfinished run may still complete it, so only what this job did counts.
+    const latest = runs.runWith(index);
+    const run = isJobFinished(latest) || runs.elementState(index) === "completed" ? latest : own;
+    return runs.elementState(index, run) !== "completed";
+  };
+  const selected = (specOf(job.spec).array?.only ?? []).filter(hasFailed);
+  return selected.length > 0 ? selected : runs.indexes.filter(hasFailed);
+}
+
+/** What is left to do if a rerun of this job completes. `only` is empty for a full rerun. */
+export function remainderAfter(view: ClusterView, job: Job, only: readonly number[]): Remainder {
+  const elements = only.length === 0 ? 0 : otherFailures(repairedRuns(view, job), only);
+  const found = stepOf(view, job);
+  if (found === undefined) return { flowId: "", steps: [], outOfDate: [], elements, unmet: [] };
+  const { name } = found.step;
+  const others = found.steps.filter(({ rerun }) => rerun?.lineage.latest().mayComplete);
+  const rerunning = new Set([name, ...others.map((step) => step.name)]);
+  const { steps, outOfDate } = remainingSteps(found.steps, rerunning);
+  // The elements that it keeps stay as they are.
+  const staysOpen = elements > 0 || (only.length > 0 && found.step.outOfDate.length > 0);
+  const open = new Set(staysOpen ? [...steps, name] : steps);
+  const inOrder = found.steps.flatMap((step) => (open.has(step.name) ? step.name : []));
+  return { flowId: found.flow.id, steps: inOrder, outOfDate, elements, unmet: forcedPast(found) };
+}
+
+/** The generation that a partial rerun of this job would amend. */
+function repairedRuns(view: ClusterView, job: Job): Generation {
+  const own = memberOf(view, job.id);
+  const latest = own.lineage.latest();
+  const items = (one: Job | undefined) => {
+    const array = one && specOf(one.spec).array;
+    return [array?.count, array?.items, array?.itemsHash];
+  };
+  // A later full run may have other items, and an index then means another element.
+  const isSame = latest.runs.includes(own) || Bun.deepEquals(items(latest.job ?? job), items(job));
+  return isSame ? latest : own.lineage.generationOf(own);
+}
+
+function otherFailures(runs: Generation, only: readonly number[]): number {
+  if (!isJobFinished(runs.full)) return 0;
+  const awaited = runs.jobs.flatMap((job) =>
+    isJobFinished(job) ? [] : (specOf(job.spec).array?.only ?? []),
+  );
+  const covered = [...new Set([...only, ...awaited])].filter(
+    (index) => runs.elementState(index) !== "completed",
+  );
+  const { total, completed } = runs.progress;
+  return Math.max(0, total - completed - covered.length);
+}
+
+/** The dependencies that still hold back a skipped step. The rerun waits for one that may complete. */
+function forcedPast({ step, steps }: StepInFlow): string[] {
+  if (!step.own.isSkipped && !step.wasForced) return [];
+  return unmetDependencies(step, steps)
+    .filter(({ rerun }) => !rerun?.lineage.latest().mayComplete || rerun.cause === "forced")
+    .map(({ name }) => name);
+}

@@ -1,0 +1,62 @@
+import type { ClusterView, Job } from "../cluster-state.ts";
+import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
+import { specOf } from "../jobs/spec-of.ts";
+import { memberOf } from "./find-lineage.ts";
+import type { StepOutcome } from "./flow-outcome.ts";
+import { followedSteps, stepOf } from "./flow-outcome.ts";
+import { currentFlow } from "./latest-runs.ts";
+import { hasMissed, newWork } from "./out-of-date.ts";
+import { isRecomputation } from "./run.ts";
+
+/** An approval that was given for earlier work of the step `becauseOf`. */
+export type OldApproval = { readonly gate: string; readonly becauseOf: string };
+
+const hasApprovals = new WeakMap<object, boolean>();
+
+/** The first approval that is out of date, among the steps at these positions and before them. */
+export function oldApprovalAt(
+  view: ClusterView,
+  steps: readonly StepOutcome[],
+  positions: readonly number[],
+): OldApproval | null {
+  const required = new Set(positions);
+  // A set's iterator also visits what is added meanwhile.
+  for (const position of required) {
+    const { name, after, outOfDate, settled, status, rerun } = steps[position] as StepOutcome;
+    const [becauseOf] = outOfDate;
+    // Nothing before a current step is out of date, and a rerun gets its own approval.
+    if (becauseOf === undefined || rerun !== undefined) continue;
+    const { job, id } = settled.full;
+    const isGate = job ? job.approval !== undefined : view.expired(id)?.isGated === true;
+    if (isGate && status === "completed") return { gate: name, becauseOf };
+    for (const before of [...after.success, ...after.not_failed]) required.add(before);
+  }
+  return null;
+}
+
+/** The out-of-date approval that a step's job, or a new rerun of it, would start behind. */
+export function oldApprovalBefore(
+  view: ClusterView,
+  job: Job,
+  { isRerun = false } = {},
+): OldApproval | null {
+  const members = currentFlow(view, job)?.jobs;
+  if (members === undefined) return null;
+  // The scheduler calls this for every step, and most flows have no approval.
+  const needsApproval = (one: Job | undefined): boolean => !one || specOf(one.spec).approve !== "";
+  const isGated =
+    hasApprovals.get(members) ?? members.some(({ jobId }) => needsApproval(view.jobs.get(jobId)));
+  hasApprovals.set(members, isGated);
+  const found = isGated ? stepOf(view, job) : undefined;
+  if (found === undefined) return null;
+  const run = memberOf(view, job.id);
+  if (isRecomputation(run) && !isRerun) return null;
+  const { success, not_failed } = found.step.after;
+  // Its own approval was given before it had to wait for a slot.
+  const isApproved = run.job?.approval?.decision === "approved" && !isRerun;
+  const missed = (isApproved ? followedSteps(found.step, found.steps) : [])
+    .map((position) => found.steps[position] as StepOutcome)
+    .find(({ own }) => hasMissed([run], newWork(own.lineage, isJobFinished)));
+  if (missed !== undefined) return { gate: found.step.name, becauseOf: missed.name };
+  return oldApprovalAt(view, found.steps, [...success, ...not_failed]);
+}

@@ -1,0 +1,141 @@
+import type { JobId } from "../../model/ids.ts";
+import type { Dependency } from "../../model/job-spec.ts";
+import { mayAccess, type Owned } from "../../security/ownership.ts";
+import { itemOf } from "../arrays/element-id.ts";
+import type { ClusterView, Job } from "../cluster-state.ts";
+import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
+import { specOf } from "../jobs/spec-of.ts";
+import { memberOf } from "./find-lineage.ts";
+import type { Generation } from "./generation.ts";
+import { laterLineages, originalFlow } from "./latest-runs.ts";
+import { isForgotten, type Member } from "./lineage.ts";
+import { isRecomputation } from "./run.ts";
+
+/** A step ignores reruns in other flows, because their code or data may differ. */
+export type Dependent = Owned & { readonly isStep: boolean };
+
+/** The runs whose files stand for a dependency. */
+export type Source = {
+  /** The entries of `after` that it stands for. A rerun lists several runs of one job. */
+  readonly after: readonly Dependency[];
+  /** The newest of the runs that they name. */
+  readonly named: Member;
+  /** The usable generation if there is one, and otherwise that of `named`. */
+  readonly runs: Generation;
+  /** For a dependency on one element: its newest completed run, or itself. */
+  readonly element: Job | undefined;
+  /** Its full run and its named runs, if they have been deleted and no longer count. */
+  readonly forgotten: readonly Member[];
+};
+
+export const dependentOf = (view: ClusterView, job: Job): Dependent => ({
+  principal: job.principal,
+  isStep: originalFlow(view, job) !== "",
+});
+
+/** What a job receives from these dependencies. The files of another user's job are private. */
+export function sourcesOf(
+  view: ClusterView,
+  dependent: Dependent,
+  after: readonly Dependency[],
+): readonly Source[] {
+  const entries = after.flatMap((dependency) => {
+    const id = dependency.job as JobId;
+    const record = view.jobs.get(id) ?? view.expired(id);
+    if (record?.principal && !mayAccess(dependent, record)) return [];
+    return { dependency, run: memberOf(view, id, dependent), element: elementOf(view, id) };
+  });
+  const lineages = Map.groupBy(entries, ({ run }) => run.lineage.first.id);
+  return [...lineages.values()].flatMap((same): readonly Source[] => {
+    const elements = same.flatMap(({ dependency, run: named, element }) => {
+      if (element === undefined) return [];
+      const runs = named.lineage.generationOf(named);
+      const newest = newestElement(view, element, named);
+      return { after: [dependency], named, runs, element: newest, forgotten: [] };
+    });
+    const wholes = same.filter(({ element }) => element === undefined);
+    // The rerun of an element is an array of one, which the element's dependents only wait for.
+    if (wholes.every(({ run }) => run.isPartial) && elements.length > 0) return elements;
+    const named = wholes.map(({ run }) => run).reduce(inNewerGeneration);
+    const runs = usableRuns(view, dependent, named);
+    const listed = [memberOf(view, runs.full.id, dependent), ...wholes.map(({ run }) => run)];
+    const forgotten = listed.filter(
+      (run) => run.siblings[0]?.id === runs.full.id && isForgotten(run),
+    );
+    const dependencies = wholes.map(({ dependency }) => dependency);
+    return [...elements, { after: dependencies, named, runs, element: undefined, forgotten }];
+  });
+}
+
+/**
+ * The dependencies of a rerun: for each, the newest generation that has completed or still may, and
+ * for an alarm the latest. A finished run does not block the job again, whatever its outcome.
+ */
+export function rerunDependencies(
+  view: ClusterView,
+  dependent: Dependent,
+  after: readonly Dependency[],
+): readonly Dependency[] {
+  const again = new Map<string, Dependency>();
+  for (const { job, when } of after) {
+    for (const { id, state } of awaitedRuns(view, dependent, { job, when })) {
+      again.set(id, { job: id, when: isJobFinished({ state }) ? "any" : when });
+    }
+  }
+  return [...again.values()];
+}
+
+function awaitedRuns(
+  view: ClusterView,
+  dependent: Dependent,
+  { job: id, when }: Dependency,
+): readonly Pick<Job, "id" | "state">[] {
+  const record = view.jobs.get(id as JobId) ?? view.expired(id as JobId);
+  if (record?.principal && !mayAccess(dependent, record)) return [record];
+  const named = memberOf(view, id, dependent);
+  const element = elementOf(view, id as JobId);
+  if (element !== undefined) {
+    const repeats = ({ job, isPartial }: Member): boolean =>
+      isPartial && !!job && !!specOf(job.spec).array?.only.includes(element.links?.index ?? 0);
+    return [element, ...named.lineage.unfinishedReruns.filter(repeats)];
+  }
+  const candidates = startingPoints(view, dependent, named);
+  const awaitable =
+    when === "failure" ? [] : candidates.flatMap((run) => run.lineage.awaitable(run) ?? []);
+  const { runs } = awaitable.at(-1) ?? (candidates.at(-1) ?? named).lineage.latest();
+  // Apply accepts no dependency without a record, and the inputs are found through the others.
+  const known = runs.filter((run) => run.order >= 0);
+  return known.length > 0 ? known : [named];
+}
+
+function usableRuns(view: ClusterView, dependent: Dependent, named: Member): Generation {
+  const usable = startingPoints(view, dependent, named).flatMap(
+    (run) => run.lineage.usable(run) ?? [],
+  );
+  return usable.at(-1) ?? named.lineage.generationOf(named);
+}
+
+const startingPoints = (view: ClusterView, { isStep }: Dependent, named: Member) =>
+  isStep
+    ? [named]
+    : laterLineages(view, named).map((one) => (one === named.lineage ? named : one.first));
+
+const inNewerGeneration = (one: Member, other: Member): Member =>
+  (other.siblings[0]?.order ?? 0) > (one.siblings[0]?.order ?? 0) ? other : one;
+
+function elementOf(view: ClusterView, id: JobId): Job | undefined {
+  const job = view.jobs.get(id);
+  return job?.links?.array ? job : undefined;
+}
+
+function newestElement(view: ClusterView, element: Job, own: Member): Job {
+  const index = element.links?.index ?? 0;
+  const item = (job: Job): string | undefined => itemOf(job, specOf(job.spec).array);
+  const newest = own.lineage.runs
+    .filter(
+      (run) => run.order > own.order && (!isRecomputation(run) || run.siblings === own.siblings),
+    )
+    .flatMap(({ id }) => view.element(id, index) ?? [])
+    .findLast((job) => job.state === "completed" && item(job) === item(element));
+  return newest ?? element;
+}

@@ -1,0 +1,169 @@
+import { assert } from "../../lib/assert.ts";
+import { isListedAtStart } from "../../model/job-fields/items-from.ts";
+import type { ClusterView, Job } from "../cluster-state.ts";
+import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
+import { Generation } from "./generation.ts";
+import { arrayOf, isRecomputation, type Run, shapeOf } from "./run.ts";
+
+/** A run with its position in a lineage. */
+export type Member = Run & {
+  readonly lineage: Lineage;
+  /** The run that it repeats. Null for a first run. */
+  readonly earlier: Member | null;
+  /** The job of a flow that it is or repeats; outside a flow, the first run. */
+  readonly step: Run;
+  /** The runs of its generation, including those that do not count. */
+  readonly siblings: readonly Member[];
+};
+
+type Test = (run: Member) => boolean;
+
+const always: Test = () => true;
+
+/**
+ * A job and its reruns, in submission order. A full run starts a generation, and a partial run
+ * amends the newest one. Two questions exist: what is `latest`, to show and to resume, and what is
+ * `usable` as an input. Only `find-lineage.ts` adds runs. Valid for one state.
+ */
+export class Lineage {
+  /** Includes deleted runs. */
+  readonly runs: readonly Member[];
+  /** The flow that its run began with, or empty. */
+  readonly firstFlow: string;
+  readonly #view: ClusterView;
+  readonly #runs: Member[] = [];
+  readonly #groups: Member[][] = [];
+  readonly #unfinished: Member[] = [];
+  readonly #generations = new Map<readonly Member[], Generation>();
+
+  constructor(view: ClusterView, firstFlow: string) {
+    this.#view = view;
+    this.firstFlow = firstFlow;
+    this.runs = this.#runs;
+  }
+
+  add(run: Run, earlier: Member | null): Member {
+    assert(run.order >= (this.#runs.at(-1)?.order ?? -2), "runs are added in submission order");
+    const isFirst = earlier?.lineage !== this;
+    assert(isFirst === (this.#runs.length === 0), "only the first run repeats another lineage");
+    const siblings = (isFirst ? undefined : this.#amended(run, earlier)) ?? [];
+    const step = isFirst || run.flow !== "" ? run : earlier.step;
+    const member = { ...run, lineage: this, earlier, step, siblings };
+    if (siblings.push(member) === 1) this.#groups.push(siblings);
+    this.#runs.push(member);
+    if (!isJobFinished(run)) this.#unfinished.push(member);
+    return member;
+  }
+
+  get first(): Member {
+    const [first] = this.#runs;
+    assert(first !== undefined, "a lineage has a run");
+    return first;
+  }
+
+  get jobs(): readonly Job[] {
+    return this.#runs.flatMap(({ job }) => job ?? []);
+  }
+
+  /** Includes recomputations. */
+  get unfinished(): readonly Member[] {
+    return this.#unfinished;
+  }
+
+  /** The unfinished runs that will replace another. */
+  get unfinishedReruns(): readonly Member[] {
+    return this.#unfinished.filter((run) => run !== this.first && !isRecomputation(run));
+  }
+
+  /** The newest generation, among the runs that `isVisible` accepts. */
+  latest(isVisible: Test = always): Generation {
+    const counts = (run: Member): boolean => isVisible(run) && !isForgotten(run);
+    const group = this.#groups.findLast((runs) => isVisible(fullOf(runs)) && runs.some(counts));
+    return this.#generation(group ?? this.first.siblings, isVisible);
+  }
+
+  /** The generation that a run belongs to. */
+  generationOf({ siblings }: Member): Generation {
+    return this.#generation(siblings, always);
+  }
+
+  /**
+   * The newest complete generation, but none before that of `named`: a job that waits for a run
+   * never receives what that run has replaced.
+   */
+  usable(named: Member, isVisible: Test = always): Generation | undefined {
+    return this.#newest(named, isVisible, ({ isComplete }) => isComplete);
+  }
+
+  /** Like `usable`, but counts on the unfinished runs. */
+  awaitable(named: Member): Generation | undefined {
+    return this.#newest(named, always, ({ mayComplete }) => mayComplete);
+  }
+
+  #newest(named: Member, isVisible: Test, suits: (one: Generation) => boolean) {
+    for (let position = this.#groups.length - 1; position >= 0; position--) {
+      const group = this.#groups[position] as readonly Member[];
+      const full = fullOf(group);
+      const isNamed = group === named.siblings;
+      const hasFailed = group.length === 1 && isJobFinished(full) && full.state !== "completed";
+      // The partial reruns of a forgotten run are of no use without it.
+      if (!hasFailed && isVisible(full) && (isNamed || !isForgotten(full))) {
+        const generation = this.#generation(group, isVisible);
+        if (suits(generation)) return generation;
+      }
+      if (isNamed) break;
+    }
+    return undefined;
+  }
+
+  #generation(group: readonly Member[], isVisible: Test): Generation {
+    const isWhole = isVisible === always || group.every(isVisible);
+    const known = isWhole ? this.#generations.get(group) : undefined;
+    if (known !== undefined) return known;
+    const amends = (run: Member): boolean =>
+      isVisible(run) && !isForgotten(run) && (!isRecomputation(run) || run.state === "completed");
+    const runs = group.filter((run, position) => position === 0 || amends(run));
+    const generation = new Generation(this.#view, runs);
+    if (isWhole) this.#generations.set(group, generation);
+    return generation;
+  }
+
+  /** The generation that a rerun amends. Undefined if it starts one. */
+  #amended(run: Run, earlier: Member): Member[] | undefined {
+    const source = earlier.siblings as Member[];
+    if (isRecomputation(run)) return source;
+    if (!run.isPartial || isSameSelection(run, fullOf(source))) return undefined;
+    const newest = this.#groups.findLast((runs) => runs === source || !isForgotten(fullOf(runs)));
+    if (newest !== undefined && hasSameElements(run, fullOf(newest))) return newest;
+    // A user can correct an item, but a list that was read is part of its generation.
+    const array = arrayOf(run);
+    if (array === null || !isListedAtStart(array) || !fullOf(source).job) return source;
+    return this.#groups.findLast((runs) => hasSameElements(run, fullOf(runs))) ?? [fullOf(source)];
+  }
+}
+
+/**
+ * A deleted run no longer counts, except in a flow or a schedule. There, deleting a job changes no
+ * outcome, and no job receives older files in its place.
+ */
+export const isForgotten = ({ job, lacksRecord, step, isScheduled }: Member): boolean =>
+  job === undefined && (lacksRecord || (step.flow === "" && !isScheduled));
+
+const fullOf = (group: readonly Member[]): Member => group[0] as Member;
+
+/** A full rerun of an array that the user limited with `only` has that limit too. */
+function isSameSelection(run: Run, full: Run): boolean {
+  const [own = [], first = []] = [shapeOf(run)?.only, shapeOf(full)?.only];
+  return own.length > 0 && own.length === first.length && own.every((one, i) => one === first[i]);
+}
+
+/** A full rerun may have fewer elements or other items, and an index then means something else. */
+function hasSameElements(part: Run, full: Run): boolean {
+  const only = shapeOf(part)?.only ?? [];
+  const count = shapeOf(full)?.count ?? 0;
+  if (only.some((index) => index >= count)) return false;
+  const [own, other] = [arrayOf(part), arrayOf(full)];
+  if (own === null || other === null) return true;
+  const isSameSource = isListedAtStart(own) || own.itemsHash === other.itemsHash;
+  return isSameSource && only.every((index) => own.items[index] === other.items[index]);
+}

@@ -1,0 +1,48 @@
+import type { JobId } from "../../model/ids.ts";
+import type { ClusterView, Job } from "../cluster-state.ts";
+import type { ExpiredJobs } from "../store/expired-jobs.ts";
+
+const NONE: readonly JobId[] = [];
+
+/** The rerun links of stored jobs, in reverse. Derived, and not stored. Mutable; owned by the store. */
+export class RerunIndex {
+  readonly #reruns = new Map<JobId, Set<JobId>>();
+  /** By array, the stored elements that may have a rerun. */
+  readonly #elements = new Map<JobId, Set<JobId>>();
+
+  add({ id, links }: Job, jobs: ClusterView["jobs"]): void {
+    if (!links?.rerunOf) return;
+    addTo(this.#reruns, links.rerunOf, id);
+    this.noteRepeated(links.rerunOf, jobs);
+  }
+
+  noteRepeated(id: JobId | undefined, jobs: ClusterView["jobs"]): void {
+    const job = id && jobs.get(id);
+    if (job?.links?.array) addTo(this.#elements, job.links.array, job.id);
+  }
+
+  remove({ id, links }: Job): void {
+    if (links?.rerunOf) removeFrom(this.#reruns, links.rerunOf, id);
+    if (links?.array) removeFrom(this.#elements, links.array, id);
+  }
+
+  /** See `ClusterView.rerunIds`. */
+  of(id: JobId, expired: ExpiredJobs): readonly JobId[] {
+    const [stored, elements] = [this.#reruns.get(id), this.#elements.get(id)];
+    if (stored === undefined && elements === undefined) return expired.rerunsOf(id);
+    // An element stays listed after its reruns are forgotten, but not in a loaded snapshot.
+    const repeated = [...(elements ?? NONE)].filter(
+      (element) => this.#reruns.has(element) || expired.rerunsOf(element).length > 0,
+    );
+    return [...(stored ?? NONE), ...repeated, ...expired.rerunsOf(id)];
+  }
+}
+
+function addTo(sets: Map<JobId, Set<JobId>>, key: JobId, id: JobId): void {
+  sets.set(key, (sets.get(key) ?? new Set<JobId>()).add(id));
+}
+
+function removeFrom(sets: Map<JobId, Set<JobId>>, key: JobId, id: JobId): void {
+  const ids = sets.get(key);
+  if (ids?.delete(id) && ids.size === 0) sets.delete(key);
+}

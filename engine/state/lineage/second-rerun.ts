@@ -1,0 +1,12 @@
+import type { ClusterView } from "../cluster-state.ts";
+import type { Rejection, SubmittedFlow } from "../command.ts";
+import { lineageOf } from "./find-lineage.ts";
+
+/** The same work would run twice at a time. Apply checks it too, because two requests can race. */
+export function rejectSecondRerun(view: ClusterView, { jobs }: SubmittedFlow): Rejection | null {
+  for (const { name, rerunOf } of jobs) {
+    const [run] = rerunOf === undefined ? [] : lineageOf(view, rerunOf).unfinishedReruns;
+    if (run !== undefined) return { kind: "still-rerunning", name, jobId: run.id };
+  }
+  return null;
+}

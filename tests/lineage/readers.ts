@@ -1,0 +1,202 @@
+import { getFlow } from "../../engine/api/flows/flows.ts";
+import { rerunFlow } from "../../engine/api/flows/rerun-flow.ts";
+import { listJobs } from "../../engine/api/jobs/list-jobs.ts";
+import { scheduleHistory } from "../../engine/api/schedules/schedule-history.ts";
+import { assert } from "../../engine/lib/assert.ts";
+import type { Result } from "../../engine/lib/result.ts";
+import type { NlError } from "../../engine/model/error-code.ts";
+import { jobInputs } from "../../engine/scheduler/inputs/job-inputs.ts";
+import { SCHEDULE_HEALTH } from "../../engine/state/alerts/schedule-health.ts";
+import type { Job } from "../../engine/state/cluster-state.ts";
+import { DEAD_LETTER } from "../../engine/state/jobs/dead-letter.ts";
+import { specOf } from "../../engine/state/jobs/spec-of.ts";
+import { taskSpec } from "../../engine/state/jobs/task-spec.ts";
+import { needsStatus } from "../../engine/state/schedules/needs-status.ts";
+import { runsAt } from "../../engine/state/schedules/runs.ts";
+import { SCHEDULE, type Schedule } from "../../engine/state/schedules/schedule.ts";
+import { RerunFlowRequest } from "../../proto/gen/nl/v1/flows.ts";
+import { ListJobsRequest } from "../../proto/gen/nl/v1/jobs.ts";
+import { ALICE } from "./api-cluster.ts";
+import { indexesOf, latestIn, type Selection, type Step } from "./model.ts";
+import type { Known, Subject, World } from "./world.ts";
+
+export const scheduleOf = ({ nl }: World): Schedule =>
+  nl.state.records(SCHEDULE).get("nightly") as Schedule;
+
+function answer<T>(result: Result<T, NlError>): T {
+  assert(result.ok, `a read succeeds: ${result.ok || result.error.message}`);
+  return result.value;
+}
+
+/** Compares everything that nl says about a run with the model. */
+export async function compareReaders(world: World, subject: Subject): Promise<void> {
+  await compareFlow(world, subject);
+  await compareListed(world, subject);
+  compareDeadLetters(world, subject);
+  compareSchedule(world, subject);
+  const request = { flow: subject.flowIds[0] ?? "", onlyFailed: true, options: { dryRun: true } };
+  const plan = await rerunFlow(world.nl.context, ALICE, RerunFlowRequest.fromPartial(request));
+  const running = plan.ok ? plan.value.plan?.steps.filter(({ action }) => action === "run") : [];
+  const found = plan.ok ? (running ?? []).map(({ name }) => name) : plan.error;
+  comparePlan(world, subject, { selection: { failed: true }, changed: [], found });
+}
+
+async function compareFlow(world: World, { model, flowIds }: Subject): Promise<void> {
+  const request = { flow: flowIds.at(-1) ?? "", stale: false };
+  const { flow, steps } = answer(await getFlow(world.nl.context, ALICE, request));
+  world.expect("the state of the flow", flow?.state, model.state);
+  for (const step of model.steps) {
+    const isMarked = model.status(step) === "completed" && model.reruns(step).length === 0;
+    world.expect(
+      "out of date",
+      [step.name, steps.find(({ name }) => name === step.name)?.outOfDate?.becauseOf ?? []],
+      [step.name, isMarked ? model.outOfDate(step).map(({ name }) => name) : []],
+    );
+  }
+}
+
+/** The jobs and elements that `nl logs`, `nl result` and `nl cp` read, and that `nl rm` spares. */
+async function compareListed(world: World, { model, flowIds }: Subject): Promise<void> {
+  const list = async (array: string) => {
+    const request = {
+      flow: flowIds.at(-1) ?? "",
+      array,
+      latestRuns: true,
+      withStanding: array === "",
+    };
+    return answer(await listJobs(world.nl.context, ALICE, ListJobsRequest.fromPartial(request)))
+      .jobs;
+  };
+  const rows = await list("");
+  for (const step of model.steps) {
+    const row = rows.find(({ spec }) => spec?.name === step.name);
+    const listed = row && step.isArray ? await list(row.id) : [row];
+    const works = model.latest(step);
+    const expected = indexesOf(step).flatMap((i) => {
+      const work = latestIn(works, i);
+      return (work && world.filesOf(work, i)?.id) ?? [];
+    });
+    const ids = listed.flatMap((one) => one?.id ?? []);
+    if (row || !step.isArray) world.expect("what is shown", ids.sort(), expected.sort());
+    const work = world.known.get(row?.id ?? "")?.work;
+    const holdsOutput = [...(work?.elements.values() ?? [])].includes("completed");
+    if (work) world.expect("current output", row?.standing?.holdsOutput, holdsOutput);
+  }
+}
+
+function compareDeadLetters(world: World, subject: Subject): void {
+  if (subject.isSuperseded) return;
+  const letters = [...world.nl.state.records(DEAD_LETTER).keys()];
+  const standing = subject.model.standingFailures().filter(world.stored).map(world.idOf);
+  world.expect(
+    "dead letters",
+    letters.filter((id) => world.known.get(id)?.subject === subject).sort(),
+    standing.filter((id) => !world.retried.has(id)).sort(),
+  );
+}
+
+const NEEDS = { running: "waiting", completed: "ready", failed: "stuck", cancelled: "stuck" };
+
+function compareSchedule(world: World, subject: Subject): void {
+  const { at, model } = subject;
+  const { state } = world.nl;
+  // A run is known for as long as one of its jobs is.
+  if (at === null || world.newestAt(at) !== subject || !model.works.some(world.stored)) return;
+  const schedule = scheduleOf(world);
+  world.expect(
+    "the state of the scheduled run",
+    runsAt(state, schedule, at).at(-1)?.state,
+    model.state,
+  );
+  const [firing] = scheduleHistory(state, schedule, { limit: 1, before: at + 1 });
+  world.expect("the history", firing?.flowState, model.state);
+  const dependent = { ...schedule, id: "report", needs: [schedule.id], history: [] };
+  const needs = [{ schedule: schedule.id, at, isExcepted: false }];
+  const waiting = { at, since: schedule.lastAt, needs, reported: "" };
+  world.expect("needs", needsStatus(state, dependent, waiting).kind, NEEDS[model.state]);
+  compareAlert(world, subject);
+}
+
+/** The alert follows whichever recent run ends, so it is compared while only the newest does. */
+function compareAlert(world: World, subject: Subject): void {
+  const { model, at } = subject;
+  const since = model.works[0]?.submittedAt ?? 0;
+  const isQuiet = (one: Subject): boolean =>
+    one === subject ||
+    ((one.at ?? 0) <= (at ?? 0) && one.model.works.every(({ endedAt = since }) => endedAt < since));
+  if (!world.subjects.every(isQuiet)) return;
+  const { alerts = [] } = world.nl.state.records(SCHEDULE_HEALTH).get("nightly") ?? {};
+  const isFiring = alerts.some(({ kind }) => kind === "failing");
+  if (model.state === "completed") world.expect("the alert", isFiring, false);
+  if (model.standingFailures().length > 0) world.expect("the alert", isFiring, true);
+}
+
+type Planned = {
+  readonly selection: Selection;
+  readonly changed: readonly Step[];
+  /** The names of the steps that nl runs, or why it does not. */
+  readonly found: readonly string[] | NlError;
+};
+
+export function comparePlan(world: World, subject: Subject, planned: Planned): void {
+  const { selection, changed, found } = planned;
+  const { model } = subject;
+  const steps = [...model.plan(selection, changed).keys()];
+  const named = selection.only ?? selection.from;
+  const isUnmet = named?.after.some(({ step, when }) => {
+    const hasCompleted = model.status(step) === "completed";
+    const isSkipped = model.status(step) === "skipped";
+    return (
+      !steps.includes(step) &&
+      when !== "any" &&
+      (isSkipped || hasCompleted !== (when === "success"))
+    );
+  });
+  const isRejected =
+    model.isInProgress() ||
+    steps.length === 0 ||
+    steps.some((step) => model.reruns(step).length > 0) ||
+    (selection.only !== undefined && model.lacksApproval(selection.only)) ||
+    isUnmet === true;
+  const expected = isRejected ? "rejected" : steps.map(({ name }) => name).sort();
+  if (!("code" in found)) {
+    world.expect("the steps of a rerun", found.toSorted(), expected);
+  } else if (!isExcused(world, subject, found)) {
+    world.expect("the steps of a rerun", isRejected ? "rejected" : found.message, expected);
+  }
+}
+
+/** A rerun may be rejected for a deleted job, and behind a gate that is not approved. */
+export function isExcused(world: World, subject: Subject, { code, message }: NlError): boolean {
+  if (code === "expired") return world.hasDeletions(subject);
+  const isOpen = (step: Step): boolean =>
+    step.isGate && subject.model.latest(step)[0]?.end !== "completed";
+  return /approved|rejected/.test(message) && world.steps.some(isOpen);
+}
+
+/** Compares what a job would start with. Returns false if it must fail instead. */
+export function compareStart(world: World, job: Job, { work, subject }: Known): boolean {
+  const { state } = world.nl;
+  const { model } = subject;
+  const { step } = work;
+  const expected = step.after.map(({ step: dependency }) => model.inputs(work, dependency));
+  const isApprovalOld =
+    step.isGate && model.followed(step).some((one) => model.hasMissed(work, one));
+  if (model.lacksApproval(step) || isApprovalOld) return false;
+  if (expected.some((works) => works?.some((one, i) => !world.filesOf(one, i)))) return false;
+  const inputs = jobInputs(state, job);
+  for (const [position, { step: dependency }] of step.after.entries()) {
+    const input = inputs.find(({ directory }) => directory === dependency.name);
+    world.expect(
+      "the inputs",
+      input?.isOptional === false ? input.parts.map(({ jobId }) => jobId) : null,
+      expected[position]?.map((one, i) => world.filesOf(one, i)?.id) ?? null,
+    );
+  }
+  if (step.isFinally) {
+    const others = model.steps.filter(({ isFinally }) => !isFinally);
+    const { env } = taskSpec(state, job, specOf(job.spec));
+    world.expect("NL_FLOW_STATE", env["NL_FLOW_STATE"], model.outcome(others));
+  }
+  return true;
+}
