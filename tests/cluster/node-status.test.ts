@@ -52,7 +52,7 @@ const ROWS: readonly Row[] = [
   { id: "w1", status: "suspect", note: "w1 is suspect: its agent", isAlive: false, ...UNUSABLE },
   { id: "n2", status: "no driver", note: "n2 has no driver", isAlive: true, ...UNUSABLE },
   { id: "w2", status: "disk full", note: "w2 reports disk full", isAlive: true, ...UNUSABLE },
-  { id: "w3", status: "failing", note: "elements of test in a row", isAlive: true, ...UNUSABLE },
+  { id: "w3", status: "failing", note: "of test failed in a row", isAlive: true, ...UNUSABLE },
   { id: "w4", status: "joining", note: "w4 is joining", conductor: "suspected", isAlive: true },
   {
     id: "w5",

@@ -27,6 +27,8 @@ test("a backfill continues under the next leader, and a second one skips what su
   expect(after?.backfill).toMatchObject({ state: "completed", total: 30, completed: 30 });
   expect(after?.history.map(({ jobs }) => jobs[0]?.state)).toEqual(Array(30).fill("completed"));
   expect(value(await client.listJobs({ limit: 100 })).jobs).toHaveLength(30);
+  const [listed] = value(await client.listSchedules()).schedules;
+  expect(listed?.history).toEqual(after?.history.slice(-8));
   const again = value(
     await client.backfillSchedule({ ...request, to: "2021-01-01", dryRun: true }),
   );

@@ -17,7 +17,7 @@ import type { Schedule, ScheduledJob, ScheduleSpec } from "../../state/schedules
 import { specWithoutSecrets } from "../jobs/job-message.ts";
 import { withoutDefault } from "../templates/template-values.ts";
 import { healthMessage } from "./alerts.ts";
-import { firingMessage } from "./schedule-history.ts";
+import { firingMessage, scheduleHistory } from "./schedule-history.ts";
 import { declaredParameters } from "./schedule-parameters.ts";
 
 /** The number of recent runs included for each schedule in a list. */
@@ -37,11 +37,7 @@ export const scheduleMessage = (
   nextAt: undecidedInstant(schedule) ?? 0,
   lastAt: schedule.lastAt,
   ...healthMessage(view, schedule.id),
-  // A queued run is recorded when it starts, so it may follow runs that were due later.
-  history: schedule.history
-    .toSorted((a, b) => a.instant - b.instant)
-    .slice(detail === "names" ? -LISTED_MAX : 0)
-    .map((one) => firingMessage(view, schedule, one)),
+  history: recentRuns(view, schedule).slice(detail === "names" ? -LISTED_MAX : 0),
   waiting: [...schedule.waiting],
   blockedRuns: schedule.blocked?.length,
   parameters: declaredParameters(schedule).map((one) =>
@@ -49,6 +45,17 @@ export const scheduleMessage = (
   ),
   backfill: backfillMessage(view, schedule.id),
 });
+
+/** Backfilled runs are not in the schedule's record. They are looked up only if it has few others. */
+function recentRuns(view: ClusterView, schedule: Schedule): ScheduleMessage["history"] {
+  if (schedule.history.length < LISTED_MAX) {
+    return scheduleHistory(view, schedule, { limit: LISTED_MAX, before: Infinity });
+  }
+  // A queued run is recorded when it starts, so it may follow runs that were due later.
+  return schedule.history
+    .toSorted((a, b) => a.instant - b.instant)
+    .map((one) => firingMessage(view, schedule, one));
+}
 
 /** The schedule that a dry run would store, without any state. */
 export function previewMessage(

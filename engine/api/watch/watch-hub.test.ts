@@ -352,3 +352,61 @@ function cancel(node: FakeNode, jobId: JobId): void {
   });
   node.cluster.world.advanceUntil(() => isApplied, 1_000);
 }
+
+describe("a change of status that is not in the log", () => {
+  const contact = { lastHeardMillis: 0, suspect: false, isPeerDown: false, failures: undefined };
+
+  function startNode() {
+    const { node, hub } = start();
+    const { nodeId } = node.context;
+    node.register({ nodeId, peerId: node.peerId });
+    const setDisk = (lowOnDisk: boolean): void => {
+      node.context.duties.contacts = () => new Map([[nodeId, { ...contact, lowOnDisk }]]);
+    };
+    const open = (since: Revision | null = null): Reader => {
+      const reader = new Reader();
+      hub.subscribe({ filter: ALL, wantsStatus: false, finishedLimit: 0, since }, reader);
+      return reader;
+    };
+    return { world: node.cluster.world, setDisk, open };
+  }
+
+  const statuses = (reader: Reader) =>
+    reader
+      .messages()
+      .flatMap(({ kind }) => (kind?.$case === "delta" ? kind.value.nodes : []))
+      .map(({ status }) => status);
+
+  test("is sent once, within half a second", () => {
+    const { world, setDisk, open } = startNode();
+    const reader = open();
+
+    setDisk(true);
+    world.advance(500);
+    expect(statuses(reader)).toEqual(["disk full"]);
+
+    world.advance(5_000);
+    expect(statuses(reader)).toEqual(["disk full"]);
+  });
+
+  test("is corrected for a reader that connected while it lasted", () => {
+    const { world, setDisk, open } = startNode();
+    open();
+
+    setDisk(true);
+    const late = open();
+    setDisk(false);
+    world.advance(500);
+
+    expect([late.snapshot().nodes[0]?.status, ...statuses(late)]).toEqual(["disk full", "ready"]);
+  });
+
+  test("reaches a reader that resumes", () => {
+    const { setDisk, open } = startNode();
+    const revision = open().revision();
+
+    setDisk(true);
+
+    expect(statuses(open(revision))).toEqual(["disk full"]);
+  });
+});

@@ -135,7 +135,7 @@ describe("an array on three nodes, of which one fails every element at once", ()
 
     expect(world.count(({ state }) => state === "completed")).toBeGreaterThanOrEqual(200 - lostMax);
     expect(world.report?.isFailing).toBe(true);
-    expect(world.report?.evidence).toMatch(/^\d+ elements of test in a row failed .*exit 1/);
+    expect(world.report?.evidence).toMatch(/^\d+ elements of test failed in a row .*exit 1/);
   });
 
   test("uses the node again after a trial has completed", () => {
@@ -168,7 +168,7 @@ describe("a node that cannot start jobs", () => {
     expect(world.count(({ run }) => run?.failures === 1)).toBe(4 + 4);
     expect(world.report).toMatchObject({
       isFailing: true,
-      evidence: `8 jobs of alice in a row did not start: ${NO_VOLUME.detail}`,
+      evidence: `8 jobs of alice did not start: ${NO_VOLUME.detail}`,
     });
     expect(new WhyWaiting(world.input).of(job(40))).toMatchObject({
       words: "waits for another node: such jobs keep failing on n1",

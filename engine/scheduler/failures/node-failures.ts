@@ -101,7 +101,7 @@ export class NodeFailures {
     const failure = { firstFence, failedAt: view.appliedAt };
     if (startedAt === null && START_FAILURES.has(end)) {
       const owner = job.principal.replace(/^user\//, "");
-      const evidence = `jobs of ${owner} in a row did not start: ${startDetail(attempt)}`;
+      const evidence = `jobs of ${owner} did not start: ${startDetail(attempt)}`;
       // A missing image is more often misspelled than absent from one node.
       const isOfNode = end !== "no-image";
       this.#open(job, startScope, view).onFailure(nodeId, { ...failure, evidence, isOfNode });
@@ -116,7 +116,7 @@ export class NodeFailures {
     else {
       const array = specOf(job.spec).name || programScope(job);
       const how = end === "exited" ? `exit ${exitCode}` : attempt.signal || end;
-      const evidence = `elements of ${array} in a row failed only here (${how}, job ${job.id})`;
+      const evidence = `elements of ${array} failed in a row (${job.id}: ${how})`;
       const streaks = this.#open(job, programScope, view);
       streaks.onFailure(nodeId, { ...failure, evidence, isOfNode: false });
     }

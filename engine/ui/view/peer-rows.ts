@@ -10,14 +10,12 @@ export type PeerRow = Listed & {
   readonly peer: PeerStatus | null;
   readonly node: Node | null;
   readonly isLeader: boolean;
-  readonly isAttached: boolean;
 };
 
 /** Problems first, then servers, then workers. */
 export function peerRows(model: Model): readonly PeerRow[] {
   const peers = new Map((model.status?.peers ?? []).map((peer) => [peer.nodeId, peer]));
   const ids = [...new Set([...peers.keys(), ...model.nodes.keys()])];
-  const attached = "nodeId" in model.connection ? model.connection.nodeId : "";
   const rows = ids.map((id): PeerRow => {
     const [peer = null, node = null] = [peers.get(id), model.nodes.get(id)];
     const ofNode = node === null ? "joining" : statusOf(node).status;
@@ -29,7 +27,6 @@ export function peerRows(model: Model): readonly PeerRow[] {
       status: peer?.role === "down" ? "down" : ofNode,
       isServer: peer !== null,
       isLeader: model.status?.leaderId === id,
-      isAttached: attached === id,
     };
   });
   return rows.sort(byStatus);

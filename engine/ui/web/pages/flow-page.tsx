@@ -52,7 +52,7 @@ export function FlowPage({ model, id, step, now, onPrompt }: FlowPageProps) {
     <>
       <header className="title">
         <h1>{flow.name}</h1>
-        {flow.scheduledAt === undefined ? null : <b>{`${date} ${flow.timezone}`}</b>}
+        {flow.scheduledAt === undefined ? null : <b>{`${date} ${flow.timezone || "UTC"}`}</b>}
         <span className={`tone-${tone}`}>
           <span aria-hidden="true">{glyph}</span> {stateWord(flow, steps)}
         </span>
@@ -95,7 +95,7 @@ export function FlowPage({ model, id, step, now, onPrompt }: FlowPageProps) {
       </div>
       {timeline === null ? null : (
         <section aria-labelledby="timeline">
-          <h2 id="timeline">Timeline ({Intl.DateTimeFormat().resolvedOptions().timeZone})</h2>
+          <h2 id="timeline">Timeline</h2>
           <Gantt timeline={timeline} />
         </section>
       )}

@@ -28,6 +28,7 @@ type OverviewPageProps = {
 };
 
 const NODES_LISTED = 10;
+const BUCKETS_MIN = 4;
 
 /** The home page: what failed, what is late and what is running, then the nodes, then Raft. */
 export function OverviewPage({ model, samples, version, now, onPrompt }: OverviewPageProps) {
@@ -81,7 +82,7 @@ export function OverviewPage({ model, samples, version, now, onPrompt }: Overvie
           version={version}
           curves={[
             { label: "commit", color: "accent", values: samples.commitMillis },
-            { label: "disk", color: "warn", values: samples.writeMillis },
+            { label: "log write", color: "warn", values: samples.writeMillis },
           ]}
         />
       </section>
@@ -146,8 +147,8 @@ function DayCharts({ overview }: { readonly overview: OverviewRecord }) {
   const first = overview.buckets.findIndex(
     (one) => one.completed + one.failed + one.running + one.waiting > 0,
   );
-  const buckets = first < 0 ? [] : overview.buckets.slice(first);
-  if (buckets.length < 2) return null;
+  if (first < 0) return null;
+  const buckets = overview.buckets.slice(Math.min(first, overview.buckets.length - BUCKETS_MIN));
   const at = buckets.map(({ from }) => Date.parse(from) / 1000);
   const version = Date.parse(overview.until);
   return (

@@ -67,7 +67,6 @@ function PeerLine({ row, onPrompt }: PeerLineProps) {
       <th scope="row">
         <Link to={{ view: "node", id }}>{id}</Link>
         {node === null ? null : <small className="muted"> {hostNameOf(node)}</small>}
-        {row.isAttached ? <small className="muted"> connected</small> : null}
       </th>
       <td className={`role tone-${role.tone}`}>
         <span aria-hidden="true">{role.glyph}</span> {role.word}
@@ -90,7 +89,8 @@ export function NodeActions({
   onPrompt,
 }: PeerLineProps) {
   const isReady = node === null || node.eligibility === "ready" || node.eligibility === "";
-  const mayLead = !isLeader && peer?.role === "follower";
+  // A draining or full server would hand leadership on.
+  const mayLead = !isLeader && peer?.role === "follower" && isReady && !node?.lowDisk;
   return (
     <>
       <Allowed to="Nodes.DrainNode">
