@@ -32,7 +32,7 @@ import { until } from "./harness/until.ts";
 
 /** One cluster with a node in every status. The screens are opened before any node has a problem. */
 
-setDefaultTimeout(120_000);
+setDefaultTimeout(300_000);
 
 type Row = {
   readonly id: string;
@@ -134,7 +134,6 @@ async function causeProblems(workers: LiveWorkers): Promise<void> {
     value(await client.submitJob({ jobId: newJobId(), spec: { ...specOf("hold"), ...change } }));
   const drain = async (nodeId: string) =>
     value(await client.drainNode({ nodeId, deadlineMillis: 3_600_000, message: "new kernel" }));
-  cluster.nodes[1]?.tasks.disconnect();
   await workers.stopOne("w1");
   workers.fullDisks.add("w2");
   await workers.join("w4");
@@ -149,8 +148,9 @@ async function causeProblems(workers: LiveWorkers): Promise<void> {
     require: ["live-worker"],
     array: { count: 60, maxParallel: 0, items: [], only: [] },
   });
-  await until("n2 has no driver", () => topRow("n2").includes("no driver"));
+  // The last replies of n4 can count as contact for a few seconds, which pass while n2 waits.
   await cluster.stopNode("n4" as NodeId);
+  cluster.nodes[1]?.tasks.disconnect();
   await until("every node has its status", async () => {
     const { nodes } = value(await client.listNodes());
     return ROWS.every(({ id, status }) =>

@@ -52,7 +52,7 @@ export function FlowPage({ model, id, step, now, onPrompt }: FlowPageProps) {
     <>
       <header className="title">
         <h1>{flow.name}</h1>
-        {flow.scheduledAt === undefined ? null : <b>{`${date} ${flow.timezone || "UTC"}`}</b>}
+        {flow.scheduledAt === undefined ? null : <b>{[date, flow.timezone].join(" ")}</b>}
         <span className={`tone-${tone}`}>
           <span aria-hidden="true">{glyph}</span> {stateWord(flow, steps)}
         </span>
