@@ -58,7 +58,7 @@ export function peerRole({ peer, isLeader, status }: PeerRow): {
 }
 
 /** Whether the peer is known to be reachable. */
-const isUp = ({ role }: PeerStatus): boolean => role !== "down" && role !== "unknown";
+export const isUp = ({ role }: PeerStatus): boolean => role !== "down" && role !== "unknown";
 
 /** Without a leader, the last status of another server may be out of date. */
 export const statusText = ({ status, peer }: PeerRow): string =>
