@@ -34,6 +34,7 @@ export const TOPICS: ReadonlyMap<string, Page> = new Map([
   ["arrays", page(() => import("./arrays.md", { with: { type: "text" } }))],
   ["map", page(() => import("./map.md", { with: { type: "text" } }))],
   ["schedules", page(() => import("./schedules.md", { with: { type: "text" } }), scheduleFields)],
+  ["git", page(() => import("./git.md", { with: { type: "text" } }))],
   ["replace-cron", page(() => import("./replace-cron.md", { with: { type: "text" } }))],
   ["notifications", page(() => import("./notifications.md", { with: { type: "text" } }))],
   ["templates", page(() => import("./templates.md", { with: { type: "text" } }))],

@@ -1,3 +1,4 @@
+import { readInterpreter } from "../../engine/model/script-file.ts";
 import { specError } from "../../engine/documents/jobs/spec-error.ts";
 import { variableOf } from "../../engine/documents/templates/placeholder.ts";
 import { withVariables } from "../../engine/documents/templates/script-placeholders.ts";
@@ -35,10 +36,13 @@ export class ItemScript {
   readonly #source: string;
   readonly #quoted: string;
   readonly text: string;
+  /** The program and its options, which come before `-c` and the text. */
+  readonly shell: readonly string[];
 
   /** Throws if a value would be evaluated in spite of the quotes. */
   constructor(source: string, options: Options) {
     this.#source = source;
+    this.shell = shellOf(source, options);
     const script = this.#withParameters(source, options);
     const usesItem = this.#parameters.size > 0 || READS_VARIABLE.test(source);
     if (!usesItem && /(?:^|[^\\])[;&|(]\s*$|^\s*$/.test(source)) {
@@ -57,10 +61,10 @@ export class ItemScript {
   /** A line for a shell that does what the element does. */
   preview(element: Element): string {
     const values = itemVariables([this.text], element);
-    if (this.#needsVariables) {
+    if (this.#needsVariables || this.#source.startsWith("#!")) {
       const all = Object.entries({ NL_ARRAY_ITEM: element.item, ...values });
       const assignments = all.map(([name, value]) => `${name}=${quoteWord(value)}`);
-      return [...assignments, "sh", "-c", quoteWord(this.text)].join(" ");
+      return [...assignments, ...this.shell.map(quoteWord), "-c", quoteWord(this.text)].join(" ");
     }
     return this.#render((variables, isBare, next) => {
       const texts = variables.flatMap((name) => values[name] ?? []);
@@ -124,6 +128,15 @@ export class ItemScript {
     };
     return this.#quoted.replace(EXPANSION, replace);
   }
+}
+
+function shellOf(source: string, { width }: Options): readonly string[] {
+  const { words = ["sh"], shellIndex } = readInterpreter(source) ?? {};
+  const names = (pattern: RegExp): boolean => words.some((word) => pattern.test(word));
+  // zsh splits fields only on request.
+  if (names(/(?:^|\/)zsh$/)) return width > 1 ? [...words, "-o", "shwordsplit"] : words;
+  if (shellIndex !== null || names(/(?:^|\/)(?:m?k)?sh$/)) return words;
+  throw invalid(`has #!${words.join(" ")}, which is not a POSIX shell`, "run it without --shell");
 }
 
 function variablesFor({ column, form }: Placeholder, width: number): readonly string[] {

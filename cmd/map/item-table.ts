@@ -90,7 +90,7 @@ function checkedSource(
 ): Source {
   const rows: Values[] = [];
   let first: Row | undefined;
-  for (const row of all) {
+  for (const row of withoutBlankLines(all, hasHeader)) {
     first ??= checkedFirstRow(row, hasHeader, locate(row.line));
     if (row.values.length !== first.values.length) {
       throw invalid(
@@ -103,6 +103,23 @@ function checkedSource(
       throw tooLarge(`there are more than ${ARRAY_COUNT_MAX} rows`);
   }
   return { names: first?.values.map((name) => (hasHeader ? name : "")) ?? [""], rows };
+}
+
+/** A blank line stays only where it is a valid row, such as an empty value of a single column. */
+function* withoutBlankLines(rows: Iterable<Row>, hasHeader: boolean): Generator<Row> {
+  const leading: Row[] = [];
+  let width: number | undefined;
+  for (const row of rows) {
+    const isBlank = row.values.every((value) => value === "");
+    if (width === undefined && !isBlank) {
+      width = row.values.length;
+      const isValid = ({ values }: Row) => values.length === width && !(hasHeader && width > 1);
+      yield* leading.splice(0).filter(isValid);
+    }
+    if (width === undefined) leading.push(row);
+    else if (!isBlank || row.values.length === width) yield row;
+  }
+  yield* leading;
 }
 
 function checkedFirstRow(row: Row, isHeader: boolean, where: string): Row {

@@ -50,7 +50,7 @@ function scriptCommand(source: string, { layout: given, ...options }: Options): 
   const layout = hasLayout(given) ? given : { columns: 1 };
   return {
     name: nameOfProgram(source),
-    words: ["sh", "-c", script.text],
+    words: [...script.shell, "-c", script.text],
     array: layout,
     preview: (item, index) => script.preview({ item, index, layout }),
   };

@@ -46,6 +46,12 @@ test.each([
   ["--shell¦awk '{print}'", "a b\n", "awk '{print}' 'a b'\n"],
   ["--shell", "a | b\n", "a | b\n"],
   ["--shell¦--unsafe-placeholders¦eval {}", "a;b\n", "eval 'a;b'\n"],
+  ["--header¦echo¦{b}", "\na\tb\n\nx\ty\n \n\n", "echo y\n"],
+  ["--colsep¦,¦echo", "a,b,c\n,\n,,\n", "echo a b c\necho '' '' ''\n"],
+  ["--colsep¦,¦echo", "\na\n\n", "echo ''\necho a\necho ''\n"],
+  ["echo¦{1.}.bam¦o/{1/}¦x{1/.}y", "d/a.fq\n", "echo d/a.bam o/a.fq xay\n"],
+  ["--shell¦echo {1/.}.bam", "d/a.fq\n", "echo a.bam\n"],
+  ["--shell¦#!/bin/bash -u\ncd {}", "a\n", `NL_ARRAY_ITEM=a NL_ITEM_1=a /bin/bash -u -c '#!/bin/bash -u\ncd "\${NL_ITEM_1}"'\n`],
   ["curl¦-w¦%{url}¦{1}", "a\n", "curl -w '%{url}' a\n"],
 ])("%s prints its commands without a warning", async (line, input, out) => {
   expect(await dryRun(line, input)).toEqual({ out, err: "" });
@@ -72,6 +78,8 @@ const THOUSAND = Array.from({ length: 1_000 }, (_, at) => at).join("¦");
 test.each(
   [
     ["--colsep¦,¦echo", "a,b\nc\n", "line 2 of standard input has 1 column, but line 1"],
+    ["--header¦echo¦{sample.}", "Sample\nx\n", "did you mean {Sample}?"],
+    ["--shell¦#!/usr/bin/perl\nprint 1", "x\n", "is not a POSIX shell"],
     ["--csv¦echo", '"a\n",b\nc,d,e\n', "line 3 of standard input has 3 columns"],
     ["--csv¦echo", 'a,b\n"c,d\n', "line 2 of standard input has a quote that is never closed"],
     ["--csv¦echo", "a,b\n\n,\nc,d\n", "line 3 of standard input has only empty values"],

@@ -74,7 +74,9 @@ export class WrittenPlaceholders {
       if (name === body) return { column: at + 1, form: "" };
       return name === key ? { column: at + 1, form } : [];
     });
-    const column = this.#numbered(key, isWholeWord);
+    // No pattern has `{1.}`, so with a single value it is a placeholder wherever it is.
+    const isPart = form !== "" && this.#columns.layout.batch === undefined;
+    const column = this.#numbered(key, isWholeWord || isPart);
     if (column !== null && found[0]?.column !== column) found.push({ column, form });
     if (found.length <= 1) return found[0] ?? null;
     const columns = found.map((one) => one.column).join(" or ");
@@ -99,6 +101,9 @@ export class WrittenPlaceholders {
     } else if (SYMBOLIC.test(body)) this.#warn(body, `stays text: ${this.#symbolicCause(body)}`);
     // Not `awk '{print}'`, `curl -w %{url}` or `git show HEAD^{tree}`.
     else if (NAMED.test(body) && context !== "code" && !/['%@^]/.test(before)) {
+      const key = KEY_AND_FORM.exec(body)?.[1]?.toLowerCase();
+      const meant = names.find((name) => name.toLowerCase() === key);
+      if (meant) throw new UsageError(`{${body}} is not a column`, `did you mean {${meant}}?`);
       const cause =
         names.length > 0 ? `the columns are ${names.join(", ")}` : "names need --header";
       this.#warn(body, `stays text: ${clip(cause, 200)}`);
@@ -109,7 +114,7 @@ export class WrittenPlaceholders {
     const { layout } = this.#columns;
     if (!/^-?\d+(?:\.|\/|\/\/|\/\.|)$/.test(body)) return "nl map has no such placeholder";
     return layout.columns === undefined
-      ? "a number inside a word needs columns or several lists"
+      ? "a number inside a word needs columns or several lists; for the item, write {}"
       : `the last column is {${layout.columns}}`;
   }
 

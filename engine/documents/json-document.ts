@@ -51,7 +51,7 @@ function withoutExtras(text: string): string {
   return text.replace(COMMENTS, blank).replace(LAST_COMMAS, blank);
 }
 
-const TOKENS = /"(?:[^"\\]|\\.)*"|[{}[\]:]/g;
+const TOKENS = /("(?:[^"\\]|\\.)*")(\s*:)?|[{}[\]]/g;
 
 /** The keys of an object, with their offsets and their own keys. A list has none. */
 type Keys = Map<string, { readonly offset: number; inner?: Keys }>;
@@ -60,16 +60,15 @@ type Keys = Map<string, { readonly offset: number; inner?: Keys }>;
 function readKeys(text: string): Result<Keys, DocumentError> {
   const top: Keys = new Map([["", { offset: 0 }]]);
   const open = [top];
-  let [quoted, key] = ["", ""];
-  for (const { 0: token, index: offset } of text.matchAll(TOKENS)) {
+  let key = "";
+  for (const { 0: token, 1: quoted, 2: colon, index: offset } of text.matchAll(TOKENS)) {
     const keys = open.at(-1);
-    if (token === ":") key = JSON.parse(quoted);
-    const first = token === ":" && keys?.getOrInsert(key, { offset });
+    if (colon) key = JSON.parse(`${quoted}`);
+    else if (/^[{[]/.test(token)) open.push(innerKeys(keys?.get(key)));
+    else if (quoted === undefined) open.pop();
+    const first = colon && keys?.getOrInsert(key, { offset });
     if (first && first.offset !== offset) return duplicateKey(text, key, [first.offset, offset]);
-    if (/^[{[]/.test(token)) open.push(innerKeys(keys?.get(key)));
-    if (/^[}\]]/.test(token)) open.pop();
     if (open.length > DEPTH_MAX + 1) return errorAt({ text, offset }, TOO_DEEP);
-    quoted = token;
   }
   return ok(top.get("")?.inner ?? new Map());
 }
