@@ -12,8 +12,8 @@ export const userLs = command({
   run: usingClient(async (client, { invocation, world }) => {
     const { users } = orFail(await client.listUsers());
     printRows(users, PRINTING, { invocation, world });
-    if (users.length === 0 && isForPeople(outputFormat(invocation))) {
-      world.err("no user has a stored role; each has the role in their certificate or token\n");
+    if (isForPeople(outputFormat(invocation))) {
+      world.err("users without a stored role are listed by nl certs ls and nl token ls\n");
     }
     return 0;
   }),

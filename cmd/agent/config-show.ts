@@ -13,7 +13,7 @@ import { formatDefault } from "./settings/typed-settings.ts";
 
 export const configShow = command({
   name: "show",
-  summary: "Show the effective configuration of the local nodes or of nl agent",
+  summary: "Show the configuration that the local nodes or nl agent would start with",
   operation: "local",
   examples: [
     "nl config show --origin",

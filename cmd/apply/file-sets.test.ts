@@ -70,6 +70,7 @@ describe("a set is checked before anything changes", () => {
       { "b.yaml": one("b", "array: {items_file: l}, run: x") },
       "d/b.yaml, line 2: schedules.b.array.items_file: cannot read l",
     ],
+    ["an empty file", { "b.yaml": "" }, "d/b.yaml: the document is empty"],
     ["depends_on", { "b.yaml": one("b", "depends_on: [a], run: x") }, "did you mean needs?"],
   ];
   const byCluster: typeof rejected = [

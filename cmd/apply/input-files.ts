@@ -69,7 +69,7 @@ export const readStream = (file: string, world: World): Promise<string> =>
   readText(file, world, STREAM_BYTES_MAX);
 
 /**
- * The documents of a file. One in a directory may be commented out. Any other must have content: it
+ * The documents of a file. One in a directory may be commented out. None may be empty: it
  * may be the output of a program that failed, and a prune would then remove what it defines.
  */
 export async function sourcesIn(
@@ -77,7 +77,7 @@ export async function sourcesIn(
   { file, isInDirectory }: InputFile,
 ): Promise<readonly FileDocument[]> {
   const parts = splitDocuments(text);
-  if (parts.length === 0 && !isInDirectory) parts.push({ text, linesBefore: 0 });
+  if (parts.length === 0 && !(isInDirectory && text.includes("#"))) parts.push({ text, linesBefore: 0 });
   const sources: FileDocument[] = [];
   for (const part of parts) {
     sources.push({

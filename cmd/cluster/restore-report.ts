@@ -144,7 +144,10 @@ function startLines({ root, oldNodes, servers, program }: Restored): readonly st
   if (servers === null) {
     const config = configOf("");
     const variable = config === null ? "" : `NL_CONFIG=${config} `;
-    return [`start the new one: ${variable}${program} up --data ${shellWord(root)}`];
+    return [
+      "the old ports are not restored; to choose the ports, add --port-base PORT",
+      `start the new one: ${variable}${program} up --data ${shellWord(root)}`,
+    ];
   }
   const commands = servers.map(({ id }) => {
     const config = configOf(id);

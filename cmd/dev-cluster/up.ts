@@ -68,6 +68,7 @@ export const up = command({
     fresh: switchFlag("Move existing data aside and start a new cluster"),
   },
   repeat: ["allow", "gpu"],
+  foreign: { "--notify-host": "restart with it: nl down && NL_NOTIFY_HOST=HOST nl up" },
   takesCommand: true,
   run: runUp,
 });

@@ -59,16 +59,23 @@ const RERUN = {
   word: () => "submitted",
 } as const;
 
+const SLURM_NOTE =
+  "nl: a rerun has a new Slurm id; if a tool such as submitit finds its files by that id, submit again from the tool\n";
+
 type Rerun = { readonly jobId: string };
 
 export const rerun = selectingCommand(RERUN, async (client, context) => {
   const { invocation, world } = context;
   const changes = await readChanges(client, context);
   const reruns = new SubmittedReruns();
-  const call = async (_: Client, jobId: string) =>
-    reruns.add(await rerunOne(client, jobId, { invocation, changes }));
+  let hasSlurmJob = false;
+  const call = async (_: Client, jobId: string) => {
+    hasSlurmJob ||= /^sb\d{10}/.test(jobId);
+    return reruns.add(await rerunOne(client, jobId, { invocation, changes }));
+  };
   const note = (job: Job) => (invocation.isSet("failed") ? null : partialRunNote(job));
   const code = await changeJobs(client, context, { ...RERUN, call, note });
+  if (hasSlurmJob) world.err(SLURM_NOTE);
   await reruns.printRemainders(client, world);
   const { ids } = reruns;
   if (!invocation.isSet("wait") || ids.length === 0) return code;

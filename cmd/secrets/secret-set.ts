@@ -1,4 +1,4 @@
-import { createReadStream } from "node:fs";
+import { createReadStream, existsSync } from "node:fs";
 import { SECRET_BYTES_MAX } from "../../engine/model/job-spec.ts";
 import { command, valueFlag } from "../cli/command.ts";
 import { readUpTo } from "../cli/input/read-up-to.ts";
@@ -43,6 +43,11 @@ export const secretSet = command({
 async function readValue(file: string, world: World): Promise<Uint8Array> {
   if (file === "-" && world.inIsTerminal)
     world.err("type the value, then press Ctrl-D on a new line:\n");
+  if (file !== "-" && !existsSync(file)) {
+    // The argument is not quoted, because it is probably the value.
+    const hint = `to give the value itself: printf %s "$VALUE" | nl secret set NAME`;
+    throw nlFailure("invalid_argument", "the second argument must be a file that exists", hint);
+  }
   const input = file === "-" ? world.input() : createReadStream(file);
   const value = await readUpTo(input, SECRET_BYTES_MAX);
   if (value.length <= SECRET_BYTES_MAX) return value;

@@ -35,7 +35,7 @@ export function mayNotify(to: string, settings: NotificationSettings): Result<UR
     ? ok(url)
     : err(
         `this cluster does not allow webhooks to ${hostname}: start its nodes with ` +
-          `NL_NOTIFY_HOST=${hostname}, or add it to notify-host in their configuration file and ` +
+          `NL_NOTIFY_HOST=${hostname} (after nl down, for nl up), or add it to notify-host in their configuration file and ` +
           "run nl config reload",
       );
 }

@@ -24,7 +24,7 @@ export function endingOf(reason: StopReason): Ending {
     case "cancelled":
       return { end: "cancelled", detail: "" };
     case "drain":
-      return { end: "drained", detail: "the node is being drained" };
+      return { end: "drained", detail: "stopped because its node was drained" };
     case "shutdown":
       return { end: "drained", detail: SHUTDOWN_DETAIL };
     case "lease":
