@@ -3,7 +3,10 @@ import { group, type NlGroup, type Synonyms } from "./cli/command.ts";
 
 /** Verbs that users expect in these groups, but that belong to other commands. */
 const SCHEDULE_WORDS: Synonyms = {
-  guesses: { apply: "nl apply", create: "add", set: "nl apply" },
+  guesses: { apply: "nl apply", create: "add", set: "nl apply", rename: "nl help git" },
+};
+const USER_WORDS: Synonyms = {
+  guesses: { add: "nl certs issue --user NAME", create: "nl certs issue --user NAME" },
 };
 const NODE_WORDS: Synonyms = {
   guesses: {
@@ -221,13 +224,20 @@ export const tree: NlGroup = group(
         validate: async () => (await import("./agent/config-validate.ts")).configValidate,
         reload: async () => (await import("./agent/config-reload.ts")).configReload,
       }),
-      user: subGroup("user", "Manage users and their roles", {
-        ls: async () => (await import("./access/user-ls.ts")).userLs,
-        set: async () => (await import("./access/user-set.ts")).userSet,
-        disable: async () => (await import("./access/user-disable.ts")).userDisable,
-        enable: async () => (await import("./access/user-disable.ts")).userEnable,
-        rm: async () => (await import("./access/user-rm.ts")).userRm,
-      }),
+      user: () =>
+        group(
+          {
+            meta: { name: "user", description: "Manage users and their roles" },
+            subCommands: {
+              ls: async () => (await import("./access/user-ls.ts")).userLs,
+              set: async () => (await import("./access/user-set.ts")).userSet,
+              disable: async () => (await import("./access/user-disable.ts")).userDisable,
+              enable: async () => (await import("./access/user-disable.ts")).userEnable,
+              rm: async () => (await import("./access/user-rm.ts")).userRm,
+            },
+          },
+          USER_WORDS,
+        ),
       audit: subGroup("audit", "Read and verify the audit log", {
         tail: async () => (await import("./access/audit-tail.ts")).auditTail,
         verify: async () => (await import("./access/audit-verify.ts")).auditVerify,

@@ -77,7 +77,8 @@ export async function sourcesIn(
   { file, isInDirectory }: InputFile,
 ): Promise<readonly FileDocument[]> {
   const parts = splitDocuments(text);
-  if (parts.length === 0 && !(isInDirectory && text.includes("#"))) parts.push({ text, linesBefore: 0 });
+  if (parts.length === 0 && !(isInDirectory && text.includes("#")))
+    parts.push({ text, linesBefore: 0 });
   const sources: FileDocument[] = [];
   for (const part of parts) {
     sources.push({

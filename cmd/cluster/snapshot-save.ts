@@ -145,7 +145,9 @@ async function save({ client, path, name, mayReplace, world }: Saving): Promise<
   world.err(
     `saved ${name}: all acknowledged writes, at index ${index}, ${bytes} bytes, verified\n`,
   );
-  world.err("a restore from it lacks users, uploads and, without the CA key, secrets: nl help backups\n");
+  world.err(
+    "a restore from it lacks users, uploads and, without the CA key, secrets: nl help backups\n",
+  );
   return 0;
 }
 

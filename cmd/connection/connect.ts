@@ -93,7 +93,8 @@ export function localAddresses(root: string, now: number): readonly string[] {
   const remote = cluster === null ? readRemote(root, now) : null;
   if (remote !== null) return remote;
   if (cluster === null) {
-    const hint = "start one: nl up; for a remote cluster: nl context use NAME (nl help authentication)";
+    const hint =
+      "start one: nl up; for a remote cluster: nl context use NAME (nl help authentication)";
     throw nlFailure("no_cluster", "no cluster is running here", hint);
   }
   const running = cluster.nodes.filter(({ id }) => agentPid(root, id) !== null);

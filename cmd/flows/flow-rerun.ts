@@ -25,7 +25,7 @@ import { awaitStarted, START_ARGS } from "./started-flow.ts";
 import { stepFlag } from "./step-flag.ts";
 
 const UNCHANGED_NOTE =
-  "the rerun uses the definition and upload of the earlier run; to use changes, add -f FILE or --current";
+  "the rerun uses the earlier definition, with its upload if it has one; to change them, add -f FILE or --current";
 
 const STEP_FLAGS = ["from-step", "only", "file", "current", "dry-run", "here", "schedule"];
 

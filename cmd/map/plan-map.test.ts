@@ -51,7 +51,11 @@ test.each([
   ["--colsep¦,¦echo", "\na\n\n", "echo ''\necho a\necho ''\n"],
   ["echo¦{1.}.bam¦o/{1/}¦x{1/.}y", "d/a.fq\n", "echo d/a.bam o/a.fq xay\n"],
   ["--shell¦echo {1/.}.bam", "d/a.fq\n", "echo a.bam\n"],
-  ["--shell¦#!/bin/bash -u\ncd {}", "a\n", `NL_ARRAY_ITEM=a NL_ITEM_1=a /bin/bash -u -c '#!/bin/bash -u\ncd "\${NL_ITEM_1}"'\n`],
+  [
+    "--shell¦#!/bin/bash -u\ncd {}",
+    "a\n",
+    `NL_ARRAY_ITEM=a NL_ITEM_1=a /bin/bash -u -c '#!/bin/bash -u\ncd "\${NL_ITEM_1}"'\n`,
+  ],
   ["curl¦-w¦%{url}¦{1}", "a\n", "curl -w '%{url}' a\n"],
 ])("%s prints its commands without a warning", async (line, input, out) => {
   expect(await dryRun(line, input)).toEqual({ out, err: "" });

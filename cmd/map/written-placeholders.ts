@@ -101,9 +101,7 @@ export class WrittenPlaceholders {
     } else if (SYMBOLIC.test(body)) this.#warn(body, `stays text: ${this.#symbolicCause(body)}`);
     // Not `awk '{print}'`, `curl -w %{url}` or `git show HEAD^{tree}`.
     else if (NAMED.test(body) && context !== "code" && !/['%@^]/.test(before)) {
-      const key = KEY_AND_FORM.exec(body)?.[1]?.toLowerCase();
-      const meant = names.find((name) => name.toLowerCase() === key);
-      if (meant) throw new UsageError(`{${body}} is not a column`, `did you mean {${meant}}?`);
+      rejectOtherCase(body, names);
       const cause =
         names.length > 0 ? `the columns are ${names.join(", ")}` : "names need --header";
       this.#warn(body, `stays text: ${clip(cause, 200)}`);
@@ -122,4 +120,11 @@ export class WrittenPlaceholders {
     if (this.#warnings.has(body)) return;
     this.#warnings.set(body, cleanLine(`{${clip(body, 60)}} ${problem}`));
   }
+}
+
+/** As text, it would give every item the same file name. */
+function rejectOtherCase(body: string, names: readonly string[]): void {
+  const key = KEY_AND_FORM.exec(body)?.[1]?.toLowerCase();
+  const meant = names.find((name) => name.toLowerCase() === key);
+  if (meant) throw new UsageError(`{${body}} is not a column`, `did you mean {${meant}}?`);
 }

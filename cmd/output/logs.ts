@@ -51,6 +51,7 @@ export const logs = command({
     ...DATE_ARGS,
   },
   repeat: SELECT_REPEAT,
+  foreign: { "--grep": "nl logs --all 2>&1 | grep TEXT; nl inspect ID then names the run" },
   positionals: {
     name: "ID",
     min: 1,

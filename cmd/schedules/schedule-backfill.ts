@@ -16,6 +16,7 @@ import { stepFlag } from "../flows/step-flag.ts";
 import { displayLine } from "../print/display-line.ts";
 import { type Printing, printRecord, printRows } from "../print/print.ts";
 import { zonedTime } from "../print/zoned-time.ts";
+import { noteSucceededDays } from "./note-succeeded-days.ts";
 import { failuresByTime, hasFailed, readHistory } from "./read-history.ts";
 import { failureLine, printRepairHint } from "./run-failures.ts";
 
@@ -55,6 +56,7 @@ export const scheduleBackfill = command({
       if (invocation.toggle("cancel")) orFail(await client.cancelBackfill(name));
       if (options === null) return report(client, io, await fetchBackfill(client, name));
       const backfillId = mintJobId((n) => bunRandom().below(n));
+      await noteSucceededDays(client, { name, backfillId, ...options }, world);
       const answer = orFail(await client.backfillSchedule({ name, backfillId, ...options }));
       if (options.dryRun) {
         printRows(answer.times, printing(answer.timezone), io);

@@ -1,4 +1,4 @@
-import type { Schedule } from "../../engine/client/client.ts";
+import type { Client, Schedule } from "../../engine/client/client.ts";
 import { scheduleRecord } from "../../engine/records/schedule-record.ts";
 import { backfillText, firingText } from "../../engine/ui/view/schedule-text.ts";
 import { command } from "../cli/command.ts";
@@ -26,6 +26,7 @@ export const scheduleGet = command({
       ...(description ? [["description", description.trim()] as const] : []),
       ["when", `${whenText(schedule)} (${timezone})`],
       ...(except.length > 0 ? [["except", except.join(", ")] as const] : []),
+      ...(await webhookFields(client, schedule)),
       ["next", paused ? "paused" : nextAt === 0 ? "never" : zonedTime(nextAt, timezone)],
       [
         "last",
@@ -53,6 +54,13 @@ export const scheduleGet = command({
     return 0;
   }),
 });
+
+/** Every server accepts a delivery. */
+async function webhookFields(client: Client, { definition }: Schedule) {
+  if (definition?.triggers?.webhook === undefined) return [];
+  const [server] = orFail(await client.listMembers()).members;
+  return [["webhook", `https://${server?.httpAddress}/v1/hooks/${definition.name}`] as const];
+}
 
 const backfillFields = ({ backfill }: Schedule) =>
   backfill === undefined ? [] : [["backfill", backfillText(backfill)] as const];

@@ -53,39 +53,34 @@ function withoutExtras(text: string): string {
 
 const TOKENS = /("(?:[^"\\]|\\.)*")(\s*:)?|[{}[\]]/g;
 
-/** The keys of an object, with their offsets and their own keys. A list has none. */
-type Keys = Map<string, { readonly offset: number; inner?: Keys }>;
+/** Where a value's key is, and the keys inside the value. A list has none. */
+type Key = { readonly offset: number; readonly inner: Map<string, Key> };
+
+const keyAt = (offset: number): Key => ({ offset, inner: new Map() });
 
 /** `JSON.parse` silently keeps the last of duplicate keys, and has no nesting limit. */
-function readKeys(text: string): Result<Keys, DocumentError> {
-  const top: Keys = new Map([["", { offset: 0 }]]);
-  const open = [top];
-  let key = "";
+function readKeys(text: string): Result<Key, DocumentError> {
+  const root = keyAt(0);
+  const open: Key[] = [];
+  let last = root;
   for (const { 0: token, 1: quoted, 2: colon, index: offset } of text.matchAll(TOKENS)) {
-    const keys = open.at(-1);
-    if (colon) key = JSON.parse(`${quoted}`);
-    else if (/^[{[]/.test(token)) open.push(innerKeys(keys?.get(key)));
-    else if (quoted === undefined) open.pop();
-    const first = colon && keys?.getOrInsert(key, { offset });
-    if (first && first.offset !== offset) return duplicateKey(text, key, [first.offset, offset]);
-    if (open.length > DEPTH_MAX + 1) return errorAt({ text, offset }, TOO_DEEP);
+    if (colon) {
+      const name: string = JSON.parse(`${quoted}`);
+      last = keyAt(offset);
+      const first = open.at(-1)?.inner.getOrInsert(name, last);
+      if (first !== last) return duplicateKey(text, name, [Number(first?.offset), offset]);
+    } else if (/^[{[]/.test(token)) {
+      open.push(last);
+      last = keyAt(offset);
+    } else if (quoted === undefined) open.pop();
+    if (open.length > DEPTH_MAX) return errorAt({ text, offset }, TOO_DEEP);
   }
-  return ok(top.get("")?.inner ?? new Map());
+  return ok(root);
 }
 
-function innerKeys(parent: { inner?: Keys } = {}): Keys {
-  parent.inner = new Map();
-  return parent.inner;
-}
-
-function lineIn(
-  text: string,
-  keys: Keys | undefined,
-  [key = "", ...rest]: readonly string[],
-): number {
-  const found = keys?.get(key);
-  if (found === undefined) return 0;
-  return rest.length === 0 ? lineAt(text, found.offset) : lineIn(text, found.inner, rest);
+function lineIn(text: string, key: Key | undefined, [name, ...rest]: readonly string[]): number {
+  if (key === undefined) return 0;
+  return name === undefined ? lineAt(text, key.offset) : lineIn(text, key.inner.get(name), rest);
 }
 
 function sourceAt(sources: unknown, path: readonly string[]): string | null {

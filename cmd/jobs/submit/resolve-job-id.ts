@@ -66,7 +66,13 @@ const ambiguous = (message: string): NlFailure =>
 
 const noSuchName = (word: string): NlFailure => {
   const message = `no job matches the name or id prefix ${cleanLine(word)}`;
-  return new NlFailure(nlError("not_found", message, "for the steps of a flow or schedule, use --flow NAME; to list all jobs: nl ps --all"));
+  return new NlFailure(
+    nlError(
+      "not_found",
+      message,
+      "for the steps of a flow or schedule, use --flow NAME; to list all jobs: nl ps --all",
+    ),
+  );
 };
 
 async function firstTwo(

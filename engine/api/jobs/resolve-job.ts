@@ -4,6 +4,7 @@ import { isJobId } from "../../model/ids.ts";
 import { expiredElement } from "../../state/arrays/displaced-elements.ts";
 import { indexesOf } from "../../state/arrays/element-id.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { flowById } from "../../state/flows/flow.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { unknownJob } from "../../state/jobs/rejection.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
@@ -24,7 +25,7 @@ export function resolveJob(view: ClusterView, text: string): Result<Job, NlError
     const job = view.jobs.get(text);
     if (job !== undefined) return ok(job);
     const expired = view.expired(text);
-    return err(expired === undefined ? unknownJob(text) : expiredJob(expired));
+    return err(expired === undefined ? notAJob(view, text) : expiredJob(expired));
   }
   const found = view.findByPrefix(text, CANDIDATES_MAX + 1);
   const [job] = found;
@@ -36,6 +37,11 @@ function resolveUuid(view: ClusterView, text: string): Result<Job, NlError> {
   const id = UUID.test(text) ? jobIdOf(text) : err(notAnId(text));
   return id.ok ? resolveJob(view, id.value) : id;
 }
+
+const notAJob = (view: ClusterView, id: string): NlError =>
+  flowById(view, id) === undefined
+    ? unknownJob(id)
+    : nlError("not_found", `${id} is a flow, not a job`, `use --flow ${id}`);
 
 /** `ID/7`: the element with this index. */
 function resolveElement(view: ClusterView, text: string, index: number): Result<Job, NlError> {

@@ -56,7 +56,7 @@ function boundsOf(
 ): Result<{ readonly from: number; readonly to: number }, NlError> {
   const from = startOf(range.from, timezone);
   const to = endOf(range.to, timezone);
-  const example = 'use a date such as 2026-12-01, or a time such as "2026-12-01 18:00"';
+  const example = `use a date such as 2026-12-01, or a time such as "2026-12-01 18:00"; a week ago is $(date -d '-7 days' +%F)`;
   if (from === null) return invalid(`from: "${range.from}" is not a date since 1972`, example);
   if (to === null) return invalid(`to: "${range.to}" is not a date since 1972`, example);
   if (from > to) return invalid(`from (${range.from}) is after to (${range.to})`, "swap them");

@@ -107,7 +107,7 @@ describe("parseSpecDocument", () => {
 
     expect(await read(text)).toEqual({ run: "curl http://x /* y */, ]", name: "x" });
     expect(await errorOf('{\n"run": "a", // b\n"run": "c",\n}')).toBe(
-      'line 3 has the duplicate key "run"',
+      'line 3 has the duplicate key "run", first used on line 2',
     );
   });
 

@@ -87,7 +87,7 @@ function checkCommand({ command }: JobSpec): SpecError | null {
   }
   const bytes = command.reduce((sum, word) => sum + byteLength(word) + 1, 0);
   if (bytes > COMMAND_BYTES_MAX) {
-    return specError("command", `is longer than ${COMMAND_BYTES_MAX / 1024} KiB`, "use a file");
+    return specError("command", `is longer than ${COMMAND_BYTES_MAX / 1024} KiB`, TOO_LARGE_HINT);
   }
   return command.every(isPassable) ? null : specError("command", UNPASSABLE);
 }
@@ -171,7 +171,7 @@ function checkTotal(spec: JobSpec): SpecError | null {
   bytes += spec.stdin.length;
   // The fixed-size fields take about 100 bytes.
   return bytes + 256 > SPEC_BYTES_MAX
-    ? specError("", `the spec is larger than ${SPEC_BYTES_MAX / 1024} KiB`, "use a file")
+    ? specError("", `the spec is larger than ${SPEC_BYTES_MAX / 1024} KiB`, TOO_LARGE_HINT)
     : null;
 }
 
@@ -181,3 +181,5 @@ const UNPASSABLE = "contains a NUL byte or invalid Unicode, which cannot be pass
 const isPassable = (text: string): boolean => !text.includes("\0") && text.isWellFormed();
 
 const byteLength = (text: string): number => Buffer.byteLength(text);
+
+const TOO_LARGE_HINT = "move code or data to another file, and read that with --upload or --here";

@@ -8,7 +8,11 @@ type InState = OnJob & { readonly state: JobState };
 type Finished = OnJob & { readonly state: string; readonly exitCode: number | null };
 
 export const unknownJob = (id: string): NlError =>
-  nlError("not_found", `job ${id} not found`, "list jobs with nl ps --all");
+  nlError(
+    "not_found",
+    `job ${id} not found`,
+    "list jobs with nl ps --all; select a flow with --flow",
+  );
 
 export const JOB_REJECTIONS = {
   "job-conflict": ({ jobId }: OnJob) =>
