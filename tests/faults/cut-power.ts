@@ -1,4 +1,5 @@
-import { dirname } from "node:path";
+import { readFileSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { send } from "../cluster/harness/processes.ts";
 import { until } from "../cluster/harness/until.ts";
 import { Timeline } from "./checker/timeline.ts";
@@ -9,10 +10,11 @@ import { createTaskSpec } from "./task-spec.ts";
 import { RECOVERY_MILLIS, type TestCluster } from "./test-cluster.ts";
 import type { TestNode } from "./test-node.ts";
 
-/** Long enough to freeze the agent while all tasks still run. */
-const BEATS = 4;
-/** For the tasks to end, and for their host to record that. */
-const EXIT_MILLIS = BEATS * 500 + 1_000;
+/** The tasks run until this file exists. */
+const GATE = "cut-power";
+const ENDLESS_BEATS = 1_000_000;
+/** An exit record is visible before its sync has ended. */
+const SYNC_MILLIS = 300;
 const HISTORY_POLL_MILLIS = 250;
 /** The sizes of the artifact: none, one that fits into the journal, and one that is synced. */
 const FILE_SIZES = [undefined, 1_000, FILE_BYTES];
@@ -42,8 +44,8 @@ export async function cutPowerAfterExit(
   const taskSpec = createTaskSpec(dirname(history.path));
   const submit = async (fileBytes: number | undefined) => {
     const request = `power-${fileBytes ?? 0}`;
-    const orders = { request, beats: BEATS, ...(fileBytes && { fileBytes }) };
-    const spec = taskSpec(orders, { prefer: { node: node.name } });
+    const orders = { request, beats: ENDLESS_BEATS, until: GATE, ...(fileBytes && { fileBytes }) };
+    const spec = taskSpec(orders, { require: { node: node.name } });
     const id = await until(
       `${request} is accepted`,
       () => client.submitJob(single(request), spec),
@@ -60,7 +62,14 @@ export async function cutPowerAfterExit(
   };
   await until("the tasks have started", haveStarted, RECOVERY_MILLIS);
   for (const pid of node.agents()) send(pid, "SIGSTOP");
-  await Bun.sleep(EXIT_MILLIS);
+  writeFileSync(join(dirname(history.path), GATE), "");
+  const haveExited = (): boolean => {
+    const paths = new Bun.Glob("tasks*/tasks.journal").scanSync({ cwd: node.directory });
+    const journals = [...paths].map((path) => readFileSync(join(node.directory, path))).join();
+    return jobs.every(({ id }) => journals.includes(`"status":{"attemptId":"${id}.`));
+  };
+  await until("the task host has recorded the exits", haveExited, RECOVERY_MILLIS);
+  await Bun.sleep(SYNC_MILLIS);
   const boot = await cutPower(node);
   return async () => {
     boot();

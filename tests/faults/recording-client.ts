@@ -59,7 +59,7 @@ export class RecordingClient {
 
   async readOutput(job: string): Promise<void> {
     const path = `/v1/jobs/${job}/output?stream=stdout`;
-    await persist(() => this.call({ name: "read-output", job }, { method: "GET", path }));
+    await this.#readData({ name: "read-output", job }, path);
   }
 
   /** Reads the artifact that `task.sh` writes. */

@@ -10,6 +10,8 @@ export type TaskOrders = Pick<TaskStart, "request"> &
     readonly isTimed?: boolean;
     /** The task runs for this many half seconds, or until the workload ends. */
     readonly beats?: number;
+    /** The file in the witness directory that ends the beats, instead of the end of the workload. */
+    readonly until?: string;
     /** Attempts up to this number exit with 1. */
     readonly failures?: number;
     /** The size of the artifact `file`. */
@@ -58,6 +60,7 @@ export function taskVariables(orders: TaskOrders): Readonly<Record<string, strin
     NEEDS: orders.needs ?? "",
     NEEDS_APPROVAL: `${orders.needsApproval ?? false}`,
     BEATS: `${orders.beats ?? 0}`,
+    UNTIL: orders.until ?? "release",
     FAILURES: `${orders.failures ?? 0}`,
     FILE_BYTES: `${orders.fileBytes ?? 0}`,
     INPUTS: inputs.join(" "),

@@ -34,7 +34,7 @@ record "{\"kind\":\"start\",\"task\":\"$task\",\"job\":\"$NL_JOB_ID\",\"attempt\
 
 for input in $INPUTS; do record_file received "${input%%=*}" "${input#*=}"; done
 
-while [ "$lines" -lt "$BEATS" ] && { [ "$lines" = 0 ] || [ ! -e "$witness/release" ]; }; do
+while [ "$lines" -lt "$BEATS" ] && { [ "$lines" = 0 ] || [ ! -e "$witness/$UNTIL" ]; }; do
   lines=$((lines + 1))
   echo "$task $lines"
   read -r -t 0.5 <>"$witness/silence"

@@ -168,6 +168,6 @@ function noCopy(view: ClusterView, { id, jobId }: Attempt): NlError {
   const isTrimmed = view.blobs.of(id, "files")?.isTrimmed;
   const why = isTrimmed
     ? "were deleted to free disk space"
-    : "are lost: no node of the cluster has a copy";
+    : "are lost: the last copy was damaged, or its node was removed";
   return nlError("not_found", `the artifacts of attempt ${id} ${why}`, `nl rerun ${jobId}`);
 }

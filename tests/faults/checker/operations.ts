@@ -167,19 +167,19 @@ const isFinalRejection = (reply: Reply): boolean =>
 
 /** Whether the task's data may be missing from this read. A power cut is never a reason. */
 function mayBeLost(timeline: Timeline, task: Task, { from, to, reply }: Call): boolean {
-  const isTrimmed = (): boolean =>
-    timeline
-      .calls("read")
-      .some(
-        (read) =>
-          read.operation.job === task.job && read.reply.outcome === "ok" && read.reply.isTrimmed,
-      );
   const isHarmful = (span: FaultSpan): boolean =>
     HARMFUL_TO_OUTPUT.includes(span.fault) || (span.fault === "crash" && span.to > from);
-  return (
-    faultsSince(timeline, task).some((span) => span.from < to && isHarmful(span)) ||
-    (reply.outcome === "rejected" && isTrimmed())
+  if (faultsSince(timeline, task).some((span) => span.from < to && isHarmful(span))) return true;
+  if (reply.outcome !== "rejected") return false;
+  // The task's node may have given up its copy for two others.
+  const damaged = timeline.faults.filter(
+    (span) => span.fault === "damage-copies" && span.to > task.from && span.from < to,
   );
+  const next = timeline
+    .calls("read")
+    .find((read) => read.operation.job === task.job && read.from > to && isAcknowledged(read));
+  const isTrimmed = next?.reply.outcome === "ok" && next.reply.isTrimmed === true;
+  return isTrimmed || new Set(damaged.map(({ node }) => node)).size > 1;
 }
 
 /** The faults of the task's node that were not yet healed when it started. */
