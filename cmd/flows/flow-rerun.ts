@@ -109,7 +109,8 @@ async function rerunOnlyJob(
     const hint = state === "running" ? `nl flow wait ${name} --date ${run.date}` : "omit --failed";
     throw nlFailure("wrong_state", `${runName(run.flow)} is ${state}`, hint);
   }
-  const request = { jobId: job.id, newJobId: newId(), spec: null, onlyFailed };
+  const jobId = onlyFailed ? job.id : run.wholeJobId;
+  const request = { jobId, newJobId: newId(), spec: null, onlyFailed };
   orFail(await client.rerunJob(request));
   printId(request.newJobId, outputFormat(invocation), world);
   return awaitRun(client, { name, at }, context);

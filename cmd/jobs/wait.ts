@@ -10,6 +10,7 @@ import { withClient } from "../connection/with-client.ts";
 import { outputFormat } from "../print/print.ts";
 import { ProgressLine } from "../print/progress-line.ts";
 import { noteLastRun } from "../schedules/named-run.ts";
+import { printFailedJobs } from "../schedules/run-failures.ts";
 import { jobExitCode } from "./job-exit-code.ts";
 import { type ElementReader, NotePrinter } from "./notes/note-printer.ts";
 import { reportEnd } from "./notes/report-end.ts";
@@ -106,6 +107,7 @@ async function waitForOne(client: Waiter, id: string, waiting: Waiting): Promise
   if (answer === null) return null;
   const job = orFail(answer);
   record([job], waiting);
+  await nameFailedRuns(client, [job], waiting);
   return reportEnd(job, { client, world: waiting.world });
 }
 
@@ -132,6 +134,7 @@ async function waitForAll(
       return reportEnd(first, { client, world });
     }
     record(jobs, waiting);
+    await nameFailedRuns(client, jobs, waiting);
     for (const job of jobs) {
       notes.add(job);
       await notes.addElements(client, job, awaited);
@@ -145,6 +148,16 @@ async function waitForAll(
   }
   progress.clear();
   return failed === 0 || (await isFlowCompleted(client, ids, waiting)) ? 0 : EXIT_PARTLY_FAILED;
+}
+
+/** An id shows neither the schedule nor the day of a job that has failed. */
+async function nameFailedRuns(
+  client: Waiter,
+  jobs: readonly Job[],
+  { world }: Waiting,
+): Promise<void> {
+  const steps = jobs.flatMap((job) => (job.schedule && job.state === "failed" ? { job } : []));
+  if (steps.length > 0) await printFailedJobs(client, steps, world);
 }
 
 /** A flow completes in spite of skipped steps and allowed failures. */

@@ -11,7 +11,7 @@ import type { CommandContext, World } from "../cli/world.ts";
 /** A run of a schedule. Unless `hasFlow`, `flow.id` is that of its job, or empty while it waits. */
 export type NamedRun = Omit<GetRunResponse, "flow"> & { readonly flow: FlowInfo };
 
-type Finder = Pick<Client, "getFlow" | "getRun">;
+type Finder = Pick<Client, "getFlow" | "getRun" | "getSchedule">;
 
 export const DATE_ARGS = {
   date: valueFlag("DATE", "Use the named schedule's run for this date or time, yesterday or last"),
@@ -81,7 +81,7 @@ export async function noteLastRun(
 ): Promise<void> {
   if (!word || isJobId(word)) return;
   const [found, last] = await Promise.all([client.getFlow(word), client.getRun(word, "")]);
-  if (!found.ok && found.error.code === "not_found" && last.ok) {
+  if (!found.ok && found.error.code === "not_found" && (await client.getSchedule(word)).ok) {
     throw new NlFailure({ ...found.error, hint: `for a run of schedule ${word}, add --date last` });
   }
   const { flow } = orFail(found);

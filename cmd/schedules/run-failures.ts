@@ -23,7 +23,7 @@ export const failureLine = (job: Job): string =>
 /** The jobs that have failed in a run. The failed elements of an array stand for it. */
 export async function failedJobs(
   client: Lister,
-  steps: readonly FlowStep[],
+  steps: readonly Partial<FlowStep>[],
 ): Promise<readonly Job[]> {
   const failed = steps.flatMap(({ job, allowFailure }) =>
     job?.spec === undefined || job.state !== "failed" || allowFailure ? [] : job,
@@ -46,16 +46,25 @@ export async function printFailures(
   run: Run,
   world: World,
 ): Promise<void> {
-  const jobs = (await failedJobs(client, run.steps)).filter((job) => job.schedule || job.array);
-  for (const job of jobs) {
-    world.err(`${displayLine(`nl: failed: ${failureLine(job)}`, world.errIsTerminal)}\n`);
-  }
+  await printFailedJobs(client, run.steps, world);
   const { id, schedule, scheduledAt = 0, state } = run.flow;
   if (schedule === "" || state !== "failed") return;
   const found = await client.getRun(schedule, new Date(scheduledAt).toISOString());
   // A backfill may have replaced this run, and the date then selects another.
   if (!found.ok || found.value.flow?.id !== id) return;
   printRepairHint(`${schedule} --date ${found.value.date}`, world);
+}
+
+/** A job that is neither scheduled nor an element has been named in full by the caller. */
+export async function printFailedJobs(
+  client: Lister,
+  steps: readonly Partial<FlowStep>[],
+  world: World,
+): Promise<void> {
+  for (const job of await failedJobs(client, steps)) {
+    if (!job.schedule && !job.array) continue;
+    world.err(`${displayLine(`nl: failed: ${failureLine(job)}`, world.errIsTerminal)}\n`);
+  }
 }
 
 /** `words` name a run on a command line. */

@@ -30,7 +30,7 @@ function lastText({ history, blockedRuns = 0 }: Schedule): string {
   const last = history.at(-1);
   const earlier = blockedRuns - Number(last?.outcome === "waiting");
   const text = last === undefined ? "-" : firingText(last);
-  return earlier > 0 ? `${earlier} waiting; ${text}` : text;
+  return earlier > 0 ? `${earlier} earlier waiting; ${text}` : text;
 }
 
 const PRINTING: Printing<Schedule> = {

@@ -339,3 +339,14 @@ test.each([
 
   expect((await sam("flow run - --schedule last", document)).err).toContain(message);
 });
+
+test("a run whose values are the defaults is an ordinary one, which may replace another", async () => {
+  await sam("apply -", file("valued", { ...FLOW, overlap: "replace" }));
+  await sam("schedule run valued");
+
+  const other = await sam("schedule run valued -p region=us");
+  const same = await sam("schedule run valued -p region=eu");
+
+  expect(other.err).toContain("is still running");
+  expect(same.code).toBe(0);
+});

@@ -161,6 +161,12 @@ describe.skipIf(isMissing("bubblewrap"))("the runs of schedules", () => {
       },
     );
 
+    test("by nl wait", async () => {
+      const { stdout } = await nl("flow show sales --date 2020-01-02 -q");
+
+      expect((await nl("wait", ...stdout.trim().split("\n"))).stderr).toContain(FAILURE);
+    });
+
     test.each([
       ["schedule history sales", /2020-01-02 .*: load\/1 fr.csv/],
       ["ps --state failed", /load.* in sales 2020-01-02 00:30/],
@@ -208,6 +214,28 @@ describe.skipIf(isMissing("bubblewrap"))("the runs of schedules", () => {
 
     expect(rerun).toMatchObject({ code: 0 });
     expect((await nl(`result ${name} --date 2020-01-02`)).stdout).toContain("day 2020-01-02");
+  });
+
+  test("a full rerun of a repaired array has every element", async () => {
+    const run = `test $NL_ARRAY_ITEM = de.csv || test -e ${FIXED}.array`;
+    await apply({ files: { ...TIMES, ...LOAD, run } });
+    await nl("schedule run files --wait");
+    writeFileSync(`${FIXED}.array`, "");
+    await nl("flow rerun files --date last --failed --wait");
+
+    const { stdout } = await nl("flow rerun files --date last --wait");
+
+    expect(JSON.parse((await nl("inspect", stdout.trim())).stdout).elements.completed).toBe(2);
+  });
+
+  test("a schedule that is removed and applied again has its runs", async () => {
+    await nl("schedule rm export");
+    const whileRemoved = await nl("result export --date 2020-01-01");
+
+    await apply({ export: SCHEDULES.export });
+
+    expect(whileRemoved.stdout).toContain("day 2020-01-01");
+    expect((await nl("schedule ls")).stdout).toMatch(/^export .*started \(completed\)/m);
   });
 
   test("a repeated REST request reruns a date once", async () => {

@@ -8,7 +8,7 @@ import { selectDatedRun } from "../select/run-selection.ts";
 import { isSelection, selectionOf } from "../select/selection.ts";
 import { resolveLatestRun } from "../submit/resolve-job-id.ts";
 
-type Finder = Pick<Client, "listJobs" | "getFlow" | "getJob" | "getRun">;
+type Finder = Pick<Client, "listJobs" | "getFlow" | "getJob" | "getRun" | "getSchedule">;
 
 /** A selection is decided among this many of its newest jobs. */
 const CANDIDATES_MAX = 1_000;

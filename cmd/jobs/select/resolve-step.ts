@@ -36,7 +36,7 @@ type Wanted = {
  * `--date`, it is a schedule's name.
  */
 export async function resolveStep(
-  client: Finder & Pick<Client, "getRun">,
+  client: Finder & Pick<Client, "getRun" | "getSchedule">,
   { word, step, fits }: Wanted,
   context: CommandContext,
 ): Promise<ResolvedJob> {

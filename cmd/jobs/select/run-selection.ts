@@ -19,7 +19,7 @@ import {
 import { resolveLatestRun } from "../submit/resolve-job-id.ts";
 import { SELECT_ARGS, type Selected, selectionOf } from "./selection.ts";
 
-type Finder = Pick<Client, "listJobs" | "getFlow" | "getJob" | "getRun">;
+type Finder = Pick<Client, "listJobs" | "getFlow" | "getJob" | "getRun" | "getSchedule">;
 
 /** The command line with a schedule's run replaced by its flow, or else the run's selected job. */
 export type RunSelection = { readonly invocation: Invocation; readonly jobs?: readonly Selected[] };

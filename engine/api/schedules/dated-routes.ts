@@ -28,20 +28,20 @@ const HANDLERS: Readonly<Record<string, Handle>> = {
   "get /v1/flows/{id}": showRun,
   "post /v1/flows/{id}/cancel": cancelRun,
   "post /v1/flows/{id}/rerun": rerunFlow,
-  "get /v1/jobs/{id}": useStep,
-  "get /v1/jobs/{id}/wait": useStep,
-  "get /v1/jobs/{id}/output": useStep,
-  "get /v1/jobs/{id}/result": useStep,
-  "get /v1/jobs/{id}/artifacts": useStep,
-  "get /v1/jobs/{id}/artifacts/{path}": useStep,
-  "post /v1/jobs/{id}/rerun": useStep,
+  "get /v1/jobs/{id}": forwardToStep,
+  "get /v1/jobs/{id}/wait": forwardToStep,
+  "get /v1/jobs/{id}/output": forwardToStep,
+  "get /v1/jobs/{id}/result": forwardToStep,
+  "get /v1/jobs/{id}/artifacts": forwardToStep,
+  "get /v1/jobs/{id}/artifacts/{path}": forwardToStep,
+  "post /v1/jobs/{id}/rerun": rerunJob,
 };
 
 /** Adds the parameter `date` to a route for a flow or a job. Other routes are returned unchanged. */
 export function withDateParameter(route: Route): Route {
   const handleRun = HANDLERS[`${route.verb} ${route.path}`];
   if (handleRun === undefined) return route;
-  const added = handleRun === useStep ? { date, step } : { date };
+  const added = route.path.startsWith("/v1/jobs/") ? { date, step } : { date };
   const handle = async (call: Call): Promise<Response> => {
     const url = new URL(call.request.url);
     const [date, step] = [url.searchParams.get("date"), url.searchParams.get("step")];
@@ -88,7 +88,12 @@ function rerunFlow({ call, run, forward }: Dated): ReturnType<Handle> {
   );
 }
 
-function useStep({ run, step, forward }: Dated): ReturnType<Handle> {
+function rerunJob(dated: Dated): ReturnType<Handle> {
+  const { run, step, forward } = dated;
+  return run.wholeJobId !== "" && step === null ? forward(run.wholeJobId) : forwardToStep(dated);
+}
+
+function forwardToStep({ run, step, forward }: Dated): ReturnType<Handle> {
   if (run.steps.length === 0) return notStarted(run);
   const [chosen, other] = run.steps.filter(({ name }) => step === null || name === step);
   if (chosen?.job !== undefined && other === undefined) return forward(chosen.job.id);

@@ -35,11 +35,19 @@ export const getRun: Handler<"getRun"> = async (context, caller, { name, date })
     date: dateOfRun(view, source, at),
     lastAt: lastTime(view, source),
   };
-  const run = runsAt(view, source, at).at(-1) ?? { at, state: "waiting", flowId: "", jobs: [] };
+  const run = runsAt(view, source, at).at(-1) ?? {
+    id: "",
+    at,
+    state: "waiting",
+    flowId: "",
+    jobs: [],
+  };
   const flow = flowById(view, run.flowId ?? "");
   if (flow !== undefined) {
     const described = await getFlow(context, caller, { flow: flow.id, stale: false });
-    return described.ok ? ok({ ...described.value, ...about, hasFlow: true }) : described;
+    return described.ok
+      ? ok({ ...described.value, ...about, hasFlow: true, wholeJobId: "" })
+      : described;
   }
   const info = FlowInfo.fromPartial({
     name,
@@ -50,7 +58,8 @@ export const getRun: Handler<"getRun"> = async (context, caller, { name, date })
     ...runInfo(run),
   });
   const steps = run.jobs.map((job) => stepMessage(view, caller, job));
-  return ok({ flow: info, steps, ...about, hasFlow: false, index: view.appliedIndex });
+  const wholeJobId = wholeJob(run.id, steps);
+  return ok({ flow: info, steps, wholeJobId, ...about, hasFlow: false, index: view.appliedIndex });
 };
 
 export const cancelWaitingRun: Handler<"cancelWaitingRun"> = async (context, caller, request) => {
@@ -82,6 +91,10 @@ function runInfo({
   const { id, principal, submittedAt } = first;
   return { id, principal, submittedAt, state, counts: { [state]: jobs.length }, ...runTimes(jobs) };
 }
+
+/** The id of a run without a flow is that of its first job. */
+const wholeJob = (runId: string, [step]: readonly FlowStep[]): string =>
+  step?.job?.spec?.array?.only.length ? runId : (step?.job?.id ?? "");
 
 function stepMessage(view: ClusterView, caller: Caller, job: Job): FlowStep {
   const message = redactJob(caller, job, jobMessage(job, view));

@@ -194,6 +194,8 @@ export interface GetRunResponse {
   /** The latest scheduled time, whether it has started or not. */
   lastAt: number;
   index: number;
+  /** For a run of one job: the job to rerun. Unlike a partial rerun of an array, it has every element. */
+  wholeJobId: string;
 }
 
 export interface CancelWaitingRunRequest {
@@ -1634,7 +1636,16 @@ export const GetRunRequest: MessageFns<GetRunRequest> = {
 };
 
 function createBaseGetRunResponse(): GetRunResponse {
-  return { flow: undefined, steps: [], hasFlow: false, waiting: undefined, date: "", lastAt: 0, index: 0 };
+  return {
+    flow: undefined,
+    steps: [],
+    hasFlow: false,
+    waiting: undefined,
+    date: "",
+    lastAt: 0,
+    index: 0,
+    wholeJobId: "",
+  };
 }
 
 export const GetRunResponse: MessageFns<GetRunResponse> = {
@@ -1659,6 +1670,9 @@ export const GetRunResponse: MessageFns<GetRunResponse> = {
     }
     if (message.index !== 0) {
       writer.uint32(56).uint64(message.index);
+    }
+    if (message.wholeJobId !== "") {
+      writer.uint32(66).string(message.wholeJobId);
     }
     return writer;
   },
@@ -1732,6 +1746,14 @@ export const GetRunResponse: MessageFns<GetRunResponse> = {
             message.index = longToNumber(reader.uint64());
             continue;
           }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.wholeJobId = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1758,6 +1780,7 @@ export const GetRunResponse: MessageFns<GetRunResponse> = {
     message.date = object.date ?? "";
     message.lastAt = object.lastAt ?? 0;
     message.index = object.index ?? 0;
+    message.wholeJobId = object.wholeJobId ?? "";
     return message;
   },
 };
