@@ -65,11 +65,13 @@ export class RecordingClient {
   /** Reads the artifact that `task.sh` writes. */
   async readFile(job: string): Promise<void> {
     const path = `/v1/jobs/${job}/artifacts/file`;
-    const reply = await persist(() =>
-      this.call({ name: "read-file", job }, { method: "GET", path }),
-    );
-    // Only a later read shows whether the file was missing because of the store limit.
-    if (reply.outcome === "rejected") await persist(() => this.read(job));
+    await this.#readData({ name: "read-file", job }, path);
+  }
+
+  async #readData(operation: Operation & { readonly job: string }, path: string): Promise<void> {
+    const reply = await persist(() => this.call(operation, { method: "GET", path }));
+    // Only a later read shows whether the data was missing because of the store limit.
+    if (reply.outcome === "rejected") await persist(() => this.read(operation.job));
   }
 
   /** Polls the job until the condition holds or it has finished. Null if it does not exist. */

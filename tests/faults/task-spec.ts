@@ -48,6 +48,7 @@ export const createTaskSpec =
   });
 
 export function taskVariables(orders: TaskOrders): Readonly<Record<string, string>> {
+  const { until = "release" } = orders;
   const inputs = Object.entries(orders.inputs ?? {}).map(([file, path]) => `${file}=${path}`);
   return {
     REQUEST: orders.request,
@@ -60,7 +61,7 @@ export function taskVariables(orders: TaskOrders): Readonly<Record<string, strin
     NEEDS: orders.needs ?? "",
     NEEDS_APPROVAL: `${orders.needsApproval ?? false}`,
     BEATS: `${orders.beats ?? 0}`,
-    UNTIL: orders.until ?? "release",
+    UNTIL: until,
     FAILURES: `${orders.failures ?? 0}`,
     FILE_BYTES: `${orders.fileBytes ?? 0}`,
     INPUTS: inputs.join(" "),
