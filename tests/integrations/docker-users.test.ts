@@ -141,6 +141,23 @@ describe.skipIf(isMissing("root", "ip", "docker", "rootlesskit"))("Docker", () =
       expect(exposing.stderr).toContain("would expose");
     });
 
+    if (setting === "group") {
+      test("the next task host takes back the files of a job that it adopts", async () => {
+        const script =
+          "umask 077; echo 1 >a.bin; touch waiting; until test -e go; do sleep 0.1; done";
+        const flags = `--name adopted --image ${imageOf("named")} --upload project --artifact a.bin`;
+        await machine.output(`nl submit ${flags} -- sh -c '${script}'`);
+        const work = await waitingJob();
+
+        await machine.output(
+          `kill -KILL $(grep -oE '[0-9]+' ${ATTEMPTS}/../task-host.pid | head -n 1)`,
+        );
+        writeFileSync(join(work, "go"), "");
+
+        expect(await machine.output("nl wait adopted >&2; nl cp adopted:a.bin -")).toBe("1\n");
+      });
+    }
+
     if (setting === "rootless") {
       test("an artifact that nl cannot read fails the job, and the others are kept", async () => {
         const script = "echo 1 >a.bin; touch waiting; until test -e b.bin; do sleep 0.1; done";
