@@ -145,6 +145,11 @@ function perform(host: Host, effect: Effect, store: TopStore): void {
         changeSchedule(client, store, client.pauseSchedule(effect.name, effect.paused)),
       );
       return;
+    case "resume-flow":
+      report(store, `resumed flow ${effect.flowId}`, () =>
+        client.rerunFlow({ flow: effect.flowId, newFlowId: host.newId(), onlyFailed: true }),
+      );
+      return;
     case "rerun":
       void rerunAll(host, effect.jobIds, store);
       return;

@@ -1,9 +1,9 @@
-import type { Job } from "../../client/client.ts";
+import type { FlowInfo, Job } from "../../client/client.ts";
 import { awaitsApproval } from "../../model/approval.ts";
 import { formatCount } from "./format.ts";
 import { approvalText, jobDisplayName } from "./job-rows.ts";
 import type { Model } from "./model.ts";
-import type { Dialog, Effect } from "./ui-state.ts";
+import type { Dialog, Effect, OpenFlow } from "./ui-state.ts";
 
 /** Number of job IDs that fit in a dialog's command line. */
 const LISTED_IDS_MAX = 3;
@@ -40,6 +40,33 @@ export function rerunDialog(jobs: readonly Job[]): Dialog | string | null {
     ...(left === 0 ? [] : [`${formatCount(left)} unfinished: not affected`]),
   ]);
 }
+
+/** For a step that did not complete or is out of date, because its rerun alone repairs no flow. */
+export function resumeStepDialog(jobs: readonly Job[], open: OpenFlow | null): Dialog | null {
+  const [job, ...others] = jobs;
+  const flowId = job && (job.flow || job.origin?.flowId);
+  if (!flowId || others.length > 0 || !isFinished(job)) return null;
+  const isOutOfDate = open?.steps.some((step) => step.job?.id === job.id && step.outOfDate);
+  if (job.state === "completed" && !isOutOfDate) return null;
+  return resumeDialog(isOutOfDate && open ? open.info.id : flowId, [
+    `for ${jobDisplayName(job)} alone: nl rerun ${job.id}`,
+  ]);
+}
+
+export function resumeFlowDialog(flow: FlowInfo | undefined): Dialog | string | null {
+  if (flow === undefined) return null;
+  if (flow.state === "running") return `${flow.id} has not finished`;
+  const isDone = flow.state === "completed" && !flow.outOfDateSteps;
+  return isDone ? `${flow.id} has completed` : resumeDialog(flow.id, []);
+}
+
+const resumeDialog = (flowId: string, facts: readonly string[]): Dialog =>
+  confirmDialog(
+    `Resume flow ${flowId}?`,
+    `nl flow rerun --failed ${flowId}`,
+    { kind: "resume-flow", flowId },
+    ["unsuccessful and out-of-date steps run again,", "then the steps after them", ...facts],
+  );
 
 /** The confirmation dialog for removing jobs from the dead-letter queue. */
 export const dropDialog = (jobs: readonly Job[]): Dialog | null =>

@@ -81,6 +81,7 @@ export const BINDINGS: readonly Binding[] = [
   bind("cancel-job", ["x"], ACTIVE_JOB_VIEWS, "cancel", true),
   bind("rerun", ["r"], except(ACTIVE_JOB_VIEWS, "queue"), "rerun", true),
   bind("rerun", ["r"], ["dead-letters"], "retry", true),
+  bind("rerun", ["r"], ["flows"], "resume", true),
   bind("drop", ["d"], ["dead-letters"], "drop", true),
   bind("shell", ["s"], [...SORTABLE, "activity", "flow"], "open shell", false),
   bind("shell", ["s"], ["job"], "shell", true),

@@ -3,6 +3,8 @@ import {
   cancelDialog,
   dropDialog,
   rerunDialog,
+  resumeFlowDialog,
+  resumeStepDialog,
   transferDialog,
 } from "./dialogs.ts";
 import { drainDialog, editDrainDialog } from "./drains/drain-dialog.ts";
@@ -22,6 +24,7 @@ import {
   move,
   open,
   openSelectedFlow,
+  selectedFlow,
   selectedNode,
 } from "./selection.ts";
 import { pressWhileTyping, typed } from "./typing.ts";
@@ -161,7 +164,6 @@ function nextSort({ by }: JobSort): JobSort {
 
 const JOB_DIALOGS: Partial<Record<Action, typeof cancelDialog>> = {
   "cancel-job": cancelDialog,
-  rerun: rerunDialog,
   drop: dropDialog,
   approve: (jobs) => approvalDialog("approve", jobs),
   reject: (jobs) => approvalDialog("reject", jobs),
@@ -170,6 +172,7 @@ const JOB_DIALOGS: Partial<Record<Action, typeof cancelDialog>> = {
 function act(ui: UiState, action: Action, model: Model): Pressed {
   const text = whyActionsWait(model);
   if (text !== "") return only({ ...ui, message: { text, tone: "warn", isOfWaiting: true } });
+  if (action === "rerun") return only(withDialog(ui, repairDialog(ui, model)));
   const jobDialog = JOB_DIALOGS[action];
   if (jobDialog !== undefined) return only(withDialog(ui, jobDialog(actedOn(ui, model))));
   if (action === "hold" || action === "release") return keep(ui, action, model);
@@ -186,6 +189,12 @@ function act(ui: UiState, action: Action, model: Model): Pressed {
       ? drainDialog({ nodes: nodeId, deadline: "", reason: "" }, model)
       : transferDialog(nodeId, model);
   return only({ ...ui, nodeId, dialog });
+}
+
+function repairDialog(ui: UiState, model: Model): Dialog | string | null {
+  if (ui.view === "flows") return resumeFlowDialog(selectedFlow(ui));
+  const jobs = actedOn(ui, model);
+  return resumeStepDialog(jobs, ui.flow) ?? rerunDialog(jobs);
 }
 
 function openShell(ui: UiState, model: Model): Pressed {

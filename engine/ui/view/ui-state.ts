@@ -49,6 +49,7 @@ export type Effect =
   | { readonly kind: "transfer"; readonly nodeId: string }
   | { readonly kind: "cancel"; readonly jobIds: readonly string[] }
   | { readonly kind: "rerun"; readonly jobIds: readonly string[] }
+  | { readonly kind: "resume-flow"; readonly flowId: string }
   | { readonly kind: "hold" | "release" | "drop"; readonly jobIds: readonly string[] }
   | { readonly kind: "approve" | "reject"; readonly jobIds: readonly string[] }
   | { readonly kind: "run"; readonly name: string }
