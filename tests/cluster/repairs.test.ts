@@ -1,0 +1,115 @@
+import { afterAll, beforeAll, expect, setDefaultTimeout, test } from "bun:test";
+import { rmSync, writeFileSync } from "node:fs";
+import { Lab, TEST_MILLIS } from "./harness/lab.ts";
+import { LocalCluster } from "./harness/local-cluster.ts";
+import type { Outcome } from "./harness/run-nl.ts";
+
+/** What the commands say about a run that is partly repaired. The model test judges the rules. */
+
+setDefaultTimeout(TEST_MILLIS);
+
+const lab = new Lab();
+const cluster = await LocalCluster.allocate(lab, "repairs");
+const nl = (line: string): Promise<Outcome> => cluster.nl(line.split(" "));
+
+beforeAll(() => cluster.up("--nodes", "1", "--driver", "process"));
+afterAll(() => lab.close());
+
+/** A step or element fails while a file with its name exists. */
+async function runFlow(name: string, failing: readonly string[]): Promise<void> {
+  const run = (step: string) => `test ! -e /w/${name}.${step}$NL_ARRAY_INDEX; echo 1 | tee out`;
+  const jobs = {
+    part: { run: run("part"), array: 3 },
+    merge: { run: run("merge"), after: "part" },
+    publish: { run: run("publish"), after: "merge" },
+  };
+  const defaults = { volumes: [`${lab.directory}:/w`], result: "out", artifacts: ["out"] };
+  writeFileSync(lab.path(`${name}.json`), JSON.stringify({ name, defaults, jobs }));
+  for (const step of failing) writeFileSync(lab.path(`${name}.${step}`), "");
+  await nl(`flow run --wait ${name}.json`);
+  for (const step of failing) rmSync(lab.path(`${name}.${step}`));
+}
+
+async function idOf(flow: string, step: string): Promise<string> {
+  return (await nl(`ps --all -q --flow ${flow} --name ${step}`)).stdout.split("\n")[0] ?? "";
+}
+
+/** Runs the command at the end of the last note. */
+async function followNote({ stderr }: Outcome): Promise<Outcome> {
+  const command = [...stderr.matchAll(/^nl: .*: nl (.*)$/gm)].at(-1)?.[1];
+  expect(command, stderr).toBeDefined();
+  return nl(`${command} --wait`);
+}
+
+test("every reader notes an out-of-date step, with a command that updates it", async () => {
+  await runFlow("stale", []);
+
+  const rerun = await nl("rerun --flow stale --name merge --wait");
+  const readers = await Promise.all([
+    nl("result --flow stale publish"),
+    nl("cp --flow stale publish:out copied"),
+    nl("logs --flow stale --name publish"),
+    nl(`logs ${await idOf("stale", "publish")}`),
+  ]);
+  const [shown, json, waited] = await Promise.all(
+    ["flow show stale", "flow show stale -o json", "flow wait stale"].map(nl),
+  );
+
+  expect(rerun.stderr).toContain("still to run after this rerun: publish (out of date); then use:");
+  for (const { code, stderr } of readers) {
+    expect(stderr).toContain("nl: step publish is out of date: merge has changed since it ran;");
+    expect(code).toBe(0);
+  }
+  expect(shown?.stdout).toMatch(/! +publish .* out of date: merge has changed/);
+  expect(JSON.parse(json?.stdout ?? "")).toMatchObject({ state: "completed", outOfDateSteps: 1 });
+  expect(waited?.code).toBe(0);
+  expect(await followNote(readers[0])).toMatchObject({ code: 0 });
+  expect(await nl("result --flow stale publish")).toEqual({ code: 0, stdout: "1\n", stderr: "" });
+});
+
+test("nl dlq retry of a step names the steps that remain", async () => {
+  await runFlow("retried", ["merge"]);
+
+  const retry = await nl("dlq retry --flow retried");
+  await nl(`wait ${retry.stdout.split(" ")[0]}`);
+
+  expect(retry.stderr).toContain("still to run after this rerun: publish; then use:");
+  expect(await followNote(retry)).toMatchObject({ code: 0 });
+});
+
+test("a rerun of some failed elements counts only those that no rerun includes", async () => {
+  await runFlow("parts", ["part0", "part1", "part2"]);
+  const part = await idOf("parts", "part");
+
+  const rerun = await nl(`rerun --wait ${part}/0 ${part}/1`);
+
+  expect(rerun.stderr.match(/\d+ other elements?/g)).toEqual(["1 other element"]);
+  expect(await followNote(rerun)).toMatchObject({ code: 0 });
+});
+
+test("a forced step gets a note, and the flow completes only once it has run again", async () => {
+  await runFlow("forced", ["merge"]);
+
+  const forced = await nl(`rerun --wait ${await idOf("forced", "publish")}`);
+  await nl(`rerun --wait ${await idOf("forced", "merge")}`);
+
+  expect(forced.stderr).toContain("runs although merge did not complete");
+  expect(await nl("flow wait forced")).toMatchObject({ code: 1 });
+  expect(await followNote(await nl("flow show forced"))).toMatchObject({ code: 0 });
+});
+
+test("nl rm keeps current output unless it gets the id or the whole run", async () => {
+  await runFlow("removed", ["publish"]);
+  const merge = await idOf("removed", "merge");
+
+  const selection = await nl("rm --flow removed --state completed --yes");
+  const byId = await nl(`rm ${merge}`);
+  const whole = await nl("rm --flow removed --yes");
+
+  expect(selection).toMatchObject({ code: 0, stdout: "" });
+  expect(selection.stderr).toContain("skipped 2 jobs with current output of a run that stays");
+  expect(byId).toMatchObject({ code: 0, stdout: `${merge} removed\n` });
+  expect(byId.stderr).toContain("holds current output of step merge");
+  expect(whole).toMatchObject({ code: 0, stderr: "" });
+  expect((await nl("ps --all -q --flow removed")).stdout).toBe("");
+});
