@@ -3,18 +3,20 @@ import { type Browser, chromium } from "playwright-core";
 import { Lab } from "../tests/cluster/harness/lab.ts";
 import { LocalCluster } from "../tests/cluster/harness/local-cluster.ts";
 import { Terminal } from "../tests/cluster/harness/terminal.ts";
-import { terminalHtml } from "./screenshots/terminal-html.ts";
+import { recordTop } from "./screenshots/record-top.ts";
+import { terminalSvg } from "./screenshots/terminal-svg.ts";
 
 /**
- * Regenerates the README's screenshots of `nl top` and the dashboard from a temporary cluster.
+ * Regenerates the README's recording of `nl top` and picture of the dashboard from a temporary cluster.
  * Requires `tmux` and `chromium` on PATH, and `bwrap` for the process driver.
  */
 
 const DIRECTORY = join(import.meta.dir, "screenshots");
-const TERMINAL = { columns: 120, rows: 21 };
-const VIEWPORT = { width: 1200, height: 1060 };
-/** The Raft charts show at least one minute, counted from when the page was opened. */
-const CHART_MILLIS = 60_000;
+const TERMINAL = { columns: 100, rows: 22 };
+const VIEWPORT = { width: 1200, height: 760 };
+const HISTORY_DAYS = 12;
+const DAY_MILLIS = 86_400_000;
+const RECORDING_BYTES_MAX = 1_000_000;
 const CHROMIUM_FLAGS = [
   "--disable-background-networking",
   "--disable-component-update",
@@ -30,37 +32,45 @@ async function nl(cluster: LocalCluster, ...args: readonly string[]): Promise<st
 async function submitJobs(cluster: LocalCluster): Promise<void> {
   const submit = (name: string, script: string) =>
     nl(cluster, "submit", "--name", name, "--", "sh", "-c", script);
-  await nl(cluster, "apply", "-f", "schedules.yaml");
   await submit("build-docs", "sleep 14");
-  await submit("integration-tests", "sleep 23; exit 1");
   await submit("train-model", "sleep 600");
   await nl(cluster, "schedule", "run", "backup-db");
   await nl(cluster, "flow", "run", "flow.yaml");
   await nl(cluster, "submit", "-f", "array.yaml");
 }
 
-async function captureTop(terminal: Terminal, browser: Browser): Promise<void> {
-  const page = await browser.newPage({ deviceScaleFactor: 1.25 });
-  await terminal.untilShows(/live via[\s\S]*train-model/);
-  await page.setContent(terminalHtml(await terminal.coloredScreen(), TERMINAL.columns));
-  await page.locator("pre").screenshot({ path: join(DIRECTORY, "top.png") });
+/** A backfill gives a schedule real runs for past days. Those of Wednesdays fail. */
+async function createHistory(cluster: LocalCluster): Promise<void> {
+  const day = (ago: number) => new Date(Date.now() - ago * DAY_MILLIS).toISOString().slice(0, 10);
+  const range = ["--from", day(HISTORY_DAYS), "--to", day(1), "--max-parallel", "2"];
+  await nl(cluster, "apply", "-f", "schedules.yaml");
+  await cluster.nl(["schedule", "backfill", "sales", ...range, "--wait"]);
+}
+
+async function captureDashboard(cluster: LocalCluster, browser: Browser): Promise<void> {
+  const page = await browser.newPage({ viewport: VIEWPORT, timezoneId: "UTC" });
+  await page.goto(await nl(cluster, "ui"));
+  await page.getByRole("link", { name: "Schedules" }).click();
+  await page.getByRole("link", { name: "sales", exact: true }).click();
+  await page.locator("canvas").first().waitFor();
+  await page.screenshot({ path: join(DIRECTORY, "dashboard.png") });
+  await page.close();
 }
 
 async function capture(lab: Lab, browser: Browser): Promise<void> {
   const cluster = await LocalCluster.allocate(lab, "dev");
   await nl(cluster, "up", "--port-base", String(cluster.portBase), "--driver", "process");
+  await createHistory(cluster);
+  await captureDashboard(cluster, browser);
+
+  await submitJobs(cluster);
   const terminal = await Terminal.open(lab, cluster.env, TERMINAL);
   await terminal.type(cluster.shellCommand("top"));
   await terminal.press("Enter");
-  const page = await browser.newPage({ viewport: VIEWPORT, timezoneId: "UTC" });
-  await page.goto(await nl(cluster, "ui"));
-  await page.getByText("▲ leader").waitFor();
-
-  await Promise.all([submitJobs(cluster), Bun.sleep(CHART_MILLIS)]);
-
-  await page.getByText("train-model").first().waitFor();
-  await page.screenshot({ path: join(DIRECTORY, "dashboard.png") });
-  await captureTop(terminal, browser);
+  await terminal.untilShows(/live via[\s\S]*resize-images/);
+  const svg = terminalSvg(await recordTop({ cluster, terminal }, TERMINAL.columns));
+  if (Buffer.byteLength(svg) > RECORDING_BYTES_MAX) throw new Error("the recording is too large");
+  await Bun.write(join(DIRECTORY, "top.svg"), svg);
 }
 
 const executablePath = Bun.which("chromium");
@@ -72,7 +82,7 @@ const browser = await chromium.launch({ executablePath, args: CHROMIUM_FLAGS });
 const lab = new Lab();
 try {
   await capture(lab, browser);
-  process.stdout.write(`Wrote top.png and dashboard.png to ${DIRECTORY}\n`);
+  process.stdout.write(`Wrote top.svg and dashboard.png to ${DIRECTORY}\n`);
 } finally {
   await lab.close();
   await browser.close();

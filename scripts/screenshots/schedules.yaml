@@ -2,3 +2,13 @@ schedules:
   backup-db:
     cron: "15 2 * * *"
     run: sleep 8
+  sales:
+    cron: "0 3 * * *"
+    overlap: allow
+    jobs:
+      extract: {run: 'sleep 1.$(date -d $NL_SCHEDULED_DATE +%u)'}
+      load:
+        run: sleep $((1 + NL_ARRAY_INDEX % 2)); test "$(date -d $NL_SCHEDULED_DATE +%u)$NL_ARRAY_ITEM" != 3us
+        array: {items: [eu, us, asia]}
+        after: extract
+      report: {run: sleep 1, after: load}
