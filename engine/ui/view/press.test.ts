@@ -190,6 +190,19 @@ test("rerun applies only to the marked jobs that have finished", () => {
   expect(run(model, "2", "r").ui.message?.text).toMatch(/has not finished$/);
 });
 
+test("r offers to resume the flow of a step that did not complete, and reruns one that did", () => {
+  const resume = { kind: "resume-flow", flowId: "01k0flowbbbb" } as const;
+  const withStep = (state: string): Model => {
+    const model = sampleModel();
+    const job = model.jobs.get("01j9xk4tcccc");
+    if (job === undefined) throw new Error("the sample has a finished job");
+    return { ...model, jobs: new Map([[job.id, { ...job, state, flow: resume.flowId }]]) };
+  };
+
+  expect(run(withStep("failed"), "2", "r", "y").effects).toEqual([resume]);
+  expect(run(withStep("completed"), "2", "r", "y").effects).toMatchObject([{ kind: "rerun" }]);
+});
+
 test("marking moves to the next row, and Escape clears marks before the filter", () => {
   const model = busyModel(10);
   const keys = ["2", "/", ..."train", "return", " ", " "];
