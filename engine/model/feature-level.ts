@@ -45,6 +45,9 @@ export const V1_LEVEL = 7;
  */
 export const NEEDS_LEVEL = 8;
 
+/** From this level on, a new schedule starts by the clocks, even if the cluster's time is ahead. */
+export const CLOCK_TIME_LEVEL = 8;
+
 /** From this level on the cluster can be paused, and a job records who cancelled it. */
 export const MAINTENANCE_LEVEL = 8;
 

@@ -61,7 +61,7 @@ export const runSchedule: Handler<"runSchedule"> = async (
   const jobIds = firingIds(jobId, schedule.jobs.length);
   const taken = rejectFlowIds(replica.view, schedule.principal, { flowId: jobId, jobIds });
   if (taken !== null) return err(rejectionError(taken));
-  const instant = replica.time();
+  const instant = replica.clockTime();
   const ran = await proposeOne(context, caller, {
     body: {
       kind: "fire-schedule",

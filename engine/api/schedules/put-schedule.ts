@@ -102,7 +102,7 @@ export const putSchedule: Handler<"putSchedule"> = async (
 function firstTime({ replica }: ApiContext, { order, nextAt }: PutSchedule): number {
   const first = replica.view.records(SCHEDULE).get(order.needs?.[0] ?? "");
   if (order.when.kind !== "none" || first === undefined) return nextAt ?? 0;
-  return nextInstant({ ...first, except: order.except }, replica.time()) ?? 0;
+  return nextInstant({ ...first, except: order.except }, replica.clockTime()) ?? 0;
 }
 
 function rejectTriggers(
@@ -310,7 +310,11 @@ function orderOf(
   };
   const error = rejectSchedule({ ...rules, jobs: jobs.value });
   if (error !== null) return err(badSpec(error));
-  const times = timesAfter(stored, { ...triggers.value, when, timezone }, context.replica.time());
+  const times = timesAfter(
+    stored,
+    { ...triggers.value, when, timezone },
+    context.replica.clockTime(),
+  );
   if (!times.ok) return times;
   const { nextAt, ...calendar } = times.value;
   const order = { ...calendar, overlap, catchUpMax, jitterMillis, jobs: jobs.value };
@@ -320,6 +324,7 @@ function orderOf(
     order,
     paused,
     nextAt,
+    timeAheadMillis: context.replica.timeAheadMillis(),
     alert: alert.value,
     description: message.description ?? "",
   });

@@ -72,6 +72,7 @@ test.each([
   [0, 5_200, false],
   [0, 4_800, true],
   [1, 5_200, true],
+  [0, 3_600_000, true],
 ])(
   "with a catch-up of %i and a resume at %i, the time 5000 starts: %p",
   (catchUpMax, resumed, starts) => {

@@ -55,7 +55,7 @@ function due(schedule: Watched, nextAt: UnixMillis, now: UnixMillis): NextFiring
   const newest = maySkip ? lastInstants(schedule, now, Math.max(catchUpMax, 1)) : [];
   const instant = newest.findLast((at) => at >= nextAt) ?? nextAt;
   const isLate = now - instant > LATE_MILLIS_MAX + jitterMillis;
-  const starts = catchUpMax > 0 || !(isLate || wasPausedAt(schedule, instant));
+  const starts = catchUpMax > 0 || !(isLate || wasPausedAt(schedule, instant, now));
   const missedCount = countInstants(schedule, nextAt, instant) + (starts ? 0 : 1);
   return {
     kind: "fire",
@@ -68,8 +68,11 @@ function due(schedule: Watched, nextAt: UnixMillis, now: UnixMillis): NextFiring
   };
 }
 
-function wasPausedAt({ watchedSince, when, lastAt }: Watched, instant: UnixMillis): boolean {
+function wasPausedAt(schedule: Watched, instant: UnixMillis, now: UnixMillis): boolean {
+  const { watchedSince, when, lastAt } = schedule;
   if (watchedSince === undefined || instant >= watchedSince) return false;
+  // That time is the cluster's, which can be far ahead of the clocks.
+  if (watchedSince > now + LATE_MILLIS_MAX) return false;
   // A one-time schedule may be created just after its time.
   return when.kind !== "at" || watchedSince > lastAt + GRACE_MILLIS;
 }

@@ -1,4 +1,4 @@
-import { NEEDS_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { CLOCK_TIME_LEVEL, NEEDS_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { Index, UnixMillis } from "../../model/ids.ts";
 import {
   type AlertRules,
@@ -37,6 +37,8 @@ export type PutSchedule = InProject & {
   readonly source?: string;
   /** Replaces another user's schedule. The API has checked the caller's role. */
   readonly takeOver?: boolean;
+  /** How far the time of the entry is ahead of the servers' clocks, which schedules follow. */
+  readonly timeAheadMillis?: number;
 };
 
 export const PUT_SCHEDULE: LogCommand<PutSchedule, "putSchedule"> = {
@@ -79,7 +81,7 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
   if (rejection !== null) return { kind: "refused", rejection };
   const before = known ?? {
     ...NEVER_FIRED,
-    lastAt: createdAt(at, order),
+    lastAt: createdAt(applying, command),
     createdIndex: createdIndexOf(applying, name),
   };
   putWithTimes(applying, {
@@ -129,8 +131,10 @@ export const GRACE_MILLIS = 5_000;
  * A schedule fires only for times after its creation. So a retried request that recreates a removed
  * schedule does not start anything twice.
  */
-const createdAt = (at: UnixMillis, { when }: PutSchedule["order"]): UnixMillis =>
-  (when.kind === "at" ? at - GRACE_MILLIS : at) as UnixMillis;
+function createdAt({ at, state }: Applying, command: PutSchedule): UnixMillis {
+  const ahead = state.featureLevel >= CLOCK_TIME_LEVEL ? (command.timeAheadMillis ?? 0) : 0;
+  return (at - ahead - (command.order.when.kind === "at" ? GRACE_MILLIS : 0)) as UnixMillis;
+}
 
 type PutMessage = WireMessage<"putSchedule">;
 
@@ -162,6 +166,7 @@ function putToWire(command: PutSchedule): PutMessage {
     takeOver: command.takeOver ?? false,
     description: command.description || undefined,
     project: command.project,
+    timeAheadMillis: command.timeAheadMillis || undefined,
     paused: paused ?? undefined,
     nextAt: nextAt ?? undefined,
   };
@@ -179,6 +184,7 @@ function putFromWire(value: PutMessage): PutSchedule {
     ...(value.source !== "" && { parameters: value.parameters, source: value.source }),
     ...(value.description && { description: value.description }),
     ...(value.project && { project: value.project }),
+    ...(value.timeAheadMillis && { timeAheadMillis: value.timeAheadMillis }),
     ...(value.takeOver && { takeOver: true }),
     order: {
       timezone,

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { CLOCK_TIME_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { Overlap } from "../../model/schedule.ts";
 import { FLOW } from "../flows/flow.ts";
@@ -286,6 +287,17 @@ describe("the rights of a schedule", () => {
     ]);
     expect(schedules.nightly.history[1]?.detail).toBe("secret-of-others db");
   });
+});
+
+test.each([
+  [V1_LEVEL, START],
+  [CLOCK_TIME_LEVEL, minute(-180)],
+])("at level %d, a schedule that is created while time is ahead fires after %d", (level, after) => {
+  const cluster = new TestCluster({ nodes: 1, featureLevel: level });
+
+  cluster.change(newSchedule("skip", { timeAheadMillis: 180 * MINUTE }));
+
+  expect(cluster.state.records(SCHEDULE).get("nightly")?.lastAt).toBeWithin(after, after + MINUTE);
 });
 
 test("several jobs start as a flow, with their dependencies", () => {

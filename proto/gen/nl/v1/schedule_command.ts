@@ -53,7 +53,11 @@ export interface PutSchedule {
     | Triggers
     | undefined;
   /** The project of `nl apply`; absent = unchanged. Since feature level 8. */
-  project?: string | undefined;
+  project?:
+    | string
+    | undefined;
+  /** How far the time of the entry is ahead of the servers' clocks. Since feature level 8. */
+  timeAheadMillis?: number | undefined;
 }
 
 export interface ScheduledSpec {
@@ -204,6 +208,7 @@ function createBasePutSchedule(): PutSchedule {
     description: undefined,
     triggers: undefined,
     project: undefined,
+    timeAheadMillis: undefined,
   };
 }
 
@@ -274,6 +279,9 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     }
     if (message.project !== undefined) {
       writer.uint32(202).string(message.project);
+    }
+    if (message.timeAheadMillis !== undefined) {
+      writer.uint32(208).uint64(message.timeAheadMillis);
     }
     return writer;
   },
@@ -467,6 +475,14 @@ export const PutSchedule: MessageFns<PutSchedule> = {
             message.project = reader.string();
             continue;
           }
+          case 26: {
+            if (tag !== 208) {
+              break;
+            }
+
+            message.timeAheadMillis = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -508,6 +524,7 @@ export const PutSchedule: MessageFns<PutSchedule> = {
       ? Triggers.fromPartial(object.triggers)
       : undefined;
     message.project = object.project ?? undefined;
+    message.timeAheadMillis = object.timeAheadMillis ?? undefined;
     return message;
   },
 };
