@@ -278,13 +278,15 @@ describe("no Docker", () => {
     expectCleanError(outcome);
   });
 
-  test("a job without an image falls back to the next sandbox, and this is reported", async () => {
+  test("a job without an image falls back to the next sandbox, which nl status has only in JSON", async () => {
     const outcome = await cluster.nl(["run", "--", "echo", "hi"]);
     const status = await cluster.nl(["status"]);
+    const record = await cluster.nl(["status", "-o", "json"]);
 
     expect(outcome.code).toBe(0);
     expect(outcome.stdout).toBe("hi\n");
-    expect(status.stderr).toContain("docker");
+    expect(record.stdout).toContain("docker");
+    expect(status.stderr).not.toContain("docker");
     expectCleanError(outcome);
   });
 });
