@@ -1,6 +1,7 @@
 import type { ClusterStatus } from "../../engine/client/client.ts";
 import { err, type Result } from "../../engine/lib/result.ts";
 import type { NlError } from "../../engine/model/error-code.ts";
+import { pauseText } from "../../engine/model/notes/pause-text.ts";
 import { counted } from "../../engine/ui/view/format.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
@@ -48,7 +49,7 @@ export function findCluster(
     if (code === "no_cluster") return [fine("cluster", `${message} (${hint})`)];
     return [warning("cluster", message, "")];
   }
-  const { clusterName, leaderId, nodeId, peers, warnings } = answer.value;
+  const { clusterName, leaderId, nodeId, peers, warnings, pause } = answer.value;
   const down = peers.filter(({ role }) => role === "down");
   const leader =
     leaderId === ""
@@ -60,6 +61,7 @@ export function findCluster(
       : fine("cluster", `"${clusterName}", led by ${leaderId}, ${counted(peers.length, "node")}`);
   return [
     leader,
+    ...(pause ? [warning("cluster", pauseText(pause, Date.now()), "nl cluster resume")] : []),
     ...down.map((peer) =>
       warning("cluster", `${peer.nodeId} is down`, restartHint(peer.nodeId, here)),
     ),

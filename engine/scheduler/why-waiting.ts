@@ -77,7 +77,7 @@ export class WhyWaiting {
     const node =
       this.#awaitedInput(job) ?? awaitedItems(this.#input, job) ?? startProgress(view, job);
     if (node !== null) return { words: node, position: 0, nodes: [] };
-    if (job.state !== "pending") return null;
+    if (job.state !== "pending") return pausedArray(view, job, now);
     const kept =
       keptBy(view, job, now) ??
       keptByQuota(view, job) ??
@@ -194,10 +194,21 @@ export function startProgress(view: ClusterView, { id, state }: Job): string | n
 function keptBy(view: ClusterView, job: Job, now: UnixMillis): string | null {
   if (job.reason === "held") return "held until it is released";
   if (job.reason === "blocked") return blockedBy(view, job);
-  const pause = currentPause(view);
-  if (pause !== undefined) return `the cluster was ${pauseText(pause, now)}`;
+  const paused = keptByPause(view, now);
+  if (paused !== null) return paused;
   const notBefore = job.run?.notBefore ?? null;
   return notBefore === null || notBefore <= now ? null : inBackoff(view, job, notBefore - now);
+}
+
+function keptByPause(view: ClusterView, now: UnixMillis): string | null {
+  const pause = currentPause(view);
+  return pause === undefined ? null : `the cluster was ${pauseText(pause, now)}`;
+}
+
+/** An array is running as soon as it has elements, although they may all be waiting. */
+function pausedArray(view: ClusterView, { state, links }: Job, now: UnixMillis): Waiting | null {
+  const words = state === "running" && links?.elements ? keptByPause(view, now) : null;
+  return words === null ? null : { words, position: 0, nodes: [] };
 }
 
 function keptByQuota(view: ClusterView, job: Job): string | null {

@@ -62,9 +62,11 @@ test("a job waits for the end of a pause, and says who paused and why", () => {
   propose(PAUSE);
   propose({ ...PAUSE, message: "" });
   submit(1);
+  submit(2, { array: { count: 2, maxParallel: 0, items: [], only: [] } });
   const nobody = new Set<never>();
   const why = new WhyWaiting({ view, now: replica.time(), suspects: nobody, lowOnDisk: nobody });
   expect(why.inWords(job(1))).toMatch(/^the cluster was paused by alice .* ago: migration$/);
+  expect(why.inWords(job(2))).toBe(why.inWords(job(1)));
 
   propose(RESUME);
 

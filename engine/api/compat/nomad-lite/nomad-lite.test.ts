@@ -83,7 +83,7 @@ describe("gRPC", () => {
 
   test("another user's job has empty output, and no denial is counted", async () => {
     const [admin, jobId] = [await cluster.client(), newJobId()];
-    value(await admin.submitJob({ jobId, spec: specOf("echo", "private") }));
+    value(await admin.submitJob({ jobId, spec: specOf("sh", "-c", "sleep 60") }));
     await statusOnce(uuidOf(jobId), JobStatus.RUNNING);
     finish(uuidOf(jobId), "private", 0);
     const denials = async () =>

@@ -16,7 +16,9 @@ export function dialogScreen(dialog: Dialog, columns: number, rows: number): rea
     ...dialog.facts.map((fact) => boxed([span(fit(fact, inner))])),
     // A warning has its cause after the colon, on a line of its own.
     ...(dialog.warnings ?? [])
-      .flatMap((warning) => (warning.length > inner ? warning.split(/(?<=:) /, 2) : warning))
+      .flatMap((warning) =>
+        warning.length > inner ? warning.replace(": ", ":\n").split("\n") : warning,
+      )
       .map((line) => boxed([span(fit(line, inner), "warn")])),
     boxed([span(" ".repeat(inner))]),
     boxed([span(fit(`$ ${dialog.cli}`, inner), "muted")]),
