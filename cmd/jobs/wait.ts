@@ -26,6 +26,9 @@ import {
 } from "./select/selection.ts";
 import { reportWaiting } from "./submit/report-waiting.ts";
 
+/** Naming the run of a failed job takes a call, so only the first failures are named. */
+const NAMED_MAX = 10;
+
 export const wait = command({
   name: "wait",
   summary: "Wait for jobs to finish; for a single job, return its exit code",
@@ -134,7 +137,7 @@ async function waitForAll(
       return reportEnd(first, { client, world });
     }
     record(jobs, waiting);
-    await nameFailedRuns(client, jobs, waiting);
+    if (failed < NAMED_MAX) await nameFailedRuns(client, jobs, waiting);
     for (const job of jobs) {
       notes.add(job);
       await notes.addElements(client, job, awaited);
@@ -156,8 +159,12 @@ async function nameFailedRuns(
   jobs: readonly Job[],
   { world }: Waiting,
 ): Promise<void> {
-  const steps = jobs.flatMap((job) => (job.schedule && job.state === "failed" ? { job } : []));
-  if (steps.length > 0) await printFailedJobs(client, steps, world);
+  for (const ended of jobs.filter(({ state }) => state === "failed").slice(0, NAMED_MAX)) {
+    // A wait for several jobs returns them without their specs.
+    const found = ended.spec === undefined ? await client.getJob(ended.id) : null;
+    const job = found?.ok ? found.value.job : ended;
+    if (job?.schedule) await printFailedJobs(client, [{ job }], world);
+  }
 }
 
 /** A flow completes in spite of skipped steps and allowed failures. */
