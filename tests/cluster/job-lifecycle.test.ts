@@ -169,7 +169,7 @@ describe("a drain", () => {
 
     // A busy machine may not respond within that second.
     await until("it says what is left", async () => {
-      const early = await cluster.nl(["drain", leader, "--timeout", "1s"]);
+      const early = await cluster.nl(["drain", leader, "--deadline", "1h", "--timeout", "1s"]);
       expect(early.code).toBe(9);
       const named = `1 job on ${leader} will be stopped unless finished within 1h00m: ${id}\n`;
       return early.stderr.includes(named) && early.stderr.includes("not drained yet (1 left)");

@@ -83,7 +83,7 @@ describe.skipIf(isMissing("tmux"))("nl top at 80×24", () => {
     const after = await terminal.untilShows(/d drain/);
 
     expect(dialog).toMatch(/\$ nl drain n\d/);
-    expect(dialog).toMatch(/active jobs? ha(s|ve) 1h to finish/);
+    expect(dialog).toMatch(/active jobs?, deadline in 1h/);
     expect(after).not.toContain("draining");
   });
 
