@@ -52,10 +52,10 @@ function rowSvg(spans: readonly Span[], row: number): string {
     const [x, width] = [column, Bun.stringWidth(text)].map((cells) => round(cells * CELL.width));
     column += Bun.stringWidth(text);
     const box = `<rect x="${x}" y="${top}" width="${width}" height="${CELL.height}" fill="${style.color}"/>`;
-    const looks =
+    const attributes =
       `fill="${style.inverse ? BACKGROUND : style.color}"` +
       `${style.bold ? ' class="b"' : ""}${style.dim ? ' opacity=".6"' : ""}`;
-    const letters = `<text x="${x}" y="${top + CELL.baseline}" textLength="${width}" ${looks}>${Bun.escapeHTML(text)}</text>`;
+    const letters = `<text x="${x}" y="${top + CELL.baseline}" textLength="${width}" ${attributes}>${Bun.escapeHTML(text)}</text>`;
     return (style.inverse && text !== "" ? box : "") + (text.trim() === "" ? "" : letters);
   });
   return parts.join("");

@@ -6,10 +6,10 @@ import { hostDirectory } from "../../engine/model/node/host-directories.ts";
 import { isMissing } from "../support/requirements.ts";
 import { TEST_MILLIS } from "./harness/lab.ts";
 import { RELEASES } from "./harness/old-build.ts";
-import { ARTIFACT, OldCluster, WITH_ARTIFACT } from "./harness/old-cluster.ts";
-import { OldPipelines } from "./harness/old-pipelines.ts";
 import { isAlive } from "./harness/processes.ts";
 import { readAllOutput } from "./harness/read-all-output.ts";
+import { ARTIFACT, OldCluster, WITH_ARTIFACT } from "./harness/releases/old-cluster.ts";
+import { OldPipelines } from "./harness/releases/old-pipelines.ts";
 import { Terminal } from "./harness/terminal.ts";
 import { until } from "./harness/until.ts";
 

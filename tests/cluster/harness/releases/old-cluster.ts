@@ -1,14 +1,14 @@
 import { join } from "node:path";
-import type { ClusterStatus, Job } from "../../../engine/client/client.ts";
-import type { GrpcClient } from "../../../engine/client/grpc-client.ts";
-import { newJob } from "./jobs.ts";
-import { Lab } from "./lab.ts";
-import { LocalCluster } from "./local-cluster.ts";
-import { oldBuild, type Release } from "./old-build.ts";
-import { isAlive } from "./processes.ts";
-import { program } from "./program.ts";
-import { until } from "./until.ts";
-import { Witness } from "./witness.ts";
+import type { ClusterStatus, Job } from "../../../../engine/client/client.ts";
+import type { GrpcClient } from "../../../../engine/client/grpc-client.ts";
+import { newJob } from "../jobs.ts";
+import { Lab } from "../lab.ts";
+import { LocalCluster } from "../local-cluster.ts";
+import { oldBuild, type Release } from "../old-build.ts";
+import { isAlive } from "../processes.ts";
+import { program } from "../program.ts";
+import { until } from "../until.ts";
+import { Witness } from "../witness.ts";
 
 type JobFields = Readonly<Record<string, unknown>>;
 

@@ -1,9 +1,9 @@
 import { expect } from "bun:test";
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { z } from "zod";
-import type { LocalCluster } from "./local-cluster.ts";
+import type { LocalCluster } from "../local-cluster.ts";
+import { until } from "../until.ts";
 import type { OldCluster } from "./old-cluster.ts";
-import { until } from "./until.ts";
 
 /** `NL_JOB_ID` gives each run its own result. A step fails until its file in `$GATES` exists. */
 const flows = (directory: string) => ({
