@@ -3,6 +3,7 @@ import type { Client } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { slurmJobId } from "../../engine/model/ids.ts";
 import { DEPENDENCIES_MAX, type Dependency, type JobSpec } from "../../engine/model/job-spec.ts";
+import { Interrupted } from "../cli/interrupted.ts";
 import { NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
@@ -63,10 +64,12 @@ async function unmetWarnings(
 }
 
 /** For an array, the highest code of its elements. */
-async function awaitExitCode(client: Client, id: number, { env }: World): Promise<number> {
-  const job = orFail(await client.waitJob(slurmJobId(id), new AbortController().signal));
+async function awaitExitCode(client: Client, id: number, world: World): Promise<number> {
+  const waited = await client.waitJob(slurmJobId(id), world.interrupted);
+  if (world.interrupted.aborted) throw new Interrupted(`job ${id} was not cancelled`);
+  const job = orFail(waited);
   if (job.reason !== "elements") return jobExitCode(job);
-  const rows = await listSlurmJobs(client, { selectors: [{ id, tasks: [] }] }, env);
+  const rows = await listSlurmJobs(client, { selectors: [{ id, tasks: [] }] }, world.env);
   return rows.reduce((highest, { exitCode }) => Math.max(highest, exitCode), jobExitCode(job));
 }
 

@@ -165,6 +165,17 @@ kill -USR1 $!; wait`;
     expect(lines).toEqual(["caught", "caught"]);
   });
 
+  test("SIGTERM ends sbatch --wait, also if its streams are one pipe", async () => {
+    const lines = await run(
+      "interrupted",
+      `sbatch --wait -J interrupted --wrap 'touch started; sleep 60' >/dev/null 2>&1 &
+      until [ -e started ]; do sleep 0.1; done
+      kill $!; wait $! || echo $?; scancel -n interrupted`,
+    );
+
+    expect(lines).toEqual(["143"]);
+  });
+
   test("squeue forgets a job five minutes after it has finished", async () => {
     const [id = ""] = await run("forgotten", "sbatch --parsable --wait --wrap true");
     const squeueAfter = (minutes: number): Promise<number> => {
