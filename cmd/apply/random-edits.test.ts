@@ -23,7 +23,7 @@ type State = Record<string, { value: number; needs: string[]; project: string; s
 
 const KINDS = ["schedule", "schedule", "schedule", "template", "resource"];
 const ROUNDS = 10;
-const SEEDS = Array.from({ length: isLongRun ? 20 : 2 }, (_, at) => at + 1);
+const SEEDS = Array.from({ length: isLongRun ? 20 : 3 }, (_, at) => at + 1);
 
 let repository: Repository;
 let bystanders: State;
@@ -95,9 +95,14 @@ function edited(items: readonly Item[], below: (count: number) => number): Item[
   const pick = (list: readonly Item[]) => list[below(list.length)];
   const item = pick(next) ?? newItem("", "");
   const name = `n${below(1e6)}`;
-  const added = { ...newItem(KINDS[below(KINDS.length)] ?? "", name), file: below(4) };
+  const last = next.findLast(({ kind }) => kind === "schedule")?.name ?? "";
+  const kind = KINDS[below(KINDS.length)] ?? "";
+  const added = { ...newItem(kind, name), file: below(4), needs: [last] };
   const earlier = next.slice(0, next.indexOf(item)).filter(({ kind }) => kind === "schedule");
   const edits = [
+    () => next.splice(-3),
+    () => next.push(added),
+    () => next.push(added),
     () => next.push(added),
     () => next.push(added),
     () => next.push(added),

@@ -36,7 +36,7 @@ describe("the JSON Schemas", () => {
       const text = readFileSync(join(manual, page), "utf8");
       const files = text.matchAll(/as\s`([^`]+)`:\n\n```yaml\n(.*?)```/gs);
       return [...files].map(([, file, body = ""]) => {
-        const document: unknown = parse(body);
+        const document: unknown = parse(body, { merge: true });
         return { where: `${page}: ${file}`, document, kind: detectFileKind(document) };
       });
     });
