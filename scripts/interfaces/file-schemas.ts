@@ -68,13 +68,13 @@ export function fileSchema(kind: SchemaKind): string {
 /** Adds the forms that `canonicalDocument` rewrites. `field` is the property that has the node. */
 function withShortForms(node: unknown, field: string): unknown {
   if (Array.isArray(node)) return node.map((one) => withShortForms(one, field));
-  if (!isMapping(node)) return node;
+  if (!isMapping(node) || field === "propertyNames") return node;
   const schema = Object.fromEntries(
     Object.entries(node).map(([key, inner]) => [key, withShortForms(inner, key)]),
   );
   const { type, description, items, ...rest } = schema;
   if (type === "string" && !("enum" in rest || "const" in rest || "pattern" in rest)) {
-    return { ...schema, type: ["string", "number"] };
+    return { description, anyOf: [{ type, ...rest }, { type: "number" }] };
   }
   if (type === "object" && rest["additionalProperties"] === false) {
     return { ...schema, patternProperties: { [EXTENSION_KEY.source]: {} } };
