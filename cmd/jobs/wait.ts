@@ -125,6 +125,12 @@ async function waitForAll(
   const ends = client.waitJobs(ids, limit.signal)[Symbol.asyncIterator]();
   using notes = new NotePrinter(world);
   const awaited = new Set(ids);
+  const addNotes = async (jobs: readonly Job[]): Promise<void> => {
+    for (const job of jobs) {
+      notes.add(job);
+      await notes.addElements(client, job, awaited);
+    }
+  };
   let [over, failed] = [0, 0];
   while (over < ids.length) {
     const next = await limit.within(ends.next());
@@ -138,10 +144,7 @@ async function waitForAll(
     }
     record(jobs, waiting);
     if (failed < NAMED_MAX) await nameFailedRuns(client, jobs, waiting);
-    for (const job of jobs) {
-      notes.add(job);
-      await notes.addElements(client, job, awaited);
-    }
+    await addNotes(jobs);
     failed += jobs.filter((job) => jobExitCode(job) !== 0).length;
     over += jobs.length;
     const counts =

@@ -5,7 +5,7 @@ import { NEEDS_LEVEL } from "../../model/feature-level.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
 import { unknownSchedule } from "../../state/schedules/rejection.ts";
-import { type ScheduledRun, runsAt } from "../../state/schedules/runs.ts";
+import { runsAt, type ScheduledRun } from "../../state/schedules/runs.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { needsLevel } from "../access/errors.ts";
 import { getFlow } from "../flows/flows.ts";

@@ -23,12 +23,6 @@ export const lacksItems = (array: ArraySpec | null): boolean =>
 export const withoutItems = (array: ArraySpec): ArraySpec =>
   isListedAtStart(array) ? { ...array, count: 0, items: [], only: [] } : array;
 
-/** Whether a partial rerun repeats elements of another list, in which an index means another item. */
-export function hasOtherItems(part: ArraySpec | null, full: ArraySpec | null): boolean {
-  if (part === null || full === null || !isListedAtStart(part)) return false;
-  return part.only.some((index) => part.items[index] !== full.items[index]);
-}
-
 /** Keeps `items_from` in step with `after`, when names or old ids are replaced there. */
 export function renameItemsSource(spec: JobSpec, rename: (job: string) => string): JobSpec {
   const { array } = spec;

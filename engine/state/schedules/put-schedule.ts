@@ -1,4 +1,9 @@
-import { CLOCK_TIME_LEVEL, NEEDS_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import {
+  CLOCK_TIME_LEVEL,
+  NEEDS_LEVEL,
+  PIPELINES_LEVEL,
+  V1_LEVEL,
+} from "../../model/feature-level.ts";
 import type { Index, UnixMillis } from "../../model/ids.ts";
 import {
   type AlertRules,
