@@ -101,7 +101,9 @@ describe("a set is checked before anything changes", () => {
     ],
     [
       "too many",
-      Object.fromEntries(Array.from({ length: 250 }, (_, at) => [`b${at}.yaml`, one(`b${at}`)])),
+      {
+        "b.yaml": `schedules:\n${Array.from({ length: 250 }, (_, at) => one(`b${at}`).slice(11)).join("")}`,
+      },
       "the limit per user is 250",
     ],
   ];
