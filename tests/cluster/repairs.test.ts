@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from "bun:test";
-import { rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { Lab, TEST_MILLIS } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import type { Outcome } from "./harness/run-nl.ts";
@@ -12,7 +12,10 @@ const lab = new Lab();
 const cluster = await LocalCluster.allocate(lab, "repairs");
 const nl = (line: string): Promise<Outcome> => cluster.nl(line.split(" "));
 
-beforeAll(() => cluster.up("--nodes", "1", "--driver", "process"));
+beforeAll(async () => {
+  mkdirSync(lab.path("failing"));
+  await cluster.up("--nodes", "1", "--driver", "process");
+});
 afterAll(() => lab.close());
 
 /** A step or element fails while a file with its name exists. */
@@ -23,11 +26,11 @@ async function runFlow(name: string, failing: readonly string[]): Promise<void> 
     merge: { run: run("merge"), after: "part" },
     publish: { run: run("publish"), after: "merge" },
   };
-  const defaults = { volumes: [`${lab.directory}:/w`], result: "out", artifacts: ["out"] };
+  const defaults = { volumes: [`${lab.path("failing")}:/w`], result: "out", artifacts: ["out"] };
   writeFileSync(lab.path(`${name}.json`), JSON.stringify({ name, defaults, jobs }));
-  for (const step of failing) writeFileSync(lab.path(`${name}.${step}`), "");
+  for (const step of failing) writeFileSync(lab.path("failing", `${name}.${step}`), "");
   await nl(`flow run --wait ${name}.json`);
-  for (const step of failing) rmSync(lab.path(`${name}.${step}`));
+  for (const step of failing) rmSync(lab.path("failing", `${name}.${step}`));
 }
 
 async function idOf(flow: string, step: string): Promise<string> {
