@@ -1,11 +1,11 @@
 import { type BlobId, type Holder, OBJECT_STORE } from "../../../engine/model/blobs/blob-id.ts";
 import type { BlobOrders, BlobReport } from "../../../engine/model/blobs/blob-sync.ts";
 import type { NlError } from "../../../engine/model/error-code.ts";
-import type { Index, JobId, NodeId, PeerId } from "../../../engine/model/ids.ts";
+import type { Index, NodeId, PeerId } from "../../../engine/model/ids.ts";
 import type { Done } from "../../../engine/platform/completion.ts";
 import type { TaskRequest } from "../../../engine/platform/task-host.ts";
 import { BLOB, type BlobRecord } from "../../../engine/state/blobs/blob.ts";
-import type { ClusterView, Job, JobState } from "../../../engine/state/cluster-state.ts";
+import type { ClusterView } from "../../../engine/state/cluster-state.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
 import { SimObjectStore } from "../bucket/sim-object-store.ts";
 import { lacksSecondCopy, mustBeWithHolders } from "../checkers/store/copies-survive.ts";
@@ -188,8 +188,7 @@ export class SimStore {
     this.#bucket?.onApplied(view);
     const changed = new Map<BlobId, Index>();
     for (const fact of facts.filter(({ index }) => index > checkedIndex)) {
-      if (fact.kind === "job-changed")
-        this.#noteJob(fact.jobId, fact.state, view.jobs.get(fact.jobId));
+      this.#noteJob(fact, view);
       if (fact.kind !== "record-changed" || fact.recordKind !== BLOB.name) continue;
       if (!changed.has(fact.id as BlobId)) changed.set(fact.id as BlobId, fact.index);
     }
@@ -226,9 +225,13 @@ export class SimStore {
     });
   }
 
-  #noteJob(jobId: JobId, state: JobState, record: Job | undefined): void {
+  #noteJob(fact: Fact, view: ClusterView): void {
+    if (fact.kind === "job-removed") this.#history.noteDeletion(fact.jobId, fact.index, view);
+    if (fact.kind !== "job-changed") return;
+    const { jobId, state } = fact;
+    const record = view.jobs.get(jobId);
     const isNew = this.#history.get(jobId) === undefined;
-    this.#history.note(jobId, state, record);
+    this.#history.note(fact, view);
     const job = this.#history.get(jobId);
     if (isNew && job !== undefined) this.#cluster.observer.traceLine(() => describeJob(job));
     if (job === undefined || state !== "failed" || record?.reason !== "not-started") return;

@@ -5,10 +5,11 @@ import { must } from "../../checker.ts";
 import type { BlobDisk } from "../../store/blob-disk.ts";
 import { isArray, type JobHistory, type PastJob } from "../../store/job-history.ts";
 import { EXPECTS_UPLOAD } from "../../store/task-data.ts";
+import { exactWriters } from "./exact-input.ts";
 
 const NAME = "inputs are complete";
 
-/** Files that a job must find in `directory`, written by any successful run of `producer`. */
+/** Files that a job must find in `directory`, from the run that stands for `producer`. */
 type Required = {
   readonly directory: string;
   readonly producer: PastJob;
@@ -18,7 +19,7 @@ type Required = {
 
 /**
  * No attempt starts without the files and results of its completed dependencies, or with those of
- * another job. The history of all jobs is compared with the node's disk and the task's variables,
+ * another job or run. The history of all jobs is compared with the node's disk and the task's variables,
  * so neither the replicated state nor the manifest is trusted. O(jobs) with an array as dependency
  */
 export function mustHaveInputs(request: TaskRequest, disk: BlobDisk, history: JobHistory): void {
@@ -32,6 +33,10 @@ export function mustHaveInputs(request: TaskRequest, disk: BlobDisk, history: Jo
     const isRight =
       writer?.firstRun === producer.firstRun && (index === null || writer.element?.index === index);
     must(isRight, NAME, () => `${attemptId} starts without ${directory}, from ${producer.id}`);
+    const writers = exactWriters({ job, producer, index }, history, request.fence);
+    must(writers.has(writer.id), NAME, () => {
+      return `${attemptId} starts with ${directory} from ${writer.id} instead of ${[...writers]}`;
+    });
     const result = spec.env[`NL_RESULT_${producer.spec.name.toUpperCase()}`] ?? "";
     must(producer.spec.result === "" || result.includes(writer.id), NAME, () => {
       return `${attemptId} starts without the result of ${directory}, from ${producer.id}`;
