@@ -177,12 +177,12 @@ export class ModelRun {
   }
 
   /** Whether the step comes after an approval that was given for earlier work. */
-  lacksApproval = (step: Step): boolean =>
+  lacksApproval = (step: Step, isStarting = false): boolean =>
     required(step).some(
       (one) =>
         this.outOfDate(one).length > 0 &&
-        this.reruns(one).length === 0 &&
-        ((one.isGate && this.status(one) === "completed") || this.lacksApproval(one)),
+        (isStarting || this.reruns(one).length === 0) &&
+        ((one.isGate && this.status(one) === "completed") || this.lacksApproval(one, isStarting)),
     );
 
   get state(): "running" | "completed" | "failed" | "cancelled" {

@@ -182,7 +182,7 @@ export function compareStart(world: World, job: Job, { work, subject }: Known): 
   const expected = step.after.map(({ step: dependency }) => model.inputs(work, dependency));
   const isApprovalOld =
     step.isGate && model.followed(step).some((one) => model.hasMissed(work, one));
-  if (model.lacksApproval(step) || isApprovalOld) return false;
+  if (model.lacksApproval(step, true) || isApprovalOld) return false;
   if (expected.some((works) => works?.some((one, i) => !world.filesOf(one, i)))) return false;
   const inputs = jobInputs(state, job);
   for (const [position, { step: dependency }] of step.after.entries()) {

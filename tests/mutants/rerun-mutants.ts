@@ -48,8 +48,8 @@ export const RERUN_MUTANTS: readonly Mutant[] = [
   }),
   mutant("R8", "a repaired element leaves its array in the dead-letter queue", {
     file: `${LINEAGE}/standing-failures.ts`,
-    find: "!standing?.has(one)",
-    replace: "standing === undefined",
+    find: "!latest.holdsFailure(one)",
+    replace: "one.siblings !== lineage.runs.at(-1)?.siblings",
   }),
   mutant("R9", "deleting a rerun of a step brings back the run before it", {
     file: `${LINEAGE}/lineage.ts`,

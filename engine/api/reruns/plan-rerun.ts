@@ -284,7 +284,7 @@ function rejectOldApproval(view: ClusterView, flow: Flow, { wanted, request }: C
   const required = wanted.find(({ name }) => name === request.onlyStep)?.spec.after ?? [];
   const names = new Set(required.filter(needsSuccess).map(({ job }) => job));
   const positions = steps.flatMap(({ name }, position) => (names.has(name) ? position : []));
-  const approval = oldApprovalAt(view, steps, positions);
+  const approval = oldApprovalAt(view, steps, { positions, isStarting: false });
   return approval && oldApproval(approval, flow.id);
 }
 

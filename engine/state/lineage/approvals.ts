@@ -2,8 +2,7 @@ import type { ClusterView, Job } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { memberOf } from "./find-lineage.ts";
-import type { StepOutcome } from "./flow-outcome.ts";
-import { followedSteps, stepOf } from "./flow-outcome.ts";
+import { followedSteps, type StepOutcome, stepOf } from "./flow-outcome.ts";
 import { currentFlow } from "./latest-runs.ts";
 import { hasMissed, newWork } from "./out-of-date.ts";
 import { isRecomputation } from "./run.ts";
@@ -13,19 +12,25 @@ export type OldApproval = { readonly gate: string; readonly becauseOf: string };
 
 const hasApprovals = new WeakMap<object, boolean>();
 
-/** The first approval that is out of date, among the steps at these positions and before them. */
+/**
+ * The first approval that is out of date, among the steps at these positions and before them. A job
+ * that is only being submitted can count on unfinished reruns, because its start is checked too.
+ */
 export function oldApprovalAt(
   view: ClusterView,
   steps: readonly StepOutcome[],
-  positions: readonly number[],
+  {
+    positions,
+    isStarting,
+  }: { readonly positions: readonly number[]; readonly isStarting: boolean },
 ): OldApproval | null {
   const required = new Set(positions);
   // A set's iterator also visits what is added meanwhile.
   for (const position of required) {
     const { name, after, outOfDate, settled, status, rerun } = steps[position] as StepOutcome;
     const [becauseOf] = outOfDate;
-    // Nothing before a current step is out of date, and a rerun gets its own approval.
-    if (becauseOf === undefined || rerun !== undefined) continue;
+    // Nothing before a current step is out of date.
+    if (becauseOf === undefined || (rerun !== undefined && !isStarting)) continue;
     const { job, id } = settled.full;
     const isGate = job ? job.approval !== undefined : view.expired(id)?.isGated === true;
     if (isGate && status === "completed") return { gate: name, becauseOf };
@@ -58,5 +63,8 @@ export function oldApprovalBefore(
     .map((position) => found.steps[position] as StepOutcome)
     .find(({ own }) => hasMissed([run], newWork(own.lineage, isJobFinished)));
   if (missed !== undefined) return { gate: found.step.name, becauseOf: missed.name };
-  return oldApprovalAt(view, found.steps, [...success, ...not_failed]);
+  return oldApprovalAt(view, found.steps, {
+    positions: [...success, ...not_failed],
+    isStarting: !isRerun,
+  });
 }

@@ -37,15 +37,13 @@ export function familyOf(view: ClusterView, id: JobId, owner?: Owned): Family {
   const cached = known.get(id);
   if (cached !== undefined) return cached;
   const principal = principalOf(view, id) || (owner?.principal ?? "");
-  let root = id;
-  for (let next = earlierOwn(view, id); next !== undefined; next = earlierOwn(view, next)) {
-    root = next;
-  }
-  const family = collectFamily(view, descendants(view, root, principal));
+  const family = collectFamily(view, descendants(view, rootOf(view, id), principal));
   // Most jobs stand alone, and only the elements of an array need the same family again.
   if (family.members.size === 1 && !view.jobs.get(id)?.links?.elements) return family;
   // The reruns of a job without an owner on record depend on whose they are.
-  for (const one of family.members.keys()) if (principalOf(view, one)) known.set(one, family);
+  for (const [one, { earlier }] of family.members) {
+    if (earlier !== null || principalOf(view, one)) known.set(one, family);
+  }
   return family;
 }
 
@@ -76,16 +74,20 @@ export const repeatedJob = (view: ClusterView, rerunOf: string | undefined): Job
 const principalOf = (view: ClusterView, id: JobId): string =>
   (view.jobs.get(id) ?? view.expired(id))?.principal ?? "";
 
+/** Another user's rerun replaces nothing, and an id that is used again is another job. */
+function rootOf(view: ClusterView, id: JobId): JobId {
+  const principal = principalOf(view, id);
+  for (let [root, order] = [id, orderOf(view, id)]; ; ) {
+    const earlier = earlierRun(view, root);
+    if (earlier === undefined) return root;
+    const [owner, before] = [principalOf(view, earlier), orderOf(view, earlier)];
+    if (before >= order || (owner !== "" && owner !== principal)) return root;
+    [root, order] = [earlier, before];
+  }
+}
+
 const orderOf = (view: ClusterView, id: JobId): number =>
   view.jobs.has(id) ? view.orderOf(id) : (view.expired(id)?.ordinal ?? -1);
-
-/** Another user's rerun replaces nothing, and an id that is used again is another job. */
-function earlierOwn(view: ClusterView, id: JobId): JobId | undefined {
-  const earlier = earlierRun(view, id);
-  if (earlier === undefined || orderOf(view, earlier) >= orderOf(view, id)) return undefined;
-  const principal = principalOf(view, earlier);
-  return principal === "" || principal === principalOf(view, id) ? earlier : undefined;
-}
 
 type Found = { readonly run: Run; readonly earlier: JobId };
 

@@ -47,12 +47,12 @@ export function flowOutcome(view: ClusterView, flow: Flow): FlowOutcome {
     const own = memberOf(view, member.jobId, flow);
     const isSettled = (run: Member): boolean => isVisibleFrom(own, run) && isJobFinished(run);
     const hasEnded = isStepFinished(recorded);
-    const settled = own.lineage.latest((run) => run === own || isSettled(run));
-    const { sources } = settled;
+    const settled = own.lineage.latest((run) => run === own || isSettled(run), own);
     const isBehind = (before: number): boolean =>
-      (steps[before]?.outOfDate.length ?? 0) > 0 || hasMissed(sources, work[before] ?? []);
+      (steps[before]?.outOfDate.length ?? 0) > 0 || hasMissed(settled.sources, work[before] ?? []);
     const behind = hasEnded ? followedSteps(recorded, steps).filter(isBehind) : [];
-    work.push(newWork(own.lineage, isSettled));
+    const isForced = (run: Run): boolean => wasForced(run, own, recorded);
+    work.push(newWork(own.lineage, isSettled, own));
     steps.push({
       ...recorded,
       ...member,
@@ -63,7 +63,7 @@ export function flowOutcome(view: ClusterView, flow: Flow): FlowOutcome {
         (run) => run !== own && isVisibleFrom(own, run) && !isRecomputation(run),
       ),
       outOfDate: behind.map((before) => steps[before]?.name ?? ""),
-      wasForced: sources.some((run) => wasForced(run, own, recorded)),
+      wasForced: settled.runs.some(isForced) && settled.sources.some(isForced),
     });
   }
   const isRerunning = steps.some(({ rerun }) => rerun !== undefined);

@@ -21,6 +21,7 @@ export class Generation {
   #reruns: ReadonlyMap<number, readonly Run[]> | null = null;
   #selected: ReadonlySet<number> | null = null;
   #progress: Progress | null = null;
+  #sources: readonly Run[] | null = null;
   #isComplete: boolean | null = null;
 
   constructor(view: ClusterView, runs: readonly Run[]) {
@@ -93,7 +94,11 @@ export class Generation {
 
   /** The runs that did the latest work on some element. A recomputation only repeats such work. */
   get sources(): readonly Run[] {
-    if (this.runs.length === 1) return this.runs;
+    this.#sources ??= this.runs.length === 1 ? this.runs : this.#findSources();
+    return this.#sources;
+  }
+
+  #findSources(): readonly Run[] {
     const latest = [...this.#rerunsByIndex().values()].flatMap(
       (runs) => runs.findLast((run) => !isRecomputation(run)) ?? [],
     );
@@ -101,15 +106,19 @@ export class Generation {
     return [...new Set(isReplaced ? latest : [this.full, ...latest])];
   }
 
-  /** The runs that have the latest run of an element that did not complete. */
-  get unsuccessfulRuns(): ReadonlySet<Run> {
-    if (this.runs.length === 1) return new Set(this.state === "completed" ? [] : this.runs);
-    const open = [...this.#rerunsByIndex().keys()].filter(
-      (index) => this.elementState(index) !== "completed",
-    );
-    const runs = new Set(open.map((index) => this.runWith(index)));
-    const { total, completed } = this.progress;
-    return total - completed > open.length && this.shape ? runs.add(this.full) : runs;
+  /** Whether a finished run has the latest run of an element that did not complete. */
+  holdsFailure(run: Run): boolean {
+    if (!this.runs.includes(run) || run.state === "completed") return false;
+    if (this.runs.length === 1 || this.shape === null) return run === this.latest;
+    const isOpen = (index: number): boolean => this.elementState(index, run) !== "completed";
+    if (run !== this.full) {
+      return shapeOf(run)?.only.some((i) => this.runWith(i) === run && isOpen(i)) ?? false;
+    }
+    const { total, completed } = this.#countFull();
+    const rerun = [...this.#rerunsByIndex().keys()].filter((index) => this.#isInFull(index));
+    // Reading the elements is slow, and needless while there are more failures than reruns.
+    if (total - completed > rerun.length) return true;
+    return total - completed > rerun.filter((i) => this.runWith(i) !== run && isOpen(i)).length;
   }
 
   /** The run that has the latest run of an element. */

@@ -13,7 +13,7 @@ export const isVisibleFrom = (own: Member, run: Member): boolean => run.step.ord
 /** The latest runs of the step that has this job. */
 export function stepRuns(view: ClusterView, jobId: JobId): Generation {
   const own = memberOf(view, jobId);
-  return own.lineage.latest((run) => isVisibleFrom(own, run));
+  return own.lineage.latest((run) => isVisibleFrom(own, run), own);
 }
 
 /** The runs that are shown together with a job, even if a later full run has replaced them. */

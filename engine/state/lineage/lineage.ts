@@ -18,6 +18,12 @@ export type Member = Run & {
 
 type Test = (run: Member) => boolean;
 
+type Search = {
+  readonly named: Member;
+  readonly isVisible: Test;
+  readonly upTo: Member | undefined;
+};
+
 const always: Test = () => true;
 
 /**
@@ -35,6 +41,11 @@ export class Lineage {
   readonly #groups: Member[][] = [];
   readonly #unfinished: Member[] = [];
   readonly #generations = new Map<readonly Member[], Generation>();
+  /** For each run, the number of generations once it had been submitted. */
+  readonly #groupCounts = new Map<Run, number>();
+  /** A job has been rerun in full by itself, possibly after a later flow. */
+  #hasLateGroups = false;
+  #hasWork = false;
 
   constructor(view: ClusterView, firstFlow: string) {
     this.#view = view;
@@ -48,8 +59,12 @@ export class Lineage {
     assert(isFirst === (this.#runs.length === 0), "only the first run repeats another lineage");
     const siblings = (isFirst ? undefined : this.#amended(run, earlier)) ?? [];
     const step = isFirst || run.flow !== "" ? run : earlier.step;
-    const member = { ...run, lineage: this, earlier, step, siblings };
+    // The run was created for this lineage, and copying it would double the time of a long one.
+    const member = Object.assign(run, { lineage: this, earlier, step, siblings });
     if (siblings.push(member) === 1) this.#groups.push(siblings);
+    this.#groupCounts.set(run, this.#groups.length);
+    this.#hasWork ||= run.state === "completed" || (run.elements?.completed ?? 0) > 0;
+    this.#hasLateGroups ||= siblings.length === 1 && step !== run;
     this.#runs.push(member);
     if (!isJobFinished(run)) this.#unfinished.push(member);
     return member;
@@ -75,11 +90,22 @@ export class Lineage {
     return this.#unfinished.filter((run) => run !== this.first && !isRecomputation(run));
   }
 
-  /** The newest generation, among the runs that `isVisible` accepts. */
-  latest(isVisible: Test = always): Generation {
+  /** Whether any run or element has completed. */
+  get hasWork(): boolean {
+    return this.#hasWork;
+  }
+
+  /**
+   * The newest generation, among the runs that `isVisible` accepts. With `upTo`, it must accept no
+   * job of a later flow, which spares a list of flows a search through all of them for each.
+   */
+  latest(isVisible: Test = always, upTo?: Member): Generation {
     const counts = (run: Member): boolean => isVisible(run) && !isForgotten(run);
-    const group = this.#groups.findLast((runs) => isVisible(fullOf(runs)) && runs.some(counts));
-    return this.#generation(group ?? this.first.siblings, isVisible);
+    for (let position = this.#groupCount(upTo) - 1; position > 0; position--) {
+      const group = this.#groups[position] as readonly Member[];
+      if (isVisible(fullOf(group)) && group.some(counts)) return this.#generation(group, isVisible);
+    }
+    return this.#generation(this.first.siblings, isVisible);
   }
 
   /** The generation that a run belongs to. */
@@ -91,17 +117,25 @@ export class Lineage {
    * The newest complete generation, but none before that of `named`: a job that waits for a run
    * never receives what that run has replaced.
    */
-  usable(named: Member, isVisible: Test = always): Generation | undefined {
-    return this.#newest(named, isVisible, ({ isComplete }) => isComplete);
+  usable(named: Member, isVisible: Test = always, upTo?: Member): Generation | undefined {
+    return this.#newest({ named, isVisible, upTo }, ({ isComplete }) => isComplete);
   }
 
   /** Like `usable`, but counts on the unfinished runs. */
   awaitable(named: Member): Generation | undefined {
-    return this.#newest(named, always, ({ mayComplete }) => mayComplete);
+    return this.#newest(
+      { named, isVisible: always, upTo: undefined },
+      ({ mayComplete }) => mayComplete,
+    );
   }
 
-  #newest(named: Member, isVisible: Test, suits: (one: Generation) => boolean) {
-    for (let position = this.#groups.length - 1; position >= 0; position--) {
+  #groupCount(upTo: Member | undefined): number {
+    const count = upTo && !this.#hasLateGroups ? this.#groupCounts.get(upTo) : undefined;
+    return count ?? this.#groups.length;
+  }
+
+  #newest({ named, isVisible, upTo }: Search, suits: (one: Generation) => boolean) {
+    for (let position = this.#groupCount(upTo) - 1; position >= 0; position--) {
       const group = this.#groups[position] as readonly Member[];
       const full = fullOf(group);
       const isNamed = group === named.siblings;

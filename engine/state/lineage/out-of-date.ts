@@ -7,9 +7,15 @@ import type { Lineage, Member } from "./lineage.ts";
 import { isRecomputation, type Run } from "./run.ts";
 
 /** The finished runs whose work a dependent job would receive now. */
-export function newWork(lineage: Lineage, isSettled: (run: Member) => boolean): readonly Member[] {
-  const usable = lineage.usable(lineage.first, isSettled);
-  const latest = lineage.latest(isSettled);
+export function newWork(
+  lineage: Lineage,
+  isSettled: (run: Member) => boolean,
+  upTo?: Member,
+): readonly Member[] {
+  if (!lineage.hasWork) return [];
+  const latest = lineage.latest(isSettled, upTo);
+  const isOnly = latest.full === lineage.first;
+  const usable = isOnly ? latest : lineage.usable(lineage.first, isSettled, upTo);
   const runs =
     usable?.full === latest.full ? latest.runs : [...(usable?.runs ?? []), ...latest.runs];
   return (runs as readonly Member[]).filter((run) => hasCompletedWork(run) && !mayRecompute(run));

@@ -14,10 +14,10 @@ export function replacedFailures(view: ClusterView, id: JobId): readonly JobId[]
   const isInNewFlow = earlier !== null && earlier.lineage !== lineage;
   const before = isInNewFlow ? failedRuns(earlier.lineage) : [];
   const own = lineage.runs.length === 1 ? [] : failedRuns(lineage);
-  const standing = own.length === 0 ? undefined : lineage.latest().unsuccessfulRuns;
+  const latest = lineage.latest();
   return [
     ...before.filter(({ order }) => order < run.order),
-    ...own.filter((one) => !standing?.has(one)),
+    ...own.filter((one) => !latest.holdsFailure(one)),
   ].map((one) => one.id);
 }
 
