@@ -12,9 +12,9 @@ import { terminalSvg } from "./screenshots/terminal-svg.ts";
  */
 
 const DIRECTORY = join(import.meta.dir, "screenshots");
-const TERMINAL = { columns: 100, rows: 22 };
-const VIEWPORT = { width: 1200, height: 760 };
-const HISTORY_DAYS = 12;
+const TERMINAL = { columns: 116, rows: 22 };
+const VIEWPORT = { width: 1200, height: 820 };
+const HISTORY_DAYS = 7;
 const DAY_MILLIS = 86_400_000;
 const RECORDING_BYTES_MAX = 1_000_000;
 const CHROMIUM_FLAGS = [
@@ -39,7 +39,7 @@ async function submitJobs(cluster: LocalCluster): Promise<void> {
   await nl(cluster, "submit", "-f", "array.yaml");
 }
 
-/** A backfill gives a schedule real runs for past days. Those of Wednesdays fail. */
+/** A backfill gives a schedule real runs for past days. That of Wednesday fails. */
 async function createHistory(cluster: LocalCluster): Promise<void> {
   const day = (ago: number) => new Date(Date.now() - ago * DAY_MILLIS).toISOString().slice(0, 10);
   const range = ["--from", day(HISTORY_DAYS), "--to", day(1), "--max-parallel", "2"];
