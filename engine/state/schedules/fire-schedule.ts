@@ -215,7 +215,12 @@ function overlapFor({ state }: Applying, schedule: Schedule, request: FireReques
   const { overlap, running, waiting, catchUpMax } = schedule;
   if (overlap === "allow" || state.featureLevel < PIPELINES_LEVEL) return overlap;
   const isBehindBackfill = running.length === 0 && request.running.length > 0;
-  if (isBehindBackfill && waiting.length === 0) return "queue";
+  // A run with other parameter values cannot stand in for the one that would be skipped.
+  const isBehindOtherValues =
+    overlap === "skip" &&
+    running.length > 0 &&
+    running.every((jobId) => state.jobs.get(jobId)?.hasOwnValues);
+  if ((isBehindBackfill || isBehindOtherValues) && waiting.length === 0) return "queue";
   const submittedAt = running[0] === undefined ? 0 : (state.jobs.get(running[0])?.submittedAt ?? 0);
   const { cause, instant } = request.command;
   const isCatchingUp = (catchUpMax > 1 || cause === "needs") && instant < submittedAt;

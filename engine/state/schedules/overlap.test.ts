@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { NEEDS_LEVEL } from "../../model/feature-level.ts";
 import { CATCH_UP_ALL, type Overlap } from "../../model/schedule.ts";
 import { elementId } from "../arrays/element-id.ts";
 import { job } from "../testing/test-cluster.ts";
@@ -70,4 +71,20 @@ test.each(["skip", "replace"] as const)("missed runs are queued despite overlap 
 
   expect(cluster.job(1).state).toBe("pending");
   expect(cluster.schedule.waiting).toEqual([minute(2), minute(3)]);
+});
+
+test("a regular time waits for a run with other parameter values, so that needs can follow it", () => {
+  const cluster = new TestSchedule({ overlap: "skip" }, NEEDS_LEVEL);
+  const { id: name, revision, jobs } = cluster.schedule;
+  const times = { instant: minute(0.5), nextAt: null, missedAt: null };
+  const run = { jobIds: [job(50)], flowId: job(50), jobs, mayChangeAny: false };
+  cluster.run({ kind: "fire-schedule", name, revision, cause: "asked", ...times, ...run });
+
+  cluster.fire(1);
+  cluster.exit(50);
+  cluster.fire(1, "waiting");
+  cluster.fire(2);
+
+  const outcomes = cluster.schedule.history.map(({ outcome }) => outcome);
+  expect(outcomes).toEqual(["started", "started", "skipped"]);
 });
