@@ -265,6 +265,7 @@ const backfill: Operation = (world) => {
   if (!world.apply({ kind: "start-backfill", name, revision, plan })) return;
   if (from === undefined) {
     world.apply({ kind: "advance-backfill", ...cursor, runId });
+    world.noteBackfill(at);
     world.addFlow(runId, at);
   } else {
     const expected = subject.model.plan(

@@ -45,7 +45,7 @@ export class World {
   readonly known = new Map<string, Known>();
   /** The job that has computed the files of an element again, by `WORK_ID/INDEX`. */
   readonly copies = new Map<string, JobId>();
-  /** Jobs that were rerun by their id, which takes them out of the dead-letter queue. */
+  /** Jobs that a rerun by their id or a backfill has taken out of the dead-letter queue. */
   readonly retried = new Set<string>();
   readonly trace: string[] = [];
   readonly #ids = new Map<Work, JobId>();
@@ -67,6 +67,10 @@ export class World {
     const lastFlow = ({ flowIds }: Subject): number => Number(flowIds.at(-1));
     const runs = this.subjects.filter((one) => one.at === at);
     return runs.sort((a, b) => a.round - b.round || lastFlow(a) - lastFlow(b)).at(-1);
+  }
+
+  noteBackfill(at: UnixMillis): void {
+    for (const [id, { subject }] of this.known) if (subject.at === at) this.retried.add(id);
   }
 
   expect(kind: string, found: unknown, expected: unknown): void {

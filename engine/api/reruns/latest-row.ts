@@ -7,6 +7,7 @@ import { firstFlowId } from "../../state/lineage/flow-chain.ts";
 import type { Generation } from "../../state/lineage/generation.ts";
 import { newerRun, originalFlow, ownRuns } from "../../state/lineage/latest-runs.ts";
 import { isRerun } from "../../state/lineage/run.ts";
+import { isRunReplaced } from "../../state/schedules/runs.ts";
 
 /** What a table row needs in order to show only the latest run of each job, grouped by run. */
 export function latestRow(view: ClusterView, job: Job): Partial<JobMessage> {
@@ -29,7 +30,8 @@ export function mergedProgress(runs: Generation, job: Job): Partial<JobMessage> 
 /** Whether a job is the latest run of its work, and that work has failed. */
 export function isCurrentFailure(view: ClusterView, job: Job): boolean {
   if (job.state !== "failed" && !isRerun(job)) return false;
-  return newerRun(view, job) === undefined && ownRuns(view, job).state === "failed";
+  if (newerRun(view, job) !== undefined || ownRuns(view, job).state !== "failed") return false;
+  return !isRunReplaced(view, job);
 }
 
 export function jobOrigin(view: ClusterView, job: Job): JobOrigin | undefined {

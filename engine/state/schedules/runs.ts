@@ -1,10 +1,11 @@
 import { LINEAGE_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { RunCause } from "../../model/triggers/triggers.ts";
-import type { ClusterView } from "../cluster-state.ts";
+import type { ClusterView, Job } from "../cluster-state.ts";
 import { outcomeBefore8 } from "../legacy/run-outcome.ts";
 import { type RunOutcome, scheduledOutcome } from "../lineage/run-outcome.ts";
 import type { Schedule } from "./schedule.ts";
+import { TRIAL_RUN_INDEX } from "./schedule-link.ts";
 
 /** A run of a schedule, as far as its jobs are stored. */
 export type ScheduledRun = RunOutcome & {
@@ -31,4 +32,13 @@ export function runsAt(
     cause: all.find(({ runCause }) => runCause)?.runCause,
     ...outcomeOf(view, all),
   }));
+}
+
+/** Whether a later run of the same time, which a backfill starts, has replaced the job's run. */
+export function isRunReplaced(view: ClusterView, { scheduled }: Job): boolean {
+  if (scheduled === null || scheduled.createdIndex === TRIAL_RUN_INDEX) return false;
+  const { schedule: id, createdIndex, at, runId } = scheduled;
+  const ids = view.scheduledJobs({ id, createdIndex }).byTime.get(at) ?? [];
+  const runIds = new Set([...ids].map((jobId) => view.jobs.get(jobId)?.scheduled?.runId));
+  return [...runIds].at(-1) !== runId;
 }

@@ -1,5 +1,5 @@
 import { assert } from "../../lib/assert.ts";
-import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { LINEAGE_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import type { RunCause } from "../../model/triggers/triggers.ts";
@@ -9,6 +9,7 @@ import { elementId } from "../arrays/element-id.ts";
 import type { Outcome, Rejection } from "../command.ts";
 import { bindFlow, type NamedSpec } from "../flows/bind-flow.ts";
 import { submitFlow } from "../flows/submit-flow.ts";
+import { dropDeadLetter } from "../jobs/dead-letters.ts";
 import { decodeSpec } from "../jobs/spec-codec.ts";
 import { submitJob } from "../jobs/submit-jobs.ts";
 import type { Schedule, ScheduledJob } from "./schedule.ts";
@@ -40,9 +41,16 @@ export type RunRejection = { readonly detail: string; readonly isTemporary: bool
  * here, after it has decided that the run is due and is no repetition.
  */
 export function startRun(applying: Applying, run: NewRun): RunRejection | null {
-  const { definition } = run;
+  const { state } = applying;
+  const { definition, key } = run;
+  const replaced = [...(state.scheduledJobs(definition).byTime.get(key.at) ?? [])];
   const owner = applying.inNameOf(definition.principal, runLink(applying, run));
-  return withOwnerRights(applying, definition, (mayUseAll) => submit(owner, run, mayUseAll));
+  const rejection = withOwnerRights(applying, definition, (all) => submit(owner, run, all));
+  // As with a rerun, the failures of the earlier runs of this time are taken over.
+  if (rejection === null && state.featureLevel >= LINEAGE_LEVEL) {
+    for (const jobId of replaced) dropDeadLetter(applying, jobId);
+  }
+  return rejection;
 }
 
 /** The ids of the jobs that start together. */
