@@ -2,7 +2,8 @@ import type { CallResult, Client, Job } from "../../engine/client/client.ts";
 import { failWith } from "../../engine/model/error-code.ts";
 import { command } from "../cli/command.ts";
 import { usingClient } from "../connection/with-client.ts";
-import { outputFormat, PrintedList } from "../print/print.ts";
+import { isForPeople, outputFormat, PrintedList } from "../print/print.ts";
+import { withFailedItems } from "../schedules/run-failures.ts";
 import { INSPECT_SUMMARY, inspectOne } from "./inspect.ts";
 import { jobPrinting } from "./print-jobs.ts";
 import { newId } from "./rerun.ts";
@@ -21,8 +22,11 @@ export const dlqLs = command({
   repeat: SELECT_REPEAT,
   run: usingClient(async (client, { invocation, world }) => {
     const selection = { ...selectionOf(invocation, world, []), deadLetters: true };
-    const list = new PrintedList<Job>(jobPrinting(world.now()), outputFormat(invocation), world);
-    for await (const { jobs } of jobPages(client, selection)) list.add(jobs);
+    const format = outputFormat(invocation);
+    const list = new PrintedList<Job>(jobPrinting(world.now()), format, world);
+    for await (const { jobs } of jobPages(client, selection)) {
+      list.add(isForPeople(format) ? await withFailedItems(client, jobs) : jobs);
+    }
     list.end();
     return 0;
   }),

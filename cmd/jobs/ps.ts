@@ -11,6 +11,7 @@ import type { CommandContext, World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 import { isForPeople, outputFormat, PrintedList } from "../print/print.ts";
 import { afterControl, CLEAR_SCREEN } from "../print/terminal-controls.ts";
+import { withFailedItems } from "../schedules/run-failures.ts";
 import { jobPrinting, pastJobPrinting } from "./print-jobs.ts";
 import { type JobPage, jobPages } from "./select/job-pages.ts";
 import { LIVE_STATES } from "./select/job-states.ts";
@@ -170,7 +171,7 @@ async function printPages(
   let listed: Listed = { count: 0, total: 0, ageMillis: 0, isCut: false };
   for await (const { jobs, total, ageMillis, nextCursor } of pages) {
     if (format === "wide") await usage.load(jobs);
-    list.add(jobs);
+    list.add(isForPeople(format) ? await withFailedItems(client, jobs) : jobs);
     listed = {
       count: listed.count + jobs.length,
       total,

@@ -112,7 +112,10 @@ async function eachElement(reading: Reading, list: boolean, take: Take): Promise
 }
 
 /** A partial rerun has fewer elements than all runs together, which only its spec counts. */
-function expectedElements({ array, latestRuns }: Reading): { created: number; absence: string } {
+export function expectedElements({ array, latestRuns }: Pick<Reading, "array" | "latestRuns">): {
+  created: number;
+  absence: string;
+} {
   return latestRuns && array.rerunOf !== ""
     ? { created: array.spec?.array?.count ?? 0, absence: "never ran or have been deleted" }
     : { created: array.elements?.created ?? 0, absence: "have been deleted" };

@@ -9,17 +9,20 @@ export async function expandArrays(
   client: Finder,
   one: Selected,
   selection: JobSelection,
-  onJob: (job: Job) => void = () => {},
+  onJob: (job: Job, elementCount: number) => void = () => {},
 ): Promise<readonly Selected[]> {
   const found = one.job === null ? await client.getJob(one.id) : null;
   const job = found?.ok === true ? found.value.job : one.job;
-  if (job) onJob(job);
   // A rerun that has not started has no elements yet, but may keep those of an earlier run.
   const keepsElements = selection.latestRuns && job?.rerunOf && job.spec?.array && !job.array;
-  if (!job || (job.elements === undefined && !keepsElements)) return [one];
+  if (!job || (job.elements === undefined && !keepsElements)) {
+    if (job) onJob(job, 0);
+    return [one];
+  }
   const elements: Selected[] = [];
   for await (const { jobs } of jobPages(client, { ...selection, array: job.id })) {
     elements.push(...jobs.map((element) => ({ id: element.id, job: element })));
   }
+  onJob(job, elements.length);
   return elements.sort((a, b) => (a.job?.arrayIndex ?? 0) - (b.job?.arrayIndex ?? 0));
 }

@@ -17,6 +17,7 @@ import {
 } from "../jobs/select/selection.ts";
 import { outputFormat } from "../print/print.ts";
 import { DATE_ARGS } from "../schedules/named-run.ts";
+import { deletedElementsNote, deletedStepNotes } from "./deleted-notes.ts";
 import { expandArrays } from "./expand-arrays.ts";
 import { noteFailures, withLabels } from "./log-labels.ts";
 import { noteNewerRun } from "./note-newer-run.ts";
@@ -76,14 +77,15 @@ export const logs = command({
       latestRuns: isNamed || invocation.positionals.length > 0,
       withStanding: true,
     };
-    const notes = new Set<string | null>();
+    const notes = new Set<string | null>(await deletedStepNotes(client, { flow, name }));
     const pages = run?.jobs ? [run.jobs] : selectedJobs(client, context, { states, selects });
     for await (const page of pages) {
       const writers = page.map((one) => {
         const latestRuns = one.isByName ?? isNamed;
-        return expandArrays(client, one, { states: wanted, flow, latestRuns }, (job) => {
+        return expandArrays(client, one, { states: wanted, flow, latestRuns }, (job, found) => {
           if (!latestRuns) noteNewerRun(job, world);
           notes.add(outOfDateNote(job));
+          if (hasAllFinished(wanted)) notes.add(deletedElementsNote(job, found, latestRuns));
         });
       });
       groups.push(...(await Promise.all(writers)));
@@ -102,6 +104,9 @@ export const logs = command({
     return readLogs(client, withLabels(jobs), { options, format: outputFormat(invocation), world });
   }),
 });
+
+const hasAllFinished = (states: readonly string[]): boolean =>
+  states.length === 0 || FINISHED_STATES.every((state) => states.includes(state));
 
 /** Following a run includes the steps that have finished, as following a job includes its past. */
 function defaultStates({ follow }: LogOptions, isRun: boolean): readonly string[] {

@@ -1,4 +1,5 @@
 import type { Client, FlowInfo, FlowStep, Job } from "../../engine/client/client.ts";
+import { clip } from "../../engine/lib/clean-text.ts";
 import { jobDisplayName } from "../../engine/ui/view/job-rows.ts";
 import { runDate } from "../../engine/ui/view/runs/run-text.ts";
 import { asTyped } from "../cli/program-name.ts";
@@ -11,6 +12,9 @@ type Run = { readonly flow: FlowInfo; readonly steps: readonly FlowStep[] };
 
 /** More failed elements of one step are only counted. */
 const ELEMENTS_MAX = 5;
+/** Each takes a call, so the items of further arrays in a page are not named. */
+const ARRAYS_MAX = 20;
+const ITEMS_WIDTH = 60;
 
 /** `sales 2026-12-24 02:00`; empty for a job that no schedule started. */
 export const runOfJob = ({ schedule, scheduledAt, scheduleTimezone }: Job): string =>
@@ -38,6 +42,25 @@ export async function failedJobs(
     return isComplete ? elements : [job, ...elements];
   });
   return (await Promise.all(found)).flat();
+}
+
+/** For a table: adds the first failed items to the detail of a schedule's failed arrays. */
+export function withFailedItems(client: Lister, jobs: readonly Job[]): Promise<readonly Job[]> {
+  const arrays = jobs.filter(
+    (job) => job.schedule && job.state === "failed" && job.elements?.failed,
+  );
+  const examined = new Set(arrays.slice(0, ARRAYS_MAX));
+  const named = jobs.map(async (job) => {
+    if (!examined.has(job)) return job;
+    const selection = { array: job.id, states: ["failed"] };
+    const pages = await Array.fromAsync(jobPages(client, selection, ELEMENTS_MAX));
+    const elements = pages.flatMap((page) => page.jobs).sort((a, b) => a.arrayIndex - b.arrayIndex);
+    const items = elements.map(({ arrayItem, arrayIndex }) => arrayItem || `element ${arrayIndex}`);
+    if (items.length === 0) return job;
+    const more = items.length < (job.elements?.failed ?? 0) ? ", …" : "";
+    return { ...job, detail: `${job.detail} (${clip(items.join(", "), ITEMS_WIDTH)}${more})` };
+  });
+  return Promise.all(named);
 }
 
 /** Names the schedule, day and item of each failure, which the lines of the steps do not. */

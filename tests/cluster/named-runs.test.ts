@@ -169,8 +169,8 @@ describe.skipIf(isMissing("bubblewrap"))("the runs of schedules", () => {
 
     test.each([
       ["schedule history sales", /2020-01-02 .*: load\/1 fr.csv/],
-      ["ps --state failed", /load.* in sales 2020-01-02 00:30/],
-      ["dlq ls", /load.* in sales 2020-01-02 00:30/],
+      ["ps --state failed", /load.* in sales 2020-01-02 00:30: 1 failed of 2 \(fr.csv\)/],
+      ["dlq ls", /load.* in sales 2020-01-02 00:30: 1 failed of 2 \(fr.csv\)/],
     ])("by nl %s", async (line, expected) => {
       expect((await nl(line)).stdout).toMatch(expected);
     });
@@ -222,10 +222,44 @@ describe.skipIf(isMissing("bubblewrap"))("the runs of schedules", () => {
     await nl("schedule run files --wait");
     writeFileSync(`${FIXED}.array`, "");
     await nl("flow rerun files --date last --failed --wait");
+    expect((await nl("flow show files --date last")).stdout).toContain("completed 2/2");
 
     const { stdout } = await nl("flow rerun files --date last --wait");
 
     expect(JSON.parse((await nl("inspect", stdout.trim())).stdout).elements.completed).toBe(2);
+  });
+
+  test("readers name what nl rm has deleted, and show no older run in its place", async () => {
+    const part = { run: "echo 1 | tee r.json", result: "r.json", array: { count: 2 } };
+    await apply({ parts: { ...TIMES, jobs: { part, sum: { run: "true", after: "part" } } } });
+    await nl("schedule run parts --wait");
+    const [array, sum = ""] = (await nl("flow show parts -q")).stdout.trim().split("\n");
+    const { stdout: rerun } = await nl(`rerun ${array}/0 --wait -q`);
+    await nl("rm -y", rerun.trim(), sum);
+
+    const result = await nl("result --flow parts part/0");
+    const files = await nl("cp --flow parts --ls part:");
+    const logs = await nl("logs parts --date last");
+
+    expect(result).toMatchObject({ code: 3, stderr: expect.stringContaining("deleted") });
+    expect(files).toMatchObject({ code: 8, stderr: expect.stringContaining("1 of 2 elements") });
+    expect(logs.stderr).toContain("1 of 2 elements of part");
+    expect(logs.stderr).toContain("step sum has been deleted");
+    expect((await nl("flow show parts")).stdout).toMatch(/sum .* deleted/);
+  });
+
+  test("a day that a backfill has repaired is no longer reported as failed", async () => {
+    await apply({ late: { ...TIMES, here, run: `test -e ${FIXED}.late` } });
+    const line = "schedule backfill late --from 2020-01-01 --to 2020-01-01 --wait";
+    await nl(line);
+    const failed = (await nl("dlq ls --name late -q")).stdout.trim();
+    writeFileSync(`${FIXED}.late`, "");
+
+    await nl(line);
+
+    expect(failed).not.toBe("");
+    expect((await nl("dlq ls -q")).stdout).not.toContain(failed);
+    expect(await (await rest("GET /overview")).text()).not.toContain(failed);
   });
 
   test("a schedule that is removed and applied again has its runs", async () => {

@@ -116,7 +116,7 @@ async function latestElement(client: Finder, array: string, index: string): Prom
   }
   throw nlFailure(
     "not_found",
-    `job ${array} has no element ${index}`,
+    `job ${array} has no element ${index}, or its latest run has been deleted`,
     `nl ps --all --array ${array}`,
   );
 }

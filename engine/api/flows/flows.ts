@@ -64,6 +64,7 @@ function stepMessages(context: ApiContext, caller: Caller, flow: Flow): FlowStep
     if (job === undefined) {
       const deleted = JobMessage.fromPartial({
         id: runs.latest.id,
+        detail: "deleted",
         ...deletedStepOutcome(view, jobId, step),
       });
       return { name, job: deleted, after: inside, isFinally, allowFailure, outOfDate };

@@ -4,6 +4,7 @@ import { err, ok } from "../../lib/result.ts";
 import { NEEDS_LEVEL } from "../../model/feature-level.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
+import { ownRuns } from "../../state/lineage/latest-runs.ts";
 import { unknownSchedule } from "../../state/schedules/rejection.ts";
 import { runsAt, type ScheduledRun } from "../../state/schedules/runs.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
@@ -16,6 +17,7 @@ import type { Handler } from "../operations/handler.ts";
 import { actorOf, type Caller } from "../pipeline/caller.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
+import { mergedProgress } from "../reruns/latest-row.ts";
 import { dateOfRun, findRun, lastTime, type RunSource, waitingTimes } from "./find-run.ts";
 import { waitingRun } from "./waiting-run.ts";
 
@@ -97,7 +99,8 @@ const wholeJob = (runId: string, [step]: readonly FlowStep[]): string =>
   step?.job?.spec?.array?.only.length ? runId : (step?.job?.id ?? "");
 
 function stepMessage(view: ClusterView, caller: Caller, job: Job): FlowStep {
-  const message = redactJob(caller, job, jobMessage(job, view));
+  const merged = { ...jobMessage(job, view), ...mergedProgress(ownRuns(view, job), job) };
+  const message = redactJob(caller, job, merged);
   const name = message.spec?.name || (job.scheduled?.schedule ?? "");
   return { name, job: message, after: [], isFinally: false, allowFailure: false };
 }

@@ -39,7 +39,10 @@ export function latestAlike(
   const counts = (run: Member): boolean => run.job !== undefined && isAlike(run.job);
   const { lineages } = familyOf(view, own.id);
   const lineage = lineages.findLast(({ runs }) => runs.some(counts)) ?? own.lineage;
-  return lineage.latest((run) => (run.isPartial ? counts(run) : run.siblings.some(counts)));
+  // A deleted rerun of some elements still hides the older runs of those elements.
+  return lineage.latest((run) =>
+    run.isPartial && run.job !== undefined ? counts(run) : run.siblings.some(counts),
+  );
 }
 
 /** The latest stored run of a job or an element, in any flow, if that is another job. */

@@ -1,0 +1,31 @@
+import type { Client, Job } from "../../engine/client/client.ts";
+import { patternTest } from "../../engine/lib/text-pattern.ts";
+import { expectedElements } from "./array-artifacts.ts";
+
+/** Notes on what has been deleted, so that a part of the output is not taken for the whole. */
+
+/** `stored` is the number of elements in all states. */
+export function deletedElementsNote(
+  array: Job,
+  stored: number,
+  latestRuns: boolean,
+): string | null {
+  if (array.elements === undefined || array.finishedAt === 0) return null;
+  const { created, absence } = expectedElements({ array, latestRuns });
+  const name = array.spec?.name || array.id;
+  return stored < created
+    ? `${created - stored} of ${created} elements of ${name} ${absence}`
+    : null;
+}
+
+/** `name` is a pattern for the steps, or empty for all. */
+export async function deletedStepNotes(
+  client: Pick<Client, "getFlow">,
+  { flow, name }: { readonly flow: string; readonly name: string | undefined },
+): Promise<readonly string[]> {
+  const found = flow === "" ? null : await client.getFlow(flow);
+  const isSelected = patternTest(name || "*");
+  return (found?.ok ? found.value.steps : [])
+    .filter((step) => step.job?.spec === undefined && isSelected(step.name))
+    .map((step) => `the latest job of step ${step.name} has been deleted`);
+}
