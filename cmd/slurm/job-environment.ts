@@ -1,3 +1,4 @@
+import { SLURM_PREFIX } from "../../engine/model/ids.ts";
 import { shellQuote } from "../../engine/model/script-file.ts";
 import { isShellName } from "../../engine/model/variable-name.ts";
 import { inheritedValue } from "../cli/input/invalid-utf8.ts";
@@ -40,11 +41,14 @@ const ON_NODE: Variables = {
 export const isSetLater = (name: string): boolean =>
   name in ON_NODE || name.startsWith("SLURM_STEP");
 
-/** Replaces the hashed ids. A rerun keeps them, because programs find their files by them. */
-const setIds = (firstId: number): string => `SLURM_JOB_ID=${firstId}
-[ -z "$NL_ARRAY_ID" ] ||
-  SLURM_ARRAY_JOB_ID=$SLURM_JOB_ID SLURM_JOB_ID=$((SLURM_JOB_ID + 1 + NL_ARRAY_INDEX))
-SLURM_JOBID=$SLURM_JOB_ID`;
+/** Replaces the hashed ids. A rerun keeps those, so it does not overwrite the original's files. */
+const SET_IDS = `nl_id=\${NL_ARRAY_ID:-$NL_JOB_ID}
+case $nl_id in ${SLURM_PREFIX}${"[0-9]".repeat(10)})
+  SLURM_JOB_ID=$((1\${nl_id#${SLURM_PREFIX}} - 10000000000))
+  [ -z "$NL_ARRAY_ID" ] ||
+    SLURM_ARRAY_JOB_ID=$SLURM_JOB_ID SLURM_JOB_ID=$((SLURM_JOB_ID + 1 + NL_ARRAY_INDEX))
+  SLURM_JOBID=$SLURM_JOB_ID
+esac`;
 
 /** The variables for a value of `--export`, such as `ALL,NAME,NAME=VALUE`. */
 export function exportedVariables(option: string, own: World["env"]): Variables {
@@ -76,7 +80,6 @@ const isCredential = (name: string, value = ""): boolean =>
   CREDENTIAL_VALUE.test(value);
 
 type Setup = {
-  readonly firstId: number;
   /** Variables whose names a spec cannot have. */
   readonly reserved: Variables;
   readonly warnings: readonly string[];
@@ -86,7 +89,7 @@ type Setup = {
 export function setupCommand(own: World["env"], setup: Setup): readonly string[] {
   const connection = CONNECTION.flatMap((name) => (own[name] ? [[name, own[name]] as const] : []));
   const script = [
-    setIds(setup.firstId),
+    SET_IDS,
     "read -r nl_host </proc/sys/kernel/hostname",
     ...Object.entries(ON_NODE).map(([name, value]) => `export ${name}="${value}"`),
     ...[...connection, ...Object.entries(setup.reserved)].map(

@@ -83,9 +83,8 @@ function heldCpus(options: SlurmOptions, env: World["env"], shape: Shape): numbe
 function checkNodes(options: SlurmOptions, env: World["env"]): void {
   const nodes = options.last("nodes") ?? "1";
   if (!/^1(?:-\d+)?$/.test(nodes)) throw unsupported(`--nodes=${nodes}`, ONE_NODE);
-  const tasks = countOf(options, "ntasks");
-  const isOnOneNode = tasks === 1 || (tasks !== null && options.has("nodes"));
-  if (env[IGNORED_TASKS] !== undefined && !isOnOneNode) {
+  // The job's variables count one node, so a step that uses them would run a part of its tasks.
+  if (env[IGNORED_TASKS] !== undefined && countOf(options, "ntasks") !== 1) {
     throw unsupported(`srun in a job with ${env[IGNORED_TASKS]}`, ONE_NODE);
   }
 }

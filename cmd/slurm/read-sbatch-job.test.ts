@@ -160,3 +160,26 @@ test("hints name only options of sbatch, and no --export for a variable of Slurm
   expect(named.filter((option) => !isKnownOption(option))).toEqual([]);
   expect(warnings.at(-1)).toBe("the script reads SLURM_TMPDIR, which this job does not have");
 });
+
+test.each([
+  ["-N2 -n4", "srun -N $SLURM_JOB_NUM_NODES -n $SLURM_NTASKS solve", 1],
+  ["-N2 -n4", 'srun --ntasks="${SLURM_NTASKS}" solve', 1],
+  ["-N2 -n4", "srun -N1 -n2 solve", 1],
+  ["-N2 -n4", "srun -N1 -n1 solve", 0],
+  ["-N1 -n4", "srun -N $SLURM_JOB_NUM_NODES -n $SLURM_NTASKS solve", 0],
+])("with %s, `%s` has %d warnings that it will fail", async (line, body, count) => {
+  const { warnings } = await read(line, [], {}, body);
+
+  expect(warnings.filter((text) => text.includes("srun will fail"))).toHaveLength(count);
+});
+
+test("the hint for a large script names no option of nl submit", async () => {
+  const reading = read("", [], {}, "# data\n".repeat(20_000));
+
+  await expect(reading).rejects.toMatchObject({
+    error: {
+      message: expect.stringContaining("128 KiB"),
+      hint: expect.not.stringMatching(/--upload|--here/),
+    },
+  });
+});

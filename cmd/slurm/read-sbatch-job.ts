@@ -1,7 +1,10 @@
 import { hostname } from "node:os";
 import { nameOfProgram } from "../../engine/documents/jobs/plain-spec.ts";
+import type { SpecError } from "../../engine/documents/jobs/spec-error.ts";
+import { TOO_LARGE_HINT } from "../../engine/documents/jobs/spec-rules.ts";
 import { SLURM_ID_MAX } from "../../engine/model/ids.ts";
 import type { Dependency, JobSpec } from "../../engine/model/job-spec.ts";
+import type { NlFailure } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { missingVariables, withSlurmVariables } from "../jobs/submit/batch/batch-job.ts";
@@ -84,7 +87,7 @@ export async function readSbatchJob(
   const after = await resolveAll((fields["after"] ?? []) as readonly Dependency[], cluster);
   const array = withoutPlainItems(fields["array"] as ArrayFields | undefined);
   const here = batchScriptHere({ ...fields, env, after, array }, world.env, directory);
-  const oneTask = { ...(await parseSpec(here, () => null)), umask: ownUmask() };
+  const oneTask = { ...(await parseSpec(here, () => null, specFailure)), umask: ownUmask() };
   const request = readTaskRequest(all, oneTask);
   const { total } = request;
   const isOneTask = Bun.deepEquals(total, request.oneTask);
@@ -109,6 +112,11 @@ export async function readSbatchJob(
   ];
   const switches = new Set(SWITCHES.filter((option) => all.has(option)));
   return { spec, reserved, warnings, switches };
+}
+
+function specFailure(error: SpecError): NlFailure {
+  const suggestion = "move code or data from the script and its variables to a file that it reads";
+  return rejection(error.suggestion === TOO_LARGE_HINT ? { ...error, suggestion } : error);
 }
 
 async function resolveAll(

@@ -33,12 +33,8 @@ export const sbatch: SlurmRun = async (words, { invocation, world }) => {
     warn(warnings);
     const logged = isMerged ? warnings.map(warningLine) : [];
     const after = [...spec.after, ...(await singletonDependencies(client, spec, world))];
-    const id = await submit(client, spec, (firstId) =>
-      withOutputFiles(
-        { ...spec, after },
-        setupCommand(world.env, { firstId, reserved, warnings: logged }),
-      ),
-    );
+    const setup = setupCommand(world.env, { reserved, warnings: logged });
+    const id = await submit(client, withOutputFiles({ ...spec, after }, setup));
     if (switches.has("parsable")) world.out(`${id}\n`);
     else if (!switches.has("quiet")) world.out(`Submitted batch job ${id}\n`);
     warn(await unmetWarnings(client, id, spec));
@@ -115,12 +111,8 @@ async function singletonDependencies(
 }
 
 /** The job id is the idempotency key, so the client's retries make one job. */
-async function submit(
-  client: Client,
-  { array }: JobSpec,
-  specFor: (firstId: number) => JobSpec,
-): Promise<number> {
-  const count = 1 + (array?.count ?? 0);
+async function submit(client: Client, spec: JobSpec): Promise<number> {
+  const count = 1 + (spec.array?.count ?? 0);
   for (let tries = 1; ; tries++) {
     const reserved = await client.reserveSlurmIds(count);
     if (!reserved.ok && reserved.error.code === "indefinite") {
@@ -131,7 +123,7 @@ async function submit(
       );
     }
     const { firstId } = orFail(reserved);
-    const result = await client.submitJob({ jobId: slurmJobId(firstId), spec: specFor(firstId) });
+    const result = await client.submitJob({ jobId: slurmJobId(firstId), spec });
     if (result.ok) return firstId;
     const { error } = result;
     if (error.code === "job_conflict" && tries < TRIES_MAX) continue;

@@ -13,7 +13,8 @@ export function srunWarnings(script: string, env: World["env"]): readonly string
   const commands = lines.split("\n").flatMap((line) => [...line.matchAll(SRUN)]);
   const warnings = commands.flatMap(([, rest = ""]) => {
     try {
-      planStep(readSrunOptions((rest.match(WORD) ?? []).map(knownText)), env);
+      const words = (rest.match(WORD) ?? []).map((word) => knownText(word, env));
+      planStep(readSrunOptions(words), env);
       return [];
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
@@ -24,4 +25,8 @@ export function srunWarnings(script: string, env: World["env"]): readonly string
 }
 
 /** A value that only the job can compute counts as 1. */
-const knownText = (word: string): string => word.replace(/["']/g, "").replace(/\$.*/, "1");
+const knownText = (word: string, env: World["env"]): string =>
+  word
+    .replace(/["']/g, "")
+    .replace(/\$\{?(SLURM_\w+)\}?$/, (text, name: string) => env[name] ?? text)
+    .replace(/\$.*/, "1");

@@ -136,6 +136,17 @@ srun -o step-%j.out sh -c 'echo step; exit 3' || echo $?`;
     ]);
   });
 
+  test("a rerun has its own number, and keeps the original's files", async () => {
+    const lines = await run(
+      "rerun",
+      `id=$(sbatch --parsable --wait --wrap 'mkdir run-$SLURM_JOB_ID; echo $NL_JOB_ID')
+      nl rerun --wait $(nl_id $id) >/dev/null 2>&1
+      grep -cx $(nl_id $id) slurm-$id.out; ls -d run-* slurm-* | wc -l`,
+    );
+
+    expect(lines).toEqual(["1", "4"]);
+  });
+
   test("a request that no node can meet gets a warning and a reason", async () => {
     const lines = await run(
       "unmet",
@@ -253,24 +264,18 @@ print(error_text(late).split()[0])
     ]);
   });
 
-  test("submitit runs several tasks, and nl rerun repairs its failed element", async () => {
-    const main = `import os, subprocess, submitit
+  test("submitit runs several tasks in each element", async () => {
+    const main = `import submitit
 def work(number):
-    assert number == 1 or os.path.exists("repaired")
     return number * 10 + submitit.JobEnvironment().global_rank
 executor = submitit.AutoExecutor(folder="logs")
 executor.update_parameters(timeout_min=5, tasks_per_node=2)
-jobs = executor.map_array(work, [1, 2])
-array = "sb%010d" % int(jobs[0].job_id.split("_")[0])
-print(subprocess.run(["nl", "wait", array], capture_output=True).returncode)
-open("repaired", "w").close()
-subprocess.run(["nl", "rerun", "--failed", "--wait", array], capture_output=True, check=True)
-print([job.results() for job in jobs])
+print([job.results() for job in executor.map_array(work, [1, 2])])
 `;
 
-    const lines = await run("repair", "python main.py", { "main.py": main });
+    const lines = await run("tasks", "python main.py", { "main.py": main });
 
-    expect(lines).toEqual(["1", "[[10, 11], [20, 21]]"]);
+    expect(lines).toEqual(["[[10, 11], [20, 21]]"]);
   });
 
   test("Hydra runs a sweep as an array", async () => {

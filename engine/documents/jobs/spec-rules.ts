@@ -182,4 +182,5 @@ const isPassable = (text: string): boolean => !text.includes("\0") && text.isWel
 
 const byteLength = (text: string): number => Buffer.byteLength(text);
 
-const TOO_LARGE_HINT = "move code or data to another file, and read that with --upload or --here";
+export const TOO_LARGE_HINT =
+  "move code or data to another file, and read that with --upload or --here";

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { seeded } from "../../../tests/support/seeded.ts";
 import { OWNED_SLURM_IDS_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import { SLURM_ID_MAX, slurmJobId, type UnixMillis } from "../../model/ids.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
@@ -82,6 +83,36 @@ test.each([
   reserve(cluster, 1);
 
   expect(submitAs(cluster, principal, first + offset, elements)).toBe(expected);
+});
+
+test.each([1, 2, 3, 4, 5])("no Slurm id is used twice or by another user, seed %d", (seed) => {
+  const draw = seeded(seed);
+  const cluster = newCluster(OWNED_SLURM_IDS_LEVEL);
+  const reservations: { principal: string; first: number; count: number }[] = [];
+  const used: number[] = [];
+
+  for (let step = 0; step < 200; step++) {
+    const principal = `user/u${draw(2)}`;
+    const target = reservations.at(-1 - draw(3));
+    if (target === undefined || draw(4) === 0) {
+      const count = 1 + draw(4);
+      cluster.wait(draw(3_000));
+      cluster.change({ kind: "reserve-slurm-ids", count }, { principal });
+      const first = cluster.state.records(SLURM_IDS).get(LATEST_RESERVATION)?.first ?? 0;
+      reservations.push({ principal, first, count });
+      continue;
+    }
+    const [id, elements] = [target.first + draw(2), draw(4)];
+    if (cluster.state.jobs.has(slurmJobId(id))) continue;
+    const isOwn = reservations.some(
+      (one) => one.principal === principal && one.first === id && elements < one.count,
+    );
+    expect(submitAs(cluster, principal, id, elements)).toBe(isOwn ? "ok" : "unreserved-id");
+    if (isOwn) used.push(...Array.from({ length: 1 + elements }, (_, at) => id + at));
+  }
+
+  expect(used.length).toBeGreaterThan(10);
+  expect(new Set(used).size).toBe(used.length);
 });
 
 test("a step of a flow cannot have an unreserved id", () => {
