@@ -5,6 +5,10 @@ import { runSequence } from "./sequence.ts";
 const FIRST_SEED = Number(process.env["NL_LINEAGE_FROM"] ?? 1);
 const SEQUENCES = Number(process.env["NL_LINEAGE_SEQUENCES"] ?? 400);
 
+test("the rerun of an alarm's rerun receives the failure that it reports", async () => {
+  expect((await runSequence(9538)).trace).toContain("step alarm after [a:failure] ");
+});
+
 test(
   "every reader agrees with the model after each operation of random sequences",
   async () => {

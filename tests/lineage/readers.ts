@@ -32,6 +32,7 @@ function answer<T>(result: Result<T, NlError>): T {
 export async function compareReaders(world: World, subject: Subject): Promise<void> {
   await compareFlow(world, subject);
   await compareListed(world, subject);
+  compareWaitingInputs(world, subject);
   compareDeadLetters(world, subject);
   compareSchedule(world, subject);
   const request = { flow: subject.flowIds[0] ?? "", onlyFailed: true, options: { dryRun: true } };
@@ -184,19 +185,44 @@ export function compareStart(world: World, job: Job, { work, subject }: Known): 
     step.isGate && model.followed(step).some((one) => model.hasMissed(work, one));
   if (model.lacksApproval(step, true) || isApprovalOld) return false;
   if (expected.some((works) => works?.some((one, i) => !world.filesOf(one, i)))) return false;
-  const inputs = jobInputs(state, job);
-  for (const [position, { step: dependency }] of step.after.entries()) {
-    const input = inputs.find(({ directory }) => directory === dependency.name);
-    world.expect(
-      "the inputs",
-      input?.isOptional === false ? input.parts.map(({ jobId }) => jobId) : null,
-      expected[position]?.map((one, i) => world.filesOf(one, i)?.id) ?? null,
-    );
-  }
+  compareInputs(world, job, { work, subject, steps: step.after.map((one) => one.step) });
   if (step.isFinally) {
     const others = model.steps.filter(({ isFinally }) => !isFinally);
     const { env } = taskSpec(state, job, specOf(job.spec));
     world.expect("NL_FLOW_STATE", env["NL_FLOW_STATE"], model.outcome(others));
   }
   return true;
+}
+
+function compareInputs(
+  world: World,
+  job: Job,
+  { work, subject, steps }: Omit<Known, "id"> & { readonly steps: readonly Step[] },
+): void {
+  const inputs = jobInputs(world.nl.state, job);
+  for (const dependency of steps) {
+    const input = inputs.find(({ directory }) => directory === dependency.name);
+    const expected = subject.model.inputs(work, dependency);
+    world.expect(
+      "the inputs",
+      input?.isOptional === false ? input.parts.map(({ jobId }) => jobId) : null,
+      expected?.map((one, i) => world.filesOf(one, i)?.id) ?? null,
+    );
+  }
+}
+
+/** Few jobs start while an array is partly repaired, so this compares what each would receive now. */
+function compareWaitingInputs(world: World, subject: Subject): void {
+  const { model } = subject;
+  if (model.state === "running" || world.hasDeletions(subject)) return;
+  for (const step of model.steps) {
+    const work = model.ownWork(step);
+    const job = world.stored(work);
+    const arrays = model.steps.filter(
+      (one) =>
+        one.isArray && model.of(one).length > 1 && step.after.some((edge) => edge.step === one),
+    );
+    if (job !== undefined && arrays.length > 0)
+      compareInputs(world, job, { work, subject, steps: arrays });
+  }
 }

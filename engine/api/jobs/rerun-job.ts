@@ -15,7 +15,7 @@ import { isElement } from "../../state/flows/job-relations.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { oldApprovalBefore } from "../../state/lineage/approvals.ts";
-import { dependentOf, rerunDependencies } from "../../state/lineage/dependency-runs.ts";
+import { dependentOf, rerunDependencies, withAlarms } from "../../state/lineage/dependency-runs.ts";
 import { currentFlow } from "../../state/lineage/latest-runs.ts";
 import { withCause } from "../../state/lineage/run-record.ts";
 import { asOwner, auditOnBehalf, isOwner, ownerName } from "../access/as-owner.ts";
@@ -24,7 +24,7 @@ import { rejectMissingApproval, requiredJobs } from "../approvals/missing-approv
 import { withView } from "../operations/handler.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import { proposeOne } from "../pipeline/propose.ts";
-import { failedIndexes, isRepaired, remainderAfter } from "../reruns/failed-work.ts";
+import { failedIndexes, isRepaired, remainderAfter, unmetBefore } from "../reruns/failed-work.ts";
 import { oldApproval } from "../reruns/rerun-errors.ts";
 import { rejectUncertainInputs } from "../reruns/uncertain-inputs.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
@@ -56,14 +56,19 @@ export const rerunJob = withView<"rerunJob">(async ({ context, caller, view, req
   // The job already has the defaults that applied when it was submitted.
   const admitted = admitJob(context, { jobId: newJobId, spec: bytes.value }, NO_DEFAULTS);
   if (!admitted.ok) return admitted;
-  const remainder = remainderAfter(view, job, onlyIndexes(bytes.value));
-  const cause = remainder.unmet.length > 0 && withCause(view, "forced");
+  const unmet = unmetBefore(view, job);
+  const cause = unmet.length > 0 && withCause(view, "forced");
   const submitted = await proposeOne(context, submitter.value.caller, {
     body: submission([{ ...admitted.value, rerunOf: job.id, ...cause }], submitter.value.mayUseAll),
     subject: `submitting job ${newJobId}`,
   });
   if (!submitted.ok) return submitted;
   auditOnBehalf(context, caller, { owner: job, what: `rerun job ${job.id} as ${newJobId}` });
+  // Only now does the state have the reruns that were requested at the same time.
+  const remainder = {
+    ...remainderAfter(context.replica.view, job, onlyIndexes(bytes.value)),
+    unmet,
+  };
   return ok({ jobId: newJobId, ...submitted.value, remainder });
 });
 
@@ -85,7 +90,7 @@ function specBytes(
   job: Job,
   { spec, onlyFailed }: RerunJobRequest,
 ): Result<Uint8Array, NlError> {
-  const after = rerunDependencies(view, dependentOf(view, job), specOf(job.spec).after);
+  const after = rerunDependencies(view, dependentOf(view, job), withAlarms(view, job));
   const again = rerunSpec(view, job, { onlyFailed, after });
   if (onlyFailed && isRepaired(view, job)) return err(nothingFailed(job));
   // A replacement spec may have dropped the dependency.

@@ -3,7 +3,7 @@ import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { memberOf } from "../../state/lineage/find-lineage.ts";
-import { type StepInFlow, stepOf, unmetDependencies } from "../../state/lineage/flow-outcome.ts";
+import { stepOf, unmetDependencies } from "../../state/lineage/flow-outcome.ts";
 import type { Generation } from "../../state/lineage/generation.ts";
 import { remainingSteps } from "../../state/lineage/remaining-steps.ts";
 
@@ -34,10 +34,14 @@ export function failedIndexes(view: ClusterView, job: Job): readonly number[] {
 }
 
 /** What is left to do if a rerun of this job completes. `only` is empty for a full rerun. */
-export function remainderAfter(view: ClusterView, job: Job, only: readonly number[]): Remainder {
+export function remainderAfter(
+  view: ClusterView,
+  job: Job,
+  only: readonly number[],
+): Omit<Remainder, "unmet"> {
   const elements = only.length === 0 ? 0 : otherFailures(repairedRuns(view, job), only);
   const found = stepOf(view, job);
-  if (found === undefined) return { flowId: "", steps: [], outOfDate: [], elements, unmet: [] };
+  if (found === undefined) return { flowId: "", steps: [], outOfDate: [], elements };
   const { name } = found.step;
   const others = found.steps.filter(({ rerun }) => rerun?.lineage.latest().mayComplete);
   const rerunning = new Set([name, ...others.map((step) => step.name)]);
@@ -46,7 +50,7 @@ export function remainderAfter(view: ClusterView, job: Job, only: readonly numbe
   const staysOpen = elements > 0 || (only.length > 0 && found.step.outOfDate.length > 0);
   const open = new Set(staysOpen ? [...steps, name] : steps);
   const inOrder = found.steps.flatMap((step) => (open.has(step.name) ? step.name : []));
-  return { flowId: found.flow.id, steps: inOrder, outOfDate, elements, unmet: forcedPast(found) };
+  return { flowId: found.flow.id, steps: inOrder, outOfDate, elements };
 }
 
 /** The generation that a partial rerun of this job would amend. */
@@ -75,7 +79,10 @@ function otherFailures(runs: Generation, only: readonly number[]): number {
 }
 
 /** The dependencies that still hold back a skipped step. The rerun waits for one that may complete. */
-function forcedPast({ step, steps }: StepInFlow): string[] {
+export function unmetBefore(view: ClusterView, job: Job): string[] {
+  const found = stepOf(view, job);
+  if (found === undefined) return [];
+  const { step, steps } = found;
   if (!step.own.isSkipped && !step.wasForced) return [];
   return unmetDependencies(step, steps)
     .filter(({ rerun }) => !rerun?.lineage.latest().mayComplete || rerun.cause === "forced")

@@ -85,6 +85,20 @@ export function rerunDependencies(
   return [...again.values()];
 }
 
+/** The dependencies of a job. A rerun waits for `any` outcome, but an alarm stays an alarm. */
+export function withAlarms(view: ClusterView, job: Job): readonly Dependency[] {
+  const lineageId = (id: string): JobId => memberOf(view, id, job).lineage.first.id;
+  const { step, lineage } = memberOf(view, job.id);
+  const alarms = [step, lineage.first]
+    .flatMap((run) => (run.job ? specOf(run.job.spec).after : []))
+    .flatMap(({ job: id, when }) => (when === "failure" ? lineageId(id) : []));
+  return specOf(job.spec).after.map((one) =>
+    one.when === "any" && alarms.length > 0 && alarms.includes(lineageId(one.job))
+      ? { ...one, when: "failure" }
+      : one,
+  );
+}
+
 function awaitedRuns(
   view: ClusterView,
   dependent: Dependent,

@@ -86,7 +86,7 @@ export function stateBeforeFinally(view: ClusterView, flow: Flow): FlowState {
   return conclude(flow, steps);
 }
 
-export type StepInFlow = FlowOutcome & { readonly flow: Flow; readonly step: StepOutcome };
+type StepInFlow = FlowOutcome & { readonly flow: Flow; readonly step: StepOutcome };
 
 /** The step that a job is a run of, in the newest flow of that run. */
 export function stepOf(view: ClusterView, job: Job): StepInFlow | undefined {
