@@ -72,6 +72,7 @@ export const TOPICS: ReadonlyMap<string, Page> = new Map([
   ["troubleshooting", page(() => import("./troubleshooting.md", { with: { type: "text" } }))],
   ["migration", page(() => import("./migration.md", { with: { type: "text" } }))],
   ["slurm", page(() => import("./slurm.md", { with: { type: "text" } }))],
+  ["batch-scripts", page(() => import("./batch-scripts.md", { with: { type: "text" } }))],
   ["nomad-lite", page(() => import("./nomad-lite.md", { with: { type: "text" } }))],
   ["conductor", page(() => import("./conductor.md", { with: { type: "text" } }))],
   ["exit-codes", page(() => import("./exit-codes.md", { with: { type: "text" } }))],
