@@ -234,6 +234,8 @@ export type JobWithAttempts = {
     readonly decidedBy: string;
     readonly decidedAt: string | null;
   };
+  /** The user who cancelled it, such as user/alice */
+  readonly cancelledBy?: string;
   /** The flow that the job belongs to */
   readonly flow?: string;
   /** The job that this job reruns */
@@ -911,6 +913,8 @@ export type Job = {
     readonly decidedBy: string;
     readonly decidedAt: string | null;
   };
+  /** The user who cancelled it, such as user/alice */
+  readonly cancelledBy?: string;
   /** The flow that the job belongs to */
   readonly flow?: string;
   /** The job that this job reruns */

@@ -574,9 +574,10 @@ function outcomeText(job) {
   if (reason === "skipped")
     return `was skipped${why}`;
   if (state === "cancelled")
-    return `was cancelled${why}`;
+    return `was ${cancellerText(job)}${why}`;
   return `${state}${nodeId && ` on ${nodeId}`} (${reason || "failed"})${why}`;
 }
+var cancellerText = ({ cancelledBy }) => cancelledBy ? `cancelled by ${cancelledBy.replace(/^user\//, "")}` : "cancelled";
 var SHELL_EXITS = new Map([
   [126, " (command not executable)"],
   [127, " (command not found)"]
