@@ -48,6 +48,10 @@ const PLAIN_PATHS = [
   /^Schedules\.GetRun date$/,
   // Only the start of their intervals is read, which every user can list.
   /^Schedules\.PutSchedule together\.names$/,
+  // A filter of a list that every user can read.
+  /^Jobs\.ListJobs owner$/,
+  // A label of the caller's own resource: projects of different users are unrelated.
+  /^(Schedules\.PutSchedule schedule\.|Templates\.PutTemplate )project$/,
   // Steps of the flow or schedule that another field names.
   /[. ](from_steps?|only_step)$/,
   // A value for the jobs' variables: the flow is no run of a schedule with that name.
@@ -94,7 +98,7 @@ describe.each([ACCESS_LEVEL - 1, FEATURE_LEVEL])("at feature level %d", (holdLev
       holdLevel === FEATURE_LEVEL ||
       !(
         /^options\.|\.triggers\.|items_(from|hash)$/.test(field) ||
-        /(Approve|Reject|Debug)Job$|CancelWaitingRun$/.test(rpc.path)
+        /(Approve|Reject|Debug)Job$|CancelWaitingRun$|GetRun$/.test(rpc.path)
       ),
   );
 

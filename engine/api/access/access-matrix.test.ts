@@ -12,6 +12,7 @@ import { NotificationsService } from "../../../proto/gen/nl/v1/notifications.ts"
 import { ProgramsService } from "../../../proto/gen/nl/v1/programs.ts";
 import {
   BackfillScheduleRequest,
+  CancelWaitingRunRequest,
   PutScheduleRequest,
   RemoveScheduleRequest,
   RunScheduleRequest,
@@ -272,6 +273,8 @@ function requestFor(method: string, target: Target): Uint8Array {
         maxParallel: 1,
         rerun: false,
       }).finish();
+    case SchedulesService.cancelWaitingRun.path:
+      return CancelWaitingRunRequest.encode({ name: target, instant: 1 }).finish();
     case SchedulesService.cancelBackfill.path:
     case SchedulesService.pauseSchedule.path:
     case SchedulesService.runSchedule.path:

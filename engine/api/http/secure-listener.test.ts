@@ -30,6 +30,8 @@ afterEach(() => {
   cleanups = [];
 });
 
+const { requestPem: validRequestPem } = await createKeyRequest();
+
 describe("the join listener", () => {
   test("serves the CA certificate without authentication, and explains other paths", async () => {
     const port = await start();
@@ -249,7 +251,7 @@ function lettingIn(role: string): Partial<Options> {
   };
 }
 
-const joinBody = (tokenId: string, requestPem = ""): string =>
+const joinBody = (tokenId: string, requestPem = validRequestPem): string =>
   JSON.stringify({
     tokenId,
     secret: "",
