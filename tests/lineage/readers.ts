@@ -35,11 +35,21 @@ export async function compareReaders(world: World, subject: Subject): Promise<vo
   compareWaitingInputs(world, subject);
   compareDeadLetters(world, subject);
   compareSchedule(world, subject);
-  const request = { flow: subject.flowIds[0] ?? "", onlyFailed: true, options: { dryRun: true } };
-  const plan = await rerunFlow(world.nl.context, ALICE, RerunFlowRequest.fromPartial(request));
+  await compareDryRun(world, subject, { failed: true });
+  const gated = subject.model.steps.find((step) => subject.model.lacksApproval(step));
+  if (gated !== undefined) await compareDryRun(world, subject, { only: gated });
+}
+
+async function compareDryRun(world: World, subject: Subject, selection: Selection): Promise<void> {
+  const request = RerunFlowRequest.fromPartial({
+    flow: subject.flowIds[0] ?? "",
+    onlyFailed: selection.failed ?? false,
+    options: { dryRun: true, onlyStep: selection.only?.name ?? "" },
+  });
+  const plan = await rerunFlow(world.nl.context, ALICE, request);
   const running = plan.ok ? plan.value.plan?.steps.filter(({ action }) => action === "run") : [];
   const found = plan.ok ? (running ?? []).map(({ name }) => name) : plan.error;
-  comparePlan(world, subject, { selection: { failed: true }, changed: [], found });
+  comparePlan(world, subject, { selection, changed: [], found });
 }
 
 async function compareFlow(world: World, { model, flowIds }: Subject): Promise<void> {

@@ -27,7 +27,8 @@ export function failedIndexes(view: ClusterView, job: Job): readonly number[] {
     // An unfinished run may still complete it, so only what this job did counts.
     const latest = runs.runWith(index);
     const run = isJobFinished(latest) || runs.elementState(index) === "completed" ? latest : own;
-    return runs.elementState(index, run) !== "completed";
+    const state = runs.elementState(index, run);
+    return isJobFinished(run) ? state !== "completed" : state === "failed" || state === "cancelled";
   };
   const selected = (specOf(job.spec).array?.only ?? []).filter(hasFailed);
   return selected.length > 0 ? selected : runs.indexes.filter(hasFailed);
