@@ -248,6 +248,17 @@ describe.skipIf(isMissing("bubblewrap"))("the runs of schedules", () => {
     expect((await nl("flow show parts")).stdout).toMatch(/sum .* deleted/);
   });
 
+  test("the alert failing names the day and the step, and a command that shows the item", async () => {
+    const jobs = { load: { ...LOAD, run: "false" }, next: { run: "true", after: "load" } };
+    await apply({ alerted: { ...TIMES, jobs, alert: { failing: true } } });
+    await nl("schedule run alerted --wait");
+
+    const { stdout, stderr } = await nl("status");
+
+    const [, command = ""] = /step load of \d{4}-.*: nl (.*)/.exec(stdout + stderr) ?? [];
+    expect((await nl(command)).stderr).toContain("load/1 fr.csv");
+  });
+
   test("a day that a backfill has repaired is no longer reported as failed", async () => {
     await apply({ late: { ...TIMES, here, run: `test -e ${FIXED}.late` } });
     const line = "schedule backfill late --from 2020-01-01 --to 2020-01-01 --wait";

@@ -13,8 +13,11 @@ import {
   type ScheduleHealth,
 } from "../../state/alerts/schedule-health.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { SCHEDULE } from "../../state/schedules/schedule.ts";
+import { runsAt } from "../../state/schedules/runs.ts";
+import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { needsLevel } from "../access/errors.ts";
+import { jobName } from "../history/spec-texts.ts";
+import { dateOfRun } from "./find-run.ts";
 import { stuckDetail } from "./waiting-run.ts";
 
 /** The status is polled every second, so it stays small. The list of schedules has all alerts. */
@@ -57,8 +60,25 @@ export const activeAlerts = (view: ClusterView): ScheduleAlert[] =>
 
 /** The run that began the alert `stuck` may have ended while others still wait. */
 function withPresentDetail(view: ClusterView, alert: ScheduleAlert): ScheduleAlert {
-  const schedule = alert.kind === "stuck" ? view.records(SCHEDULE).get(alert.schedule) : undefined;
-  return { ...alert, detail: (schedule && stuckDetail(view, schedule)) ?? alert.detail };
+  const schedule = view.records(SCHEDULE).get(alert.schedule);
+  if (schedule === undefined) return alert;
+  if (alert.kind === "failing")
+    return { ...alert, detail: alert.detail + lastFailure(view, schedule) };
+  return {
+    ...alert,
+    detail: (alert.kind === "stuck" && stuckDetail(view, schedule)) || alert.detail,
+  };
+}
+
+/** The stored detail has only a job id, because apply cannot use time zones. */
+function lastFailure(view: ClusterView, schedule: Schedule): string {
+  const at = view.scheduledJobs(schedule).times.before(Number.POSITIVE_INFINITY);
+  const run = at === undefined ? undefined : runsAt(view, schedule, at).at(-1);
+  if (run?.state !== "failed") return "";
+  const job = run.jobs.find(({ state }) => state === "failed");
+  const date = dateOfRun(view, schedule, run.at);
+  const what = job && run.flowId ? `step ${jobName(job)}` : "the run";
+  return `; last failure: ${what} of ${date}; to see it: nl flow show ${schedule.id} --date ${date}`;
 }
 
 const alertMessages = ({ id, alerts }: ScheduleHealth): ScheduleAlert[] =>
