@@ -14,7 +14,7 @@ const RM = {
   examples: ["nl rm 01j9xk5a", "nl rm --state failed", "nl ps -q --state failed | nl rm -"],
   states: FINISHED_STATES,
   isFinal: true,
-  selects: () => ({ withStanding: true }),
+  selects: () => ({ withStanding: true, withReruns: true }),
   record: ({ jobId: id }: { readonly jobId: string }) => ({ id }),
   word: () => "removed",
 } as const;

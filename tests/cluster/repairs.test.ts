@@ -116,3 +116,13 @@ test("nl rm keeps current output unless it gets the id or the whole run", async 
   expect(whole).toMatchObject({ code: 0, stderr: "" });
   expect((await nl("ps --all -q --flow removed")).stdout).toBe("");
 });
+
+test("nl rm --flow removes a repaired run as a whole", async () => {
+  await runFlow("mended", ["part1"]);
+  await followNote(await nl(`rerun --wait ${await idOf("mended", "part")}/1`));
+
+  const whole = await nl("rm --flow mended --yes");
+
+  expect(whole).toMatchObject({ code: 0, stderr: "" });
+  expect((await nl("logs --flow mended")).stdout).toBe("");
+});

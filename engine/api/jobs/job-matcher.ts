@@ -61,12 +61,12 @@ function stateTests(view: ClusterView, request: ListJobsRequest): Test[] {
  * A partial rerun also has the jobs that it keeps from an earlier flow. The rerun of a step replaces
  * the step in the dead-letter queue.
  */
-function flowTest(view: ClusterView, { flow, deadLetters }: ListJobsRequest): Test {
+function flowTest(view: ClusterView, { flow, deadLetters, withReruns }: ListJobsRequest): Test {
   const record = flowById(view, flow);
   const steps = new Set<string>();
   for (const { jobId } of record?.jobs ?? []) {
     steps.add(jobId);
-    for (const { id } of deadLetters ? stepRuns(view, jobId).runs : []) steps.add(id);
+    for (const { id } of deadLetters || withReruns ? stepRuns(view, jobId).runs : []) steps.add(id);
   }
   return ({ id, links }) => links !== null && (links.flow === flow || steps.has(links.array || id));
 }

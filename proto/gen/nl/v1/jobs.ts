@@ -375,6 +375,10 @@ export interface ListJobsRequest {
   withStanding?:
     | boolean
     | undefined;
+  /** `flow` also includes the reruns that it shows for its steps, and the runs that these amend. */
+  withReruns?:
+    | boolean
+    | undefined;
   /** Only the jobs of the user with this name. */
   owner?: string | undefined;
 }
@@ -3306,6 +3310,7 @@ function createBaseListJobsRequest(): ListJobsRequest {
     activeAt: undefined,
     latestRuns: undefined,
     withStanding: undefined,
+    withReruns: undefined,
     owner: undefined,
   };
 }
@@ -3359,6 +3364,9 @@ export const ListJobsRequest: MessageFns<ListJobsRequest> = {
     }
     if (message.withStanding !== undefined) {
       writer.uint32(2000).bool(message.withStanding);
+    }
+    if (message.withReruns !== undefined) {
+      writer.uint32(2008).bool(message.withReruns);
     }
     if (message.owner !== undefined) {
       writer.uint32(2186).string(message.owner);
@@ -3507,6 +3515,14 @@ export const ListJobsRequest: MessageFns<ListJobsRequest> = {
             message.withStanding = reader.bool();
             continue;
           }
+          case 251: {
+            if (tag !== 2008) {
+              break;
+            }
+
+            message.withReruns = reader.bool();
+            continue;
+          }
           case 273: {
             if (tag !== 2186) {
               break;
@@ -3548,6 +3564,7 @@ export const ListJobsRequest: MessageFns<ListJobsRequest> = {
     message.activeAt = object.activeAt ?? undefined;
     message.latestRuns = object.latestRuns ?? undefined;
     message.withStanding = object.withStanding ?? undefined;
+    message.withReruns = object.withReruns ?? undefined;
     message.owner = object.owner ?? undefined;
     return message;
   },
