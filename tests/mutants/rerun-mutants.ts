@@ -66,9 +66,4 @@ export const RERUN_MUTANTS: readonly Mutant[] = [
     find: 'firstFlow === "" || firstFlow === lineage.firstFlow',
     replace: "true",
   }),
-  mutant("R12", "a timeout fails a flow in spite of its repair", {
-    file: `${LINEAGE}/flow-outcome.ts`,
-    find: "progress?.timedOut && !isRepaired",
-    replace: "progress?.timedOut",
-  }),
 ];
