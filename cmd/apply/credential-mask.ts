@@ -4,7 +4,7 @@ import { REDACTED } from "../../engine/model/redacted.ts";
 /** A preview is published, so these rules prefer hiding a harmless value to printing a credential. */
 
 const NAME =
-  "(?:token(?!iz|s)|secret|pass(?:w|phrase|(?![a-z]))|pwd|key(?![a-z])|credential|auth(?!or(?!iz))|cookie|hook|private|sig(?:nature)?(?![a-z])|[_-](?:pat|dsn|pw)(?![a-z]))";
+  "(?:(?<!(?:max|new|num)[_-]?)token(?!iz)|secret|pass(?:w|phrase|code|(?![a-z]))|pwd|keys?(?![a-z])|cred(?:s|ential)|auth(?!or(?!iz))|cookie|hook|private|sig(?:nature)?(?![a-z])|(?<![a-z])(?:pat|dsn|pw|jwt|salt)(?![a-z])|(?:notify|notification|alert|slack|teams|discord)[_-]?url)";
 const CREDENTIAL_NAME = new RegExp(`${NAME}|\\.(?:pem|netrc|pgpass)$|id_(?:rsa|ed25519)`, "i");
 const CREDENTIAL_FLAG = new RegExp(`^(?:-u|--user|--?[\\w-]{0,40}${NAME}[\\w-]{0,40})$`, "i");
 
@@ -15,17 +15,26 @@ const URL_OR_BINARY = /(?:^|\.)(?:notify(?:\.to)?|base64)$/;
 const REFERENCE = /(?<!env|labels)(?:^|\.)(?:upload|items_hash|image|secrets)$/;
 
 /** A reference to a variable is not a value. */
-const VALUE = `(?!["']?\\$)(?:(?:Bearer|Basic|token) +)?(?:"[^"\\n]*"|'[^'\\n]*'|[^\\s"'&;]+)`;
+const VALUE = `(?!["']?\\$)(?:(?:Bearer|Basic|token|ApiKey) +)?(?:"[^"\\n]*"|'[^'\\n]*'|[^\\s"'&;]+)`;
 
 /** The first group of each stays. */
 const IN_TEXT: readonly RegExp[] = [
   /(-----BEGIN [A-Z ]{0,30}PRIVATE KEY[A-Z ]{0,10}-----)[\s\S]*?(?=-----END|$)/g,
   /(:\/\/)[^\s"']{1,500}(?=@)/g,
   /(https?:\/\/)[^\s"']{0,200}?(?:hook|hc-ping|ntfy|api\.telegram)[^\s"']*/gi,
-  new RegExp(`(${NAME}[\\w-]{0,40}["']?[ \\t]{0,9}[=:][ \\t]{0,9})${VALUE}`, "gi"),
-  new RegExp(`((?<!\\S)--?[\\w-]{0,40}${NAME}[\\w-]{0,40} +|\\bBearer +)(?!-)${VALUE}`, "gi"),
+  new RegExp(`(${NAME}[\\w-]{0,40}["']?\\]?[ \\t]{0,9}[=:][ \\t]{0,9})${VALUE}`, "gi"),
+  new RegExp(
+    `((?:(?<!\\S)--?|\\bset [\\w.]{0,20}?)[\\w-]{0,40}${NAME}[\\w-]{0,40} +(?:\\\\\\n\\s*)?|\\bBearer +)(?!-)${VALUE}`,
+    "gi",
+  ),
+  /(\b(?:PASSWORD|IDENTIFIED BY) +')(?!\$)[^'\n]+/gi,
+  /([?&]code=)(?!\$)[^\s"'&]+/g,
+  /(\b\w{1,100}:)(?!\$)[^\s"']{1,500}(?=@tcp\()/g,
+  /(\bsqlplus (?:-\w+ )*["']?\w+\/)(?!\$)[^\s@]+/g,
+  /(\bredis-cli\b[^\n;&|]{0,200}? -a )(?!["']?\$)\S+/g,
+  /(\b(?:sqlcmd|bcp)\b[^\n]{0,200}? -P ?)(?!["']?\$)\S+/g,
   /((?<!\S)(?:-u|--user)[ =]?["']?[^\s:]{1,100}:)(?!\$)[^\s"']+/g,
-  /(\b(?:mysql|mariadb|sshpass)\w*\b[^\n]{0,200}? -p ?)(?!["']?\$)\S+/g,
+  /(\b(?:mysql|mariadb|sshpass|mongo|login)\w*\b[^\n]{0,200}? -p ?)(?!["']?\$)\S+/g,
   /()\b(?:gh[pousr]_|github_pat_|glpat-|xox[a-z]-|[sr]k[-_](?=\S{16})|AKIA|AIza|hf_|eyJ)[\w.-]{10,}/g,
 ];
 
@@ -61,9 +70,7 @@ export function credentialMask(
   const known = [...new Set(hidden.map(([, text]) => text))].sort((a, b) => b.length - a.length);
   const mask = (field: string, value: unknown): unknown => {
     if (Array.isArray(value)) {
-      return value.map((one, at) =>
-        CREDENTIAL_FLAG.test(`${value[at - 1]}`) ? hide(`${one}`) : mask(field, one),
-      );
+      return value.map((one, at) => (isPassword(value, at) ? hide(`${one}`) : mask(field, one)));
     }
     if (isMapping(value)) {
       return Object.fromEntries(
@@ -76,6 +83,17 @@ export function credentialMask(
     return maskText(known.reduce((text, one) => text.replaceAll(one, hide), value));
   };
   return mask;
+}
+
+/** The meaning of an argument such as `-p` depends on the program, which is some words before it. */
+const CONTEXT_WORDS = 12;
+
+/** Whether only the earlier arguments of a command show that this one is a credential. */
+function isPassword(words: readonly unknown[], at: number): boolean {
+  if (CREDENTIAL_FLAG.test(`${words[at - 1]}`)) return true;
+  const [word, context] = [words[at], words.slice(Math.max(0, at - CONTEXT_WORDS), at)];
+  if (typeof word !== "string") return false;
+  return !maskText([...context, word].join(" ")).endsWith(maskText(word));
 }
 
 function textsIn([field, value]: Field): readonly (readonly [string, string])[] {
