@@ -61,7 +61,7 @@ export class ItemScript {
   /** A line for a shell that does what the element does. */
   preview(element: Element): string {
     const values = itemVariables([this.text], element);
-    if (this.#needsVariables || this.#source.startsWith("#!")) {
+    if (this.#needsVariables || this.shell.join() !== "sh") {
       const all = Object.entries({ NL_ARRAY_ITEM: element.item, ...values });
       const assignments = all.map(([name, value]) => `${name}=${quoteWord(value)}`);
       return [...assignments, ...this.shell.map(quoteWord), "-c", quoteWord(this.text)].join(" ");
@@ -130,13 +130,14 @@ export class ItemScript {
   }
 }
 
-function shellOf(source: string, { width }: Options): readonly string[] {
+function shellOf(source: string, { width, placeholders }: Options): readonly string[] {
   const { words = ["sh"], shellIndex } = readInterpreter(source) ?? {};
   const names = (pattern: RegExp): boolean => words.some((word) => pattern.test(word));
   // zsh splits fields only on request.
   if (names(/(?:^|\/)zsh$/)) return width > 1 ? [...words, "-o", "shwordsplit"] : words;
   if (shellIndex !== null || names(/(?:^|\/)(?:m?k)?sh$/)) return words;
-  throw invalid(`has #!${words.join(" ")}, which is not a POSIX shell`, "run it without --shell");
+  placeholders.warn(`#!${words.join(" ")} is not a POSIX shell, so sh runs the script`);
+  return ["sh"];
 }
 
 function variablesFor({ column, form }: Placeholder, width: number): readonly string[] {

@@ -68,6 +68,8 @@ test.each([
   ["echo¦slot={%}", "echo 'slot={%}' x", "{%} stays text"],
   ["echo¦{sample}", "echo '{sample}' x", "names need --header"],
   ["--header¦echo¦{sampel}¦:::¦sample¦x", "echo '{sampel}' x", "the columns are sample"],
+  ["--header¦echo¦{sample.}¦:::¦Sample¦x", "echo '{sample.}' x", "did you mean {Sample.}?"],
+  ["--shell¦#!/usr/bin/perl\necho {}", "#!/usr/bin/perl\necho x", "so sh runs the script"],
   ["-e¦A={/}¦echo", "echo x", "{/} in the variable A stays text"],
   ["--shell¦echo a{1} {}", "echo a{1} x", "{1} stays text"],
 ])("%s warns once about what stays text", async (line, command, warning) => {
@@ -82,8 +84,6 @@ const THOUSAND = Array.from({ length: 1_000 }, (_, at) => at).join("¦");
 test.each(
   [
     ["--colsep¦,¦echo", "a,b\nc\n", "line 2 of standard input has 1 column, but line 1"],
-    ["--header¦echo¦{sample.}", "Sample\nx\n", "did you mean {Sample}?"],
-    ["--shell¦#!/usr/bin/perl\nprint 1", "x\n", "is not a POSIX shell"],
     ["--csv¦echo", '"a\n",b\nc,d,e\n', "line 3 of standard input has 3 columns"],
     ["--csv¦echo", 'a,b\n"c,d\n', "line 2 of standard input has a quote that is never closed"],
     ["--csv¦echo", "a,b\n\n,\nc,d\n", "line 3 of standard input has only empty values"],

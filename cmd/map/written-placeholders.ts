@@ -58,6 +58,11 @@ export class WrittenPlaceholders {
     });
   }
 
+  /** Adds a warning about the command as a whole. */
+  warn(sentence: string): void {
+    this.#warnings.set(sentence, cleanLine(sentence));
+  }
+
   /** Only the command has placeholders. */
   checkField(name: string, text: string): void {
     for (const { 1: prefix, 2: body } of text.matchAll(BRACES)) {
@@ -101,10 +106,7 @@ export class WrittenPlaceholders {
     } else if (SYMBOLIC.test(body)) this.#warn(body, `stays text: ${this.#symbolicCause(body)}`);
     // Not `awk '{print}'`, `curl -w %{url}` or `git show HEAD^{tree}`.
     else if (NAMED.test(body) && context !== "code" && !/['%@^]/.test(before)) {
-      rejectOtherCase(body, names);
-      const cause =
-        names.length > 0 ? `the columns are ${names.join(", ")}` : "names need --header";
-      this.#warn(body, `stays text: ${clip(cause, 200)}`);
+      this.#warn(body, `stays text: ${clip(namedCause(body, names), 200)}`);
     }
   }
 
@@ -122,9 +124,9 @@ export class WrittenPlaceholders {
   }
 }
 
-/** As text, it would give every item the same file name. */
-function rejectOtherCase(body: string, names: readonly string[]): void {
-  const key = KEY_AND_FORM.exec(body)?.[1]?.toLowerCase();
-  const meant = names.find((name) => name.toLowerCase() === key);
-  if (meant) throw new UsageError(`{${body}} is not a column`, `did you mean {${meant}}?`);
+function namedCause(body: string, names: readonly string[]): string {
+  const [, key = "", form = ""] = KEY_AND_FORM.exec(body) ?? [];
+  const meant = names.find((name) => name.toLowerCase() === key.toLowerCase());
+  if (meant) return `did you mean {${meant}${form}}?`;
+  return names.length > 0 ? `the columns are ${names.join(", ")}` : "names need --header";
 }
