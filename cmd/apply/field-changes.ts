@@ -1,4 +1,5 @@
 import { isMapping } from "../../engine/lib/is-mapping.ts";
+import { FROM_CALLER_LABEL } from "../../engine/model/here.ts";
 import type { Values } from "../../engine/model/job-fields/field.ts";
 import { credentialMask } from "./credential-mask.ts";
 
@@ -18,6 +19,8 @@ export function fieldChanges(oldFields: Values, newFields: Values): readonly Fie
   return [...new Set([...before.keys(), ...after.keys()])].flatMap((field) => {
     const [was, is] = [before.get(field) ?? null, after.get(field) ?? null];
     if (Bun.deepEquals(was, is)) return [];
+    // nl adds this label itself, and the preview marks the variables that it lists.
+    if (was === null && field.endsWith(`.labels.${FROM_CALLER_LABEL}`)) return [];
     const masked = { field, before: mask(field, was), after: mask(field, is) };
     return { ...masked, lines: diffLines(masked, linesOf(was), linesOf(is)) };
   });

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { hostname } from "node:os";
 import { join } from "node:path";
 import { Repository } from "./testing/repository.ts";
 
@@ -338,3 +339,24 @@ describe("paths and values", () => {
     });
   });
 });
+
+test.each(["", "parameters: [{name: P, default: a}], "])(
+  "a flow with here that version 1.0.0 stored is unchanged: %p",
+  async (parameters) => {
+    const flow = (step: string) => ({ "a.yaml": one("old", `${parameters}jobs: {j: {${step}}}`) });
+    const nl = (step: string, ...flags: readonly string[]) =>
+      repository.nl(["apply", repository.write("d", flow(step)), ...flags], {
+        env: { PATH: "/bin" },
+      });
+    // A step that names its machine gets no label.
+    const taken = `machine: ${hostname()}, env: {PATH: /bin}, umask: "022"`;
+    await nl(`${taken}, here: ., run: ls`);
+
+    const same = await nl(`umask: "022", here: ., run: ls`, "--dry-run", "--exit-code");
+    const changed = await nl(`umask: "022", here: ., run: ls -l`, "--dry-run", "-o", "json");
+
+    expect(same).toMatchObject({ code: 0 });
+    expect(changed.out).toContain("ls -l");
+    expect(changed.out).not.toContain("labels");
+  },
+);

@@ -140,7 +140,9 @@ async function planChange(
   };
   const take = (): Promise<void> => located(one, resource.apply(client, options));
   const step = { ...planned, ...moved, kind: section.noun, name, values: [], loses: [], take };
-  if (step.change === "same" || after === undefined) return step;
+  if (step.change === "same") return step;
+  if (after === undefined)
+    return { ...step, note: `${step.note}; the server is too old to show values` };
   const before = stored && {
     project: stored.project,
     ...(await section.describe(client, name)).fields,

@@ -1,5 +1,6 @@
 import type { PutScheduleResponse } from "../../../proto/gen/nl/v1/schedules.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
+import { FROM_CALLER_LABEL } from "../../model/here.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
 import { NO_ALERT_RULES } from "../../model/schedule.ts";
 import { changedTriggers } from "../../model/triggers/triggers.ts";
@@ -25,10 +26,27 @@ export function compareSchedule(
   if (fields.length === 0 && isLifted) fields.push("role");
   if (known.parameters !== body.parameters) fields.push("parameters");
   // A placeholder can move without changing the jobs that the defaults produce.
-  if (fields.length === 0 && known.source !== body.source) fields.push("jobs");
+  if (fields.length === 0 && !isSameSource(known.source, body.source)) fields.push("jobs");
   if ((body.project ?? known.project) !== known.project) fields.unshift("project");
   if (body.takeOver) fields.unshift("owner");
   return { change: fields.length > 0 ? "changed" : "same", fields };
+}
+
+/** Version 1.0.0 did not store the caller's label, so its absence is not a change. */
+function isSameSource(known = "", wanted = ""): boolean {
+  if (known === wanted) return true;
+  if (known.includes(FROM_CALLER_LABEL) || !wanted.includes(FROM_CALLER_LABEL)) return false;
+  const unlabelled = (key: string, value: object): unknown =>
+    key === FROM_CALLER_LABEL || (key === "labels" && Bun.deepEquals(value, {}))
+      ? undefined
+      : value;
+  return known === JSON.stringify(JSON.parse(wanted, unlabelled));
+}
+
+/** The same for the spec of a job. */
+function comparable(wanted: SpecMessage, known: SpecMessage): SpecMessage {
+  const { [FROM_CALLER_LABEL]: _, ...labels } = wanted.labels;
+  return FROM_CALLER_LABEL in known.labels ? wanted : { ...wanted, labels };
 }
 
 type Times = Pick<Schedule, "when" | "timezone">;
@@ -81,9 +99,10 @@ const timeoutOf = ([job]: readonly ScheduledJob[]): number =>
 /** A difference without a field name applies to the whole job. */
 function jobDifferences(
   known: SpecMessage | undefined,
-  wanted: SpecMessage | undefined,
+  given: SpecMessage | undefined,
 ): readonly (readonly string[])[] {
-  if (known === undefined || wanted === undefined) return [[]];
+  if (known === undefined || given === undefined) return [[]];
+  const wanted = comparable(given, known);
   if (isSameWork(SpecMessage.encode(known).finish(), SpecMessage.encode(wanted).finish()))
     return [];
   const [before, after] = [known, wanted].map((spec) => definitionOf(withoutRestriction(spec)));
