@@ -34,7 +34,7 @@ export const scheduleGet = command({
       ],
       ["last success", lastSuccessText(schedule)],
       ["missed runs", `${schedule.missedRuns}`],
-      ["alert rules", alertRulesText(schedule) || "-"],
+      ["alert rules", alertRulesText(schedule) || noRulesText(schedule)],
       ...schedule.alerts.map(({ detail }) => ["alert", detail] as const),
       ...waitingRuns.map(
         (run) => ["waiting", `${zonedTime(run.instant, timezone)} for ${run.detail}`] as const,
@@ -64,3 +64,9 @@ async function webhookFields(client: Client, { definition }: Schedule) {
 
 const backfillFields = ({ backfill }: Schedule) =>
   backfill === undefined ? [] : [["backfill", backfillText(backfill)] as const];
+
+/** A skipped run raises no alert by itself. */
+const noRulesText = ({ history }: Schedule): string =>
+  history.at(-1)?.outcome === "skipped"
+    ? "- (to be told of skipped runs, set alert: {no_success_for: DURATION})"
+    : "-";

@@ -277,6 +277,20 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     expect(stdout).toMatch(/"NL_PARAM_region": ?"us"/);
   });
 
+  test("a schedule shows the URL of its webhook", async () => {
+    const hooked = { webhook: { verify: "bearer", secret: "hook" }, run: "true" };
+    await cluster.nl(["secret", "set", "hook", "-"], { stdin: "a-long-random-secret" });
+    await cluster.nl(["apply", "-f", "-"], { stdin: JSON.stringify({ schedules: { hooked } }) });
+    await page.goto(new URL("/schedules/hooked", page.url()).href);
+
+    const url = await page
+      .getByRole("figure", { name: "Webhook URL" })
+      .locator("pre")
+      .textContent();
+
+    expect(url).toBe(new URL("/v1/hooks/hooked", page.url()).href);
+  });
+
   test("a schedule shows its definition, is backfilled, and a run is rerun from a step", async () => {
     const jobs = { load: { run: "true" }, report: { run: "echo reported", after: "load" } };
     const file = JSON.stringify({ schedules: { daily: { cron: "@daily", paused: true, jobs } } });

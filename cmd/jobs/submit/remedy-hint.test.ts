@@ -14,7 +14,13 @@ test.each([
     "NL_ACCOUNT=ann=ann,bob=ACCOUNT NL_LABEL=zone=b nl up --allow plain --allow gpus",
   ],
 ])("under nl up, %p becomes a restart that keeps the saved settings", (remedy, restart) => {
-  expect(remedyHint(remedy, local)).toBe(`to grant it: nl down && ${restart}`);
+  expect(remedyHint(remedy, local).split("; ")[0]).toBe(`to grant it: nl down && ${restart}`);
+});
+
+test.each([local, null])("a missing account also has a remedy that needs no root", (cluster) => {
+  expect(remedyHint("nl agent --account bob=ACCOUNT", cluster)).toEndWith(
+    "; that requires root, so otherwise replace --here with --upload .",
+  );
 });
 
 test("a remedy keeps its condition", () => {

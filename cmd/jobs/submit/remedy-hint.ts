@@ -21,11 +21,15 @@ const COMMAND = /(?:restart (\S+) with )?nl agent (--.*)$/;
 /** Earlier servers do not quote values. */
 const FLAG = /--(\S+) (?:'((?:[^']|'\\'')*)'|(.*?))(?= --|$)/g;
 
+type Local = Pick<LocalCluster, "allow" | "settings"> & { readonly nodes: readonly Named[] };
+
+const WITHOUT_ROOT = "; that requires root, so otherwise replace --here with --upload .";
+
 /** Adapts the server's remedy to the way in which its node was started. */
-export function remedyHint(
-  remedy: string,
-  local: (Pick<LocalCluster, "allow" | "settings"> & { readonly nodes: readonly Named[] }) | null,
-): string {
+export const remedyHint = (remedy: string, local: Local | null): string =>
+  restartHint(remedy, local) + (/ --account \S+=ACCOUNT/.test(remedy) ? WITHOUT_ROOT : "");
+
+function restartHint(remedy: string, local: Local | null): string {
   const found = COMMAND.exec(remedy);
   if (found === null) return remedy;
   const [, node, flags = ""] = found;

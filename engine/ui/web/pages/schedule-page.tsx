@@ -71,6 +71,9 @@ export function SchedulePage({ name, now }: SchedulePageProps) {
           </div>
         </>
       )}
+      {schedule.webhook && (
+        <Copied title="Webhook URL" text={`${location.origin}/v1/hooks/${name}`} />
+      )}
       <Definition schedule={schedule} />
       {form === "run" && <RunSchedule name={name} onClose={() => setForm(null)} />}
       {form === "backfill" && <Backfill schedule={schedule} onClose={() => setForm(null)} />}
