@@ -1,6 +1,5 @@
 import type { Client, ClusterStatus, Node } from "../../engine/client/client.ts";
 import { formatDuration } from "../../engine/lib/format-duration.ts";
-import { statusOf } from "../../engine/model/node/node-status.ts";
 import { withoutHints } from "../../engine/model/node/node-warnings.ts";
 import { pauseText } from "../../engine/model/notes/pause-text.ts";
 import { approvalsText } from "../../engine/ui/view/attention.ts";
@@ -58,12 +57,9 @@ export const status = command({
     );
     if (format === "table" || format === "wide") {
       // A node that is down gets the command that starts it instead.
-      const isSuspect = (id: string): boolean =>
-        nodes.some((node) => node.id === id && statusOf(node).status === "suspect");
-      const stopped = down.filter((id) => ended.includes(id) || !isSuspect(id));
-      const others = nodes.filter(({ id }) => !stopped.includes(id));
+      const others = nodes.filter(({ id }) => !down.includes(id));
       const notes = nodeNotes(others, world.now());
-      printNotes({ found, down: stopped, notes, here: localNodeIds(invocation, world), world });
+      printNotes({ found, down, notes, here: localNodeIds(invocation, world), world });
     }
     return isHealthy ? 0 : EXIT_FAILED;
   }),

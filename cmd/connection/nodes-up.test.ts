@@ -14,7 +14,18 @@ test("a node that is lost, suspect or stopped is not up", () => {
 
   const known = { found, nodes, ended: ["n3"], isLocal: true };
 
-  expect(nodesUp(known)).toEqual({ up: "2 of 5 up: 1 disk full", down: ["n3", "w1", "w2"] });
+  expect(nodesUp(known)).toEqual({
+    up: "2 of 5 up: 1 disk full",
+    down: ["n3", "w2"],
+  });
+});
+
+test("a suspect node is down only if it is a server that is known to have stopped", () => {
+  const nodes = ["n1", "n3"].map((id) => sampleNode(id, { roles: server, liveness: "suspect" }));
+
+  const known = { found: sampleStatus(), nodes, ended: ["n3"], isLocal: true };
+
+  expect(nodesUp(known)).toEqual({ up: "1 of 3 up", down: ["n3"] });
 });
 
 test("a worker that was drained before it disappeared is not down", () => {

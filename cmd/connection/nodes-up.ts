@@ -12,7 +12,7 @@ type Known = {
   readonly isLocal: boolean;
 };
 
-/** A summary of how many servers and workers are up, and the names of those that are not. */
+/** A summary of how many servers and workers are up, and the names of those that are down. */
 export function nodesUp({ found, nodes, ended, isLocal }: Known): {
   readonly up: string;
   readonly down: readonly string[];
@@ -24,15 +24,18 @@ export function nodesUp({ found, nodes, ended, isLocal }: Known): {
     .map((node) => ({ ...node, ...statusOf(node) }))
     .filter(({ status }) => status !== "retired");
   const workers = listed.filter(({ roles }) => !roles.includes("server"));
-  const silent = listed.filter(({ status }) => !isUp(status)).map(({ id }) => id);
-  const down = [...new Set([...servers.map(({ nodeId }) => nodeId), ...silent])];
+  const lost = listed.filter(({ status }) => status === "down").map(({ id }) => id);
+  const down = [...new Set([...servers.map(({ nodeId }) => nodeId), ...lost])];
   down.sort(compareNaturally);
+  // A suspect node is neither up nor down.
+  const silent = listed.filter(({ status }) => !isUp(status)).map(({ id }) => id);
+  const notUp = new Set([...down, ...silent]);
   const unknown = isLocal
     ? 0
-    : peers.filter(({ role, nodeId }) => role === "unknown" && !down.includes(nodeId)).length;
+    : peers.filter(({ role, nodeId }) => role === "unknown" && !notUp.has(nodeId)).length;
   const all = peers.length + workers.length;
   const others = unknown === 0 ? "" : `, ${unknown} unknown`;
-  const statuses = listed.filter(({ id }) => !down.includes(id)).map(({ status }) => status);
+  const statuses = listed.filter(({ id }) => !notUp.has(id)).map(({ status }) => status);
   const counts = statuses.every((one) => one === "ready") ? "" : `: ${statusCounts(statuses)}`;
-  return { up: `${all - down.length - unknown} of ${all} up${others}${counts}`, down };
+  return { up: `${all - notUp.size - unknown} of ${all} up${others}${counts}`, down };
 }
