@@ -1,9 +1,12 @@
+import { LEADER_DEFAULTS } from "../../../../engine/leader/settings.ts";
 import { STORE_SHORTAGE } from "../../../../engine/state/blobs/store-shortage.ts";
-import type { ClusterView, Job } from "../../../../engine/state/cluster-state.ts";
+import type { Attempt, ClusterView, Job } from "../../../../engine/state/cluster-state.ts";
 import { specOf } from "../../../../engine/state/jobs/spec-of.ts";
 import { type Checker, must } from "../../checker.ts";
+import { tenth } from "../../node/tenth.ts";
 
 const NAME = "queues keep order";
+const { retryWaitMillis } = tenth(LEADER_DEFAULTS);
 
 /**
  * No job is assigned ahead while an earlier one waits only for capacity, and no job at all that a
@@ -35,13 +38,23 @@ function mayWaitOnNode({ spec }: Job): boolean {
 
 /**
  * The jobs with these names fit on every idle node, unless a full store holds back their owner,
- * or they are retries, which may wait for another node.
+ * or they wait for another node.
  */
-export function needsOnlyCapacity(view: ClusterView, { spec, principal, run }: Job): boolean {
-  if (run?.cause === "retry") return false;
+export function needsOnlyCapacity(view: ClusterView, job: Job): boolean {
+  if (mayWaitForAnotherNode(view, job)) return false;
+  const { spec, principal } = job;
   const shortages = [...view.records(STORE_SHORTAGE).values()];
   if (shortages.some(({ heldBack }) => heldBack.includes(principal))) return false;
   const { name, array, gpus, reserve } = specOf(spec);
   const hasLimit = spec.project !== "" || array?.maxParallel || gpus !== "" || reserve.length > 0;
   return (name === "short" || name === "sim") && !hasLimit;
 }
+
+/** Only a retry does, for a bounded time after its backoff. */
+function mayWaitForAnotherNode(view: ClusterView, { id, run }: Job): boolean {
+  if (run?.cause !== "retry") return false;
+  const readyAt = run.notBefore ?? view.attemptsOf(id).findLast(hasEnded)?.finishedAt ?? 0;
+  return view.appliedAt < readyAt + retryWaitMillis;
+}
+
+const hasEnded = ({ finishedAt }: Attempt): boolean => finishedAt !== null;
