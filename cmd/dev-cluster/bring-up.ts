@@ -1,9 +1,11 @@
 import type { Client, ClusterStatus, Node } from "../../engine/client/client.ts";
 import { TASK_HOST_DISCONNECTED } from "../../engine/model/node/node-warnings.ts";
+import { pauseText } from "../../engine/model/notes/pause-text.ts";
 import { counted } from "../../engine/ui/view/format.ts";
 import { totalJobCount, wholeJobs } from "../../engine/ui/view/job-counts.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import { type NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
+import { programName } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
 import { connectTo } from "../connection/connect.ts";
 import { rememberLeader } from "../connection/last-leader.ts";
@@ -93,6 +95,11 @@ async function untilUp(waiting: Waiting): Promise<ClusterStatus> {
   }
   const { isNew, only } = waiting.options;
   if (!isNew && only === undefined && waiting.live.length > 0) await printResumed(waiting);
+  if (leader.pause) {
+    const { world } = waiting.options;
+    const resume = `${programName(world.env)} cluster resume`;
+    steps.warn(`no job starts until ${resume}: ${pauseText(leader.pause, world.now())}`);
+  }
   return { ...leader, webAddress };
 }
 

@@ -12,6 +12,9 @@ test(
   async () => {
     const cluster = await LocalCluster.allocate(lab, "dev");
     await cluster.up("--driver", "process");
+    await cluster.nl(["cluster", "pause", "--message", "a migration"]);
+    expect((await cluster.up()).stderr).toMatch(/no job starts .* paused by .*: a migration/);
+    await cluster.nl(["cluster", "resume"]);
     const [env, address] = [shellEnv(lab, cluster), cluster.addressOf("n3")];
 
     const output = await runPage("runbook.md", { lab, env });
