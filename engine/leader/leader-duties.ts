@@ -6,6 +6,7 @@ import type { Done } from "../platform/completion.ts";
 import type { Heartbeat, HeartbeatAnswer } from "../platform/control-link.ts";
 import type { HostBeat } from "../platform/host-link.ts";
 import type { LeaderCalls, NodeContact, Orders } from "../platform/leader-calls.ts";
+import type { Applied } from "../replica/replica.ts";
 import { NodeFailures } from "../scheduler/failures/node-failures.ts";
 import type { AttemptReport, RegisterNode } from "../state/command.ts";
 import type { Fact } from "../state/fact.ts";
@@ -95,6 +96,7 @@ class RunningDuties implements LeaderDuties {
       onRole: ({ role, term }) => {
         if (role !== "leader" || this.#duties?.leadership.term !== term) this.#end();
       },
+      onApplied: (entries) => this.#onApplied(entries),
       onFacts: (facts) => this.#onFacts(facts),
       onStopped: () => this.#end(),
     });
@@ -172,11 +174,6 @@ class RunningDuties implements LeaderDuties {
     return contacts;
   }
 
-  clearFailures(nodeId: NodeId): void {
-    this.#failures.clear(nodeId);
-    this.#duties?.placing.planSoon();
-  }
-
   hearDisk(nodeId: NodeId, isLow: boolean): void {
     if (this.#options.replica.view.nodes.has(nodeId)) this.#duties?.disks.hear(nodeId, isLow);
   }
@@ -242,6 +239,15 @@ class RunningDuties implements LeaderDuties {
     duties.workerSessions.end();
     duties.heartbeats.end();
     duties.reports.end(noLeader());
+  }
+
+  /** Every server clears the failures of an undrained node, or the next leader would restore them. */
+  #onApplied(entries: readonly Applied[]): void {
+    for (const { command } of entries) {
+      if (command?.body.kind !== "undrain-node") continue;
+      this.#failures.clear(command.body.nodeId);
+      this.#duties?.placing.planSoon();
+    }
   }
 
   #onFacts(facts: readonly Fact[]): void {

@@ -41,6 +41,4 @@ export interface LeaderCalls {
   contacts(): ReadonlyMap<NodeId, NodeContact>;
   /** Records whether a node is low on disk space. */
   hearDisk(nodeId: NodeId, isLow: boolean): void;
-  /** Forgets the failures on a node, so that it gets all jobs again. */
-  clearFailures(nodeId: NodeId): void;
 }

@@ -1,6 +1,7 @@
 import { Gauge, type Registry } from "prom-client";
 import type { LatencySummary } from "../lib/latency-window.ts";
 import type { NodeId, UnixMillis } from "../model/ids.ts";
+import { takesJobs } from "../model/node/node-status.ts";
 import { isObjectStoreWritable, objectStoreOf } from "../state/blobs/object-store.ts";
 import type { ClusterView, NodeRecord } from "../state/cluster-state.ts";
 
@@ -122,7 +123,7 @@ export type ReadStatuses = () => readonly {
 function workerState({ liveness, drain }: NodeRecord, status?: string) {
   if (liveness === "lost") return "lost";
   if (drain !== null) return "draining";
-  return status === "ready" ? "ready" : "unready";
+  return takesJobs(status) ? "ready" : "unready";
 }
 
 /** Gauges for the nodes and their slots, identical on every server. */

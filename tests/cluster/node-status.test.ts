@@ -52,7 +52,14 @@ const ROWS: readonly Row[] = [
   { id: "w1", status: "suspect", note: "w1 is suspect: its agent", isAlive: false, ...UNUSABLE },
   { id: "n2", status: "no driver", note: "n2 has no driver", isAlive: true, ...UNUSABLE },
   { id: "w2", status: "disk full", note: "w2 reports disk full", isAlive: true, ...UNUSABLE },
-  { id: "w3", status: "failing", note: "of test failed in a row", isAlive: true, ...UNUSABLE },
+  {
+    id: "w3",
+    status: "failing",
+    note: "of test failed in a row",
+    conductor: "active",
+    isAlive: true,
+    alerts: true,
+  },
   { id: "w4", status: "joining", note: "w4 is joining", conductor: "suspected", isAlive: true },
   {
     id: "w5",
@@ -242,12 +249,12 @@ describe.each([...ROWS])("a node that is $status", (row) => {
   });
 });
 
-test("only nodes with the status ready are counted as ready, and a suspect one is not up", async () => {
+test("only nodes that can start jobs are counted as ready, and a suspect one is not up", async () => {
   const summary = await nl("status");
 
-  expect(await metrics()).toContain('nl_workers{state="ready"} 2\n');
+  expect(await metrics()).toContain('nl_workers{state="ready"} 3\n');
   expect(await (await fetch(`${web}/failover/status`)).json()).toMatchObject({
-    active_workers: ["n1", "w7"],
+    active_workers: ["n1", "w3", "w7"],
     failed_workers: ["n4"],
   });
   expect([summary.code, /\d+ of \d+ up/.exec(summary.out)?.[0]]).toEqual([1, "9 of 11 up"]);
@@ -272,4 +279,12 @@ test("nl undrain clears the failures of a node, and an open screen shows that", 
   expect(cleared.code).toBe(0);
   await until("w3 is ready", () => topRow("w3").includes(" ready "));
   expect((await nl("undrain", "w3")).code).not.toBe(0);
+});
+
+test("cleared failures do not return with the next leader", async () => {
+  value(await client.transferLeader("n1"));
+
+  const { nodes } = value(await client.listNodes());
+
+  expect(nodes.find(({ id }) => id === "w3")?.status).toBe("ready");
 });

@@ -7,7 +7,7 @@ import { isName } from "../../security/identity.ts";
 import { Ledger } from "../../state/resources/ledger.ts";
 import { needsLevel } from "../access/errors.ts";
 import type { Handler } from "../operations/handler.ts";
-import { authorOf, rejectNode } from "../pipeline/caller.ts";
+import { rejectNode } from "../pipeline/caller.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
 import { nodePools } from "../resources/pool-messages.ts";
@@ -62,20 +62,15 @@ export const undrainNode: Handler<"undrainNode"> = async (context, caller, reque
   if (!nodeId.ok) return nodeId;
   const rejection = rejectNode(caller, NodesService.undrainNode.path, nodeId.value);
   if (rejection !== null) return err(rejection);
-  const { replica, duties } = context;
-  const hadFailures = duties.contacts().get(nodeId.value)?.failures !== undefined;
-  duties.clearFailures(nodeId.value);
-  if (hadFailures)
-    context.onAudit({
-      by: authorOf(caller.principal),
-      what: `clear the failures of ${nodeId.value}`,
-    });
-  if (hadFailures && replica.view.nodes.get(nodeId.value)?.drain === null)
-    return ok({ index: replica.view.appliedIndex });
-  return proposeOne(context, caller, {
-    body: { kind: "undrain-node", nodeId: nodeId.value },
+  const hasFailures = context.duties.contacts().get(nodeId.value)?.failures !== undefined;
+  const hasLevel = context.replica.view.featureLevel >= MAINTENANCE_LEVEL;
+  const done = await proposeOne(context, caller, {
+    body: { kind: "undrain-node", nodeId: nodeId.value, ...(hasLevel && { hasFailures }) },
     subject: `undraining node ${nodeId.value}`,
   });
+  // An earlier level rejects the entry if the node is not draining, but it clears the failures too.
+  const isCleared = hasFailures && !done.ok && done.error.code === "wrong_state" && !hasLevel;
+  return isCleared ? ok({ index: context.replica.view.appliedIndex }) : done;
 };
 
 /** Checks only the name's syntax; whether the node exists is decided at apply. */

@@ -41,7 +41,6 @@ const NO_DUTIES: ApiContext["duties"] = {
   register: (_node, done) => done(err(nlError("no_leader", "no duties here"))),
   contacts: () => new Map(),
   hearDisk: () => {},
-  clearFailures: () => {},
 };
 
 const NO_UPLOADS: ApiContext["uploads"] = {

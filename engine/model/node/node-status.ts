@@ -81,6 +81,10 @@ export function statusOf(
 export const isUp = (status: NodeStatus): boolean =>
   !["down", "suspect", "retired"].includes(status);
 
+/** A failing node still starts other jobs, so released fields and series count it as ready. */
+export const takesJobs = (status: string | undefined): boolean =>
+  status === "ready" || status === "failing";
+
 function drainCause({ drain }: NodeFields): string {
   if (drain === undefined) return "";
   const user = drain.principal.replace(/^user\//, "");

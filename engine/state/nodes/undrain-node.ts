@@ -3,7 +3,12 @@ import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
 
-type UndrainNode = { readonly kind: "undrain-node"; readonly nodeId: NodeId };
+type UndrainNode = {
+  readonly kind: "undrain-node";
+  readonly nodeId: NodeId;
+  /** The node need not be draining. Set only from `MAINTENANCE_LEVEL` on. */
+  readonly hasFailures?: boolean | undefined;
+};
 
 export const UNDRAIN_NODE: LogCommand<UndrainNode, "undrainNode"> = {
   kind: "undrain-node",
@@ -19,6 +24,7 @@ function applyUndrainNode(applying: Applying, command: UndrainNode): Outcome {
   const node = applying.state.nodes.get(nodeId);
   if (node === undefined) return { kind: "refused", rejection: { kind: "unknown-node", nodeId } };
   if (node.seat === "leaving") return { kind: "refused", rejection: { kind: "leaving", nodeId } };
+  if (node.drain === null && command.hasFailures) return applying.done();
   if (node.drain === null) return { kind: "refused", rejection: { kind: "not-draining", nodeId } };
   applying.putNode({ ...node, drain: null });
   return applying.done();

@@ -42,7 +42,8 @@ function nodeNote(node: Node, now: number): string {
     return [subject + drainText(node, now), disk, data].filter(Boolean).join("; ");
   }
   if (status === "failing") {
-    return `${subject}: ${cause}. It gets such jobs only as trials; nl undrain ${node.id} ends that`;
+    const sentence = /[.?]$/.test(cause) ? cause : `${cause}.`;
+    return `${subject}: ${sentence} It gets such jobs only as trials; nl undrain ${node.id} ends that`;
   }
   return status === "ready" ? `${subject}, but ${cause}` : `${subject}: ${cause}`;
 }

@@ -73,7 +73,7 @@ const WORKER_STATES: Readonly<Record<NodeStatus, "active" | "suspected" | "faile
   suspect: "suspected",
   "no driver": "suspected",
   "disk full": "suspected",
-  failing: "suspected",
+  failing: "active",
   joining: "suspected",
   draining: "failed",
   drained: "failed",

@@ -1,6 +1,6 @@
 import type { Hono } from "hono";
 import { ClusterService } from "../../../../proto/gen/nl/v1/cluster.ts";
-import type { NodeStatus } from "../../../model/node/node-status.ts";
+import { takesJobs } from "../../../model/node/node-status.ts";
 import { problemResponse } from "../../http/problem.ts";
 import { type CompatCall, callNativeApi } from "../call-api.ts";
 import type { Answering, Bound } from "../rest.ts";
@@ -41,12 +41,12 @@ async function showCluster(compatCall: CompatCall): Promise<Response> {
 async function showFailover(compatCall: CompatCall): Promise<Response> {
   const found = await fetchWorkers(compatCall);
   if (!found.ok) return problemResponse(found.error);
-  const idsOf = (wanted: NodeStatus): readonly string[] =>
-    found.value.workers.filter(({ status }) => status === wanted).map(({ id }) => id);
+  const idsOf = (isWanted: (status: string | undefined) => boolean): readonly string[] =>
+    found.value.workers.filter(({ status }) => isWanted(status)).map(({ id }) => id);
   return Response.json({
     failure_detector: "running",
     recovery_manager: "running",
-    active_workers: idsOf("ready"),
-    failed_workers: idsOf("down"),
+    active_workers: idsOf(takesJobs),
+    failed_workers: idsOf((status) => status === "down"),
   });
 }

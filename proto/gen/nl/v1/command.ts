@@ -440,6 +440,8 @@ export interface DrainNode {
 
 export interface UndrainNode {
   nodeId: string;
+  /** Since feature level 8: the node has failures to clear, so it need not be draining. */
+  hasFailures?: boolean | undefined;
 }
 
 export interface RaiseFeatureLevel {
@@ -5263,13 +5265,16 @@ export const DrainNode: MessageFns<DrainNode> = {
 };
 
 function createBaseUndrainNode(): UndrainNode {
-  return { nodeId: "" };
+  return { nodeId: "", hasFailures: undefined };
 }
 
 export const UndrainNode: MessageFns<UndrainNode> = {
   encode(message: UndrainNode, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.nodeId !== "") {
       writer.uint32(10).string(message.nodeId);
+    }
+    if (message.hasFailures !== undefined) {
+      writer.uint32(320).bool(message.hasFailures);
     }
     return writer;
   },
@@ -5295,6 +5300,14 @@ export const UndrainNode: MessageFns<UndrainNode> = {
             message.nodeId = reader.string();
             continue;
           }
+          case 40: {
+            if (tag !== 320) {
+              break;
+            }
+
+            message.hasFailures = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5313,6 +5326,7 @@ export const UndrainNode: MessageFns<UndrainNode> = {
   fromPartial(object: DeepPartial<UndrainNode>): UndrainNode {
     const message = createBaseUndrainNode();
     message.nodeId = object.nodeId ?? "";
+    message.hasFailures = object.hasFailures ?? undefined;
     return message;
   },
 };
