@@ -219,7 +219,7 @@ const readStored = (cluster: OldCluster, ids: readonly string[]) =>
       const found = await cluster.client.getJob(id);
       if (!found.ok) throw new Error(found.error.message);
       // Old versions do not report these fields, and the copies of the data may move.
-      const job = { ...found.value.job, used: undefined, data: undefined };
+      const job = { ...found.value.job, used: undefined, data: undefined, standing: undefined };
       const hasArtifact = (job.spec?.artifacts.length ?? 0) > 0;
       const artifact = hasArtifact ? await cluster.readArtifact(id) : null;
       return { job, artifact, ...(await readAllOutput(cluster.client, id)) };
