@@ -210,7 +210,7 @@ test("a fan-out passes each item on, and its reruns keep or reread the list", as
   writeFileSync(file, JSON.stringify({ name: "fan-out", jobs }));
   const gathered = async (...words: string[]) => {
     const { code, stdout, stderr } = await cluster.nl(["flow", ...words, "--wait"]);
-    expect(stderr.includes("definition and upload of the earlier run")).toBe(words[0] === "rerun");
+    expect(stderr.includes("uses the earlier definition")).toBe(words[0] === "rerun");
     if (code !== 0) return "failed";
     return (await cluster.nl(["logs", "--flow", stdout.trim(), "--name", "gather"])).stdout;
   };

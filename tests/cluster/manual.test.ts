@@ -17,7 +17,10 @@ afterAll(() => lab.close());
 
 /** The runbook stops and removes nodes, so it has a cluster of its own. */
 const OTHERS = ["README.md", "runbook.md"];
-const pages = readdirSync(MANUAL).filter((name) => name.endsWith(".md") && !OTHERS.includes(name));
+/** The pages share a cluster, so their order must not depend on the file system. */
+const pages = readdirSync(MANUAL)
+  .filter((name) => name.endsWith(".md") && !OTHERS.includes(name))
+  .sort();
 
 const EXAMPLE_FILES = {
   "src/a": "",

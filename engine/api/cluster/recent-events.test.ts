@@ -23,7 +23,10 @@ test("drains, pauses and node statuses are listed once, and survive the leader",
   value(await client.drainNode({ nodeId: follower.id, deadlineMillis: 0, message: "kernel" }));
   value(await client.undrainNode(follower.id));
   value(await client.pauseCluster("migration"));
-  await eventsUntil(client, /^cluster paused/);
+  // Either follower may lead next, and each copies the list at its own pace.
+  for (const address of cluster.addresses) {
+    await eventsUntil(await cluster.client({ addresses: [address] }), /^cluster paused/);
+  }
 
   await cluster.stopNode(leader.id);
 
