@@ -28,6 +28,7 @@ export type Work = {
   /** For each dependency, the oldest generation that it accepts. */
   readonly awaits: ReadonlyMap<Step, number>;
   tookInputsAt?: number;
+  isApproved?: boolean;
   endedAt?: number;
   end?: End;
   readonly elements: Map<number, End>;
@@ -184,6 +185,19 @@ export class ModelRun {
         (isStarting || this.reruns(one).length === 0) &&
         ((one.isGate && this.status(one) === "completed") || this.lacksApproval(one, isStarting)),
     );
+
+  /** Whether an approval before the step is for earlier work, and a new one was not given. */
+  isBehindLapsedApproval = (step: Step): boolean =>
+    required(step).some((one) => {
+      const approved = this.of(one).findLast((work) => work.isApproved && hasEnded(work));
+      const hasLapsed =
+        approved !== undefined &&
+        approved !== this.settled(one)[0] &&
+        this.followed(one).some(
+          (before) => this.outOfDate(before).length > 0 || this.hasMissed(approved, before),
+        );
+      return hasLapsed || this.isBehindLapsedApproval(one);
+    });
 
   get state(): "running" | "completed" | "failed" | "cancelled" {
     return this.works.every(hasEnded) ? this.outcome(this.steps) : "running";

@@ -73,7 +73,7 @@ export function startRun(world: World): void {
 }
 
 /** Starts, approves or ends one job. Returns false if none can make progress. */
-function advance(world: World, failureRate: number): boolean {
+export function advance(world: World, failureRate: number): boolean {
   const { random, nl } = world;
   const isReady = (job: Job): boolean =>
     awaitsApproval(job) || job.state === "assigned" || (job.reason === "queued" && !isArray(job));
@@ -85,6 +85,7 @@ function advance(world: World, failureRate: number): boolean {
   if (awaitsApproval(job)) {
     world.trace.push(`  ${fails ? "reject" : "approve"} ${job.id}`);
     known.work.tookInputsAt = nl.state.appliedIndex + 1;
+    known.work.isApproved = !fails;
     world.apply({ kind: "decide-approval", jobId: job.id, isApproved: !fails });
   } else if (job.state === "assigned") end(world, job, Number(fails));
   else start(world, job, known);
@@ -142,7 +143,7 @@ const rerunOneJob: Operation = async (world) => {
   await compareRerun(world, known, request);
 };
 
-async function compareRerun(
+export async function compareRerun(
   world: World,
   { work, subject }: Known,
   request: { readonly jobId: JobId; readonly newJobId: JobId; readonly onlyFailed: boolean },
@@ -286,7 +287,7 @@ const cancel: Operation = (world) => {
   world.apply({ kind: "cancel-job", jobId });
 };
 
-const timeOut: Operation = (world) => {
+export const timeOut: Operation = (world) => {
   const { model, flowIds } = pickSubject(world);
   const flow = world.nl.state.records(RUNNING_FLOW).get(flowIds.at(-1) ?? "");
   if (flow === undefined || flowDeadline(flow) === null) return;

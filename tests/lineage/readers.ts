@@ -194,6 +194,7 @@ export function compareStart(world: World, job: Job, { work, subject }: Known): 
   const isApprovalOld =
     step.isGate && model.followed(step).some((one) => model.hasMissed(work, one));
   if (model.lacksApproval(step, true) || isApprovalOld) return false;
+  if (model.isBehindLapsedApproval(step)) return false;
   if (expected.some((works) => works?.some((one, i) => !world.filesOf(one, i)))) return false;
   compareInputs(world, job, { work, subject, steps: step.after.map((one) => one.step) });
   if (step.isFinally) {

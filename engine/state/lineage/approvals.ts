@@ -5,7 +5,7 @@ import { memberOf } from "./find-lineage.ts";
 import { followedSteps, type StepOutcome, stepOf } from "./flow-outcome.ts";
 import { currentFlow } from "./latest-runs.ts";
 import { hasMissed, newWork } from "./out-of-date.ts";
-import { isRecomputation } from "./run.ts";
+import { isRecomputation, type Run } from "./run.ts";
 
 /** An approval that was given for earlier work of the step `becauseOf`. */
 export type OldApproval = { readonly gate: string; readonly becauseOf: string };
@@ -63,8 +63,34 @@ export function oldApprovalBefore(
     .map((position) => found.steps[position] as StepOutcome)
     .find(({ own }) => hasMissed([run], newWork(own.lineage, isJobFinished)));
   if (missed !== undefined) return { gate: found.step.name, becauseOf: missed.name };
-  return oldApprovalAt(view, found.steps, {
-    positions: [...success, ...not_failed],
-    isStarting: !isRerun,
-  });
+  const positions = [...success, ...not_failed];
+  const old = oldApprovalAt(view, found.steps, { positions, isStarting: !isRerun });
+  return old ?? (isRerun ? null : lapsedApproval(found.steps, positions));
+}
+
+/** An out-of-date approval whose rerun ended without a new one, while a later step was queued. */
+function lapsedApproval(
+  steps: readonly StepOutcome[],
+  positions: readonly number[],
+): OldApproval | null {
+  const isApproved = ({ job }: Run): boolean => job?.approval?.decision === "approved";
+  const isUnapproved = ({ settled: { full } }: StepOutcome): boolean =>
+    full.job?.approval !== undefined && !isApproved(full);
+  const required = new Set(steps.some(isUnapproved) ? positions : []);
+  // A set's iterator also visits what is added meanwhile.
+  for (const position of required) {
+    const step = steps[position] as StepOutcome;
+    for (const before of [...step.after.success, ...step.after.not_failed]) required.add(before);
+    if (!isUnapproved(step)) continue;
+    const approved = step.own.lineage.runs.findLast((run) => isApproved(run) && isJobFinished(run));
+    if (approved === undefined) continue;
+    const changed = followedSteps(step, steps)
+      .map((before) => steps[before] as StepOutcome)
+      .find(
+        ({ own, outOfDate }) =>
+          outOfDate.length > 0 || hasMissed([approved], newWork(own.lineage, isJobFinished)),
+      );
+    if (changed !== undefined) return { gate: step.name, becauseOf: changed.name };
+  }
+  return null;
 }
