@@ -239,6 +239,8 @@ export interface ClusterView {
   readonly elementCounts: JobCounts;
   /** Grows whenever a record changes. Local to this process. */
   readonly changeCount: number;
+  /** The reruns added since the last deletion, which starts a new list. For caches; not replicated. */
+  readonly newReruns: readonly JobId[];
   /** Hex of the incremental state hash. */
   stateHash(): string;
   /**

@@ -1,12 +1,36 @@
 import { expect, test } from "bun:test";
 import { CPU_BOUND_MILLIS } from "../support/cpu-bound.ts";
+import { advance, compareRerun, startRun, timeOut } from "./operations.ts";
+import { compareReaders } from "./readers.ts";
 import { runSequence } from "./sequence.ts";
+import { type Subject, World } from "./world.ts";
 
 const FIRST_SEED = Number(process.env["NL_LINEAGE_FROM"] ?? 1);
 const SEQUENCES = Number(process.env["NL_LINEAGE_SEQUENCES"] ?? 400);
 
 test("the rerun of an alarm's rerun receives the failure that it reports", async () => {
   expect((await runSequence(9538)).trace).toContain("step alarm after [a:failure] ");
+});
+
+// Random sequences almost never rerun every step that a timeout has ended.
+test("a flow that timed out completes once each step has been rerun", async () => {
+  const states = new Set<string>();
+
+  for (let seed = 1; seed <= 20; seed++) {
+    const world = new World(seed);
+    startRun(world);
+    await timeOut(world);
+    const subject = world.subjects[0] as Subject;
+    for (const known of [...world.known.values()]) {
+      const request = { jobId: known.id, newJobId: world.newId(), onlyFailed: false };
+      await compareRerun(world, known, request);
+      while (advance(world, 0));
+      await compareReaders(world, subject);
+    }
+    if (subject.model.hasTimedOut) states.add(subject.model.state);
+  }
+
+  expect(states).toContain("completed");
 });
 
 test(

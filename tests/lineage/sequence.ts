@@ -1,3 +1,4 @@
+import { compareFamilies } from "./kept-families.ts";
 import { OPERATIONS, runJobs, startRun } from "./operations.ts";
 import { compareReaders } from "./readers.ts";
 import { World } from "./world.ts";
@@ -16,6 +17,7 @@ export async function runSequence(seed: number): Promise<World> {
     if (state === compared && state.appliedIndex === index) return;
     [compared, index] = [state, state.appliedIndex];
     for (const subject of world.subjects) await compareReaders(world, subject);
+    compareFamilies(world);
   };
   try {
     startRun(world);

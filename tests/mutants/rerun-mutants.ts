@@ -62,8 +62,13 @@ export const RERUN_MUTANTS: readonly Mutant[] = [
     replace: "return finishTime(job);",
   }),
   mutant("R11", "a full rerun of a flow replaces the steps of the earlier flow", {
-    file: `${LINEAGE}/find-lineage.ts`,
+    file: `${LINEAGE}/family.ts`,
     find: 'firstFlow === "" || firstFlow === lineage.firstFlow',
     replace: "true",
+  }),
+  mutant("R12", "a timeout fails a flow in spite of its repair", {
+    file: `${LINEAGE}/flow-outcome.ts`,
+    find: "progress?.timedOut && !isRepaired",
+    replace: "progress?.timedOut",
   }),
 ];

@@ -54,10 +54,18 @@ export function earlierSteps(view: ClusterView, flow: Flow): readonly EarlierSte
 /** Returns a function from the id of any run of a step to the name of that step. */
 function stepNames(view: ClusterView, flow: Flow): (id: string) => string | undefined {
   const lineageId = (id: string): JobId => memberOf(view, id, flow).lineage.first.id;
-  const members = continuedFlows(view, flow).flatMap(({ jobs }) => jobs);
-  const names = new Map(members.map(({ name, jobId }) => [lineageId(jobId), name]));
-  // A dependency on a single element is never an edge of the graph.
-  return (id) => (view.jobs.get(id as JobId)?.links?.array ? undefined : names.get(lineageId(id)));
+  const namesIn = (flows: readonly Flow[]): ReadonlyMap<JobId, string> =>
+    new Map(flows.flatMap(({ jobs }) => jobs.map(({ name, jobId }) => [lineageId(jobId), name])));
+  const own = namesIn([flow]);
+  let all: ReadonlyMap<JobId, string> | undefined;
+  return (id) => {
+    // A dependency on a single element is never an edge of the graph.
+    if (view.jobs.get(id as JobId)?.links?.array) return undefined;
+    const first = lineageId(id);
+    if (own.has(first)) return own.get(first);
+    all ??= namesIn(continuedFlows(view, flow));
+    return all.get(first);
+  };
 }
 
 /** The `only` that the user wrote. Undefined if the run that had it has left no record. */

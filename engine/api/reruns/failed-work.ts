@@ -11,9 +11,10 @@ import { remainingSteps } from "../../state/lineage/remaining-steps.ts";
 export function isRepaired(view: ClusterView, job: Job): boolean {
   const runs = repairedRuns(view, job);
   if (job.links?.array) return runs.elementState(job.links.index) === "completed";
-  return (
-    runs.state === "completed" || (!!runs.shape?.count && failedIndexes(view, job).length === 0)
-  );
+  if (runs.state === "completed") return true;
+  const hasFailed = failureTest(view, job);
+  const own = specOf(job.spec).array?.only ?? [];
+  return !!runs.shape?.count && !own.some(hasFailed) && !runs.indexes.some(hasFailed);
 }
 
 /**
@@ -21,17 +22,21 @@ export function isRepaired(view: ClusterView, job: Job): boolean {
  * any, so that the runs of one array can be repaired together.
  */
 export function failedIndexes(view: ClusterView, job: Job): readonly number[] {
+  const hasFailed = failureTest(view, job);
+  const selected = (specOf(job.spec).array?.only ?? []).filter(hasFailed);
+  return selected.length > 0 ? selected : repairedRuns(view, job).indexes.filter(hasFailed);
+}
+
+function failureTest(view: ClusterView, job: Job): (index: number) => boolean {
   const runs = repairedRuns(view, job);
   const own = memberOf(view, job.id);
-  const hasFailed = (index: number): boolean => {
+  return (index) => {
     // An unfinished run may still complete it, so only what this job did counts.
     const latest = runs.runWith(index);
     const run = isJobFinished(latest) || runs.elementState(index) === "completed" ? latest : own;
     const state = runs.elementState(index, run);
     return isJobFinished(run) ? state !== "completed" : state === "failed" || state === "cancelled";
   };
-  const selected = (specOf(job.spec).array?.only ?? []).filter(hasFailed);
-  return selected.length > 0 ? selected : runs.indexes.filter(hasFailed);
 }
 
 /** What is left to do if a rerun of this job completes. `only` is empty for a full rerun. */

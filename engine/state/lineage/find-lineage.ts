@@ -2,23 +2,18 @@ import { assert } from "../../lib/assert.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Owned } from "../../security/ownership.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
-import { flowById } from "../flows/flow.ts";
 import { perState } from "../per-state.ts";
-import { firstFlowId } from "./flow-chain.ts";
-import { Lineage, type Member } from "./lineage.ts";
-import { type Run, runOf } from "./run.ts";
+import { Family, type Found } from "./family.ts";
+import type { Lineage, Member } from "./lineage.ts";
+import { runOf } from "./run.ts";
 
-/**
- * All runs that rerun links connect. A full rerun of a flow is a run of its own, so each step gets
- * a new lineage in it, which replaces nothing in the earlier flow.
- */
-export type Family = {
-  /** Oldest first. */
-  readonly lineages: readonly Lineage[];
-  /** An element that has been rerun is listed too, as the run of its array. */
-  readonly members: ReadonlyMap<JobId, Member>;
-};
+type Kept = { readonly families: Map<JobId, Family>; rerunCount: number; changeCount: number };
 
+/** With more runs than this, the kept families are dropped and collected again on demand. */
+const KEPT_RUNS_MAX = 50_000;
+
+/** By `ClusterView.newReruns`, so that any deletion drops them. */
+const keptFamilies = new WeakMap<readonly JobId[], Kept>();
 const families = perState(() => new Map<JobId, Family>());
 
 /** The run that a job is, or is an element of. `owner` counts only if the job has no record. */
@@ -31,16 +26,18 @@ export function memberOf(view: ClusterView, id: string, owner?: Owned): Member {
 
 export const lineageOf = (view: ClusterView, id: string): Lineage => memberOf(view, id).lineage;
 
-/** Takes time proportional to the runs, once for each state. */
+/** Takes time proportional to the runs once, and again after each deletion. */
 export function familyOf(view: ClusterView, id: JobId, owner?: Owned): Family {
-  const known = families(view);
-  const cached = known.get(id);
-  if (cached !== undefined) return cached;
+  const kept = keptFor(view);
+  const cached = kept.get(id) ?? families(view).get(id);
+  if (cached?.catchUp()) return cached;
   const principal = principalOf(view, id) || (owner?.principal ?? "");
-  const family = collectFamily(view, descendants(view, rootOf(view, id), principal));
+  const root = rootOf(view, id);
+  const family = new Family(view, descendants(view, root, principal));
   // Most jobs stand alone, and only the elements of an array need the same family again.
   if (family.members.size === 1 && !view.jobs.get(id)?.links?.elements) return family;
   // The reruns of a job without an owner on record depend on whose they are.
+  const known = family.members.size > 1 && principalOf(view, root) ? kept : families(view);
   for (const [one, { earlier }] of family.members) {
     if (earlier !== null || principalOf(view, one)) known.set(one, family);
   }
@@ -71,6 +68,30 @@ export function* withEarlierRuns(view: ClusterView, runs: readonly string[]): Ge
 export const repeatedJob = (view: ClusterView, rerunOf: string | undefined): Job | undefined =>
   rerunOf ? view.jobs.get(rerunOf as JobId) : undefined;
 
+/** The families of earlier states, each of which has been notified of its new reruns. */
+function keptFor(view: ClusterView): Map<JobId, Family> {
+  const { newReruns, changeCount } = view;
+  let kept = keptFamilies.get(newReruns);
+  // Within one state, callers compare runs by identity.
+  const isFull = (kept?.families.size ?? 0) > KEPT_RUNS_MAX && kept?.changeCount !== changeCount;
+  if (kept === undefined || isFull) {
+    kept = { families: new Map(), rerunCount: newReruns.length, changeCount };
+    keptFamilies.set(newReruns, kept);
+  }
+  kept.changeCount = changeCount;
+  for (; kept.rerunCount < newReruns.length; kept.rerunCount++) {
+    const id = newReruns[kept.rerunCount] as JobId;
+    const repeated = earlierRun(view, id) as JobId;
+    const earlier = view.jobs.get(repeated)?.links?.array || repeated;
+    const family = kept.families.get(earlier);
+    if (family === undefined || principalOf(view, id) !== principalOf(view, earlier)) continue;
+    if (earlier !== repeated) family.expect(repeated, earlier);
+    family.expect(id, repeated);
+    kept.families.set(id, family).set(repeated, family);
+  }
+  return kept.families;
+}
+
 const principalOf = (view: ClusterView, id: JobId): string =>
   (view.jobs.get(id) ?? view.expired(id))?.principal ?? "";
 
@@ -89,8 +110,6 @@ function rootOf(view: ClusterView, id: JobId): JobId {
 const orderOf = (view: ClusterView, id: JobId): number =>
   view.jobs.has(id) ? view.orderOf(id) : (view.expired(id)?.ordinal ?? -1);
 
-type Found = { readonly run: Run; readonly earlier: JobId };
-
 /** The root and all of this user's runs that descend from it, in submission order. */
 function descendants(view: ClusterView, root: JobId, principal: string): readonly Found[] {
   const found = [{ run: runOf(view, root), earlier: root }];
@@ -102,32 +121,4 @@ function descendants(view: ClusterView, root: JobId, principal: string): readonl
     }
   }
   return found.sort((a, b) => a.run.order - b.run.order);
-}
-
-function collectFamily(view: ClusterView, found: readonly Found[]): Family {
-  const lineages: Lineage[] = [];
-  const members = new Map<JobId, Member>();
-  for (const { run, earlier: id } of found) {
-    const earlier = members.get(id) ?? null;
-    if (earlier !== null && run.job?.links?.array) {
-      members.set(run.id, earlier);
-      continue;
-    }
-    const firstFlow = run.flow && firstFlowId(view, run.flow);
-    const isSameRun = earlier !== null && continues(view, { run, firstFlow }, earlier.lineage);
-    const lineage = isSameRun ? earlier.lineage : new Lineage(view, firstFlow);
-    if (!isSameRun) lineages.push(lineage);
-    members.set(run.id, lineage.add(run, earlier));
-  }
-  return { lineages, members };
-}
-
-function continues(
-  view: ClusterView,
-  { run, firstFlow }: { readonly run: Run; readonly firstFlow: string },
-  lineage: Lineage,
-): boolean {
-  if (firstFlow === "" || firstFlow === lineage.firstFlow) return true;
-  // The records of the flows may no longer show it, but some elements need the others.
-  return run.isPartial && flowById(view, run.flow)?.progress?.rerunOf !== "";
 }

@@ -9,27 +9,37 @@ import { NO_ELEMENTS } from "./run-record.ts";
 
 type Progress = Elements & { readonly total: number };
 
+/** The states of elements that have a rerun, which each new state counts again. */
+const finishedElements = new WeakMap<Run, Map<number, JobState>>();
+
 /**
  * A full run, and the later runs that amend it: reruns of some elements, and recomputations. Each
- * method takes time proportional to the rerun elements, not to the array. Valid for one state.
+ * method takes time proportional to the rerun elements, not to the array. Valid for one state, or
+ * until a job is deleted if all of its runs have finished.
  */
 export class Generation {
   readonly full: Run;
   /** Oldest first, beginning with `full`. */
   readonly runs: readonly Run[];
   readonly #view: ClusterView;
-  #reruns: ReadonlyMap<number, readonly Run[]> | null = null;
+  /** By index, the reruns among the first `#indexedCount` runs. */
+  #reruns: ReadonlyMap<number, readonly Run[]> | undefined;
+  #indexedCount = 1;
   #selected: ReadonlySet<number> | null = null;
   #progress: Progress | null = null;
   #sources: readonly Run[] | null = null;
   #isComplete: boolean | null = null;
 
-  constructor(view: ClusterView, runs: readonly Run[]) {
+  /** `start` has the first of these runs, which then need not be indexed again. */
+  constructor(view: ClusterView, runs: readonly Run[], start?: Generation) {
     const [full] = runs;
     assert(full !== undefined, "a generation has a full run");
     this.#view = view;
     this.full = full;
     this.runs = runs;
+    if (start === undefined) return;
+    this.#reruns = start.#reruns;
+    this.#indexedCount = start.#indexedCount;
   }
 
   /** The runs that are stored. */
@@ -141,8 +151,14 @@ export class Generation {
   /** Undefined if the element was never created, or was deleted long ago. */
   elementState(index: number, run: Run = this.runWith(index)): JobState | undefined {
     if (run.state === "completed") return "completed";
+    const known = finishedElements.get(run)?.get(index);
+    if (known !== undefined) return known;
     const view = this.#view;
-    return (view.element(run.id, index) ?? view.expired(elementId(run.id, index)))?.state;
+    const element = view.element(run.id, index) ?? view.expired(elementId(run.id, index));
+    if (element !== undefined && isJobFinished(element) && this.#runsWith(index).length > 0) {
+      finishedElements.set(run, (finishedElements.get(run) ?? new Map()).set(index, element.state));
+    }
+    return element?.state;
   }
 
   /** For each index, the stored element of the newest run in `ids` that has created one. */
@@ -169,14 +185,19 @@ export class Generation {
   }
 
   #rerunsByIndex(): ReadonlyMap<number, readonly Run[]> {
-    if (this.#reruns !== null) return this.#reruns;
-    const byIndex = new Map<number, Run[]>();
-    for (const run of this.runs.slice(1)) {
+    if (this.#reruns && this.#indexedCount === this.runs.length) return this.#reruns;
+    const byIndex = new Map(this.#reruns);
+    const added = new Map<number, Run[]>();
+    for (const run of this.runs.slice(this.#indexedCount)) {
       for (const index of shapeOf(run)?.only ?? []) {
-        if (byIndex.get(index)?.push(run) === undefined) byIndex.set(index, [run]);
+        if (added.get(index)?.push(run) !== undefined) continue;
+        const runs = [...(byIndex.get(index) ?? NO_RUNS), run];
+        added.set(index, runs);
+        byIndex.set(index, runs);
       }
     }
     this.#reruns = byIndex;
+    this.#indexedCount = this.runs.length;
     return byIndex;
   }
 

@@ -3,7 +3,7 @@ import { isListedAtStart } from "../../model/job-fields/items-from.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { Generation } from "./generation.ts";
-import { arrayOf, isRecomputation, type Run, shapeOf } from "./run.ts";
+import { arrayOf, isRecomputation, type Run, runOf, shapeOf } from "./run.ts";
 
 /** A run with its position in a lineage. */
 export type Member = Run & {
@@ -29,7 +29,7 @@ const always: Test = () => true;
 /**
  * A job and its reruns, in submission order. A full run starts a generation, and a partial run
  * amends the newest one. Two questions exist: what is `latest`, to show and to resume, and what is
- * `usable` as an input. Only `find-lineage.ts` adds runs. Valid for one state.
+ * `usable` as an input. Only its `Family` changes it.
  */
 export class Lineage {
   /** Includes deleted runs. */
@@ -39,8 +39,10 @@ export class Lineage {
   readonly #view: ClusterView;
   readonly #runs: Member[] = [];
   readonly #groups: Member[][] = [];
-  readonly #unfinished: Member[] = [];
+  #unfinished: Member[] = [];
   readonly #generations = new Map<readonly Member[], Generation>();
+  /** The last one of each group in which all runs had finished. Only a deletion changes it. */
+  readonly #finished = new Map<readonly Member[], Generation>();
   /** For each run, the number of generations once it had been submitted. */
   readonly #groupCounts = new Map<Run, number>();
   /** A job has been rerun in full by itself, possibly after a later flow. */
@@ -63,11 +65,20 @@ export class Lineage {
     const member = Object.assign(run, { lineage: this, earlier, step, siblings });
     if (siblings.push(member) === 1) this.#groups.push(siblings);
     this.#groupCounts.set(run, this.#groups.length);
-    this.#hasWork ||= run.state === "completed" || (run.elements?.completed ?? 0) > 0;
     this.#hasLateGroups ||= siblings.length === 1 && step !== run;
     this.#runs.push(member);
-    if (!isJobFinished(run)) this.#unfinished.push(member);
+    this.#noteProgress(member);
     return member;
+  }
+
+  /** Rereads the unfinished runs. Returns false if one has a new spec, which can regroup them. */
+  catchUp(): boolean {
+    const unfinished = this.#unfinished;
+    if (unfinished.some(({ id, job }) => this.#view.jobs.get(id)?.spec !== job?.spec)) return false;
+    this.#generations.clear();
+    this.#unfinished = [];
+    for (const run of unfinished) this.#noteProgress(Object.assign(run, runOf(this.#view, run.id)));
+    return true;
   }
 
   get first(): Member {
@@ -129,6 +140,11 @@ export class Lineage {
     );
   }
 
+  #noteProgress(run: Member): void {
+    this.#hasWork ||= run.state === "completed" || (run.elements?.completed ?? 0) > 0;
+    if (!isJobFinished(run)) this.#unfinished.push(run);
+  }
+
   #groupCount(upTo: Member | undefined): number {
     const count = upTo && !this.#hasLateGroups ? this.#groupCounts.get(upTo) : undefined;
     return count ?? this.#groups.length;
@@ -157,7 +173,11 @@ export class Lineage {
     const amends = (run: Member): boolean =>
       isVisible(run) && !isForgotten(run) && (!isRecomputation(run) || run.state === "completed");
     const runs = group.filter((run, position) => position === 0 || amends(run));
-    const generation = new Generation(this.#view, runs);
+    const last = this.#finished.get(group);
+    const start = last?.runs.every((run, position) => run === runs[position]) ? last : undefined;
+    const generation =
+      start?.runs.length === runs.length ? start : new Generation(this.#view, runs, start);
+    if (runs.length > 1 && runs.every(isJobFinished)) this.#finished.set(group, generation);
     if (isWhole) this.#generations.set(group, generation);
     return generation;
   }

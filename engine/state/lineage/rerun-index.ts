@@ -9,19 +9,32 @@ export class RerunIndex {
   readonly #reruns = new Map<JobId, Set<JobId>>();
   /** By array, the stored elements that may have a rerun. */
   readonly #elements = new Map<JobId, Set<JobId>>();
+  #added: JobId[] = [];
+
+  /** See `ClusterView.newReruns`. */
+  get added(): readonly JobId[] {
+    return this.#added;
+  }
 
   add({ id, links }: Job, jobs: ClusterView["jobs"]): void {
     if (!links?.rerunOf) return;
     addTo(this.#reruns, links.rerunOf, id);
-    this.noteRepeated(links.rerunOf, jobs);
+    this.#added.push(id);
+    this.#noteRepeated(links.rerunOf, jobs);
   }
 
-  noteRepeated(id: JobId | undefined, jobs: ClusterView["jobs"]): void {
+  noteTombstone(earlier: JobId | undefined, jobs: ClusterView["jobs"]): void {
+    this.#added = [];
+    this.#noteRepeated(earlier, jobs);
+  }
+
+  #noteRepeated(id: JobId | undefined, jobs: ClusterView["jobs"]): void {
     const job = id && jobs.get(id);
     if (job?.links?.array) addTo(this.#elements, job.links.array, job.id);
   }
 
   remove({ id, links }: Job): void {
+    this.#added = [];
     if (links?.rerunOf) removeFrom(this.#reruns, links.rerunOf, id);
     if (links?.array) removeFrom(this.#elements, links.array, id);
   }

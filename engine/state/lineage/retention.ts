@@ -6,7 +6,8 @@ import { specOf } from "../jobs/spec-of.ts";
 import { neededByBefore8 } from "../legacy/needed-by.ts";
 import { perState } from "../per-state.ts";
 import type { StateStore } from "../store/state-store.ts";
-import { type Family, familyOf, memberOf } from "./find-lineage.ts";
+import type { Family } from "./family.ts";
+import { familyOf, memberOf } from "./find-lineage.ts";
 import type { Lineage } from "./lineage.ts";
 
 /** An unfinished job, and the position of the oldest run whose files it may receive. */

@@ -188,6 +188,10 @@ export class StateStore implements ClusterView {
     return this.#hash.changes;
   }
 
+  get newReruns(): readonly JobId[] {
+    return this.relations.reruns.added;
+  }
+
   get newestMark(): StateMark {
     return this.#marks.newest;
   }
@@ -454,7 +458,7 @@ export class StateStore implements ClusterView {
   rememberExpired(job: ExpiredJob): void {
     this.#hash.add(hashExpired(job));
     this.#expired.add(job);
-    this.relations.reruns.noteRepeated(job.link?.earlier, this.#jobs);
+    this.relations.reruns.noteTombstone(job.link?.earlier, this.#jobs);
     if (this.#expired.size <= this.limits.jobsMax) return;
     this.#hash.subtract(hashExpired(this.#expired.removeOldest()));
   }
