@@ -12,6 +12,7 @@ import { benchNodes } from "./bench/nodes/nodes.ts";
 import { benchWorkers } from "./bench/nodes/workers.ts";
 import { parseOptions } from "./bench/options.ts";
 import { benchRaft } from "./bench/raft.ts";
+import { benchRelease } from "./bench/release.ts";
 import { benchSlowDisk } from "./bench/slow-disk.ts";
 import { benchSnapshot } from "./bench/snapshot.ts";
 import { benchSoak } from "./bench/soak.ts";
@@ -21,11 +22,12 @@ import { benchTop } from "./bench/top.ts";
 
 /** `bun run bench submit`, `bun run bench up`, …: see scripts/bench/README.md. */
 
-const USAGE = `usage: bun run bench submit|raft|up|jobs|map|nodes|workers|measuring|memory|snapshot|failover|soak|slow-disk|top|history [options]
+const USAGE = `usage: bun run bench release|submit|raft|up|jobs|map|nodes|workers|measuring|memory|snapshot|failover|soak|slow-disk|top|history [options]
 options: --rounds N --seconds S --only TEXT --no-etcd --distinct --binary PATH
          --baseline PATH --profile DIR --data DIR --kills N --minutes N --jobs N --workers N`;
 
 const BENCHES = new Map([
+  ["release", benchRelease],
   ["submit", benchSubmit],
   ["raft", benchRaft],
   ["jobs", reportJobRates],
@@ -47,6 +49,7 @@ const BENCHES = new Map([
 const ROUNDS = new Map([
   ["map", "1"],
   ["nodes", "3"],
+  ["release", "6"],
 ]);
 
 // Give in-process replicas the same runtime settings as a real node.

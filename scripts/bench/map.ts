@@ -3,7 +3,6 @@ import { usageOf } from "./idle.ts";
 import { CpuMeter, processCpuMillis } from "./lab/cpu-meter.ts";
 import type { Lab } from "./lab/lab.ts";
 import {
-  BASELINE_MAP,
   JOBS,
   type MapCase,
   mapCases,
@@ -28,7 +27,6 @@ const TARGETS = [
   { name: OUTPUT_MAP, reference: SILENT_MAP, least: 0.8 },
   { name: OUTPUT_MAP, reference: gnuParallel("output").name, least: 1.1 },
   { name: OUTPUT_MAP, reference: hyperQueue("output").name, least: null },
-  { name: SILENT_MAP, reference: BASELINE_MAP, least: 1 },
 ] as const;
 
 /** Many short jobs on three nodes and with other tools, in interleaved rounds. */

@@ -18,7 +18,7 @@ export type BenchOptions = {
   readonly distinct: boolean;
   /** A built nl instead of the source tree. */
   readonly binary: string | null;
-  /** Another built nl, which runs in the same rounds for comparison. */
+  /** A built nl to compare with, instead of the last release. */
   readonly baseline: string | null;
   readonly profileDirectory: string | null;
   /** The parent of the temporary data; null = the system's temporary directory. */

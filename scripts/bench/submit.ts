@@ -8,6 +8,7 @@ import { fetchStatus, startNl } from "./lab/nl-cluster.ts";
 import { createPayload } from "./lab/payload.ts";
 import type { RunningCluster } from "./lab/running-cluster.ts";
 import { median, millis, rate, ratio, table } from "./lab/statistics.ts";
+import type { Build, Side } from "./lab/timed-row.ts";
 import { type BenchOptions, isSelected } from "./options.ts";
 
 type Case = {
@@ -78,6 +79,38 @@ export async function benchSubmit(lab: Lab, options: BenchOptions): Promise<void
   console.log(table([HEADINGS, ...cases.map((one) => resultRow(one, cases, rounds))]));
   reportFailures(rounds);
   if (options.only.length === 0) await reportJobRates(lab, options);
+}
+
+/** Times of `bench release` are for this many submissions. */
+const COMPARED_SUBMISSIONS = 10_000;
+const COMPARED = new Map(
+  CASES.filter(({ name }) => /^(1 client|64 clients|1,024)/.test(name)).map(({ name, nl }) => [
+    `10,000 submissions, ${name}`,
+    nl,
+  ]),
+);
+export const SUBMISSION_NAMES: readonly string[] = [...COMPARED.keys()];
+
+/** Three servers of one build, for `bench release`. */
+export async function startSubmissions(lab: Lab, { name, binary }: Build): Promise<Side> {
+  const { target, processes } = await startNl(lab, name, { binary, profileDirectory: null });
+  const generator = new LoadGenerator();
+  lab.onClose(() => generator.close());
+  const time = async (row: string): Promise<number> => {
+    const load = COMPARED.get(row);
+    if (load === undefined) throw new Error(`no case is named ${row}`);
+    // A stream is brief, because thirteen rounds of it must not fill the state.
+    const measureMillis = load.kind === "stream" ? 300 : 1_000;
+    const request = { target, load, distinct: false, warmUpMillis: measureMillis / 3 };
+    const result = await generator.run({ ...request, measureMillis });
+    if (result.failed > 0) throw new Error(`${row} failed: ${result.firstFailure}`);
+    return (COMPARED_SUBMISSIONS * 1000) / result.perSecond;
+  };
+  const close = async (): Promise<void> => {
+    await generator.close();
+    await lab.stop(processes);
+  };
+  return { pids: processes.map(({ pid }) => pid), time, close };
 }
 
 /** Both warmed-up clusters and the load generator that they share. */

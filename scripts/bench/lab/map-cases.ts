@@ -12,7 +12,8 @@ import {
   type Workload,
 } from "./map-peers.ts";
 import { need } from "./running-cluster.ts";
-import { connectClient, nlCommand, run, type UpCluster, up } from "./up-cluster.ts";
+import { type Nl, startCluster, type TimedRow, timeScript } from "./timed-row.ts";
+import { connectClient, type UpCluster } from "./up-cluster.ts";
 
 export type Runner = {
   /** Null for another tool. */
@@ -33,11 +34,10 @@ export type MapCase = {
   readonly open: () => Promise<Runner>;
 };
 
-type Nl = { readonly cluster: UpCluster; readonly command: string; readonly directory: string };
-
 export const JOBS = Number(process.env["NL_BENCH_JOBS"] ?? 2000);
 /** For the slower cases, so that a round takes about a minute and a half. */
 const FEW_JOBS = Math.ceil(JOBS / 4);
+const CHAIN_STEPS = Math.ceil(JOBS / 10);
 const DOCKER_JOBS = Math.ceil(JOBS / 32);
 /** The concurrency of three two-core nodes when each job reserves half a core. */
 export const SLOTS = 12;
@@ -46,33 +46,39 @@ const POLL_MILLIS = 50;
 
 export const SILENT_MAP = "nl map, silent";
 export const OUTPUT_MAP = "nl map, output";
-export const BASELINE_MAP = "baseline map, silent";
+
+export const SHORT_JOB_ROWS: readonly TimedRow[] = [
+  { name: "map of 1,000 with output", time: (nl) => echoMap(nl, 1_000) },
+  { name: "map of 1,000, silent", time: (nl) => trueMap(nl, 1_000) },
+  { name: "map of 150 with an artifact", time: (nl) => artifactMap(nl, 150) },
+  { name: "150 separate jobs", time: (nl) => separateJobs(nl, 150) },
+  { name: "chain of 40 steps", time: (nl) => chain(nl, 40) },
+  {
+    name: "nl run, 5 times",
+    time: ({ command }) =>
+      timeScript(`for n in 1 2 3 4 5; do ${command} run -- true || exit; done`),
+  },
+];
 
 /** The rows of `bench map`, in the order in which a round runs them. */
-export function mapCases(lab: Lab, { binary, baseline }: BenchOptions): readonly MapCase[] {
+export function mapCases(lab: Lab, { binary }: BenchOptions): readonly MapCase[] {
   const sandbox = lazyCluster(lab, { name: "sandbox", binary, driver: "process" });
   const docker = lazyCluster(lab, { name: "docker", binary, driver: "docker" });
-  const earlier = lazyCluster(lab, { name: "baseline", binary: baseline, driver: "process" });
   const silent = { workload: "silent", jobs: JOBS } as const;
   const output = { workload: "output", jobs: JOBS } as const;
-  const artifact = silentMap("--artifact '*.txt' -- touch {}.txt");
   const sleep = `sleep ${SLEEP_MILLIS / 1000}`;
-  const baselines = [
-    { name: BASELINE_MAP, ...silent, open: earlier(silentMap(`-- ${PROGRAMS.silent}`)) },
-    { name: "baseline map, output", ...output, open: earlier(echoMap) },
-  ];
   return [
     { name: OUTPUT_MAP, ...output, open: sandbox(echoMap) },
-    { name: SILENT_MAP, ...silent, open: sandbox(silentMap(`-- ${PROGRAMS.silent}`)) },
-    ...(baseline === null ? [] : baselines),
+    { name: SILENT_MAP, ...silent, open: sandbox(trueMap) },
     peerCase(gnuParallel("output"), JOBS),
     peerCase(gnuParallel("silent"), JOBS),
     peerCase(hyperQueue("output"), JOBS),
     peerCase(hyperQueue("silent"), JOBS),
     peerCase(BARE_BUBBLEWRAP, FEW_JOBS),
     { name: "nl map --here", ...silent, open: sandbox(silentMap(`--here -- ${PROGRAMS.silent}`)) },
-    { name: "nl map, artifact", ...silent, jobs: FEW_JOBS, open: sandbox(artifact) },
+    { name: "nl map, artifact", ...silent, jobs: FEW_JOBS, open: sandbox(artifactMap) },
     { name: "nl submit --jsonl", ...silent, jobs: FEW_JOBS, open: sandbox(separateJobs) },
+    { name: "nl flow run, a chain", ...silent, jobs: CHAIN_STEPS, open: sandbox(chain) },
     {
       name: `nl map, ${sleep}`,
       ...silent,
@@ -88,15 +94,13 @@ type TimeJobs = (nl: Nl, jobs: number) => Promise<number>;
 
 function lazyCluster(
   lab: Lab,
-  options: Parameters<typeof up>[1],
+  options: Parameters<typeof startCluster>[1],
 ): (time: TimeJobs) => MapCase["open"] {
-  let started: Promise<UpCluster> | undefined;
+  let started: Promise<Nl> | undefined;
   return (time) => async () => {
-    started ??= up(lab, options);
-    const cluster = await started;
-    const words = nlCommand(options.binary, "--data", cluster.root);
-    const command = words.map((word) => `'${word}'`).join(" ");
-    return { cluster, run: (jobs) => time({ cluster, command, directory: lab.directory }, jobs) };
+    started ??= startCluster(lab, options);
+    const nl = await started;
+    return { cluster: nl.cluster, run: (jobs) => time(nl, jobs) };
   };
 }
 
@@ -111,6 +115,9 @@ const silentMap =
   (words: string, items = "seq"): TimeJobs =>
   ({ command, directory }, jobs) =>
     timeScript(`cd '${directory}' && ${items} ${jobs} | ${command} map -j ${SLOTS} ${words} >out`);
+
+const trueMap = silentMap(`-- ${PROGRAMS.silent}`);
+const artifactMap = silentMap("--artifact '*.txt' -- touch {}.txt");
 
 /** A rate counts only if the output is complete. */
 async function echoMap(nl: Nl, jobs: number): Promise<number> {
@@ -136,10 +143,14 @@ async function separateJobs({ cluster, command, directory }: Nl, jobs: number): 
   return performance.now() - from;
 }
 
-async function timeScript(script: string): Promise<number> {
-  const ran = await run(["sh", "-c", script], 600_000);
-  if (ran.exitCode !== 0) throw new Error(`${script} failed (${ran.exitCode}):\n${ran.output}`);
-  return Number(ran.output.split("\n").at(-1)) || ran.millis;
+function chain({ command, directory }: Nl, steps: number): Promise<number> {
+  const jobs = Array.from({ length: steps }, (_, at) => [
+    `step-${at}`,
+    { command: [PROGRAMS.silent], ...(at > 0 && { after: `step-${at - 1}` }) },
+  ]);
+  const file = join(directory, "chain.json");
+  writeFileSync(file, JSON.stringify({ name: "chain", jobs: Object.fromEntries(jobs) }));
+  return timeScript(`${command} flow run --wait '${file}' >/dev/null`);
 }
 
 async function allFinished(cluster: UpCluster): Promise<void> {

@@ -37,8 +37,12 @@ export const isInHistory = async ({ commit }: Release): Promise<boolean> =>
 
 /** Builds a release from the git history in the lab, and returns its argv. */
 export async function oldBuild(lab: Lab, release: Release): Promise<readonly string[]> {
+  return [await buildRelease(release, lab.path("old-nl"))];
+}
+
+/** Builds a release in a new directory, and returns the path of its binary. */
+export async function buildRelease(release: Release, directory: string): Promise<string> {
   const { commit } = release;
-  const directory = lab.path("old-nl");
   mkdirSync(directory);
   if (!(await isInHistory(release))) {
     throw new Error(`git cannot read commit ${commit} in this clone: git fetch --unshallow`);
@@ -49,7 +53,7 @@ export async function oldBuild(lab: Lab, release: Release): Promise<readonly str
   await addDependencies(directory);
   const binary = join(directory, "nl");
   await must([process.execPath, "scripts/build.ts", binary], directory);
-  return [binary];
+  return binary;
 }
 
 /** Reuses the current dependencies if the lock file is the same; otherwise installs its own. */

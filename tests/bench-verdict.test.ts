@@ -1,0 +1,13 @@
+import { expect, test } from "bun:test";
+import { verdictOf } from "../scripts/bench/lab/verdict.ts";
+
+test.each([
+  ["a steady loss of a tenth", [1.1, 1.12, 1.08, 1.11, 1.09, 1.1], true],
+  ["a loss of a half on a noisy machine", [1.3, 1.8, 1.4, 1.7, 1.2, 1.6], true],
+  ["a row without a time", [1, Number.NaN, 1], true],
+  ["a loss within the noise", [0.8, 1.4, 0.9, 1.3, 1.0, 1.3], false],
+  ["a steady loss of a fiftieth", [1.02, 1.02, 1.02, 1.02, 1.02, 1.02], false],
+  ["a gain", [0.5, 0.52, 0.49, 0.5, 0.51, 0.5], false],
+])("the comparison with a release classifies %s", (_, ratios, isSlower) => {
+  expect(verdictOf(ratios).isSlower).toBe(isSlower);
+});
