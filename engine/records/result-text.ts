@@ -9,7 +9,7 @@ const BYTES_MAX = 64 * 1024;
 export const NO_RESULT: NlError = nlError(
   "wrong_state",
   "the job has no result",
-  "set result in the job file: nl help flows",
+  "set result in the job file: nl help inputs",
 );
 
 /** A job's result file as JSON text. It is not parsed, which would round large numbers. */

@@ -13,7 +13,7 @@ import { DELIVERY_HEADERS } from "./verify-delivery.ts";
 const UNVERIFIED = nlError(
   "unauthenticated",
   "the webhook call could not be verified",
-  "check the URL, the secret and the sender's clock: nl help schedules",
+  "check the URL, the secret and the sender's clock: nl help triggers",
 );
 
 /** The largest payload that GitHub sends. */
