@@ -744,6 +744,12 @@ paths:
           description: "with date: the step, if the run has several"
           schema:
             type: string
+        - name: Range
+          description: "`bytes=N-` resumes at byte N, with status 206"
+          in: header
+          required: false
+          schema:
+            *schema2
       responses:
         2XX:
           description: done

@@ -11,8 +11,9 @@ let requests: string[] = [];
 const server = Bun.serve({
   hostname: "127.0.0.1",
   port: 0,
-  async fetch({ url }) {
-    requests.push(url.slice(new URL(url).origin.length));
+  async fetch({ url, headers }) {
+    const range = headers.has("range") ? ` ${headers.get("range")} ${headers.get("if-range")}` : "";
+    requests.push(url.slice(new URL(url).origin.length) + range);
     await Bun.sleep(DELAY_MILLIS);
     const response = responses.shift() ?? json({ id: "a" });
     return typeof response === "string" ? new Response(response) : response;
@@ -96,6 +97,32 @@ test("logs resumes with its options if a proxy ends the response early", async (
 
   expect(chunks.map(({ text }) => text)).toEqual(["a", "b"]);
   expect(requests.at(-1)).toEndWith("attempt=2&stream=stderr&since=2.1");
+});
+
+/** A download that falls silent after `text`. */
+const stalled = (text: string, status = 200): Response =>
+  new Response(new ReadableStream({ start: (body) => body.enqueue(Buffer.from(text)) }), {
+    status,
+    headers: { etag: '"1"' },
+  });
+
+test.each([
+  ["resumes", new Response("cdef", { status: 206 })],
+  ["starts again if the server sends all of it", new Response("abcdef")],
+])("an interrupted artifact %s", async (_, rest) => {
+  responses = [stalled("abc"), rest];
+
+  const bytes = await connect({ ...settings, requestTimeoutMillis: 2_000 }).artifact("abcd", "f");
+
+  expect(bytes.toString()).toBe("abcdef");
+  expect(requests.at(-1)).toBe('/v1/jobs/abcd/artifacts/f bytes=2- "1"');
+});
+
+test("an artifact that always breaks off at the same byte fails", async () => {
+  responses = [stalled("abc"), ...Array.from({ length: 5 }, () => stalled("c", 206))];
+  const impatient = connect({ ...settings, requestTimeoutMillis: 200, retryMillis: 1 });
+
+  await expect(impatient.artifact("abcd", "f")).rejects.toMatchObject({ code: "unreachable" });
 });
 
 test("flow parameters that are too long for a query are sent in the body", async () => {

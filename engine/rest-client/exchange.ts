@@ -15,6 +15,8 @@ export type Request = {
   /** How much longer than usual a healthy server may be silent. */
   readonly pausesMillis?: number;
   readonly signal: AbortSignal | undefined;
+  /** Called before the body of a successful response is read. */
+  readonly onSuccess?: (response: IncomingMessage) => void;
 };
 
 export type Target = {
@@ -69,6 +71,7 @@ export async function* exchange(target: Target, request: Request): AsyncGenerato
     );
     const status = response.statusCode ?? 0;
     const isSuccess = status >= 200 && status < 300;
+    if (isSuccess) request.onSuccess?.(response);
     const problem: Buffer[] = [];
     const chunks: AsyncIterator<Buffer> = response[Symbol.asyncIterator]();
     for (let next = await within(chunks.next()); !next.done; next = await within(chunks.next())) {

@@ -91,6 +91,8 @@ async function* exchange(target, request) {
     }));
     const status = response.statusCode ?? 0;
     const isSuccess = status >= 200 && status < 300;
+    if (isSuccess)
+      request.onSuccess?.(response);
     const problem = [];
     const chunks = response[Symbol.asyncIterator]();
     for (let next = await within(chunks.next());!next.done; next = await within(chunks.next())) {
@@ -318,7 +320,30 @@ async function listArtifacts(servers, id, options) {
   return (await servers.json(request)).artifacts;
 }
 async function readArtifact(servers, { id, path }, { signal }) {
-  return servers.bytes({ method: "GET", path: jobPath(id, `/artifacts/${segment(path)}`), signal });
+  let chunks = [];
+  let [bytes, mostBytes, etag] = [0, 0, ""];
+  const request = () => ({
+    method: "GET",
+    path: jobPath(id, `/artifacts/${segment(path)}`),
+    headers: etag !== "" && bytes > 1 ? { range: `bytes=${bytes - 1}-`, "if-range": etag } : {},
+    signal,
+    onSuccess({ statusCode, headers }) {
+      bytes = statusCode === 206 ? bytes - 1 : 0;
+      chunks = [Buffer.concat(chunks, bytes)];
+      etag = headers.etag ?? "";
+    }
+  });
+  async function* progress(body) {
+    for await (const chunk of body) {
+      chunks.push(chunk);
+      bytes += chunk.length;
+      if (bytes > mostBytes)
+        yield bytes;
+    }
+  }
+  for await (const reached of servers.stream(request, progress))
+    mostBytes = reached;
+  return Buffer.concat(chunks);
 }
 async function readResult(servers, id, options) {
   const job = await getJob(servers, id, options);

@@ -56,12 +56,36 @@ export async function listArtifacts(servers: Servers, id: string, options: CallO
   return (await servers.json<{ artifacts: readonly Artifact[] }>(request)).artifacts;
 }
 
+/** Resumes an interrupted download, unless the server is older or the file has changed. */
 export async function readArtifact(
   servers: Servers,
   { id, path }: { readonly id: string; readonly path: string },
   { signal }: CallOptions,
 ): Promise<Buffer> {
-  return servers.bytes({ method: "GET", path: jobPath(id, `/artifacts/${segment(path)}`), signal });
+  let chunks: Buffer[] = [];
+  let [bytes, mostBytes, etag] = [0, 0, ""];
+  const request = (): Request => ({
+    method: "GET",
+    path: jobPath(id, `/artifacts/${segment(path)}`),
+    // The last byte is read again, because a range that starts at the end is an error.
+    headers: etag !== "" && bytes > 1 ? { range: `bytes=${bytes - 1}-`, "if-range": etag } : {},
+    signal,
+    onSuccess({ statusCode, headers }) {
+      bytes = statusCode === 206 ? bytes - 1 : 0;
+      chunks = [Buffer.concat(chunks, bytes)];
+      etag = headers.etag ?? "";
+    },
+  });
+  // Only new data renews the time for retries, or a damaged file would be read for ever.
+  async function* progress(body: AsyncIterable<Buffer>): AsyncGenerator<number> {
+    for await (const chunk of body) {
+      chunks.push(chunk);
+      bytes += chunk.length;
+      if (bytes > mostBytes) yield bytes;
+    }
+  }
+  for await (const reached of servers.stream(request, progress)) mostBytes = reached;
+  return Buffer.concat(chunks);
 }
 
 export async function readResult(servers: Servers, id: string, options: CallOptions) {

@@ -29,10 +29,15 @@ function shell(line: string, addr = cluster.addresses.join()) {
 test("REST returns an array's output, results and artifacts, and names missing elements", async () => {
   const client = cluster.client();
   const web = value(await client.getStatus()).webAddress;
-  const get = async (path: string, { user = "", accept = "*/*" } = {}): Promise<string> => {
+  const get = async (
+    path: string,
+    { user = "", ...headers }: Record<string, string> = {},
+  ): Promise<string> => {
     const wanted = { user, role: user && "submitter", lifetimeMillis: 0 };
     const authorization = `Bearer ${value(await client.createToken(wanted)).token}`;
-    const response = await fetch(`${web}/v1/jobs/${path}`, { headers: { authorization, accept } });
+    const response = await fetch(`${web}/v1/jobs/${path}`, {
+      headers: { authorization, ...headers },
+    });
     return `${response.status} ${await response.text()}`;
   };
   const run = "echo 1234567890123456789$NL_ARRAY_INDEX; [ $NL_ARRAY_INDEX != 5 ]";
@@ -58,6 +63,10 @@ test("REST returns an array's output, results and artifacts, and names missing e
     /"1\/\/stdout.json".*"3\/\/stdout.json".*"element":8/,
   );
   expect(await get(`${id}/artifacts/3//stdout.json`)).toBe(`200 ${line(3)}`);
+  const file = `${id}/artifacts/3//stdout.json`;
+  expect(await get(file, { range: "bytes=17-" })).toBe("206 893");
+  expect(await get(file, { range: "bytes=17-", "if-range": '"other"' })).toBe(`200 ${line(3)}`);
+  expect(await get(file, { range: "bytes=20-" })).toBe("416 ");
   for (const part of ["result", "artifacts"]) {
     expect(await get(`${id}/${part}`)).toMatch(/^409 .*2 \(.*5 \(failed\), 8 \(not-started\)/s);
   }

@@ -1,7 +1,9 @@
 import { z } from "zod";
+import type { ArtifactPiece } from "../../../proto/gen/nl/v1/jobs.ts";
 import { asBuffer } from "../../lib/as-buffer.ts";
-import { ok, type Result } from "../../lib/result.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
+import { chunksFrom } from "../../platform/artifact-reader.ts";
 import { begin } from "../http/begin.ts";
 import { count, flag, invalid, queryOf, validate } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
@@ -50,6 +52,7 @@ export const ARTIFACT_ROUTES: readonly RouteDeclaration[] = [
     operationId: "downloadArtifact",
     query: QUERY,
     summary: "Download an artifact",
+    header: { name: "Range", description: "`bytes=N-` resumes at byte N, with status 206" },
     response: { "application/octet-stream": z.string().describe("the file's contents") },
     handle: download,
   },
@@ -105,18 +108,20 @@ async function download(call: Call): Promise<Response> {
 async function file(call: Call): Promise<Response> {
   const query = validate(QUERY, queryOf(call.request.url));
   if (!query.ok) return problemResponse(query.error);
-  const request = { jobId: call.id, attempt: query.value.attempt, path: call.path };
-  let isFile = false;
-  for await (const head of call.deps.api.readArtifacts(call.caller, { ...request, list: true })) {
-    if (!head.ok) return problemResponse(head.error);
-    isFile = head.value.path === storedPath(call.path);
-    if (!isFile) return problemResponse(invalid("path: is a directory"));
+  const head = await findFile(call, query.value.attempt);
+  if (!head.ok) return problemResponse(head.error);
+  const { path, sizeBytes, attempt = 0, modifiedAt = 0 } = head.value;
+  const etag = `"${attempt}-${sizeBytes}-${modifiedAt}"`;
+  const offset = resumeOffset(call.request.headers, etag);
+  if (offset > 0 && offset >= sizeBytes) {
+    return new Response(null, {
+      status: 416,
+      headers: { "content-range": `bytes */${sizeBytes}` },
+    });
   }
-  // The list leaves out links and empty directories.
-  if (!isFile) {
-    return problemResponse(invalid("path: is not a regular file", `nl cp ${call.id}: DIR`));
-  }
-  const reading = call.deps.api.readArtifacts(call.caller, { ...request, list: false });
+  const resumeAt = offset === 0 ? undefined : { path, offset };
+  const wanted = { jobId: call.id, path: call.path, attempt, resumeAt, list: false };
+  const reading = chunksFrom(resumeAt, call.deps.api.readArtifacts(call.caller, wanted));
   const chunks = await begin(call, reading);
   if (!chunks.ok) return problemResponse(chunks.error);
   call.lastsLong();
@@ -127,6 +132,24 @@ async function file(call: Call): Promise<Response> {
       if (chunk.value.data.length > 0) yield asBuffer(chunk.value.data);
     }
   };
-  const headers = downloadHeaders(call.path);
-  return new Response(streamOf(bytes()), { headers });
+  const range = resumeAt && { "content-range": `bytes ${offset}-${sizeBytes - 1}/${sizeBytes}` };
+  const headers = { ...downloadHeaders(call.path), etag, ...range };
+  return new Response(streamOf(bytes()), { status: range ? 206 : 200, headers });
+}
+
+async function findFile(call: Call, attempt: number): Promise<Result<ArtifactPiece, NlError>> {
+  const request = { jobId: call.id, attempt, path: call.path, list: true };
+  for await (const head of call.deps.api.readArtifacts(call.caller, request)) {
+    const isInside = head.ok && head.value.path !== storedPath(call.path);
+    return isInside ? err(invalid("path: is a directory")) : head;
+  }
+  // The list leaves out links and empty directories.
+  return err(invalid("path: is not a regular file", `nl cp ${call.id}: DIR`));
+}
+
+/** RFC 9110 lets a server ignore a range, and only a download that resumes needs one. */
+function resumeOffset(headers: Headers, etag: string): number {
+  const isSameFile = (headers.get("if-range") ?? etag) === etag;
+  const [, offset = 0] = /^bytes=(\d{1,15})-$/.exec(headers.get("range") ?? "") ?? [];
+  return isSameFile ? Number(offset) : 0;
 }
