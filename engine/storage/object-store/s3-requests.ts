@@ -16,7 +16,7 @@ export type S3Request = {
   readonly query?: Readonly<Record<string, string>>;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array<ArrayBuffer>;
-  /** For each try, including the body of the response. */
+  /** How long a try may go on without progress. */
   readonly timeoutMillis: number;
   /** No try starts later than this after the first. */
   readonly retryMillis: number;
@@ -39,6 +39,9 @@ export class S3Error extends Error {
     this.code = code;
   }
 }
+
+/** On a slow link, sending a larger body may take longer than any fixed timeout. */
+export const SMALL_BODY_BYTES = 32 * 1024;
 
 const BACKOFF = { baseMillis: 100, maxMillis: 5_000 };
 /** Above any range or page that is requested. A service that ignores a range sends the object. */
@@ -92,13 +95,12 @@ export class S3Requests {
       url: `${base}${path}?${stringify(query)}`.replace(/\?$/, ""),
       headers: { ...request.headers, ...checksum },
     }).sign();
-    const signal = AbortSignal.timeout(timeoutMillis);
-    const response = await fetchWhole(url, { method, headers, body: body ?? null, signal }).catch(
-      (error: { readonly code?: unknown }) => {
-        const late = `no response within ${timeoutMillis / 1000}s`;
-        const why = signal.aborted
-          ? late
-          : describeFetchError(String(error.code ?? "request failed"));
+    const response = await fetchWhole(url, headers, request).catch(
+      (error: { readonly name?: unknown; readonly code?: unknown }) => {
+        const why =
+          error.name === "TimeoutError"
+            ? `no response within ${timeoutMillis / 1000}s`
+            : describeFetchError(String(error.code ?? "request failed"));
         throw new S3Error(`cannot ${action}: ${why}`, 0);
       },
     );
@@ -119,17 +121,33 @@ const isTransient = (error: unknown): boolean =>
   error instanceof S3Error &&
   (error.status >= 500 || [0, 408, 429].includes(error.status) || error.code === "RequestTimeout");
 
-async function fetchWhole(url: URL, init: RequestInit): Promise<S3Response> {
-  const response = await fetch(url, { ...init, redirect: "manual", decompress: false });
-  const chunks: Uint8Array[] = [];
-  let bytes = 0;
-  for await (const chunk of response.body ?? []) {
-    bytes += chunk.length;
-    if (bytes > BODY_BYTES_MAX)
-      throw Object.assign(new Error(), { code: "the response is too long" });
-    chunks.push(chunk);
+/** Only the runtime sees a body being sent, but its idle timeout is too coarse for small requests. */
+async function fetchWhole(url: URL, headers: Headers, request: S3Request): Promise<S3Response> {
+  const { method, body, timeoutMillis: timeout } = request;
+  const silence = new AbortController();
+  const giveUp = (): void => silence.abort(new DOMException("", "TimeoutError"));
+  const timer = (body?.length ?? 0) > SMALL_BODY_BYTES ? undefined : setTimeout(giveUp, timeout);
+  try {
+    const options = {
+      signal: silence.signal,
+      timeout,
+      redirect: "manual",
+      decompress: false,
+    } as const;
+    const response = await fetch(url, { ...options, method, headers, body: body ?? null });
+    const chunks: Uint8Array[] = [];
+    let bytes = 0;
+    for await (const chunk of response.body ?? []) {
+      timer?.refresh();
+      bytes += chunk.length;
+      if (bytes > BODY_BYTES_MAX)
+        throw Object.assign(new Error(), { code: "the response is too long" });
+      chunks.push(chunk);
+    }
+    return { status: response.status, headers: response.headers, body: Buffer.concat(chunks) };
+  } finally {
+    clearTimeout(timer);
   }
-  return { status: response.status, headers: response.headers, body: Buffer.concat(chunks) };
 }
 
 /** The service's explanation, without the credentials that it may quote. */

@@ -20,10 +20,11 @@ beforeEach(() => {
   requests = [];
 });
 
-const connect = (retryMillis = 60_000): S3Storage =>
+const connect = (retryMillis = 60_000, limits = {}): S3Storage =>
   new S3Storage({ endpoint: server.url.origin, region: null, credentialsFile: null }, KEYS, {
     retryMillis,
     partRetryMillis: retryMillis,
+    ...limits,
   });
 
 const failure = (status: number, code: string, more = ""): Response =>
@@ -51,6 +52,29 @@ test.each([500, 503, 429])("repeats a read and a listing after HTTP %d", async (
 
   expect((await connect().read("s3://bucket/a", RANGE))?.sizeBytes).toBe(5);
   expect(await Array.fromAsync(connect().list("s3://bucket/a"))).toEqual([]);
+});
+
+test("a response that keeps arriving outlasts the timeout", async () => {
+  const slowly = async function* (): AsyncGenerator<string> {
+    for (let count = 0; count < 30; count++) yield await Bun.sleep(50).then(() => "x");
+  };
+  respond = () => new Response(slowly());
+  const storage = connect(60_000, { requestMillis: 1_000 });
+
+  expect((await storage.read("s3://bucket/a", { offset: 0, length: 30 }))?.sizeBytes).toBe(30);
+});
+
+test("a large request that keeps being read outlasts the timeout", async () => {
+  const bytes = 8 * 1024 * 1024;
+  respond = async ({ body }) => {
+    for await (const chunk of body ?? []) await Bun.sleep((500 * chunk.length) / bytes);
+    return new Response();
+  };
+  const storage = connect(0, { requestMillis: 100, partMillis: 100 });
+
+  await storage.write("s3://bucket/a", new Blob([Buffer.alloc(bytes)]).stream(), bytes);
+
+  expect(requests).toHaveLength(1);
 });
 
 test("stops repeating at its limit", async () => {

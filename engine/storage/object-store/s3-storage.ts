@@ -1,7 +1,13 @@
 import type { ObjectStoreAccess } from "../../model/node/object-store-settings.ts";
 import type { BlobSlice, ObjectStorage, StoredObject } from "../../platform/blob-store.ts";
 import type { Environment } from "./s3-options.ts";
-import { S3Error, type S3Request, S3Requests, type S3Response } from "./s3-requests.ts";
+import {
+  S3Error,
+  type S3Request,
+  S3Requests,
+  type S3Response,
+  SMALL_BODY_BYTES,
+} from "./s3-requests.ts";
 import { xmlElements, xmlText } from "./xml-elements.ts";
 
 const MIB = 1024 * 1024;
@@ -122,10 +128,13 @@ export class S3Storage implements ObjectStorage {
     const { requestMillis, partMillis, retryMillis, partRetryMillis } = this.#limits;
     const { method, body } = request;
     const isSlow = body !== undefined && (method === "POST" || body.length >= MIB);
-    const limits = isSlow
-      ? { timeoutMillis: partMillis, retryMillis: partRetryMillis }
-      : { timeoutMillis: requestMillis, retryMillis };
-    return this.#requests.send({ ...request, ...limits });
+    // The end of a body waits in the kernel, where its progress cannot be seen.
+    const isQueued = (body?.length ?? 0) > SMALL_BODY_BYTES;
+    return this.#requests.send({
+      ...request,
+      timeoutMillis: isSlow || isQueued ? partMillis : requestMillis,
+      retryMillis: isSlow ? partRetryMillis : retryMillis,
+    });
   }
 }
 
