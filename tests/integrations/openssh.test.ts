@@ -327,6 +327,17 @@ Host *-dropping\nProxyCommand ${SHORT_PROXY}\n`,
       await nl("cancel", id);
     });
 
+    test("an existing node accepts its own name, and rejects another name or address", async () => {
+      const add = (...flags: readonly string[]): Promise<Outcome> =>
+        run(["cluster", "add", "--binary", "newer", ...flags, "ann@plain"]);
+
+      expect((await add("--name", worker)).stdout).toContain("unchanged");
+      expect((await add("--name", "other")).stderr).toContain(`whose --name is ${worker} and`);
+      expect((await add("--listen", `${plain.address}:9171`)).stderr).toContain(
+        `whose --listen is ${plain.address}:7171 and`,
+      );
+    });
+
     test("after the cluster's address has changed, repeating the command reconnects a worker", async () => {
       network.hub.run(`ip address add ${OTHER_ADDRESS}/32 dev lo`);
       await nl("up", "--listen", OTHER_ADDRESS);

@@ -129,7 +129,7 @@ export class HostAddition {
   /** Null if the host has no node, or one that the cluster has removed. */
   async #existingMember({ node, directory }: Replies["inspected"]): Promise<Member | null> {
     if (node === null) return null;
-    const { client, isServer } = this.#plan;
+    const { client, flags, isServer } = this.#plan;
     const { nodeId, clusterId } = node;
     const reject = (problem: string, hint: string): NlFailure =>
       nlFailure("wrong_state", `${directory} contains node ${nodeId}, ${problem}`, hint);
@@ -142,6 +142,14 @@ export class HostAddition {
     if (member.seat === "leaving") throw reject("which is leaving", "try again when it has left");
     if (!node.isManaged) throw reject("which nl cluster add did not install", replace);
     if (isServer && member.peerId === 0) throw reject("which is a worker", replace);
+    for (const [flag, value] of Object.entries({ name: nodeId, listen: member.rpcAddress })) {
+      if ((flags[flag] || value) === value) continue;
+      const remove = `to replace the node, first run: nl cluster remove ${this.#host}`;
+      throw reject(
+        `whose --${flag} is ${value} and cannot be changed`,
+        `omit --${flag}, or ${remove}`,
+      );
+    }
     return member;
   }
 
