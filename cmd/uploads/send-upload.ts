@@ -4,14 +4,11 @@ import { Interrupted } from "../cli/interrupted.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { ProgressLine } from "../print/progress-line.ts";
+import { CHUNK_BYTES_MIN, nextChunkBytes } from "./chunk-size.ts";
 import type { PackedUpload } from "./pack-upload.ts";
 import { reportUpload } from "./report-upload.ts";
 
-const CHUNK_BYTES_MIN = 16 * 1024;
 const CHUNK_BYTES_MAX = 1024 * 1024;
-/** Chunks are sized to take this long: many round trips, and a fraction of a call's timeout. */
-const CHUNK_MILLIS = 2_000;
-const GROWTH_MAX = 4;
 const ROUNDS_MAX = 5;
 
 /** Sends an upload unless the cluster has it already. */
@@ -50,7 +47,7 @@ async function trySend(sending: Sending): Promise<boolean> {
       const [data, sentAt] = [chunk.subarray(taken.offset - end), performance.now()];
       taken = await put(sending, taken.offset, data);
       if (taken.complete || taken.offset < end) break;
-      chunkBytes = nextChunkBytes(data.length, performance.now() - sentAt);
+      chunkBytes = nextChunkBytes(data.length, performance.now() - sentAt, CHUNK_BYTES_MAX);
       progress.show(taken.offset / totalBytes, `${formatBytes(taken.offset)} of ${path}`);
     }
     return taken.complete;
@@ -70,11 +67,6 @@ async function put(sending: Sending, offset: number, data: Buffer): Promise<Uplo
   const takenBytes = response.offset - offset;
   const isPartlyTaken = !response.complete && takenBytes > 0 && takenBytes < data.length;
   return isPartlyTaken ? put(sending, response.offset, data.subarray(takenBytes)) : response;
-}
-
-function nextChunkBytes(sentBytes: number, millis: number): number {
-  const bytes = Math.floor(sentBytes * Math.min(GROWTH_MAX, CHUNK_MILLIS / millis));
-  return Math.max(CHUNK_BYTES_MIN, Math.min(CHUNK_BYTES_MAX, bytes));
 }
 
 /** Regroups the bytes into chunks of the size that is wanted at the time, except for the last. */

@@ -76,6 +76,16 @@ describe.skipIf(isMissing("root", "ip"))("on a slow link", () => {
     expect(linkBytes(machine, "tx")).toBeLessThan(2.4 * BYTES);
   });
 
+  concurrently("nl run -i resumes after an interruption", async () => {
+    const { machine, link } = await slowMachine();
+    const input = "0123456789".repeat(BYTES / 10);
+
+    const running = nl(machine, ["run", "-i", ...ON_SERVER, "--", "sha256sum"], input);
+    await interruptWhen(link, () => linkBytes(machine, "tx") > BYTES / 2);
+
+    expect(await running).toMatchObject({ code: 0, stdout: `${sha256(Buffer.from(input))}  -\n` });
+  });
+
   concurrently("nl map prints the output of its items", async () => {
     const { machine } = await slowMachine();
     const items = Array.from({ length: 50 }, (_, at) => `${at}`);
@@ -128,13 +138,13 @@ describe.skipIf(isMissing("root", "ip"))("on a slow link", () => {
   });
 });
 
-function nl({ namespace }: Machine, words: readonly string[]): Promise<Outcome> {
+function nl({ namespace }: Machine, words: readonly string[], stdin = ""): Promise<Outcome> {
   const env = {
     ...lab.env,
     NL_DATA_DIR: lab.path("cluster"),
     ...(words[0] !== "up" && { NL_ADDR: `${server.address}:${PORT_BASE}` }),
   };
-  const options = { env, cwd: lab.directory, limitMillis: LIMIT_MILLIS };
+  const options = { env, cwd: lab.directory, stdin, limitMillis: LIMIT_MILLIS };
   return runNl(words, { ...options, program: namespace.command(...program()) });
 }
 

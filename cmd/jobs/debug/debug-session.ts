@@ -4,7 +4,7 @@ import { orFail } from "../../cli/nl-failure.ts";
 import type { CommandContext } from "../../cli/world.ts";
 import { reportWaiting } from "../submit/report-waiting.ts";
 
-/** The node stops a job whose input stream is silent for 30 s. */
+/** The node stops a job whose input stream is silent for 60 s. */
 const KEEPALIVE_MILLIS = 5_000;
 const STOP_MILLIS_MAX = 10_000;
 

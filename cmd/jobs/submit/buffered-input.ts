@@ -1,5 +1,5 @@
 /** The maximum number of bytes in flight. */
-const CHUNK_BYTES_MAX = 4 * 1024 * 1024;
+export const CHUNK_BYTES_MAX = 4 * 1024 * 1024;
 
 export type BufferedChunk = {
   readonly data: Uint8Array;
@@ -24,10 +24,10 @@ export class BufferedInput {
    * Returns the next chunk without consuming it; empty if nothing arrives within `millis`.
    * Rethrows an error of the source, so that truncated input is not mistaken for end of input.
    */
-  async peek(millis: number): Promise<BufferedChunk> {
+  async peek(millis: number, bytesMax: number): Promise<BufferedChunk> {
     if (this.#bytes === 0 && !this.#isWhole) await this.#changed(millis);
     if (this.#bytes === 0 && this.#failure !== null) throw this.#failure;
-    const data = this.#joined().subarray(0, CHUNK_BYTES_MAX);
+    const data = this.#joined(bytesMax).subarray(0, bytesMax);
     const isLast = this.#isWhole && this.#failure === null;
     return { data, end: isLast && data.length === this.#bytes };
   }
@@ -56,10 +56,10 @@ export class BufferedInput {
     this.#notify();
   }
 
-  /** Merges the leading parts into one, up to the chunk size. Later parts are not copied. */
-  #joined(): Uint8Array {
+  /** Merges the leading parts into one, up to `bytesMax`. Later parts are not copied. */
+  #joined(bytesMax: number): Uint8Array {
     let count = 0;
-    for (let bytes = 0; count < this.#parts.length && bytes < CHUNK_BYTES_MAX; count++) {
+    for (let bytes = 0; count < this.#parts.length && bytes < bytesMax; count++) {
       bytes += this.#parts[count]?.length ?? 0;
     }
     const [first] = this.#parts;

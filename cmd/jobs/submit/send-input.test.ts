@@ -1,4 +1,4 @@
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import type { Client } from "../../../engine/client/client.ts";
 import { ok } from "../../../engine/lib/result.ts";
 import type { JobId } from "../../../engine/model/ids.ts";
@@ -71,6 +71,31 @@ test("a job that starts late gets every byte of a large input", async () => {
 
   expect(cancelled).toEqual([]);
   expect(Buffer.concat(got).equals(input)).toBe(true);
+});
+
+test.each([
+  { bytesPerMilli: 32, bytesMax: 64_000 },
+  { bytesPerMilli: 100_000, bytesMax: 1024 * 1024 },
+])("requests are sized for a link of $bytesPerMilli kB/s", async ({ bytesPerMilli, bytesMax }) => {
+  const sizes: number[] = [];
+  let now = 0;
+  using _ = spyOn(performance, "now").mockImplementation(() => now);
+  const client: Pick<Client, "writeInput" | "cancelJob"> = {
+    ...jobThatTakes(0).client,
+    async writeInput({ offset, data }) {
+      sizes.push(data.length);
+      now += data.length / bytesPerMilli;
+      return ok({ offset: offset + data.length, closed: false });
+    },
+  };
+  const input = async function* () {
+    yield Buffer.alloc(3_500_000);
+  };
+  const world = { input, err: () => undefined };
+
+  await sendInput({ client, jobId, world, signal: new AbortController().signal });
+
+  expect(Math.max(...sizes)).toBe(bytesMax);
 });
 
 test("the rest is not sent to a job that stops reading", async () => {

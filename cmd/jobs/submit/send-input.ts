@@ -3,9 +3,10 @@ import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import type { JobId } from "../../../engine/model/ids.ts";
 import { describeSystemError } from "../../cli/fs-failure.ts";
 import type { World } from "../../cli/world.ts";
-import { type BufferedChunk, BufferedInput } from "./buffered-input.ts";
+import { CHUNK_BYTES_MIN, nextChunkBytes } from "../../uploads/chunk-size.ts";
+import { type BufferedChunk, BufferedInput, CHUNK_BYTES_MAX } from "./buffered-input.ts";
 
-/** Keepalive interval: the node stops a job whose input stream is silent for 30 s. */
+/** Keepalive interval: the node stops a job whose input stream is silent for 60 s. */
 const SIGN_OF_LIFE_MILLIS = 5_000;
 
 /** The maximum size of one request. */
@@ -44,9 +45,13 @@ function cut(data: Uint8Array): readonly Uint8Array[] {
 
 async function sendAll(input: BufferedInput, sending: InputSending): Promise<void> {
   let offset = 0;
+  // The node hears of a chunk only when all of it has arrived, which must not look like silence.
+  let chunkBytes = CHUNK_BYTES_MIN;
   while (!sending.signal.aborted) {
-    const chunk = { offset, ...(await input.peek(SIGN_OF_LIFE_MILLIS)) };
+    const chunk = { offset, ...(await input.peek(SIGN_OF_LIFE_MILLIS, chunkBytes)) };
+    const sentAt = performance.now();
     const taken = await send(chunk, sending);
+    chunkBytes = nextChunkBytes(chunk.data.length, performance.now() - sentAt, CHUNK_BYTES_MAX);
     if (taken === null) return;
     if (taken < offset) throw new Error(`the input before byte ${offset} was lost`);
     input.drop(taken - offset);

@@ -10,7 +10,7 @@ import { cancelWith } from "../cancel-with.ts";
 import type { CallResult, ExecProgram } from "../client.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 
-/** Length of one poll. The node stops the command after 30 s without a poll. */
+/** Length of one poll. The node stops the command after 60 s without a poll. */
 const WAIT_MILLIS = 2_000;
 const CHUNK_BYTES = 256 * 1024;
 const PROGRAM_ID_BYTES = 8;

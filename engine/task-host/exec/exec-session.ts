@@ -7,7 +7,7 @@ import type {
   TerminalSize,
 } from "../drivers/task-driver.ts";
 import { Changes } from "../tasks/changes.ts";
-import { TaskInput } from "../tasks/task-input.ts";
+import { SILENCE_MILLIS, TaskInput } from "../tasks/task-input.ts";
 
 /** Output buffered for a slow client. Beyond this the command blocks. */
 const HELD_BYTES_MAX = 1024 * 1024;
@@ -16,8 +16,6 @@ const OUTPUT_BYTES_MAX = 8 * HELD_BYTES_MAX;
 const ANSWER_BYTES_MAX = 256 * 1024;
 /** A client that gets no response for too long considers the node dead. */
 const WAIT_MILLIS_MAX = 2_000;
-/** A live client polls every few seconds. */
-const SILENCE_MILLIS = 30_000;
 
 const STREAMS: Readonly<Record<OutputStream, number>> = { stdout: 1, stderr: 2 };
 

@@ -6,8 +6,8 @@ import { Changes } from "./changes.ts";
 const HELD_BYTES_MAX = 1024 * 1024;
 /** A blocked writer gets a response after this, or it would consider the node dead. */
 const BLOCKED_MILLIS_MAX = 2_000;
-/** A live client sends something every few seconds. */
-const SILENCE_MILLIS = 30_000;
+/** A live client sends something every few seconds, and retries a call for this long. */
+export const SILENCE_MILLIS = 60_000;
 
 /** The input of one task: relays it from the client to the driver. */
 export class TaskInput implements AsyncIterable<Uint8Array> {
