@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, test } from "bun:test";
+import { afterAll, beforeAll, expect, setSystemTime, test } from "bun:test";
 import { LiveCluster, newJobId, value } from "../testing/live-cluster.ts";
 import { scheduleOf } from "../testing/user-objects.ts";
 
@@ -33,4 +33,22 @@ test("a backfill continues under the next leader, and a second one skips what su
     await client.backfillSchedule({ ...request, to: "2021-01-01", dryRun: true }),
   );
   expect(again.times.filter(({ skip }) => !skip)).toEqual([{ at: Date.UTC(2021, 0), skip: false }]);
+});
+
+test("a backfill ends at the time of the clocks while the cluster's time is ahead", async () => {
+  const single = await LiveCluster.start(1);
+  const client = await single.client();
+  const when = { kind: "cron", cron: "* * * * *" } as const;
+  value(await client.putSchedule({ ...scheduleOf("often"), when }, false));
+  setSystemTime(Date.now() + 600_000);
+  await client.putSchedule(scheduleOf("other"), false).finally(() => setSystemTime());
+  const [from = "", to = ""] = [-120_000, 600_000].map((millis) =>
+    new Date(Date.now() + millis).toISOString().slice(0, 16).replace("T", " "),
+  );
+
+  const request = { name: "often", from, to, backfillId: newJobId(), maxParallel: 1 };
+  const planned = await client.backfillSchedule({ ...request, rerun: false, dryRun: true });
+  await single.stop();
+
+  expect(value(planned).times.at(-1)?.at).toBeLessThanOrEqual(Date.now());
 });

@@ -34,7 +34,7 @@ export const backfillSchedule: Handler<"backfillSchedule"> = async (context, cal
   const rejection = rejectCaller(replica.view, caller, schedule) ?? rejectOptions(request);
   if (rejection !== null) return err(rejection);
   const found = await backfillTimes(schedule, request, {
-    now: replica.time(),
+    now: replica.clockTime(),
     timers: platform.timers,
   });
   if (!found.ok) return found;

@@ -1,3 +1,4 @@
+import type { UnixMillis } from "../../model/ids.ts";
 import { SCHEDULE_DEFAULTS, type Timing } from "../../model/schedule.ts";
 import { orderByNeeds } from "../../model/triggers/order-by-needs.ts";
 import { changedTriggers } from "../../model/triggers/triggers.ts";
@@ -55,11 +56,12 @@ export const declaredTiming = (
 /**
  * Stores a new definition. A schedule without times gets a copy of those of the first one that it
  * needs, so that the leader, backfills and lists treat it like any other. The copies are updated here.
+ * `at` is the time by the servers' clocks.
  */
-export function putWithTimes(applying: Applying, schedule: Schedule): void {
+export function putWithTimes(applying: Applying, at: UnixMillis, schedule: Schedule): void {
   const heirs = heirsByName(applying.state, schedule.principal);
   const put = (wanted: Schedule): void => {
-    const stored = withInheritedTimes(applying, wanted);
+    const stored = withInheritedTimes(applying, at, wanted);
     applying.put(SCHEDULE, stored);
     for (const heir of heirs.get(stored.id) ?? []) {
       if (isSameTiming(heir, stored)) continue;
@@ -69,7 +71,7 @@ export function putWithTimes(applying: Applying, schedule: Schedule): void {
   put(schedule);
 }
 
-function withInheritedTimes({ state, at }: Applying, schedule: Schedule): Schedule {
+function withInheritedTimes({ state }: Applying, at: UnixMillis, schedule: Schedule): Schedule {
   const schedules = state.records(SCHEDULE);
   const first = schedules.get(schedule.needs?.[0] ?? "");
   if (schedule.when.kind !== "none" || first === undefined) {

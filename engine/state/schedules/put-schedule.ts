@@ -84,12 +84,13 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
     rejectSecrets(applying, { secrets }, mayUseAll) ??
     rejectNeeds(state, { id: name, principal, when: order.when, ...triggers });
   if (rejection !== null) return { kind: "refused", rejection };
+  const clockAt = clockTime(applying, command);
   const before = known ?? {
     ...NEVER_FIRED,
-    lastAt: createdAt(applying, command),
+    lastAt: createdAt(clockAt, order),
     createdIndex: createdIndexOf(applying, name),
   };
-  putWithTimes(applying, {
+  putWithTimes(applying, clockAt, {
     ...before,
     ...order,
     ...triggers,
@@ -136,9 +137,11 @@ export const GRACE_MILLIS = 5_000;
  * A schedule fires only for times after its creation. So a retried request that recreates a removed
  * schedule does not start anything twice.
  */
-function createdAt({ at, state }: Applying, command: PutSchedule): UnixMillis {
-  const ahead = state.featureLevel >= CLOCK_TIME_LEVEL ? (command.timeAheadMillis ?? 0) : 0;
-  return (at - ahead - (command.order.when.kind === "at" ? GRACE_MILLIS : 0)) as UnixMillis;
+const createdAt = (at: UnixMillis, { when }: PutSchedule["order"]): UnixMillis =>
+  (when.kind === "at" ? at - GRACE_MILLIS : at) as UnixMillis;
+
+function clockTime({ at, state }: Applying, { timeAheadMillis = 0 }: PutSchedule): UnixMillis {
+  return (state.featureLevel >= CLOCK_TIME_LEVEL ? at - timeAheadMillis : at) as UnixMillis;
 }
 
 type PutMessage = WireMessage<"putSchedule">;

@@ -300,6 +300,18 @@ test.each([
   expect(cluster.state.records(SCHEDULE).get("nightly")?.lastAt).toBeWithin(after, after + MINUTE);
 });
 
+test("a schedule that takes its times from another also starts by the clocks", () => {
+  const cluster = new TestCluster({ nodes: 1, featureLevel: CLOCK_TIME_LEVEL });
+  const first = newSchedule("skip", { timeAheadMillis: 180 * MINUTE });
+  const order = { ...first.order, when: { kind: "none" }, needs: ["nightly"] } as const;
+
+  cluster.change(first);
+  cluster.change({ ...first, name: "heir", order });
+
+  const { nextAt } = cluster.state.records(SCHEDULE).get("heir") ?? {};
+  expect(nextAt).toBeWithin(minute(-180), minute(-179));
+});
+
 test("several jobs start as a flow, with their dependencies", () => {
   const schedules = new Schedules();
   const put = newSchedule();
