@@ -327,8 +327,9 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     await banner.getByRole("link", { name: other }).click();
     await page.locator(".connection", { hasText: `via ${other}` }).waitFor();
     await page
+      .getByRole("table", { name: "Nodes" })
       .getByRole("row", { name: new RegExp(serving) })
-      .getByText("down")
+      .getByRole("cell", { name: "down", exact: true })
       .waitFor();
   });
 });

@@ -242,6 +242,8 @@ describe.each([...ROWS])("a node that is $status", (row) => {
     await page.getByLabel("Filter").fill(id);
     const cell = page
       .getByRole("table", { name: "Nodes" })
+      .getByRole("row")
+      .filter({ has: page.getByRole("link", { name: id, exact: true }) })
       .getByRole("cell", { name: status, exact: true });
 
     await cell.waitFor();
