@@ -21,6 +21,8 @@ type Eviction = {
   readonly keepBytes: number;
   /** Paths of the uploads that are being received. */
   readonly parts: ReadonlySet<string>;
+  /** Hashes that `keepBytes` allows for already. Their archives can appear at any moment. */
+  readonly reserved: ReadonlySet<string>;
 };
 
 /**
@@ -68,9 +70,9 @@ export class UploadDirectory {
    * Makes space for a new upload: only at the cost of its user, and never by removing one that is
    * needed. False: the user's needed uploads alone take more than `keepBytes`.
    */
-  async evict({ user, keepBytes, parts }: Eviction): Promise<boolean> {
+  async evict({ user, keepBytes, parts, reserved }: Eviction): Promise<boolean> {
     await this.removeParts(parts);
-    const archives = await this.#list();
+    const archives = (await this.#list()).filter(({ hash }) => !reserved.has(hash));
     const needed = this.#needed();
     const pinned = archives.filter(({ hash, users }) => needed.has(hash) && users.includes(user));
     let ownBytes = pinned.reduce((sum, { bytes }) => sum + bytes, 0);

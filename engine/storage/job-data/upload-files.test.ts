@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ok } from "../../lib/result.ts";
 import type { Uploader } from "../../platform/upload-store.ts";
+import * as directories from "../small-files/sync-directory.ts";
 import { chargedBytes } from "./upload-directory.ts";
 import { UploadFiles } from "./upload-files.ts";
 
@@ -103,6 +104,25 @@ test("needed uploads beyond the limit are rejected, even when they are sent at o
   expect(answers.filter((answer) => answer.ok)).toHaveLength(3);
   expect(answers.find((answer) => !answer.ok)).toMatchObject({ error: { code: "refused" } });
   expect(await send(uploads, "alice", "e")).toMatchObject({ value: { complete: true } });
+});
+
+test("an upload that is being completed counts once towards the limit", async () => {
+  const texts = ["a", "b", "c"];
+  const uploads = new UploadFiles(directory, () => new Set(texts.map(hashOf)));
+  await send(uploads, "bob", "a");
+  const [stored, resumed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const sync = jest.spyOn(directories, "syncDirectory").mockImplementationOnce(() => {
+    stored.resolve();
+    return resumed.promise;
+  });
+  const second = send(uploads, "bob", "b");
+  await stored.promise;
+
+  const third = await send(uploads, "bob", "c");
+
+  resumed.resolve();
+  sync.mockRestore();
+  expect([(await second).ok, third.ok]).toEqual([true, true]);
 });
 
 test("an upload is not released within an hour after its user sent it, or requested it", async () => {

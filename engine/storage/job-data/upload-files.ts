@@ -25,6 +25,7 @@ const THIS_NODE: Uploader = { user: "", limitBytes: Number.POSITIVE_INFINITY };
 
 type Unfinished = {
   readonly key: string;
+  readonly hash: string;
   readonly user: string;
   readonly totalBytes: number;
   /** Never reused, so that a writer that was dropped cannot touch the bytes of another. */
@@ -146,23 +147,32 @@ export class UploadFiles implements UploadStore {
   }
 
   /** False: the uploader has no space left for it. */
-  async #begin(key: string, { totalBytes }: UploadChunk, uploader: Uploader): Promise<boolean> {
+  async #begin(
+    key: string,
+    { hash, totalBytes }: UploadChunk,
+    uploader: Uploader,
+  ): Promise<boolean> {
     if (this.#unfinished.has(key)) return true;
     const { user, limitBytes } = uploader;
-    const reserved = this.#dropAbandoned(user).reduce(
+    const unfinished = this.#dropAbandoned(user);
+    const reserved = unfinished.reduce(
       (sum, one) => sum + chargedBytes(one.totalBytes),
       chargedBytes(totalBytes),
     );
     await mkdir(this.#path, { recursive: true, mode: 0o700 });
-    const parts = this.#partPaths();
-    if (!(await this.#directory.evict({ user, keepBytes: limitBytes - reserved, parts }))) {
-      return false;
-    }
+    const hasSpace = await this.#directory.evict({
+      user,
+      keepBytes: limitBytes - reserved,
+      parts: this.#partPaths(),
+      reserved: new Set(unfinished.map((one) => one.hash)),
+    });
+    if (!hasSpace) return false;
     const path = join(this.#path, `${crypto.randomUUID()}.part`);
     await writeFile(path, "", { mode: 0o600 });
     this.#sweepLater();
     this.#unfinished.set(key, {
       key,
+      hash,
       user,
       totalBytes,
       path,
