@@ -118,7 +118,11 @@ export class TestCluster {
   async untilAlive(names: readonly string[] = NODES): Promise<void> {
     const areAlive = async (): Promise<boolean> => {
       const { nodes } = await this.api.get<{ nodes: readonly Node[] }>("/v1/nodes");
-      const alive = nodes.filter(({ liveness, drivers }) => liveness === "alive" && drivers[0]);
+      // A node that is joining gets no jobs, so those that prefer it would start elsewhere.
+      const alive = nodes.filter(
+        ({ liveness, drivers, status }) =>
+          liveness === "alive" && drivers[0] && status !== "joining",
+      );
       return names.every((name) => alive.some(({ id }) => id === name));
     };
     await until(`alive: ${names.join(", ")}`, areAlive, RECOVERY_MILLIS);
