@@ -12,7 +12,7 @@ import { specOf } from "../../state/jobs/spec-of.ts";
 import { dependentOf, type Source, sourcesOf } from "../../state/lineage/dependency-runs.ts";
 import { familyOf, memberOf } from "../../state/lineage/find-lineage.ts";
 import type { Generation } from "../../state/lineage/generation.ts";
-import type { Run } from "../../state/lineage/run.ts";
+import { type Run, shapeOf } from "../../state/lineage/run.ts";
 
 /** A job or element whose files a dependent job finds in `directory`. */
 export type Producer = {
@@ -55,7 +55,7 @@ export function jobInputs(
     const directory = inputDirectoryName(source.element ?? source.runs.full.job ?? producer);
     const isNeeded = source.after.some((dependency) => needsSuccess(view, dependency));
     const input: Parts = isArray(producer)
-      ? elementParts(view, source.runs, { producer, directory })
+      ? elementParts(view, source, { producer, directory })
       : {
           runs: [producer],
           parts: [partOf(view, producer, directory)],
@@ -105,12 +105,14 @@ function awaitedTest(view: ClusterView, job: Job): (source: Source) => boolean {
 /** Each element comes from the newest run in which it completed, or else from its latest. */
 function elementParts(
   view: ClusterView,
-  runs: Generation,
+  { runs, repairs }: Source,
   { producer, directory }: { readonly producer: Job; readonly directory: string },
 ): Parts {
   const spec = specOf(producer.spec);
-  const { isComplete } = runs;
-  const parts = runs.indexes.map((index): Producer => {
+  const repaired = new Set(repairs.flatMap((run) => shapeOf(run)?.only ?? []));
+  const isComplete = runs.isComplete || repaired.size > 0;
+  const indexes = repaired.size > 0 ? [...repaired].sort((a, b) => a - b) : runs.indexes;
+  const parts = indexes.map((index): Producer => {
     const run = runs.runs.length === 1 ? runs.full : suppliedBy(view, runs, index);
     const element = view.element(run.id, index);
     if (element && run.job) return partOf(view, element, `${directory}/${index}`);

@@ -43,10 +43,12 @@ export function uncertainDependency(
 }
 
 function removedRun(view: ClusterView, job: Job, source: Source): JobId | undefined {
-  const { runs, forgotten, element, after } = source;
+  const { runs, forgotten, repairs, element, after } = source;
   if (element !== undefined) return undefined;
   const hadFiles = ({ id }: Run): boolean => removedOutputs(view, job, id) === "some";
-  if (runs.isComplete) return runs.job === undefined ? runs.runs.find(hadFiles)?.id : undefined;
+  const required: readonly Run[] = runs.isComplete ? runs.runs : repairs;
+  const removed = runs.job === undefined ? required.find(hadFiles) : undefined;
+  if (removed !== undefined || runs.isComplete) return removed?.id;
   // The deleted runs may have completed the other elements, and a repair alone has only some.
   const deleted = forgotten.filter(({ id }) => view.expired(id)?.outputs !== "none");
   const isRepaired =

@@ -1,11 +1,13 @@
 import { describe, expect, test } from "bun:test";
+import { assert } from "../../lib/assert.ts";
 import { STORE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, NodeId } from "../../model/ids.ts";
 import { elementId } from "../../state/arrays/element-id.ts";
+import { bindFlow } from "../../state/flows/bind-flow.ts";
 import { lineageOf } from "../../state/lineage/find-lineage.ts";
 import { decodeState } from "../../state/snapshot/state-loader.ts";
 import { encodeState } from "../../state/snapshot/state-walk.ts";
-import { job } from "../../state/testing/test-cluster.ts";
+import { job, specWith } from "../../state/testing/test-cluster.ts";
 import { inputObstacle } from "./input-obstacle.ts";
 import { jobInputs } from "./job-inputs.ts";
 import { lostWork } from "./lost-work.ts";
@@ -180,6 +182,51 @@ describe("a job that waits for an array", () => {
       [job(2), ["out/*"], [1]],
     ]);
     expect(inputObstacle(situation, waiting)?.reruns).toEqual([cluster.job(3)]);
+  });
+});
+
+describe("a job that waits for a partial rerun of an array that still has a failure", () => {
+  const [ARRAY, REPAIR] = [elementId(job(1), 0), job(2)];
+
+  /** In a flow, where deleted runs still count. */
+  function withRepair(): InputsCluster {
+    const cluster = new InputsCluster();
+    const jobs = [{ name: "build", spec: specWith(shards()) }];
+    const flow = bindFlow({ flowId: job(1), name: "f", jobs });
+    assert(flow.ok, "the flow is valid");
+    cluster.run({ kind: "submit-flow", flow: flow.value, mayUseAll: false });
+    for (const [index, code] of [1, 0, 1].entries())
+      cluster.runAttempt(elementId(ARRAY, index), code);
+    cluster.produce(2, shards(2), [0], ARRAY);
+    return cluster;
+  }
+
+  test("gets the elements of that rerun, which are computed again if they are lost", () => {
+    const cluster = withRepair();
+    cluster.depend("success", 2);
+    const inputs = cluster.inputs();
+
+    cluster.loseData();
+
+    expect(inputs).toEqual(["build/2"]);
+    expect(cluster.inputs()).toStartWith("unavailable");
+    expect(cluster.recomputed()).toEqual([ARRAY]);
+  });
+
+  test.each([
+    ["its element", [elementId(REPAIR, 2)]],
+    ["the rerun", [elementId(REPAIR, 2), REPAIR]],
+    [
+      "all runs",
+      [elementId(REPAIR, 2), REPAIR, ...[0, 1, 2].map((i) => elementId(ARRAY, i)), ARRAY],
+    ],
+  ])("does not start after the removal of %s", (_, removed) => {
+    const cluster = withRepair();
+    cluster.remove(...removed);
+
+    cluster.depend("success", 2);
+
+    expect(cluster.inputs()).toContain("has been deleted, with its files");
   });
 });
 

@@ -26,6 +26,11 @@ export type Source = {
   readonly element: Job | undefined;
   /** Its full run and its named runs, if they have been deleted and no longer count. */
   readonly forgotten: readonly Member[];
+  /**
+   * The named runs, if they are all completed partial reruns and `runs` is incomplete. The job then
+   * receives only their elements, and must not start without them.
+   */
+  readonly repairs: readonly Member[];
 };
 
 export const dependentOf = (view: ClusterView, job: Job): Dependent => ({
@@ -51,7 +56,7 @@ export function sourcesOf(
       if (element === undefined) return [];
       const runs = named.lineage.generationOf(named);
       const newest = newestElement(view, element, named);
-      return { after: [dependency], named, runs, element: newest, forgotten: [] };
+      return { after: [dependency], named, runs, element: newest, forgotten: [], repairs: [] };
     });
     const wholes = same.filter(({ element }) => element === undefined);
     // The rerun of an element is an array of one, which the element's dependents only wait for.
@@ -62,8 +67,11 @@ export function sourcesOf(
     const forgotten = listed.filter(
       (run) => run.siblings[0]?.id === runs.full.id && isForgotten(run),
     );
+    const own = wholes.flatMap(({ run }) => (run.siblings[0]?.id === runs.full.id ? run : []));
+    const repairs = own.every(isCompletedRepair) && !runs.isComplete ? own : [];
     const dependencies = wholes.map(({ dependency }) => dependency);
-    return [...elements, { after: dependencies, named, runs, element: undefined, forgotten }];
+    const whole = { after: dependencies, named, runs, element: undefined, forgotten, repairs };
+    return [...elements, whole];
   });
 }
 
@@ -136,6 +144,9 @@ const startingPoints = (view: ClusterView, { isStep }: Dependent, named: Member)
 
 const inNewerGeneration = (one: Member, other: Member): Member =>
   (other.siblings[0]?.order ?? 0) > (one.siblings[0]?.order ?? 0) ? other : one;
+
+const isCompletedRepair = (run: Member): boolean =>
+  run.isPartial && run.state === "completed" && run.id !== run.siblings[0]?.id;
 
 function elementOf(view: ClusterView, id: JobId): Job | undefined {
   const job = view.jobs.get(id);

@@ -47,7 +47,7 @@ export class InputsCluster extends TestCluster {
     this.run({ kind: "submit-jobs", jobs: [submitted] });
     for (const [position, exitCode] of exitCodes.entries()) {
       const index = change.array?.only[position] ?? position;
-      this.#finish(change.array ? elementId(job(number), index) : job(number), exitCode);
+      this.runAttempt(change.array ? elementId(job(number), index) : job(number), exitCode);
     }
   }
 
@@ -83,7 +83,7 @@ export class InputsCluster extends TestCluster {
     return lostWork(this.state, { waiting: [waiting], lost }).map(({ rerunOf }) => rerunOf);
   }
 
-  #finish(jobId: JobId, exitCode: number): void {
+  runAttempt(jobId: JobId, exitCode: number): void {
     const assignment = { jobId, number: 1, nodeId: node(1), cause: "first" } as const;
     this.change({ kind: "assign-attempts", assignments: [assignment] });
     const attempt = this.state.attemptsOf(jobId)[0];
