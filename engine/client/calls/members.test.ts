@@ -42,3 +42,15 @@ test("reports success if a retried removal finds the node already removed", asyn
   expect(left).toMatchObject({ ok: true });
   expect(again).toMatchObject({ error: { code: "not_found" } });
 });
+
+test("does not fail over to a worker that the member list names", async () => {
+  const worker = await servers.start({ unary: () => nlError("refused", "w1 is a worker") });
+  const members = [{ nodeId: "w1", seat: "none", rpcAddress: worker.address }];
+  const listed = { value: ListMembersResponse.fromPartial({ members }) };
+  const answers = [listed, nlError("no_leader", "there is no leader"), listed];
+  const server = await servers.start({ unary: () => answers.shift() ?? null });
+  const client = await servers.client([server.address]);
+  await client.listMembers();
+
+  expect(await client.listMembers()).toMatchObject({ ok: true });
+});

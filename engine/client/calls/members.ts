@@ -17,7 +17,10 @@ export type MemberCalls = ReturnType<typeof memberCalls>;
 export function memberCalls(calls: UnaryCalls, pool: NodePool) {
   const listMembers = async (request: ListMembersRequest = {}) => {
     const listed = await calls.call(ClusterService.listMembers, request);
-    if (listed.ok) pool.learn(listed.value.members.map(({ rpcAddress }) => rpcAddress));
+    if (!listed.ok) return listed;
+    // A worker refuses the calls of clients, which would end a retry.
+    const servers = listed.value.members.filter(({ seat }) => seat !== "none");
+    pool.learn(servers.map(({ rpcAddress }) => rpcAddress));
     return listed;
   };
   return {
