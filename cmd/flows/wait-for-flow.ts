@@ -10,6 +10,7 @@ import { LIVE_STATES } from "../jobs/select/job-states.ts";
 import { displayLine } from "../print/display-line.ts";
 import { printFailures } from "../schedules/run-failures.ts";
 import { flowLine } from "./flow-lines.ts";
+import { outOfDateFlowNote, printRepairNotes } from "./repair-notes.ts";
 import { reportStalledSteps } from "./report-stalled-steps.ts";
 
 type Waiting = { readonly world: World; readonly limit: WaitLimit };
@@ -40,6 +41,7 @@ export async function finishedFlow(
   if (flow?.state === "failed") {
     const { steps } = orFail(await client.getFlow(flow.id));
     await printFailures(client, { flow, steps }, world);
+    printRepairNotes([outOfDateFlowNote(flow)], world);
   }
   return flow;
 }

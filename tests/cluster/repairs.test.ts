@@ -97,8 +97,10 @@ test("a forced step gets a note, and the flow completes only once it has run aga
   await nl(`rerun --wait ${await idOf("forced", "merge")}`);
 
   expect(forced.stderr).toContain("runs although merge did not complete");
-  expect(await nl("flow wait forced")).toMatchObject({ code: 1 });
-  expect(await followNote(await nl("flow show forced"))).toMatchObject({ code: 0 });
+  const [waited, shown] = [await nl("flow wait forced"), await nl("flow show forced")];
+  expect(waited.code).toBe(1);
+  expect(waited.stderr).toEndWith(shown.stderr);
+  expect(await followNote(shown)).toMatchObject({ code: 0 });
 });
 
 test("nl rm keeps current output unless it gets the id or the whole run", async () => {

@@ -45,18 +45,27 @@ export function remainderAfter(
   job: Job,
   only: readonly number[],
 ): Omit<Remainder, "unmet"> {
-  const elements = only.length === 0 ? 0 : otherFailures(repairedRuns(view, job), only);
+  const isIgnored = only.length > 0 && amendsReplacedRun(view, job);
+  const elements = only.length === 0 || isIgnored ? 0 : otherFailures(repairedRuns(view, job), only);
   const found = stepOf(view, job);
   if (found === undefined) return { flowId: "", steps: [], outOfDate: [], elements };
   const { name } = found.step;
   const others = found.steps.filter(({ rerun }) => rerun?.lineage.latest().mayComplete);
   const rerunning = new Set([name, ...others.map((step) => step.name)]);
+  if (isIgnored) rerunning.delete(name);
   const { steps, outOfDate } = remainingSteps(found.steps, rerunning);
   // The elements that it keeps stay as they are.
   const staysOpen = elements > 0 || (only.length > 0 && found.step.outOfDate.length > 0);
   const open = new Set(staysOpen ? [...steps, name] : steps);
   const inOrder = found.steps.flatMap((step) => (open.has(step.name) ? step.name : []));
   return { flowId: found.flow.id, steps: inOrder, outOfDate, elements };
+}
+
+/** Whether the newest rerun has items that a complete later run has replaced, so no job uses it. */
+function amendsReplacedRun(view: ClusterView, job: Job): boolean {
+  const { lineage } = memberOf(view, job.id);
+  const latest = lineage.latest();
+  return latest.isComplete && latest.full !== lineage.runs.at(-1)?.siblings[0];
 }
 
 /** The generation that a partial rerun of this job would amend. */
