@@ -26,7 +26,11 @@ test.each([
   assert(flow.ok, "the flow is valid");
   nl.apply({ kind: "submit-flow", flow: flow.value, mayUseAll: false });
   completeAll(nl);
-  await rerun(nl, { jobId: PART, newJobId: job(2), spec: JobSpec.decode(encodeSpec(withItems("c", "d"))) });
+  await rerun(nl, {
+    jobId: PART,
+    newJobId: job(2),
+    spec: JobSpec.decode(encodeSpec(withItems("c", "d"))),
+  });
   await rerun(nl, { jobId: MERGE, newJobId: job(3) });
 
   const remainder = await rerun(nl, { jobId: elementId(array, 0), newJobId: job(4) });
@@ -38,7 +42,11 @@ const withItems = (...items: string[]) =>
   specWith({ name: "part", array: { count: items.length, maxParallel: 0, items, only: [] } });
 
 async function rerun(nl: ApiCluster, request: { jobId: JobId; newJobId: JobId; spec?: JobSpec }) {
-  const result = await rerunJob(nl.context, ALICE, { onlyFailed: false, spec: undefined, ...request });
+  const result = await rerunJob(nl.context, ALICE, {
+    onlyFailed: false,
+    spec: undefined,
+    ...request,
+  });
   assert(result.ok, "the rerun is accepted");
   completeAll(nl);
   return result.value.remainder;

@@ -46,7 +46,8 @@ export function remainderAfter(
   only: readonly number[],
 ): Omit<Remainder, "unmet"> {
   const isIgnored = only.length > 0 && amendsReplacedRun(view, job);
-  const elements = only.length === 0 || isIgnored ? 0 : otherFailures(repairedRuns(view, job), only);
+  const elements =
+    only.length === 0 || isIgnored ? 0 : otherFailures(repairedRuns(view, job), only);
   const found = stepOf(view, job);
   if (found === undefined) return { flowId: "", steps: [], outOfDate: [], elements };
   const { name } = found.step;

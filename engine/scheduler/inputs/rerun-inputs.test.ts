@@ -105,6 +105,16 @@ describe("a job that waits for an array", () => {
     expectElements(cluster, [2, 3, 4]);
   });
 
+  test("gets the array with its repair, although a failed full rerun has overtaken that", () => {
+    const cluster = new InputsCluster();
+    cluster.produce(1, shards(), [1, 0, 0]);
+    cluster.produce(2, shards(), [0, 1, 0], job(1));
+    cluster.produce(3, shards(0), [0], job(1));
+    cluster.depend("any", 1, 3);
+
+    expectElements(cluster, [3, 1, 1]);
+  });
+
   test("gets no element that a full rerun no longer has", () => {
     const cluster = withArray();
     cluster.depend("success", 1);

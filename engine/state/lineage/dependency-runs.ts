@@ -6,7 +6,7 @@ import type { ClusterView, Job } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { memberOf } from "./find-lineage.ts";
-import type { Generation } from "./generation.ts";
+import { Generation } from "./generation.ts";
 import { laterLineages, originalFlow } from "./latest-runs.ts";
 import { isForgotten, type Member } from "./lineage.ts";
 import { isRecomputation } from "./run.ts";
@@ -61,14 +61,18 @@ export function sourcesOf(
     const wholes = same.filter(({ element }) => element === undefined);
     // The rerun of an element is an array of one, which the element's dependents only wait for.
     if (wholes.every(({ run }) => run.isPartial) && elements.length > 0) return elements;
-    const named = wholes.map(({ run }) => run).reduce(inNewerGeneration);
-    const runs = usableRuns(view, dependent, named);
-    const listed = [memberOf(view, runs.full.id, dependent), ...wholes.map(({ run }) => run)];
+    const all = wholes.map(({ run }) => run);
+    const named = all.reduce(inNewerGeneration);
+    const runs =
+      usableRuns(view, dependent, named) ??
+      overtakenRuns(view, all) ??
+      named.lineage.generationOf(named);
+    const listed = [memberOf(view, runs.full.id, dependent), ...all];
     const forgotten = listed.filter(
       (run) => run.siblings[0]?.id === runs.full.id && isForgotten(run),
     );
-    const own = wholes.flatMap(({ run }) => (run.siblings[0]?.id === runs.full.id ? run : []));
-    const repairs = own.every(isCompletedRepair) && !runs.isComplete ? own : [];
+    const isRepair = (run: Member): boolean => isCompletedRepair(run, named);
+    const repairs = all.every(isRepair) && !runs.isComplete ? all : [];
     const dependencies = wholes.map(({ dependency }) => dependency);
     const whole = { after: dependencies, named, runs, element: undefined, forgotten, repairs };
     return [...elements, whole];
@@ -130,11 +134,30 @@ function awaitedRuns(
   return known.length > 0 ? known : [named];
 }
 
-function usableRuns(view: ClusterView, dependent: Dependent, named: Member): Generation {
-  const usable = startingPoints(view, dependent, named).flatMap(
-    (run) => run.lineage.usable(run) ?? [],
+const usableRuns = (view: ClusterView, dependent: Dependent, named: Member) =>
+  startingPoints(view, dependent, named)
+    .flatMap((run) => run.lineage.usable(run) ?? [])
+    .at(-1);
+
+/**
+ * A full rerun can be committed while a partial one is being submitted, which then amends the new
+ * generation. A job that names the partial rerun and what it was to repair receives those together.
+ */
+function overtakenRuns(view: ClusterView, named: readonly Member[]): Generation | undefined {
+  const late = named.filter(
+    ({ isPartial, earlier, siblings }) =>
+      isPartial &&
+      siblings !== earlier?.siblings &&
+      named.some((one) => one.siblings === earlier?.siblings),
   );
-  return usable.at(-1) ?? named.lineage.generationOf(named);
+  const repaired = late[0]?.earlier;
+  if (!repaired || [repaired, ...late].some(isForgotten)) return undefined;
+  const runs = [...repaired.lineage.generationOf(repaired).runs, ...late];
+  const together = new Generation(
+    view,
+    [...new Set(runs)].sort((a, b) => a.order - b.order),
+  );
+  return together.isComplete ? together : undefined;
 }
 
 const startingPoints = (view: ClusterView, { isStep }: Dependent, named: Member) =>
@@ -145,8 +168,8 @@ const startingPoints = (view: ClusterView, { isStep }: Dependent, named: Member)
 const inNewerGeneration = (one: Member, other: Member): Member =>
   (other.siblings[0]?.order ?? 0) > (one.siblings[0]?.order ?? 0) ? other : one;
 
-const isCompletedRepair = (run: Member): boolean =>
-  run.isPartial && run.state === "completed" && run.id !== run.siblings[0]?.id;
+const isCompletedRepair = (run: Member, { siblings }: Member): boolean =>
+  run.isPartial && run.state === "completed" && siblings.indexOf(run) > 0;
 
 function elementOf(view: ClusterView, id: JobId): Job | undefined {
   const job = view.jobs.get(id);

@@ -62,7 +62,13 @@ function writerAt({ job, producer, index }: Wanted, family: readonly PastJob[], 
   const from = all.findLastIndex((one) =>
     one.some((run) => named.includes(run) && run.firstFlow === producer.firstFlow),
   );
-  const usable = all.slice(Math.max(from, 0)).findLast(isComplete) ?? all[from];
+  // A partial rerun that a full one has overtaken still completes the run that is named with it.
+  const older = all
+    .slice(0, Math.max(from, 0))
+    .findLast((one) => one.some((run) => named.includes(run)));
+  const overtaken = older && runs.filter((run) => older.includes(run) || named.includes(run));
+  const candidates = [...(overtaken ? [overtaken] : []), ...all.slice(Math.max(from, 0))];
+  const usable = candidates.findLast(isComplete) ?? all[from];
   return usable && writerIn(usable, index);
 }
 
