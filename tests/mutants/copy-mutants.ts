@@ -36,6 +36,11 @@ export const COPY_MUTANTS: readonly Mutant[] = [
     find: "const saved = scrubLog.load();",
     replace: "const saved = null;",
   }),
+  inLeader("E1", "a drain counts a holder that does not respond", {
+    file: "engine/leader/blobs/copy-need.ts",
+    find: "!policy.unresponsive.has(holder)",
+    replace: "true",
+  }),
   inLeader("CP5", "a drain does not wait for the other holder", {
     file: "engine/leader/blobs/evacuate-nodes.ts",
     find: "!this.#responses.isSettled(id) ||",

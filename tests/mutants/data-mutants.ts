@@ -109,11 +109,6 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     replace: "",
   }),
   // A drain relies only on holders that have responded since it began.
-  mutant("E1", "a drain counts a holder that does not respond", {
-    file: `${LEADER}/copy-need.ts`,
-    find: "!policy.unresponsive.has(holder)",
-    replace: "true",
-  }),
   mutant("E2", "a drain counts a dead holder until it is suspected", {
     file: `${LEADER}/drain-responses.ts`,
     find: "for (const holder of holders) awaited.add(holder);",
