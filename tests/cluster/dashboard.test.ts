@@ -4,6 +4,7 @@ import { type Browser, chromium, type Page } from "playwright-core";
 import { isMissing } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
+import { until } from "./harness/until.ts";
 
 /** End-to-end tests of the dashboard in Chromium, on a real three-node cluster. */
 
@@ -348,8 +349,12 @@ async function accessibilityViolations(name: string): Promise<readonly string[]>
     found.push(...violationsOf(result).map((what) => `${name}, ${colorScheme}: ${what}`));
   }
   await page.setViewportSize({ width: PHONE, height: 780 });
-  const width = Number(await page.evaluate("document.documentElement.scrollWidth"));
-  if (width > PHONE) found.push(`${name} is ${width} pixels wide on a phone`);
+  // A chart takes its new width only after the browser has reported the resize.
+  const fits = async (): Promise<boolean> => {
+    const width = Number(await page.evaluate("document.documentElement.scrollWidth"));
+    return width <= PHONE || Promise.reject(`it is ${width} pixels wide`);
+  };
+  await until(`${name} fits a phone`, fits);
   await page.setViewportSize(SCREEN);
   return found;
 }
