@@ -1,18 +1,22 @@
 import { createReadStream, realpathSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { pipeline } from "node:stream";
+import { setImmediate } from "node:timers/promises";
 import { createGunzip } from "node:zlib";
 import { formatBytes } from "../../engine/ui/view/format.ts";
 import { describeSystemError } from "../cli/fs-failure.ts";
 import { NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import { directoryFiles, type Listing, type ListOptions, lineage } from "./directory-files.ts";
+import { lastUploadPath, partDigest, type UploadIndex } from "./last-upload.ts";
 import { Credentials, isDataDirectory, PEM_BYTES_MAX } from "./own-data.ts";
 import { readSmallFile } from "./read-small-file.ts";
-import { tarBytes, tarLength } from "./tar-bytes.ts";
+import { type TarPart, tarEntry, tarParts } from "./tar-parts.ts";
 
 const UPLOAD_BYTES_MAX = 1024 ** 3;
 const HEADER_BYTES = 512;
 const MAGIC_OFFSET = 257;
+/** Files are read synchronously, and signals and connections must not wait for all of them. */
+const PARTS_PER_TURN = 128;
 
 /** A directory or an archive as it would be sent now. */
 export type PackedUpload = {
@@ -23,8 +27,17 @@ export type PackedUpload = {
   readonly totalBytes: number;
   /** Null for an archive. */
   readonly listing: Listing | null;
-  readonly bytes: () => AsyncIterable<Uint8Array>;
+  readonly content: PackedDirectory | PackedStream;
 };
+
+export type PackedDirectory = {
+  readonly kind: "directory";
+  readonly parts: () => Iterable<TarPart>;
+  readonly index: UploadIndex;
+  readonly lastUploadPath: string | null;
+};
+
+type PackedStream = { readonly kind: "stream"; readonly bytes: () => AsyncIterable<Uint8Array> };
 
 type PackOptions = ListOptions & {
   /** A fixed modification time for every file of a directory. */
@@ -52,12 +65,27 @@ export async function packUpload(path: string, options: PackOptions): Promise<Pa
 
 async function packDirectory(path: string, real: string, options: PackOptions) {
   const listing = directoryFiles(real, options);
-  const source = { path: real, names: listing.names, modifiedMillis: options.modifiedMillis };
-  const totalBytes = tarLength(source);
+  const entries = listing.names.map((name) => tarEntry(real, name, options.modifiedMillis));
+  const parts = () => tarParts(real, entries);
+  const lengths = Array.from(parts(), ({ length }) => length);
+  const totalBytes = lengths.reduce((sum, length) => sum + length);
   if (totalBytes > UPLOAD_BYTES_MAX) throw tooLarge(`${path} is ${formatBytes(totalBytes)}`);
   const hasher = new Bun.CryptoHasher("sha256");
-  for await (const part of tarBytes(source)) hasher.update(part);
-  return { path, hash: hasher.digest("hex"), totalBytes, listing, bytes: () => tarBytes(source) };
+  const digests: number[] = [];
+  for (const part of parts()) {
+    const bytes = part.read();
+    hasher.update(bytes);
+    digests.push(partDigest(bytes));
+    if (digests.length % PARTS_PER_TURN === 0) await setImmediate();
+  }
+  const index = { hash: hasher.digest("hex"), digests, lengths };
+  const content: PackedDirectory = {
+    kind: "directory",
+    parts,
+    index,
+    lastUploadPath: lastUploadPath(real, options),
+  };
+  return { path, hash: index.hash, totalBytes, listing, content };
 }
 
 /** Sent decompressed, which nodes of every version can unpack. */
@@ -84,7 +112,8 @@ async function packArchive(path: string, real: string, { certificates }: PackOpt
     const sentence = `${path} cannot be sent: it contains an nl key or certificate`;
     throw invalid(sentence, "unpack it and upload the directory, which excludes these files");
   }
-  return { path, hash: hasher.digest("hex"), totalBytes, listing: null, bytes };
+  const content: PackedStream = { kind: "stream", bytes };
+  return { path, hash: hasher.digest("hex"), totalBytes, listing: null, content };
 }
 
 const invalid = (sentence: string, hint: string): NlFailure =>

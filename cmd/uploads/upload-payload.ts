@@ -26,6 +26,7 @@ export function withLargePayload({ payload, target, spec }: Payload, uploads: Up
   const bytes = async function* () {
     yield tar;
   };
-  uploads.add({ path: "of the payload", hash, totalBytes: tar.length, listing: null, bytes });
+  const content = { kind: "stream", bytes } as const;
+  uploads.add({ path: "of the payload", hash, totalBytes: tar.length, listing: null, content });
   return { ...carried.spec, upload: hash };
 }

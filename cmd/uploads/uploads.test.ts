@@ -49,7 +49,7 @@ function node() {
   let sentBytes = 0;
   const client: Pick<Client, "putUpload"> = {
     async putUpload(chunk) {
-      sentBytes += chunk.data.length;
+      for (const { data } of chunk.patch?.steps ?? [chunk]) sentBytes += data.length;
       return files.put(chunk);
     },
   };
@@ -129,7 +129,7 @@ test("an unchanged directory is not sent again, a changed one gets a new hash", 
   expect(bytes).toBeGreaterThan(0);
   expect(second).toBe(first);
   expect(third).not.toBe(first);
-  expect(sentBytes()).toBe(2 * bytes);
+  expect(sentBytes()).toBe(bytes + 512);
 });
 
 test("an upload that was interrupted continues where it ended", async () => {

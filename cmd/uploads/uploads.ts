@@ -99,8 +99,8 @@ export class Uploads {
   /** Like `storeItems`, but keeps even a short list out of the spec. */
   storeItemsBlob({ bytes, count }: ItemList): StoredItems {
     const hash = Bun.SHA256.hash(bytes, "hex");
-    const content = () => new Blob([bytes]).stream();
-    this.add({ path: "items", hash, totalBytes: bytes.length, listing: null, bytes: content });
+    const content = { kind: "stream", bytes: () => new Blob([bytes]).stream() } as const;
+    this.add({ path: "items", hash, totalBytes: bytes.length, listing: null, content });
     return { count, items: [], itemsHash: hash };
   }
 

@@ -54,7 +54,14 @@ export type {
   TimelineRow,
   TimeSpan,
 } from "../../proto/gen/nl/v1/history.ts";
-export type { ArtifactPiece, Attempt, Job, OutputChunk } from "../../proto/gen/nl/v1/jobs.ts";
+export type {
+  ArtifactPiece,
+  Attempt,
+  Job,
+  OutputChunk,
+  PatchStep,
+  PutUploadRequest,
+} from "../../proto/gen/nl/v1/jobs.ts";
 export type { Node } from "../../proto/gen/nl/v1/nodes.ts";
 export type { QueuedJob } from "../../proto/gen/nl/v1/queue.ts";
 export type {

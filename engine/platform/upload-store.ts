@@ -7,6 +7,18 @@ export type UploadChunk = {
   readonly totalBytes: number;
   readonly offset: number;
   readonly data: Uint8Array;
+  /** In place of `data`. It is ignored unless the same uploader has sent its base. */
+  readonly patch?: UploadPatch | undefined;
+};
+
+/** Each step appends its data, and then a range of the upload with the hash `base`. */
+export type UploadPatch = {
+  readonly base: string;
+  readonly steps: readonly {
+    readonly data: Uint8Array;
+    readonly baseOffset: number;
+    readonly baseBytes: number;
+  }[];
 };
 
 /** The offset of the next chunk. If it is not the expected one, the sender continues from there. */

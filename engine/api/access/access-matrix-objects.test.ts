@@ -38,6 +38,8 @@ const PLAIN_PATHS = [
   /^(Jobs\.ListJobs|Flows\.ListFlows|Flows\.SubmitFlow) name$/,
   // Shared by all users on purpose: a key is a lock across the cluster.
   /spec\.concurrency\.key$/,
+  // Another user's upload is answered like a missing one: `cmd/uploads/changed-files.test.ts`.
+  /^Jobs\.PutUpload patch\.base$/,
   // Named resources and nodes have no owner.
   /^Shares\.SetResource /,
   /^Cluster\.ListMembers former_node_id$/,

@@ -25,6 +25,16 @@ import { forwardedAs } from "../pipeline/forwarded-as.ts";
 import { readView } from "../pipeline/read.ts";
 import { hasLimits } from "../quotas/record-limits.ts";
 
+/** A chunk that was passed to this server and to one other. */
+type Sent = {
+  readonly request: PutUploadRequest;
+  readonly here: UploadTaken;
+  readonly copied: { readonly node: NodeRecord; readonly taken: UploadTaken } | null;
+};
+
+/** The progress at the servers that are receiving an upload. */
+type Takers = Promise<readonly UploadTaken[]>;
+
 const HOP_MILLIS = 5_000;
 /** Short enough for a client's timeout, even after a hop has timed out. */
 const REPAIR_MILLIS = 2_000;
@@ -39,7 +49,8 @@ export const putUpload: Handler<"putUpload"> = async (context, caller, request) 
   const { principal, forwarded } = caller;
   assert(principal.kind === "user", "only users may send uploads");
   // A query takes no disk space, and the leader sends one before it accepts a job.
-  const shortage = forwarded && request.data.length === 0 ? null : context.diskShortage();
+  const isQuery = request.data.length === 0 && request.patch === undefined;
+  const shortage = forwarded && isQuery ? null : context.diskShortage();
   if (shortage !== null) return failWith("low_disk", shortage, "upload through another node");
   const limitBytes = hasLimits(caller) ? USER_LIMITS.uploadBytes : Number.POSITIVE_INFINITY;
   const [taken, copied] = await Promise.all([
@@ -50,28 +61,51 @@ export const putUpload: Handler<"putUpload"> = async (context, caller, request) 
   const id = uploadBlob(request.hash);
   if (taken.value.complete) record(context, id);
   if (forwarded) return ok({ ...taken.value, perUser: true });
-  if (taken.value.offset >= request.offset) {
-    return ok(await withCopies(context, id, [taken.value, copied]));
-  }
-  const isCopied = copied !== null && copied.offset > request.offset;
-  const elsewhere = isCopied ? copied : await resumeElsewhere(context, caller, request);
-  return ok(await withCopies(context, id, [elsewhere ?? taken.value]));
+  const findTakers = request.patch === undefined ? dataTakers : patchTakers;
+  const [first = taken.value, second] = await findTakers(context, caller, {
+    request,
+    here: taken.value,
+    copied,
+  });
+  return ok(await withCopies(context, id, [first, second]));
 };
 
-/** For a client that has switched servers: passes the chunk to the one that has the beginning. */
-async function resumeElsewhere(context: ApiContext, caller: Caller, request: PutUploadRequest) {
+async function dataTakers(
+  context: ApiContext,
+  caller: Caller,
+  { request, here, copied }: Sent,
+): Takers {
+  if (here.offset >= request.offset) return copied === null ? [here] : [here, copied.taken];
+  if (copied !== null && copied.taken.offset > request.offset) return [copied.taken];
+  // The client has switched servers, so the chunk goes to the one that has the beginning.
   for (const node of others(context)) {
     const answer = await putAt(context, caller, { node, request });
-    if (answer.ok && answer.value.offset > request.offset) return answer.value;
+    if (answer.ok && answer.value.offset > request.offset) return [answer.value];
   }
-  return null;
+  return [];
+}
+
+/** Only a server with the base can apply a patch, so it is passed on until two have. */
+async function patchTakers(
+  context: ApiContext,
+  caller: Caller,
+  { request, here, copied }: Sent,
+): Takers {
+  const isAhead = ({ offset }: UploadTaken): boolean => offset > request.offset;
+  const takers = (copied === null ? [here] : [here, copied.taken]).filter(isAhead);
+  for (const node of others(context).filter(({ id }) => id !== copied?.node.id)) {
+    if (takers.length >= 2) break;
+    const answer = await putAt(context, caller, { node, request });
+    if (answer.ok && isAhead(answer.value)) takers.push(answer.value);
+  }
+  return takers;
 }
 
 /** The progress at the first of the servers, and the number of copies once it is complete. */
 async function withCopies(
   context: ApiContext,
   id: BlobId,
-  [{ offset, complete }, second]: readonly [UploadTaken, (UploadTaken | null)?],
+  [{ offset, complete }, second]: readonly [UploadTaken, UploadTaken | undefined],
 ) {
   if (!complete) return { offset, complete };
   const copies = second?.complete || (await isRepaired(context, id)) ? 2 : 1;
@@ -172,14 +206,14 @@ export async function fetchUpload(context: ApiContext, hash: string): Promise<vo
   keeper.inventory.checkLater([id]);
 }
 
-/** Returns how much of the upload another server now has, or null if none responded. */
+/** Returns another server and how much of the upload it now has, or null if none responded. */
 async function copy(context: ApiContext, caller: Caller, request: PutUploadRequest) {
   const last = copyTargets.get(context.replica);
   const rank = ({ id, drain }: NodeRecord): number => (drain !== null ? 2 : id === last ? 0 : 1);
   const [first, second] = others(context).toSorted((a, b) => rank(a) - rank(b));
   for (const node of [first ?? [], second ?? []].flat()) {
     const answer = await putAt(context, caller, { node, request });
-    if (answer.ok) return answer.value;
+    if (answer.ok) return { node, taken: answer.value };
     if (answer.error.code === "invalid_argument") break;
   }
   return null;

@@ -1,6 +1,7 @@
 import { mkdir, open, rename, rm, utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { PATCH_BYTES_MAX, PATCH_STEPS_MAX } from "../../model/blobs/store-limits.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import {
   UPLOAD_BYTES_MAX,
@@ -11,6 +12,7 @@ import {
   type UploadTaken,
 } from "../../platform/upload-store.ts";
 import { syncDirectory } from "../small-files/sync-directory.ts";
+import { applyPatch, patchedBytes } from "./apply-patch.ts";
 import { chargedBytes, UploadDirectory } from "./upload-directory.ts";
 
 /** Of one uploader at the same time; the one that began first was most likely abandoned. */
@@ -19,6 +21,8 @@ const UNFINISHED_MAX = 32;
 const ABANDONED_MILLIS = 10 * 60_000;
 
 const SWEEP_MILLIS = 60_000;
+
+const HASH = /^[0-9a-f]{64}$/;
 
 /** What a restore brings back belongs to no user. */
 const THIS_NODE: Uploader = { user: "", limitBytes: Number.POSITIVE_INFINITY };
@@ -45,7 +49,7 @@ const NO_LISTENER: Listener = { onStored: () => {}, onEvicted: () => {} };
 
 type Taking = Promise<Result<UploadTaken, NlError>>;
 
-/** Receives uploads. Each user sends all the bytes, also of an archive that is here already. */
+/** Receives uploads. No user can build on another's, also not on an identical archive. */
 export class UploadFiles implements UploadStore {
   readonly #path: string;
   readonly #directory: UploadDirectory;
@@ -91,14 +95,17 @@ export class UploadFiles implements UploadStore {
   }
 
   async put(chunk: UploadChunk, uploader = THIS_NODE): Taking {
-    const { hash, totalBytes, offset, data } = chunk;
-    if (!/^[0-9a-f]{64}$/.test(hash)) return invalid("an upload must be identified by its SHA-256");
-    if (totalBytes > UPLOAD_BYTES_MAX) return invalid("an upload cannot exceed 1 GiB");
+    const { hash, totalBytes, patch } = chunk;
+    const problem = chunkError(chunk);
+    if (problem !== null) return invalid(problem);
     if (await this.has(hash, uploader.user)) return ok({ offset: totalBytes, complete: true });
     const key = `${uploader.user} ${hash} ${totalBytes}`;
-    const isFirst = offset === 0 && (data.length > 0 || totalBytes === 0);
+    // The claim is checked first, so another user's base takes the same path as a missing one.
+    if (patch !== undefined && !(await this.has(patch.base, uploader.user))) {
+      return ok({ offset: this.#unfinished.get(key)?.bytes ?? 0, complete: false });
+    }
     try {
-      if (isFirst && !this.#unfinished.has(key)) {
+      if (isFirst(chunk) && !this.#unfinished.has(key)) {
         // One at a time, or concurrent uploads would all see the same free space.
         const begun = this.#beginning.then(() => this.#begin(key, chunk, uploader));
         this.#beginning = begun.catch(() => undefined);
@@ -117,6 +124,7 @@ export class UploadFiles implements UploadStore {
   }
 
   async has(hash: string, user: string): Promise<boolean> {
+    if (!HASH.test(hash)) return false;
     const isOwner = user === THIS_NODE.user || (await touch(this.#directory.claim(hash, user)));
     return isOwner && touch(this.#directory.archive(hash));
   }
@@ -199,13 +207,16 @@ export class UploadFiles implements UploadStore {
     return own;
   }
 
-  async #append(unfinished: Unfinished, { hash, totalBytes, offset, data }: UploadChunk): Taking {
+  async #append(unfinished: Unfinished, chunk: UploadChunk): Taking {
+    const { hash, totalBytes, offset, patch } = chunk;
     const { key, user, path } = unfinished;
     if (this.#unfinished.get(key) !== unfinished) {
       const complete = await this.has(hash, user);
       return ok({ offset: complete ? totalBytes : 0, complete });
     }
     if (offset !== unfinished.bytes) return ok({ offset: unfinished.bytes, complete: false });
+    const data = patch ? await applyPatch(this.#directory.archive(patch.base), patch) : chunk.data;
+    if (data === null) return ok({ offset, complete: false });
     const file = await open(path, "r+");
     try {
       const { bytesWritten } = await file.write(data, 0, data.length, offset);
@@ -218,6 +229,11 @@ export class UploadFiles implements UploadStore {
     } finally {
       await file.close();
     }
+    return await this.#finish(unfinished, hash);
+  }
+
+  async #finish(unfinished: Unfinished, hash: string): Taking {
+    const { key, user, path, totalBytes } = unfinished;
     const isIntact = unfinished.hasher.digest("hex") === hash;
     // The claim comes first, because it keeps the new archive from being removed.
     if (isIntact && user !== THIS_NODE.user) await writeFile(this.#directory.claim(hash, user), "");
@@ -230,6 +246,18 @@ export class UploadFiles implements UploadStore {
       : invalid("the directory changed during the upload");
   }
 }
+
+function chunkError({ hash, totalBytes, offset, data, patch }: UploadChunk): string | null {
+  if (!HASH.test(hash)) return "an upload must be identified by its SHA-256";
+  if (totalBytes > UPLOAD_BYTES_MAX) return "an upload cannot exceed 1 GiB";
+  if (patch === undefined) return null;
+  if (data.length > 0) return "a chunk cannot have both data and a patch";
+  const fits = patchedBytes(patch) <= Math.min(PATCH_BYTES_MAX, totalBytes - offset);
+  return fits && patch.steps.length <= PATCH_STEPS_MAX ? null : "the patch is too large";
+}
+
+const isFirst = ({ totalBytes, offset, data, patch }: UploadChunk): boolean =>
+  offset === 0 && (data.length > 0 || patch !== undefined || totalBytes === 0);
 
 /** Marks a file as used. False if it does not exist. */
 function touch(path: string): Promise<boolean> {

@@ -540,6 +540,26 @@ export interface PutUploadRequest {
   offset: number;
   /** At most 1 MiB. */
   data: Uint8Array;
+  /**
+   * In place of `data`. If no server can use the base, or the server is too old for this field,
+   * the offset in the response does not advance: send `data` instead.
+   */
+  patch?: UploadPatch | undefined;
+}
+
+/** A chunk of at most 8 MiB, described in terms of an earlier upload. */
+export interface UploadPatch {
+  /** The hash of an upload that the caller has sent. */
+  base: string;
+  /** At most 2,048. */
+  steps: PatchStep[];
+}
+
+/** Appends `data`, and then a range of the base. */
+export interface PatchStep {
+  data: Uint8Array;
+  baseOffset: number;
+  baseBytes: number;
 }
 
 export interface PutUploadResponse {
@@ -4965,7 +4985,7 @@ export const ArtifactPiece: MessageFns<ArtifactPiece> = {
 };
 
 function createBasePutUploadRequest(): PutUploadRequest {
-  return { hash: "", totalBytes: 0, offset: 0, data: new Uint8Array(0) };
+  return { hash: "", totalBytes: 0, offset: 0, data: new Uint8Array(0), patch: undefined };
 }
 
 export const PutUploadRequest: MessageFns<PutUploadRequest> = {
@@ -4981,6 +5001,9 @@ export const PutUploadRequest: MessageFns<PutUploadRequest> = {
     }
     if (message.data.length !== 0) {
       writer.uint32(34).bytes(message.data);
+    }
+    if (message.patch !== undefined) {
+      UploadPatch.encode(message.patch, writer.uint32(42).fork()).join();
     }
     return writer;
   },
@@ -5030,6 +5053,14 @@ export const PutUploadRequest: MessageFns<PutUploadRequest> = {
             message.data = reader.bytes();
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.patch = UploadPatch.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5051,6 +5082,155 @@ export const PutUploadRequest: MessageFns<PutUploadRequest> = {
     message.totalBytes = object.totalBytes ?? 0;
     message.offset = object.offset ?? 0;
     message.data = object.data ?? new Uint8Array(0);
+    message.patch = (object.patch !== undefined && object.patch !== null)
+      ? UploadPatch.fromPartial(object.patch)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseUploadPatch(): UploadPatch {
+  return { base: "", steps: [] };
+}
+
+export const UploadPatch: MessageFns<UploadPatch> = {
+  encode(message: UploadPatch, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.base !== "") {
+      writer.uint32(10).string(message.base);
+    }
+    for (const v of message.steps) {
+      PatchStep.encode(v!, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): UploadPatch {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseUploadPatch();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.base = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.steps.push(PatchStep.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<UploadPatch>): UploadPatch {
+    return UploadPatch.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<UploadPatch>): UploadPatch {
+    const message = createBaseUploadPatch();
+    message.base = object.base ?? "";
+    message.steps = object.steps?.map((e) => PatchStep.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBasePatchStep(): PatchStep {
+  return { data: new Uint8Array(0), baseOffset: 0, baseBytes: 0 };
+}
+
+export const PatchStep: MessageFns<PatchStep> = {
+  encode(message: PatchStep, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.data.length !== 0) {
+      writer.uint32(10).bytes(message.data);
+    }
+    if (message.baseOffset !== 0) {
+      writer.uint32(16).uint32(message.baseOffset);
+    }
+    if (message.baseBytes !== 0) {
+      writer.uint32(24).uint32(message.baseBytes);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PatchStep {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePatchStep();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.data = reader.bytes();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.baseOffset = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.baseBytes = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<PatchStep>): PatchStep {
+    return PatchStep.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<PatchStep>): PatchStep {
+    const message = createBasePatchStep();
+    message.data = object.data ?? new Uint8Array(0);
+    message.baseOffset = object.baseOffset ?? 0;
+    message.baseBytes = object.baseBytes ?? 0;
     return message;
   },
 };

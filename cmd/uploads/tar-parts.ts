@@ -1,0 +1,73 @@
+import { closeSync, constants, lstatSync, openSync, readlinkSync, readSync } from "node:fs";
+import { join } from "node:path";
+import {
+  paddingAfter,
+  TAR_END_BYTES,
+  type TarEntry,
+  tarHeader,
+} from "../../engine/lib/tar-header.ts";
+
+const PART_BYTES_MAX = 256 * 1024;
+/** The time and the checksum of a header are a part of their own, because a checkout changes all. */
+const TIME_START = 136;
+const CHECKSUM_END = 156;
+
+/** The unit in which two archives are compared. */
+export type TarPart = {
+  readonly path: string;
+  readonly length: number;
+  readonly read: () => Uint8Array;
+};
+
+/** `modifiedMillis` is a fixed time for the file; undefined keeps its own. */
+export function tarEntry(directory: string, name: string, modifiedMillis?: number): TarEntry {
+  const path = join(directory, name);
+  const stats = lstatSync(path);
+  const link = stats.isSymbolicLink() ? readlinkSync(path) : "";
+  return {
+    name,
+    link,
+    size: stats.isFile() ? stats.size : 0,
+    isExecutable: (stats.mode & 0o100) !== 0,
+    modifiedMillis: modifiedMillis ?? stats.mtimeMs,
+  };
+}
+
+/**
+ * The files of a directory as a reproducible tar. A file is divided from its own start, so its
+ * parts stay the same when it moves in the archive.
+ */
+export function* tarParts(directory: string, entries: readonly TarEntry[]): Generator<TarPart> {
+  const fixed = (bytes: Uint8Array) => ({
+    path: directory,
+    length: bytes.length,
+    read: () => bytes,
+  });
+  for (const entry of entries) {
+    const header = Buffer.concat([...tarHeader(entry)]);
+    yield fixed(header.subarray(0, TIME_START));
+    yield fixed(header.subarray(TIME_START, CHECKSUM_END));
+    yield fixed(header.subarray(CHECKSUM_END));
+    const path = join(directory, entry.name);
+    for (let offset = 0; offset < entry.size; offset += PART_BYTES_MAX) {
+      const size = Math.min(PART_BYTES_MAX, entry.size - offset);
+      yield { path, length: size + paddingAfter(size), read: () => readPadded(path, offset, size) };
+    }
+  }
+  yield fixed(Buffer.alloc(TAR_END_BYTES));
+}
+
+function readPadded(path: string, offset: number, size: number): Buffer {
+  const bytes = Buffer.allocUnsafe(size + paddingAfter(size));
+  // A FIFO that has replaced the file must not block.
+  const fd = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
+  try {
+    let filled = 0;
+    for (let count = 1; count > 0 && filled < size; filled += count) {
+      count = readSync(fd, bytes, filled, size - filled, offset + filled);
+    }
+    return bytes.fill(0, filled);
+  } finally {
+    closeSync(fd);
+  }
+}
