@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { AttemptId } from "../../engine/model/ids.ts";
@@ -77,6 +77,26 @@ export class DriverLab {
     launch: Partial<TaskLaunch> = {},
   ): Promise<Ran> {
     return this.end(await this.start(command, spec, launch));
+  }
+
+  /**
+   * Runs a command in its own /work, which has the file `input`. `stderr` ends with the names that
+   * the host finds there afterwards.
+   */
+  async runInWork(command: readonly string[], mounts: TaskLaunch["mounts"] = []): Promise<Ran> {
+    const { attemptId, directory } = this.launch(command);
+    const source = join(directory, "work");
+    mkdirSync(source);
+    chmodSync(source, 0o1777);
+    writeFileSync(join(source, "input"), "");
+    const all = [{ source, target: "/work", readOnly: false }, ...mounts];
+    const ran = await this.run(
+      command,
+      { workdir: "/work" },
+      { attemptId, directory, mounts: all },
+    );
+    chmodSync(source, 0o700);
+    return { ...ran, stderr: `${ran.stderr}${readdirSync(source).sort().join(" ")}` };
   }
 
   /** Runs an exec command to completion. */

@@ -18,7 +18,7 @@ import { ALLOWED_BY_PROBE, CALL_PROBE_TITLE } from "./call-probe.ts";
 import { DriverLab, type Ran } from "./driver-lab.ts";
 import { expectKnownLoad, KNOWN_LOAD } from "./known-load.ts";
 import { commandLines } from "./process-list.ts";
-import { warmSandboxContract } from "./warm-sandbox.ts";
+import { ownWorkContract, warmSandboxContract } from "./warm-sandbox.ts";
 
 setDefaultTimeout(60_000);
 
@@ -118,6 +118,7 @@ if (!isMissing("root")) {
 if (!isMissing("root") && !isMissing("bubblewrap")) {
   describe("a warm sandbox of an ordinary user", () => {
     warmSandboxContract(async (scripts) => (await asUser("warm", scripts)).results);
+    ownWorkContract(async (scripts) => (await asUser("warm-work", scripts)).results);
 
     test("is not needed: without Perl, each element gets a new sandbox", async () => {
       const hide = 'mount --bind /dev/null "$(command -v perl)" && exec "$@"';

@@ -7,11 +7,12 @@ import { DriverLab, firstOutput } from "./driver-lab.ts";
 
 /**
  * Runs shell scripts as tasks, for tests that need an ordinary user: `SANDBOX PIDS SCRIPT…`.
- * The sandbox `warm` is bubblewrap with all scripts as elements of one array.
+ * The sandbox `warm` is bubblewrap with all scripts as elements of one array. With
+ * `warm-work`, each also has its own /work.
  * Prints the probe and the outcomes of each script and of an exec command.
  */
 const [wanted = "", pids = "", ...scripts] = process.argv.slice(2);
-const [sandboxName, array] = wanted === "warm" ? ["bubblewrap", "a"] : [wanted, ""];
+const [sandboxName, array] = wanted.startsWith("warm") ? ["bubblewrap", "a"] : [wanted, ""];
 const cgroups = Cgroups.open("never");
 const lab = new DriverLab((hostDirectory) => {
   const sandboxes = [bubblewrapSandbox(), unshareSandbox(), plainSandbox()];
@@ -22,7 +23,11 @@ const resources = { cpuMillis: 500, memoryBytes: 64 * 1024 * 1024, pids: Number(
 
 const { status } = await lab.driver.probe();
 const results = [];
-for (const script of scripts) results.push(await lab.run(["sh", "-c", script], { resources }));
+for (const script of scripts) {
+  const command = ["sh", "-c", script];
+  const ran = wanted === "warm-work" ? lab.runInWork(command) : lab.run(command, { resources });
+  results.push(await ran);
+}
 const runsOn = ["sh", "-c", "echo mine >place; echo up; sleep 1000"];
 const started = await lab.start(runsOn, { resources });
 await firstOutput(started);

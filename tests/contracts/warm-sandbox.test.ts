@@ -1,5 +1,13 @@
 import { afterAll, describe, expect, setDefaultTimeout, test } from "bun:test";
-import { chmodSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
@@ -12,7 +20,7 @@ import type { TaskLaunch } from "../../engine/task-host/drivers/task-driver.ts";
 import { isMissing } from "../support/requirements.ts";
 import { DriverLab, firstOutput, type Ran } from "./driver-lab.ts";
 import { commandLines } from "./process-list.ts";
-import { SANDBOX_ID, warmSandboxContract } from "./warm-sandbox.ts";
+import { ownWorkContract, SANDBOX_ID, warmSandboxContract } from "./warm-sandbox.ts";
 
 setDefaultTimeout(60_000);
 
@@ -45,6 +53,11 @@ if (!isMissing("bubblewrap")) {
     warmSandboxContract(async (scripts) => {
       const results: Ran[] = [];
       for (const script of scripts) results.push(await lab.run(sh(script)));
+      return results;
+    });
+    ownWorkContract(async (scripts) => {
+      const results: Ran[] = [];
+      for (const script of scripts) results.push(await lab.runInWork(sh(script)));
       return results;
     });
   });
@@ -225,6 +238,23 @@ if (!isMissing("bubblewrap")) {
     });
 
     expect((await broken.run(sh(SANDBOX_ID))).stdout).toStartWith("(sh) ");
+  });
+
+  test("an element keeps its /work if the starter dies before it has mounted it", async () => {
+    const sandbox = bubblewrapSandbox();
+    const broken = labOf({
+      ...sandbox,
+      warm(launch) {
+        const plan = sandbox.warm?.(launch) ?? null;
+        return plan && { ...plan, enter: (one) => plan.enter({ ...one, mounts: [] }) };
+      },
+    });
+
+    const { stdout, stderr } = await broken.runInWork(sh(`${SANDBOX_ID}; touch made`));
+
+    expect(stdout).toStartWith("(sh) ");
+    expect(stderr).toBe("input made");
+    expect(readdirSync(join(broken.directory, "warm"))).toEqual([]);
   });
 }
 

@@ -180,3 +180,16 @@ export function warmSandboxContract(run: RunElements): void {
     expect(small?.exit.cpuTimeMillis).toBeWithin(1, 80);
   });
 }
+
+/** The same for elements that `DriverLab.runInWork` runs. */
+export function ownWorkContract(run: RunElements): void {
+  test("elements share a sandbox, but each has only its own /work", async () => {
+    const show = `${SANDBOX_ID}; ls -A . /work/../work; stat -c %a .; grep -c ' /work ' /proc/mounts`;
+
+    const results = await run([`${show}; touch a; chmod 0 . 2>&-`, `${show}; touch b`, show]);
+
+    expect(results[0]?.stdout).toMatch(/^\(nl-starter\) .*\n\.:\ninput\n\n.*:\ninput\n1777\n/);
+    expect(new Set(results.map(({ stdout }) => stdout)).size).toBe(1);
+    expect(results.map(({ stderr }) => stderr)).toEqual(["a input", "b input", "input"]);
+  });
+}

@@ -1,4 +1,5 @@
 import { err, ok } from "../../../lib/result.ts";
+import { WORK_DIRECTORY } from "../../../model/artifact-paths.ts";
 import { openContent } from "../../libc.ts";
 import { sharedMountRules } from "../allowed-ids.ts";
 import { seccompFilter } from "../seccomp/seccomp-filter.ts";
@@ -12,7 +13,7 @@ import {
   openEnvironment,
   verifyIds,
 } from "./main-program.ts";
-import { nodeFiles } from "./node-files.ts";
+import { copyOf, isWithin, nodeFiles } from "./node-files.ts";
 import { nsenterCommand } from "./nsenter.ts";
 import { pastaError, pastaNetwork } from "./pasta.ts";
 import {
@@ -115,13 +116,14 @@ const asStarter = (launch: TaskLaunch): Role => ({
   firstStep: isRoot() ? "" : limitProcesses(launch.spec.resources.pids),
 });
 
-/** The starter mounts over /tmp, which would hide a mount below it. */
-const SCRATCH = /^\/tmp(?:\/|$)/;
-
 function warmPlan(launch: TaskLaunch): WarmPlan | null {
   const { attemptId, spec, mounts, uid, gid } = launch;
+  const isOwn = ({ source }: Mount): boolean => source.includes(attemptId);
+  const work = mounts.find((one) => isOwn(one) && one.target === WORK_DIRECTORY && !one.readOnly);
+  // The starter mounts over these, which would hide a mount below them.
+  const replaced = ["/tmp", ...(work ? [WORK_DIRECTORY] : [])];
   const hasOwnMounts = mounts.some(
-    ({ source, target }) => source.includes(attemptId) || SCRATCH.test(target),
+    (one) => one !== work && (isOwn(one) || replaced.some((path) => isWithin(one.target, path))),
   );
   if (hasOwnMounts || spec.network === "bridge" || unsupportedOption(launch) !== null) return null;
   return {
@@ -131,6 +133,7 @@ function warmPlan(launch: TaskLaunch): WarmPlan | null {
       tmpBytes: tmpBytesOf(spec),
       shmBytes: shmBytesOf(spec),
       hasOwnNetwork: spec.network === "none",
+      work: work ?? null,
       moreRules: sharedMountRules(launch),
     },
     element: elementRequest(launch, HOME),
@@ -139,7 +142,7 @@ function warmPlan(launch: TaskLaunch): WarmPlan | null {
 
 function enter(launch: TaskLaunch, role: Role): SandboxEntry {
   const network = launch.spec.network === "bridge" ? pastaNetwork(launch) : null;
-  const own = ownSystemFiles(launch);
+  const system = systemFiles(launch, FIRST_SANDBOX_FD + role.contents.length);
   return {
     argv: [
       // bubblewrap itself dies with its parent, but the programs before it would not.
@@ -147,7 +150,7 @@ function enter(launch: TaskLaunch, role: Role): SandboxEntry {
       "bwrap",
       ...(isRoot() ? AS_ROOT : asUser(launch)),
       ...namespaces(launch),
-      ...files(launch, copies(Object.keys(own), FIRST_SANDBOX_FD + role.contents.length)),
+      ...files(launch, system.flags),
       ...role.flags,
       "--",
       ...(canRestoreSignals() ? RESTORE_SIGNALS : []),
@@ -156,7 +159,7 @@ function enter(launch: TaskLaunch, role: Role): SandboxEntry {
     ],
     fds: [
       openEnvironment(launch, HOME),
-      ...[...role.contents, ...Object.values(own)].map(openContent),
+      ...[...role.contents, ...system.contents].map(openContent),
     ],
     cwd: "/",
     env: entryEnvironment(launch),
@@ -192,16 +195,13 @@ const namespaces = ({ spec }: TaskLaunch): readonly string[] => [
   ...["--as-pid-1", "--die-with-parent", "--new-session", "--hostname", "job"],
 ];
 
-function files(launch: TaskLaunch, ownFiles: readonly string[]): readonly string[] {
-  const node = nodeFiles(launch);
+function files(launch: TaskLaunch, systemFlags: readonly string[]): readonly string[] {
   return [
     ...["--ro-bind", "/usr", "/usr"],
     ...mergedDirectories().flatMap(({ path, link }) =>
       link === null ? ["--ro-bind", path, path] : ["--symlink", link, path],
     ),
-    ...["--dir", "/etc", ...withParents(node.mounts)],
-    ...node.links.flatMap(({ source, target }) => ["--symlink", source, target]),
-    ...ownFiles,
+    ...systemFlags,
     // Root owns the kernel settings and could write them even without capabilities.
     ...["--proc", "/proc", ...(isRoot() ? ["--ro-bind", "/proc/sys", "/proc/sys"] : [])],
     ...[
@@ -237,9 +237,29 @@ function parentsOf(mounts: readonly Mount[]): readonly string[] {
   return [...new Set(parents)];
 }
 
-/** Copies open files to /etc, which is cheaper than mounting them. */
-const copies = (names: readonly string[], firstFd: number): readonly string[] =>
-  names.flatMap((name, at) => [...readable(), "--file", `${firstFd + at}`, `/etc/${name}`]);
+/**
+ * The sandbox's /etc and /sys. Small files are copied from open files, because bubblewrap reads the
+ * whole mount table again after each mount.
+ */
+function systemFiles(launch: TaskLaunch, firstFd: number) {
+  const { mounts, links } = nodeFiles(launch);
+  const copies = new Map<string, string | Uint8Array>();
+  for (const mount of mounts) {
+    const content = copyOf(mount, launch);
+    if (content !== null) copies.set(mount.target, content);
+  }
+  const bound = mounts.filter(({ target }) => !copies.has(target));
+  for (const [name, text] of Object.entries(ownSystemFiles(launch))) {
+    copies.set(`/etc/${name}`, text);
+  }
+  const flags = [
+    ...["/etc", ...parentsOf(mounts)].flatMap((path) => ["--dir", path]),
+    ...bound.flatMap(bind),
+    ...links.flatMap(({ source, target }) => ["--symlink", source, target]),
+    ...[...copies.keys()].flatMap((path, at) => [...readable(), "--file", `${firstFd + at}`, path]),
+  ];
+  return { flags, contents: [...copies.values()] };
+}
 
 /** The default mode allows writing, which only the read-only root then prevents. */
 const readable = (): readonly string[] => (knowsSizes() ? ["--perms", "0644"] : []);

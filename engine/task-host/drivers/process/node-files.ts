@@ -1,5 +1,6 @@
-import { existsSync, readdirSync, realpathSync, statSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { orNull } from "../../../lib/result.ts";
 import type { CgroupPaths } from "../../usage/cgroup-usage.ts";
 import type { Mount, TaskLaunch } from "../task-driver.ts";
 
@@ -38,6 +39,9 @@ const PACKAGE_FILES = [
 const TOPOLOGY = ["/sys/devices/system/cpu", "/sys/devices/system/node"];
 const CGROUP = "/sys/fs/cgroup";
 
+/** A copy counts as the task's memory. */
+const COPIED_BYTES_MAX = 80 * 1024;
+
 /** Checked at each start, so a new package needs no restart. */
 export function nodeFiles(launch: Launch): NodeFiles {
   const files = etcFiles(launch).map((target) => ({ source: realpathSync(target), target }));
@@ -53,7 +57,8 @@ export function nodeFiles(launch: Launch): NodeFiles {
 export function etcFiles({ mounts, etcPaths = [] }: Launch): readonly string[] {
   const targets = mounts.map(({ target }) => resolve("/", target));
   // A read-only directory of the node would leave the job's own mount without a mount point.
-  const optional = [...PACKAGE_FILES.flatMap(expand), ...etcPaths].filter(
+  const names = namesIn("/etc");
+  const optional = [...PACKAGE_FILES.flatMap((one) => expand(one, names)), ...etcPaths].filter(
     (path) => !targets.some((target) => isWithin(target, path)),
   );
   const paths = [...new Set([...SYSTEM_FILES, ...optional])].filter(existsSync);
@@ -64,28 +69,37 @@ export function etcFiles({ mounts, etcPaths = [] }: Launch): readonly string[] {
   );
 }
 
+/**
+ * The content of a small file that everyone may read and nobody executes, or null. What the node's
+ * settings add stays a mount, so that a running task sees it change.
+ */
+export function copyOf({ source, target }: Mount, { etcPaths = [] }: Launch): Uint8Array | null {
+  if (!target.startsWith("/etc/") || etcPaths.includes(target)) return null;
+  const stats = statSync(source, { throwIfNoEntry: false });
+  if (!stats?.isFile() || (stats.mode & 0o777) !== 0o644) return null;
+  return stats.size <= COPIED_BYTES_MAX ? orNull(() => readFileSync(source)) : null;
+}
+
 export const isWithin = (path: string, directory: string): boolean =>
-  `${path}/`.startsWith(`${directory}/`);
+  path.startsWith(directory) && (path[directory.length] ?? "/") === "/";
 
 /** A directory is mounted instead: its link would redirect a job's mount point to the node. */
 const isLink = ({ source, target }: Link): boolean =>
   source.startsWith("/usr/") && dirname(target) === "/etc" && statSync(source).isFile();
 
-function expand(pattern: string): readonly string[] {
+/** `etcNames` are the entries of /etc, which rule out most patterns without a system call. */
+function expand(pattern: string, etcNames: readonly string[]): readonly string[] {
   const descend = (directories: readonly string[], name: string): readonly string[] =>
-    directories.flatMap((parent) => matchingNames(parent, name).map((one) => join(parent, one)));
+    directories.flatMap((parent) =>
+      (parent === "/etc" ? etcNames : namesIn(parent))
+        .filter((one) => (name.endsWith("*") ? one.startsWith(name.slice(0, -1)) : one === name))
+        .map((one) => join(parent, one)),
+    );
   return pattern.split("/").reduce(descend, ["/etc"]);
 }
 
-function matchingNames(directory: string, name: string): readonly string[] {
-  if (!name.endsWith("*")) return [name];
-  try {
-    return readdirSync(directory).filter((one) => one.startsWith(name.slice(0, -1)));
-  } catch {
-    // The package is not installed.
-    return [];
-  }
-}
+const namesIn = (directory: string): readonly string[] =>
+  orNull(() => readdirSync(directory)) ?? [];
 
 /**
  * The task's own cgroup, for its CPU limit. The memory limit is hidden, because Java and Node would

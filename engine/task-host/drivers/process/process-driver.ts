@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import { enforcedLimit } from "../../../model/here.ts";
 import type { AttemptId } from "../../../model/ids.ts";
@@ -41,6 +42,7 @@ export class ProcessDriver implements TaskDriver {
     this.#hostDirectory = options.hostDirectory;
     this.#warm = new WarmSandboxes({
       sandbox: options.sandbox,
+      directory: join(options.hostDirectory, "warm"),
       limit: (name, launch) => this.#limit(name, launch),
     });
   }
@@ -124,6 +126,7 @@ export class ProcessDriver implements TaskDriver {
 
   async sweep(isKnown: (attemptId: AttemptId) => boolean): Promise<void> {
     await this.#sweep((name) => isKnown(name as AttemptId));
+    await this.#warm.sweep();
     await this.#sandbox.sweep?.();
   }
 

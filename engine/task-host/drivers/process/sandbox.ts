@@ -6,7 +6,7 @@ import type { AttemptId } from "../../../model/ids.ts";
 import type { JobSpec } from "../../../model/job-spec.ts";
 import type { DriverStatus } from "../../../platform/task-host.ts";
 import type { ArgumentRule } from "../seccomp/seccomp-rules.ts";
-import type { TaskLaunch } from "../task-driver.ts";
+import type { Mount, TaskLaunch } from "../task-driver.ts";
 
 /**
  * How one kind of process sandbox is entered. The process driver does everything that all of them
@@ -55,6 +55,8 @@ export type Isolation = {
   readonly tmpBytes: number;
   readonly shmBytes: number;
   readonly hasOwnNetwork: boolean;
+  /** The element's own /work, which is not among the mounts of the sandbox. */
+  readonly work: Mount | null;
   /** Additions to the system call filter. */
   readonly moreRules: readonly ArgumentRule[];
 };

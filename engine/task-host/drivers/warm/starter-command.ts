@@ -48,6 +48,7 @@ function isolationSettings(machine: FilterMachine, isolation: Isolation): readon
     tmp: isolation.tmpBytes,
     shm: isolation.shmBytes,
     loopback: Number(isolation.hasOwnNetwork),
+    work: Number(isolation.work !== null),
     ...isolation.user,
   };
   return Object.entries(settings).flat().map(String);

@@ -16,6 +16,7 @@ test("decodes the same events wherever the output is split", () => {
     const decoder = new StarterDecoder();
     for (let at = 0; at < output.length; at += size) {
       void decoder.decode(output.subarray(at, at + size), {
+        onMounted: () => undefined,
         onStarted: (pid) => Object.assign(seen, { pid }),
         onOutput: (stream, bytes) => {
           seen[stream] += Buffer.from(bytes).toString();

@@ -14,6 +14,8 @@ export type ElementEnd = {
 
 /** An end without a start means that the element could not be set up, and did not run. */
 export type StarterListener = {
+  /** The element's /work is mounted. The element starts only after `RELEASE`. */
+  readonly onMounted: () => void;
   readonly onStarted: (pid: number) => void;
   readonly onOutput: (stream: OutputStream, bytes: Uint8Array) => void | Promise<void>;
   /** The main process has left others running. The end follows only after `RELEASE`. */
@@ -23,9 +25,9 @@ export type StarterListener = {
 
 /** Five little-endian 32-bit words: the kind, then its values. Output follows its header. */
 const HEADER_BYTES = 20;
-const KINDS = ["started", "stdout", "stderr", "ended", "background"] as const;
+const KINDS = ["started", "stdout", "stderr", "ended", "background", "mounted"] as const;
 
-/** An empty request: the starter ends the element without waiting for background processes. */
+/** An empty request: the starter stops waiting, for the host or for background processes. */
 export const RELEASE: Uint8Array = new Uint8Array(4);
 
 /** A length, then words separated by NUL. Null if a word contains that byte. */
@@ -69,6 +71,7 @@ export class StarterDecoder {
     const word = (index: number): number => this.#header.readUInt32LE(4 * index);
     const kind = KINDS[word(0)];
     if (kind === "started") listener.onStarted(word(1));
+    else if (kind === "mounted") listener.onMounted();
     else if (kind === "background") listener.onBackground(word(1) !== 0);
     else if (kind === "ended") {
       listener.onEnded({

@@ -15,6 +15,7 @@ sub HEADER () { "V5" }
 sub STARTED () { 0 }
 sub EXITED () { 3 }
 sub BACKGROUND () { 4 }
+sub MOUNTED () { 5 }
 sub CHUNK_BYTES () { 65536 }
 
 sub ENOEXEC () { 8 }
@@ -119,6 +120,7 @@ sub run {
   my $request = read_request();
   # A release that came after its element has no content. The host is discarding the sandbox.
   return 0 if length $request <= 4;
+  return 0 if $setting{work} && !mount_work();
   ($status, $cpu_micros, $peak_kibibytes) = (undef, 0, 0);
   $main = spawn($request, map { fileno $_ } $empty, $to_stdout, $to_stderr);
   close $_ for $empty, $to_stdout, $to_stderr;
@@ -138,6 +140,12 @@ sub run {
     select undef, $writable, undef, undef;
   }
   return 1;
+}
+
+# Gives the element its own /work (`work-handover.ts`), and waits until the host releases it.
+sub mount_work {
+  call "mount", "/work/element", "/work", 0, MS_BIND, 0;
+  return syswrite($host, header(MOUNTED)) && read_request();
 }
 
 # Returns the element's process. Each page that the child touches costs a page fault, so its
@@ -261,6 +269,7 @@ sub clean_up {
   # Closed connections keep their ports for a minute.
   return 0 if $traffic && traffic() ne $no_traffic;
   return 0 if terminal_modes() ne $terminal_modes;
+  return 0 if $setting{work} && !eval { call "umount2", "/work", MNT_DETACH; 1 };
   for my $path (grep { state_of($_) ne $fresh{$_} } keys %scratch_bytes) {
     eval { call "umount2", $path, MNT_DETACH; mount_scratch($path) } or return 0;
   }

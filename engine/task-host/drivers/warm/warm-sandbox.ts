@@ -1,4 +1,4 @@
-import { err, ok, type Result } from "../../../lib/result.ts";
+import { err, ok, type Result, succeeds } from "../../../lib/result.ts";
 import { Changes } from "../../tasks/changes.ts";
 import { ElementMeters } from "../../usage/element-meters.ts";
 import { OpenKernelFiles } from "../../usage/kernel-files.ts";
@@ -19,6 +19,7 @@ import {
   StarterDecoder,
   type StarterListener,
 } from "./starter-protocol.ts";
+import type { WorkHandover } from "./work-handover.ts";
 
 export type WarmOptions = {
   /** Unique on this machine. */
@@ -28,7 +29,12 @@ export type WarmOptions = {
   /** The first element. */
   readonly launch: TaskLaunch;
   readonly cgroup: TaskCgroup | null;
+  /** Null unless each element has its own /work. */
+  readonly handover: WorkHandover | null;
 };
+
+/** What the starter gets for one element. `work` is the host's path of its own /work. */
+export type Request = { readonly bytes: Uint8Array; readonly work: string | null };
 
 type Element = {
   readonly launch: TaskLaunch;
@@ -44,6 +50,7 @@ const KILL_ROUNDS_MAX = 250;
 const KILL_PAUSE_MILLIS = 2;
 
 const NO_LISTENER: StarterListener = {
+  onMounted: () => undefined,
   onStarted: () => undefined,
   onOutput: () => undefined,
   onBackground: () => undefined,
@@ -79,7 +86,8 @@ export class WarmSandbox {
 
   /** Starts the starter. An error describes why that is not possible. */
   async open(signal: AbortSignal): Promise<Result<void, string>> {
-    const { sandbox, plan, cgroup } = this.#options;
+    const { sandbox, plan, cgroup, handover } = this.#options;
+    handover?.create();
     const started = await launchProcess({
       sandbox: { ...sandbox, enter: (starter) => ok(plan.enter(starter)) },
       launch: this.#starterLaunch(),
@@ -102,11 +110,17 @@ export class WarmSandbox {
    */
   async run(
     launch: TaskLaunch,
-    request: Uint8Array,
+    request: Request,
     signal: AbortSignal,
   ): Promise<Result<RunningTask, string>> {
     const starter = this.#starter;
     if (starter === null || this.#isSpent) return err(this.#error || "the starter has exited");
+    const { handover } = this.#options;
+    const { work } = request;
+    if (work !== null && !succeeds(() => handover?.offer(work))) {
+      await this.discard();
+      return err("its /work cannot be moved");
+    }
     const started = Promise.withResolvers<number | null>();
     const ended = Promise.withResolvers<ElementEnd | TaskExit>();
     const onEnded = (end: ElementEnd | TaskExit): void => {
@@ -124,6 +138,8 @@ export class WarmSandbox {
       release: () => this.#send(RELEASE),
     });
     this.#listener = {
+      onMounted: () =>
+        succeeds(() => handover?.takeBack()) ? this.#send(RELEASE) : void this.discard(),
       onStarted: started.resolve,
       onOutput: launch.onOutput,
       onBackground: (holdsOutput) => background.onBackground(holdsOutput),
@@ -131,7 +147,7 @@ export class WarmSandbox {
     };
     this.#onDeath = onEnded;
     this.#meters.reset();
-    this.#send(request);
+    this.#send(request.bytes);
     const abort = (): void => void this.discard();
     signal.addEventListener("abort", abort, { once: true });
     const mainPid = await started.promise;
@@ -152,12 +168,13 @@ export class WarmSandbox {
 
   /** The starter gets nothing that the job supplied, except its mounts. */
   #starterLaunch(): TaskLaunch {
-    const { name, plan, launch } = this.#options;
+    const { name, plan, launch, handover } = this.#options;
     const command = starterCommand(process.arch === "arm64" ? "arm64" : "x64", plan.isolation);
     return {
       ...launch,
       spec: { ...launch.spec, entrypoint: [], command, workdir: "/", killGraceMillis: 0 },
       env: { NL_JOB_ID: name, NL_ATTEMPT: "0", NL_FENCE: "0" },
+      mounts: launch.mounts.map((one) => (one === plan.isolation?.work && handover?.mount) || one),
       stdin: this.#input(),
       onOutput: (stream, bytes) => this.#onOutput(stream, bytes),
     };
@@ -243,7 +260,7 @@ export class WarmSandbox {
   }
 
   async #destroy(): Promise<void> {
-    const { sandbox, cgroup } = this.#options;
+    const { sandbox, cgroup, handover } = this.#options;
     const starter = this.#starter;
     if (starter !== null) {
       if (!sandbox.isNamespace) await killDescendants(starter);
@@ -254,7 +271,9 @@ export class WarmSandbox {
     }
     this.#meters.close();
     this.#counters.close();
-    await cgroup?.remove();
+    // An element that has not started may still run in a sandbox of its own.
+    succeeds(() => handover?.takeBack());
+    await Promise.all([cgroup?.remove(), handover?.remove()]);
   }
 }
 

@@ -1,13 +1,17 @@
-import { statSync } from "node:fs";
-import { err, ok, type Result } from "../../../lib/result.ts";
+import { readdirSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { err, ok, orNull, type Result } from "../../../lib/result.ts";
 import type { TaskCgroup } from "../process/cgroups.ts";
 import { isInstalled, type Sandbox, type WarmPlan } from "../process/sandbox.ts";
 import type { RunningTask, StartFailure, StartGate, TaskLaunch } from "../task-driver.ts";
 import { encodeElement } from "./starter-protocol.ts";
-import { WarmSandbox } from "./warm-sandbox.ts";
+import { type Request, WarmSandbox } from "./warm-sandbox.ts";
+import { WorkHandover } from "./work-handover.ts";
 
 type Options = {
   readonly sandbox: Sandbox;
+  /** The parent of the directories through which elements get their /work. */
+  readonly directory: string;
   /** Creates a cgroup with the limits of a task. */
   readonly limit: (name: string, launch: TaskLaunch) => Result<TaskCgroup | null, StartFailure>;
 };
@@ -16,7 +20,7 @@ type Element = {
   readonly key: string;
   readonly launch: TaskLaunch;
   readonly plan: WarmPlan;
-  readonly request: Uint8Array;
+  readonly request: Request;
 };
 
 type Idle = { readonly key: string; readonly warm: WarmSandbox; readonly timer: Timer };
@@ -57,7 +61,7 @@ export class WarmSandboxes {
     gate: StartGate,
   ): Promise<Result<RunningTask, StartFailure> | null> {
     const plan = this.#planOf(launch);
-    const request = plan && encodeElement(plan.element);
+    const request = plan && requestOf(plan);
     if (plan === null || request === null) return null;
     const key = sandboxKey(launch, plan);
     if (this.#cold.has(key)) return null;
@@ -77,6 +81,14 @@ export class WarmSandboxes {
     await Promise.all([...this.#idle].map((idle) => this.#remove(idle).discard()));
   }
 
+  /** Removes the directories that the sandboxes of an earlier host left. */
+  async sweep(): Promise<void> {
+    const { directory } = this.#options;
+    for (const name of orNull(() => readdirSync(directory)) ?? []) {
+      if (!isOwnWarmName(name)) await new WorkHandover(join(directory, name)).remove();
+    }
+  }
+
   #planOf(launch: TaskLaunch): WarmPlan | null {
     const { array = "", stdin, spec } = launch;
     const isSuited =
@@ -94,11 +106,12 @@ export class WarmSandboxes {
     plan: WarmPlan,
     signal: AbortSignal,
   ): Promise<Result<WarmSandbox, string>> {
-    const { sandbox, limit } = this.#options;
+    const { sandbox, limit, directory } = this.#options;
     const name = `${OWN_PREFIX}${++createdCount}`;
     const cgroup = limit(name, launch);
     if (!cgroup.ok) return err(cgroup.error.detail);
-    const warm = new WarmSandbox({ name, sandbox, plan, launch, cgroup: cgroup.value });
+    const handover = plan.isolation?.work ? new WorkHandover(join(directory, name)) : null;
+    const warm = new WarmSandbox({ name, sandbox, plan, launch, cgroup: cgroup.value, handover });
     const opened = await warm.open(signal).catch((error: unknown) => err(String(error)));
     if (opened.ok) return ok(warm);
     await warm.discard();
@@ -150,14 +163,21 @@ export class WarmSandboxes {
   }
 }
 
+function requestOf({ element, isolation }: WarmPlan): Request | null {
+  const bytes = encodeElement(element);
+  return bytes && { bytes, work: isolation?.work?.source ?? null };
+}
+
 /**
  * Elements share a sandbox only if their launches are equal in everything that the starter does
  * not set for each of them, including the array and any field that is added later.
  */
-function sandboxKey(launch: TaskLaunch, { identity }: WarmPlan): string {
-  const { attemptId, fence, directory, env, spec, ...shared } = launch;
+function sandboxKey(launch: TaskLaunch, { identity, isolation }: WarmPlan): string {
+  const { attemptId, fence, directory, env, spec, mounts, ...shared } = launch;
   const { name, command, env: variables, ...sharedSpec } = spec;
   // A mount keeps showing a directory that has since been replaced.
-  const sources = launch.mounts.map(({ source }) => statSync(source).ino);
+  const sources = mounts.map((one) =>
+    one === isolation?.work ? one.target : [one, statSync(one.source).ino],
+  );
   return JSON.stringify([shared, sharedSpec, sources, identity]);
 }
