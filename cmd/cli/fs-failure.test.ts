@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { mkdirSync, readFileSync } from "node:fs";
+import { closeSync, mkdirSync, openSync, readFileSync, readSync } from "node:fs";
 import { fsFailure } from "./fs-failure.ts";
 
 function caught(work: () => unknown): unknown {
@@ -22,6 +22,15 @@ test("a system error becomes a message with its path and a hint", () => {
   expect(file?.error.message).toBe(
     "/etc/passwd/x: a component of the path is not a directory (ENOTDIR)",
   );
+});
+
+test("reading a descriptor that is open only for writing is the user's error", () => {
+  const fd = openSync("/dev/null", "w");
+
+  const failure = fsFailure(caught(() => readSync(fd, Buffer.alloc(1))));
+
+  closeSync(fd);
+  expect(failure?.error.hint).toBe("check the redirections of the command");
 });
 
 test("other errors are not converted", () => {

@@ -18,6 +18,7 @@ const MEANINGS: Readonly<Record<string, readonly [what: string, hint: string]>> 
   ENFILE: ["too many open files on this machine", "stop the processes that hold them"],
   ENOMEM: ["not enough memory", "free memory, then try again"],
   EAGAIN: ["too many processes", "raise the limit: ulimit -u"],
+  EBADF: ["the file descriptor is not open for this use", "check the redirections of the command"],
   EIO: ["input/output error", "check the disk before you continue"],
 };
 
