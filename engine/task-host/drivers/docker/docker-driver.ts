@@ -163,7 +163,7 @@ export class DockerDriver implements TaskDriver {
   }
 
   async #prove(docker: Dockerode): Promise<Result<DaemonCapabilities, string>> {
-    if (this.#proof !== null && !this.#proof.life.hasEnded) return ok(this.#proof.capabilities);
+    if (this.#proof !== null && !this.#proof.life.aborted) return ok(this.#proof.capabilities);
     this.#trial ??= this.#runTrial(docker).finally(() => {
       this.#trial = null;
     });

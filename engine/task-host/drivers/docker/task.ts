@@ -7,6 +7,7 @@ import { largerUse } from "../../usage/usage-sample.ts";
 import { signalOf } from "../exit-signal.ts";
 import { innermostPid } from "../process/process-table.ts";
 import type { RunningTask, TaskExit, TaskLaunch } from "../task-driver.ts";
+import { unlessAborted } from "../unless-aborted.ts";
 import { openInContainer } from "./exec.ts";
 import { errorText, httpStatus, isAlreadySo, isNotFound } from "./failure.ts";
 import type { ContainerOutput } from "./output.ts";
@@ -113,18 +114,20 @@ async function pollExit(parts: Parts, wasDaemonDown: boolean): Promise<TaskExit 
   const life = parts.life();
   if (!wasDaemonDown) await mayHaveEnded(parts, life);
   const exit = await exitNow(parts.container);
-  if (exit !== null) return wasDaemonDown || life.hasEnded ? TAKEN_ALONG : exit;
-  if (life.hasEnded) await Bun.sleep(RETRY_MILLIS);
+  if (exit !== null) return wasDaemonDown || life.aborted ? TAKEN_ALONG : exit;
+  if (life.aborted) await Bun.sleep(RETRY_MILLIS);
   return null;
 }
 
 /** A response that is interrupted midway never ends, but the output stream ends in that case. */
 const mayHaveEnded = ({ container, output }: Parts, life: DaemonLife): Promise<unknown> =>
-  Promise.race([
-    life.ended,
-    container.wait().catch(() => Bun.sleep(RETRY_MILLIS)),
-    output.ended.then(() => Bun.sleep(RETRY_MILLIS)),
-  ]);
+  unlessAborted(
+    life,
+    Promise.race([
+      container.wait().catch(() => Bun.sleep(RETRY_MILLIS)),
+      output.ended.then(() => Bun.sleep(RETRY_MILLIS)),
+    ]),
+  ).catch(() => undefined);
 
 async function exitNow(container: Dockerode.Container): Promise<TaskExit | null> {
   const { State: state, HostConfig: config } = await container.inspect();

@@ -1,8 +1,11 @@
 import type Dockerode from "dockerode";
 import { httpStatus } from "./failure.ts";
 
-/** The lifetime of one daemon process. */
-export type DaemonLife = { hasEnded: boolean; readonly ended: Promise<void> };
+/**
+ * The lifetime of one daemon process, aborted at its end. A promise would keep something of every
+ * container that has waited for it.
+ */
+export type DaemonLife = AbortSignal;
 
 /**
  * Detects a daemon restart even if no call fails. With systemd socket activation, calls block
@@ -13,12 +16,10 @@ export class DaemonWatch {
 
   /** The current lifetime. */
   life(docker: Dockerode): DaemonLife {
-    if (this.#life === null || this.#life.hasEnded) {
-      const life = { hasEnded: false, ended: untilUnreachable(docker) };
-      void life.ended.then(() => {
-        life.hasEnded = true;
-      });
-      this.#life = life;
+    if (this.#life === null || this.#life.aborted) {
+      const life = new AbortController();
+      void untilUnreachable(docker).then(() => life.abort());
+      this.#life = life.signal;
     }
     return this.#life;
   }

@@ -1,0 +1,39 @@
+import { expect, test } from "bun:test";
+import { PassThrough } from "node:stream";
+import type Dockerode from "dockerode";
+import type { ContainerOutput } from "./output.ts";
+import { containerTask } from "./task.ts";
+import { DaemonWatch } from "./watch.ts";
+
+const CONTAINERS = 1_000;
+
+test("a daemon that keeps running retains no promise of a finished container", async () => {
+  const docker = { getEvents: async () => events } as unknown as Dockerode;
+  const events = new PassThrough();
+  const watch = new DaemonWatch();
+  const kept: WeakRef<object>[] = [];
+  const runContainer = (): Promise<unknown> => {
+    const result = { StatusCode: 0 };
+    kept.push(new WeakRef(result));
+    const container = {
+      id: "none",
+      wait: async () => result,
+      inspect: async () => ({ State: { ExitCode: 0 }, HostConfig: {} }),
+      stats: () => Promise.reject(new Error("no statistics")),
+    } as unknown as Dockerode.Container;
+    const output = { ended: Promise.resolve(), isShort: false } as unknown as ContainerOutput;
+    const parts = { docker, container, output, launch: { mounts: [] }, outputAtLeast: false };
+    return containerTask({ ...parts, life: () => watch.life(docker), wasDaemonDown: false }).exited;
+  };
+
+  for (let count = 0; count < CONTAINERS; count++) await runContainer();
+  const isCollected = (): boolean => {
+    Bun.gc(true);
+    return kept.filter((result) => result.deref()).length < CONTAINERS / 2;
+  };
+  // A timer keeps each for a second.
+  for (let tries = 0; tries < 40 && !isCollected(); tries++) await Bun.sleep(250);
+
+  expect(isCollected()).toBe(true);
+  events.end();
+}, 60_000);
