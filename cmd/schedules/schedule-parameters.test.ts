@@ -2,12 +2,13 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { LiveCluster, value } from "../../engine/api/testing/live-cluster.ts";
+import { LiveCluster, newJobId, value } from "../../engine/api/testing/live-cluster.ts";
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
 import type { UnixMillis } from "../../engine/model/ids.ts";
 import { saveIdentity } from "../../engine/security/certificates/certificate-files.ts";
 import { issueClientCertificate } from "../../engine/security/certificates/certificates.ts";
 import type { Role } from "../../engine/security/identity.ts";
+import { SchedulesService } from "../../proto/gen/nl/v1/schedules.ts";
 import { runInProcess } from "../cli/testing/run-in-process.ts";
 
 /** Parameters, take-over and `schedule add`, from the command line to the stored jobs. */
@@ -211,6 +212,25 @@ test("REST takes values for a flow and for a run of a schedule", async () => {
   expect((await firstStep(flow.id))?.command).toEqual(["echo", "us"]);
   expect((await firstJob(jobIds[0] ?? ""))?.spec?.command).toEqual(["echo", "us"]);
   expect((await post("/v1/flows?regin=us", FLOW)).ok).toBe(false);
+});
+
+test("the id of a run can be used again only with the same values", async () => {
+  await post("/v1/schedules/again", file("again").schedules["again"] ?? {});
+  const run = async (jobId: string, parameters: Record<string, string>) => {
+    const ran = await admin.call(SchedulesService.runSchedule, {
+      name: "again",
+      jobId,
+      parameters,
+    });
+    return ran.ok || ran.error.code;
+  };
+  const [own, regular] = [newJobId(), newJobId()];
+  await Promise.all([run(own, { region: "us" }), run(regular, {})]);
+
+  expect(await run(own, { region: "us" })).toBe(true);
+  expect(await run(regular, { region: "eu" })).toBe(true);
+  expect(await run(own, {})).toBe("job_conflict");
+  expect(await run(regular, { region: "us" })).toBe("job_conflict");
 });
 
 test("REST ignores a foreign body only for a schedule without parameters", async () => {

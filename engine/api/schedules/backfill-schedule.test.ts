@@ -52,3 +52,27 @@ test("a backfill ends at the time of the clocks while the cluster's time is ahea
 
   expect(value(planned).times.at(-1)?.at).toBeLessThanOrEqual(Date.now());
 });
+
+test("the id of a backfill can be used again only for the same range", async () => {
+  const client = await cluster.client();
+  const range = { name: "twice", from: "2001-01-01", to: "2002-12-31", maxParallel: 1 };
+  const request = { ...range, backfillId: newJobId(), rerun: false, dryRun: false };
+  value(await client.putSchedule(scheduleOf("twice"), false));
+  value(await client.backfillSchedule(request));
+
+  const changes = [
+    {},
+    { from: "2002-01-01" },
+    { to: "2001-12-31" },
+    { to: "2003-12-31" },
+    { rerun: true },
+  ];
+  const answers = await Promise.all(
+    changes.map((change) => client.backfillSchedule({ ...request, ...change })),
+  );
+
+  expect(answers.map((answer) => answer.ok || answer.error.code)).toEqual([
+    true,
+    ...Array(4).fill("job_conflict"),
+  ]);
+});

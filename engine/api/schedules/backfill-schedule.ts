@@ -12,7 +12,7 @@ import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import { hasSucceeded } from "../../state/schedules/advance-backfill.ts";
-import { BACKFILL } from "../../state/schedules/backfill.ts";
+import { BACKFILL, type BackfillPlan } from "../../state/schedules/backfill.ts";
 import { unknownSchedule } from "../../state/schedules/rejection.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { needsLevel } from "../access/errors.ts";
@@ -24,6 +24,8 @@ import { proposeOne } from "../pipeline/propose.ts";
 import { backfillTimes } from "./backfill-times.ts";
 import { backfilledSteps } from "./backfilled-steps.ts";
 import { backfillMessage } from "./schedule-message.ts";
+
+const DAY_MILLIS = 86_400_000;
 
 /** Runs on the leader. Returns when the backfill is stored; the leader then starts its runs. */
 export const backfillSchedule: Handler<"backfillSchedule"> = async (context, caller, request) => {
@@ -42,7 +44,7 @@ export const backfillSchedule: Handler<"backfillSchedule"> = async (context, cal
   const { timezone, revision } = schedule;
   const steps = await backfilledSteps(context, caller, { schedule, request, times });
   if (!steps.ok) return steps;
-  const rerun = request.rerun || Boolean(request.fromStep || request.onlyStep);
+  const rerun = isRerun(request);
   if (dryRun) {
     const { view } = replica;
     const planned = times.map((at) => ({ at, skip: !rerun && hasSucceeded(view, schedule, at) }));
@@ -54,14 +56,54 @@ export const backfillSchedule: Handler<"backfillSchedule"> = async (context, cal
   assert(from !== undefined && to !== undefined, "an empty range was rejected");
   const maxParallel = request.maxParallel || 1;
   const plan = { ...timing, backfillId, from, to, total: times.length, maxParallel, rerun };
+  const wanted = { plan: { ...plan, ...steps.value }, times, now: replica.clockTime() };
+  const conflict = rejectOtherRequest(replica.view, request, wanted);
+  if (conflict !== null) return err(conflict);
   const started = await proposeOne(context, caller, {
-    body: { kind: "start-backfill", name, revision, plan: { ...plan, ...steps.value } },
+    body: { kind: "start-backfill", name, revision, plan: wanted.plan },
     subject: `backfilling schedule ${name}`,
   });
   if (!started.ok) return started;
   const backfill = backfillMessage(replica.view, name);
   return ok({ index: started.value.index, timezone, times: [], backfill });
 };
+
+const isRerun = ({ rerun, fromStep, onlyStep }: BackfillScheduleRequest): boolean =>
+  rerun || Boolean(fromStep || onlyStep);
+
+type Planned = {
+  readonly plan: BackfillPlan;
+  readonly times: readonly number[];
+  readonly now: number;
+};
+
+function rejectOtherRequest(
+  view: ClusterView,
+  request: BackfillScheduleRequest,
+  planned: Planned,
+): NlError | null {
+  const { name, backfillId } = request;
+  const known = view.records(BACKFILL).get(name);
+  if (known?.backfillId !== backfillId || isRepeat(known, request, planned)) return null;
+  const message = `backfill ${backfillId} already exists with a different range or options`;
+  return nlError("job_conflict", message, "use a different id or idempotency key");
+}
+
+/**
+ * A range ends at the present and may be given in words such as "yesterday", so a repetition can
+ * have other times. Only those that cannot have moved in a day are compared.
+ */
+function isRepeat(
+  known: BackfillPlan,
+  { from, to }: BackfillScheduleRequest,
+  { plan, times, now }: Planned,
+): boolean {
+  const hasSameSteps = known.fromStep === plan.fromStep && known.onlyStep === plan.onlyStep;
+  if (known.rerun !== plan.rerun || !hasSameSteps) return false;
+  if (!/^\d/.test(from) || !/^\d/.test(to)) return true;
+  const added = times[known.total] ?? now;
+  return times[0] === known.from && times.length >= known.total && now - added < DAY_MILLIS;
+}
 
 function rejectCaller(view: ClusterView, caller: Caller, schedule: Schedule): NlError | null {
   const { id: name, principal, jobs } = schedule;

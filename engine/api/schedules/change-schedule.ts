@@ -1,9 +1,13 @@
 import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
+import { JobSpec } from "../../../proto/gen/nl/v1/spec.ts";
 import { err, ok } from "../../lib/result.ts";
-import { failWith } from "../../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { isJobId, type JobId } from "../../model/ids.ts";
+import { runParameters } from "../../model/run-parameters.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { rejectFlowIds } from "../../state/access/id-owners.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import { unknownSchedule } from "../../state/schedules/rejection.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
@@ -59,8 +63,9 @@ export const runSchedule: Handler<"runSchedule"> = async (
   const needsAdmin = rejectStart(caller, replica.view, work);
   if (needsAdmin !== null) return err(needsAdmin);
   const jobIds = firingIds(jobId, schedule.jobs.length);
-  const taken = rejectFlowIds(replica.view, schedule.principal, { flowId: jobId, jobIds });
-  if (taken !== null) return err(rejectionError(taken));
+  const run = { flowId: jobId, jobIds, specs, hasOwnValues: jobs.value !== undefined };
+  const conflict = rejectUsedIds(replica.view, schedule.principal, run);
+  if (conflict !== null) return err(conflict);
   const instant = replica.clockTime();
   const ran = await proposeOne(context, caller, {
     body: {
@@ -89,6 +94,26 @@ export const runSchedule: Handler<"runSchedule"> = async (
   const queuedAt = firing?.outcome === "waiting" ? instant : undefined;
   return ok({ index: ran.value.index, jobIds: [...startedBy(context, name, jobId)], queuedAt });
 };
+
+type WantedRun = {
+  readonly flowId: JobId;
+  readonly jobIds: readonly JobId[];
+  readonly specs: readonly Uint8Array[];
+  readonly hasOwnValues: boolean;
+};
+
+/** Two requests for the defaults are the same, even if the defaults have changed in between. */
+function rejectUsedIds(view: ClusterView, principal: string, run: WantedRun): NlError | null {
+  const taken = rejectFlowIds(view, principal, run);
+  if (taken !== null) return rejectionError(taken);
+  const [id, spec] = [run.jobIds[0], run.specs[0]];
+  const known = id && view.jobs.get(id);
+  if (!known || spec === undefined || !(run.hasOwnValues || known.hasOwnValues)) return null;
+  const wanted = runParameters(JobSpec.decode(spec));
+  if (Bun.deepEquals(runParameters(specOf(known.spec)), wanted)) return null;
+  const message = `run ${run.flowId} already exists with different parameters`;
+  return nlError("job_conflict", message, "use a different id or idempotency key");
+}
 
 /** The jobs that apply admitted; none if the run is queued behind another. */
 function startedBy({ replica }: ApiContext, name: string, id: JobId): readonly JobId[] {
