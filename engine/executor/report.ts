@@ -40,7 +40,7 @@ export function taskReport(nodeId: NodeId, attempt: Attempt, task: TaskStatus): 
 
 function factsOf(task: TaskStatus): RunFacts {
   const { startedAt, finishedAt, end, exitCode, signal, stdoutBytes, stderrBytes } = task;
-  const { outputAtLeast, driver, imageDigest } = task;
+  const { outputAtLeast, driver, imageDigest, receivedInput } = task;
   return {
     startedAt,
     finishedAt,
@@ -53,6 +53,7 @@ function factsOf(task: TaskStatus): RunFacts {
     outputAtLeast,
     driver,
     imageDigest,
+    receivedInput,
     ...measuredUseOf(task),
   };
 }

@@ -63,6 +63,9 @@ export const OWNED_SLURM_IDS_LEVEL = 8;
  */
 export const LINEAGE_LEVEL = 8;
 
+/** From this level on, an attempt records a checksum of its streamed input. */
+export const RECEIVED_INPUT_LEVEL = 8;
+
 /** The highest feature level that this version supports. */
 export const FEATURE_LEVEL = 8;
 

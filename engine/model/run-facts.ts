@@ -48,6 +48,8 @@ export type RunFacts = MeasuredUse & {
   readonly driver: string;
   /** The ID of the container image, as `sha256:HEX`; absent = none, or unknown. */
   readonly imageDigest?: string | undefined;
+  /** From `formatReceived`; absent = the input was not streamed, or is unknown. */
+  readonly receivedInput?: string | undefined;
 };
 
 export const NOTHING_RAN: RunFacts = {

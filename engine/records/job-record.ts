@@ -68,7 +68,7 @@ export const jobDetail = (job: Job): JobDetail => ({
 const jobDisplayName = ({ spec }: Job): string =>
   spec === undefined || spec.name === "" ? (spec?.command ?? []).join(" ") : spec.name;
 
-const attemptRecord = (attempt: Attempt): AttemptRecord => ({
+const attemptRecord = ({ receivedInput: _, ...attempt }: Attempt): AttemptRecord => ({
   ...attempt,
   ...usedRecord(attempt),
   memoryBytes: attempt.memoryBytes ?? null,

@@ -53,7 +53,7 @@ const attempt = z
     reserved: z
       .record(text, z.array(text))
       .describe("The ids of the GPUs (gpu) and named units that a live attempt holds"),
-  } satisfies ShapeOf<Attempt>)
+  } satisfies ShapeOf<Omit<Attempt, "receivedInput">>)
   .meta({ id: "Attempt" });
 
 const elements = z.strictObject({

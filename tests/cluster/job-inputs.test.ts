@@ -32,6 +32,44 @@ const drivers = [
   ...(isMissing("bubblewrap") ? [] : ["process"]),
 ];
 
+test("a repeated idempotency key accepts only the same piped input", async () => {
+  const words = ["-i", "--idempotency-key", "piped", "--", "cat"];
+
+  const first = await run(words, "one\n");
+  const inputs = ["one\n", "two\n", "one\nmore\n", "on"];
+  const [same, ...others] = await Promise.all(inputs.map((input) => run(words, input)));
+
+  for (const ran of [first, same])
+    expect(ran).toMatchObject({ code: 0, stdout: "one\n", stderr: "" });
+  const stderr = expect.stringContaining("already exists with different standard input");
+  for (const ran of others) expect(ran).toMatchObject({ code: 125, stdout: "", stderr });
+});
+
+test("REST accepts the input of a finished job again only if it is the same", async () => {
+  const id = "2026samestdn";
+  await run(["-i", "--id", id, "--", "cat"], "one\n");
+  const token = (await cluster.nl(["token", "create"])).stdout.trim();
+  const status = await cluster.client([cluster.addressOf("n1")]).getStatus();
+  const url = `${status.ok ? status.value.webAddress : ""}/v1/jobs/${id}/input`;
+  const headers = { authorization: `Bearer ${token}` };
+
+  const bodies = ["one\n", "two\n", "one\nmore\n", ""];
+  const answers = await Promise.all(
+    bodies.map((body) => fetch(url, { method: "POST", headers, body })),
+  );
+
+  expect(answers.map((answer) => answer.status)).toEqual([200, 409, 409, 409]);
+});
+
+test("a job that read only the start of its input can be repeated", async () => {
+  const words = ["-i", "--idempotency-key", "head", "--", "head", "-n", "1"];
+
+  const first = await run(words, "y\n".repeat(4_000_000));
+  const second = await run(words, "y\n".repeat(4_000_000));
+
+  for (const ran of [first, second]) expect(ran).toMatchObject({ code: 0, stdout: "y\n" });
+});
+
 describe.each(drivers)("a job in %s", (driver) => {
   test("reads what is piped into nl run, on every node, to its last byte", async () => {
     const input = "0123456789abcdef".repeat(200_000);

@@ -1,3 +1,9 @@
+import {
+  extendChecksum,
+  type InputChecksum,
+  NO_INPUT,
+} from "../../../engine/model/wire/input-checksum.ts";
+
 /** The maximum number of bytes in flight. */
 export const CHUNK_BYTES_MAX = 4 * 1024 * 1024;
 
@@ -12,12 +18,17 @@ export class BufferedInput {
   readonly #waiting = new Set<() => void>();
   #parts: Uint8Array[] = [];
   #bytes = 0;
+  #dropped = NO_INPUT;
   #isWhole = false;
   /** The error that ended the source early, if any. */
   #failure: unknown = null;
 
   constructor(source: AsyncIterable<Uint8Array>) {
     void this.#gather(source);
+  }
+
+  get dropped(): InputChecksum {
+    return this.#dropped;
   }
 
   /**
@@ -34,9 +45,10 @@ export class BufferedInput {
 
   /** Consumes at most the bytes of the last `peek`, all of which are in the first part. */
   drop(bytes: number): void {
-    if (bytes === 0) return;
-    const rest = this.#parts.shift()?.subarray(bytes);
-    if (rest !== undefined && rest.length > 0) this.#parts.unshift(rest);
+    const first = bytes === 0 ? undefined : this.#parts.shift();
+    if (first === undefined) return;
+    this.#dropped = extendChecksum(this.#dropped, first.subarray(0, bytes));
+    if (first.length > bytes) this.#parts.unshift(first.subarray(bytes));
     this.#bytes -= bytes;
     this.#notify();
   }

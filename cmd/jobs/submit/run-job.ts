@@ -20,6 +20,8 @@ import { typedSpec } from "../../templates/typed-spec.ts";
 import { Uploads } from "../../uploads/uploads.ts";
 import { cancelOnInterrupt } from "../cancel-on-interrupt.ts";
 import { reportEnd } from "../notes/report-end.ts";
+import { BufferedInput } from "./buffered-input.ts";
+import { compareInput } from "./compare-input.ts";
 import { withFullIds } from "./full-ids.ts";
 import { noteDeletedDependencies } from "./note-deleted-dependencies.ts";
 import { reportWaiting } from "./report-waiting.ts";
@@ -57,7 +59,8 @@ export async function runJob({ invocation, world, detach }: RunJob): Promise<num
       jobId,
       spec: detach || whole.array !== null ? whole : { ...whole, held: true },
     };
-    await submitted(submitHeld(client, submission), { jobId, world, graceMillis: 5_000 });
+    const answer = submitHeld(client, submission);
+    const { existed } = await submitted(answer, { jobId, world, graceMillis: 5_000 });
     if (detach) {
       printId(jobId, format, world);
       return interrupted.aborted ? EXIT_INTERRUPTED : 0;
@@ -68,7 +71,8 @@ export async function runJob({ invocation, world, detach }: RunJob): Promise<num
     }
     const mayRepeat = invocation.isGiven("retries") || invocation.isGiven("on-lost");
     const output = new RunOutput({ client, jobId, world, mayRepeat });
-    const job = await follow({ client, jobId, world, output, interactive, invocation });
+    const following = { client, jobId, world, output, invocation };
+    const job = await followWithInput(following, existed);
     const code = await reportExit(job, client, world);
     if (!interrupted.aborted) output.end();
     return code;
@@ -133,7 +137,7 @@ async function submitHeld(
 export async function submitted(
   answer: ReturnType<Client["submitJob"]>,
   options: { readonly jobId: JobId; readonly world: World; readonly graceMillis: number },
-): Promise<void> {
+): Promise<{ readonly existed: boolean }> {
   const { jobId, world, graceMillis } = options;
   const tooLate = whenAborted(world.interrupted).then(() => Bun.sleep(graceMillis));
   const result = await Promise.race([answer, tooLate]);
@@ -141,7 +145,7 @@ export async function submitted(
     const hint = `check with nl inspect ${jobId}, or retry safely with --id ${jobId}`;
     throw new NlFailure({ ...result.error, hint });
   }
-  if (result !== undefined) return void orFail(result);
+  if (result !== undefined) return orFail(result);
   throw new Interrupted(
     `no response from the cluster; the job may still start. To cancel it: nl cancel ${jobId}`,
   );
@@ -181,15 +185,32 @@ type Following = {
   readonly jobId: JobId;
   readonly world: World;
   readonly output: RunOutput;
-  readonly interactive: boolean;
   readonly invocation: Invocation;
 };
 
+/** A job that has already finished is compared first, so that no wrong output is printed. */
+async function followWithInput(following: Following, existed: boolean): Promise<Job> {
+  const { client, jobId, world, invocation } = following;
+  if (!invocation.isSet("interactive")) return follow(following, null);
+  const input = new BufferedInput(world.input());
+  if (!invocation.isGiven("id") && !invocation.isGiven("idempotency-key")) {
+    return follow(following, input);
+  }
+  const known = existed ? orFail(await client.getJob(jobId)).job : undefined;
+  if (known !== undefined && known.finishedAt > 0) {
+    await compareInput(known, { input, existed, world });
+    return follow(following, null);
+  }
+  const job = await follow(following, input);
+  await compareInput(job, { input, existed, world });
+  return job;
+}
+
 /** Follows the job until it finishes, also while it is being cancelled. */
-async function follow(following: Following): Promise<Job> {
-  const { client, jobId, world, output, interactive, invocation } = following;
+async function follow(following: Following, input: BufferedInput | null): Promise<Job> {
+  const { client, jobId, world, output, invocation } = following;
   const letGo = new AbortController();
-  if (interactive) void sendInput({ client, jobId, world, signal: letGo.signal });
+  if (input !== null) void sendInput(input, { client, jobId, world, signal: letGo.signal });
   const interrupts = cancelOnInterrupt(client, jobId, world);
   const waiting = client.waitJob(jobId, letGo.signal);
   const hasStarted = reportWaiting(client, { jobId, world, invocation });

@@ -2,9 +2,17 @@ import { expect, spyOn, test } from "bun:test";
 import type { Client } from "../../../engine/client/client.ts";
 import { ok } from "../../../engine/lib/result.ts";
 import type { JobId } from "../../../engine/model/ids.ts";
-import { sendInput } from "./send-input.ts";
+import { TaskInput } from "../../../engine/task-host/tasks/task-input.ts";
+import type { World } from "../../cli/world.ts";
+import { BufferedInput } from "./buffered-input.ts";
+import { type InputSending, sendInput } from "./send-input.ts";
 
 const jobId = "testtesttest" as JobId;
+
+function send(client: InputSending["client"], world: Pick<World, "input" | "err">): Promise<void> {
+  const { signal } = new AbortController();
+  return sendInput(new BufferedInput(world.input()), { client, jobId, world, signal });
+}
 
 /** A job that accepts at most `stepBytes` per call and `readsMax` in total. */
 function jobThatTakes(stepBytes: number, readsMax = Number.POSITIVE_INFINITY) {
@@ -36,7 +44,7 @@ test("a job gets every byte in order, also when it takes less than it is sent", 
   const job = jobThatTakes(3);
   const world = { input: () => lines(100), err: () => undefined };
 
-  await sendInput({ client: job.client, jobId, world, signal: new AbortController().signal });
+  await send(job.client, world);
 
   expect(job.text()).toBe(Buffer.concat(await Array.fromAsync(lines(100))).toString());
   expect(job.isWhole()).toBe(true);
@@ -67,7 +75,7 @@ test("a job that starts late gets every byte of a large input", async () => {
   };
   const world = { input: whole, err: () => undefined };
 
-  await sendInput({ client, jobId, world, signal: new AbortController().signal });
+  await send(client, world);
 
   expect(cancelled).toEqual([]);
   expect(Buffer.concat(got).equals(input)).toBe(true);
@@ -93,7 +101,7 @@ test.each([
   };
   const world = { input, err: () => undefined };
 
-  await sendInput({ client, jobId, world, signal: new AbortController().signal });
+  await send(client, world);
 
   expect(Math.max(...sizes)).toBe(bytesMax);
 });
@@ -102,7 +110,7 @@ test("the rest is not sent to a job that stops reading", async () => {
   const job = jobThatTakes(2, 2);
   const world = { input: () => lines(100), err: () => undefined };
 
-  await sendInput({ client: job.client, jobId, world, signal: new AbortController().signal });
+  await send(job.client, world);
 
   expect(job.text()).toBe("1\n");
   expect(job.isWhole()).toBe(false);
@@ -114,7 +122,7 @@ test("a read error is not mistaken for end of input", async () => {
   const failure = Object.assign(new Error("read"), { code: "EIO" });
   const world = { input: () => lines(2, failure), err: (text: unknown) => printed.push(`${text}`) };
 
-  await sendInput({ client: job.client, jobId, world, signal: new AbortController().signal });
+  await send(job.client, world);
 
   expect(job.isWhole()).toBe(false);
   expect(job.cancelled).toEqual([jobId]);
@@ -134,7 +142,20 @@ test("a job that starts late still gets end of input, even if the input is empty
   };
   const world = { input: () => lines(0), err: () => undefined };
 
-  await sendInput({ client, jobId, world, signal: new AbortController().signal });
+  await send(client, world);
 
   expect(job.isWhole()).toBe(true);
+});
+
+test("a repeated submission continues the input where the first one stopped", async () => {
+  const whole = Buffer.concat(await Array.fromAsync(lines(100)));
+  const task = new TaskInput();
+  await task.write({ offset: 0, data: whole.subarray(0, 50), end: false });
+  const client = { ...jobThatTakes(0).client };
+  client.writeInput = async (chunk) => ok(await task.write(chunk));
+  const world = { input: () => lines(100), err: () => undefined };
+
+  await send(client, world);
+
+  expect(Buffer.concat(await Array.fromAsync(task))).toEqual(whole);
 });

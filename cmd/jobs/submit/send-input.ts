@@ -4,7 +4,7 @@ import type { JobId } from "../../../engine/model/ids.ts";
 import { describeSystemError } from "../../cli/fs-failure.ts";
 import type { World } from "../../cli/world.ts";
 import { CHUNK_BYTES_MIN, nextChunkBytes } from "../../uploads/chunk-size.ts";
-import { type BufferedChunk, BufferedInput, CHUNK_BYTES_MAX } from "./buffered-input.ts";
+import { type BufferedChunk, type BufferedInput, CHUNK_BYTES_MAX } from "./buffered-input.ts";
 
 /** Keepalive interval: the node stops a job whose input stream is silent for 60 s. */
 const SIGN_OF_LIFE_MILLIS = 5_000;
@@ -15,7 +15,7 @@ const CHUNK_BYTES = 1024 * 1024;
 export type InputSending = {
   readonly client: Pick<Client, "writeInput" | "cancelJob">;
   readonly jobId: JobId;
-  readonly world: Pick<World, "input" | "err">;
+  readonly world: Pick<World, "err">;
   /** Aborted when the job finishes or the command stops waiting. */
   readonly signal: AbortSignal;
 };
@@ -24,10 +24,10 @@ export type InputSending = {
  * Forwards standard input to a job as fast as the job reads it. A chunk is kept until the job's
  * node has it, so nothing is lost if an intermediate node fails.
  */
-export async function sendInput({ client, jobId, world, signal }: InputSending): Promise<void> {
-  const input = new BufferedInput(world.input());
+export async function sendInput(input: BufferedInput, sending: InputSending): Promise<void> {
+  const { client, jobId, world } = sending;
   try {
-    await sendAll(input, { client, jobId, world, signal });
+    await sendAll(input, sending);
   } catch (error) {
     world.err(`nl: cancelling ${jobId}: failed to send its input: ${describeSystemError(error)}\n`);
     await client.cancelJob(jobId);
@@ -52,11 +52,13 @@ async function sendAll(input: BufferedInput, sending: InputSending): Promise<voi
     const sentAt = performance.now();
     const taken = await send(chunk, sending);
     chunkBytes = nextChunkBytes(chunk.data.length, performance.now() - sentAt, CHUNK_BYTES_MAX);
-    if (taken === null) return;
+    if (taken === null || sending.signal.aborted) return;
     if (taken < offset) throw new Error(`the input before byte ${offset} was lost`);
-    input.drop(taken - offset);
-    if (chunk.end && taken === offset + chunk.data.length) return;
-    offset = taken;
+    // The job is further ahead if an earlier submission with the same id has sent input.
+    const bytes = Math.min(taken - offset, chunk.data.length);
+    input.drop(bytes);
+    if (chunk.end && bytes === chunk.data.length) return;
+    offset += bytes;
   }
 }
 

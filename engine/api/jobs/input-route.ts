@@ -1,5 +1,12 @@
 import { z } from "zod";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import {
+  bytesToCompare,
+  extendChecksum,
+  NO_INPUT,
+  parseReceived,
+  rejectOtherInput,
+} from "../../model/wire/input-checksum.ts";
 import { problemResponse } from "../http/problem.ts";
 import { type Call, callApi, json, type RouteDeclaration } from "../http/route.ts";
 
@@ -23,6 +30,8 @@ export const inputRoute: RouteDeclaration = {
 /** Sends as fast as the job reads, buffering at most one chunk. */
 async function send(call: Call): Promise<Response> {
   call.lastsLong();
+  const repeated = await compareWithFinished(call);
+  if (repeated !== null) return repeated;
   let offset = 0;
   for await (const chunk of call.request.body ?? []) {
     for (let rest: Uint8Array = chunk; rest.length > 0; ) {
@@ -37,6 +46,25 @@ async function send(call: Call): Promise<Response> {
     }
   }
   return end(call, offset);
+}
+
+/** Returns null unless the job has finished and recorded its input. */
+async function compareWithFinished(call: Call): Promise<Response | null> {
+  const found = await callApi(call, JobsService.getJob, { jobId: call.id, stale: false });
+  const attempt = found.ok ? found.value.job?.attempts.at(-1) : undefined;
+  const received = parseReceived(attempt?.receivedInput ?? "");
+  if (received === null) return null;
+  // An empty write checks that the caller may send input to this job.
+  const answer = await write(call, { offset: 0, data: Buffer.alloc(0), end: false });
+  if (!answer.ok) return problemResponse(answer.error);
+  const bytes = bytesToCompare(received);
+  let sent = NO_INPUT;
+  for await (const chunk of call.request.body ?? []) {
+    sent = extendChecksum(sent, chunk.subarray(0, bytes - sent.bytes));
+    if (sent.bytes === bytes) break;
+  }
+  const conflict = rejectOtherInput(call.id, received, sent);
+  return conflict === null ? json(answer.value) : problemResponse(conflict);
 }
 
 /** A job that has not started cannot accept the end of input either. */

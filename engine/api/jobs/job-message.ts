@@ -51,7 +51,8 @@ export function withoutSecrets(message: JobMessage): JobMessage {
   return {
     ...withoutQuotes(message),
     spec: spec && specWithoutSecrets(spec),
-    attempts: attempts.map(withoutQuotes),
+    // A short input could be guessed from its checksum.
+    attempts: attempts.map(({ receivedInput: _, ...attempt }) => withoutQuotes(attempt)),
   };
 }
 
@@ -198,6 +199,7 @@ function attemptMessage(attempt: Attempt, view: ClusterView): AttemptMessage {
     outputAtLeast: attempt.outputAtLeast,
     driver: attempt.driver,
     imageDigest: attempt.imageDigest,
+    receivedInput: attempt.receivedInput,
     peakMemoryBytes: attempt.peakMemoryBytes,
     cpuTimeMillis: attempt.cpuTimeMillis ?? undefined,
     throttledMillis: attempt.throttledMillis ?? undefined,

@@ -3,6 +3,7 @@ import {
   LINEAGE_LEVEL,
   MAINTENANCE_LEVEL,
   NEEDS_LEVEL,
+  RECEIVED_INPUT_LEVEL,
   STORE_LEVEL,
   V1_LEVEL,
 } from "../../model/feature-level.ts";
@@ -107,6 +108,7 @@ export type AttemptFields = {
   readonly ahead: Attempt["ahead"];
   readonly isRecalled: boolean;
   readonly imageDigest?: string | undefined;
+  readonly receivedInput?: string | undefined;
 };
 
 export const JOB_FIELDS = new LaterFields<JobFields>({
@@ -128,4 +130,5 @@ export const ATTEMPT_FIELDS = new LaterFields<AttemptFields>({
   ahead: later(STORE_LEVEL, "", choice({ "": 0, queued: 1, promoted: 2 })),
   isRecalled: later(STORE_LEVEL, false, flag()),
   imageDigest: omittable(V1_LEVEL, word()),
+  receivedInput: omittable(RECEIVED_INPUT_LEVEL, text()),
 });

@@ -21,6 +21,16 @@ describe("the input of a task", () => {
     expect(await readAll(input)).toBe("one two");
   });
 
+  test("is not extended by a second sender after its end", async () => {
+    const input = new TaskInput();
+    await input.write({ offset: 0, data: bytes("one"), end: true });
+
+    const longer = await input.write({ offset: 0, data: bytes("one two"), end: true });
+
+    expect(longer).toEqual({ offset: 3, closed: true });
+    expect(await readAll(input)).toBe("one");
+  });
+
   test("is in order, whichever chunk arrives first", async () => {
     const input = new TaskInput();
 

@@ -1,3 +1,4 @@
+import { extendChecksum, formatReceived, NO_INPUT } from "../../model/wire/input-checksum.ts";
 import type { InputChunk, InputTaken } from "../../platform/task-access.ts";
 import { afterAwakeMillis } from "../after-millis.ts";
 import { Changes } from "./changes.ts";
@@ -14,7 +15,7 @@ export class TaskInput implements AsyncIterable<Uint8Array> {
   readonly #silenceMillis: number;
   readonly #chunks: Uint8Array[] = [];
   #heldBytes = 0;
-  #takenBytes = 0;
+  #checksum = NO_INPUT;
   #isWhole = false;
   #isClosed = false;
   #onSilence: (() => void) | null = null;
@@ -23,6 +24,10 @@ export class TaskInput implements AsyncIterable<Uint8Array> {
 
   constructor(silenceMillis = SILENCE_MILLIS) {
     this.#silenceMillis = silenceMillis;
+  }
+
+  get received(): string {
+    return formatReceived({ ...this.#checksum, isWhole: this.#isWhole });
   }
 
   /** Calls back if the client disconnects before the end of the input. */
@@ -35,13 +40,15 @@ export class TaskInput implements AsyncIterable<Uint8Array> {
     this.#heard();
     const until = performance.now() + BLOCKED_MILLIS_MAX;
     // Several chunks are in flight at once and may arrive out of order.
-    while (!this.#isClosed && (chunk.offset > this.#takenBytes || this.#isBufferFull(chunk))) {
+    while (!this.#isClosed && (chunk.offset > this.#checksum.bytes || this.#isBufferFull(chunk))) {
       const left = until - performance.now();
       if (left <= 0) return this.#taken;
       await this.#changes.next(left);
     }
     // The same chunk may have been accepted meanwhile, through another node.
-    const known = this.#takenBytes - chunk.offset;
+    const known = this.#checksum.bytes - chunk.offset;
+    // A second sender has a longer input than the one that has ended.
+    if (this.#isWhole && known < chunk.data.length) return { ...this.#taken, closed: true };
     if (!this.#isClosed && known <= chunk.data.length)
       this.#take(chunk.data.subarray(known), chunk);
     return this.#taken;
@@ -74,7 +81,7 @@ export class TaskInput implements AsyncIterable<Uint8Array> {
   #take(data: Uint8Array, { end }: { readonly end: boolean }): void {
     if (data.length > 0) this.#chunks.push(data);
     this.#heldBytes += data.length;
-    this.#takenBytes += data.length;
+    this.#checksum = extendChecksum(this.#checksum, data);
     this.#isWhole ||= end;
     if (this.#isWhole) this.#cancelSilence();
     this.#changes.notify();
@@ -84,11 +91,11 @@ export class TaskInput implements AsyncIterable<Uint8Array> {
    * An empty final chunk needs no space: its sender assumes it was accepted and never resends it.
    */
   #isBufferFull({ offset, data }: Omit<InputChunk, "attemptId">): boolean {
-    return this.#heldBytes >= HELD_BYTES_MAX && offset + data.length > this.#takenBytes;
+    return this.#heldBytes >= HELD_BYTES_MAX && offset + data.length > this.#checksum.bytes;
   }
 
   get #taken(): InputTaken {
-    return { offset: this.#takenBytes, closed: this.#isClosed };
+    return { offset: this.#checksum.bytes, closed: this.#isClosed };
   }
 
   #heard(): void {

@@ -426,6 +426,8 @@ export class Task {
       finishedAt,
       outputFileBytes: fileBytes,
       hasArtifacts: hasArtifacts(directory),
+      // An adopted task received its input from another host.
+      ...(this.input && !this.#status.outputAtLeast && { receivedInput: this.input.received }),
     };
     await this.#world.onEnd(status, saved.ok ? saved.value : undefined);
     this.#status = status;

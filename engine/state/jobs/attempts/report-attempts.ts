@@ -1,6 +1,7 @@
 import { assert, unreachable } from "../../../lib/assert.ts";
 import {
   PROGRESS_LEVEL,
+  RECEIVED_INPUT_LEVEL,
   STORE_LEVEL,
   UNSTARTED_LEVEL,
   V1_LEVEL,
@@ -130,6 +131,7 @@ const recallDetail = ({ ahead }: Attempt): string =>
 
 function merged(before: Attempt, report: AttemptReport, level: number): Attempt {
   const times = level >= STORE_LEVEL ? report : NOT_MEASURED;
+  const { receivedInput } = report;
   return {
     ...before,
     state: report.phase,
@@ -148,6 +150,7 @@ function merged(before: Attempt, report: AttemptReport, level: number): Attempt 
     cpuTimeMillis: times.cpuTimeMillis,
     throttledMillis: times.throttledMillis,
     ...(level >= V1_LEVEL && report.imageDigest && { imageDigest: interned(report.imageDigest) }),
+    ...(level >= RECEIVED_INPUT_LEVEL && receivedInput && { receivedInput }),
   };
 }
 
@@ -214,6 +217,7 @@ export const reportToWire = (report: AttemptReport): WireReport => ({
   cpuTimeMillis: report.cpuTimeMillis ?? undefined,
   throttledMillis: report.throttledMillis ?? undefined,
   imageDigest: report.imageDigest,
+  receivedInput: report.receivedInput,
   memoryAvailableBytes: report.memoryAvailableBytes,
 });
 
@@ -236,6 +240,7 @@ export const reportFromWire = (report: WireReport): AttemptReport => ({
   cpuTimeMillis: report.cpuTimeMillis ?? null,
   throttledMillis: report.throttledMillis ?? null,
   imageDigest: report.imageDigest,
+  receivedInput: report.receivedInput,
   memoryAvailableBytes: report.memoryAvailableBytes,
 });
 

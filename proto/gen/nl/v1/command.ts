@@ -376,7 +376,11 @@ export interface AttemptReport {
     | number
     | undefined;
   /** Recorded from feature level 7 on. */
-  imageDigest?: string | undefined;
+  imageDigest?:
+    | string
+    | undefined;
+  /** Recorded from feature level 8 on. */
+  receivedInput?: string | undefined;
 }
 
 export interface RegisterNode {
@@ -4269,6 +4273,7 @@ function createBaseAttemptReport(): AttemptReport {
     throttledMillis: undefined,
     memoryAvailableBytes: undefined,
     imageDigest: undefined,
+    receivedInput: undefined,
   };
 }
 
@@ -4330,6 +4335,9 @@ export const AttemptReport: MessageFns<AttemptReport> = {
     }
     if (message.imageDigest !== undefined) {
       writer.uint32(154).string(message.imageDigest);
+    }
+    if (message.receivedInput !== undefined) {
+      writer.uint32(162).string(message.receivedInput);
     }
     return writer;
   },
@@ -4499,6 +4507,14 @@ export const AttemptReport: MessageFns<AttemptReport> = {
             message.imageDigest = reader.string();
             continue;
           }
+          case 20: {
+            if (tag !== 162) {
+              break;
+            }
+
+            message.receivedInput = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4535,6 +4551,7 @@ export const AttemptReport: MessageFns<AttemptReport> = {
     message.throttledMillis = object.throttledMillis ?? undefined;
     message.memoryAvailableBytes = object.memoryAvailableBytes ?? undefined;
     message.imageDigest = object.imageDigest ?? undefined;
+    message.receivedInput = object.receivedInput ?? undefined;
     return message;
   },
 };

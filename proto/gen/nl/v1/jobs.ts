@@ -334,7 +334,14 @@ export interface Attempt {
     | ReservedUnits
     | undefined;
   /** The ID of the container image that ran, as sha256:HEX. Absent = none, or not recorded. */
-  imageDigest?: string | undefined;
+  imageDigest?:
+    | string
+    | undefined;
+  /**
+   * The streamed input that the task received, as BYTES:CRC32C:whole or BYTES:CRC32C:part in decimal.
+   * Absent = none, not recorded, or hidden from the caller.
+   */
+  receivedInput?: string | undefined;
 }
 
 export interface ListJobsRequest {
@@ -2992,6 +2999,7 @@ function createBaseAttempt(): Attempt {
     memoryBytes: undefined,
     reserved: undefined,
     imageDigest: undefined,
+    receivedInput: undefined,
   };
 }
 
@@ -3065,6 +3073,9 @@ export const Attempt: MessageFns<Attempt> = {
     }
     if (message.imageDigest !== undefined) {
       writer.uint32(1010).string(message.imageDigest);
+    }
+    if (message.receivedInput !== undefined) {
+      writer.uint32(1018).string(message.receivedInput);
     }
     return writer;
   },
@@ -3266,6 +3277,14 @@ export const Attempt: MessageFns<Attempt> = {
             message.imageDigest = reader.string();
             continue;
           }
+          case 127: {
+            if (tag !== 1018) {
+              break;
+            }
+
+            message.receivedInput = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3308,6 +3327,7 @@ export const Attempt: MessageFns<Attempt> = {
       ? ReservedUnits.fromPartial(object.reserved)
       : undefined;
     message.imageDigest = object.imageDigest ?? undefined;
+    message.receivedInput = object.receivedInput ?? undefined;
     return message;
   },
 };

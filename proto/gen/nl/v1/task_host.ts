@@ -183,7 +183,8 @@ export interface TaskStatus {
   snapshotDone: boolean;
   cpuTimeMillis?: number | undefined;
   throttledMillis?: number | undefined;
-  imageDigest?:
+  imageDigest?: string | undefined;
+  receivedInput?:
     | string
     | undefined;
   /** What a finished task left on disk: the size of its output files, and an index of artifacts. */
@@ -1772,6 +1773,7 @@ function createBaseTaskStatus(): TaskStatus {
     cpuTimeMillis: undefined,
     throttledMillis: undefined,
     imageDigest: undefined,
+    receivedInput: undefined,
     outputFileBytes: undefined,
     hasArtifacts: undefined,
   };
@@ -1832,6 +1834,9 @@ export const TaskStatus: MessageFns<TaskStatus> = {
     }
     if (message.imageDigest !== undefined) {
       writer.uint32(978).string(message.imageDigest);
+    }
+    if (message.receivedInput !== undefined) {
+      writer.uint32(986).string(message.receivedInput);
     }
     if (message.outputFileBytes !== undefined) {
       writer.uint32(1040).uint64(message.outputFileBytes);
@@ -1999,6 +2004,14 @@ export const TaskStatus: MessageFns<TaskStatus> = {
             message.imageDigest = reader.string();
             continue;
           }
+          case 123: {
+            if (tag !== 986) {
+              break;
+            }
+
+            message.receivedInput = reader.string();
+            continue;
+          }
           case 130: {
             if (tag !== 1040) {
               break;
@@ -2050,6 +2063,7 @@ export const TaskStatus: MessageFns<TaskStatus> = {
     message.cpuTimeMillis = object.cpuTimeMillis ?? undefined;
     message.throttledMillis = object.throttledMillis ?? undefined;
     message.imageDigest = object.imageDigest ?? undefined;
+    message.receivedInput = object.receivedInput ?? undefined;
     message.outputFileBytes = object.outputFileBytes ?? undefined;
     message.hasArtifacts = object.hasArtifacts ?? undefined;
     return message;
