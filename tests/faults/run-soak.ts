@@ -1,5 +1,6 @@
 import type { Lab } from "../cluster/harness/lab.ts";
 import { seeded } from "../support/seeded.ts";
+import { runDockerJobs } from "./docker-jobs.ts";
 import { readHistory } from "./history.ts";
 import { findGrowth, medianUsage, RESOURCES, type Usage } from "./level-off.ts";
 import { measureUsage, sum } from "./measure-usage.ts";
@@ -20,16 +21,25 @@ const REPORT_MINUTES = [10, 30, 60];
 const COLUMN_WIDTH = 12;
 /** The shortest time for which nl keeps a finished job. */
 const KEEP_JOBS = "2m";
+/** Few, so that what a task host keeps of each container adds up. */
+const DOCKER_NODES = ["w2"];
 const WORKLOAD = { doomed: "w2", longBeats: 40, slowness: 2 };
 
 /** Runs the workload without faults, and returns what did not level off. */
 export async function runSoak(lab: Lab, run: SoakRun): Promise<readonly string[]> {
   const { program } = run;
   const flags = ["--keep-jobs", KEEP_JOBS];
-  const cluster = await TestCluster.start(lab, { program, firstProgram: program, flags });
+  const cluster = await TestCluster.start(lab, {
+    program,
+    firstProgram: program,
+    flags,
+    dockerNodes: DOCKER_NODES,
+  });
   const workload = new Workload(cluster, { ...WORKLOAD, draw: seeded(run.seed) });
   await workload.start();
   await workload.startTriggers();
+  const ending = new AbortController();
+  const dockerJobs = runDockerJobs(cluster, ending.signal);
 
   const samples = new Map(cluster.nodes.map(({ name }): [string, Usage[]] => [name, []]));
   const minutes = run.seconds / 60;
@@ -43,6 +53,8 @@ export async function runSoak(lab: Lab, run: SoakRun): Promise<readonly string[]
     printMinute(minute, samples, REPORT_MINUTES.includes(minute) || minute === minutes);
     if (minute < minutes) void workload.startLongJobs();
   }
+  ending.abort();
+  await dockerJobs;
   await workload.finish();
 
   const growth = [...samples].flatMap(([name, own]) =>

@@ -16,6 +16,8 @@ export type ClusterOptions = {
   readonly program: string;
   readonly firstProgram: string;
   readonly flags: readonly string[];
+  /** The nodes that use the Docker daemon of this machine. */
+  readonly dockerNodes?: readonly string[];
 };
 
 const GRPC_PORT = 7171;
@@ -70,8 +72,17 @@ export class TestCluster {
         ...NODE_FLAGS,
         ...options.flags,
       ];
+      const hasDocker = options.dockerNodes?.includes(name) ?? false;
       nodes.push(
-        new TestNode({ name, lab, machine, history, program: options.firstProgram, flags }),
+        new TestNode({
+          name,
+          lab,
+          machine,
+          history,
+          program: options.firstProgram,
+          flags,
+          hasDocker,
+        }),
       );
     }
     const cluster = new TestCluster({ lab, network, history, program: options.program, nodes });

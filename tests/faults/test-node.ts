@@ -13,6 +13,7 @@ export type NodeOptions = {
   readonly history: History;
   readonly program: string;
   readonly flags: readonly string[];
+  readonly hasDocker: boolean;
 };
 
 const RESTART_MILLIS = 1_000;
@@ -56,7 +57,7 @@ export class TestNode {
   /** Does nothing if the agent is running. */
   start(...extraFlags: readonly string[]): void {
     if (this.#agent !== null) return;
-    const { lab, flags } = this.#options;
+    const { lab, flags, hasDocker } = this.#options;
     const own = lab.path("evidence", "node");
     const words = [
       "agent",
@@ -78,8 +79,8 @@ export class TestNode {
     ];
     const log = openSync(this.#log, "a");
     const agent = Bun.spawn(this.machine.namespace.command(...mount, this.program, ...words), {
-      // No task needs Docker, so the node is kept away from the daemon of this machine.
-      env: { ...lab.env, DOCKER_HOST: `unix://${lab.path("no-docker")}` },
+      // A node without Docker jobs is kept away from the daemon of this machine.
+      env: { ...lab.env, ...(!hasDocker && { DOCKER_HOST: `unix://${lab.path("no-docker")}` }) },
       stdio: ["ignore", log, log],
       // In a session of its own, as under `nl up` and systemd.
       detached: true,
