@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { FLOWS_LEVEL, V1_LEVEL } from "../engine/model/feature-level.ts";
+import { FLOWS_LEVEL, LINEAGE_LEVEL, V1_LEVEL } from "../engine/model/feature-level.ts";
 import type { CommandBody } from "../engine/state/command.ts";
 import { declarationOf } from "../engine/state/command-table.ts";
 import { encodeState } from "../engine/state/snapshot/state-walk.ts";
@@ -13,6 +13,7 @@ import {
 } from "../tests/golden/logs/golden-log.ts";
 import { CLUSTER_GENERATORS, USERS } from "../tests/golden/logs/random-cluster-commands.ts";
 import { type Generator, JOB_GENERATORS } from "../tests/golden/logs/random-job-commands.ts";
+import { LEVEL_8_GENERATORS } from "../tests/golden/logs/random-level-8-commands.ts";
 import { PIPELINE_GENERATORS } from "../tests/golden/logs/random-pipeline-commands.ts";
 import { STORE_GENERATORS } from "../tests/golden/logs/random-store-commands.ts";
 import { V1_CLUSTER_GENERATORS } from "../tests/golden/logs/random-v1-cluster-commands.ts";
@@ -28,7 +29,7 @@ import { reject } from "./command-line.ts";
 const EARLIER_LEVEL_ENTRIES = 400;
 /** The log continues beyond the minimum until it covers the level. */
 const ENTRIES_MIN = 7_000;
-const ENTRIES_MAX = 12_000;
+const ENTRIES_MAX = 20_000;
 
 const featureLevel = Number(process.argv[2]);
 if (!Number.isInteger(featureLevel)) reject("usage: record-golden-log.ts LEVEL");
@@ -36,11 +37,12 @@ const path = goldenLogPath(featureLevel);
 if (existsSync(path)) reject(`${path} exists, and a released level is never recorded again`);
 
 const random = new SimRandom(featureLevel, "golden log");
-const generators = [JOB_GENERATORS, CLUSTER_GENERATORS, PIPELINE_GENERATORS, STORE_GENERATORS]
-  .flat()
-  .flatMap(repeatByWeight);
-/** These also use new fields of earlier commands, which the level of a command does not reveal. */
-const v1Generators = [...V1_JOB_GENERATORS, ...V1_CLUSTER_GENERATORS].flatMap(repeatByWeight);
+/** By their first level: some use new fields of earlier commands, which a command's level hides. */
+const generators = [
+  { level: 1, rows: [JOB_GENERATORS, CLUSTER_GENERATORS, PIPELINE_GENERATORS, STORE_GENERATORS] },
+  { level: V1_LEVEL, rows: [V1_JOB_GENERATORS, V1_CLUSTER_GENERATORS] },
+  { level: LINEAGE_LEVEL, rows: [LEVEL_8_GENERATORS] },
+].map(({ level, rows }) => ({ level, weighted: rows.flat().flatMap(repeatByWeight) }));
 const cluster = new TestCluster({ nodes: 3, featureLevel: FLOWS_LEVEL });
 const { state } = cluster;
 const coverage = new LogCoverage(featureLevel);
@@ -68,7 +70,9 @@ function repeatByWeight([weight, generator]: readonly [number, Generator]): read
 }
 
 function randomCommand(): CommandBody {
-  const usable = state.featureLevel < V1_LEVEL ? generators : [...generators, ...v1Generators];
+  const usable = generators.flatMap(({ level, weighted }) =>
+    level <= state.featureLevel ? weighted : [],
+  );
   for (;;) {
     const body = random.pick(usable)(random, cluster);
     if (body !== null && declarationOf(body).level <= state.featureLevel) return body;

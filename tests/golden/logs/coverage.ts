@@ -52,6 +52,22 @@ const CASES: Readonly<Record<number, readonly string[]>> = {
     ...fields("object-store", ["settingError", "formerError", "missingCount", "missingIds"]),
     ...fields("store-shortage", ["deletedCount"]),
   ],
+  8: [
+    ...["request", "forced", "lost-files"].map((cause) => `rerun cause ${cause}`),
+    ...["unreserved-id", "still-rerunning", "run-not-waiting"].map((kind) => `rejection ${kind}`),
+    "removed run with a record",
+    "removed step with a record",
+    "attempt recalled by a pause",
+    ...fields("drain-node", ["keepDeadline", "keepMessage", "noDeadline"]),
+    ...fields("undrain-node", ["hasFailures"]),
+    ...fields("put-schedule", ["timeAheadMillis"]),
+    ...fields("job", ["hasOwnValues", "cancelledBy", "followedIndex"]),
+    ...fields("attempt", ["receivedInput"]),
+    ...fields("schedule", ["withOwnValues", "project"]),
+    ...fields("schedule-health", ["deliveryRejectedAt"]),
+    ...fields("template", ["project"]),
+    ...fields("resource", ["project"]),
+  ],
 };
 
 /** What a golden log has exercised. A command counts only if it had an effect at the log's level. */
@@ -64,8 +80,14 @@ export class LogCoverage {
   }
 
   /** `view` is the state directly after the change. */
-  note(view: ClusterView, { command, facts }: Change): void {
+  note(view: ClusterView, { command, facts, outcomes }: Change): void {
     if (view.featureLevel < this.#level) return;
+    const cases = outcomes.flatMap((outcome) =>
+      outcome.kind === "refused"
+        ? [`rejection ${outcome.rejection.kind}`]
+        : describeFields(`${command?.body.kind}`, command?.body),
+    );
+    for (const name of cases) this.#reached.add(name);
     for (const fact of facts) {
       if (fact.kind !== "stale-ignored") this.#reached.add(`command ${command?.body.kind}`);
       for (const name of describeFact(view, fact)) this.#reached.add(name);
@@ -89,7 +111,7 @@ export class LogCoverage {
   }
 }
 
-/** The cases in which these fields of a record are set. */
+/** The cases in which these fields of a record, or of an accepted command, are set. */
 function fields(kind: string, names: readonly string[]): readonly string[] {
   return names.map((name) => `field ${kind}.${name}`);
 }
@@ -118,8 +140,9 @@ function describeFact(view: ClusterView, fact: Fact): readonly string[] {
 
 function describeJob(job: Job | undefined): readonly string[] {
   if (job === undefined) return [];
-  return namesThatHold({
+  const cases = namesThatHold({
     [`job ${job.reason}`]: true,
+    [`rerun cause ${job.rerunCause}`]: true,
     rerun: (job.links?.rerunOf ?? "") !== "",
     "scheduled job": job.scheduled !== null,
     "element with a fed item": job.item !== undefined,
@@ -128,6 +151,7 @@ function describeJob(job: Job | undefined): readonly string[] {
     "stopped array": isArray(job) && job.state === "running" && job.reason === "not-started",
     "Slurm array": isArray(job) && parseSlurmId(job.id) !== null,
   });
+  return [...cases, ...describeFields("job", job)];
 }
 
 const isArray = ({ links }: Job): boolean => Boolean(links?.elements);
@@ -138,16 +162,20 @@ const describeRemoval = (expired: ExpiredJob | undefined): readonly string[] =>
     [`removed outputs ${expired?.outputs}`]: true,
     "removed gate": expired?.isGated === true,
     "removed rerun with reruns": expired?.link !== undefined,
+    "removed run with a record": expired?.run !== undefined,
+    "removed step with a record": Boolean(expired?.run?.flow),
   });
 
 function describeAttempt(attempt: Attempt | undefined): readonly string[] {
   if (attempt === undefined) return [];
-  return namesThatHold({
+  const cases = namesThatHold({
     [`attempt ${attempt.cause}`]: true,
+    "attempt recalled by a pause": attempt.isRecalled && attempt.ahead === "",
     [`${attempt.ahead} attempt`]: true,
     "attempt ended by a shutdown": attempt.detail === SHUTDOWN_DETAIL,
     "attempt with an image digest": attempt.imageDigest !== undefined,
   });
+  return [...cases, ...describeFields("attempt", attempt)];
 }
 
 function describeRecord(view: ClusterView, kind: string, id: string): readonly string[] {

@@ -119,7 +119,7 @@ const returnRecalled: Generator = (random, { state }) => {
   return reports.length === 0 ? null : { kind: "report-attempts", reports };
 };
 
-const setResource: Generator = (random) => ({
+export const setResource: Generator = (random) => ({
   kind: "set-resource",
   name: random.pick(RESOURCE_NAMES),
   changes: [{ node: random.pick(["", "*", "n1"]), amount: pickOrOmit(random, [1, 4, 8]) }],

@@ -94,7 +94,11 @@ const putTriggers: Generator = (random, cluster) => {
   return { ...command, order, alert, description: "Loads one day" };
 };
 
-const firingFields = ({ id: name, revision, jobs }: Schedule, flowId: JobId, now: UnixMillis) =>
+export const firingFields = (
+  { id: name, revision, jobs }: Schedule,
+  flowId: JobId,
+  now: UnixMillis,
+) =>
   ({
     kind: "fire-schedule",
     name,
