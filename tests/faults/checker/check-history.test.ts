@@ -23,6 +23,7 @@ type Pair = { readonly title: string; readonly sound: Lines[]; readonly spoiled:
 const OK = { outcome: "ok" } as const;
 const UNKNOWN = { outcome: "unknown", message: "timed out" } as const;
 const GAP = "\n[nl: 4 bytes of this output are missing]\n";
+const UNEXPLAINED_GAP = "\n[nl: parts of this output are missing]\n";
 
 let calls = 0;
 
@@ -72,6 +73,8 @@ const COMPLETED = view("completed", { state: "exited", end: "exited", exitCode: 
 const LOST = view("failed", { state: "lost" });
 const CANCELLED = view("cancelled");
 const read = (job: JobView): Lines => call({ name: "read", job: "j" }, { outcome: "ok", job });
+const readTrimmed = (isTrimmed: boolean): Lines =>
+  call({ name: "read", job: "j" }, { outcome: "ok", job: COMPLETED, isTrimmed });
 const RUN_WITH_FILE: Lines[] = [
   start("a"),
   [{ kind: "end", task: "a", code: 0, lines: 1, hash: "written" }],
@@ -333,7 +336,7 @@ const PAIRS: Record<Violation["check"], readonly Pair[]> = {
     vary("a missing artifact that was not trimmed", [true, false], (isTrimmed) => [
       ...RUN_WITH_FILE,
       readFile(rejected("not_found")),
-      call({ name: "read", job: "j" }, { outcome: "ok", job: COMPLETED, isTrimmed }),
+      readTrimmed(isTrimmed),
     ]),
   ],
   outputIsWhole: [
@@ -355,6 +358,17 @@ const PAIRS: Record<Violation["check"], readonly Pair[]> = {
     vary("a gap that the store limit did not cause", ["quota", "corrupt"], (cause) => [
       run("a"),
       output(GAP.replace("]", ` (${cause})]`)),
+    ]),
+    pair(
+      "a gap without a cause after the last upgrade",
+      [run("a"), output(UNEXPLAINED_GAP), fault("upgrade", "n2"), readTrimmed(true)],
+      [run("a"), fault("upgrade", "n2"), output(UNEXPLAINED_GAP), readTrimmed(true)],
+    ),
+    vary("a gap without a cause in output that was not trimmed", [true, false], (isTrimmed) => [
+      run("a"),
+      output(UNEXPLAINED_GAP),
+      fault("upgrade", "n2"),
+      readTrimmed(isTrimmed),
     ]),
     vary("other output next to a gap", ["a 1\n", "b 1\n"], (text) => [
       run("a"),

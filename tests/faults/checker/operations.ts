@@ -30,6 +30,8 @@ const INTERRUPTED_MILLIS_MAX = 5_000;
 const HARMFUL_TO_OUTPUT: readonly Fault[] = ["fill-disk", "damage-copies"];
 
 const GAP = /\n\[nl: .* of this output are missing.*\]\n/g;
+/** A server of e7a266bd names no cause for a gap in a single stream, even the store limit. */
+const GAP_OF_OLD_SERVER = "\n[nl: parts of this output are missing]\n";
 
 /** A living task writes a line within this time, so a later fault cannot have stopped it. */
 const SILENCE_MILLIS = 5_000;
@@ -170,15 +172,20 @@ function mayBeLost(timeline: Timeline, task: Task, { from, to, reply }: Call): b
   const isHarmful = (span: FaultSpan): boolean =>
     HARMFUL_TO_OUTPUT.includes(span.fault) || (span.fault === "crash" && span.to > from);
   if (faultsSince(timeline, task).some((span) => span.from < to && isHarmful(span))) return true;
-  if (reply.outcome !== "rejected") return false;
-  // The task's node may have given up its copy for two others.
-  const damaged = timeline.faults.filter(
-    (span) => span.fault === "damage-copies" && span.to > task.from && span.from < to,
-  );
   const next = timeline
     .calls("read")
     .find((read) => read.operation.job === task.job && read.from > to && isAcknowledged(read));
   const isTrimmed = next?.reply.outcome === "ok" && next.reply.isTrimmed === true;
+  if (reply.outcome === "ok") {
+    const mayBeOldServer = timeline.faults.some(
+      (span) => span.fault === "upgrade" && span.to > from,
+    );
+    return isTrimmed && mayBeOldServer && reply.text?.endsWith(GAP_OF_OLD_SERVER) === true;
+  }
+  // The task's node may have given up its copy for two others.
+  const damaged = timeline.faults.filter(
+    (span) => span.fault === "damage-copies" && span.to > task.from && span.from < to,
+  );
   return isTrimmed || new Set(damaged.map(({ node }) => node)).size > 1;
 }
 
