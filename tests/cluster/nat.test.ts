@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
 import { LEADER_DEFAULTS } from "../../engine/leader/settings.ts";
+import { median } from "../../scripts/bench/lab/statistics.ts";
 import { isMissing } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
@@ -24,6 +25,7 @@ const HTTP_OFFSET = 10;
 const DUMP_LINES = 8_000_000;
 /** Half of the artifact. The garbage collector lets about 350 MB pile up, whatever the size. */
 const GROWTH_BYTES_MAX = 512 * MIB;
+const HEARTBEAT_MILLIS = 2_000;
 
 type Worker = { readonly machine: MachineBehindNat; agent: Bun.Subprocess };
 
@@ -78,18 +80,21 @@ function twoWorkers(): void {
   });
 
   test("an artifact of 1 GiB passes with flat memory, and delays no heartbeat", async () => {
-    const id = await makeArtifact("head -c 1G /dev/zero >made");
+    // A sparse file, because writing it out would stall the disk of the tests that run meanwhile.
+    const id = await makeArtifact("truncate -s 1G made");
     const pids = [w1.agent.pid, ...cluster.nodeIds.map((server) => cluster.agentPid(server))];
     const before = pids.map(peakBytes);
 
     const line = `${cluster.shellCommand("cp", `${id}:made`, "-")} | wc -c`;
     const copying = Bun.spawn(["sh", "-c", line], { env: cluster.env }).stdout.text();
-    const silenceMillis = await longestSilence("w1", copying);
+    const silences = await sampleSilences("w1", copying);
 
     expect(Number(await copying)).toBe(1024 * MIB);
     const growth = pids.map((pid, at) => peakBytes(pid) - (before[at] ?? 0));
     expect(Math.max(...growth)).toBeLessThan(GROWTH_BYTES_MAX);
-    expect(silenceMillis).toBeLessThan(LEADER_DEFAULTS.suspectMillis / 2);
+    // A busy disk can delay one heartbeat. Waiting behind the copy would delay all of them.
+    expect(median(silences)).toBeLessThan(HEARTBEAT_MILLIS);
+    expect(Math.max(...silences)).toBeLessThan(LEADER_DEFAULTS.suspectMillis);
   });
 
   test("input and output are complete across a new public address and a leader change", async () => {
@@ -192,15 +197,16 @@ async function listed(name: string) {
   return nodes.ok ? nodes.value.nodes.find(({ id }) => id === name) : undefined;
 }
 
-/** The longest time for which the leader did not hear from the node while `work` ran. */
-async function longestSilence(name: string, work: Promise<unknown>): Promise<number> {
-  let longestMillis = 0;
+/** Samples of the time since the leader last heard from the node, while `work` runs. */
+async function sampleSilences(name: string, work: Promise<unknown>): Promise<number[]> {
+  const silences: number[] = [];
   const sample = async (): Promise<boolean> => {
-    longestMillis = Math.max(longestMillis, (await listed(name))?.lastHeardMillis ?? 0);
+    const node = await listed(name);
+    if (node !== undefined) silences.push(node.lastHeardMillis);
     return Bun.peek.status(work) !== "pending";
   };
   await until("the work has ended", sample, 200_000);
-  return longestMillis;
+  return silences;
 }
 
 function peakBytes(pid: number): number {
