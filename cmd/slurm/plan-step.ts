@@ -83,7 +83,7 @@ function heldCpus(options: SlurmOptions, env: World["env"], shape: Shape): numbe
 function checkNodes(options: SlurmOptions, env: World["env"]): void {
   const nodes = options.last("nodes") ?? "1";
   if (!/^1(?:-\d+)?$/.test(nodes)) throw unsupported(`--nodes=${nodes}`, ONE_NODE);
-  // The job's variables count one node, so a step that uses them would run a part of its tasks.
+  // Any other step may expect its tasks to be spread over the nodes.
   if (env[IGNORED_TASKS] !== undefined && countOf(options, "ntasks") !== 1) {
     throw unsupported(`srun in a job with ${env[IGNORED_TASKS]}`, ONE_NODE);
   }

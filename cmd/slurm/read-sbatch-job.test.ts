@@ -173,6 +173,23 @@ test.each([
   expect(warnings.filter((text) => text.includes("srun will fail"))).toHaveLength(count);
 });
 
+test.each([
+  ["-N2 --ntasks-per-node=1", "2"],
+  ["-N2 -n2", "2"],
+  ["-n3 --ntasks-per-node=1", "3"],
+  ["-N2-4 --ntasks-per-node=3", "6"],
+  ["-N2 -n5", "5"],
+])("with %s, the variables count all %s tasks, and srun rejects them", async (line, tasks) => {
+  const { spec, warnings } = await read(line, [], {}, "srun -n $SLURM_NTASKS solve");
+
+  expect(spec.env).toMatchObject({
+    SLURM_NTASKS: tasks,
+    SLURM_NPROCS: tasks,
+    SLURM_TASKS_PER_NODE: tasks,
+  });
+  expect(warnings).toContainEqual(expect.stringContaining("srun will fail"));
+});
+
 test("the hint for a large script names no option of nl submit", async () => {
   const reading = read("", [], {}, "# data\n".repeat(20_000));
 

@@ -33,11 +33,9 @@ export function readTaskRequest(options: Options, spec: JobSpec): TaskRequest {
   const { resources, gpus } = spec;
   const { cpuMillis, memoryBytes } = resources;
   const oneTask = { cpus: cpuMillis / 1_000, memoryBytes, gpus: Number(gpus) };
-  const [ntasks, perNode] = [countOf(options, "ntasks"), countOf(options, "ntasks-per-node")];
-  const needed = ntasks !== null && perNode !== null ? Math.ceil(ntasks / perNode) : 1;
-  const nodes = Math.max(needed, Math.min(countOf(options, "nodes") ?? 1, ntasks ?? Infinity));
-  const tasks = ntasks === null ? perNode : Math.ceil(ntasks / nodes);
-  const total = totalSize(options, oneTask, { tasks: perNode ?? tasks ?? 1, env: spec.env });
+  const { nodes, tasks, perNode, nodeTasks } = readCounts(options);
+  const total = totalSize(options, oneTask, { tasks: nodeTasks, env: spec.env });
+  const slots = nodes > 1 ? tasks : (perNode ?? tasks);
   const invalid = ["ntasks", "nodes", "ntasks-per-node"].find(
     (name) => options.has(name) && countOf(options, name) === null,
   );
@@ -45,12 +43,21 @@ export function readTaskRequest(options: Options, spec: JobSpec): TaskRequest {
   const variables = {
     ...taskVariables(tasks, perNode),
     SLURM_CPUS_PER_TASK: `${oneTask.cpus}`,
-    SLURM_TASKS_PER_NODE: `${perNode ?? tasks ?? Math.floor(total.cpus / oneTask.cpus)}`,
+    SLURM_TASKS_PER_NODE: `${slots ?? Math.floor(total.cpus / oneTask.cpus)}`,
     ...(options.has("overcommit") && { SLURM_OVERCOMMIT: "1" }),
     ...(ignored && { [IGNORED_TASKS]: ignored }),
   };
-  const warning = `the job requests ${nodes} nodes, but runs on one, with that node's tasks only`;
+  const warning = `the job requests ${nodes} nodes, but runs on one, with that node's resources`;
   return { oneTask, total, variables, warnings: nodes > 1 ? [warning] : [] };
+}
+
+/** `tasks` counts those of all nodes, or a script that starts this many would run only a part. */
+function readCounts(options: Options) {
+  const [ntasks, perNode] = [countOf(options, "ntasks"), countOf(options, "ntasks-per-node")];
+  const needed = ntasks !== null && perNode !== null ? Math.ceil(ntasks / perNode) : 1;
+  const nodes = Math.max(needed, Math.min(countOf(options, "nodes") ?? 1, ntasks ?? Infinity));
+  const nodeTasks = perNode ?? Math.ceil((ntasks ?? 1) / nodes);
+  return { nodes, tasks: ntasks ?? (perNode && perNode * nodes), perNode, nodeTasks };
 }
 
 /** The variables of the job show which option for memory has been applied. */

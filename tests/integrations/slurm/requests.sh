@@ -132,7 +132,7 @@ if [ "$SIDE" = nl ]; then finish "$id"; cat slurm-*; else squeue -h -j "$id" -o 
 #< PENDING
 #> 65 on 64
 ## several nodes [One node]
-submit -N2 --ntasks-per-node=2 --wrap 'srun touch ran'
+submit -N2 --ntasks-per-node=1 --wrap 'srun touch ran || srun -n $SLURM_NTASKS touch ran'
 if [ "$SIDE" = nl ]; then finish "$id"; fi
 squeue -h -t all -j "$id" -o %T; scancel "$id"; ls ran 2>/dev/null
 #< PENDING
