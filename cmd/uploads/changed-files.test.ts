@@ -10,6 +10,7 @@ import { UploadFiles } from "../../engine/storage/job-data/upload-files.ts";
 import { JobsService, type PutUploadRequest } from "../../proto/gen/nl/v1/jobs.ts";
 import { Invocation } from "../cli/invocation.ts";
 import { realWorld } from "../cli/real-world.ts";
+import { packUpload } from "./pack-upload.ts";
 import { Uploads } from "./uploads.ts";
 
 type Sender = Pick<Client, "putUpload">;
@@ -215,6 +216,34 @@ test("an interrupted rebuild continues where it ended, also through another serv
 
   expectStored(hash);
   expect(sentBytes).toBeLessThan(50_000);
+});
+
+/** Packing pauses for the first time within a file of this size, and then the caller continues. */
+function packUntilPause() {
+  fs.truncateSync(at("large"), 40 * LARGE_BYTES);
+  fs.utimesSync(at("large"), 1, 1);
+  return packUpload(at(), { env: {}, certificates: [], modifiedMillis: 0 });
+}
+
+test.each(["n=1", "n=2000000"])(
+  "a file that becomes %s before it is read is whole",
+  async (text) => {
+    fs.writeFileSync(at("settings"), "n=1000");
+    const packing = packUntilPause();
+
+    fs.writeFileSync(at("settings"), text);
+
+    const { hash } = await packing;
+    expect(hash).toBe((await packUntilPause()).hash);
+  },
+);
+
+test("a file that changes while it is read is named", async () => {
+  const packing = packUntilPause();
+
+  fs.writeFileSync(at("large"), "changed", { flag: "r+" });
+
+  await expect(packing).rejects.toThrow("large changed during the upload");
 });
 
 test("a file that changes after packing is named", async () => {

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { pipeline } from "node:stream";
 import { setImmediate } from "node:timers/promises";
 import { createGunzip } from "node:zlib";
+import type { TarEntry } from "../../engine/lib/tar-header.ts";
 import { formatBytes } from "../../engine/ui/view/format.ts";
 import { describeSystemError } from "../cli/fs-failure.ts";
 import { NlFailure, nlFailure } from "../cli/nl-failure.ts";
@@ -10,7 +11,7 @@ import { directoryFiles, type Listing, type ListOptions, lineage } from "./direc
 import { lastUploadPath, partDigest, type UploadIndex } from "./last-upload.ts";
 import { Credentials, isDataDirectory, PEM_BYTES_MAX } from "./own-data.ts";
 import { readSmallFile } from "./read-small-file.ts";
-import { type TarPart, tarEntry, tarParts } from "./tar-parts.ts";
+import { changedFile, type TarPart, tarEntry, tarParts } from "./tar-parts.ts";
 
 const UPLOAD_BYTES_MAX = 1024 ** 3;
 const HEADER_BYTES = 512;
@@ -65,23 +66,36 @@ export async function packUpload(path: string, options: PackOptions): Promise<Pa
 
 async function packDirectory(path: string, real: string, options: PackOptions) {
   const listing = directoryFiles(real, options);
-  const entries = listing.names.map((name) => tarEntry(real, name, options.modifiedMillis));
-  const parts = () => tarParts(real, entries);
-  const lengths = Array.from(parts(), ({ length }) => length);
-  const totalBytes = lengths.reduce((sum, length) => sum + length);
-  if (totalBytes > UPLOAD_BYTES_MAX) throw tooLarge(`${path} is ${formatBytes(totalBytes)}`);
+  const planned = listing.names.map((name) => tarEntry(real, name));
+  const plannedBytes = [...tarParts(real, planned)].reduce((sum, { length }) => sum + length, 0);
+  if (plannedBytes > UPLOAD_BYTES_MAX) throw tooLarge(`${path} is ${formatBytes(plannedBytes)}`);
+  const entries: TarEntry[] = [];
+  // Each file is examined just before and after it is read. No later check would notice a cut or
+  // mixed file, because the parts that the server has are not read again.
+  function* stableEntries(): Generator<TarEntry> {
+    for (const name of listing.names) {
+      const own = tarEntry(real, name);
+      const entry = { ...own, modifiedMillis: options.modifiedMillis ?? own.modifiedMillis };
+      entries.push(entry);
+      yield entry;
+      if (!Bun.deepEquals(own, tarEntry(real, name))) throw changedFile(join(real, name));
+    }
+  }
   const hasher = new Bun.CryptoHasher("sha256");
   const digests: number[] = [];
-  for (const part of parts()) {
+  const lengths: number[] = [];
+  for (const part of tarParts(real, stableEntries())) {
     const bytes = part.read();
     hasher.update(bytes);
     digests.push(partDigest(bytes));
+    lengths.push(bytes.length);
     if (digests.length % PARTS_PER_TURN === 0) await setImmediate();
   }
+  const totalBytes = lengths.reduce((sum, length) => sum + length);
   const index = { hash: hasher.digest("hex"), digests, lengths };
   const content: PackedDirectory = {
     kind: "directory",
-    parts,
+    parts: () => tarParts(real, entries),
     index,
     lastUploadPath: lastUploadPath(real, options),
   };

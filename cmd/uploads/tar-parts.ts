@@ -6,6 +6,7 @@ import {
   type TarEntry,
   tarHeader,
 } from "../../engine/lib/tar-header.ts";
+import { type NlFailure, nlFailure } from "../cli/nl-failure.ts";
 
 const PART_BYTES_MAX = 256 * 1024;
 /** The time and the checksum of a header are a part of their own, because a checkout changes all. */
@@ -19,8 +20,11 @@ export type TarPart = {
   readonly read: () => Uint8Array;
 };
 
-/** `modifiedMillis` is a fixed time for the file; undefined keeps its own. */
-export function tarEntry(directory: string, name: string, modifiedMillis?: number): TarEntry {
+export const changedFile = (path: string): NlFailure =>
+  nlFailure("invalid_argument", `${path} changed during the upload`, "try again");
+
+/** The entry of a file as it is now, with its own modification time. */
+export function tarEntry(directory: string, name: string): TarEntry {
   const path = join(directory, name);
   const stats = lstatSync(path);
   const link = stats.isSymbolicLink() ? readlinkSync(path) : "";
@@ -29,7 +33,7 @@ export function tarEntry(directory: string, name: string, modifiedMillis?: numbe
     link,
     size: stats.isFile() ? stats.size : 0,
     isExecutable: (stats.mode & 0o100) !== 0,
-    modifiedMillis: modifiedMillis ?? stats.mtimeMs,
+    modifiedMillis: stats.mtimeMs,
   };
 }
 
@@ -37,7 +41,7 @@ export function tarEntry(directory: string, name: string, modifiedMillis?: numbe
  * The files of a directory as a reproducible tar. A file is divided from its own start, so its
  * parts stay the same when it moves in the archive.
  */
-export function* tarParts(directory: string, entries: readonly TarEntry[]): Generator<TarPart> {
+export function* tarParts(directory: string, entries: Iterable<TarEntry>): Generator<TarPart> {
   const fixed = (bytes: Uint8Array) => ({
     path: directory,
     length: bytes.length,

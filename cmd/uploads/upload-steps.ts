@@ -2,10 +2,9 @@ import type { PatchStep } from "../../engine/client/client.ts";
 import { asBuffer } from "../../engine/lib/as-buffer.ts";
 import { orNull } from "../../engine/lib/result.ts";
 import { PATCH_BYTES_MAX, PATCH_STEPS_MAX } from "../../engine/model/blobs/store-limits.ts";
-import { nlFailure } from "../cli/nl-failure.ts";
 import { partDigest, type UploadIndex } from "./last-upload.ts";
 import type { PackedDirectory } from "./pack-upload.ts";
-import type { TarPart } from "./tar-parts.ts";
+import { changedFile, type TarPart } from "./tar-parts.ts";
 
 /** Here a step has either data or a range of the base, never both. */
 type Steps = Iterator<PatchStep> | AsyncIterator<PatchStep>;
@@ -110,5 +109,5 @@ function findParts(index: UploadIndex, base: UploadIndex): readonly (number | un
 function readUnchanged({ path, read }: TarPart, digest: number | undefined): Uint8Array {
   const data = orNull(read);
   if (data !== null && partDigest(data) === digest) return data;
-  throw nlFailure("invalid_argument", `${path} changed during the upload`, "try again");
+  throw changedFile(path);
 }
