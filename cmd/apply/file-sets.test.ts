@@ -230,6 +230,17 @@ describe("--prune", () => {
   });
 });
 
+test("a set can reverse needs that lead through a schedule outside it", async () => {
+  const needing = (name: string, needed: string): string => one(name, `needs: ${needed}, run: x`);
+  await apply({ "a.yaml": one("head"), "b.yaml": needing("tail", "head") });
+  await apply({ "a.yaml": needing("outside", "tail") });
+
+  const { err } = await apply({ "a.yaml": needing("head", "outside"), "b.yaml": one("tail") });
+
+  expect(err).toContain("2 changed");
+  for (const name of ["head", "outside", "tail"]) await repository.nl(["schedule", "rm", name]);
+});
+
 describe("a preview", () => {
   test("shows values, those from the shell, and what a removal loses", async () => {
     const files = (hour: number): Files => ({

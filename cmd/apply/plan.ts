@@ -95,10 +95,13 @@ function planChanges({ desired, stored }: Part, planning: Planning): Promise<Ste
   const ordered = inNeedsOrder(desired, stored);
   const { takeOver, files } = planning;
   const together = onePerInterval(ordered, stored);
+  const isDesired = (name: string): boolean => desired.has(name);
+  const outside = [...stored.values()].filter(({ name }) => !isDesired(name));
+  const neededOutside = new Set(outside.flatMap(({ needs = [] }) => needs.filter(isDesired)));
   return inBatches(ordered, (one) => {
     const { needs = [] } = one.resource;
-    // Only a stored schedule can lead to others of the set.
-    const planned = needs.every((name) => desired.has(name)) ? needs : [...desired.keys()];
+    // A schedule outside the set can lead back into it.
+    const planned = needs.every(isDesired) ? needs : [...needs.filter(isDesired), ...neededOutside];
     const options = {
       takeOver,
       project: files.project,

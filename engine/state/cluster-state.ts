@@ -6,6 +6,7 @@ import type { BlobIndex } from "./blobs/blob-index.ts";
 import type { JobLinks } from "./jobs/job-fields.ts";
 import type { JobWaits } from "./jobs/job-waits.ts";
 import type { RerunCause } from "./lineage/run-record.ts";
+import type { NeedsIndex } from "./schedules/needs-index.ts";
 import type { ScheduleLink } from "./schedules/schedule-link.ts";
 import type { JobsOfSchedule, ScheduleKey } from "./schedules/scheduled-jobs.ts";
 import type { StateMark } from "./snapshot/state-marks.ts";
@@ -311,6 +312,7 @@ export interface ClusterView {
   rerunIds(id: JobId): readonly JobId[];
   /** The stored jobs of a schedule's runs, including reruns. */
   scheduledJobs(schedule: ScheduleKey): JobsOfSchedule;
+  readonly needs: Pick<NeedsIndex, "dependents">;
   /** Jobs whose id starts with `prefix`, at most `limit`. */
   findByPrefix(prefix: string, limit: number): readonly Job[];
 }

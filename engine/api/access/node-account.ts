@@ -96,6 +96,10 @@ export function rejectStart(caller: Caller, view: ClusterView, work: StoredWork)
   return null;
 }
 
+/** Whether `rejectStart` accepts all work of this owner, so that none of it has to be read. */
+export const mayStartAll = (caller: Caller, principal: string): boolean =>
+  isAdmin(caller) && authorOf(caller.principal) === principal;
+
 /** A node on which the job would run under nl's own account. */
 function nodeWithAccess(
   view: ClusterView,

@@ -28,7 +28,7 @@ import { SCHEDULE, type Schedule, type ScheduledJob } from "../../state/schedule
 import { scheduledSpecs } from "../../state/schedules/start-run.ts";
 import { auditOnBehalf, inNameOf, isOwner, ownerName } from "../access/as-owner.ts";
 import { needsLevel, rejectProject } from "../access/errors.ts";
-import { isSameWork, rejectStart, restrictFor } from "../access/node-account.ts";
+import { isSameWork, mayStartAll, rejectStart, restrictFor } from "../access/node-account.ts";
 import { defaultsFor } from "../defaults/fill-defaults.ts";
 import { flowRejection } from "../flows/flow-rejection.ts";
 import { rejectDescription } from "../flows/reject-description.ts";
@@ -143,6 +143,7 @@ const INHERITED_FIELDS: ReadonlySet<string> = new Set(["cron", "every", "at", "t
 /** Changing when a schedule runs, without defining its jobs, starts it as surely as running it does. */
 function rejectTiming(view: ClusterView, caller: Caller, change: Change): NlError | null {
   const { known, principal, fields } = change;
+  if (mayStartAll(caller, principal)) return null;
   const isTiming = (field: string): boolean =>
     !["paused", "description", "project"].includes(field) && !field.startsWith("alert.");
   const isForeign = known?.principal === principal && !isOwner(caller, known);

@@ -8,6 +8,7 @@ import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { nodeInfo, specWith } from "../../state/testing/test-cluster.ts";
 import { createLeaderDuties } from "../leader-duties.ts";
 import { LEADER_DEFAULTS } from "../settings.ts";
+import { AT_ONCE_MAX } from "./fire-schedules.ts";
 import { nextFiring } from "./next-firing.ts";
 
 const MINUTE = 60_000;
@@ -141,6 +142,38 @@ describe("a schedule", () => {
 
     expect(cluster.history()).toEqual(["started 0", "started 1"]);
   });
+});
+
+test("schedules that are due at once all fire, and few of their entries are in flight", () => {
+  const cluster = new Scheduled();
+  const { replica } = cluster.leader();
+  const { jobs, nextAt } = replica.view.records(SCHEDULE).get("minutely") as Schedule;
+  const count = 3 * AT_ONCE_MAX;
+  for (let i = 1; i < count; i++) {
+    const definition = { order: { ...sample(EVERY_MINUTE), jobs }, nextAt };
+    cluster.run({
+      kind: "put-schedule",
+      name: `s${i}`,
+      paused: false,
+      mayUseAll: false,
+      ...definition,
+    });
+  }
+  const propose = replica.propose.bind(replica);
+  let [inFlight, most] = [0, 0];
+  replica.propose = (command, done) => {
+    if (command.body.kind !== "fire-schedule") return propose(command, done);
+    most = Math.max(most, ++inFlight);
+    return propose(command, (proposed) => {
+      inFlight -= 1;
+      done(proposed);
+    });
+  };
+
+  cluster.world.advance((nextAt ?? 0) - cluster.world.clock.now() + 200);
+
+  expect(replica.view.jobs.size).toBe(count);
+  expect(most).toBe(AT_ONCE_MAX);
 });
 
 describe("a missed firing", () => {

@@ -14,6 +14,11 @@ import { WaitingRuns } from "./waiting-runs.ts";
 const POLL_MILLIS_MAX = 5_000;
 /** Retry delay after a failed proposal, and while clocks disagree. */
 const RETRY_MILLIS = 500;
+/**
+ * The most checks in one turn, and the most firings in flight, which every server may apply in one
+ * turn. Other schedules wait in the order in which they became due.
+ */
+export const AT_ONCE_MAX = 64;
 
 /**
  * Proposes each firing of each schedule when it is due by the servers' clocks. A late or deposed
@@ -24,6 +29,9 @@ export class FireSchedules {
   readonly #proposed = new Set<string>();
   /** Cancels the next check of each schedule. */
   readonly #timers = new Map<string, () => void>();
+  /** The schedules whose check is due. */
+  readonly #due = new Set<string>();
+  #isCheckPending = false;
   readonly #waiting = new WaitingRuns();
 
   constructor(leadership: Leadership) {
@@ -45,14 +53,30 @@ export class FireSchedules {
     this.#timers.get(name)?.();
     this.#timers.set(
       name,
-      this.#leadership.after(millis, () => this.#check(name)),
+      this.#leadership.after(millis, () => {
+        this.#timers.delete(name);
+        this.#due.add(name);
+        this.#checkSoon();
+      }),
     );
+  }
+
+  #checkSoon(): void {
+    if (this.#isCheckPending) return;
+    this.#isCheckPending = true;
+    this.#leadership.soon(() => {
+      this.#isCheckPending = false;
+      const names = [...this.#due.values().take(AT_ONCE_MAX - this.#proposed.size)];
+      for (const name of names) this.#check(name);
+      // At the limit, the check that follows each firing continues.
+      if (names.length > 0 && this.#due.size > 0) this.#checkSoon();
+    });
   }
 
   #check(name: string): void {
     const { replica } = this.#leadership.options;
     const schedule = replica.view.records(SCHEDULE).get(name);
-    this.#timers.delete(name);
+    this.#due.delete(name);
     // The end of the pause checks every schedule again.
     if (currentPause(replica.view) !== undefined) return;
     if (schedule === undefined) this.#waiting.forget(name);

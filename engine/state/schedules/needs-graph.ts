@@ -18,8 +18,11 @@ export function rejectNeeds(
 ): Rejection | null {
   const { id: name, principal, when, needs = [] } = wanted;
   const schedules = view.records(SCHEDULE);
-  const order = orderByNeeds([name], (one) => {
-    if (one === name) return needs;
+  // The stored schedules have no cycle, so only a new need of a needed schedule can close one.
+  const added = needs.filter((one) => !schedules.get(name)?.needs?.includes(one));
+  const isNeeded = added.includes(name) || view.needs.dependents(name).length > 0;
+  const order = orderByNeeds(isNeeded ? [name] : [], (one) => {
+    if (one === name) return added;
     return planned.has(one) ? [] : schedules.get(one)?.needs;
   });
   if (!order.ok) return { kind: "needs-cycle", cycle: order.error };
@@ -32,7 +35,7 @@ export function rejectNeeds(
   if (when.kind !== "none") return null;
   const [first] = needs;
   if (first === undefined) {
-    const [heir] = heirsByName(view, principal).get(name) ?? [];
+    const [heir] = heirs(view, wanted);
     return heir === undefined ? null : { kind: "no-times", name: heir.id, needed: name };
   }
   const hasTimes = planned.has(first) || schedules.get(first)?.when.kind !== "none";
@@ -41,9 +44,7 @@ export function rejectNeeds(
 
 /** The schedules that need this one. Those of a former owner do not count. */
 export const dependents = (view: ClusterView, { id, principal }: Named): readonly Schedule[] =>
-  [...view.records(SCHEDULE).values()].filter(
-    (other) => other.principal === principal && other.needs?.includes(id),
-  );
+  view.needs.dependents(id).filter((other) => other.principal === principal);
 
 /** The timing as the owner defined it. */
 export const declaredTiming = (
@@ -59,16 +60,12 @@ export const declaredTiming = (
  * `at` is the time by the servers' clocks.
  */
 export function putWithTimes(applying: Applying, at: UnixMillis, schedule: Schedule): void {
-  const heirs = heirsByName(applying.state, schedule.principal);
-  const put = (wanted: Schedule): void => {
-    const stored = withInheritedTimes(applying, at, wanted);
-    applying.put(SCHEDULE, stored);
-    for (const heir of heirs.get(stored.id) ?? []) {
-      if (isSameTiming(heir, stored)) continue;
-      put({ ...heir, ...declaredTiming(heir), revision: applying.index });
-    }
-  };
-  put(schedule);
+  const stored = withInheritedTimes(applying, at, schedule);
+  applying.put(SCHEDULE, stored);
+  for (const heir of heirs(applying.state, stored)) {
+    if (isSameTiming(heir, stored)) continue;
+    putWithTimes(applying, at, { ...heir, ...declaredTiming(heir), revision: applying.index });
+  }
 }
 
 function withInheritedTimes({ state }: Applying, at: UnixMillis, schedule: Schedule): Schedule {
@@ -89,23 +86,16 @@ function withInheritedTimes({ state }: Applying, at: UnixMillis, schedule: Sched
 }
 
 /** The schedules that take their times from this one, also through others. */
-export function allHeirs(view: ClusterView, { id, principal }: Named): readonly Schedule[] {
-  const heirs = heirsByName(view, principal);
-  const found = new Set(heirs.get(id));
+export function allHeirs(view: ClusterView, schedule: Named): readonly Schedule[] {
+  const found = new Set(heirs(view, schedule));
   // Iterating over a set also visits what is added meanwhile.
-  for (const heir of found) for (const next of heirs.get(heir.id) ?? []) found.add(next);
+  for (const heir of found) for (const next of heirs(view, heir)) found.add(next);
   return [...found];
 }
 
-/** An owner's schedules without times of their own, by the schedule that they take them from. */
-const heirsByName = (view: ClusterView, owner: string): ReadonlyMap<string, readonly Schedule[]> =>
-  Map.groupBy(
-    view
-      .records(SCHEDULE)
-      .values()
-      .filter((one) => one.principal === owner && one.inheritsTimes),
-    ({ needs }) => needs?.[0] ?? "",
-  );
+/** The schedules that take their times directly from this one. */
+const heirs = (view: ClusterView, schedule: Named): readonly Schedule[] =>
+  dependents(view, schedule).filter((one) => one.inheritsTimes && one.needs?.[0] === schedule.id);
 
 const isSameTiming = (one: Timing, other: Timing): boolean =>
   one.timezone === other.timezone &&

@@ -21,11 +21,14 @@ import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { JobWaits } from "../jobs/job-waits.ts";
 import { neededBy } from "../lineage/retention.ts";
 import { NODE } from "../nodes/node.ts";
+import { NeedsIndex } from "../schedules/needs-index.ts";
+import { SCHEDULE } from "../schedules/schedule.ts";
 import { hashAttempt, hashExpired, hashJob, hashScalars } from "../snapshot/record-hash.ts";
 import { RecordWalk } from "../snapshot/record-walk.ts";
 import type { SnapshotEnd } from "../snapshot/snapshot-records.ts";
 import { StateHash } from "../snapshot/state-hash.ts";
 import { type StateMark, StateMarks } from "../snapshot/state-marks.ts";
+import type { StateStart } from "../state-start.ts";
 import type { Demand } from "./demand.ts";
 import { type ExpiredJob, ExpiredJobs } from "./expired-jobs.ts";
 import { JobOwners } from "./job-owners.ts";
@@ -80,6 +83,7 @@ export class StateStore implements ClusterView {
   readonly #prefixes = new PrefixIndex((slot) => this.#jobs.at(slot).id);
   readonly relations = new JobRelations();
   readonly scheduledJobs = this.relations.scheduled.of.bind(this.relations.scheduled);
+  readonly needs = new NeedsIndex();
   readonly #queue = new PendingQueue<StoredJob>(demandOf);
   readonly owners = new JobOwners();
   readonly slotQueues = new SlotQueues();
@@ -96,17 +100,7 @@ export class StateStore implements ClusterView {
   #appliedIndex: Index;
   #appliedAt: UnixMillis;
 
-  constructor(start: {
-    readonly clusterId: string;
-    readonly clusterName: string;
-    readonly featureLevel: number;
-    readonly appliedIndex: Index;
-    readonly appliedAt: UnixMillis;
-    readonly limits: StateLimits;
-    /** Seeds the hash tables. Local to this process. */
-    readonly lookupSeed?: number;
-    readonly kinds?: readonly RecordKind[];
-  }) {
+  constructor(start: StateStart) {
     this.clusterId = start.clusterId;
     this.clusterName = start.clusterName;
     this.limits = start.limits;
@@ -115,6 +109,7 @@ export class StateStore implements ClusterView {
       kinds.map((kind) => [kind, new KindTable(kind, this.#hash, () => this.#featureLevel)]),
     );
     if (kinds.includes(BLOB)) this.table(BLOB).onChange = this.blobs.noteBlob.bind(this.blobs);
+    if (kinds.includes(SCHEDULE)) this.table(SCHEDULE).onChange = this.needs.note.bind(this.needs);
     this.#attempts = new RecordTable(start.lookupSeed);
     this.#jobs = new RecordTable(start.lookupSeed);
     this.#expired = new ExpiredJobs(start.lookupSeed);

@@ -1,0 +1,27 @@
+import { afterEach, expect, mock, spyOn, test } from "bun:test";
+import { parseSchedule } from "../../documents/schedules/schedule-document.ts";
+import { NeedsIndex } from "../../state/schedules/needs-index.ts";
+import { LiveCluster, value } from "../testing/live-cluster.ts";
+
+let cluster: LiveCluster;
+afterEach(() => {
+  mock.restore();
+  return cluster.stop();
+});
+
+test("an administrator's change to the needs of their schedule visits no other of its chain", async () => {
+  const lookups = spyOn(NeedsIndex.prototype, "dependents");
+  cluster = await LiveCluster.start(1);
+  await cluster.leader();
+  const client = await cluster.client();
+  const put = async (name: string, fields: object) =>
+    value(await client.putSchedule(value(parseSchedule(name, { run: "true", ...fields })), false));
+  for (const name of ["other", "s0"]) await put(name, { every: "365d" });
+  for (const at of [1, 2, 3]) await put(`s${at}`, { needs: [`s${at - 1}`] });
+  lookups.mockClear();
+
+  const { fields } = await put("s1", { needs: ["s0", "other"] });
+
+  expect(fields).toEqual(["needs"]);
+  expect(new Set(lookups.mock.calls.flat())).toEqual(new Set(["s1"]));
+});
