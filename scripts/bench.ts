@@ -13,6 +13,7 @@ import { benchWorkers } from "./bench/nodes/workers.ts";
 import { parseOptions } from "./bench/options.ts";
 import { benchRaft } from "./bench/raft.ts";
 import { benchRelease } from "./bench/release.ts";
+import { benchSchedules } from "./bench/schedules.ts";
 import { benchSlowDisk } from "./bench/slow-disk.ts";
 import { benchSnapshot } from "./bench/snapshot.ts";
 import { benchSoak } from "./bench/soak.ts";
@@ -22,7 +23,7 @@ import { benchTop } from "./bench/top.ts";
 
 /** `bun run bench submit`, `bun run bench up`, …: see scripts/bench/README.md. */
 
-const USAGE = `usage: bun run bench release|submit|raft|up|jobs|map|nodes|workers|measuring|memory|snapshot|failover|soak|slow-disk|top|history [options]
+const USAGE = `usage: bun run bench release|submit|raft|up|jobs|map|nodes|workers|measuring|memory|snapshot|failover|soak|slow-disk|top|history|schedules [options]
 options: --rounds N --seconds S --only TEXT --no-etcd --distinct --binary PATH
          --baseline PATH --profile DIR --data DIR --kills N --minutes N --jobs N --workers N`;
 
@@ -43,6 +44,7 @@ const BENCHES = new Map([
   ["slow-disk", benchSlowDisk],
   ["top", benchTop],
   ["history", benchHistory],
+  ["schedules", benchSchedules],
 ]);
 
 /** The benchmarks whose rounds are too long for the usual number. */
