@@ -158,6 +158,22 @@ test("during a burst, output is reported in larger batches, but files at once", 
   expect(delayAfter(1, "output")).toBe(200);
 });
 
+test("files wait for each other only while reports contain those of several tasks", () => {
+  const { keeper, delays, sync } = startNode();
+  const seal = (): void =>
+    keeper.noteSealed({ attemptId, blobs: [{ ...OUTPUT, content: "files" }] }, () => {});
+  const delayAfterReport = (): number | undefined => {
+    sync();
+    seal();
+    return delays.at(-1);
+  };
+  seal();
+  seal();
+
+  expect(delayAfterReport()).toBe(100);
+  expect(delayAfterReport()).toBe(0);
+});
+
 test.each([
   ["ends after eleven tries", false, 11, ["warn", "error"]],
   ["goes on while the disk is low", true, 30, ["warn"]],

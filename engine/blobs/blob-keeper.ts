@@ -69,6 +69,8 @@ export class BlobKeeper {
   #isCalling = false;
   #isCopying = false;
   #isBusy = false;
+  /** The delay of a report of files. It is 0 unless tasks finish faster than they are reported. */
+  #filesMillis = 0;
   #dueAtMillis = Number.POSITIVE_INFINITY;
   #cachesDueAtMillis = 0;
   #auditDueAtMillis = 0;
@@ -134,7 +136,7 @@ export class BlobKeeper {
       onCommitted();
     });
     // Another job may be waiting for the files. A task that left nothing can wait for the next poll.
-    if (sealed.blobs.some(({ content }) => content === "files")) this.#syncWithin(0);
+    if (hasFiles(sealed)) this.#syncWithin(this.#filesMillis);
     else if (sealed.blobs.length > 0) this.syncSoon();
   }
 
@@ -173,6 +175,8 @@ export class BlobKeeper {
     const [changes, confirm] = this.#changes.take(holder, (id) => store.sizeOf(id) !== null);
     const count = changes.sealed.length + changes.added.length;
     this.#isBusy = count >= BUSY_CHANGES && count < REPORTED_MAX;
+    const isBurst = changes.sealed.filter(hasFiles).length > 1;
+    this.#filesMillis = isBurst ? this.#options.settings.batchMillis / 2 : 0;
     const [findings, confirmFindings] = this.checker.takeReport();
     const report: BlobReport = {
       ...findings,
@@ -296,6 +300,9 @@ export class BlobKeeper {
     });
   }
 }
+
+const hasFiles = ({ blobs }: SealedAttempt): boolean =>
+  blobs.some(({ content }) => content === "files");
 
 /** A few small blobs do not, and an earlier call would only make the next batch smaller. */
 const suggestsBacklog = (blobs: readonly BlobLocation[]): boolean =>

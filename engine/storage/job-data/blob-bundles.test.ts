@@ -16,6 +16,7 @@ import {
 import * as promises from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { verifyCopy } from "../../blobs/verify-copy.ts";
 import { BadCopyError } from "../../model/blobs/bad-copy-error.ts";
 import { type BlobId, packBlob } from "../../model/blobs/blob-id.ts";
@@ -301,4 +302,24 @@ test("a node that may be rolled back writes only files", async () => {
 
   expect(existsSync(blobPath(root, await write("small")))).toBe(true);
   expect(await verifyCopy(store, large)).toBe("intact");
+});
+
+test("urgent blobs that arrive during a write share the next one", async () => {
+  const { appendEntries } = bundleFile;
+  const disk = Promise.withResolvers<void>();
+  using append = spyOn(bundleFile, "appendEntries").mockImplementation((...words) =>
+    disk.promise.then(() => appendEntries(...words)),
+  );
+
+  const writes: Promise<unknown>[] = [];
+  for (const text of texts(4)) {
+    writes.push(store.write(chunksOf(text), "pack", "now"));
+    await until(() => append.mock.calls.length > 0);
+    await nextTurn();
+    await nextTurn();
+  }
+  disk.resolve();
+  await Promise.all(writes);
+
+  expect(append.mock.calls.map(([, entries]) => entries.length)).toEqual([1, 3]);
 });

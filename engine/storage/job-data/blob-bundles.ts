@@ -49,7 +49,11 @@ type Bundle = {
 
 type Located = BundleEntry & { readonly bundle: Bundle };
 type Content = { readonly id: BlobId; readonly data: Buffer };
-type Batch = { readonly blobs: Content[]; readonly stored: PromiseWithResolvers<void> };
+type Batch = {
+  readonly blobs: Content[];
+  readonly stored: PromiseWithResolvers<void>;
+  isQueued?: boolean;
+};
 
 /**
  * Small packs in shared files, with an index in memory (ADR-0065). Blobs are appended to the newest
@@ -196,10 +200,14 @@ export class BlobBundles {
     this.#usedBytes += bytesOnDisk(entry.sizeBytes);
   }
 
+  /** A batch stays open until its turn, so blobs that arrive during a sync share the next one. */
   #commit(batch: Batch): void {
-    if (this.#batch !== batch) return;
-    this.#batch = null;
-    const storing = this.#inTurn(() => this.#append(batch.blobs, (entry) => this.#publish(entry)));
+    if (batch.isQueued) return;
+    batch.isQueued = true;
+    const storing = this.#inTurn(() => {
+      this.#batch = null;
+      return this.#append(batch.blobs, (entry) => this.#publish(entry));
+    });
     storing.then(batch.stored.resolve, batch.stored.reject);
   }
 
