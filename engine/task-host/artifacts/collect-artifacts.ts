@@ -1,7 +1,9 @@
 import { isUtf8 } from "node:buffer";
-import { chmod, mkdir, writeFile } from "node:fs/promises";
+import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { cleanLine } from "../../lib/clean-text.ts";
+import { succeeds } from "../../lib/result.ts";
 import {
   artifactName,
   artifactPattern,
@@ -48,7 +50,7 @@ export async function collectArtifacts(
 ): Promise<Collected> {
   if (!leavesFiles(spec)) return { note: "", hasUnreadable: false };
   try {
-    await mkdir(task.target, { recursive: true, mode: 0o700 });
+    mkdirSync(task.target, { recursive: true, mode: 0o700 });
     const collected = await collect(spec, task, printedResult);
     for (const { source } of artifactDirectories(spec, task.directory)) {
       // The other files here are not needed. What remains is removed with the task.
@@ -71,12 +73,16 @@ async function collect(
   for await (const { entry, name } of readableMatches(spec, directory, gaps)) {
     if (!(await keep(kept, entry, { name, target }))) gaps.leftOut += 1;
   }
-  await writeFile(join(target, ENTRIES_INDEX), JSON.stringify(kept.others), { mode: 0o600 });
-  await writeFile(join(target, ARTIFACTS_INDEX), JSON.stringify(kept.files), { mode: 0o600 });
+  if (kept.others.length > 0) writeIndex(join(target, ENTRIES_INDEX), kept.others);
+  writeIndex(join(target, ARTIFACTS_INDEX), kept.files);
   if (hasFailed) gaps.unused.clear();
   const notes = [...whatIsMissing(gaps), ...largeResult(spec, kept.files)];
   return { note: notes.join("; "), hasUnreadable: gaps.unreadable.length > 0 };
 }
+
+/** Handing a small write to another thread would cost more than the write. */
+const writeIndex = (path: string, entries: readonly ArtifactFile[]): void =>
+  writeFileSync(path, JSON.stringify(entries), { mode: 0o600 });
 
 /** What a collection lacks. */
 type Gaps = {
@@ -212,7 +218,7 @@ type Found = { readonly entry: FoundEntry; readonly path: string };
 async function* entriesIn(spec: JobSpec, directory: string): AsyncGenerator<Found> {
   for (const { source, target } of artifactDirectories(spec, directory)) {
     // The job may have changed the mode of /work itself.
-    await chmod(source, 0o700).catch(() => undefined);
+    succeeds(() => chmodSync(source, 0o700));
     using directory = JobDirectory.open(source);
     for await (const entry of directory.files(SCANNED_MAX)) {
       yield { entry, path: `${target}/${entry.path}` };

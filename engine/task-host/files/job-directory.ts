@@ -20,9 +20,9 @@ import {
   unlinkSync,
   utimesSync,
 } from "node:fs";
-import { chmod, copyFile, lstat, readdir, rename, rmdir, unlink } from "node:fs/promises";
+import { copyFile, readdir, rename, rmdir, unlink } from "node:fs/promises";
 import { setImmediate } from "node:timers/promises";
-import { orNull } from "../../lib/result.ts";
+import { orNull, succeeds } from "../../lib/result.ts";
 
 /** A path or an archive that the job supplied is invalid, so a retry would also fail. */
 export class JobPathError extends Error {}
@@ -217,7 +217,7 @@ export class JobDirectory {
   /** Returns true if something was moved up to `root` instead of being removed. */
   async #empty(root: JobDirectory, depth: number): Promise<boolean> {
     // Builds leave read-only directories. If another user owns it, the removal reports the error.
-    await chmod(this.#self(), 0o700).catch(() => undefined);
+    succeeds(() => chmodSync(this.#self(), 0o700));
     const names = await this.#list();
     let hasLifted = false;
     for (let start = 0; start < names.length; start += BATCH) {
@@ -243,7 +243,7 @@ export class JobDirectory {
   async #emptyOrLift(entry: Buffer, depth: number): Promise<boolean> {
     using child = new JobDirectory(entry);
     if (depth >= DEPTH_MAX) {
-      await chmod(child.#self(), 0o700).catch(() => undefined);
+      succeeds(() => chmodSync(child.#self(), 0o700));
       await rename(entry, this.#entry(crypto.randomUUID()));
       return true;
     }
@@ -372,13 +372,13 @@ async function moveFile(entry: Buffer, target: string): Promise<boolean> {
   } finally {
     closeSync(fd);
   }
-  const moved = await lstat(target);
+  const moved = lstatSync(target);
   if (!moved.isFile()) {
     await JobDirectory.remove(target);
     return false;
   }
   // Other hard links keep their mode. If nl is not root, another user may own the file.
-  if (moved.nlink === 1) await chmod(target, 0o600).catch(() => undefined);
+  if (moved.nlink === 1) succeeds(() => chmodSync(target, 0o600));
   return true;
 }
 
