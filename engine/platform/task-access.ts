@@ -27,6 +27,8 @@ export type InputChunk = {
   readonly data: Uint8Array;
   /** True for the last chunk. */
   readonly end: boolean;
+  /** The CRC-32C of the input before `offset`. Without it, the input is not compared. */
+  readonly prefixCrc?: number | undefined;
 };
 
 export type InputTaken = {
@@ -34,6 +36,8 @@ export type InputTaken = {
   readonly offset: number;
   /** The task has stopped reading, or has finished. */
   readonly closed: boolean;
+  /** Another sender has written other input, so `closed` is set for this one. */
+  readonly differs?: boolean | undefined;
 };
 
 /** One request of an exec session in a task's sandbox. Every part is safe to repeat. */

@@ -61,6 +61,33 @@ test("REST accepts the input of a finished job again only if it is the same", as
   expect(answers.map((answer) => answer.status)).toEqual([200, 409, 409, 409]);
 });
 
+test("REST does not continue the input of a running job with another input", async () => {
+  const id = "2026rnngstdn";
+  const client = cluster.client([cluster.addressOf("n1")]);
+  const token = (await cluster.nl(["token", "create"])).stdout.trim();
+  const status = await client.getStatus();
+  const url = `${status.ok ? status.value.webAddress : ""}/v1/jobs`;
+  const headers = { authorization: `Bearer ${token}` };
+  await fetch(`${url}?interactive`, {
+    method: "POST",
+    headers: { ...headers, "content-type": "application/json" },
+    body: JSON.stringify({ id, command: ["cat"] }),
+  });
+  const start = { jobId: id, offset: 0, data: Buffer.from("one\n"), end: false };
+  await until("the job has the start of its input", async () => {
+    const answer = await client.writeInput(start, new AbortController().signal);
+    return answer.ok && answer.value.offset > 0;
+  });
+
+  const statuses: number[] = [];
+  for (const body of ["two\n", "two\nless\n", "on", "one\nmore\n"]) {
+    statuses.push((await fetch(`${url}/${id}/input`, { method: "POST", headers, body })).status);
+  }
+
+  expect(statuses).toEqual([409, 409, 409, 200]);
+  expect((await cluster.nl(["logs", "-f", id])).stdout).toBe("one\nmore\n");
+});
+
 test("a job that read only the start of its input can be repeated", async () => {
   const words = ["-i", "--idempotency-key", "head", "--", "head", "-n", "1"];
 

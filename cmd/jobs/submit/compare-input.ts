@@ -1,8 +1,9 @@
 import type { Job } from "../../../engine/client/client.ts";
 import {
   bytesToCompare,
+  isSameInput,
+  otherInputError,
   parseReceived,
-  rejectOtherInput,
 } from "../../../engine/model/wire/input-checksum.ts";
 import { NlFailure } from "../../cli/nl-failure.ts";
 import type { World } from "../../cli/world.ts";
@@ -36,6 +37,5 @@ export async function compareInput(job: Job, { input, existed, world }: Comparin
     input.drop(data.length);
     if (end) break;
   }
-  const conflict = rejectOtherInput(job.id, received, input.dropped);
-  if (conflict !== null) throw new NlFailure(conflict);
+  if (!isSameInput(received, input.dropped)) throw new NlFailure(otherInputError(job.id));
 }

@@ -188,14 +188,15 @@ type Following = {
   readonly invocation: Invocation;
 };
 
+const isIdGiven = (invocation: Invocation): boolean =>
+  invocation.isGiven("id") || invocation.isGiven("idempotency-key");
+
 /** A job that has already finished is compared first, so that no wrong output is printed. */
 async function followWithInput(following: Following, existed: boolean): Promise<Job> {
   const { client, jobId, world, invocation } = following;
   if (!invocation.isSet("interactive")) return follow(following, null);
   const input = new BufferedInput(world.input());
-  if (!invocation.isGiven("id") && !invocation.isGiven("idempotency-key")) {
-    return follow(following, input);
-  }
+  if (!isIdGiven(invocation)) return follow(following, input);
   const known = existed ? orFail(await client.getJob(jobId)).job : undefined;
   if (known !== undefined && known.finishedAt > 0) {
     await compareInput(known, { input, existed, world });
@@ -210,7 +211,8 @@ async function followWithInput(following: Following, existed: boolean): Promise<
 async function follow(following: Following, input: BufferedInput | null): Promise<Job> {
   const { client, jobId, world, output, invocation } = following;
   const letGo = new AbortController();
-  if (input !== null) void sendInput(input, { client, jobId, world, signal: letGo.signal });
+  const sending = { client, jobId, world, signal: letGo.signal, hasGivenId: isIdGiven(invocation) };
+  if (input !== null) void sendInput(input, sending);
   const interrupts = cancelOnInterrupt(client, jobId, world);
   const waiting = client.waitJob(jobId, letGo.signal);
   const hasStarted = reportWaiting(client, { jobId, world, invocation });

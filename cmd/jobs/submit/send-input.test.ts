@@ -11,7 +11,8 @@ const jobId = "testtesttest" as JobId;
 
 function send(client: InputSending["client"], world: Pick<World, "input" | "err">): Promise<void> {
   const { signal } = new AbortController();
-  return sendInput(new BufferedInput(world.input()), { client, jobId, world, signal });
+  const sending = { client, jobId, world, signal, hasGivenId: true };
+  return sendInput(new BufferedInput(world.input()), sending);
 }
 
 /** A job that accepts at most `stepBytes` per call and `readsMax` in total. */
@@ -159,3 +160,20 @@ test("a repeated submission continues the input where the first one stopped", as
 
   expect(Buffer.concat(await Array.fromAsync(task))).toEqual(whole);
 });
+
+test.each([2, 1024 * 1024, 2_500_000])(
+  "a repeated submission adds nothing to %d bytes of another input",
+  async (sentBytes) => {
+    const task = new TaskInput();
+    await task.write({ offset: 0, data: Buffer.alloc(sentBytes, "a"), end: false });
+    const reading = Array.fromAsync(task);
+    const client = { ...jobThatTakes(0).client };
+    client.writeInput = async (chunk) => ok(await task.write(chunk));
+    const input = () => new Blob([Buffer.alloc(3_000_000, "b")]).stream();
+
+    await send(client, { input, err: () => undefined });
+
+    await task.write({ offset: sentBytes, data: Buffer.alloc(0), end: true });
+    expect(Buffer.concat(await reading).length).toBe(sentBytes);
+  },
+);

@@ -1,5 +1,6 @@
 import type { Client } from "../../../engine/client/client.ts";
 import { cleanLine } from "../../../engine/lib/clean-text.ts";
+import { crc32c } from "../../../engine/lib/crc32c.ts";
 import type { JobId } from "../../../engine/model/ids.ts";
 import { describeSystemError } from "../../cli/fs-failure.ts";
 import type { World } from "../../cli/world.ts";
@@ -18,6 +19,8 @@ export type InputSending = {
   readonly world: Pick<World, "err">;
   /** Aborted when the job finishes or the command stops waiting. */
   readonly signal: AbortSignal;
+  /** Another submission with that id may send input too, so each chunk identifies its own. */
+  readonly hasGivenId: boolean;
 };
 
 /**
@@ -44,11 +47,11 @@ function cut(data: Uint8Array): readonly Uint8Array[] {
 }
 
 async function sendAll(input: BufferedInput, sending: InputSending): Promise<void> {
-  let offset = 0;
   // The node hears of a chunk only when all of it has arrived, which must not look like silence.
   let chunkBytes = CHUNK_BYTES_MIN;
   while (!sending.signal.aborted) {
-    const chunk = { offset, ...(await input.peek(SIGN_OF_LIFE_MILLIS, chunkBytes)) };
+    const { bytes: offset, crc } = input.dropped;
+    const chunk = { offset, crc, ...(await input.peek(SIGN_OF_LIFE_MILLIS, chunkBytes)) };
     const sentAt = performance.now();
     const taken = await send(chunk, sending);
     chunkBytes = nextChunkBytes(chunk.data.length, performance.now() - sentAt, CHUNK_BYTES_MAX);
@@ -58,20 +61,22 @@ async function sendAll(input: BufferedInput, sending: InputSending): Promise<voi
     const bytes = Math.min(taken - offset, chunk.data.length);
     input.drop(bytes);
     if (chunk.end && bytes === chunk.data.length) return;
-    offset += bytes;
   }
 }
 
 /** Returns the offset of the next chunk, or null if the job accepts no more input. */
 async function send(
-  { offset, data, end }: BufferedChunk & { readonly offset: number },
-  { client, jobId, world, signal }: InputSending,
+  { offset, crc, data, end }: BufferedChunk & { readonly offset: number; readonly crc: number },
+  { client, jobId, world, signal, hasGivenId }: InputSending,
 ): Promise<number | null> {
+  let prefixCrc = hasGivenId ? crc : undefined;
   const answers = await Promise.all(
     cut(data).map((chunk, i, { length }) => {
       const at = offset + i * CHUNK_BYTES;
       const isLast = end && i === length - 1;
-      return write(client, { jobId, offset: at, data: chunk, end: isLast }, signal);
+      const request = { jobId, offset: at, data: chunk, end: isLast, prefixCrc };
+      if (prefixCrc !== undefined) prefixCrc = crc32c(prefixCrc, chunk);
+      return write(client, request, signal);
     }),
   );
   let taken = 0;

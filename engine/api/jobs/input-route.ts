@@ -1,11 +1,14 @@
 import { z } from "zod";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import { err } from "../../lib/result.ts";
 import {
   bytesToCompare,
   extendChecksum,
+  type InputChecksum,
+  isSameInput,
   NO_INPUT,
+  otherInputError,
   parseReceived,
-  rejectOtherInput,
 } from "../../model/wire/input-checksum.ts";
 import { problemResponse } from "../http/problem.ts";
 import { type Call, callApi, json, type RouteDeclaration } from "../http/route.ts";
@@ -32,20 +35,20 @@ async function send(call: Call): Promise<Response> {
   call.lastsLong();
   const repeated = await compareWithFinished(call);
   if (repeated !== null) return repeated;
-  let offset = 0;
+  let sent = NO_INPUT;
   for await (const chunk of call.request.body ?? []) {
     for (let rest: Uint8Array = chunk; rest.length > 0; ) {
       const data = Buffer.from(rest.subarray(0, CHUNK_BYTES_MAX));
-      const answer = await write(call, { offset, data, end: false });
+      const answer = await write(call, sent, data);
       if (!answer.ok) return problemResponse(answer.error);
       if (answer.value.closed) return json(answer.value);
       // This can exceed the chunk if the same bytes were sent before.
-      const taken = Math.min(Math.max(answer.value.offset - offset, 0), rest.length);
+      const taken = Math.min(Math.max(answer.value.offset - sent.bytes, 0), data.length);
+      sent = extendChecksum(sent, data.subarray(0, taken));
       rest = rest.subarray(taken);
-      offset += taken;
     }
   }
-  return end(call, offset);
+  return end(call, sent);
 }
 
 /** Returns null unless the job has finished and recorded its input. */
@@ -55,7 +58,7 @@ async function compareWithFinished(call: Call): Promise<Response | null> {
   const received = parseReceived(attempt?.receivedInput ?? "");
   if (received === null) return null;
   // An empty write checks that the caller may send input to this job.
-  const answer = await write(call, { offset: 0, data: Buffer.alloc(0), end: false });
+  const answer = await write(call, NO_INPUT, Buffer.alloc(0));
   if (!answer.ok) return problemResponse(answer.error);
   const bytes = bytesToCompare(received);
   let sent = NO_INPUT;
@@ -63,21 +66,23 @@ async function compareWithFinished(call: Call): Promise<Response | null> {
     sent = extendChecksum(sent, chunk.subarray(0, bytes - sent.bytes));
     if (sent.bytes === bytes) break;
   }
-  const conflict = rejectOtherInput(call.id, received, sent);
-  return conflict === null ? json(answer.value) : problemResponse(conflict);
+  if (!isSameInput(received, sent)) return problemResponse(otherInputError(call.id));
+  return json(answer.value);
 }
 
 /** A job that has not started cannot accept the end of input either. */
-async function end(call: Call, offset: number): Promise<Response> {
+async function end(call: Call, sent: InputChecksum): Promise<Response> {
   for (;;) {
-    const last = await write(call, { offset, data: Buffer.alloc(0), end: true });
+    const last = await write(call, sent, "end");
     if (!last.ok) return problemResponse(last.error);
     const { waits, ...taken } = last.value;
     if (waits !== true || call.request.signal.aborted) return json(taken);
   }
 }
 
-const write = (
-  call: Call,
-  chunk: { readonly offset: number; readonly data: Buffer; readonly end: boolean },
-) => callApi(call, JobsService.writeInput, { jobId: call.id, ...chunk });
+async function write(call: Call, sent: InputChecksum, next: Buffer | "end") {
+  const chunk = next === "end" ? { data: Buffer.alloc(0), end: true } : { data: next, end: false };
+  const request = { jobId: call.id, offset: sent.bytes, prefixCrc: sent.crc, ...chunk };
+  const answer = await callApi(call, JobsService.writeInput, request);
+  return answer.ok && answer.value.differs ? err(otherInputError(call.id)) : answer;
+}

@@ -41,8 +41,8 @@ export const writeInput: Handler<"writeInput"> = async (context, caller, request
       request: exact,
     });
   }
-  const { offset, data, end } = request;
-  const taken = await context.tasks.writeInput({ attemptId: attempt.id, offset, data, end });
+  const { jobId: _, ...chunk } = request;
+  const taken = await context.tasks.writeInput({ attemptId: attempt.id, ...chunk });
   return taken.ok ? taken : failWith("unreachable", taken.error, "submit the job again");
 };
 

@@ -30,12 +30,10 @@ export function parseReceived(text: string): ReceivedInput | null {
 export const bytesToCompare = ({ bytes, isWhole }: ReceivedInput): number =>
   isWhole ? bytes + 1 : bytes;
 
-export function rejectOtherInput(
-  jobId: string,
-  received: InputChecksum,
-  other: InputChecksum,
-): NlError | null {
-  if (received.bytes === other.bytes && received.crc === other.crc) return null;
+export const isSameInput = (one: InputChecksum, other: InputChecksum): boolean =>
+  one.bytes === other.bytes && one.crc === other.crc;
+
+export function otherInputError(jobId: string): NlError {
   const message = `job ${jobId} already exists with different standard input`;
   return nlError("job_conflict", message, "use a different id or idempotency key");
 }

@@ -27,7 +27,7 @@ describe("the input of a task", () => {
 
     const longer = await input.write({ offset: 0, data: bytes("one two"), end: true });
 
-    expect(longer).toEqual({ offset: 3, closed: true });
+    expect(longer).toEqual({ offset: 3, closed: true, differs: true });
     expect(await readAll(input)).toBe("one");
   });
 

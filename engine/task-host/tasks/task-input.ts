@@ -1,3 +1,4 @@
+import { crc32c } from "../../lib/crc32c.ts";
 import { extendChecksum, formatReceived, NO_INPUT } from "../../model/wire/input-checksum.ts";
 import type { InputChunk, InputTaken } from "../../platform/task-access.ts";
 import { afterAwakeMillis } from "../after-millis.ts";
@@ -47,8 +48,7 @@ export class TaskInput implements AsyncIterable<Uint8Array> {
     }
     // The same chunk may have been accepted meanwhile, through another node.
     const known = this.#checksum.bytes - chunk.offset;
-    // A second sender has a longer input than the one that has ended.
-    if (this.#isWhole && known < chunk.data.length) return { ...this.#taken, closed: true };
+    if (this.#differs(chunk, known)) return { ...this.#taken, closed: true, differs: true };
     if (!this.#isClosed && known <= chunk.data.length)
       this.#take(chunk.data.subarray(known), chunk);
     return this.#taken;
@@ -76,6 +76,14 @@ export class TaskInput implements AsyncIterable<Uint8Array> {
     this.#cancelSilence();
     this.#chunks.length = 0;
     this.#changes.notify();
+  }
+
+  /** Whether a chunk is not part of this input. Its first `known` bytes have been written before. */
+  #differs({ data, end, prefixCrc }: Omit<InputChunk, "attemptId">, known: number): boolean {
+    if (this.#isWhole && known < data.length) return true;
+    if (prefixCrc === undefined || known < 0) return false;
+    if (known > data.length) return end;
+    return crc32c(prefixCrc, data.subarray(0, known)) !== this.#checksum.crc;
   }
 
   #take(data: Uint8Array, { end }: { readonly end: boolean }): void {

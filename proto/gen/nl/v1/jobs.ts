@@ -595,6 +595,8 @@ export interface WriteInputRequest {
   /** At most 1 MiB. */
   data: Uint8Array;
   end: boolean;
+  /** The CRC-32C of the input before `offset`. With it, the job never continues another input. */
+  prefixCrc?: number | undefined;
 }
 
 export interface WriteInputResponse {
@@ -603,7 +605,11 @@ export interface WriteInputResponse {
   /** The job has closed its standard input or has finished. */
   closed: boolean;
   /** The job has not started, so the end of input must be resent too. */
-  waits?: boolean | undefined;
+  waits?:
+    | boolean
+    | undefined;
+  /** The job has received another input than `prefix_crc` and `data` describe. `closed` is set too. */
+  differs?: boolean | undefined;
 }
 
 export interface OutputChunk {
@@ -5359,7 +5365,7 @@ export const PutUploadResponse: MessageFns<PutUploadResponse> = {
 };
 
 function createBaseWriteInputRequest(): WriteInputRequest {
-  return { jobId: "", offset: 0, data: new Uint8Array(0), end: false };
+  return { jobId: "", offset: 0, data: new Uint8Array(0), end: false, prefixCrc: undefined };
 }
 
 export const WriteInputRequest: MessageFns<WriteInputRequest> = {
@@ -5375,6 +5381,9 @@ export const WriteInputRequest: MessageFns<WriteInputRequest> = {
     }
     if (message.end !== false) {
       writer.uint32(32).bool(message.end);
+    }
+    if (message.prefixCrc !== undefined) {
+      writer.uint32(40).uint32(message.prefixCrc);
     }
     return writer;
   },
@@ -5424,6 +5433,14 @@ export const WriteInputRequest: MessageFns<WriteInputRequest> = {
             message.end = reader.bool();
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.prefixCrc = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5445,12 +5462,13 @@ export const WriteInputRequest: MessageFns<WriteInputRequest> = {
     message.offset = object.offset ?? 0;
     message.data = object.data ?? new Uint8Array(0);
     message.end = object.end ?? false;
+    message.prefixCrc = object.prefixCrc ?? undefined;
     return message;
   },
 };
 
 function createBaseWriteInputResponse(): WriteInputResponse {
-  return { offset: 0, closed: false, waits: undefined };
+  return { offset: 0, closed: false, waits: undefined, differs: undefined };
 }
 
 export const WriteInputResponse: MessageFns<WriteInputResponse> = {
@@ -5463,6 +5481,9 @@ export const WriteInputResponse: MessageFns<WriteInputResponse> = {
     }
     if (message.waits !== undefined) {
       writer.uint32(24).bool(message.waits);
+    }
+    if (message.differs !== undefined) {
+      writer.uint32(32).bool(message.differs);
     }
     return writer;
   },
@@ -5504,6 +5525,14 @@ export const WriteInputResponse: MessageFns<WriteInputResponse> = {
             message.waits = reader.bool();
             continue;
           }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.differs = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5524,6 +5553,7 @@ export const WriteInputResponse: MessageFns<WriteInputResponse> = {
     message.offset = object.offset ?? 0;
     message.closed = object.closed ?? false;
     message.waits = object.waits ?? undefined;
+    message.differs = object.differs ?? undefined;
     return message;
   },
 };

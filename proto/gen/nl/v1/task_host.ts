@@ -115,6 +115,7 @@ export interface WriteTaskInputRequest {
   offset: number;
   data: Uint8Array;
   end: boolean;
+  prefixCrc?: number | undefined;
 }
 
 export interface SignalTaskRequest {
@@ -1137,7 +1138,7 @@ export const DeclineTaskResponse: MessageFns<DeclineTaskResponse> = {
 };
 
 function createBaseWriteTaskInputRequest(): WriteTaskInputRequest {
-  return { attemptId: "", offset: 0, data: new Uint8Array(0), end: false };
+  return { attemptId: "", offset: 0, data: new Uint8Array(0), end: false, prefixCrc: undefined };
 }
 
 export const WriteTaskInputRequest: MessageFns<WriteTaskInputRequest> = {
@@ -1153,6 +1154,9 @@ export const WriteTaskInputRequest: MessageFns<WriteTaskInputRequest> = {
     }
     if (message.end !== false) {
       writer.uint32(32).bool(message.end);
+    }
+    if (message.prefixCrc !== undefined) {
+      writer.uint32(40).uint32(message.prefixCrc);
     }
     return writer;
   },
@@ -1202,6 +1206,14 @@ export const WriteTaskInputRequest: MessageFns<WriteTaskInputRequest> = {
             message.end = reader.bool();
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.prefixCrc = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1223,6 +1235,7 @@ export const WriteTaskInputRequest: MessageFns<WriteTaskInputRequest> = {
     message.offset = object.offset ?? 0;
     message.data = object.data ?? new Uint8Array(0);
     message.end = object.end ?? false;
+    message.prefixCrc = object.prefixCrc ?? undefined;
     return message;
   },
 };
