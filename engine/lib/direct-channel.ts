@@ -2,7 +2,8 @@
  * The HTTP/2 flow control window. With the default of 64 KiB, the sender would wait for the reader
  * after each chunk.
  */
-export const WIDE_WINDOW = { "grpc-node.flow_control_window": 1024 * 1024 };
+export const WINDOW_BYTES = 1024 * 1024;
+export const WIDE_WINDOW = { "grpc-node.flow_control_window": WINDOW_BYTES };
 
 /**
  * Options for every gRPC channel to a node. Proxies in the environment are ignored, because nodes

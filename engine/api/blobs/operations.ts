@@ -8,7 +8,7 @@ import { OWN_NODE, SERVERS_OR_OWN_NODE } from "../operations/grants.ts";
 import type { Handler } from "../operations/handler.ts";
 import { ordersToWire, reportFromWire } from "./blob-wire.ts";
 import { getInputs } from "./get-inputs.ts";
-import { readBlobs } from "./read-blobs.ts";
+import { READ_BLOBS, readBlobs } from "./read-blobs.ts";
 
 /** Runs on the leader. A node reports only for itself; a server also for the object store. */
 const syncBlobs: Handler<"syncBlobs"> = async ({ duties, replica }, caller, request) => {
@@ -28,5 +28,5 @@ const syncBlobs: Handler<"syncBlobs"> = async ({ duties, replica }, caller, requ
 export const BLOB_OPERATIONS: readonly Operation[] = [
   write(BlobsService.syncBlobs, syncBlobs, { roles: OWN_NODE, limitBytes: CHUNK_BYTES }),
   read(BlobsService.getInputs, getInputs, { roles: SERVERS_OR_OWN_NODE }),
-  read(BlobsService.readBlobs, readBlobs, { roles: SERVERS_OR_OWN_NODE }),
+  read(READ_BLOBS, readBlobs, { roles: SERVERS_OR_OWN_NODE }),
 ];

@@ -1,6 +1,11 @@
-import type { ReadBlobsRequest, ReadBlobsResponse } from "../../../proto/gen/nl/v1/blobs.ts";
+import {
+  BlobsService,
+  type ReadBlobsRequest,
+  ReadBlobsResponse,
+} from "../../../proto/gen/nl/v1/blobs.ts";
 import type { LocalData } from "../../blobs/local-data.ts";
 import { asBuffer } from "../../lib/as-buffer.ts";
+import { bulkEncoder } from "../../lib/bulk-encoder.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type BlobId, isBlobId } from "../../model/blobs/blob-id.ts";
 import { blobsOf } from "../../model/blobs/manifest.ts";
@@ -15,6 +20,11 @@ import type { ApiContext } from "../pipeline/context.ts";
 import { isServer, jobOfAttempt, manifestFor, notAnInput, situationOf } from "./get-inputs.ts";
 
 export const RANGES_MAX = 256;
+
+export const READ_BLOBS = {
+  ...BlobsService.readBlobs,
+  responseSerialize: bulkEncoder(ReadBlobsResponse),
+};
 
 type Wanted = { readonly ranges: readonly BlobRange[]; readonly recentOutputs: readonly string[] };
 

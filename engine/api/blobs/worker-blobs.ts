@@ -1,4 +1,3 @@
-import { BlobsService } from "../../../proto/gen/nl/v1/blobs.ts";
 import type { LocalData } from "../../blobs/local-data.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
@@ -7,7 +6,7 @@ import type { CallServer } from "../nodes/control-link.ts";
 import { readWire } from "../nodes/worker.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import { notAnInput } from "./get-inputs.ts";
-import { parseRequest, readSlices } from "./read-blobs.ts";
+import { parseRequest, READ_BLOBS, readSlices } from "./read-blobs.ts";
 
 export type WorkerBlobs = {
   readonly data: LocalData;
@@ -21,7 +20,7 @@ export async function readWorkerBlobs(
   { principal }: Caller,
   bytes: Buffer,
 ): Promise<Result<Uint8Array, NlError>> {
-  const { path, requestDeserialize, requestSerialize, responseSerialize } = BlobsService.readBlobs;
+  const { path, requestDeserialize, requestSerialize, responseSerialize } = READ_BLOBS;
   if (principal.kind !== "node") return err(notAnInput(null));
   const request = readWire(() => requestDeserialize(bytes));
   if (!request.ok) return request;

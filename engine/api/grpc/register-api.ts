@@ -9,13 +9,13 @@ import {
 import { CallsService } from "../../../proto/gen/nl/v1/calls.ts";
 import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
 import { ForwardService } from "../../../proto/gen/nl/v1/forward.ts";
-import { JobsService, OutputChunk } from "../../../proto/gen/nl/v1/jobs.ts";
+import { ArtifactPiece, JobsService, OutputChunk } from "../../../proto/gen/nl/v1/jobs.ts";
 import { WatchService } from "../../../proto/gen/nl/v1/watch.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { asBuffer } from "../../lib/as-buffer.ts";
 import { assert } from "../../lib/assert.ts";
+import { bulkEncoder } from "../../lib/bulk-encoder.ts";
 import type { Result } from "../../lib/result.ts";
-import { withDataBytes } from "../../lib/with-data-bytes.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { type OperationPolicy, POLICIES_BY_PATH } from "../../model/operations.ts";
 import type { Api } from "../pipeline/api.ts";
@@ -38,8 +38,11 @@ type Service = Readonly<Record<string, Rpc>>;
  */
 export function registerApi(server: Server, options: GrpcApiOptions): void {
   const { api } = options;
-  const output = { ...JobsService.readOutput, responseSerialize: withDataBytes(OutputChunk) };
-  const { readArtifacts } = JobsService;
+  const output = { ...JobsService.readOutput, responseSerialize: bulkEncoder(OutputChunk) };
+  const readArtifacts = {
+    ...JobsService.readArtifacts,
+    responseSerialize: bulkEncoder(ArtifactPiece),
+  };
   const { saveBackup, saveSnapshot } = ClusterService;
   const ownHandlers: Readonly<Record<string, UntypedHandleCall>> = {
     [JobsService.submitStream.path]: handleSubmitStream(options),

@@ -1,6 +1,7 @@
-import { JobsService, type PutUploadRequest } from "../../../proto/gen/nl/v1/jobs.ts";
+import { JobsService, PutUploadRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { assert } from "../../lib/assert.ts";
+import { bulkEncoder } from "../../lib/bulk-encoder.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { type BlobId, isBlobId, uploadBlob } from "../../model/blobs/blob-id.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
@@ -224,8 +225,9 @@ async function putAt(
   caller: Caller,
   { node, request }: { readonly node: NodeRecord; readonly request: PutUploadRequest },
 ): Promise<Result<UploadTaken, NlError>> {
-  const { path, requestSerialize, responseDeserialize } = JobsService.putUpload;
-  const call = { ...forwardedAs(caller), method: path, request: requestSerialize(request) };
+  const { path, responseDeserialize } = JobsService.putUpload;
+  const encoded = bulkEncoder(PutUploadRequest)(request);
+  const call = { ...forwardedAs(caller), method: path, request: encoded };
   copyTargets.set(context.replica, node.id);
   const answer = await hop(context, node, call);
   return answer.ok ? ok(responseDeserialize(Buffer.from(answer.value))) : answer;

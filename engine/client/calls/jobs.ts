@@ -3,12 +3,12 @@ import {
   type CancelJobResponse,
   type DebugJobRequest,
   JobsService,
-  type PutUploadRequest,
+  PutUploadRequest,
   type SubmitJobResponse,
   WriteInputRequest,
 } from "../../../proto/gen/nl/v1/jobs.ts";
+import { bulkEncoder } from "../../lib/bulk-encoder.ts";
 import { err, ok } from "../../lib/result.ts";
-import { withDataBytes } from "../../lib/with-data-bytes.ts";
 import { outcomeError } from "../call-error.ts";
 import type { CallResult, ExecProgram, JobSelection, Submission } from "../client.ts";
 import { levelOf, SUBMIT_JOB, submissionBytes } from "../submission-bytes.ts";
@@ -21,8 +21,10 @@ export type JobCalls = ReturnType<typeof jobCalls>;
 
 const WRITE_INPUT = {
   ...JobsService.writeInput,
-  requestSerialize: withDataBytes(WriteInputRequest),
+  requestSerialize: bulkEncoder(WriteInputRequest),
 };
+
+const PUT_UPLOAD = { ...JobsService.putUpload, requestSerialize: bulkEncoder(PutUploadRequest) };
 
 export function jobCalls(calls: UnaryCalls) {
   return {
@@ -52,7 +54,7 @@ export function jobCalls(calls: UnaryCalls) {
     /** Runs a command in a running job's sandbox and returns its exit code. */
     runProgram: (program: ExecProgram) => runExec(calls, program),
     /** Sends one chunk of an upload. The response has the offset of the next chunk. */
-    putUpload: (chunk: PutUploadRequest) => calls.call(JobsService.putUpload, chunk),
+    putUpload: (chunk: PutUploadRequest) => calls.call(PUT_UPLOAD, chunk),
     /** Removes a finished job and its output. */
     removeJob: (jobId: string) =>
       calls.call(JobsService.removeJob, { jobId }, { isOneOfMany: true }),

@@ -1,6 +1,7 @@
 import { createReadStream, mkdirSync, renameSync, rmSync, statSync } from "node:fs";
 import { type FileHandle, link, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { joinBytes } from "../../lib/as-buffer.ts";
 import { BadCopyError } from "../../model/blobs/bad-copy-error.ts";
 import { type BlobId, isBlobId, isUpload, packBlob } from "../../model/blobs/blob-id.ts";
 import type { StoredBlob, StoreSpace } from "../../model/blobs/blob-sync.ts";
@@ -302,7 +303,7 @@ async function writeDurably(path: string, chunks: Chunks) {
     let [sizeBytes, writtenBytes] = [0, 0];
     const unwritten: Uint8Array[] = [];
     const flush = async (): Promise<void> => {
-      await file.appendFile(Buffer.concat(unwritten.splice(0)));
+      await file.appendFile(joinBytes(unwritten.splice(0)));
       writtenBytes = sizeBytes;
     };
     for await (const chunk of chunks) {

@@ -8,6 +8,7 @@ import {
   storedOffset,
   withChecksums,
 } from "../../blobs/formats/pack.ts";
+import { joinBytes } from "../../lib/as-buffer.ts";
 import { BadCopyError } from "../../model/blobs/bad-copy-error.ts";
 import { packBlob } from "../../model/blobs/blob-id.ts";
 import type { BlobFile } from "../../platform/artifact-reader.ts";
@@ -46,7 +47,7 @@ export async function packArtifacts(directory: string, owner: string): Promise<B
       bytes.push(await contents.read(artifact, from, to - from));
     }
     if (start === lastStart) bytes.push(trailer);
-    await writeAt(pack, storedOffset(start), withChecksums(Buffer.concat(bytes)));
+    await writeAt(pack, storedOffset(start), withChecksums(joinBytes(bytes)));
     await pack.datasync();
     for (const part of parts.toReversed()) await cutOff(directory, part);
   }

@@ -22,9 +22,9 @@ import {
 } from "../../../proto/gen/nl/v1/task_host.ts";
 import { asBuffer } from "../../lib/as-buffer.ts";
 import { backoffMillis } from "../../lib/backoff.ts";
+import { bulkEncoder } from "../../lib/bulk-encoder.ts";
 import { WIDE_WINDOW } from "../../lib/direct-channel.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { withDataBytes } from "../../lib/with-data-bytes.ts";
 import { type AttemptId, parseAttemptId } from "../../model/ids.ts";
 import type { Permissions } from "../../model/permissions.ts";
 import type { TaskSignal } from "../../model/task-signals.ts";
@@ -106,7 +106,7 @@ const CHANNEL: ChannelOptions = {
 const NOT_CONNECTED = "the task host of this node is not connected";
 const SLOW_HOST = "the task host has not reported its drivers in time: is the machine overloaded?";
 const NO_METADATA = new Metadata();
-const TASK_INPUT_BYTES = withDataBytes(WriteTaskInputRequest);
+const TASK_INPUT_BYTES = bulkEncoder(WriteTaskInputRequest);
 
 type HostCursor = Omit<Parameters<OutputReader["read"]>[0], "offset" | "tailBytes" | "signal"> & {
   offset: number;

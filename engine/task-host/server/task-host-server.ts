@@ -21,8 +21,8 @@ import {
   type SessionEvents as WireEvents,
   type TaskStatus as WireStatus,
 } from "../../../proto/gen/nl/v1/task_host.ts";
+import { bulkEncoder } from "../../lib/bulk-encoder.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { withDataBytes } from "../../lib/with-data-bytes.ts";
 import { type AttemptId, attemptId, type JobId } from "../../model/ids.ts";
 import { parseSignal } from "../../model/task-signals.ts";
 import type { DriverStatus, Lease, TaskHostError } from "../../platform/task-host.ts";
@@ -63,7 +63,7 @@ type Options = {
 
 const SERVICE = {
   ...TaskHostService,
-  readOutput: { ...TaskHostService.readOutput, responseSerialize: withDataBytes(OutputChunk) },
+  readOutput: { ...TaskHostService.readOutput, responseSerialize: bulkEncoder(OutputChunk) },
 };
 
 /** The task host's API for its agent, on a socket that only the host's user can open. */

@@ -1,6 +1,7 @@
 import type { ChannelCredentials, Client } from "@grpc/grpc-js";
 import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
-import { ForwardService } from "../../../proto/gen/nl/v1/forward.ts";
+import { ForwardRequest, ForwardService } from "../../../proto/gen/nl/v1/forward.ts";
+import { bulkEncoder } from "../../lib/bulk-encoder.ts";
 import { err, ok } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
@@ -81,11 +82,11 @@ type Hop = {
 };
 
 function send(client: Client, hop: Hop, done: Done<Uint8Array, NlError>): void {
-  const { path, requestSerialize, responseDeserialize } = ForwardService.call;
+  const { path, responseDeserialize } = ForwardService.call;
   const { principal, credential, method, request, timeoutMillis } = hop.call;
   client.makeUnaryRequest(
     path,
-    requestSerialize,
+    bulkEncoder(ForwardRequest),
     responseDeserialize,
     {
       principal,

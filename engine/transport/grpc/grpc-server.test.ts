@@ -1,4 +1,6 @@
 import { afterEach, describe, expect, spyOn, test } from "bun:test";
+import { once } from "node:events";
+import { connect as connectHttp2 } from "node:http2";
 import { connect, type Socket } from "node:net";
 import { connect as connectTls, TLSSocket } from "node:tls";
 import { credentials, status } from "@grpc/grpc-js";
@@ -97,6 +99,36 @@ describe("a node's gRPC server", () => {
     );
     expect(ours.length).toBeGreaterThan(0);
     expect(ours.length).toBeLessThan(25);
+  });
+
+  test("widens the window for requests only on a connection that is fast", async () => {
+    const { port } = await start();
+    const identity = { ca: tls.caPem, key: tls.keyPem, cert: tls.certificatePem };
+    const session = connectHttp2(`https://127.0.0.1:${port}`, {
+      ...identity,
+      checkServerIdentity: () => undefined,
+    });
+    let now = 0;
+    const clock = spyOn(performance, "now").mockImplementation(() => now);
+    cleanups.push(
+      () => clock.mockRestore(),
+      () => session.destroy(),
+    );
+    const request = { nodeId: "n".repeat(1024 * 1024), deadlineMillis: 0, message: "" };
+    const message = NodesService.drainNode.requestSerialize(request);
+    const frame = Buffer.concat([Buffer.alloc(5), message]);
+    frame.writeUInt32BE(message.length, 1);
+    const headers = { ":method": "POST", "content-type": "application/grpc" };
+    const windowAfterCalls = async (millisEach: number) => {
+      for (let call = 0; call < 5; call++, now += millisEach) {
+        const stream = session.request({ ...headers, ":path": NodesService.drainNode.path });
+        await once(stream.end(frame).resume(), "close");
+      }
+      return session.remoteSettings.initialWindowSize;
+    };
+
+    expect(await windowAfterCalls(600)).toBe(65_535);
+    expect(await windowAfterCalls(100)).toBe(1024 * 1024);
   });
 
   test("changes its CA even while a connection is closing", async () => {

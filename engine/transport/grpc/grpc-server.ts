@@ -19,6 +19,7 @@ import {
 import { gatherWrites } from "../gather-writes.ts";
 import { secureOptions } from "../secure-options.ts";
 import { closeWhenSilent, NEVER_MILLIS } from "./silence-watch.ts";
+import { widenFastSessions } from "./widen-fast-sessions.ts";
 
 /**
  * The largest request of any method: a batch submit of 4 MiB in the envelope of a forwarded call.
@@ -68,6 +69,7 @@ export class GrpcServer {
       "grpc.keepalive_timeout_ms": NEVER_MILLIS,
       "grpc.enable_channelz": 0,
     });
+    widenFastSessions();
     // TLS is done by then: the injected sockets are already encrypted and identified.
     this.#injector = this.server.createConnectionInjector(ServerCredentials.createInsecure());
   }
