@@ -1,5 +1,6 @@
 import { reexec } from "../cmd/cli/process/self-command.ts";
 import { isNodeEnvironment, nodeEnvironment } from "../engine/model/node/runtime-environment.ts";
+import { benchData } from "./bench/data.ts";
 import { benchFailover } from "./bench/failover.ts";
 import { benchHistory } from "./bench/history.ts";
 import { reportJobRates } from "./bench/job-rate.ts";
@@ -23,7 +24,7 @@ import { benchTop } from "./bench/top.ts";
 
 /** `bun run bench submit`, `bun run bench up`, …: see scripts/bench/README.md. */
 
-const USAGE = `usage: bun run bench release|submit|raft|up|jobs|map|nodes|workers|measuring|memory|snapshot|failover|soak|slow-disk|top|history|schedules [options]
+const USAGE = `usage: bun run bench release|submit|raft|up|jobs|map|data|nodes|workers|measuring|memory|snapshot|failover|soak|slow-disk|top|history|schedules [options]
 options: --rounds N --seconds S --only TEXT --no-etcd --distinct --binary PATH
          --baseline PATH --profile DIR --data DIR --kills N --minutes N --jobs N --workers N`;
 
@@ -33,6 +34,7 @@ const BENCHES = new Map([
   ["raft", benchRaft],
   ["jobs", reportJobRates],
   ["map", benchMap],
+  ["data", benchData],
   ["nodes", benchNodes],
   ["workers", benchWorkers],
   ["measuring", benchMeasuring],
@@ -50,6 +52,7 @@ const BENCHES = new Map([
 /** The benchmarks whose rounds are too long for the usual number. */
 const ROUNDS = new Map([
   ["map", "1"],
+  ["data", "3"],
   ["nodes", "3"],
   ["release", "6"],
 ]);

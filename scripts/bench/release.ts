@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { buildRelease, RELEASES } from "../../tests/cluster/harness/old-build.ts";
+import { DATA_ROWS } from "./data.ts";
 import { processCpuMillis } from "./lab/cpu-meter.ts";
 import type { Lab } from "./lab/lab.ts";
 import { SHORT_JOB_ROWS } from "./lab/map-cases.ts";
@@ -20,6 +21,7 @@ type Row = { readonly name: string; readonly rounds: Pair<number>[] };
 
 const GROUPS: readonly Group[] = [
   commandGroup(SHORT_JOB_ROWS),
+  commandGroup(DATA_ROWS),
   { names: SUBMISSION_NAMES, start: startSubmissions },
 ];
 
