@@ -8,13 +8,20 @@ type Zone = string | null;
 const READ_MAX = 1_024;
 const read = new Map<string, Cron>();
 
+/** Caches results, because every poll and list needs that of each schedule that has not run yet. */
+const FOUND_MAX = 4_096;
+const found = new Map<string, UnixMillis | null>();
+
 const MINUTES = 60;
 const HOURS = 24;
 
 /** The next time after `after`; null if there is none. */
 export function nextCronTime(cron: string, timezone: Zone, after: UnixMillis): UnixMillis | null {
-  const next = cronOf(cron, timezone).nextRun(new Date(after));
-  return next === null ? null : (next.getTime() as UnixMillis);
+  if (found.size >= FOUND_MAX) found.clear();
+  return found.getOrInsertComputed(`${timezone} ${cron} ${after}`, () => {
+    const next = cronOf(cron, timezone).nextRun(new Date(after));
+    return next === null ? null : (next.getTime() as UnixMillis);
+  });
 }
 
 /** The last times up to and including `until`, newest first. */
