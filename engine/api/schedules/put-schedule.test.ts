@@ -1,4 +1,6 @@
 import { afterEach, expect, mock, spyOn, test } from "bun:test";
+import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
+import { UnaryCalls } from "../../client/unary-calls.ts";
 import { parseSchedule } from "../../documents/schedules/schedule-document.ts";
 import { NeedsIndex } from "../../state/schedules/needs-index.ts";
 import { LiveCluster, value } from "../testing/live-cluster.ts";
@@ -24,4 +26,18 @@ test("an administrator's change to the needs of their schedule visits no other o
 
   expect(fields).toEqual(["needs"]);
   expect(new Set(lookups.mock.calls.flat())).toEqual(new Set(["s1"]));
+});
+
+test("a client reads the cluster's status once for many schedules with needs", async () => {
+  cluster = await LiveCluster.start(1);
+  await cluster.leader();
+  const client = await cluster.client();
+  const calls = spyOn(UnaryCalls.prototype, "call");
+
+  for (const name of ["a", "b", "c"]) {
+    const schedule = value(parseSchedule(name, { run: "true", needs: ["first"] }));
+    value(await client.putSchedule(schedule, true, { planned: ["first"] }));
+  }
+
+  expect(calls.mock.calls.filter(([rpc]) => rpc === ClusterService.getStatus)).toHaveLength(1);
 });

@@ -9,6 +9,11 @@ import type { UnaryCalls } from "../unary-calls.ts";
 
 /** Every server that accepts flows and schedules knows the fields of this level. */
 const ALWAYS_KNOWN = 3;
+/** A cluster's level never falls, but a client can outlive the restore of an older backup. */
+const KNOWN_MILLIS = 30_000;
+
+/** The level that each client last read. A status costs the server time for every schedule. */
+const known = new WeakMap<UnaryCalls, { readonly level: number; readonly until: number }>();
 
 /**
  * An older server silently drops the fields that it does not know, so the client checks the
@@ -16,9 +21,12 @@ const ALWAYS_KNOWN = 3;
  */
 export async function requireLevel(calls: UnaryCalls, level: number): Promise<NlError | null> {
   if (level <= ALWAYS_KNOWN) return null;
+  const last = known.get(calls);
+  if (last !== undefined && level <= last.level && performance.now() < last.until) return null;
   const status = await calls.call(ClusterService.getStatus, {});
   if (!status.ok) return status.error;
   const { featureLevel } = status.value;
+  known.set(calls, { level: featureLevel, until: performance.now() + KNOWN_MILLIS });
   if (featureLevel >= level) return null;
   return nlError(
     "refused",
