@@ -54,6 +54,8 @@ export type NewCluster = {
   /** User name of the administrator's certificate. */
   readonly user: string;
   readonly platform: { readonly clock: Clock; readonly random: Random };
+  /** For nodes of an earlier release. The leader raises it if they support a higher one. */
+  readonly featureLevel?: number;
   /** Initial state, saved from another cluster. This call consumes it. */
   readonly saved?: RestoreSource;
   /** Extra files, by name, that are written before the directory appears. */
@@ -92,7 +94,7 @@ export async function createCluster(plan: NewCluster): Promise<Result<string, Nl
     clusterId,
     clusterName: plan.name,
     at: clock.now(),
-    featureLevel: FEATURE_LEVEL,
+    featureLevel: plan.featureLevel ?? FEATURE_LEVEL,
     members: plan.nodes.map(({ id, rpcAddress, httpAddress }, at) => ({
       nodeId: id,
       peerId: (at + 1) as PeerId,
