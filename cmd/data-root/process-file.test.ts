@@ -10,7 +10,12 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { livingProcess, tryHoldProcessFile, writeProcessFile } from "./process-file.ts";
+import {
+  livingProcess,
+  tryHoldProcessFile,
+  waitForExit,
+  writeProcessFile,
+} from "./process-file.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "nl-process-file-"));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -73,4 +78,20 @@ test("a process of an earlier boot is dead, although another has its pid and sta
   writeFileSync(path, JSON.stringify({ pid, startedTicks }));
 
   expect([earlier, livingProcess(path)]).toEqual([null, process.pid]);
+});
+
+test("a process has not exited while any of its threads remains", async () => {
+  const exitThread = process.arch === "x64" ? 60 : 93;
+  const script = `
+    const worker = new Worker("data:text/javascript,postMessage(1); Bun.sleepSync(60000)");
+    await new Promise((resolve) => (worker.onmessage = resolve));
+    const calls = { syscall: { args: ["i64", "i64"] } };
+    require("bun:ffi").dlopen("libc.so.6", calls).symbols.syscall(${exitThread}, 0);`;
+  const child = Bun.spawn([process.execPath, "-e", script]);
+  while (!readFileSync(`/proc/${child.pid}/stat`, "utf8").includes(") Z ")) await Bun.sleep(5);
+
+  const hasExited = await waitForExit(child.pid, 0);
+  child.kill("SIGKILL");
+
+  expect([hasExited, await waitForExit(child.pid, 30_000)]).toEqual([false, true]);
 });

@@ -99,7 +99,9 @@ function startTicks(pid: number): string | null {
   const text = tryReadFile(`/proc/${pid}/stat`);
   if (text === null) return null;
   const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
-  return fields[0] === "Z" ? null : (fields[19] ?? null);
+  // The main thread is a zombie while the others are still exiting, and hold the ports and locks.
+  const hasExited = fields[0] === "Z" && Number(fields[17]) <= 1;
+  return hasExited ? null : (fields[19] ?? null);
 }
 
 /** Resolves true once the process is gone, false when it outlives `millis`. */
