@@ -87,10 +87,14 @@ export class RepairQueue {
     if (!isRunning) this.#leadership.soon(() => this.#continueScan());
   }
 
-  need(blob: BlobRecord): CopyNeed {
+  need(blob: BlobRecord, responding?: Holder): CopyNeed {
     const { replica, settings } = this.#leadership.options;
     const { copyLimitBytes } = settings;
-    return copyNeed(replica.view, blob, { copyLimitBytes, unresponsive: this.#unresponsive });
+    const unresponsive =
+      responding !== undefined && this.#unresponsive.has(responding)
+        ? this.#unresponsive.difference(new Set([responding]))
+        : this.#unresponsive;
+    return copyNeed(replica.view, blob, { copyLimitBytes, unresponsive });
   }
 
   failureCount(id: BlobId): number {

@@ -159,7 +159,7 @@ export class TrimStores {
       holdings,
       excessBytes: report.excessBytes - passingBytes,
       lackingDiskBytes: lackingDiskBytes - passingBytes,
-      isCopyDue: (blob) => this.#isCopyDue(blob, servers),
+      isCopyDue: (blob) => this.#isCopyDue(blob, holder, servers),
       spareBytes: this.#spareBytesOn(servers),
       moving: this.#moves,
       mayMove: ({ id }) => this.#failureCount(id) < FAILURES_MAX,
@@ -211,13 +211,14 @@ export class TrimStores {
     this.#wasWritable = isWritable;
   }
 
-  #isCopyDue(blob: BlobRecord, servers: readonly NodeId[]): boolean {
+  #isCopyDue(blob: BlobRecord, holder: NodeId, servers: readonly NodeId[]): boolean {
     const { view } = this.#leadership.options.replica;
     if (this.#isBriefOutage && !blob.holders.includes(OBJECT_STORE)) return true;
     // Object storage is still its holder, until its next report makes the copy due.
     if (isObjectMissing(view, blob.id) && blob.holders.includes(OBJECT_STORE))
       return isObjectStoreWritable(view) || this.#isBriefOutage;
-    if (this.#repairs.need(blob) === null) return false;
+    // The holder has just reported, so its copy counts even if its heartbeat is late.
+    if (this.#repairs.need(blob, holder) === null) return false;
     if (this.#failureCount(blob.id) >= FAILURES_MAX) return false;
     return isObjectStoreWritable(view) || servers.some((id) => !blob.holders.includes(id));
   }
