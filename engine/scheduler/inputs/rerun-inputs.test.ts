@@ -266,3 +266,31 @@ test("lost files are not computed again while a rerun with changes is about to r
   expect(cluster.recomputed()).toEqual([]);
   expect(cluster.inputs()).toStartWith("unavailable");
 });
+
+describe("a deleted element", () => {
+  const ELEMENT = elementId(job(1), 2);
+
+  test.each([
+    [0, "build"],
+    [1, "has been deleted"],
+  ])("is not mistaken for its array, if its rerun exited with %i", (exitCode, expected) => {
+    const cluster = new InputsCluster();
+    cluster.produce(1, shards(), [0, 0, 0]);
+    cluster.produce(2, shards(2), [exitCode], ELEMENT);
+    cluster.remove(ELEMENT);
+
+    cluster.submit(DEPENDENT, { after: [{ job: ELEMENT, when: "any" }] });
+
+    expect(cluster.inputs()).toContain(expected);
+  });
+
+  test("gets no rerun that would be outside its lineage", () => {
+    const cluster = new InputsCluster();
+    cluster.produce(1, shards(), [0, 0, 0]);
+    cluster.remove(ELEMENT);
+
+    cluster.produce(2, shards(2), [], ELEMENT);
+
+    expect(cluster.state.jobs.has(job(2))).toBe(false);
+  });
+});

@@ -88,10 +88,22 @@ export function submitJob(
   }
   const expired = state.expired(submitted.jobId);
   if (expired !== undefined) return submitExpired(applying, expired, submitted.spec);
-  const rejection = rejectionOf(applying, submitted, submitting);
+  const rejection =
+    rejectUnlinked(state, submitted) ?? rejectionOf(applying, submitted, submitting);
   if (rejection !== null) return { kind: "refused", rejection };
   admitJob(applying, submitted, submitting);
   return applying.done();
+}
+
+/**
+ * A job can be deleted while its rerun is being submitted. Unless its tombstone keeps it in its
+ * lineage, the rerun would count for nothing.
+ */
+function rejectUnlinked(view: ClusterView, { rerunOf }: SubmittedJob): Rejection | null {
+  if (rerunOf === undefined || view.featureLevel < LINEAGE_LEVEL) return null;
+  const expired = view.expired(rerunOf);
+  const isLinked = view.jobs.has(rerunOf) || (expired?.link ?? expired?.run) !== undefined;
+  return isLinked ? null : { kind: "unknown-job", jobId: rerunOf };
 }
 
 /** Adds a job that has passed `rejectionOf`. */

@@ -1,7 +1,7 @@
 import type { JobId } from "../../model/ids.ts";
 import type { Dependency } from "../../model/job-spec.ts";
 import { mayAccess, type Owned } from "../../security/ownership.ts";
-import { itemOf } from "../arrays/element-id.ts";
+import { elementId, itemOf } from "../arrays/element-id.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../jobs/spec-of.ts";
@@ -9,7 +9,7 @@ import { memberOf } from "./find-lineage.ts";
 import { Generation } from "./generation.ts";
 import { laterLineages, originalFlow } from "./latest-runs.ts";
 import { isForgotten, type Member } from "./lineage.ts";
-import { isRecomputation } from "./run.ts";
+import { isRecomputation, shapeOf } from "./run.ts";
 
 /** A step ignores reruns in other flows, because their code or data may differ. */
 export type Dependent = Owned & { readonly isStep: boolean };
@@ -48,17 +48,22 @@ export function sourcesOf(
     const id = dependency.job as JobId;
     const record = view.jobs.get(id) ?? view.expired(id);
     if (record?.principal && !mayAccess(dependent, record)) return [];
-    return { dependency, run: memberOf(view, id, dependent), element: elementOf(view, id) };
+    const run = memberOf(view, id, dependent);
+    const element = elementOf(view, id);
+    return { dependency, run, element, deletedIndex: element ? undefined : deletedIndexOf(run) };
   });
   const lineages = Map.groupBy(entries, ({ run }) => run.lineage.first.id);
   return [...lineages.values()].flatMap((same): readonly Source[] => {
-    const elements = same.flatMap(({ dependency, run: named, element }) => {
+    const elements = same.flatMap(({ dependency, run: named, element, deletedIndex }) => {
+      if (deletedIndex !== undefined) return deletedSource(view, dependency, named, deletedIndex);
       if (element === undefined) return [];
       const runs = named.lineage.generationOf(named);
       const newest = newestElement(view, element, named);
       return { after: [dependency], named, runs, element: newest, forgotten: [], repairs: [] };
     });
-    const wholes = same.filter(({ element }) => element === undefined);
+    const wholes = same.filter(
+      ({ element, deletedIndex }) => (element ?? deletedIndex) === undefined,
+    );
     // The rerun of an element is an array of one, which the element's dependents only wait for.
     if (wholes.every(({ run }) => run.isPartial) && elements.length > 0) return elements;
     const all = wholes.map(({ run }) => run);
@@ -174,6 +179,32 @@ const isCompletedRepair = (run: Member, { siblings }: Member): boolean =>
 function elementOf(view: ClusterView, id: JobId): Job | undefined {
   const job = view.jobs.get(id);
   return job?.links?.array ? job : undefined;
+}
+
+/** A deleted element that has been rerun stays in its lineage, like a partial run. */
+function deletedIndexOf(run: Member): number | undefined {
+  const { lacksRecord, isPartial, earlier, lineage } = run;
+  if (run.job !== undefined || !lacksRecord || !isPartial || earlier === null) return undefined;
+  return lineage.runs
+    .flatMap((one) => (one.earlier === run ? (shapeOf(one)?.only ?? []) : []))
+    .find((index) => elementId(earlier.id, index) === run.id);
+}
+
+/** A dependency on a deleted element. Without a completed rerun of it, its files are missing. */
+function deletedSource(
+  view: ClusterView,
+  dependency: Dependency,
+  named: Member,
+  index: number,
+): Source {
+  const source = { after: [dependency], named, forgotten: [] };
+  for (const rerun of named.lineage.runs.filter(({ earlier }) => earlier === named)) {
+    const element = view.element(rerun.id, index);
+    if (element?.state !== "completed") continue;
+    const runs = named.lineage.generationOf(rerun);
+    return { ...source, runs, element: newestElement(view, element, rerun), repairs: [] };
+  }
+  return { ...source, runs: new Generation(view, [named]), element: undefined, repairs: [named] };
 }
 
 function newestElement(view: ClusterView, element: Job, own: Member): Job {
