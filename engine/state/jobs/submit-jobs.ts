@@ -10,6 +10,7 @@ import type { Outcome, Rejection, SubmittedJob } from "../command.ts";
 import { reconsider } from "../flows/follow-jobs.ts";
 import { repeatedJob } from "../lineage/find-lineage.ts";
 import { RERUN_CAUSES } from "../lineage/run-record.ts";
+import { rejectUnlinked } from "../lineage/unlinked-rerun.ts";
 import { type LogCommand, summarize, type WireMessage } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
 import { QUOTA, quotaOf, quotaSubjectsOf } from "../quotas/quota.ts";
@@ -93,17 +94,6 @@ export function submitJob(
   if (rejection !== null) return { kind: "refused", rejection };
   admitJob(applying, submitted, submitting);
   return applying.done();
-}
-
-/**
- * A job can be deleted while its rerun is being submitted. Unless its tombstone keeps it in its
- * lineage, the rerun would count for nothing.
- */
-function rejectUnlinked(view: ClusterView, { rerunOf }: SubmittedJob): Rejection | null {
-  if (rerunOf === undefined || view.featureLevel < LINEAGE_LEVEL) return null;
-  const expired = view.expired(rerunOf);
-  const isLinked = view.jobs.has(rerunOf) || (expired?.link ?? expired?.run) !== undefined;
-  return isLinked ? null : { kind: "unknown-job", jobId: rerunOf };
 }
 
 /** Adds a job that has passed `rejectionOf`. */
