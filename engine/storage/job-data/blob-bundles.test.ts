@@ -54,8 +54,17 @@ const texts = (count: number): string[] => Array.from({ length: count }, (_, at)
 
 const bundlePath = (name = ""): string => join(root, "store", "bundles", name);
 const bundles = (): string[] => (existsSync(bundlePath()) ? readdirSync(bundlePath()) : []);
-const isOnDisk = (text: string): boolean =>
-  bundles().some((name) => readFileSync(bundlePath(name)).includes(text));
+
+/** A compaction can delete a bundle between the listing and its read. The listing is then repeated. */
+function isOnDisk(text: string): boolean {
+  const names = bundles();
+  try {
+    return names.some((name) => readFileSync(bundlePath(name)).includes(text));
+  } catch (cause) {
+    if (names.every((name) => existsSync(bundlePath(name)))) throw cause;
+    return isOnDisk(text);
+  }
+}
 
 async function until(isDone: () => boolean): Promise<void> {
   while (!isDone()) await Bun.sleep(1);
