@@ -5,6 +5,7 @@ import { issueClientCertificate } from "../../engine/security/certificates/certi
 import { until } from "../cluster/harness/until.ts";
 import * as first from "./client-0f29857.ts";
 import * as fourth from "./client-1.0.0.ts";
+import * as fifth from "./client-1.1.0.ts";
 import * as second from "./client-a5f305d4.ts";
 import * as third from "./client-e7a266bd.ts";
 
@@ -82,4 +83,13 @@ test("a program written against the clients of 1.0.0 keeps working", async () =>
     hasNewIds: true,
   });
   expect(await fourth.useRest(options)).toEqual({ state: "cancelled", noteCount: 1 });
+});
+
+test("a program written against the client of 1.1.0 keeps working", async () => {
+  expect(await fifth.pauseAndResume(options)).toEqual({ message: "Patching", wasResumed: true });
+  expect(await fifth.findRun(options)).toEqual({
+    project: "reports",
+    isFound: true,
+    cancelledBy: "user/alice",
+  });
 });
