@@ -28,6 +28,7 @@ function fakeClient(
       return ok(GetJobResponse.fromPartial({ job: { attempts } }));
     },
     async *readOutput({ jobId, offset = 0, tailBytes = 0 }) {
+      if (jobId.startsWith("private")) return yield err(nlError("forbidden", "permission denied"));
       const chunks = jobs[jobId];
       if (chunks === undefined) return yield err(nlError("not_found", `no job ${jobId}`));
       const total = chunks.reduce((sum, { text }) => sum + text.length, 0);
@@ -117,6 +118,15 @@ test("lines of several jobs are labelled, and a failed read does not stop the re
 
   expect(out).toBe("a | 1\na | 2\nb | 3\n");
   expect(stderr).toContain("no job gone");
+  expect(code).toBe(8);
+});
+
+test("a missing permission is reported once, however many jobs it concerns", async () => {
+  const requested = ["private/0", "gone", "private/1"].map((id) => ({ id, label: "" }));
+
+  const { err: stderr, code } = await printed({}, {}, requested);
+
+  expect(stderr.match(/^error: .*/gm)).toEqual(["error: permission denied", "error: no job gone"]);
   expect(code).toBe(8);
 });
 

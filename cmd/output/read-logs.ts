@@ -54,12 +54,15 @@ export async function readLogs(
     stderr: serialised(world.target("stderr")),
   };
   const codes = new Set<number>();
+  // The message of a denial names no job, and an array would repeat it for each element.
+  const denials = new Set<string>();
   const isChosen = options.attempt !== null;
   const print = async ({ id, label }: LoggedJob, chunks: Chunks): Promise<void> => {
     const printing = { ...options, client, jobId: id, label, isChosen };
     const printer = new LogPrinter(printing, world, targets);
     const error = await printAll(chunks, printer);
-    if (error !== null) reportError(error, world, format);
+    if (error !== null && !denials.has(error.message)) reportError(error, world, format);
+    if (error?.code === "forbidden") denials.add(error.message);
     codes.add(error === null ? 0 : ERROR_CODES[error.code].exit);
   };
   const open = ({ id }: LoggedJob): Chunks => prefetched(readChunks(client, id, options));
