@@ -156,4 +156,16 @@ describe("a payload", () => {
       "a is",
     );
   });
+
+  test("is rejected with a hint to -p if the parameters that it sets make the job too large", () => {
+    const parameters = ["a", "b", "c"].map((name) => ({ name }));
+    const text = "x".repeat(20_000);
+    const values = { a: text, b: text, c: text };
+    const payload = new TextEncoder().encode(JSON.stringify(values));
+
+    expect(render({ parameters, run: "true" }, {}, payload)).toMatchObject({
+      error: { suggestion: expect.stringContaining("-p NAME=VALUE") },
+    });
+    expect(render({ parameters, run: "true" }, values).ok).toBe(true);
+  });
 });

@@ -3,7 +3,7 @@ import { err, ok, orNull, type Result } from "../../lib/result.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { parseJobSpec, pathsOfNumbers } from "../jobs/parse-job-spec.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
-import { validateSpec } from "../jobs/spec-rules.ts";
+import { TOO_LARGE_HINT, validateSpec } from "../jobs/spec-rules.ts";
 import { BadPlaceholder, type Filling, fillPlaceholders } from "./fill-placeholders.ts";
 import { fixedFieldError } from "./fixed-fields.ts";
 import { type Values, valuesOf } from "./parameter-values.ts";
@@ -24,15 +24,19 @@ export function renderTemplate(template: Template, given: Given): Result<JobSpec
     return err(specError("", "is a flow, not a single job", "nl flow run --type NAME"));
   }
   const { parameters } = template;
-  const named = { ...parametersIn(given.payload, parameters), ...given.parameters };
-  const values = valuesOf(parameters, named);
+  const inPayload = parametersIn(given.payload, parameters);
+  const values = valuesOf(parameters, { ...inPayload, ...given.parameters });
   if (!values.ok) return values;
   const spec = jobWith(template, values.value);
   if (!spec.ok) return spec;
   const variables = [...values.value].map(([name, value]) => [variableOf(name), value]);
   const env = { ...spec.value.env, ...Object.fromEntries(variables) };
   const whole = withPayload({ ...spec.value, env }, template.payload, given.payload);
-  return whole.ok ? validateSpec(whole.value) : whole;
+  const valid = whole.ok ? validateSpec(whole.value) : whole;
+  if (valid.ok || valid.error.suggestion !== TOO_LARGE_HINT) return valid;
+  if (Object.keys(inPayload).length === 0) return valid;
+  const suggestion = "parameters in a payload are stored twice, so pass them with -p NAME=VALUE";
+  return err({ ...valid.error, suggestion });
 }
 
 /**
