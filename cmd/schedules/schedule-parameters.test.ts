@@ -265,6 +265,12 @@ test("an operator takes over a schedule, after a preview of the change of owner"
   expect((await firstJob((await olga("schedule run team")).out))?.principal).toBe("user/olga");
 });
 
+test("a submitter learns which role can run another user's schedule", async () => {
+  await olga("apply -", file("shared"));
+
+  expect((await sam("schedule run shared")).err).toContain("an operator can run");
+});
+
 test("a take-over needs the new owner's access to secrets and uploads", async () => {
   value(await admin.setSecret({ name: "sams", value: Uint8Array.of(1), users: ["sam"] }));
   const source = join(directory, "source");

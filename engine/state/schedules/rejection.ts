@@ -12,7 +12,7 @@ export const SCHEDULE_REJECTIONS = {
     nlError(
       "forbidden",
       `schedule ${name} belongs to another user`,
-      "only its owner or an administrator can change it: nl schedule ls",
+      "an operator can run, pause or remove it; other changes need its owner or an administrator",
     ),
   "backfill-running": ({ name }: Named) =>
     nlError(
