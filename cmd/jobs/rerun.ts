@@ -62,6 +62,9 @@ const RERUN = {
 const SLURM_NOTE =
   "nl: a rerun has a new Slurm id; if a tool such as submitit finds its files by that id, submit again from the tool\n";
 
+const UPLOAD_NOTE =
+  "nl: a rerun uses the earlier upload; to send your files as they are now, add --upload DIR\n";
+
 type Rerun = { readonly jobId: string };
 
 export const rerun = selectingCommand(RERUN, async (client, context) => {
@@ -73,11 +76,17 @@ export const rerun = selectingCommand(RERUN, async (client, context) => {
     hasSlurmJob ||= /^sb\d{10}/.test(jobId);
     return reruns.add(await rerunOne(client, jobId, { invocation, changes }));
   };
-  const note = (job: Job) => (invocation.isSet("failed") ? null : partialRunNote(job));
+  let hasUpload = false;
+  const note = (job: Job): string | null => {
+    hasUpload ||= Boolean(job.spec?.upload);
+    return invocation.isSet("failed") ? null : partialRunNote(job);
+  };
   const code = await changeJobs(client, context, { ...RERUN, call, note });
   if (hasSlurmJob) world.err(SLURM_NOTE);
-  await reruns.printRemainders(client, world);
   const { ids } = reruns;
+  const isReplaced = changes.some((change) => change.startsWith("upload="));
+  if (hasUpload && !isReplaced && ids.length > 0) world.err(UPLOAD_NOTE);
+  await reruns.printRemainders(client, world);
   if (!invocation.isSet("wait") || ids.length === 0) return code;
   // Standard output has only the new ids.
   const waited = await waitForIds(client, ids, {

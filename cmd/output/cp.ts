@@ -47,7 +47,7 @@ export const cp = command({
     const attempt = invocation.integer("attempt", 1, 1_000_000) ?? 0;
     const { id: jobId, isByName } = await resolveStep(
       client,
-      { word, fits: ({ artifacts }) => artifacts.length > 0 },
+      { word, fits: ({ artifacts }) => artifacts.length > 0, stepForm: "STEP:PATH" },
       { invocation, world },
     );
     const { job } = orFail(await client.getJob(jobId));

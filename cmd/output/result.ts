@@ -35,7 +35,8 @@ export const result = command({
       throw new UsageError("an id cannot be combined with --name", "use one of them");
     }
     const word = given ?? (isSchedule ? null : name) ?? "";
-    const wanted = { word, step: name, fits: (spec: Spec) => resultName(spec) !== "" };
+    const fits = (spec: Spec): boolean => resultName(spec) !== "";
+    const wanted = { word, step: name, fits, stepForm: "--name STEP" };
     const { id } = await resolveStep(client, wanted, { invocation, world });
     const { job } = orFail(await client.getJob(id));
     noteNewerRun(job, world);

@@ -316,6 +316,32 @@ describe.skipIf(isMissing("bubblewrap"))("the runs of schedules", () => {
     expect(new Set(selected.map(({ stdout }) => stdout)).size).toBe(selected.length);
   });
 
+  test.each([
+    ["result --flow pair --date last", "--name STEP", "--name b"],
+    ["cp --flow pair --date last :r.txt -", "STEP:PATH", "b:r.txt -"],
+  ])("the hint of nl %s shows how to name one of several steps", async (line, form, filled) => {
+    await apply({ pair: { ...TIMES, jobs: { a: REPORT, b: REPORT } } });
+    await nl("schedule backfill pair --from 2020-01-01 --to 2020-01-01 --wait");
+
+    const [, hint = ""] = /name one, with (.*)/.exec((await nl(line)).stderr) ?? [];
+
+    expect(hint).toEndWith(form);
+    const followed = await nl(`${line.split(" ")[0]} ${hint.replace(form, filled)}`);
+    expect(followed.stdout).toContain("day 2020-01-01");
+  });
+
+  test("nl rerun notes that it does not send an uploaded directory again", async () => {
+    const source = lab.path("source");
+    mkdirSync(source);
+    writeFileSync(`${source}/script`, "true");
+    const id = (await nl("submit --wait --upload", source, "--", "true")).stdout.trim();
+
+    const reruns = [await nl("rerun --wait", id), await nl("rerun --wait --upload", source, id)];
+
+    expect(reruns.map(({ code }) => code)).toEqual([0, 0]);
+    expect(reruns.map(({ stderr }) => stderr.includes("earlier upload"))).toEqual([true, false]);
+  });
+
   test("nl map --attach prints all of a repaired map by name, and one array by id", async () => {
     const script = `test $1 != b || test -e ${FIXED}.map && echo "$1,1"`;
     const first = (

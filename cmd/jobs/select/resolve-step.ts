@@ -29,6 +29,8 @@ type Wanted = {
   readonly word: string;
   readonly step?: string | null;
   readonly fits: (spec: NonNullable<Job["spec"]>) => boolean;
+  /** How the command takes the name of a step, for a hint. */
+  readonly stepForm: string;
 };
 
 /**
@@ -37,9 +39,10 @@ type Wanted = {
  */
 export async function resolveStep(
   client: Finder & Pick<Client, "getRun" | "getSchedule">,
-  { word, step, fits }: Wanted,
+  wanted: Wanted,
   context: CommandContext,
 ): Promise<ResolvedJob> {
+  const { word, step } = wanted;
   const flow = context.invocation.text("flow");
   const run = await (flow === null
     ? datedRun(client, word, context)
@@ -47,7 +50,7 @@ export async function resolveStep(
   if (run === null && flow === null) return resolveLatestRun(client, word);
   const name = flow === null ? step : word;
   const found = run === null ? await flowSteps(client, flow ?? "") : runSteps(requireJobs(run));
-  const { id } = await findStep(client, found, name || onlyStep(found, fits));
+  const { id } = await findStep(client, found, name || onlyStep(found, wanted));
   return { id, isByName: true };
 }
 
@@ -81,14 +84,14 @@ const runSteps = ({ steps, flow, date }: NamedRun): Steps => ({
   words: `${flow.schedule} --date ${date}`,
 });
 
-function onlyStep({ steps, subject, words }: Steps, fits: Wanted["fits"]): string {
+function onlyStep({ steps, subject, words }: Steps, { fits, stepForm }: Wanted): string {
   const fitting = steps.filter(({ job }) => job?.spec === undefined || fits(job.spec));
   const [step, other] = fitting.length > 0 ? fitting : steps;
   if (step !== undefined && other === undefined) return step.name;
   const names = (fitting.length > 0 ? fitting : steps).map(({ name }) => name).join(", ");
   throw new UsageError(
     cleanLine(`${subject} has several steps: ${names}`),
-    `name one, with --flow ${words}`,
+    `name one, with --flow ${words} ${stepForm}`,
   );
 }
 
