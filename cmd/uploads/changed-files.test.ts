@@ -1,8 +1,8 @@
-import { afterAll, beforeAll, beforeEach, expect, test } from "bun:test";
+import { afterAll, beforeAll, beforeEach, expect, spyOn, test } from "bun:test";
 import { randomBytes } from "node:crypto";
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { LiveCluster, value } from "../../engine/api/testing/live-cluster.ts";
 import type { Client } from "../../engine/client/client.ts";
 import { failWith } from "../../engine/model/error-code.ts";
@@ -216,6 +216,30 @@ test("an interrupted rebuild continues where it ended, also through another serv
 
   expectStored(hash);
   expect(sentBytes).toBeLessThan(50_000);
+});
+
+test("a holder that fails is asked once for an upload, not for each chunk", async () => {
+  const client = await connect();
+  const [own = "", failing = ""] = archivesOf((await upload(client)).hash).map(dirname);
+  const marker = "f".repeat(64);
+  fs.writeFileSync(join(failing, `${marker}.tar`), "");
+  fs.writeFileSync(at("a"), randomBytes(300_000));
+  const { put } = UploadFiles.prototype;
+  let failures = 0;
+  using _ = spyOn(UploadFiles.prototype, "put").mockImplementation(async function (
+    this: UploadFiles,
+    ...request
+  ) {
+    if (!(await this.has(marker, ""))) return put.apply(this, request);
+    failures += 1;
+    return failWith("unreachable", "timed out");
+  });
+
+  const { hash, sentBytes } = await upload(client);
+
+  expect(archivesOf(hash).map(dirname)).toContain(own);
+  expect(sentBytes).toBeLessThan(LARGE_BYTES);
+  expect(failures).toBe(1);
 });
 
 /** Packing pauses for the first time within a file of this size, and then the caller continues. */

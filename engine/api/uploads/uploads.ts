@@ -44,6 +44,8 @@ const FRESH_MILLIS = 60_000;
 
 /** The server that took the last copy is asked first, so that one that is down is asked rarely. */
 const copyTargets = new WeakMap<ApiContext["replica"], NodeId>();
+/** The hash of the last upload of which a server missed a chunk. Asking it again can take a timeout. */
+const missedUploads = new WeakMap<ApiContext["replica"], Map<NodeId, string>>();
 
 /** Stores a chunk of an upload on this node and on one more. The last response counts the copies. */
 export const putUpload: Handler<"putUpload"> = async (context, caller, request) => {
@@ -96,6 +98,8 @@ async function patchTakers(
   const takers = (copied === null ? [here] : [here, copied.taken]).filter(isAhead);
   for (const node of others(context).filter(({ id }) => id !== copied?.node.id)) {
     if (takers.length >= 2) break;
+    const hasMissed = missedUploads.get(context.replica)?.get(node.id) === request.hash;
+    if (hasMissed && takers.length > 0) continue;
     const answer = await putAt(context, caller, { node, request });
     if (answer.ok && isAhead(answer.value)) takers.push(answer.value);
   }
@@ -228,9 +232,14 @@ async function putAt(
   const { path, responseDeserialize } = JobsService.putUpload;
   const encoded = bulkEncoder(PutUploadRequest)(request);
   const call = { ...forwardedAs(caller), method: path, request: encoded };
-  copyTargets.set(context.replica, node.id);
+  const { replica } = context;
   const answer = await hop(context, node, call);
-  return answer.ok ? ok(responseDeserialize(Buffer.from(answer.value))) : answer;
+  if (!answer.ok) {
+    missedUploads.set(replica, new Map(missedUploads.get(replica)).set(node.id, request.hash));
+    return answer;
+  }
+  copyTargets.set(replica, node.id);
+  return ok(responseDeserialize(Buffer.from(answer.value)));
 }
 
 const others = ({ nodeId, replica }: ApiContext): readonly NodeRecord[] =>
