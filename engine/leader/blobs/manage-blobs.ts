@@ -45,7 +45,7 @@ export class ManageBlobs {
   readonly #suspects: NodeHealth["suspects"];
   readonly #suspectCopies = new SuspectCopies();
   readonly #audits = new Map<Holder, Iterator<BlobRecord>>();
-  /** Each holder's latest report whose changes were proposed, until they are known to be applied. */
+  /** Each holder's latest report that led to a proposal, until that is known to be applied. */
   readonly #recording = new Map<Holder, BlobReport>();
 
   constructor(leadership: Leadership, { suspects, lowOnDisk }: NodeHealth) {
@@ -119,7 +119,13 @@ export class ManageBlobs {
 
   #trim(report: BlobReport, done: Done<BlobOrders, NlError>): void {
     this.#trimming.trim(report, (givenUp) => {
-      done(this.#leadership.hasEnded ? err(noLeader()) : ok(this.#orders(report, givenUp)));
+      if (this.#leadership.hasEnded) done(err(noLeader()));
+      else if (givenUp !== null) done(ok(this.#orders(report, givenUp)));
+      else {
+        // The error makes the holder check all of its blobs, and those checks must follow the entry.
+        this.#recording.set(report.changes.holder, report);
+        done(err(proposeError({ kind: "indefinite" })));
+      }
     });
   }
 

@@ -87,6 +87,24 @@ test("deletes a last copy as the last resort, logs it, and warns for a day", () 
   expect(warningsAfter(25)).toEqual([]);
 });
 
+test("a copy that is given up after the proposal has timed out is still removed", () => {
+  const { cluster, send, sync, produce, holders } = startCluster();
+  sync(1, { changes: produce(1, LARGE) });
+  const followers = cluster.nodes.filter((one) => one !== cluster.leader());
+
+  for (const { store } of followers) store.writeMillis = 7_000;
+  const late = send(1, { excessBytes: MIB });
+  cluster.world.advance(5_500);
+  for (const { store } of followers) store.writeMillis = 2_000;
+  // A full node checks all of its blobs only after a call that has failed.
+  const checks = late.length === 0 ? [{ id: blobId(1), sizeBytes: LARGE }] : [];
+  const next = send(1, { checks });
+  cluster.world.advance(3_000);
+
+  expect(holders(1)).toEqual([]);
+  expect([...late, ...next].flatMap(({ remove }) => remove)).toEqual([blobId(1)]);
+});
+
 test("spares a blob until its second copy is made", () => {
   const { sync, produce, holders } = startCluster();
 

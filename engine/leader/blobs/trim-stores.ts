@@ -79,8 +79,11 @@ export class TrimStores {
     }
   }
 
-  /** Call it when the changes of the report are applied, so that they count. */
-  trim(report: BlobReport, done: (givenUp: GivenUp) => void): void {
+  /**
+   * Call it when the changes of the report are applied, so that they count. The result is null if
+   * the decision may yet be committed.
+   */
+  trim(report: BlobReport, done: (givenUp: GivenUp | null) => void): void {
     const { holder } = report.changes;
     const trimming = holder === OBJECT_STORE ? null : this.#decide(holder, report);
     const body = trimming && holder !== OBJECT_STORE ? this.#command(holder, trimming) : null;
@@ -89,9 +92,13 @@ export class TrimStores {
       return;
     }
     this.#isProposing = true;
-    this.#leadership.propose(body, () => {
+    this.#leadership.propose(body, (proposed) => {
       this.#isProposing = false;
-      // Whatever the outcome, the state shows which copies have been given up.
+      if (!proposed.ok && proposed.error.kind === "indefinite") {
+        done(null);
+        return;
+      }
+      // After any other outcome, the state shows which copies have been given up.
       const records = this.#leadership.options.replica.view.records(BLOB);
       const isGivenUp = ({ id }: BlobRecord): boolean => !records.get(id)?.holders.includes(holder);
       const { redundant, trimmed } = trimming;
