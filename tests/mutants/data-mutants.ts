@@ -35,13 +35,13 @@ export const DATA_MUTANTS: readonly Mutant[] = [
   }),
   mutant("I5", "a required input that cannot be fetched is left out", {
     file: "engine/model/blobs/manifest.ts",
-    find: "input.isOptional ?",
-    replace: "true ?",
+    find: "isOptionalPart(input, part) &&",
+    replace: "",
   }),
   mutant("I6", "files are passed without the result", {
     file: `${INPUTS}/manifest-of.ts`,
-    find: "isCompleted, result, files };",
-    replace: 'isCompleted, result: "", files };',
+    find: "{ ...part, files };",
+    replace: '{ ...part, result: "", files };',
   }),
   mutant("I7", "the rerun of an element moves its files to another directory", {
     file: "engine/state/lineage/dependency-runs.ts",

@@ -19,6 +19,8 @@ export type InputPart = {
   readonly isCompleted: boolean;
   /** The name of its result file; empty = none. */
   readonly result: string;
+  /** The job waited for the success of a rerun of this element. See `isOptionalPart`. */
+  readonly isAwaited?: boolean | undefined;
 };
 
 /** What a job receives from one dependency. */
@@ -43,6 +45,12 @@ export type StdoutInput = {
   /** The job is an array of the items in this result. */
   readonly listsItems: boolean;
 };
+
+/** Whether the job may start without the files of a part. */
+export const isOptionalPart = (
+  input: Pick<Input, "isOptional">,
+  part: Pick<InputPart, "isAwaited">,
+): boolean => input.isOptional && !part.isAwaited;
 
 /** False if the job receives only a variable, and so needs no /work for this input. */
 export const isUnpacked = ({ stdout }: Input): boolean => stdout?.hasArtifacts ?? true;
@@ -87,10 +95,12 @@ export function blobsOf({ upload, inputs }: Manifest): ReadonlyMap<BlobLocation,
 
 /** Leaves out the optional files that could not be fetched. */
 export function withoutOptional(manifest: Manifest, hasFailed: (id: BlobId) => boolean): Manifest {
-  const usable = (part: InputPart): InputPart =>
-    part.files !== null && hasFailed(part.files.id) ? { ...part, files: null } : part;
-  const inputs = manifest.inputs.map((input) =>
-    input.isOptional ? { ...input, parts: input.parts.map(usable) } : input,
-  );
+  const inputs = manifest.inputs.map((input) => {
+    const usable = (part: InputPart): InputPart =>
+      isOptionalPart(input, part) && part.files !== null && hasFailed(part.files.id)
+        ? { ...part, files: null }
+        : part;
+    return { ...input, parts: input.parts.map(usable) };
+  });
   return { ...manifest, inputs };
 }

@@ -1,4 +1,5 @@
 import { uploadBlob } from "../../model/blobs/blob-id.ts";
+import { isOptionalPart } from "../../model/blobs/manifest.ts";
 import { omissionNote } from "../../model/blobs/omitted-artifacts.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
@@ -117,9 +118,11 @@ function problemsOf(
 /** Optional files count as none unless they can be read now, or are just being stored. */
 export function partAvailability(
   situation: Situation,
-  { isOptional }: JobInput,
-  { attempt, isCompleted }: Producer,
+  input: JobInput,
+  part: Producer,
 ): Availability {
+  const { attempt, isCompleted } = part;
+  const isOptional = isOptionalPart(input, part);
   if (attempt === null) return { kind: "none" };
   // A restore has made the job run again, and only a completed run replaces its files.
   if (!isOptional && !isCompleted) return { kind: "lost" };

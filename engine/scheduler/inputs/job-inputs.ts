@@ -25,6 +25,7 @@ export type Producer = {
   readonly isRemoved: boolean;
   /** The name of its result file; empty = none. */
   readonly result: string;
+  readonly isAwaited?: boolean;
 };
 
 export type JobInput = Input<Producer> & {
@@ -34,9 +35,19 @@ export type JobInput = Input<Producer> & {
 
 type Parts = Omit<JobInput, "directory" | "isRequired">;
 
-/** The runs that stand for the dependencies of a job. */
-export const jobSources = (view: ClusterView, job: Job): readonly Source[] =>
-  sourcesOf(view, dependentOf(view, job), specOf(job.spec).after);
+/** The runs that stand for the dependencies of a job, with the `repairs` that it requires. */
+export function jobSources(view: ClusterView, job: Job): readonly Source[] {
+  const isAwaited = awaitedTest(view, job);
+  // The rerun of an alarm or a `finally` step names an array with its repairs, and must still run.
+  return sourcesOf(view, dependentOf(view, job), specOf(job.spec).after).map((source) =>
+    source.repairs.length === 0 || namesOnlyRepairs(source) || isAwaited(source)
+      ? source
+      : { ...source, repairs: [] },
+  );
+}
+
+/** The job then receives only their elements. */
+const namesOnlyRepairs = ({ after, repairs }: Source): boolean => repairs.length === after.length;
 
 /** The stored job whose spec describes the files of a source. */
 export const producerJob = ({ element, runs }: Source): Job | undefined => element ?? runs.job;
@@ -64,7 +75,7 @@ export function jobInputs(
           isOptional: isJobFinished(producer) && producer.state !== "completed" && !isNeeded,
         };
     const listsItems = source.after.some(({ job: id }) => id === itemsFrom);
-    const isRequired = !input.isOptional && (isNeeded || isAwaited(source));
+    const isRequired = !input.isOptional && isAwaited(source);
     return { ...input, directory, isRequired, stdout: stdoutInput(input, listsItems) };
   });
 }
@@ -90,7 +101,8 @@ function awaitedTest(view: ClusterView, job: Job): (source: Source) => boolean {
   let awaited: ReadonlySet<JobId> | undefined;
   const familyId = (id: string): JobId | undefined =>
     familyOf(view, memberOf(view, id, job).id, job).lineages[0]?.first.id;
-  return ({ named }) => {
+  return ({ named, after }) => {
+    if (after.some((dependency) => needsSuccess(view, dependency))) return true;
     const { step, lineage } = memberOf(view, job.id);
     const first = familyOf(view, lineage.first.id).lineages[0]?.first;
     awaited ??= new Set(
@@ -105,14 +117,16 @@ function awaitedTest(view: ClusterView, job: Job): (source: Source) => boolean {
 /** Each element comes from the newest run in which it completed, or else from its latest. */
 function elementParts(
   view: ClusterView,
-  { runs, repairs }: Source,
+  source: Source,
   { producer, directory }: { readonly producer: Job; readonly directory: string },
 ): Parts {
+  const { runs, repairs } = source;
   const spec = specOf(producer.spec);
   const repaired = new Set(repairs.flatMap((run) => shapeOf(run)?.only ?? []));
-  const isComplete = runs.isComplete || repaired.size > 0;
-  const indexes = repaired.size > 0 ? [...repaired].sort((a, b) => a - b) : runs.indexes;
-  const parts = indexes.map((index): Producer => {
+  const isPartial = repaired.size > 0 && namesOnlyRepairs(source);
+  const isComplete = runs.isComplete || isPartial;
+  const indexes = isPartial ? [...repaired].sort((a, b) => a - b) : runs.indexes;
+  const partAt = (index: number): Producer => {
     const run = runs.runs.length === 1 ? runs.full : suppliedBy(view, runs, index);
     const element = view.element(run.id, index);
     if (element && run.job) return partOf(view, element, `${directory}/${index}`);
@@ -126,6 +140,10 @@ function elementParts(
       isRemoved: isDone && view.expired(elementId(run.id, index))?.outputs !== "none",
       result: resultName(spec),
     };
+  };
+  const parts = indexes.map((index) => {
+    const part = partAt(index);
+    return repaired.has(index) && part.isCompleted ? { ...part, isAwaited: true } : part;
   });
   const isList = spec.result !== "" && (!lacksItems(spec.array) || isSkipped(producer));
   return { runs: runs.jobs, parts, isList, isOptional: !isComplete };

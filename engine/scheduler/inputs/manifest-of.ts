@@ -1,5 +1,10 @@
 import { type BlobId, uploadBlob } from "../../model/blobs/blob-id.ts";
-import type { BlobLocation, InputPart, ManifestAnswer } from "../../model/blobs/manifest.ts";
+import {
+  type BlobLocation,
+  type InputPart,
+  isOptionalPart,
+  type ManifestAnswer,
+} from "../../model/blobs/manifest.ts";
 import { neverStarted } from "../../model/run-facts.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
 import { activeMillis } from "../../state/cluster/pause.ts";
@@ -58,11 +63,12 @@ function collect(situation: Situation, job: Job, findUnrecorded: FindUnrecorded)
   const { upload: hash } = specOf(job.spec);
   const problems: ManifestAnswer[] = [];
   const partOf = (input: JobInput, producer: Producer): InputPart => {
-    const { directory, isCompleted, result } = producer;
+    const { directory, isCompleted, result, isAwaited } = producer;
+    const part = { directory, isCompleted, result, ...(isAwaited && { isAwaited }) };
     const files = filesOf(situation, { input, producer }, findUnrecorded);
-    if (files === null || "id" in files) return { directory, isCompleted, result, files };
-    if (!input.isOptional || files.status === "pending") problems.push(files);
-    return { directory, isCompleted, result, files: null };
+    if (files === null || "id" in files) return { ...part, files };
+    if (!isOptionalPart(input, producer) || files.status === "pending") problems.push(files);
+    return { ...part, files: null };
   };
   const inputs = jobInputs(situation.view, job).map((input) => {
     const { directory, isList, isRequired, isOptional, stdout } = input;

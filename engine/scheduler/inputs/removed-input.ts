@@ -1,3 +1,4 @@
+import { isOptionalPart } from "../../model/blobs/manifest.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Dependency } from "../../model/job-spec.ts";
 import type { Owned } from "../../security/ownership.ts";
@@ -16,8 +17,9 @@ export function removedInput(
   job: Job,
   inputs: readonly JobInput[] = jobInputs(view, job),
 ): RemovedInput | null {
-  const required = inputs.filter(({ isOptional }) => !isOptional);
-  const element = required.flatMap(({ parts }) => parts).find(({ isRemoved }) => isRemoved);
+  const [element] = inputs.flatMap((input) =>
+    input.parts.filter((part) => part.isRemoved && !isOptionalPart(input, part)),
+  );
   if (element !== undefined) return element;
   for (const source of jobSources(view, job)) {
     const jobId = removedRun(view, job, source);

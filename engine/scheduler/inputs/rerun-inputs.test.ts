@@ -1,9 +1,14 @@
 import { describe, expect, test } from "bun:test";
 import { assert } from "../../lib/assert.ts";
+import { blobsOf, withoutOptional } from "../../model/blobs/manifest.ts";
 import { STORE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, NodeId } from "../../model/ids.ts";
+import type { Dependency } from "../../model/job-spec.ts";
 import { elementId } from "../../state/arrays/element-id.ts";
 import { bindFlow } from "../../state/flows/bind-flow.ts";
+import { encodeSpec } from "../../state/jobs/spec-codec.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
+import { dependentOf, rerunDependencies } from "../../state/lineage/dependency-runs.ts";
 import { lineageOf } from "../../state/lineage/find-lineage.ts";
 import { decodeState } from "../../state/snapshot/state-loader.ts";
 import { encodeState } from "../../state/snapshot/state-walk.ts";
@@ -11,10 +16,20 @@ import { job, specWith } from "../../state/testing/test-cluster.ts";
 import { inputObstacle } from "./input-obstacle.ts";
 import { jobInputs } from "./job-inputs.ts";
 import { lostWork } from "./lost-work.ts";
+import { manifestOf } from "./manifest-of.ts";
 import { BUILD, DEPENDENT, InputsCluster, shards } from "./testing/inputs-cluster.ts";
 
 const usedRuns = (cluster: InputsCluster): readonly JobId[] =>
   jobInputs(cluster.state, cluster.job(DEPENDENT)).flatMap(({ runs }) => runs.map(({ id }) => id));
+
+/** Submits the dependent as the rerun of a job with these dependencies. */
+function dependAgain(cluster: InputsCluster, before: readonly Dependency[]): void {
+  cluster.submit(50, { after: before });
+  const first = cluster.job(50);
+  const dependent = dependentOf(cluster.state, first);
+  const after = rerunDependencies(cluster.state, dependent, specOf(first.spec).after);
+  cluster.produce(DEPENDENT, { after }, [], first.id);
+}
 
 describe("a rerun of a rerun", () => {
   function withChain(middleExitCode: number, cluster = new InputsCluster()): InputsCluster {
@@ -113,6 +128,22 @@ describe("a job that waits for an array", () => {
     cluster.depend("any", 1, 3);
 
     expectElements(cluster, [3, 1, 1]);
+  });
+
+  test("gets the recomputed files of a changed repair that a full rerun has overtaken", () => {
+    const cluster = new InputsCluster();
+    const changed = { ...shards(0), command: ["fixed"] };
+    cluster.produce(1, shards(), [1, 0, 0]);
+    cluster.produce(2, shards(), [0, 1, 0], job(1));
+    cluster.produce(3, changed, [0], job(1));
+    cluster.depend("any", 1, 3);
+    const spec = encodeSpec(specWith(changed));
+
+    const again = { jobId: job(4), spec, rerunOf: job(3), rerunCause: "lost-files" } as const;
+    cluster.run({ kind: "submit-jobs", jobs: [again] });
+    cluster.runAttempt(elementId(job(4), 0), 0);
+
+    expectElements(cluster, [4, 1, 1]);
   });
 
   test("gets no element that a full rerun no longer has", () => {
@@ -223,21 +254,70 @@ describe("a job that waits for a partial rerun of an array that still has a fail
     expect(cluster.recomputed()).toEqual([ARRAY]);
   });
 
-  test.each([
+  const SUCCESS = { job: REPAIR, when: "success" } as const;
+  const ANY = { job: ARRAY, when: "any" } as const;
+  const REMOVALS = [
     ["its element", [elementId(REPAIR, 2)]],
     ["the rerun", [elementId(REPAIR, 2), REPAIR]],
     [
       "all runs",
       [elementId(REPAIR, 2), REPAIR, ...[0, 1, 2].map((i) => elementId(ARRAY, i)), ARRAY],
     ],
-  ])("does not start after the removal of %s", (_, removed) => {
-    const cluster = withRepair();
-    cluster.remove(...removed);
+  ] as const;
 
-    cluster.depend("success", 2);
+  test.each(REMOVALS)("does not start after the removal of %s", (_, removed) => {
+    for (const after of [[SUCCESS], [ANY, SUCCESS]]) {
+      const cluster = withRepair();
+      cluster.remove(...removed);
 
-    expect(cluster.inputs()).toContain("has been deleted, with its files");
+      cluster.submit(DEPENDENT, { after });
+
+      expect(cluster.inputs()).toContain("has been deleted, with its files");
+    }
   });
+
+  test.each([
+    [
+      "it names the array too",
+      (one: InputsCluster) => one.submit(DEPENDENT, { after: [ANY, SUCCESS] }),
+    ],
+    ["it is rerun", (one: InputsCluster) => dependAgain(one, [SUCCESS])],
+  ])("does not start without the files of that rerun if %s", (_, depend) => {
+    const cluster = withRepair();
+    depend(cluster);
+    const inputs = cluster.inputs();
+
+    cluster.loseData();
+
+    expect(inputs).toEqual(["build/0", "build/1", "build/2"]);
+    expect(cluster.inputs()).toStartWith("unavailable: cannot read the files of build/2");
+    expect(cluster.recomputed()).toEqual([ARRAY]);
+  });
+
+  test("may start without the other elements only, if its node cannot fetch them", () => {
+    const cluster = withRepair();
+    cluster.submit(DEPENDENT, { after: [ANY, SUCCESS] });
+    const situation = { view: cluster.state, now: cluster.now, suspects: new Set<NodeId>() };
+    const answer = manifestOf(situation, cluster.job(DEPENDENT), () => null);
+    assert(answer.status === "ready", "all files are stored");
+
+    const needed = blobsOf(withoutOptional(answer.manifest, () => true));
+
+    expect([...needed.values()]).toEqual(["the files of build/2"]);
+  });
+
+  test.each([["nothing", []], ...REMOVALS])(
+    "differs from the rerun of an alarm, which starts without files after the removal of %s",
+    (_, removed) => {
+      const cluster = withRepair();
+      cluster.loseData();
+      if (removed.length > 0) cluster.remove(...removed);
+
+      dependAgain(cluster, [ANY]);
+
+      expect(cluster.inputs()).toEqual([]);
+    },
+  );
 });
 
 test("the lost files of a changed rerun are computed again by that rerun, and awaited", () => {
@@ -282,6 +362,29 @@ describe("a deleted element", () => {
     cluster.submit(DEPENDENT, { after: [{ job: ELEMENT, when: "any" }] });
 
     expect(cluster.inputs()).toContain(expected);
+  });
+
+  test("is replaced by the rerun of a rerun that has failed", () => {
+    const cluster = new InputsCluster();
+    cluster.produce(1, shards(), [0, 0, 1]);
+    cluster.produce(2, shards(2), [1], ELEMENT);
+    cluster.produce(3, shards(2), [0], job(2));
+    cluster.remove(ELEMENT);
+
+    cluster.submit(DEPENDENT, { after: [{ job: ELEMENT, when: "any" }] });
+
+    expect(cluster.inputs()).toEqual(["build"]);
+  });
+
+  test("is not mistaken for its array by the rerun of a dependent job", () => {
+    const cluster = new InputsCluster();
+    cluster.produce(1, shards(), [0, 0, 0]);
+    cluster.produce(2, shards(2), [0], ELEMENT);
+    cluster.remove(ELEMENT);
+
+    dependAgain(cluster, [{ job: ELEMENT, when: "success" }]);
+
+    expect(cluster.inputs()).toEqual(["build"]);
   });
 
   test("gets no rerun that would be outside its lineage", () => {

@@ -26,10 +26,7 @@ export type Source = {
   readonly element: Job | undefined;
   /** Its full run and its named runs, if they have been deleted and no longer count. */
   readonly forgotten: readonly Member[];
-  /**
-   * The named runs, if they are all completed partial reruns and `runs` is incomplete. The job then
-   * receives only their elements, and must not start without them.
-   */
+  /** The named runs that are completed partial reruns, if `runs` is incomplete. */
   readonly repairs: readonly Member[];
 };
 
@@ -76,8 +73,7 @@ export function sourcesOf(
     const forgotten = listed.filter(
       (run) => run.siblings[0]?.id === runs.full.id && isForgotten(run),
     );
-    const isRepair = (run: Member): boolean => isCompletedRepair(run, named);
-    const repairs = all.every(isRepair) && !runs.isComplete ? all : [];
+    const repairs = runs.isComplete ? [] : all.filter((run) => isCompletedRepair(run, named));
     const dependencies = wholes.map(({ dependency }) => dependency);
     const whole = { after: dependencies, named, runs, element: undefined, forgotten, repairs };
     return [...elements, whole];
@@ -125,10 +121,11 @@ function awaitedRuns(
   if (record?.principal && !mayAccess(dependent, record)) return [record];
   const named = memberOf(view, id, dependent);
   const element = elementOf(view, id as JobId);
-  if (element !== undefined) {
+  const index = element?.links?.index ?? deletedIndexOf(named);
+  if (index !== undefined) {
     const repeats = ({ job, isPartial }: Member): boolean =>
-      isPartial && !!job && !!specOf(job.spec).array?.only.includes(element.links?.index ?? 0);
-    return [element, ...named.lineage.unfinishedReruns.filter(repeats)];
+      isPartial && !!job && !!specOf(job.spec).array?.only.includes(index);
+    return [element ?? named, ...named.lineage.unfinishedReruns.filter(repeats)];
   }
   const candidates = startingPoints(view, dependent, named);
   const awaitable =
@@ -157,7 +154,16 @@ function overtakenRuns(view: ClusterView, named: readonly Member[]): Generation 
   );
   const repaired = late[0]?.earlier;
   if (!repaired || [repaired, ...late].some(isForgotten)) return undefined;
-  const runs = [...repaired.lineage.generationOf(repaired).runs, ...late];
+  const { lineage } = repaired;
+  const restoresLate = (run: Member): boolean =>
+    isRecomputation(run) &&
+    late.some((one) => one === run.earlier) &&
+    run.job?.state === "completed";
+  const runs = [
+    ...lineage.generationOf(repaired).runs,
+    ...late,
+    ...lineage.runs.filter(restoresLate),
+  ];
   const together = new Generation(
     view,
     [...new Set(runs)].sort((a, b) => a.order - b.order),
@@ -199,10 +205,10 @@ function deletedSource(
 ): Source {
   const source = { after: [dependency], named, forgotten: [] };
   for (const rerun of named.lineage.runs.filter(({ earlier }) => earlier === named)) {
-    const element = view.element(rerun.id, index);
+    const first = view.element(rerun.id, index);
+    const element = first && newestElement(view, first, rerun);
     if (element?.state !== "completed") continue;
-    const runs = named.lineage.generationOf(rerun);
-    return { ...source, runs, element: newestElement(view, element, rerun), repairs: [] };
+    return { ...source, runs: named.lineage.generationOf(rerun), element, repairs: [] };
   }
   return { ...source, runs: new Generation(view, [named]), element: undefined, repairs: [named] };
 }

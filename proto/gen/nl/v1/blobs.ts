@@ -153,6 +153,8 @@ export interface InputPart {
   files: BlobLocation | undefined;
   isCompleted: boolean;
   result: string;
+  /** The job does not start without these files, even if the input is optional. */
+  isAwaited?: boolean | undefined;
 }
 
 export interface ReadBlobsRequest {
@@ -1384,7 +1386,7 @@ export const StdoutInput: MessageFns<StdoutInput> = {
 };
 
 function createBaseInputPart(): InputPart {
-  return { directory: "", files: undefined, isCompleted: false, result: "" };
+  return { directory: "", files: undefined, isCompleted: false, result: "", isAwaited: undefined };
 }
 
 export const InputPart: MessageFns<InputPart> = {
@@ -1400,6 +1402,9 @@ export const InputPart: MessageFns<InputPart> = {
     }
     if (message.result !== "") {
       writer.uint32(34).string(message.result);
+    }
+    if (message.isAwaited !== undefined) {
+      writer.uint32(40).bool(message.isAwaited);
     }
     return writer;
   },
@@ -1449,6 +1454,14 @@ export const InputPart: MessageFns<InputPart> = {
             message.result = reader.string();
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.isAwaited = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1472,6 +1485,7 @@ export const InputPart: MessageFns<InputPart> = {
       : undefined;
     message.isCompleted = object.isCompleted ?? false;
     message.result = object.result ?? "";
+    message.isAwaited = object.isAwaited ?? undefined;
     return message;
   },
 };

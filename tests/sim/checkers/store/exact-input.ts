@@ -66,7 +66,9 @@ function writerAt({ job, producer, index }: Wanted, family: readonly PastJob[], 
   const older = all
     .slice(0, Math.max(from, 0))
     .findLast((one) => one.some((run) => named.includes(run)));
-  const overtaken = older && runs.filter((run) => older.includes(run) || named.includes(run));
+  const isNamed = (run: PastJob): boolean =>
+    named.some(({ id }) => id === run.id || (run.isRecomputation && id === run.repeats));
+  const overtaken = older && runs.filter((run) => older.includes(run) || isNamed(run));
   const candidates = [...(overtaken ? [overtaken] : []), ...all.slice(Math.max(from, 0))];
   const usable = candidates.findLast(isComplete) ?? all[from];
   return usable && writerIn(usable, index);
