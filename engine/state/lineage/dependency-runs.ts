@@ -8,7 +8,7 @@ import { specOf } from "../jobs/spec-of.ts";
 import { memberOf } from "./find-lineage.ts";
 import { Generation } from "./generation.ts";
 import { laterLineages, originalFlow } from "./latest-runs.ts";
-import { isForgotten, type Member } from "./lineage.ts";
+import { hasSameElements, isForgotten, type Member } from "./lineage.ts";
 import { isRecomputation, shapeOf } from "./run.ts";
 
 /** A step ignores reruns in other flows, because their code or data may differ. */
@@ -18,9 +18,8 @@ export type Dependent = Owned & { readonly isStep: boolean };
 export type Source = {
   /** The entries of `after` that it stands for. A rerun lists several runs of one job. */
   readonly after: readonly Dependency[];
-  /** The newest of the runs that they name. */
+  /** The named run that `runs` was found from. */
   readonly named: Member;
-  /** The usable generation if there is one, and otherwise that of `named`. */
   readonly runs: Generation;
   /** For a dependency on one element: its newest completed run, or itself. */
   readonly element: Job | undefined;
@@ -29,6 +28,8 @@ export type Source = {
   /** The named runs that are completed partial reruns, if `runs` is incomplete. */
   readonly repairs: readonly Member[];
 };
+
+type Entry = { readonly dependency: Dependency; readonly run: Member };
 
 export const dependentOf = (view: ClusterView, job: Job): Dependent => ({
   principal: job.principal,
@@ -43,8 +44,7 @@ export function sourcesOf(
 ): readonly Source[] {
   const entries = after.flatMap((dependency) => {
     const id = dependency.job as JobId;
-    const record = view.jobs.get(id) ?? view.expired(id);
-    if (record?.principal && !mayAccess(dependent, record)) return [];
+    if (privateRecord(view, dependent, id)) return [];
     const run = memberOf(view, id, dependent);
     const element = elementOf(view, id);
     return { dependency, run, element, deletedIndex: element ? undefined : deletedIndexOf(run) };
@@ -58,31 +58,50 @@ export function sourcesOf(
       const newest = newestElement(view, element, named);
       return { after: [dependency], named, runs, element: newest, forgotten: [], repairs: [] };
     });
+    const indexes = same.flatMap((one) => one.element?.links?.index ?? one.deletedIndex ?? []);
     const wholes = same.filter(
       ({ element, deletedIndex }) => (element ?? deletedIndex) === undefined,
     );
-    // The rerun of an element is an array of one, which the element's dependents only wait for.
-    if (wholes.every(({ run }) => run.isPartial) && elements.length > 0) return elements;
-    const all = wholes.map(({ run }) => run);
-    const named = all.reduce(inNewerGeneration);
-    const runs =
-      usableRuns(view, dependent, named) ??
-      overtakenRuns(view, all) ??
-      named.lineage.generationOf(named);
-    const listed = [memberOf(view, runs.full.id, dependent), ...all];
-    const forgotten = listed.filter(
-      (run) => run.siblings[0]?.id === runs.full.id && isForgotten(run),
-    );
-    const repairs = runs.isComplete ? [] : all.filter((run) => isCompletedRepair(run, named));
-    const dependencies = wholes.map(({ dependency }) => dependency);
-    const whole = { after: dependencies, named, runs, element: undefined, forgotten, repairs };
-    return [...elements, whole];
+    // The rerun of an element is an array, which the element's dependents only wait for.
+    if (wholes.every(({ run }) => indexes.some((index) => repeats(run, index)))) return elements;
+    return [...elements, wholeSource(view, dependent, wholes)];
   });
 }
 
 /**
+ * The runs of one job share a directory, so one generation stands for all that are named. Each
+ * named generation is a candidate. The newest complete candidate counts. Without one, the oldest
+ * with a required repair counts, because it includes the later repairs, or else the newest.
+ */
+function wholeSource(view: ClusterView, dependent: Dependent, entries: readonly Entry[]): Source {
+  const all = entries.map(({ run }) => run);
+  const candidates = [...Map.groupBy(all, ({ siblings }) => siblings).values()]
+    .map(([first]) => first as Member)
+    .sort((a, b) => startOf(b) - startOf(a))
+    .map((named) => {
+      const later = all.filter((run) => startOf(run) > startOf(named) && mayAmend(run, named));
+      const own = named.lineage.generationOf(named);
+      const runs =
+        later.length > 0 ? amended(view, named, later) : usableRuns(view, dependent, named);
+      return { named, later, runs: runs ?? own };
+    });
+  const required = entries.filter(isRequiredRepair).map(({ run }) => run.siblings);
+  const { named, later, runs } = (candidates.find((one) => one.runs.isComplete) ??
+    candidates.findLast((one) => required.includes(one.named.siblings)) ??
+    candidates[0]) as (typeof candidates)[number];
+  const forgotten = [memberOf(view, runs.full.id, dependent), ...all].filter(
+    (run) => run.siblings[0]?.id === runs.full.id && isForgotten(run),
+  );
+  const own = [...all.filter(({ siblings }) => siblings === named.siblings), ...later];
+  const repairs = runs.isComplete ? [] : own.filter(isCompletedRepair);
+  const after = entries.map(({ dependency }) => dependency);
+  return { after, named, runs, element: undefined, forgotten, repairs };
+}
+
+/**
  * The dependencies of a rerun: for each, the newest generation that has completed or still may, and
- * for an alarm the latest. A finished run does not block the job again, whatever its outcome.
+ * for an alarm the latest. A finished run does not block the job again, whatever its outcome. A
+ * required repair keeps its condition, so that the next rerun requires it too.
  */
 export function rerunDependencies(
   view: ClusterView,
@@ -90,9 +109,18 @@ export function rerunDependencies(
   after: readonly Dependency[],
 ): readonly Dependency[] {
   const again = new Map<string, Dependency>();
-  for (const { job, when } of after) {
+  const required = after.filter((dependency) =>
+    isRequiredRepair({ dependency, run: memberOf(view, dependency.job, dependent) }),
+  );
+  // An entry without a source is a rerun of a named element. That element adds it while it runs.
+  const used = new Set(sourcesOf(view, dependent, after).flatMap((source) => source.after));
+  const followed = after.filter(
+    (one) => used.has(one) || privateRecord(view, dependent, one.job as JobId),
+  );
+  for (const { job, when } of followed) {
     for (const { id, state } of awaitedRuns(view, dependent, { job, when })) {
-      again.set(id, { job: id, when: isJobFinished({ state }) ? "any" : when });
+      const kept = required.find((one) => one.job === id);
+      again.set(id, kept ?? { job: id, when: isJobFinished({ state }) ? "any" : when });
     }
   }
   return [...again.values()];
@@ -117,23 +145,33 @@ function awaitedRuns(
   dependent: Dependent,
   { job: id, when }: Dependency,
 ): readonly Pick<Job, "id" | "state">[] {
-  const record = view.jobs.get(id as JobId) ?? view.expired(id as JobId);
-  if (record?.principal && !mayAccess(dependent, record)) return [record];
+  const record = privateRecord(view, dependent, id as JobId);
+  if (record !== undefined) return [record];
   const named = memberOf(view, id, dependent);
   const element = elementOf(view, id as JobId);
   const index = element?.links?.index ?? deletedIndexOf(named);
   if (index !== undefined) {
-    const repeats = ({ job, isPartial }: Member): boolean =>
-      isPartial && !!job && !!specOf(job.spec).array?.only.includes(index);
-    return [element ?? named, ...named.lineage.unfinishedReruns.filter(repeats)];
+    const reruns = named.lineage.unfinishedReruns.filter((run) => repeats(run, index));
+    return [element ?? named, ...reruns];
   }
   const candidates = startingPoints(view, dependent, named);
   const awaitable =
     when === "failure" ? [] : candidates.flatMap((run) => run.lineage.awaitable(run) ?? []);
-  const { runs } = awaitable.at(-1) ?? (candidates.at(-1) ?? named).lineage.latest();
+  // A generation omits its deleted repairs, and the rerun must fail without a required one.
+  const runs =
+    awaitable.at(-1)?.runs ??
+    (isRequiredRepair({ dependency: { job: id, when }, run: named })
+      ? [...named.lineage.generationOf(named).runs, named]
+      : (candidates.at(-1) ?? named).lineage.latest().runs);
   // Apply accepts no dependency without a record, and the inputs are found through the others.
   const known = runs.filter((run) => run.order >= 0);
   return known.length > 0 ? known : [named];
+}
+
+/** The job with this id, or its record, if it belongs to another user. */
+function privateRecord(view: ClusterView, dependent: Dependent, id: JobId) {
+  const record = view.jobs.get(id) ?? view.expired(id);
+  return record?.principal && !mayAccess(dependent, record) ? record : undefined;
 }
 
 const usableRuns = (view: ClusterView, dependent: Dependent, named: Member) =>
@@ -143,32 +181,30 @@ const usableRuns = (view: ClusterView, dependent: Dependent, named: Member) =>
 
 /**
  * A full rerun can be committed while a partial one is being submitted, which then amends the new
- * generation. A job that names the partial rerun and what it was to repair receives those together.
+ * generation. It still belongs with the run that it was to repair, and with any of the same elements.
  */
-function overtakenRuns(view: ClusterView, named: readonly Member[]): Generation | undefined {
-  const late = named.filter(
-    ({ isPartial, earlier, siblings }) =>
-      isPartial &&
-      siblings !== earlier?.siblings &&
-      named.some((one) => one.siblings === earlier?.siblings),
-  );
-  const repaired = late[0]?.earlier;
-  if (!repaired || [repaired, ...late].some(isForgotten)) return undefined;
-  const { lineage } = repaired;
-  const restoresLate = (run: Member): boolean =>
+function mayAmend(run: Member, named: Member): boolean {
+  const full = named.siblings[0] as Member;
+  if (run === run.siblings[0] || !run.isPartial || [run, named].some(isForgotten)) return false;
+  return run.earlier?.siblings === named.siblings || hasSameElements(run, full);
+}
+
+/** The generation of a run, with partial runs of later generations and their recomputations. */
+function amended(view: ClusterView, named: Member, later: readonly Member[]): Generation {
+  const { lineage } = named;
+  const restoresLater = (run: Member): boolean =>
     isRecomputation(run) &&
-    late.some((one) => one === run.earlier) &&
+    later.some((one) => one === run.earlier) &&
     run.job?.state === "completed";
   const runs = [
-    ...lineage.generationOf(repaired).runs,
-    ...late,
-    ...lineage.runs.filter(restoresLate),
+    ...lineage.generationOf(named).runs,
+    ...later,
+    ...lineage.runs.filter(restoresLater),
   ];
-  const together = new Generation(
+  return new Generation(
     view,
     [...new Set(runs)].sort((a, b) => a.order - b.order),
   );
-  return together.isComplete ? together : undefined;
 }
 
 const startingPoints = (view: ClusterView, { isStep }: Dependent, named: Member) =>
@@ -176,11 +212,16 @@ const startingPoints = (view: ClusterView, { isStep }: Dependent, named: Member)
     ? [named]
     : laterLineages(view, named).map((one) => (one === named.lineage ? named : one.first));
 
-const inNewerGeneration = (one: Member, other: Member): Member =>
-  (other.siblings[0]?.order ?? 0) > (one.siblings[0]?.order ?? 0) ? other : one;
+const startOf = ({ siblings }: Member): number => siblings[0]?.order ?? 0;
 
-const isCompletedRepair = (run: Member, { siblings }: Member): boolean =>
-  run.isPartial && run.state === "completed" && siblings.indexOf(run) > 0;
+const repeats = (run: Member, index: number): boolean =>
+  run.isPartial && (shapeOf(run)?.only.includes(index) ?? true);
+
+const isCompletedRepair = (run: Member): boolean =>
+  run.isPartial && run.state === "completed" && run !== run.siblings[0];
+
+const isRequiredRepair = ({ dependency: { when }, run }: Entry): boolean =>
+  (when === "success" || when === "not_failed") && isCompletedRepair(run);
 
 function elementOf(view: ClusterView, id: JobId): Job | undefined {
   const job = view.jobs.get(id);

@@ -212,7 +212,7 @@ function isSameSelection(run: Run, full: Run): boolean {
 }
 
 /** A full rerun may have fewer elements or other items, and an index then means something else. */
-function hasSameElements(part: Run, full: Run): boolean {
+export function hasSameElements(part: Run, full: Run): boolean {
   const only = shapeOf(part)?.only ?? [];
   const count = shapeOf(full)?.count ?? 0;
   if (only.some((index) => index >= count)) return false;

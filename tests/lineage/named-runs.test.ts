@@ -1,0 +1,176 @@
+import { expect, test } from "bun:test";
+import type { JobId } from "../../engine/model/ids.ts";
+import type { Dependency } from "../../engine/model/job-spec.ts";
+import { jobInputs } from "../../engine/scheduler/inputs/job-inputs.ts";
+import { removedInput } from "../../engine/scheduler/inputs/removed-input.ts";
+import { InputsCluster, shards } from "../../engine/scheduler/inputs/testing/inputs-cluster.ts";
+import { elementId } from "../../engine/state/arrays/element-id.ts";
+import { specOf } from "../../engine/state/jobs/spec-of.ts";
+import { dependentOf, rerunDependencies } from "../../engine/state/lineage/dependency-runs.ts";
+import { job } from "../../engine/state/testing/test-cluster.ts";
+import { CPU_BOUND_MILLIS } from "../support/cpu-bound.ts";
+
+/**
+ * A step of a flow names one run of each dependency, but `--after` can name any runs of one job.
+ * This tries every short history of an array, with every one or two of its runs and elements.
+ * Whatever else a job names, it must receive each element whose success it needs, from that run or
+ * from a later one in which it completed. So must its reruns.
+ */
+
+/** The exit code of each element that a run has. */
+type Run = Readonly<Record<number, number>>;
+type Entry = { readonly run: number; readonly index?: number; readonly when: "success" | "any" };
+type List = readonly Entry[];
+type Trial = {
+  readonly cluster: InputsCluster;
+  readonly history: readonly Run[];
+  readonly removed: number | undefined;
+};
+
+const FULL_RUNS: readonly Run[] = [
+  { 0: 0, 1: 0, 2: 0 },
+  { 0: 1, 1: 0, 2: 0 },
+  { 0: 1, 1: 1, 2: 0 },
+];
+const RERUNS: readonly Run[] = [...FULL_RUNS, { 0: 0 }, { 0: 1 }, { 1: 0 }];
+const RUNS_MAX = Number(process.env["NL_NAMED_RUNS"] ?? 3);
+
+const indexesIn = (run: Run): number[] => Object.keys(run).map(Number);
+
+function* histories(start: readonly Run[]): Iterable<readonly Run[]> {
+  if (start.length === RUNS_MAX) yield start;
+  else for (const run of start.length === 0 ? FULL_RUNS : RERUNS) yield* histories([...start, run]);
+}
+
+/** Runs are numbered from 1, and each rerun repeats the first. */
+function produce(cluster: InputsCluster, number: number, run: Run): void {
+  const spec = FULL_RUNS.includes(run) ? shards() : shards(...indexesIn(run));
+  cluster.produce(number, spec, Object.values(run), number === 1 ? undefined : job(1));
+}
+
+/** The lists of dependencies with which a job starts after this history. */
+function lists(history: readonly Run[]): readonly List[] {
+  const entries = history.flatMap((codes, position): Entry[] => {
+    const run = position + 1;
+    const hasCompleted = Object.values(codes).every((code) => code === 0);
+    return [{ run, when: "any" }, ...(hasCompleted ? [{ run, when: "success" } as const] : [])];
+  });
+  const element = { run: 1, index: 2, when: "success" } as const;
+  return [element, ...entries].flatMap((one, position) => [
+    [one],
+    ...entries.slice(position).flatMap((other) => (other.run === one.run ? [] : [[one, other]])),
+  ]);
+}
+
+const dependency = ({ run, index, when }: Entry): Dependency => ({
+  job: index === undefined ? job(run) : elementId(job(run), index),
+  when,
+});
+
+/** The elements that a job cannot start without. */
+function receivedBy(cluster: InputsCluster, number: number): ReadonlySet<JobId> {
+  return new Set(
+    jobInputs(cluster.state, cluster.job(number)).flatMap(({ parts, isOptional }) =>
+      parts.filter(({ isAwaited }) => !isOptional || isAwaited).map(({ jobId }) => jobId),
+    ),
+  );
+}
+
+/** The needed elements that the job starts without, or that it could start without. */
+function missing({ cluster, history, removed }: Trial, number: number, list: List): number[] {
+  if (removed !== undefined && removedInput(cluster.state, cluster.job(number))) return [];
+  const received = receivedBy(cluster, number);
+  // A deleted run no longer counts, so an earlier run may take its place.
+  const isReceived = (run: number, index: number): boolean =>
+    history.some(
+      (codes, position) =>
+        (position + 1 >= run || run === removed) &&
+        codes[index] === 0 &&
+        received.has(elementId(job(position + 1), index)),
+    );
+  return list.flatMap(({ run, index, when }) => {
+    const needed = index === undefined ? indexesIn(history[run - 1] as Run) : [index];
+    return when === "success" ? needed.filter((one) => !isReceived(run, one)) : [];
+  });
+}
+
+function rerun(cluster: InputsCluster, number: number): void {
+  const earlier = cluster.job(number);
+  const dependent = dependentOf(cluster.state, earlier);
+  const after = rerunDependencies(cluster.state, dependent, specOf(earlier.spec).after);
+  cluster.produce(number + 1, { after }, [], earlier.id);
+}
+
+/** Reruns the job with this number twice, and judges all three runs. */
+function* faultsOfJob(trial: Trial, first: number, list: List): Iterable<string> {
+  const { cluster, history, removed } = trial;
+  rerun(cluster, first);
+  rerun(cluster, first + 1);
+  for (const reruns of [0, 1, 2]) {
+    const lacking = missing(trial, first + reruns, list);
+    if (lacking.length > 0) yield JSON.stringify({ history, removed, list, reruns, lacking });
+  }
+}
+
+/** Submits a job with each list after so many runs. Its reruns follow the last run and a removal. */
+function faultsOf(history: readonly Run[], submittedAfter: number, removed?: number): string[] {
+  const cluster = new InputsCluster();
+  const before = history.slice(0, submittedAfter);
+  for (const [position, run] of before.entries()) produce(cluster, position + 1, run);
+  const jobs = lists(before).map((list, position) => ({ list, first: 100 + 3 * position }));
+  for (const { list, first } of jobs) cluster.submit(first, { after: list.map(dependency) });
+  for (const [position, run] of history.entries()) {
+    if (position >= submittedAfter) produce(cluster, position + 1, run);
+  }
+  if (removed !== undefined) {
+    for (const { first } of jobs) cluster.runAttempt(job(first), 0);
+    cluster.remove(job(removed));
+    expect(cluster.state.jobs.has(job(removed))).toBe(false);
+  }
+  const trial = { cluster, history, removed };
+  return jobs.flatMap(({ list, first }) => [...faultsOfJob(trial, first, list)]);
+}
+
+function expectNone(faults: readonly string[]): void {
+  expect({ count: faults.length, first: faults.slice(0, 5) }).toEqual({ count: 0, first: [] });
+}
+
+test(
+  "a job and its reruns receive every element whose success the job needs",
+  () =>
+    expectNone(
+      [...histories([])].flatMap((history) => [
+        ...faultsOf(history, history.length - 1),
+        ...faultsOf(history, history.length),
+      ]),
+    ),
+  CPU_BOUND_MILLIS,
+);
+
+test(
+  "after a run is deleted, they receive each such element from a completed run, or do not start",
+  () =>
+    expectNone(
+      [...histories([])].flatMap((history) =>
+        history.flatMap((_, position) => faultsOf(history, history.length, position + 1)),
+      ),
+    ),
+  CPU_BOUND_MILLIS,
+);
+
+test.each([[[1]], [[1, 2]]])(
+  "the reruns of a job after one element get only that element, if they began during a rerun of %j",
+  (only) => {
+    const cluster = new InputsCluster();
+    produce(cluster, 1, { 0: 0, 1: 1, 2: 1 });
+    cluster.submit(100, { after: [dependency({ run: 1, index: 1, when: "any" })] });
+    cluster.produce(2, shards(...only), [], job(1));
+    rerun(cluster, 100);
+    for (const index of only) cluster.runAttempt(elementId(job(2), index), 0);
+    rerun(cluster, 101);
+    rerun(cluster, 102);
+
+    const received = [101, 102, 103].map((number) => [...receivedBy(cluster, number)]);
+    expect(received).toEqual(Array(3).fill([elementId(job(2), 1)]));
+  },
+);
