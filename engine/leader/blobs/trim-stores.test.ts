@@ -117,6 +117,18 @@ test("spares a blob until its second copy is made", () => {
   expect(sync(1).copies).toEqual([]);
 });
 
+test("spares a blob for its second copy while its node has returned, but is recorded as lost", () => {
+  const { cluster, view, send, sync, produce, holders } = startCluster();
+  sync(1, { changes: produce(1, MIB) });
+  while (view.nodes.get(node(1))?.liveness !== "lost") sync(2, { wantsCopies: false });
+
+  const orders = send(1, { excessBytes: MIB });
+  cluster.world.advance(1_100);
+
+  expect(orders.map(({ remove }) => remove)).toEqual([[]]);
+  expect(holders(1)).toEqual([node(1)]);
+});
+
 test("moves a last copy to a server with space, and deletes it only if that keeps failing", () => {
   const { sync, produce } = startCluster();
   const space = { ...NO_SPACE, spareBytes: LARGE };

@@ -4,7 +4,7 @@ import type { BlobLocation } from "../../model/blobs/manifest.ts";
 import { bytesOnDisk } from "../../model/blobs/store-limits.ts";
 import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { AttemptId, NodeId } from "../../model/ids.ts";
-import { locationOf } from "../../scheduler/inputs/blob-holders.ts";
+import { isReachable, locationOf } from "../../scheduler/inputs/blob-holders.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
 import { isObjectMissing, isObjectStoreWritable } from "../../state/blobs/object-store.ts";
 import { otherCopies } from "../../state/blobs/other-copies.ts";
@@ -220,6 +220,8 @@ export class TrimStores {
 
   #isCopyDue(blob: BlobRecord, holder: NodeId, servers: readonly NodeId[]): boolean {
     const { view } = this.#leadership.options.replica;
+    // A node that has returned can report before it is recorded as alive, and only then is it read.
+    if (!isReachable(view, holder)) return true;
     if (this.#isBriefOutage && !blob.holders.includes(OBJECT_STORE)) return true;
     // Object storage is still its holder, until its next report makes the copy due.
     if (isObjectMissing(view, blob.id) && blob.holders.includes(OBJECT_STORE))
