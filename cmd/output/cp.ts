@@ -42,7 +42,7 @@ export const cp = command({
     const list = invocation.isSet("ls");
     const [word = "", ...rest] = from.split(":");
     if (rest.length === 0 && !list) throw new NlFailure(noPath(from));
-    if (target === undefined && !list) throw new NlFailure(noTarget(from));
+    if (target === undefined && !list) throw new NlFailure(noTarget());
     const path = rest.join(":").replace(/^(\.(\/|$))+|\/+$/g, "");
     const attempt = invocation.integer("attempt", 1, 1_000_000) ?? 0;
     const { id: jobId, isByName } = await resolveStep(
@@ -151,11 +151,11 @@ const noPath = (from: string) =>
   nlError(
     "invalid_argument",
     `"${from}" is not JOB:PATH`,
-    `to copy all artifacts: nl cp ${from}: .`,
+    `to copy all artifacts, add a colon: ${from}:`,
   );
 
-const noTarget = (from: string) =>
-  nlError("invalid_argument", "no destination specified", `nl cp ${from} .`);
+const noTarget = () =>
+  nlError("invalid_argument", "no destination specified", "add a directory, or . for this one");
 
 const PRINTING: Printing<ArtifactPiece> = {
   columns: [

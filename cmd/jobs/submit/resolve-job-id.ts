@@ -61,7 +61,7 @@ async function idOfName(
 
 const ambiguous = (message: string): NlFailure =>
   new NlFailure(
-    nlError("ambiguous_id", message, "use a full id, or select all of them with --name"),
+    nlError("ambiguous_id", message, "use a full id, or --name if the command has that flag"),
   );
 
 const noSuchName = (word: string): NlFailure => {
