@@ -128,3 +128,18 @@ test("nl rm --flow removes a repaired run as a whole", async () => {
   expect(whole).toMatchObject({ code: 0, stderr: "" });
   expect((await nl("logs --flow mended")).stdout).toBe("");
 });
+
+test("a job outside a flow also gets a note if its rerun goes on without a dependency", async () => {
+  const first = (await nl("submit -q --name extract -- false")).stdout.trim();
+  await nl(`wait ${first}`);
+  const [needy, alarm] = [
+    (await nl(`submit -q --after ${first} -- true`)).stdout.trim(),
+    (await nl(`submit -q --after ${first}:failure -- true`)).stdout.trim(),
+  ];
+  await nl(`wait ${needy} ${alarm}`);
+
+  const [forced, repeated] = [await nl(`rerun --wait ${needy}`), await nl(`rerun --wait ${alarm}`)];
+
+  expect(forced.stderr).toContain("runs although extract did not complete");
+  expect(repeated).toMatchObject({ code: 0, stderr: expect.not.stringContaining("although") });
+});

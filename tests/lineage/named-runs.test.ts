@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import type { JobId } from "../../engine/model/ids.ts";
 import type { Dependency } from "../../engine/model/job-spec.ts";
-import { jobInputs } from "../../engine/scheduler/inputs/job-inputs.ts";
+import { jobInputs, unmetSources } from "../../engine/scheduler/inputs/job-inputs.ts";
 import { removedInput } from "../../engine/scheduler/inputs/removed-input.ts";
 import { InputsCluster, shards } from "../../engine/scheduler/inputs/testing/inputs-cluster.ts";
 import { elementId } from "../../engine/state/arrays/element-id.ts";
@@ -32,10 +32,12 @@ const FULL_RUNS: readonly Run[] = [
   { 0: 1, 1: 0, 2: 0 },
   { 0: 1, 1: 1, 2: 0 },
 ];
-const RERUNS: readonly Run[] = [...FULL_RUNS, { 0: 0 }, { 0: 1 }, { 1: 0 }];
+const RERUNS: readonly Run[] = [...FULL_RUNS, { 0: 0 }, { 0: 1 }, { 1: 0 }, { 0: 0, 1: 1 }];
 const RUNS_MAX = Number(process.env["NL_NAMED_RUNS"] ?? 3);
 
 const indexesIn = (run: Run): number[] => Object.keys(run).map(Number);
+
+const hasCompleted = (run: Run): boolean => Object.values(run).every((code) => code === 0);
 
 function* histories(start: readonly Run[]): Iterable<readonly Run[]> {
   if (start.length === RUNS_MAX) yield start;
@@ -52,8 +54,10 @@ function produce(cluster: InputsCluster, number: number, run: Run): void {
 function lists(history: readonly Run[]): readonly List[] {
   const entries = history.flatMap((codes, position): Entry[] => {
     const run = position + 1;
-    const hasCompleted = Object.values(codes).every((code) => code === 0);
-    return [{ run, when: "any" }, ...(hasCompleted ? [{ run, when: "success" } as const] : [])];
+    return [
+      { run, when: "any" },
+      ...(hasCompleted(codes) ? [{ run, when: "success" } as const] : []),
+    ];
   });
   const element = { run: 1, index: 2, when: "success" } as const;
   return [element, ...entries].flatMap((one, position) => [
@@ -131,6 +135,37 @@ function faultsOf(history: readonly Run[], submittedAfter: number, removed?: num
   return jobs.flatMap(({ list, first }) => [...faultsOfJob(trial, first, list)]);
 }
 
+/** A job needs the success of one run, even of a failed one, and a rerun got the whole array. */
+function* faultsAfterWhole(history: readonly Run[], removed: number): Iterable<string> {
+  const cluster = new InputsCluster();
+  for (const [position, run] of history.entries()) produce(cluster, position + 1, run);
+  const isWhole = (number: number): boolean => receivedBy(cluster, number).size === 3;
+  // A rerun goes on after a failed run, with a note. After a repair that completed, it must fail.
+  const mayGoOn =
+    history.slice(1).some((run) => FULL_RUNS.includes(run)) ||
+    history.slice(1).every((run) => !hasCompleted(run));
+  const isExplained = (number: number): boolean =>
+    removedInput(cluster.state, cluster.job(number)) !== null ||
+    (mayGoOn && unmetSources(cluster.state, cluster.job(number)).length > 0);
+  const jobs = history.map((_, position) => ({ run: position + 1, first: 100 + 4 * position }));
+  for (const { run, first } of jobs) {
+    cluster.submit(first, { after: [dependency({ run, when: "success" })] });
+    rerun(cluster, first);
+  }
+  const served = jobs.filter(({ first }) => isWhole(first + 1));
+  const pending = jobs
+    .flatMap(({ first }) => [first, first + 1])
+    .filter((number) => cluster.job(number).state === "pending");
+  for (const number of pending) cluster.runAttempt(job(number), 0);
+  cluster.remove(job(removed));
+  for (const { run, first } of served) {
+    for (const number of [first + 2, first + 3]) {
+      rerun(cluster, number - 1);
+      if (!isWhole(number) && !isExplained(number)) yield JSON.stringify({ history, removed, run });
+    }
+  }
+}
+
 function expectNone(faults: readonly string[]): void {
   expect({ count: faults.length, first: faults.slice(0, 5) }).toEqual({ count: 0, first: [] });
 }
@@ -153,6 +188,17 @@ test(
     expectNone(
       [...histories([])].flatMap((history) =>
         history.flatMap((_, position) => faultsOf(history, history.length, position + 1)),
+      ),
+    ),
+  CPU_BOUND_MILLIS,
+);
+
+test(
+  "a job that got a whole array gets a whole array after a run is deleted, or says why not",
+  () =>
+    expectNone(
+      [...histories([])].flatMap((history) =>
+        history.flatMap((_, position) => [...faultsAfterWhole(history, position + 1)]),
       ),
     ),
   CPU_BOUND_MILLIS,

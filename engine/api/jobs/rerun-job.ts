@@ -2,6 +2,7 @@ import { JobsService, type RerunJobRequest } from "../../../proto/gen/nl/v1/jobs
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
+import type { JobId } from "../../model/ids.ts";
 import { hasLayout, type ItemLayout } from "../../model/job-fields/item-values.ts";
 import {
   isListedAtStart,
@@ -9,6 +10,8 @@ import {
   withoutItems,
 } from "../../model/job-fields/items-from.ts";
 import type { ArraySpec, JobSpec } from "../../model/job-spec.ts";
+import { unmetSources } from "../../scheduler/inputs/job-inputs.ts";
+import { removedInput } from "../../scheduler/inputs/removed-input.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { NO_DEFAULTS } from "../../state/defaults/job-defaults.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
@@ -65,12 +68,19 @@ export const rerunJob = withView<"rerunJob">(async ({ context, caller, view, req
   if (!submitted.ok) return submitted;
   auditOnBehalf(context, caller, { owner: job, what: `rerun job ${job.id} as ${newJobId}` });
   // Only now does the state have the reruns that were requested at the same time.
+  const now = context.replica.view;
   const remainder = {
-    ...remainderAfter(context.replica.view, job, onlyIndexes(bytes.value)),
-    unmet,
+    ...remainderAfter(now, job, onlyIndexes(bytes.value)),
+    unmet: dependentOf(now, job).isStep ? unmet : unmetOutsideFlow(now, newJobId as JobId),
   };
   return ok({ jobId: newJobId, ...submitted.value, remainder });
 });
+
+/** A rerun that needs deleted files does not go on without them: it fails, and says why. */
+function unmetOutsideFlow(view: ClusterView, rerunId: JobId): string[] {
+  const rerun = view.jobs.get(rerunId);
+  return rerun === undefined || removedInput(view, rerun) ? [] : unmetSources(view, rerun);
+}
 
 const onlyIndexes = (spec: Uint8Array): readonly number[] =>
   SpecMessage.decode(spec).array?.only ?? [];

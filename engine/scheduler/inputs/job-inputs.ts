@@ -46,6 +46,24 @@ export function jobSources(view: ClusterView, job: Job): readonly Source[] {
   );
 }
 
+/** The names of the dependencies whose success a rerun goes without, as they will not complete. */
+export function unmetSources(view: ClusterView, rerun: Job): string[] {
+  const isUnmet = (source: Source): boolean => {
+    const { element, named, runs, repairs } = source;
+    if (element === undefined)
+      return !runs.mayComplete && !(repairs[0] && namesOnlyRepairs(source));
+    const isOpen = !isJobFinished(element) || named.lineage.unfinishedReruns.length > 0;
+    return !isOpen && !isCompleted(element);
+  };
+  return jobSources(view, rerun)
+    .filter(isUnmet)
+    .filter(awaitedTest(view, rerun))
+    .map((source) => {
+      const producer = producerJob(source);
+      return (producer && specOf(producer.spec).name) || source.named.id;
+    });
+}
+
 /** The job then receives only their elements. */
 const namesOnlyRepairs = ({ after, repairs }: Source): boolean => repairs.length === after.length;
 

@@ -9,7 +9,7 @@ import { memberOf } from "./find-lineage.ts";
 import { Generation } from "./generation.ts";
 import { laterLineages, originalFlow } from "./latest-runs.ts";
 import { hasSameElements, isForgotten, type Member } from "./lineage.ts";
-import { isRecomputation, shapeOf } from "./run.ts";
+import { isRecomputation, type Run, shapeOf } from "./run.ts";
 
 /** A step ignores reruns in other flows, because their code or data may differ. */
 export type Dependent = Owned & { readonly isStep: boolean };
@@ -157,15 +157,27 @@ function awaitedRuns(
   const candidates = startingPoints(view, dependent, named);
   const awaitable =
     when === "failure" ? [] : candidates.flatMap((run) => run.lineage.awaitable(run) ?? []);
-  // A generation omits its deleted repairs, and the rerun must fail without a required one.
   const runs =
     awaitable.at(-1)?.runs ??
-    (isRequiredRepair({ dependency: { job: id, when }, run: named })
-      ? [...named.lineage.generationOf(named).runs, named]
-      : (candidates.at(-1) ?? named).lineage.latest().runs);
+    incompleteRuns({ dependency: { job: id, when }, run: named }, candidates.at(-1) ?? named);
   // Apply accepts no dependency without a record, and the inputs are found through the others.
   const known = runs.filter((run) => run.order >= 0);
   return known.length > 0 ? known : [named];
+}
+
+/**
+ * What a rerun follows if no generation can complete. It lists the deleted repairs that it relied
+ * on, so that it fails rather than receive the failed elements that they had replaced.
+ */
+function incompleteRuns(entry: Entry, newest: Member): readonly Run[] {
+  const { dependency, run: named } = entry;
+  const isRequired = isRequiredRepair(entry);
+  const { runs } = isRequired ? named.lineage.generationOf(named) : newest.lineage.latest();
+  if (dependency.when === "failure") return runs;
+  const deleted = (isRequired ? named.siblings : [named]).filter(
+    (run) => isForgotten(run) && run.isPartial && (run.elements?.completed ?? 0) > 0,
+  );
+  return [...runs, ...deleted, ...(isRequired ? [named] : [])];
 }
 
 /** The job with this id, or its record, if it belongs to another user. */

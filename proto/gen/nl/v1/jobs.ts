@@ -53,7 +53,7 @@ export interface Remainder {
   outOfDate: string[];
   /** The elements of the array that have not completed, and that the rerun does not include. */
   elements: number;
-  /** The rerun forces a skipped step: these dependencies have not completed. */
+  /** The rerun forces a skipped job: these dependencies have not completed. */
   unmet: string[];
 }
 
