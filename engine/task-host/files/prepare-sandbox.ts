@@ -25,6 +25,7 @@ import {
   type StartFailure,
   type TaskLaunch,
 } from "../drivers/task-driver.ts";
+import { storedInput } from "../drivers/task-input.ts";
 import { mountableExecutable } from "../executable.ts";
 import { withOwnGpus } from "../gpus/assigned-gpus.ts";
 import { hasLinkBelow } from "./job-directory.ts";
@@ -144,7 +145,7 @@ function prepareHere({
 }
 
 const stdinOf = ({ stdin }: JobSpec): TaskLaunch["stdin"] =>
-  stdin === "" ? null : once(Buffer.from(stdin, "base64"));
+  stdin === "" ? null : storedInput(Buffer.from(stdin, "base64"));
 
 /** The nl executable itself, as the runtime of a script that needs no image. */
 async function runtimeMounts(spec: JobSpec, hostDirectory: string): Promise<readonly Mount[]> {
@@ -156,10 +157,6 @@ async function runtimeMounts(spec: JobSpec, hostDirectory: string): Promise<read
 /** Orders a nested mount after the mount that contains it. */
 const byDepth = (left: Mount, right: Mount): number => depthOf(left) - depthOf(right);
 const depthOf = ({ target }: Mount): number => plainPath(target).split("/").length;
-
-async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
-  yield bytes;
-}
 
 /** Null unless the job mounts a directory that only the owner of this machine may mount. */
 function sandboxOwner({ request, permissions }: Preparing): Owner | null {

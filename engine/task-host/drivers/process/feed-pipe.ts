@@ -13,8 +13,7 @@ export async function feedPipe(
   input: AsyncIterable<Uint8Array>,
   readerEnded: Promise<unknown>,
 ): Promise<void> {
-  // Reopen the pipe so that only this end is non-blocking. The task's end must block.
-  const pipe = openSync(`/proc/self/fd/${fd}`, constants.O_WRONLY | constants.O_NONBLOCK);
+  const pipe = openNonBlocking(fd);
   closeSync(fd);
   const chunks = input[Symbol.asyncIterator]();
   try {
@@ -36,6 +35,18 @@ export async function feedPipe(
     void chunks.return?.().catch(() => undefined);
   }
 }
+
+/** Writes what the pipe's buffer takes, and returns the rest. */
+export function fillPipe(fd: number, bytes: Uint8Array): Uint8Array {
+  const pipe = openNonBlocking(fd);
+  const written = writeSome(pipe, bytes) ?? 0;
+  closeSync(pipe);
+  return bytes.subarray(written);
+}
+
+/** Reopens the pipe so that only this end is non-blocking. The task's end must block. */
+const openNonBlocking = (fd: number): number =>
+  openSync(`/proc/self/fd/${fd}`, constants.O_WRONLY | constants.O_NONBLOCK);
 
 /** Returns false if the pipe has no reader. */
 async function writeAll(pipe: number, bytes: Uint8Array): Promise<boolean> {

@@ -17,9 +17,10 @@ import {
   type TaskLaunch,
   type TerminalSize,
 } from "../task-driver.ts";
+import { storedInput } from "../task-input.ts";
 import { BackgroundWait } from "./background-wait.ts";
 import type { TaskCgroup } from "./cgroups.ts";
-import { feedPipe } from "./feed-pipe.ts";
+import { feedPipe, fillPipe } from "./feed-pipe.ts";
 import { quoted } from "./main-program.ts";
 import { initBelow, limitMark } from "./process-table.ts";
 import { ProcessTree } from "./process-tree.ts";
@@ -253,7 +254,9 @@ function openInput(launch: TaskLaunch): Input {
   const { readFd, writeFd } = createPipe();
   widenPipe(writeFd, INPUT_PIPE_BYTES);
   giveToTask(readFd, launch);
-  return { readFd, feed: (ended) => void feedPipe(writeFd, stdin, ended) };
+  // If this host died before it wrote, the task would take the closed pipe for an empty input.
+  const rest = stdin.stored ? storedInput(fillPipe(writeFd, stdin.stored)) : stdin;
+  return { readFd, feed: (ended) => void feedPipe(writeFd, rest, ended) };
 }
 
 /** The task may reopen the pipe as `/dev/stderr`, so its user must have access. */

@@ -5,7 +5,10 @@ import { join } from "node:path";
 import { ok } from "../../../lib/result.ts";
 import type { AttemptId } from "../../../model/ids.ts";
 import { SPEC_DEFAULTS } from "../../../model/job-fields/spec-defaults.ts";
+import { SPEC_FILES_BYTES_MAX } from "../../../model/job-spec.ts";
 import { EMPTY_SANDBOX, type TaskLaunch } from "../task-driver.ts";
+import { storedInput } from "../task-input.ts";
+import { launchProcess } from "./launch-process.ts";
 import { ProcessDriver } from "./process-driver.ts";
 import { readProcess } from "./process-table.ts";
 import type { Sandbox } from "./sandbox.ts";
@@ -17,12 +20,8 @@ beforeEach(() => {
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 /** A sandbox that is entered by running `argv`. */
-function driverOf(
-  argv: readonly string[],
-  hostDirectory = directory,
-  isNamespace = false,
-): ProcessDriver {
-  const sandbox: Sandbox = {
+function sandboxOf(argv: readonly string[], isNamespace = false): Sandbox {
+  return {
     name: "plain",
     caveat: "",
     isNamespace,
@@ -31,8 +30,10 @@ function driverOf(
     enter: () => ok({ argv, fds: [], cwd: "/", env: {}, logFile: "" }),
     join: () => ({ argv, fds: [], cwd: "/", env: {}, logFile: "" }),
   };
-  return new ProcessDriver({ sandbox, cgroups: null, hostDirectory });
 }
+
+const driverOf = (argv: readonly string[], hostDirectory = directory, isNamespace = false) =>
+  new ProcessDriver({ sandbox: sandboxOf(argv, isNamespace), cgroups: null, hostDirectory });
 
 const launch = (): TaskLaunch => ({
   attemptId: "testtesttest.1" as AttemptId,
@@ -43,6 +44,26 @@ const launch = (): TaskLaunch => ({
   spec: { ...SPEC_DEFAULTS, name: "", command: ["x"], image: "", env: {}, labels: {} },
   onOutput: () => undefined,
   ...EMPTY_SANDBOX,
+});
+
+test("a task gets its stored input although its host does nothing after the spawn", async () => {
+  const copy = join(directory, "copy");
+  const input = "x".repeat(SPEC_FILES_BYTES_MAX);
+  const script = `head -c ${input.length} >"$0.part"; mv "$0.part" "$0"`;
+
+  const launched = launchProcess({
+    sandbox: sandboxOf(["/bin/sh", "-c", script, copy]),
+    launch: { ...launch(), stdin: storedInput(Buffer.from(input)) },
+    cgroup: null,
+    signal: new AbortController().signal,
+  });
+  // Blocks the event loop, as if the host had been killed.
+  const deadline = performance.now() + 4_000;
+  while (!existsSync(copy) && performance.now() < deadline) Bun.sleepSync(5);
+  const received = existsSync(copy) ? readFileSync(copy, "utf8") : "";
+  await launched;
+
+  expect(received.length).toBe(input.length);
 });
 
 test("an unwritable disk makes the driver temporarily unusable, with the reason", async () => {
