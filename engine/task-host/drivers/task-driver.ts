@@ -7,7 +7,7 @@ import type { MeasuredUse } from "../../model/usage/measured-use.ts";
 import type { DriverStatus } from "../../platform/task-host.ts";
 import type { CgroupPaths } from "../usage/cgroup-usage.ts";
 import type { LiveUse } from "../usage/usage-meter.ts";
-import type { TaskInput } from "./task-input.ts";
+import type { StandardInput } from "./standard-input.ts";
 
 export type OutputStream = "stdout" | "stderr";
 
@@ -58,7 +58,7 @@ export type TaskLaunch = {
    */
   readonly mounts: readonly Mount[];
   /** The task's standard input, consumed as fast as the task reads it. Null for empty input. */
-  readonly stdin: TaskInput | null;
+  readonly stdin: StandardInput | null;
   /** The host user that the task runs as if nl is root. It is 0 only if root is allowed. */
   readonly uid: number;
   readonly gid: number;

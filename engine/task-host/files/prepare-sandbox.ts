@@ -19,13 +19,13 @@ import { hasIdOutOfRange, USER_ID_MAX } from "../../model/users/user-ids.ts";
 import type { TaskRequest } from "../../platform/task-host.ts";
 import { makeArtifactDirectories } from "../artifacts/artifact-directories.ts";
 import { allowedIds } from "../drivers/allowed-ids.ts";
+import { storedInput } from "../drivers/standard-input.ts";
 import {
   type Mount,
   NOBODY_ID,
   type StartFailure,
   type TaskLaunch,
 } from "../drivers/task-driver.ts";
-import { storedInput } from "../drivers/task-input.ts";
 import { mountableExecutable } from "../executable.ts";
 import { withOwnGpus } from "../gpus/assigned-gpus.ts";
 import { hasLinkBelow } from "./job-directory.ts";

@@ -9,6 +9,7 @@ import { Changes } from "../../tasks/changes.ts";
 import { meterProcess } from "../../usage/process-meter.ts";
 import { EarlyOutput } from "../early-output.ts";
 import { signalNumber, signalOf } from "../exit-signal.ts";
+import { storedInput } from "../standard-input.ts";
 import {
   OPEN_FILES_MAX,
   type RunningTask,
@@ -17,7 +18,6 @@ import {
   type TaskLaunch,
   type TerminalSize,
 } from "../task-driver.ts";
-import { storedInput } from "../task-input.ts";
 import { BackgroundWait } from "./background-wait.ts";
 import type { TaskCgroup } from "./cgroups.ts";
 import { feedPipe, fillPipe } from "./feed-pipe.ts";

@@ -1,7 +1,7 @@
 /** A standard input. `stored` has all of its bytes, if they are known before the task starts. */
-export type TaskInput = AsyncIterable<Uint8Array> & { readonly stored?: Uint8Array };
+export type StandardInput = AsyncIterable<Uint8Array> & { readonly stored?: Uint8Array };
 
-export const storedInput = (stored: Uint8Array): TaskInput => ({
+export const storedInput = (stored: Uint8Array): StandardInput => ({
   stored,
   async *[Symbol.asyncIterator]() {
     yield stored;
