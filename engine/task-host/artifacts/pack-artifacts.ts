@@ -21,6 +21,9 @@ export const STEP_BYTES = 64 * BLOCK_BYTES;
 /** A range of one file. */
 type Part = { readonly artifact: IndexedFile; readonly from: number; readonly to: number };
 
+/** The parts that begin at `start` in the content, and their bytes as the pack stores them. */
+type Step = { readonly start: number; readonly parts: readonly Part[]; readonly stored: Buffer };
+
 /**
  * Moves the artifacts of an output directory into one pack in that directory (ADR-0043). The pack is
  * a sparse file that is written from its end, so that each synced step can be cut off the end of the
@@ -39,20 +42,41 @@ export async function packArtifacts(directory: string, owner: string): Promise<B
   await parent.sync();
   await using contents = await ArtifactContents.open(directory);
   const lastStart = contentBytes - (contentBytes % STEP_BYTES);
-  for (let start = lastStart; start >= 0; start -= STEP_BYTES) {
-    const parts = partsOfStep(artifacts, start);
-    if (isMoved(directory, parts)) continue;
-    const bytes: Buffer[] = [];
-    for (const { artifact, from, to } of parts) {
-      bytes.push(await contents.read(artifact, from, to - from));
+  async function* pendingSteps(): AsyncGenerator<Step> {
+    for (let start = lastStart; start >= 0; start -= STEP_BYTES) {
+      const parts = partsOfStep(artifacts, start);
+      if (isMoved(directory, parts)) continue;
+      const bytes: Buffer[] = [];
+      for (const { artifact, from, to } of parts) {
+        bytes.push(await contents.read(artifact, from, to - from));
+      }
+      if (start === lastStart) bytes.push(trailer);
+      yield { start, parts, stored: withChecksums(joinBytes(bytes)) };
     }
-    if (start === lastStart) bytes.push(trailer);
-    await writeAt(pack, storedOffset(start), withChecksums(joinBytes(bytes)));
-    await pack.datasync();
-    for (const part of parts.toReversed()) await cutOff(directory, part);
   }
+  await moveSteps(directory, pack, pendingSteps());
   const sizeBytes = storedOffset(contentBytes + trailer.length);
   return { id: packBlob(await verifiedHash(pack, sizeBytes)), sizeBytes, path };
+}
+
+/** The next step is read while the disk syncs this one. Cutting off a step leaves earlier bytes alone. */
+async function moveSteps(
+  directory: string,
+  pack: FileHandle,
+  steps: AsyncIterator<Step>,
+): Promise<void> {
+  for (let next = await steps.next(); !next.done; ) {
+    const { start, parts, stored } = next.value;
+    await writeAt(pack, storedOffset(start), stored);
+    const moving = pack.datasync().then(async () => {
+      for (const part of parts.toReversed()) await cutOff(directory, part);
+    });
+    const reading = steps.next();
+    // After an error in one, the other must not outlive the call.
+    await Promise.allSettled([moving, reading]);
+    await moving;
+    next = await reading;
+  }
 }
 
 function partsOfStep(artifacts: readonly IndexedFile[], start: number): readonly Part[] {
@@ -93,12 +117,16 @@ async function writeAt(handle: FileHandle, offset: number, bytes: Buffer): Promi
 async function verifiedHash(pack: FileHandle, sizeBytes: number): Promise<string> {
   const hasher = new Bun.CryptoHasher("sha256");
   const stepBytes = storedOffset(STEP_BYTES);
+  const lengthAt = (offset: number): number => Math.min(stepBytes, sizeBytes - offset);
+  let reading = readAt(pack, 0, lengthAt(0));
   for (let offset = 0; offset < sizeBytes; offset += stepBytes) {
-    const length = Math.min(stepBytes, sizeBytes - offset);
-    const stored = await readAt(pack, offset, length);
-    if (stored.length < length || !areBlocksIntact(stored)) {
+    const stored = await reading;
+    if (stored.length < lengthAt(offset) || !areBlocksIntact(stored)) {
       throw new BadCopyError("an artifact is truncated or damaged");
     }
+    // Another thread reads while this one hashes.
+    const next = offset + stepBytes;
+    if (next < sizeBytes) reading = readAt(pack, next, lengthAt(next));
     hasher.update(stored);
   }
   return hasher.digest("hex");
