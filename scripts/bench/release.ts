@@ -4,8 +4,10 @@ import { DATA_ROWS } from "./data.ts";
 import { processCpuMillis } from "./lab/cpu-meter.ts";
 import type { Lab } from "./lab/lab.ts";
 import { SHORT_JOB_ROWS } from "./lab/map-cases.ts";
+import { need } from "./lab/running-cluster.ts";
 import { median, millis, ratio, table } from "./lab/statistics.ts";
 import { type Build, type Side, startCluster, type TimedRow, timeScript } from "./lab/timed-row.ts";
+import { connectClient, type UpCluster } from "./lab/up-cluster.ts";
 import { verdictOf } from "./lab/verdict.ts";
 import { type BenchOptions, isSelected } from "./options.ts";
 import { SUBMISSION_NAMES, startSubmissions } from "./submit.ts";
@@ -57,6 +59,7 @@ export async function benchRelease(lab: Lab, options: BenchOptions): Promise<voi
 function commandGroup(rows: readonly TimedRow[]): Group {
   const start: Group["start"] = async (lab, build) => {
     const nl = await startCluster(lab, { ...build, driver: "process" });
+    await leadFromFirstNode(nl.cluster);
     return {
       pids: nl.cluster.nodes.flatMap(({ agent, host }) => [agent, host]),
       time: async (name) => (await rows.find((row) => row.name === name)?.time(nl)) ?? Number.NaN,
@@ -64,6 +67,20 @@ function commandGroup(rows: readonly TimedRow[]): Group {
     };
   };
   return { names: rows.map(({ name }) => name), start };
+}
+
+/**
+ * The leader decides which nodes get an upload, and so whether the job's node must fetch it. With
+ * different leaders, the two clusters would do different work in every round.
+ */
+async function leadFromFirstNode(cluster: UpCluster): Promise<void> {
+  const client = connectClient(cluster);
+  try {
+    const first = cluster.nodes[0]?.id ?? "";
+    if (need(await client.getStatus()).leaderId !== first) need(await client.transferLeader(first));
+  } finally {
+    client.close();
+  }
 }
 
 /** Both sides are binaries, because the source starts more slowly. */
