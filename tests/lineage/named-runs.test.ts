@@ -5,8 +5,7 @@ import { jobInputs, unmetSources } from "../../engine/scheduler/inputs/job-input
 import { removedInput } from "../../engine/scheduler/inputs/removed-input.ts";
 import { InputsCluster, shards } from "../../engine/scheduler/inputs/testing/inputs-cluster.ts";
 import { elementId } from "../../engine/state/arrays/element-id.ts";
-import { specOf } from "../../engine/state/jobs/spec-of.ts";
-import { dependentOf, rerunDependencies } from "../../engine/state/lineage/dependency-runs.ts";
+import { dependenciesOfRerun } from "../../engine/state/lineage/dependency-runs.ts";
 import { job } from "../../engine/state/testing/test-cluster.ts";
 import { CPU_BOUND_MILLIS } from "../support/cpu-bound.ts";
 
@@ -14,12 +13,13 @@ import { CPU_BOUND_MILLIS } from "../support/cpu-bound.ts";
  * A step of a flow names one run of each dependency, but `--after` can name any runs of one job.
  * This tries every short history of an array, with every one or two of its runs and elements.
  * Whatever else a job names, it must receive each element whose success it needs, from that run or
- * from a later one in which it completed. So must its reruns.
+ * from a later one in which it completed. So must its reruns. If nothing has changed since a
+ * rerun, the next one must receive the same files.
  */
 
 /** The exit code of each element that a run has. */
 type Run = Readonly<Record<number, number>>;
-type Entry = { readonly run: number; readonly index?: number; readonly when: "success" | "any" };
+type Entry = { readonly run: number; readonly index?: number; readonly when: Dependency["when"] };
 type List = readonly Entry[];
 type Trial = {
   readonly cluster: InputsCluster;
@@ -56,7 +56,7 @@ function lists(history: readonly Run[]): readonly List[] {
     const run = position + 1;
     return [
       { run, when: "any" },
-      ...(hasCompleted(codes) ? [{ run, when: "success" } as const] : []),
+      { run, when: hasCompleted(codes) ? "success" : "failure" },
     ];
   });
   const element = { run: 1, index: 2, when: "success" } as const;
@@ -80,6 +80,13 @@ function receivedBy(cluster: InputsCluster, number: number): ReadonlySet<JobId> 
   );
 }
 
+/** Every element whose files a job gets, if they exist. Null if it does not start. */
+function offeredTo(cluster: InputsCluster, number: number): readonly JobId[] | null {
+  if (removedInput(cluster.state, cluster.job(number))) return null;
+  const inputs = jobInputs(cluster.state, cluster.job(number));
+  return inputs.flatMap(({ parts }) => parts.map(({ jobId }) => jobId));
+}
+
 /** The needed elements that the job starts without, or that it could start without. */
 function missing({ cluster, history, removed }: Trial, number: number, list: List): number[] {
   if (removed !== undefined && removedInput(cluster.state, cluster.job(number))) return [];
@@ -100,8 +107,7 @@ function missing({ cluster, history, removed }: Trial, number: number, list: Lis
 
 function rerun(cluster: InputsCluster, number: number): void {
   const earlier = cluster.job(number);
-  const dependent = dependentOf(cluster.state, earlier);
-  const after = rerunDependencies(cluster.state, dependent, specOf(earlier.spec).after);
+  const after = dependenciesOfRerun(cluster.state, earlier);
   cluster.produce(number + 1, { after }, [], earlier.id);
 }
 
@@ -114,6 +120,8 @@ function* faultsOfJob(trial: Trial, first: number, list: List): Iterable<string>
     const lacking = missing(trial, first + reruns, list);
     if (lacking.length > 0) yield JSON.stringify({ history, removed, list, reruns, lacking });
   }
+  const [once, twice] = [1, 2].map((reruns) => offeredTo(cluster, first + reruns));
+  if (!Bun.deepEquals(once, twice)) yield JSON.stringify({ history, removed, list, once, twice });
 }
 
 /** Submits a job with each list after so many runs. Its reruns follow the last run and a removal. */

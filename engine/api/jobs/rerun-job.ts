@@ -18,7 +18,7 @@ import { isElement } from "../../state/flows/job-relations.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { oldApprovalBefore } from "../../state/lineage/approvals.ts";
-import { dependentOf, rerunDependencies, withAlarms } from "../../state/lineage/dependency-runs.ts";
+import { dependenciesOfRerun, dependentOf, rerunDependencies } from "../../state/lineage/dependency-runs.ts";
 import { currentFlow } from "../../state/lineage/latest-runs.ts";
 import { withCause } from "../../state/lineage/run-record.ts";
 import { asOwner, auditOnBehalf, isOwner, ownerName } from "../access/as-owner.ts";
@@ -100,7 +100,7 @@ function specBytes(
   job: Job,
   { spec, onlyFailed }: RerunJobRequest,
 ): Result<Uint8Array, NlError> {
-  const after = rerunDependencies(view, dependentOf(view, job), withAlarms(view, job));
+  const after = dependenciesOfRerun(view, job);
   const again = rerunSpec(view, job, { onlyFailed, after });
   if (onlyFailed && isRepaired(view, job)) return err(nothingFailed(job));
   // A replacement spec may have dropped the dependency.

@@ -7,8 +7,7 @@ import type { Dependency } from "../../model/job-spec.ts";
 import { elementId } from "../../state/arrays/element-id.ts";
 import { bindFlow } from "../../state/flows/bind-flow.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
-import { specOf } from "../../state/jobs/spec-of.ts";
-import { dependentOf, rerunDependencies } from "../../state/lineage/dependency-runs.ts";
+import { dependenciesOfRerun } from "../../state/lineage/dependency-runs.ts";
 import { lineageOf } from "../../state/lineage/find-lineage.ts";
 import { decodeState } from "../../state/snapshot/state-loader.ts";
 import { encodeState } from "../../state/snapshot/state-walk.ts";
@@ -26,8 +25,7 @@ const usedRuns = (cluster: InputsCluster): readonly JobId[] =>
 function dependAgain(cluster: InputsCluster, before: readonly Dependency[]): void {
   cluster.submit(50, { after: before });
   const first = cluster.job(50);
-  const dependent = dependentOf(cluster.state, first);
-  const after = rerunDependencies(cluster.state, dependent, specOf(first.spec).after);
+  const after = dependenciesOfRerun(cluster.state, first);
   cluster.produce(DEPENDENT, { after }, [], first.id);
 }
 

@@ -126,15 +126,25 @@ export function rerunDependencies(
   return [...again.values()];
 }
 
-/** The dependencies of a job. A rerun waits for `any` outcome, but an alarm stays an alarm. */
-export function withAlarms(view: ClusterView, job: Job): readonly Dependency[] {
-  const lineageId = (id: string): JobId => memberOf(view, id, job).lineage.first.id;
+/** The `after` list for a rerun of this job. */
+export const dependenciesOfRerun = (view: ClusterView, job: Job): readonly Dependency[] =>
+  rerunDependencies(view, dependentOf(view, job), withAlarms(view, job));
+
+/**
+ * The dependencies of a job. A rerun waits for `any` outcome, so its first run decides for which
+ * lineages it is an alarm: those of which it needs a failure and no success.
+ */
+function withAlarms(view: ClusterView, job: Job): readonly Dependency[] {
+  const lineageId = (one: Dependency): JobId => memberOf(view, one.job, job).lineage.first.id;
   const { step, lineage } = memberOf(view, job.id);
-  const alarms = [step, lineage.first]
-    .flatMap((run) => (run.job ? specOf(run.job.spec).after : []))
-    .flatMap(({ job: id, when }) => (when === "failure" ? lineageId(id) : []));
+  const alarms = [step, lineage.first].flatMap((run) => {
+    const after = run.job ? specOf(run.job.spec).after : [];
+    const failures = after.filter(({ when }) => when === "failure").map(lineageId);
+    const successes = failures.length > 0 ? after.filter(excludesFailure).map(lineageId) : [];
+    return failures.filter((id) => !successes.includes(id));
+  });
   return specOf(job.spec).after.map((one) =>
-    one.when === "any" && alarms.length > 0 && alarms.includes(lineageId(one.job))
+    one.when === "any" && alarms.length > 0 && alarms.includes(lineageId(one))
       ? { ...one, when: "failure" }
       : one,
   );
@@ -232,8 +242,10 @@ const repeats = (run: Member, index: number): boolean =>
 const isCompletedRepair = (run: Member): boolean =>
   run.isPartial && run.state === "completed" && run !== run.siblings[0];
 
-const isRequiredRepair = ({ dependency: { when }, run }: Entry): boolean =>
-  (when === "success" || when === "not_failed") && isCompletedRepair(run);
+const excludesFailure = ({ when }: Dependency): boolean => when === "success" || when === "not_failed";
+
+const isRequiredRepair = ({ dependency, run }: Entry): boolean =>
+  excludesFailure(dependency) && isCompletedRepair(run);
 
 function elementOf(view: ClusterView, id: JobId): Job | undefined {
   const job = view.jobs.get(id);
