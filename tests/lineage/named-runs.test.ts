@@ -120,8 +120,12 @@ function* faultsOfJob(trial: Trial, first: number, list: List): Iterable<string>
     const lacking = missing(trial, first + reruns, list);
     if (lacking.length > 0) yield JSON.stringify({ history, removed, list, reruns, lacking });
   }
-  const [once, twice] = [1, 2].map((reruns) => offeredTo(cluster, first + reruns));
-  if (!Bun.deepEquals(once, twice)) yield JSON.stringify({ history, removed, list, once, twice });
+  // Only the rerun of a job that accepts a failure may move on to a later failed run.
+  const isStrict = removed === undefined && list.every(({ when }) => when === "success");
+  const offered = (isStrict ? [0, 1, 2] : [1, 2]).map((one) => offeredTo(cluster, first + one));
+  if (new Set(offered.map(String)).size > 1) {
+    yield JSON.stringify({ history, removed, list, offered });
+  }
 }
 
 /** Submits a job with each list after so many runs. Its reruns follow the last run and a removal. */

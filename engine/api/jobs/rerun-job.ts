@@ -18,7 +18,11 @@ import { isElement } from "../../state/flows/job-relations.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { oldApprovalBefore } from "../../state/lineage/approvals.ts";
-import { dependenciesOfRerun, dependentOf, rerunDependencies } from "../../state/lineage/dependency-runs.ts";
+import {
+  dependenciesOfRerun,
+  dependentOf,
+  rerunDependencies,
+} from "../../state/lineage/dependency-runs.ts";
 import { currentFlow } from "../../state/lineage/latest-runs.ts";
 import { withCause } from "../../state/lineage/run-record.ts";
 import { asOwner, auditOnBehalf, isOwner, ownerName } from "../access/as-owner.ts";

@@ -278,16 +278,17 @@ describe("a job that waits for a partial rerun of an array that still has a fail
     [
       "it names the array too",
       (one: InputsCluster) => one.submit(DEPENDENT, { after: [ANY, SUCCESS] }),
+      ["build/0", "build/1", "build/2"],
     ],
-    ["it is rerun", (one: InputsCluster) => dependAgain(one, [SUCCESS])],
-  ])("does not start without the files of that rerun if %s", (_, depend) => {
+    ["it is rerun", (one: InputsCluster) => dependAgain(one, [SUCCESS]), ["build/2"]],
+  ])("does not start without the files of that rerun if %s", (_, depend, expected) => {
     const cluster = withRepair();
     depend(cluster);
     const inputs = cluster.inputs();
 
     cluster.loseData();
 
-    expect(inputs).toEqual(["build/0", "build/1", "build/2"]);
+    expect(inputs).toEqual(expected);
     expect(cluster.inputs()).toStartWith("unavailable: cannot read the files of build/2");
     expect(cluster.recomputed()).toEqual([ARRAY]);
   });

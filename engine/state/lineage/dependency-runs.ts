@@ -176,18 +176,15 @@ function awaitedRuns(
 }
 
 /**
- * What a rerun follows if no generation can complete. It lists the deleted repairs that it relied
- * on, so that it fails rather than receive the failed elements that they had replaced.
+ * What a rerun follows if no generation can complete: the latest, or a required repair by itself,
+ * as a new job does. It lists the deleted repairs that it relied on, so that it fails rather than
+ * go without the elements that they had completed.
  */
 function incompleteRuns(entry: Entry, newest: Member): readonly Run[] {
   const { dependency, run: named } = entry;
-  const isRequired = isRequiredRepair(entry);
-  const { runs } = isRequired ? named.lineage.generationOf(named) : newest.lineage.latest();
-  if (dependency.when === "failure") return runs;
-  const deleted = (isRequired ? named.siblings : [named]).filter(
-    (run) => isForgotten(run) && run.isPartial && (run.elements?.completed ?? 0) > 0,
-  );
-  return [...runs, ...deleted, ...(isRequired ? [named] : [])];
+  if (isRequiredRepair(entry)) return [...named.siblings.filter(isDeletedRepair), named];
+  const { runs } = newest.lineage.latest();
+  return dependency.when !== "failure" && isDeletedRepair(named) ? [...runs, named] : runs;
 }
 
 /** The job with this id, or its record, if it belongs to another user. */
@@ -242,7 +239,11 @@ const repeats = (run: Member, index: number): boolean =>
 const isCompletedRepair = (run: Member): boolean =>
   run.isPartial && run.state === "completed" && run !== run.siblings[0];
 
-const excludesFailure = ({ when }: Dependency): boolean => when === "success" || when === "not_failed";
+const isDeletedRepair = (run: Member): boolean =>
+  isForgotten(run) && run.isPartial && (run.elements?.completed ?? 0) > 0;
+
+const excludesFailure = ({ when }: Dependency): boolean =>
+  when === "success" || when === "not_failed";
 
 const isRequiredRepair = ({ dependency, run }: Entry): boolean =>
   excludesFailure(dependency) && isCompletedRepair(run);
