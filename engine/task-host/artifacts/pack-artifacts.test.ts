@@ -15,6 +15,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { packFiles } from "../../blobs/formats/files-pack.ts";
 import { blobHash } from "../../model/blobs/blob-id.ts";
+import { ArtifactContents } from "./artifact-contents.ts";
 import { ARTIFACTS_INDEX } from "./artifact-index.ts";
 import { packArtifacts, STEP_BYTES } from "./pack-artifacts.ts";
 import { readArtifacts } from "./read-artifacts.ts";
@@ -107,6 +108,28 @@ test.each([0, 1, 2, 3])("nothing is lost if step %d does not reach the disk", as
 
   await expect(packArtifacts(directory, "a.1")).rejects.toThrow("no space");
 
+  expect(await read()).toBe(expected.contents);
+  expect(blobHash((await packArtifacts(directory, "a.1")).id)).toBe(expected.pack);
+});
+
+test("a read that fails during a sync is reported after that step has been moved", async () => {
+  const expected = await leave([STEP_BYTES, 10]);
+  const failed = Promise.withResolvers<void>();
+  await onSync(async () => {
+    await failed.promise;
+    expect(await read()).toBe(expected.contents);
+  });
+  spyOn(ArtifactContents.prototype, "read")
+    .mockResolvedValueOnce(readFileSync(join(directory, "artifact-1")))
+    .mockImplementationOnce(() => {
+      failed.resolve();
+      return Promise.reject(new Error("input/output error"));
+    });
+
+  await expect(packArtifacts(directory, "a.1")).rejects.toThrow("input/output");
+
+  expect(readdirSync(directory)).not.toContain("artifact-1");
+  mock.restore();
   expect(await read()).toBe(expected.contents);
   expect(blobHash((await packArtifacts(directory, "a.1")).id)).toBe(expected.pack);
 });
