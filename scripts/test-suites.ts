@@ -19,6 +19,8 @@ export type Suite = {
   readonly env?: Readonly<Record<string, string | undefined>>;
   /** Runs only when it is named. */
   readonly isOptional?: boolean;
+  /** Programs without which it does not start, each with its Debian package. */
+  readonly programs?: Readonly<Record<string, string>>;
 };
 
 /** The suites of `scripts/test quick`. */
@@ -110,5 +112,18 @@ export const SUITES: readonly Suite[] = [
     usesBinary: true,
     isOptional: true,
   },
-  { name: "vm", paths: filesIn("vm"), limit: 5400, lanes: 1, usesBinary: true, isOptional: true },
+  {
+    name: "vm",
+    paths: filesIn("vm"),
+    limit: 5400,
+    lanes: 1,
+    usesBinary: true,
+    isOptional: true,
+    programs: {
+      "qemu-system-x86_64": "qemu-system-x86",
+      debootstrap: "debootstrap",
+      "mkfs.ext4": "e2fsprogs",
+      ssh: "openssh-client",
+    },
+  },
 ];

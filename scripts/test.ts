@@ -44,6 +44,7 @@ let program: string | undefined;
 const suites = SUITES.filter(({ name, isOptional }) =>
   wanted.length === 0 ? !isOptional : wanted.includes(name),
 );
+for (const suite of suites) requirePrograms(suite);
 const foreground = suites.filter(({ isCpuBound }) => !isCpuBound);
 const missing = missingRequirements();
 if (missing.length > 0) reportMissing();
@@ -144,6 +145,13 @@ function builtProgram(): string {
   const { exitCode, stderr } = Bun.spawnSync([...bun, "scripts/build.ts", program], { cwd: root });
   if (exitCode !== 0) console.log(`nl could not be built: ${stderr}`);
   return program;
+}
+
+function requirePrograms({ name, programs = {} }: Suite): void {
+  const lacking = Object.keys(programs).filter((one) => Bun.which(one) === null);
+  if (lacking.length === 0) return;
+  const packages = lacking.map((one) => programs[one]).join(" ");
+  reject(`the suite ${name} needs ${lacking.join(", ")}: as root, run apt-get install ${packages}`);
 }
 
 type Missing = { readonly name: string; readonly why: string };
