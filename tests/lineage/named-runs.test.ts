@@ -91,11 +91,10 @@ function offeredTo(cluster: InputsCluster, number: number): readonly JobId[] | n
 function missing({ cluster, history, removed }: Trial, number: number, list: List): number[] {
   if (removed !== undefined && removedInput(cluster.state, cluster.job(number))) return [];
   const received = receivedBy(cluster, number);
-  // A deleted run no longer counts, so an earlier run may take its place.
   const isReceived = (run: number, index: number): boolean =>
     history.some(
       (codes, position) =>
-        (position + 1 >= run || run === removed) &&
+        position + 1 >= run &&
         codes[index] === 0 &&
         received.has(elementId(job(position + 1), index)),
     );
@@ -147,7 +146,10 @@ function faultsOf(history: readonly Run[], submittedAfter: number, removed?: num
   return jobs.flatMap(({ list, first }) => [...faultsOfJob(trial, first, list)]);
 }
 
-/** A job needs the success of one run, even of a failed one, and a rerun got the whole array. */
+/**
+ * A job needs the success of one run, even of a failed one, and a rerun got the whole array. After
+ * a removal, this judges two more reruns and a new job.
+ */
 function* faultsAfterWhole(history: readonly Run[], removed: number): Iterable<string> {
   const cluster = new InputsCluster();
   for (const [position, run] of history.entries()) produce(cluster, position + 1, run);
@@ -159,7 +161,7 @@ function* faultsAfterWhole(history: readonly Run[], removed: number): Iterable<s
   const isExplained = (number: number): boolean =>
     removedInput(cluster.state, cluster.job(number)) !== null ||
     (mayGoOn && unmetSources(cluster.state, cluster.job(number)).length > 0);
-  const jobs = history.map((_, position) => ({ run: position + 1, first: 100 + 4 * position }));
+  const jobs = history.map((_, position) => ({ run: position + 1, first: 100 + 5 * position }));
   for (const { run, first } of jobs) {
     cluster.submit(first, { after: [dependency({ run, when: "success" })] });
     rerun(cluster, first);
@@ -171,10 +173,13 @@ function* faultsAfterWhole(history: readonly Run[], removed: number): Iterable<s
   for (const number of pending) cluster.runAttempt(job(number), 0);
   cluster.remove(job(removed));
   for (const { run, first } of served) {
-    for (const number of [first + 2, first + 3]) {
-      rerun(cluster, number - 1);
-      if (!isWhole(number) && !isExplained(number)) yield JSON.stringify({ history, removed, run });
-    }
+    rerun(cluster, first + 1);
+    rerun(cluster, first + 2);
+    cluster.submit(first + 4, { after: [dependency({ run, when: "success" })] });
+    const starting = hasCompleted(history[run - 1] as Run) ? [2, 3, 4] : [2, 3];
+    yield* starting
+      .filter((offset) => !isWhole(first + offset) && !isExplained(first + offset))
+      .map((offset) => JSON.stringify({ history, removed, run, offset }));
   }
 }
 
@@ -232,3 +237,34 @@ test.each([[[1]], [[1, 2]]])(
     expect(received).toEqual(Array(3).fill([elementId(job(2), 1)]));
   },
 );
+
+test("the reruns of a job after a repair get only its elements, if they began during it", () => {
+  const cluster = new InputsCluster();
+  produce(cluster, 1, { 0: 1, 1: 1, 2: 0 });
+  cluster.produce(2, shards(0), [], job(1));
+  cluster.submit(100, { after: [dependency({ run: 2, when: "success" })] });
+  rerun(cluster, 100);
+  cluster.runAttempt(elementId(job(2), 0), 0);
+  rerun(cluster, 101);
+
+  const offered = [100, 101, 102].map((number) => offeredTo(cluster, number));
+  expect(offered).toEqual(Array(3).fill([elementId(job(2), 0)]));
+});
+
+test("deleting a repair that a later one has replaced changes nothing for a job after that one", () => {
+  for (const full of FULL_RUNS) {
+    const cluster = new InputsCluster();
+    for (const [position, run] of [full, { 0: 0 }, { 0: 0 }].entries()) {
+      produce(cluster, position + 1, run);
+    }
+    cluster.submit(100, { after: [dependency({ run: 3, when: "success" })] });
+    const before = offeredTo(cluster, 100);
+    cluster.runAttempt(job(100), 0);
+
+    cluster.remove(job(2));
+    rerun(cluster, 100);
+
+    expect(before).toContain(elementId(job(3), 0));
+    expect(offeredTo(cluster, 101)).toEqual(before);
+  }
+});

@@ -45,14 +45,17 @@ export function uncertainDependency(
 }
 
 function removedRun(view: ClusterView, job: Job, source: Source): JobId | undefined {
-  const { runs, forgotten, repairs, element, after } = source;
+  const { runs, forgotten, missing, repairs, element, after } = source;
   if (element !== undefined) return undefined;
+  const mayHaveHadFiles = ({ id }: Run): boolean => view.expired(id)?.outputs !== "none";
+  const rerun = missing.find(mayHaveHadFiles);
+  if (rerun !== undefined) return rerun.id;
   const hadFiles = ({ id }: Run): boolean => removedOutputs(view, job, id) === "some";
   const required: readonly Run[] = runs.isComplete ? runs.runs : repairs;
   const removed = runs.job === undefined ? required.find(hadFiles) : undefined;
   if (removed !== undefined || runs.isComplete) return removed?.id;
   // The deleted runs may have completed the other elements, and a repair alone has only some.
-  const deleted = forgotten.filter(({ id }) => view.expired(id)?.outputs !== "none");
+  const deleted = forgotten.filter(mayHaveHadFiles);
   const isRepaired =
     runs.jobs.some(({ state }) => state === "completed") &&
     after.some(({ when }) => when !== "failure");

@@ -25,6 +25,8 @@ export type Source = {
   readonly element: Job | undefined;
   /** Its full run and its named runs, if they have been deleted and no longer count. */
   readonly forgotten: readonly Member[];
+  /** The deleted reruns whose elements the job needs, and that no run in `runs` has replaced. */
+  readonly missing: readonly Member[];
   /** The named runs that are completed partial reruns, if `runs` is incomplete. */
   readonly repairs: readonly Member[];
 };
@@ -56,7 +58,15 @@ export function sourcesOf(
       if (element === undefined) return [];
       const runs = named.lineage.generationOf(named);
       const newest = newestElement(view, element, named);
-      return { after: [dependency], named, runs, element: newest, forgotten: [], repairs: [] };
+      return {
+        after: [dependency],
+        named,
+        runs,
+        element: newest,
+        forgotten: [],
+        missing: [],
+        repairs: [],
+      };
     });
     const indexes = same.flatMap((one) => one.element?.links?.index ?? one.deletedIndex ?? []);
     const wholes = same.filter(
@@ -79,15 +89,14 @@ function wholeSource(view: ClusterView, dependent: Dependent, entries: readonly 
     .map(([first]) => first as Member)
     .sort((a, b) => startOf(b) - startOf(a))
     .map((named) => {
-      const later = all.filter((run) => startOf(run) > startOf(named) && mayAmend(run, named));
-      const own = named.lineage.generationOf(named);
-      const runs =
-        later.length > 0 ? amended(view, named, later) : usableRuns(view, dependent, named);
-      return { named, later, runs: runs ?? own };
+      const base = usableRuns(view, dependent, named) ?? named.lineage.generationOf(named);
+      const full = memberOf(view, base.full.id, dependent);
+      const later = all.filter((run) => startOf(run) > full.order && mayAmend(run, full));
+      return { named, later, runs: later.length > 0 ? amended(view, full, later) : base };
     });
-  const required = entries.filter(isRequiredRepair).map(({ run }) => run.siblings);
+  const required = entries.filter(isRequiredRepair).map(({ run }) => run);
   const { named, later, runs } = (candidates.find((one) => one.runs.isComplete) ??
-    candidates.findLast((one) => required.includes(one.named.siblings)) ??
+    candidates.findLast((one) => required.some((run) => run.siblings === one.named.siblings)) ??
     candidates[0]) as (typeof candidates)[number];
   const forgotten = [memberOf(view, runs.full.id, dependent), ...all].filter(
     (run) => run.siblings[0]?.id === runs.full.id && isForgotten(run),
@@ -95,13 +104,32 @@ function wholeSource(view: ClusterView, dependent: Dependent, entries: readonly 
   const own = [...all.filter(({ siblings }) => siblings === named.siblings), ...later];
   const repairs = runs.isComplete ? [] : own.filter(isCompletedRepair);
   const after = entries.map(({ dependency }) => dependency);
-  return { after, named, runs, element: undefined, forgotten, repairs };
+  const missing = required.flatMap((repair) => missingReruns(repair, runs));
+  return { after, named, runs, element: undefined, forgotten, missing, repairs };
+}
+
+/**
+ * A deletion must give a job that requires a repair neither fewer elements nor older ones. If the
+ * array is incomplete, any deleted rerun may have completed it.
+ */
+function missingReruns(repair: Member, runs: Generation): readonly Member[] {
+  const needed = runs.isComplete
+    ? [repair]
+    : repair.lineage.runs.filter(({ order }) => order > startOf(repair));
+  return needed.filter((run) => isDeletedWork(run) && !isReplaced(run, runs));
+}
+
+function isReplaced(run: Member, runs: Generation): boolean {
+  if (runs.isComplete && runs.full.order > run.order) return true;
+  const isNewer = (index: number): boolean =>
+    (runs.completedRunWith(index)?.order ?? -1) > run.order;
+  return run.isPartial && (shapeOf(run)?.only.every(isNewer) ?? false);
 }
 
 /**
  * The dependencies of a rerun: for each, the newest generation that has completed or still may, and
  * for an alarm the latest. A finished run does not block the job again, whatever its outcome. A
- * required repair keeps its condition, so that the next rerun requires it too.
+ * required repair keeps its condition, so that the next rerun requires it too, even if it is missing.
  */
 export function rerunDependencies(
   view: ClusterView,
@@ -112,8 +140,11 @@ export function rerunDependencies(
   const required = after.filter((dependency) =>
     isRequiredRepair({ dependency, run: memberOf(view, dependency.job, dependent) }),
   );
+  const sources = sourcesOf(view, dependent, after);
+  const missing = new Set<string>(sources.flatMap((source) => source.missing.map(({ id }) => id)));
+  for (const one of required) if (missing.has(one.job)) again.set(one.job, one);
   // An entry without a source is a rerun of a named element. That element adds it while it runs.
-  const used = new Set(sourcesOf(view, dependent, after).flatMap((source) => source.after));
+  const used = new Set(sources.flatMap((source) => source.after));
   const followed = after.filter(
     (one) => used.has(one) || privateRecord(view, dependent, one.job as JobId),
   );
@@ -177,14 +208,15 @@ function awaitedRuns(
 
 /**
  * What a rerun follows if no generation can complete: the latest, or a required repair by itself,
- * as a new job does. It lists the deleted repairs that it relied on, so that it fails rather than
- * go without the elements that they had completed.
+ * as a new job does. It keeps a deleted repair that it named, so that it fails rather than receive
+ * the failed elements that this had replaced.
  */
-function incompleteRuns(entry: Entry, newest: Member): readonly Run[] {
-  const { dependency, run: named } = entry;
-  if (isRequiredRepair(entry)) return [...named.siblings.filter(isDeletedRepair), named];
+function incompleteRuns({ dependency, run: named }: Entry, newest: Member): readonly Run[] {
+  const maySucceed = named.state === "completed" || !isJobFinished(named);
+  if (excludesFailure(dependency) && isRepair(named) && maySucceed) return [named];
   const { runs } = newest.lineage.latest();
-  return dependency.when !== "failure" && isDeletedRepair(named) ? [...runs, named] : runs;
+  const isDeletedRepair = named.isPartial && isDeletedWork(named);
+  return dependency.when !== "failure" && isDeletedRepair ? [...runs, named] : runs;
 }
 
 /** The job with this id, or its record, if it belongs to another user. */
@@ -236,11 +268,12 @@ const startOf = ({ siblings }: Member): number => siblings[0]?.order ?? 0;
 const repeats = (run: Member, index: number): boolean =>
   run.isPartial && (shapeOf(run)?.only.includes(index) ?? true);
 
-const isCompletedRepair = (run: Member): boolean =>
-  run.isPartial && run.state === "completed" && run !== run.siblings[0];
+const isRepair = (run: Member): boolean => run.isPartial && run !== run.siblings[0];
 
-const isDeletedRepair = (run: Member): boolean =>
-  isForgotten(run) && run.isPartial && (run.elements?.completed ?? 0) > 0;
+const isCompletedRepair = (run: Member): boolean => isRepair(run) && run.state === "completed";
+
+const isDeletedWork = (run: Member): boolean =>
+  isForgotten(run) && (run.elements?.completed ?? 0) > 0;
 
 const excludesFailure = ({ when }: Dependency): boolean =>
   when === "success" || when === "not_failed";
@@ -269,7 +302,7 @@ function deletedSource(
   named: Member,
   index: number,
 ): Source {
-  const source = { after: [dependency], named, forgotten: [] };
+  const source = { after: [dependency], named, forgotten: [], missing: [] };
   for (const rerun of named.lineage.runs.filter(({ earlier }) => earlier === named)) {
     const first = view.element(rerun.id, index);
     const element = first && newestElement(view, first, rerun);
