@@ -41,6 +41,11 @@ export const COPY_MUTANTS: readonly Mutant[] = [
     find: "!policy.unresponsive.has(holder)",
     replace: "true",
   }),
+  inLeader("E3", "a drain does not wait for its copies", {
+    file: "engine/leader/blobs/evacuate-nodes.ts",
+    find: 'this.#repairs.need(blob) === "evacuate"',
+    replace: "false",
+  }),
   inLeader("CP5", "a drain does not wait for the other holder", {
     file: "engine/leader/blobs/evacuate-nodes.ts",
     find: "!this.#responses.isSettled(id) ||",

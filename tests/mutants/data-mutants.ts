@@ -114,11 +114,6 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     find: "for (const holder of holders) awaited.add(holder);",
     replace: "awaited.clear();",
   }),
-  mutant("E3", "a drain does not wait for its copies, and names no data", {
-    file: `${LEADER}/evacuate-nodes.ts`,
-    find: 'this.#repairs.need(blob) === "evacuate"',
-    replace: "false",
-  }),
   mutant("E4", "a node leaves before its data is copied", {
     file: "engine/leader/reconcile-members.ts",
     find: "!isEvacuated(view, node)",
