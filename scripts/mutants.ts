@@ -80,7 +80,7 @@ async function catchesOf(directory: string, { id, detectedBy }: Mutant): Promise
   if (typeof detectedBy === "string") {
     const offset = values.known ? ((knownSeeds as Record<string, number>)[id] ?? 0) : 0;
     const firsts = starts.map((start) => String(start + offset));
-    return await hunt(directory, [detectedBy, String(seeds), ...firsts]);
+    return await hunt(`mutant ${id}`, directory, [detectedBy, String(seeds), ...firsts]);
   }
   // A mutant can make the tests after the first failure very slow.
   const child = Bun.spawnSync([process.execPath, "test", "--bail", `./${detectedBy.tests}`], {
@@ -91,7 +91,11 @@ async function catchesOf(directory: string, { id, detectedBy }: Mutant): Promise
   return [{ from: 0, tried: 1, seed: isKilled ? 0 : null, why: failed?.[1] ?? "" }];
 }
 
-async function hunt(directory: string, range: readonly string[]): Promise<readonly Catch[]> {
+async function hunt(
+  subject: string,
+  directory: string,
+  range: readonly string[],
+): Promise<readonly Catch[]> {
   const child = Bun.spawn([process.execPath, "tests/mutants/hunt.ts", ...range], {
     cwd: directory,
     stdout: "pipe",
@@ -100,7 +104,11 @@ async function hunt(directory: string, range: readonly string[]): Promise<readon
   });
   const [stdout, stderr] = await Promise.all([child.stdout.text(), child.stderr.text()]);
   // A mutant that fails to run does not count as killed.
-  if ((await child.exited) !== 0) throw new Error(`${range.join(" ")} does not run: ${stderr}`);
+  if ((await child.exited) !== 0) {
+    const isLate = child.signalCode === "SIGTERM";
+    const why = isLate ? `had no result after ${TIMEOUT_MILLIS / 1000} s` : `failed: ${stderr}`;
+    throw new Error(`${subject}: hunt.ts ${range.join(" ")} ${why}`);
+  }
   return stdout
     .trim()
     .split("\n")
@@ -116,7 +124,7 @@ async function failingWithout(all: readonly Outcome[]): Promise<readonly Catch[]
       .flatMap(({ catches }) => catches.flatMap(({ seed }) => seed ?? []));
     const unique = [...new Set(seeds)].map(String);
     if (unique.length === 0) continue;
-    const catches = await hunt(root, [layer, "1", ...unique]);
+    const catches = await hunt("the unmodified source", root, [layer, "1", ...unique]);
     found.push(...catches.filter(({ seed }) => seed !== null));
   }
   return found;
