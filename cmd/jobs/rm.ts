@@ -54,8 +54,10 @@ function withoutCurrentOutput(
 function currentOutputNote(job: Job): string | null {
   if (!holdsSharedOutput(job)) return null;
   const { flowId = "", step = "" } = job.standing ?? {};
-  const run = flowId === "" ? "its array" : `step ${step} of flow ${flowId}`;
-  return `job ${job.id} holds current output of ${run}, which is then missing`;
+  const holds = `job ${job.id} holds current output of`;
+  return flowId === ""
+    ? `${holds} its array, which is then missing or comes from an earlier run`
+    : `${holds} step ${step} of flow ${flowId}, which is then missing`;
 }
 
 /** Whether the job has output that counts in a run with other jobs. */

@@ -66,6 +66,9 @@ function lists(history: readonly Run[]): readonly List[] {
   ]);
 }
 
+const isAlarm = (list: List): boolean =>
+  list.some(({ when }) => when === "failure") && list.every(({ when }) => when !== "success");
+
 const dependency = ({ run, index, when }: Entry): Dependency => ({
   job: index === undefined ? job(run) : elementId(job(run), index),
   when,
@@ -183,6 +186,45 @@ function* faultsAfterWhole(history: readonly Run[], removed: number): Iterable<s
   }
 }
 
+/**
+ * Each job was rerun once, which names the runs that it then followed. After a removal, no further
+ * rerun may silently get an older version of an element that this one got from a completed run.
+ * Only an alarm runs with whatever is left.
+ */
+function* olderElements(history: readonly Run[], removed: number): Iterable<string> {
+  const cluster = new InputsCluster();
+  for (const [position, run] of history.entries()) produce(cluster, position + 1, run);
+  const jobs = lists(history)
+    .filter((list) => !isAlarm(list))
+    .map((list, position) => ({ list, first: 100 + 4 * position }));
+  for (const { list, first } of jobs) {
+    cluster.submit(first, { after: list.map(dependency) });
+    rerun(cluster, first);
+  }
+  /** For each index, the run whose element the job gets, or 0. */
+  const versions = (number: number): number[] | undefined => {
+    const offered = offeredTo(cluster, number);
+    const runWith = (index: number): number =>
+      history.findLastIndex((_, at) => offered?.includes(elementId(job(at + 1), index))) + 1;
+    return offered === null ? undefined : [0, 1, 2].map(runWith);
+  };
+  const served = jobs.map((one) => ({ ...one, before: versions(one.first + 1) ?? [] }));
+  for (const { first } of jobs) for (const one of [0, 1]) cluster.runAttempt(job(first + one), 0);
+  cluster.remove(job(removed));
+  for (const { list, first, before } of served) {
+    for (const number of [first + 1, first + 2]) {
+      rerun(cluster, number);
+      const now = versions(number + 1);
+      const isOlder = (run: number, index: number): boolean =>
+        run > (now?.[index] || run) && hasCompleted(history[run - 1] as Run);
+      const isNoted = unmetSources(cluster.state, cluster.job(number + 1)).length > 0;
+      if (before.some(isOlder) && !isNoted) {
+        yield JSON.stringify({ history, removed, list, before, now });
+      }
+    }
+  }
+}
+
 function expectNone(faults: readonly string[]): void {
   expect({ count: faults.length, first: faults.slice(0, 5) }).toEqual({ count: 0, first: [] });
 }
@@ -216,6 +258,17 @@ test(
     expectNone(
       [...histories([])].flatMap((history) =>
         history.flatMap((_, position) => [...faultsAfterWhole(history, position + 1)]),
+      ),
+    ),
+  CPU_BOUND_MILLIS,
+);
+
+test(
+  "after a run is deleted, the rerun of a job that followed it gets no older elements",
+  () =>
+    expectNone(
+      [...histories([])].flatMap((history) =>
+        history.flatMap((_, position) => [...olderElements(history, position + 1)]),
       ),
     ),
   CPU_BOUND_MILLIS,

@@ -104,7 +104,11 @@ function wholeSource(view: ClusterView, dependent: Dependent, entries: readonly 
   const own = [...all.filter(({ siblings }) => siblings === named.siblings), ...later];
   const repairs = runs.isComplete ? [] : own.filter(isCompletedRepair);
   const after = entries.map(({ dependency }) => dependency);
-  const missing = required.flatMap((repair) => missingReruns(repair, runs));
+  // A complete array is required as it was named, whatever the condition.
+  const followed = runs.isComplete
+    ? entries.filter(isFollowedRepair).map(({ run }) => run)
+    : required;
+  const missing = followed.flatMap((repair) => missingReruns(repair, runs));
   return { after, named, runs, element: undefined, forgotten, missing, repairs };
 }
 
@@ -142,7 +146,9 @@ export function rerunDependencies(
   );
   const sources = sourcesOf(view, dependent, after);
   const missing = new Set<string>(sources.flatMap((source) => source.missing.map(({ id }) => id)));
-  for (const one of required) if (missing.has(one.job)) again.set(one.job, one);
+  for (const one of after) {
+    if (missing.has(one.job) && one.when !== "failure") again.set(one.job, one);
+  }
   // An entry without a source is a rerun of a named element. That element adds it while it runs.
   const used = new Set(sources.flatMap((source) => source.after));
   const followed = after.filter(
@@ -277,6 +283,9 @@ const isDeletedWork = (run: Member): boolean =>
 
 const excludesFailure = ({ when }: Dependency): boolean =>
   when === "success" || when === "not_failed";
+
+const isFollowedRepair = ({ dependency, run }: Entry): boolean =>
+  dependency.when !== "failure" && isCompletedRepair(run);
 
 const isRequiredRepair = ({ dependency, run }: Entry): boolean =>
   excludesFailure(dependency) && isCompletedRepair(run);
