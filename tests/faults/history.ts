@@ -168,6 +168,10 @@ export class History {
   }
 }
 
+/** Its code is `unreachable`, as for a holder that is down, so only the message shows it. */
+export const reportsDamage = (reply: Reply): boolean =>
+  reply.outcome === "rejected" && reply.message.includes("is damaged; no other reachable node");
+
 /** The last line is left out if a task is still writing it. */
 export const readHistory = (path: string): readonly HistoryEvent[] =>
   readFileSync(path, "utf8")

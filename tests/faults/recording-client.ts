@@ -1,5 +1,13 @@
 import type { FlowDetail } from "../../engine/records/flow-schema.ts";
-import type { Content, History, JobView, Operation, Reply, Submission } from "./history.ts";
+import {
+  type Content,
+  type History,
+  type JobView,
+  type Operation,
+  type Reply,
+  reportsDamage,
+  type Submission,
+} from "./history.ts";
 import type { Request, Response, RestApi } from "./rest-api.ts";
 import type { Fields } from "./task-spec.ts";
 
@@ -69,7 +77,7 @@ export class RecordingClient {
   }
 
   async #readData(operation: Operation & { readonly job: string }, path: string): Promise<void> {
-    const reply = await persist(() => this.call(operation, { method: "GET", path }));
+    const reply = await persist(() => this.call(operation, { method: "GET", path }), reportsDamage);
     // Only a later read shows whether the data was missing because of the store limit.
     if (reply.outcome === "rejected") await persist(() => this.read(operation.job));
   }
@@ -113,10 +121,13 @@ export class RecordingClient {
 }
 
 /** Repeats a call until it succeeds or is rejected for good. The caller limits the time. */
-export async function persist<R extends Reply | Response>(send: () => Promise<R>): Promise<R> {
+export async function persist<R extends Reply | Response>(
+  send: () => Promise<R>,
+  isFinal = (_: R): boolean => false,
+): Promise<R> {
   for (;;) {
     const reply = await send();
-    if (reply.outcome === "ok") return reply;
+    if (reply.outcome === "ok" || isFinal(reply)) return reply;
     if (reply.outcome === "rejected" && !TEMPORARY_CODES.includes(reply.code)) return reply;
     await Bun.sleep(POLL_MILLIS);
   }

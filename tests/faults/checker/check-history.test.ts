@@ -32,6 +32,13 @@ const rejected = (code: string, retryAfterMillis = 0): Reply => ({
   retryAfterMillis,
 });
 
+const DAMAGED: Reply = {
+  outcome: "rejected",
+  code: "unreachable",
+  message: "the copy on node n1 is damaged; no other reachable node has a copy",
+  retryAfterMillis: 1_000,
+};
+
 function call(operation: Operation, reply: Reply = OK): Lines {
   calls += 1;
   return [
@@ -333,6 +340,16 @@ const PAIRS: Record<Violation["check"], readonly Pair[]> = {
       fault(name),
       readFile(rejected("not_found")),
     ]),
+    vary<Fault>("an artifact that a power cut damaged", ["damage-copies", "cut-power"], (name) => [
+      ...RUN_WITH_FILE,
+      fault(name),
+      readFile(DAMAGED),
+    ]),
+    pair(
+      "a damaged artifact when every holder is back",
+      [...RUN_WITH_FILE, fault("partition", "n2", readFile(DAMAGED))],
+      [...RUN_WITH_FILE, fault("partition", "n2"), readFile(DAMAGED)],
+    ),
     vary("a missing artifact that was not trimmed", [true, false], (isTrimmed) => [
       ...RUN_WITH_FILE,
       readFile(rejected("not_found")),

@@ -1,5 +1,5 @@
 import { ERROR_CODES } from "../../../engine/model/error-code.ts";
-import type { Fault, Reply } from "../history.ts";
+import { type Fault, type Reply, reportsDamage } from "../history.ts";
 import {
   type Call,
   type Check,
@@ -87,7 +87,7 @@ export const outputIsWhole: Check = (timeline) => {
     const { operation, reply, to } = call;
     const task = timeline.tasksByJob.get(operation.job)?.at(-1);
     if (task === undefined) return [];
-    const defect = findDefect(task, reply);
+    const defect = reportsLoss(timeline, call) ? "missing" : findDefect(task, reply);
     const isAccepted = defect === null || (defect !== "wrong" && mayBeLost(timeline, task, call));
     return isAccepted ? [] : [`the output of ${describeTask(task)} is ${defect} (line ${to + 1})`];
   });
@@ -104,7 +104,7 @@ export const artifactsAreWhole: Check = (timeline) =>
     const task = timeline.tasksByJob.get(operation.job)?.at(-1);
     if (task === undefined) return [];
     const isWrong = reply.outcome === "ok" && reply.hash !== task.end?.hash;
-    const isMissing = isFinalRejection(reply) && !mayBeLost(timeline, task, call);
+    const isMissing = reportsLoss(timeline, call) && !mayBeLost(timeline, task, call);
     const defect = isWrong ? "wrong" : "missing";
     return isWrong || isMissing
       ? [`the artifact of ${describeTask(task)} is ${defect} (line ${to + 1})`]
@@ -150,7 +150,7 @@ export const limitsGiveRetryTimes: Check = (timeline) =>
 
 /** `missing` is a loss that nl reports. Trimming is none, because the store limit demands it. */
 function findDefect({ task, end }: Task, reply: Reply): "wrong" | "missing" | null {
-  if (reply.outcome !== "ok") return isFinalRejection(reply) ? "missing" : null;
+  if (reply.outcome !== "ok") return null;
   const lines = Array.from({ length: end?.lines ?? 0 }, (_, at) => `${task} ${at + 1}\n`);
   if (end?.item) lines.push(`item ${end.item}\n`);
   const { text = "" } = reply;
@@ -164,8 +164,11 @@ function findDefect({ task, end }: Task, reply: Reply): "wrong" | "missing" | nu
   return gaps.every((gap) => gap.includes("(quota)")) ? null : "missing";
 }
 
-const isFinalRejection = (reply: Reply): boolean =>
-  reply.outcome === "rejected" && ![429, 503].includes(httpStatus(reply.code));
+/** During a fault, the holder of an intact copy may only be out of reach. */
+function reportsLoss({ faults }: Timeline, { reply, from, to }: Call): boolean {
+  if (reportsDamage(reply)) return faults.every((span) => span.to < from || span.from > to);
+  return reply.outcome === "rejected" && ![429, 503].includes(httpStatus(reply.code));
+}
 
 /** Whether the task's data may be missing from this read. A power cut is never a reason. */
 function mayBeLost(timeline: Timeline, task: Task, { from, to, reply }: Call): boolean {
