@@ -36,7 +36,6 @@ setDefaultTimeout(180_000);
 
 const SEED = Number(process.env["SEED"] ?? 1);
 const SECRET = "the content of a file outside";
-const HASH = "a".repeat(64);
 
 /** Open to every user, so that only the boundary protects it. */
 const outside = mkdtempSync(join(tmpdir(), "nl-outside-"));
@@ -119,13 +118,15 @@ function launchOf(lab: DriverLab, wanted: Job) {
   const files = wanted.files.map((path) => `${parent}${path}`);
   const tar = Buffer.concat([...(members ?? []).flatMap(tarBlocks), Buffer.alloc(TAR_END_BYTES)]);
   mkdirSync(join(lab.directory, "uploads"), { recursive: true });
-  writeFileSync(join(lab.directory, `uploads/${HASH}.tar`), isCompressed ? Bun.gzipSync(tar) : tar);
+  const archive = isCompressed ? Bun.gzipSync(tar) : tar;
+  const hash = Bun.CryptoHasher.hash("sha256", archive, "hex");
+  writeFileSync(join(lab.directory, `uploads/${hash}.tar`), archive);
   // Only a sandbox has mounts, and only there may the job read through its links.
   const read = members === null ? "" : "cat a b/a a/a c/a;";
   const script = `id -u; id -G; ${read} echo own >own; ln -s ${leaves[1]} ${leaves[0]}; true`;
   const output = { stdout: [] as Buffer[], stderr: [] as Buffer[] };
   const spec = {
-    upload: members === null ? "" : HASH,
+    upload: members === null ? "" : hash,
     files: files.map((path) => ({ path: `/work/${path}`, content: "eA==", executable: false })),
     artifacts,
     // It would reject every other user, and nearly every job with it.

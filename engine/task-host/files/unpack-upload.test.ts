@@ -18,13 +18,14 @@ function sh(script: string): Buffer {
   return ran.stdout;
 }
 
-/** The error, or empty. */
-async function unpack(archive: Uint8Array, hasCapacity = true): Promise<string> {
-  writeFileSync(join(root, "uploads/hash.tar"), archive);
+/** The error, or empty. `stored` is what the node's disk has made of the archive. */
+async function unpack(archive: Uint8Array, hasCapacity = true, stored = archive): Promise<string> {
+  const hash = Bun.CryptoHasher.hash("sha256", archive, "hex");
+  writeFileSync(join(root, `uploads/${hash}.tar`), stored);
   const unpacked = await unpackUpload({
     hostDirectory: join(root, "host"),
     directory: join(root, "task"),
-    hash: "hash",
+    hash,
     user: { uid: 1234, gid: 1234 },
     hasFreeSpace: () => hasCapacity,
     signal: new AbortController().signal,
@@ -71,4 +72,26 @@ test("an archive that expands while the disk is low is a node failure", async ()
   const archive = sh("truncate -s 66M a; tar -c a | gzip -1");
 
   await expect(unpack(archive, false)).rejects.toThrow("too full");
+});
+
+test("an archive that is not read to its end is not taken for a damaged one", async () => {
+  const large = "head -c 3000000 /dev/urandom >a";
+
+  expect(await unpack(sh(`${large}; tar -cz a; head -c 3000000 /dev/zero`))).toBe("");
+  expect(await unpack(sh("mkfifo pipe; tar -c pipe a"))).toContain("FIFOs");
+  expect(await unpack(sh("tar -cz pipe a"))).toContain("FIFOs");
+});
+
+const flipped = (position: number) => (archive: Buffer) =>
+  archive.map((byte, at) => (at === position ? ~byte : byte));
+
+test.each([
+  ["in a file", "-c", flipped(1_000)],
+  ["in a header", "-c", flipped(1)],
+  ["between two files", "-c", (archive: Buffer) => archive.subarray(0, 512 + 4_096)],
+  ["in compressed data", "-cz", flipped(1_000)],
+])("a copy that is damaged %s is a node failure", async (_where, flags, damage) => {
+  const archive = sh(`head -c 4096 /dev/urandom | tee a >b; tar ${flags} a b`);
+
+  await expect(unpack(archive, true, damage(archive))).rejects.toThrow("damaged");
 });

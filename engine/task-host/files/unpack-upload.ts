@@ -9,7 +9,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
-import { pipeline } from "node:stream";
+import { pipeline, Readable } from "node:stream";
 import { setImmediate } from "node:timers/promises";
 import { createGunzip } from "node:zlib";
 import { readTar, TarError, type TarMember } from "../../blobs/formats/read-tar.ts";
@@ -44,7 +44,7 @@ export type Unpacking = {
 
 /**
  * Unpacks a tar or tar.gz upload for one attempt and returns its path. An error result means that
- * a retry would also fail. Throws on a node failure.
+ * a retry would also fail. Throws on a node failure, such as a damaged copy.
  */
 export async function unpackUpload(unpacking: Unpacking): Promise<Result<string, string>> {
   const { hostDirectory, hash, user } = unpacking;
@@ -55,12 +55,23 @@ export async function unpackUpload(unpacking: Unpacking): Promise<Result<string,
   }
   const { value: target } = createWorkDirectory(unpacking);
   using directory = JobDirectory.open(target);
-  const chunks = archiveChunks(archive, unpacking);
+  const isCompressed = isGzip(await Bun.file(archive).slice(0, 3).bytes());
+  // The agent has verified the copy, but the task may have waited long for a slot since.
+  const hasher = new Bun.CryptoHasher("sha256");
+  const stored = hashedChunks(archive, hasher);
+  const chunks = archiveChunks(
+    isCompressed ? gunzip(keptOpen(stored)) : keptOpen(stored),
+    unpacking,
+  );
   try {
     const error = await extractAll(chunks, directory, { owner: user, directoryMode: 0o755 });
+    // Damage can look like an invalid archive, so the rest is hashed after an error too.
+    for await (const _chunk of stored) unpacking.signal.throwIfAborted();
+    if (hasher.digest("hex") !== hash) throw new Error("the upload on this node is damaged");
     return error === null ? ok(target) : err(`${error}: correct the archive and upload it again`);
   } finally {
     await chunks.return(undefined);
+    await stored.return(undefined);
   }
 }
 
@@ -73,16 +84,28 @@ export function createWorkDirectory({ directory, user }: Unpacking) {
   return { ok: true, value: target } as const;
 }
 
+async function* hashedChunks(path: string, hasher: Bun.CryptoHasher): AsyncGenerator<Buffer> {
+  for await (const chunk of createReadStream(path, { highWaterMark: CHUNK_BYTES })) {
+    hasher.update(chunk);
+    yield chunk;
+  }
+}
+
+/** A reader that stops early leaves the rest of the chunks to the next one. */
+const keptOpen = (chunks: AsyncIterator<Buffer>): AsyncIterable<Buffer> => ({
+  [Symbol.asyncIterator]: () => ({ next: () => chunks.next() }),
+});
+
+const gunzip = (chunks: AsyncIterable<Buffer>): AsyncIterable<Buffer> =>
+  pipeline(Readable.from(chunks), createGunzip({ chunkSize: CHUNK_BYTES }), () => undefined);
+
 async function* archiveChunks(
-  archive: string,
+  tar: AsyncIterable<Buffer>,
   { hasFreeSpace, signal }: Unpacking,
 ): AsyncGenerator<Buffer> {
-  const isCompressed = isGzip(await Bun.file(archive).slice(0, 3).bytes());
-  const file = createReadStream(archive, { highWaterMark: CHUNK_BYTES });
-  const gunzip = () => pipeline(file, createGunzip({ chunkSize: CHUNK_BYTES }), () => undefined);
   let bytes = 0;
   let checkedAt = 0;
-  for await (const chunk of isCompressed ? gunzip() : file) {
+  for await (const chunk of tar) {
     signal.throwIfAborted();
     bytes += chunk.length;
     if (bytes > UNPACKED_BYTES_MAX) throw new JobPathError("it expands to more than 4 GiB");
