@@ -1,5 +1,5 @@
 import { Lab } from "../tests/cluster/harness/lab.ts";
-import { oldBuild, RELEASES } from "../tests/cluster/harness/old-build.ts";
+import { LAST_RELEASE, oldBuild } from "../tests/cluster/harness/old-build.ts";
 import { installBinary } from "../tests/cluster/harness/program.ts";
 import { FAULT_SECONDS, launch } from "../tests/faults/launch.ts";
 import { parseCount, parseWords, reject } from "./command-line.ts";
@@ -23,7 +23,7 @@ const lab = new Lab();
 const program = lab.path("nl");
 await installBinary(program);
 const [oldProgram = ""] =
-  values.old === undefined ? await oldBuild(lab, RELEASES[2]) : [values.old];
+  values.old === undefined ? await oldBuild(lab, LAST_RELEASE) : [values.old];
 
 let failed = 0;
 for (let seed = first; seed < first + count; seed++) {

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { buildRelease, RELEASES } from "../../tests/cluster/harness/old-build.ts";
+import { buildRelease, LAST_RELEASE } from "../../tests/cluster/harness/old-build.ts";
 import { DATA_ROWS } from "./data.ts";
 import { processCpuMillis } from "./lab/cpu-meter.ts";
 import type { Lab } from "./lab/lab.ts";
@@ -88,7 +88,7 @@ async function buildBoth(lab: Lab, { binary, baseline }: BenchOptions): Promise<
   const current = binary ?? join(lab.directory, "nl");
   const script = join(import.meta.dir, "..", "build.ts");
   if (binary === null) await timeScript(`'${process.execPath}' '${script}' '${current}'`);
-  const last = RELEASES.at(-1) ?? RELEASES[0];
+  const last = LAST_RELEASE;
   const released = baseline ?? (await buildRelease(last, join(lab.directory, "released")));
   return { current, released };
 }

@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { Lab } from "../cluster/harness/lab.ts";
-import { isInHistory, oldBuild, RELEASES } from "../cluster/harness/old-build.ts";
+import { isInHistory, LAST_RELEASE, oldBuild } from "../cluster/harness/old-build.ts";
 import { installBinary } from "../cluster/harness/program.ts";
 import { isMissing } from "../support/requirements.ts";
 import { FAULT_SECONDS, launch } from "./launch.ts";
 
-const hasOldRelease = await isInHistory(RELEASES[2]);
+const hasOldRelease = await isInHistory(LAST_RELEASE);
 /** An odd seed starts on the last release, which is built from the git history. */
 const SEEDS = hasOldRelease ? [1, 2] : [2, 4];
 /** Longer than the limit that a run sets itself, so that a failure always keeps its evidence. */
@@ -18,7 +18,7 @@ describe.skipIf(isMissing("root", "ip", "nft", "mkfs"))("the guarantees hold", (
   beforeAll(async () => {
     lab = new Lab();
     await installBinary(lab.path("nl"));
-    if (hasOldRelease) [oldProgram = ""] = await oldBuild(lab, RELEASES[2]);
+    if (hasOldRelease) [oldProgram = ""] = await oldBuild(lab, LAST_RELEASE);
   }, SEED_MILLIS);
 
   afterAll(() => lab.close(), SEED_MILLIS);

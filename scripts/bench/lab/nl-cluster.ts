@@ -9,7 +9,7 @@ import { createCluster } from "../../../engine/node/create-cluster.ts";
 import { CERTIFICATE_FILES } from "../../../engine/security/certificates/certificate-files.ts";
 import { CLUSTER_SERVER_NAME } from "../../../engine/security/certificates/server-name.ts";
 import { ClusterService, type ClusterStatus } from "../../../proto/gen/nl/v1/cluster.ts";
-import { RELEASES } from "../../../tests/cluster/harness/old-build.ts";
+import { LAST_RELEASE } from "../../../tests/cluster/harness/old-build.ts";
 import type { Lab, Started } from "./lab.ts";
 import { call, openClient, type Target } from "./raw-client.ts";
 import { need, pollUntil, type RunningCluster } from "./running-cluster.ts";
@@ -101,7 +101,7 @@ async function createDirectories(root: string): Promise<readonly Target[]> {
       name: "bench",
       user: "bench",
       // The last release must be able to open the directories.
-      featureLevel: (RELEASES.at(-1) ?? RELEASES[0]).featureLevel,
+      featureLevel: LAST_RELEASE.featureLevel,
       nodes: nodes.map(({ id, rpcPort, httpPort }) => ({
         id,
         rpcAddress: `127.0.0.1:${rpcPort}`,

@@ -27,7 +27,14 @@ export const RELEASES = [
     featureLevel: 7,
     driverFlags: ["--allow", "plain"],
   },
+  {
+    commit: "a5135ec8d30b68ead7eb2b04f91b1e857026495f",
+    featureLevel: 8,
+    driverFlags: ["--allow", "plain"],
+  },
 ] as const satisfies readonly Release[];
+
+export const LAST_RELEASE: Release = RELEASES.at(-1) ?? RELEASES[0];
 
 const repository = join(import.meta.dir, "..", "..", "..");
 
