@@ -67,7 +67,7 @@ export const LINEAGE_LEVEL = 8;
 export const RECEIVED_INPUT_LEVEL = 8;
 
 /** The highest feature level that this version supports. */
-export const FEATURE_LEVEL = 8;
+export const FEATURE_LEVEL = 9;
 
 /**
  * The level that a node advertises: at most the configured hold level, but at least the cluster's

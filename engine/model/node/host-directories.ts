@@ -4,7 +4,7 @@ import { type BlobId, isUpload } from "../blobs/blob-id.ts";
  * Increases with every field of a spec or start request that a task host must obey. A host of an
  * earlier version would silently drop the field, so each version has its own directory.
  */
-export const HOST_PROTOCOL = 7;
+export const HOST_PROTOCOL = 8;
 
 /** The first protocol version whose hosts renew the lease while their agent is down. */
 export const LEASE_PROXY_SINCE = 3;
