@@ -15,7 +15,7 @@ import type { ExpiredJob } from "./store/expired-jobs.ts";
 import type { JobOwners } from "./store/job-owners.ts";
 import type { Held } from "./store/live-attempts.ts";
 import type { ReadyKinds } from "./store/pending-queue.ts";
-import type { RecordKind, SmallRecord } from "./store/record-kind.ts";
+import type { IndexedKind, RecordKind, SmallRecord } from "./store/record-kind.ts";
 import type { SlotQueues } from "./store/slot-queues.ts";
 
 export type JobState = (typeof JOB_STATES)[number];
@@ -266,7 +266,7 @@ export interface ClusterView {
     readonly turns: Pick<JobOwners["turns"], "newest" | "lastTurn">;
   };
   readonly waits: Pick<JobWaits, "forItems" | "forApproval" | "overdue">;
-  readonly blobs: Omit<BlobIndex, "noteBlob" | "noteJob">;
+  readonly blobs: Omit<BlobIndex, "note" | "noteJob">;
   /** The total size of the distinct specs of all stored jobs. */
   readonly specBytes: number;
   attempt(id: AttemptId): Attempt | undefined;
@@ -279,6 +279,7 @@ export interface ClusterView {
   readonly slotQueues: Pick<SlotQueues, "on" | "queuedOn" | "hasQueued" | "awaitsRecall">;
   /** The records of any kind that has no dedicated accessor. */
   records<R extends SmallRecord>(kind: RecordKind<R>): ReadonlyMap<R["id"], R>;
+  index<R extends SmallRecord, I>(kind: IndexedKind<R, I>): I;
   /** Pending jobs by priority, then submission order. Waiting time adds to the priority. */
   pending(): IterableIterator<QueuedJob>;
   /** Pending jobs that may start at `now`, in the same order. */

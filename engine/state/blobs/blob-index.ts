@@ -59,7 +59,7 @@ export class BlobIndex {
   }
 
   /** Null stands for a record that is new, or deleted. */
-  noteBlob(before: BlobRecord | null, after: BlobRecord | null): void {
+  note(before: BlobRecord | null, after: BlobRecord | null): void {
     if (before !== null) this.#countCopies(before, -1);
     if (after !== null) this.#countCopies(after, 1);
     if (after !== null) this.#tableOf(after).set(after.attemptId || after.id, after);

@@ -25,7 +25,7 @@ export type WalkSource = {
 /**
  * A copy-on-write iterator over all records as they were when the walk began. If a job changes or
  * is deleted before the walk reaches it, its old record is kept. Jobs submitted later are excluded.
- * The other kinds have few records, which are copied at the start.
+ * Of the other kinds, the references are copied at the start, which is enough for immutable records.
  */
 export class RecordWalk {
   readonly head: SnapshotHead;

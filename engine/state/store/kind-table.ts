@@ -1,7 +1,7 @@
 import { assert } from "../../lib/assert.ts";
 import { hashRecord } from "../snapshot/record-hash.ts";
 import type { StateHash } from "../snapshot/state-hash.ts";
-import type { RecordKind, SmallRecord } from "./record-kind.ts";
+import type { KindIndex, RecordKind, SmallRecord } from "./record-kind.ts";
 
 /** All records of a kind, in their order. */
 export type KindRecords = { readonly kind: RecordKind; readonly records: readonly SmallRecord[] };
@@ -15,11 +15,12 @@ export class KindTable<R extends SmallRecord> {
   readonly #records = new Map<R["id"], R>();
   readonly #hash: StateHash;
   readonly #featureLevel: () => number;
-  /** Keeps a derived index current. Null stands for a record that is new, or deleted. */
-  onChange: (before: R | null, after: R | null) => void = () => {};
+  /** The store sets it if the index also reads other records. */
+  index: KindIndex<R> | undefined;
 
   constructor(kind: RecordKind<R>, hash: StateHash, featureLevel: () => number) {
     this.kind = kind;
+    this.index = kind.createIndex?.();
     this.#hash = hash;
     this.#featureLevel = featureLevel;
   }
@@ -48,7 +49,7 @@ export class KindTable<R extends SmallRecord> {
     if (before !== undefined) this.#hash.subtract(hashRecord(this.kind, before));
     this.#hash.add(hashRecord(this.kind, record));
     this.#records.set(record.id, record);
-    this.onChange(before ?? null, record);
+    this.index?.note(before ?? null, record);
     this.#forgetOldest();
   }
 
@@ -71,7 +72,7 @@ export class KindTable<R extends SmallRecord> {
     const before = this.#records.get(id);
     if (before === undefined) return false;
     this.#hash.subtract(hashRecord(this.kind, before));
-    this.onChange(before, null);
+    this.index?.note(before, null);
     return this.#records.delete(id);
   }
 }

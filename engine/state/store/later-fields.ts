@@ -56,8 +56,11 @@ export class LaterFields<R extends object> {
 
   /** The lowest feature level that supports all values of this record. */
   levelFor(record: R): number {
-    const set = this.#names.filter((name) => this.#isSet(record, name));
-    return Math.max(0, ...set.map((name) => this.#levelOf(name)));
+    let level = 0;
+    for (const name of this.#names) {
+      if (this.#isSet(record, name)) level = Math.max(level, this.#levelOf(name));
+    }
+    return level;
   }
 
   #read(reader: ByteReader, level: number): R {

@@ -121,8 +121,11 @@ export function group<V extends object>(
     write(writer, value) {
       for (const name of names) fields[name].write(writer, value[name]);
     },
-    read: (reader) =>
-      Object.fromEntries(names.map((name) => [name, fields[name].read(reader)])) as V,
+    read(reader) {
+      const value: Partial<V> = {};
+      for (const name of names) value[name] = fields[name].read(reader);
+      return value as V;
+    },
     feed(hasher, value) {
       for (const name of names) fields[name].feed(hasher, value[name]);
     },

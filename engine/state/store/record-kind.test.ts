@@ -7,7 +7,7 @@ import { StateLoader } from "../snapshot/state-loader.ts";
 import { encodeState } from "../snapshot/state-walk.ts";
 import { node, START } from "../testing/test-cluster.ts";
 import { flag, later, list, number, text, word } from "./record-fields.ts";
-import { type RecordKind, recordKind } from "./record-kind.ts";
+import { indexedKind, type RecordKind, recordKind } from "./record-kind.ts";
 import { RECORD_KINDS } from "./record-kinds.ts";
 import { STATE_LIMITS } from "./state-limits.ts";
 import { StateStore } from "./state-store.ts";
@@ -96,6 +96,23 @@ describe("a new kind of record", () => {
     ]);
     applying.remove(NOTE, "a");
     expect(state.stateHash()).toBe(empty);
+  });
+
+  test("has a current index after changes, and after a snapshot is loaded", () => {
+    const counted = indexedKind(NOTE, () => ({
+      total: 0,
+      note(before: Note | null, after: Note | null): void {
+        this.total += (after?.size ?? 0) - (before?.size ?? 0);
+      },
+    }));
+    const state = stateWith([...RECORD_KINDS, counted]);
+
+    for (const id of ["a", "b", "c"]) state.table(counted).put({ ...note, id });
+    state.table(counted).put({ ...note, size: 1 });
+    state.table(counted).remove("b");
+
+    expect(state.index(counted).total).toBe(8);
+    expect(reload(encodeState(state), state.kinds).index(counted).total).toBe(8);
   });
 
   test("cannot exist before the cluster reaches its level", () => {

@@ -4,7 +4,13 @@ import { type FieldsOf, LaterFields } from "./later-fields.ts";
 
 export type SmallRecord = { readonly id: string };
 
-/** The declaration of a kind with few records. See "Adding a kind of record" in the README. */
+/** Derived from the records of one kind, and not stored. It must not depend on their history. */
+export type KindIndex<R> = {
+  /** Null stands for a record that is new, or deleted. */
+  note(before: R | null, after: R | null): void;
+};
+
+/** See "A new kind of record" in CONTRIBUTING.md. */
 type Declaration<R extends SmallRecord> = {
   /** Used in messages and facts. */
   readonly name: string;
@@ -40,7 +46,16 @@ export type RecordKind<R extends SmallRecord = SmallRecord> = Pick<
   feed(hasher: RecordHasher, record: R): void;
   /** The lowest feature level that supports this record. */
   levelFor(record: R): number;
+  createIndex?(): KindIndex<R>;
 };
+
+export type IndexedKind<R extends SmallRecord, I> = RecordKind<R> & { createIndex(): I };
+
+/** Gives a kind an index, which each state keeps current. Read it with `view.index(KIND)`. */
+export const indexedKind = <R extends SmallRecord, I extends KindIndex<R>>(
+  kind: RecordKind<R>,
+  createIndex: () => I,
+): IndexedKind<R, I> => ({ ...kind, createIndex });
 
 export function recordKind<R extends SmallRecord>(declaration: Declaration<R>): RecordKind<R> {
   const { name, number, level, deletion, isRestored, fields, hashedAs } = declaration;
@@ -63,9 +78,10 @@ export function recordKind<R extends SmallRecord>(declaration: Declaration<R>): 
       later.write(writer, record, clusterLevel);
     },
     read(reader, clusterLevel) {
-      const values = first.map((field) => [field, fields[field].read(reader)]);
+      const values: Partial<R> = {};
+      for (const field of first) values[field] = fields[field].read(reader);
       // The cast is safe: the declaration covers every field of `R`.
-      return later.complete(Object.fromEntries(values), reader, clusterLevel) as R;
+      return later.complete(values, reader, clusterLevel) as R;
     },
     feed(hasher, record) {
       if (hashedAs?.textCount !== undefined) hasher.word(hashedAs.textCount);

@@ -44,7 +44,7 @@ import {
   type ReadyKinds,
 } from "./pending-queue.ts";
 import { PrefixIndex } from "./prefix-index.ts";
-import type { RecordKind, SmallRecord } from "./record-kind.ts";
+import type { IndexedKind, RecordKind, SmallRecord } from "./record-kind.ts";
 import { RECORD_KINDS } from "./record-kinds.ts";
 import { RecordTable } from "./record-table.ts";
 import { SharedWords } from "./shared-words.ts";
@@ -108,8 +108,8 @@ export class StateStore implements ClusterView {
     this.#tables = new Map(
       kinds.map((kind) => [kind, new KindTable(kind, this.#hash, () => this.#featureLevel)]),
     );
-    if (kinds.includes(BLOB)) this.table(BLOB).onChange = this.blobs.noteBlob.bind(this.blobs);
-    if (kinds.includes(SCHEDULE)) this.table(SCHEDULE).onChange = this.needs.note.bind(this.needs);
+    if (kinds.includes(BLOB)) this.table(BLOB).index = this.blobs;
+    if (kinds.includes(SCHEDULE)) this.table(SCHEDULE).index = this.needs;
     this.#attempts = new RecordTable(start.lookupSeed);
     this.#jobs = new RecordTable(start.lookupSeed);
     this.#expired = new ExpiredJobs(start.lookupSeed);
@@ -149,6 +149,10 @@ export class StateStore implements ClusterView {
 
   records<R extends SmallRecord>(kind: RecordKind<R>): ReadonlyMap<R["id"], R> {
     return this.table(kind).records;
+  }
+
+  index<R extends SmallRecord, I>(kind: IndexedKind<R, I>): I {
+    return this.table<R>(kind).index as I;
   }
 
   get nextPeerId(): PeerId {
