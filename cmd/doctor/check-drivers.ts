@@ -5,6 +5,7 @@ import {
   SOCKET_DENIED,
   socketAccessFix,
 } from "../../engine/task-host/drivers/docker/access/socket-access.ts";
+import { runsUnnamed } from "../../engine/task-host/drivers/driver-fallback.ts";
 import { unitDirectory } from "../agent/service-unit.ts";
 import { type Finding, failure, fine, warning } from "./finding.ts";
 import { asRoot, installCommand } from "./install-command.ts";
@@ -38,10 +39,6 @@ function staleGroups({ name, usable }: DriverStatus, hosts: readonly Drivers[]):
 
 const weakest = (drivers: Drivers): DriverStatus | undefined =>
   drivers.toSorted((a, b) => a.limits.length - b.limits.length)[0];
-
-/** A usable Docker with a `detail` lacks the default image for jobs that specify none. */
-const runsUnnamed = ({ name, usable, detail }: DriverStatus): boolean =>
-  usable && (name !== "docker" || detail === "");
 
 function jobsFinding(first: DriverStatus | undefined): Finding {
   if (first === undefined) {

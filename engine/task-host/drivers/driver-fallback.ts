@@ -41,6 +41,6 @@ export function driverFallback(
   return why === "" ? "" : `${SANDBOX_HINT} ${chosen} (${why})`;
 }
 
-/** A usable Docker driver with a detail works, but lacks the default image. */
-const runsUnnamed = ({ name, usable, detail }: DriverStatus): boolean =>
+/** A usable Docker driver with a detail runs images, but did not pass the probe job. */
+export const runsUnnamed = ({ name, usable, detail }: DriverStatus): boolean =>
   usable && (name !== "docker" || detail === "");
