@@ -2,7 +2,8 @@ import type { Client, Schedule } from "../../engine/client/client.ts";
 import { assert } from "../../engine/lib/assert.ts";
 import { ok } from "../../engine/lib/result.ts";
 import type { Values } from "../../engine/model/job-fields/field.ts";
-import { SCHEDULES_MAX, type ScheduleDefinition } from "../../engine/model/schedule.ts";
+import { LIMITS } from "../../engine/model/limits.ts";
+import type { ScheduleDefinition } from "../../engine/model/schedule.ts";
 import { USER_LIMITS } from "../../engine/model/users/user-limits.ts";
 import { whenFromWire } from "../../engine/model/wire/schedule-message.ts";
 import { withoutEmpty } from "../../engine/records/definition.ts";
@@ -17,7 +18,7 @@ import type { Change, DesiredResource, Section } from "./desired-resource.ts";
 
 export const schedules: Section = {
   noun: "schedule",
-  limits: { cluster: SCHEDULES_MAX, user: USER_LIMITS.schedules },
+  limits: { cluster: LIMITS.schedules, user: USER_LIMITS.schedules },
   read: async (name, value, reading) => {
     const { readSchedule } = await import("../../engine/documents/schedules/read-schedule.ts");
     const read = await readSchedule(name, value, reading);

@@ -1,3 +1,4 @@
+import { LIMITS } from "../model/limits.ts";
 import { TO_COMMAND } from "../model/notifications/notification-settings.ts";
 import { type DeliveryError, temporaryError } from "../platform/notifier.ts";
 import { ownerRights } from "../state/access/owner-rights.ts";
@@ -24,8 +25,6 @@ const FLOW_WAIT_MILLIS = 5 * 60_000;
 const NOTIFICATIONS_PER_MESSAGE = 100;
 const RETRY_MILLIS_MIN = 10_000;
 const RETRY_MILLIS_MAX = 600_000;
-/** A notification is no longer useful after a day. */
-const GIVE_UP_MILLIS = 24 * 3_600_000;
 
 type Pending = Pick<Notification, "id" | "endedAt"> & {
   readonly content: NotificationContent;
@@ -150,9 +149,9 @@ export class NotifyDuty {
     const { logger, replica, onDelivery } = this.#leadership.options;
     const [{ receiver, content }] = batch;
     const { problem, isPermanent } = error;
-    const isLate = ({ endedAt }: Pending) => replica.time() - endedAt > GIVE_UP_MILLIS;
+    const isLate = ({ endedAt }: Pending) => replica.time() - endedAt > LIMITS.notificationMillis;
     const ids = batch.filter((one) => isPermanent || isLate(one)).map(({ id }) => id);
-    const retryAfterMillis = Math.min(error.retryAfterMillis, GIVE_UP_MILLIS);
+    const retryAfterMillis = Math.min(error.retryAfterMillis, LIMITS.notificationMillis);
     const backoffMillis = isPermanent ? 0 : (this.#backoffs.get(receiver) ?? RETRY_MILLIS_MIN);
     const pauseMillis = Math.max(backoffMillis, retryAfterMillis);
     if (ids.length === batch.length) this.#backoffs.delete(receiver);

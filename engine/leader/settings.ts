@@ -1,6 +1,6 @@
 import { COPY_LIMIT_BYTES } from "../model/blobs/store-limits.ts";
+import { LIMITS } from "../model/limits.ts";
 import { RETRY_WAIT_MILLIS } from "../scheduler/failures/avoided-nodes.ts";
-import { STATE_LIMITS } from "../state/store/state-limits.ts";
 
 /**
  * Settings of the leader's duties. Times are in milliseconds; the simulator uses a tenth of each.
@@ -49,7 +49,7 @@ export type LeaderSettings = {
 export const LEADER_DEFAULTS: LeaderSettings = {
   suspectMillis: 10_000,
   lostMillis: 30_000,
-  temporaryKeptMillis: 3_600_000,
+  temporaryKeptMillis: LIMITS.temporaryWorkerMillis,
   leaseMillis: 15_000,
   watchMillis: 1_000,
   ownStallMillis: 1_000,
@@ -59,9 +59,9 @@ export const LEADER_DEFAULTS: LeaderSettings = {
   membersRetryMillis: 200,
   retryWaitMillis: RETRY_WAIT_MILLIS,
   planRetryMillis: 100,
-  jobsKeptMillis: 7 * 24 * 3_600_000,
-  finishedMax: STATE_LIMITS.jobsMax / 2,
-  jobsMax: STATE_LIMITS.jobsMax * 0.9,
+  jobsKeptMillis: LIMITS.jobsKeptMillis,
+  finishedMax: LIMITS.finishedJobs,
+  jobsMax: LIMITS.jobs * 0.9,
   endedMillisMin: 120_000,
   collectMillis: 5_000,
   collectAgainMillis: 50,

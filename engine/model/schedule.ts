@@ -31,9 +31,6 @@ export const CATCH_UP_ALL = 100;
 /** Limit on the runs that one backfill has in progress. */
 export const BACKFILL_PARALLEL_MAX = 100;
 
-/** In the whole cluster. */
-export const SCHEDULES_MAX = 1_000;
-
 export const SCHEDULE_JOBS_MAX = 100;
 
 /** A schedule as the user defines it. */

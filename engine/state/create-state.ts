@@ -2,7 +2,6 @@ import { FEATURE_LEVEL_FIRST } from "../model/feature-level.ts";
 import { type Index, NOBODY, type PeerId, type UnixMillis } from "../model/ids.ts";
 import type { Bootstrap } from "./command.ts";
 import { NODE } from "./nodes/node.ts";
-import { STATE_LIMITS } from "./store/state-limits.ts";
 import { StateStore } from "./store/state-store.ts";
 
 /** The writable state: `createState` creates it and `apply` changes it. Other code gets a view. */
@@ -11,15 +10,14 @@ export type ClusterState = StateStore;
 /** The bootstrap snapshot, from which every initial voter starts, has index 1. */
 const BOOTSTRAP_INDEX = 1 as Index;
 
-/** The state of a new cluster. `limits` must be the same on every node. */
-export function createState(bootstrap: Bootstrap, limits = STATE_LIMITS): ClusterState {
+/** The state of a new cluster. */
+export function createState(bootstrap: Bootstrap): ClusterState {
   const state = new StateStore({
     clusterId: bootstrap.clusterId,
     clusterName: bootstrap.clusterName,
     featureLevel: bootstrap.featureLevel ?? FEATURE_LEVEL_FIRST,
     appliedIndex: BOOTSTRAP_INDEX,
     appliedAt: bootstrap.at,
-    limits,
   });
   addInitialVoters(state, bootstrap.members);
   return state;
@@ -61,7 +59,6 @@ export const createEmptyState = (clusterId: string): ClusterState =>
     featureLevel: FEATURE_LEVEL_FIRST,
     appliedIndex: 0 as Index,
     appliedAt: 0 as UnixMillis,
-    limits: STATE_LIMITS,
   });
 
 const nextAfter = (peerIds: readonly PeerId[]): PeerId =>

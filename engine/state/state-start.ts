@@ -1,6 +1,5 @@
 import type { Index, UnixMillis } from "../model/ids.ts";
 import type { RecordKind } from "./store/record-kind.ts";
-import type { StateLimits } from "./store/state-limits.ts";
 
 /** What a state store is created with, before it has any records. */
 export type StateStart = {
@@ -9,7 +8,6 @@ export type StateStart = {
   readonly featureLevel: number;
   readonly appliedIndex: Index;
   readonly appliedAt: UnixMillis;
-  readonly limits: StateLimits;
   /** Seeds the hash tables. Local to this process. */
   readonly lookupSeed?: number;
   readonly kinds?: readonly RecordKind[];

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import type { Index, UnixMillis } from "../../model/ids.ts";
+import { LIMITS } from "../../model/limits.ts";
 import { CATCH_UP_ALL } from "../../model/schedule.ts";
-import { WAITING_MAX } from "../../state/schedules/fire-schedule.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { nextFiring } from "./next-firing.ts";
 
@@ -62,7 +62,7 @@ test("catch_up: all starts with the oldest of any number of missed firings", () 
 });
 
 test("catch_up: all decides no more firings while the queue is full", () => {
-  const waiting = Array.from({ length: WAITING_MAX }, (_, i) => at(i));
+  const waiting = Array.from({ length: LIMITS.waitingRuns }, (_, i) => at(i));
   const full = { ...everySecond, catchUpMax: CATCH_UP_ALL, waiting };
 
   expect(nextFiring(full, at(5_000_000), false)).toEqual({ kind: "wait", until: null });

@@ -5,9 +5,9 @@ import {
   undecidedInstant,
 } from "../../calendar/instants.ts";
 import type { UnixMillis } from "../../model/ids.ts";
+import { isFull } from "../../model/limits.ts";
 import { CATCH_UP_ALL } from "../../model/schedule.ts";
-import { BLOCKED_MAX } from "../../state/schedules/blocked-runs.ts";
-import { type FireSchedule, WAITING_MAX } from "../../state/schedules/fire-schedule.ts";
+import type { FireSchedule } from "../../state/schedules/fire-schedule.ts";
 import { GRACE_MILLIS } from "../../state/schedules/put-schedule.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { fractionOf } from "../../state/snapshot/record-hash.ts";
@@ -41,8 +41,9 @@ export function nextFiring(schedule: Watched, now: UnixMillis, isIdle: boolean):
     return { kind: "fire", starts: true, cause: "waiting", ...instant };
   }
   // A firing that does not fit in the queue would be skipped, so it stays undecided until it fits.
-  const isFull = waiting.length >= WAITING_MAX || (schedule.blocked?.length ?? 0) >= BLOCKED_MAX;
-  const isQueueFull = schedule.catchUpMax === CATCH_UP_ALL && isFull;
+  const mustWait =
+    isFull("waitingRuns", waiting.length) || isFull("blockedRuns", schedule.blocked?.length ?? 0);
+  const isQueueFull = schedule.catchUpMax === CATCH_UP_ALL && mustWait;
   if (nextAt === null || isQueueFull) return { kind: "wait", until: null };
   const startsAt = (nextAt + delayOf(schedule, nextAt)) as UnixMillis;
   return startsAt > now ? { kind: "wait", until: startsAt } : due(schedule, nextAt, now);

@@ -1,7 +1,7 @@
+import { isFull } from "../../model/limits.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { Fact } from "../../state/fact.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
-import { WAITING_MAX } from "../../state/schedules/fire-schedule.ts";
 import { needsReview, needsStatus } from "../../state/schedules/needs-status.ts";
 import { type BlockedRun, SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import type { NextFiring } from "./next-firing.ts";
@@ -52,7 +52,7 @@ export class WaitingRuns {
     const runs = known?.revision === revision ? known.runs : new WeakSet<BlockedRun>();
     this.#watch(schedule);
     // A run that is released into a full queue would be skipped.
-    if (blocked.length === 0 || schedule.paused || schedule.waiting.length >= WAITING_MAX)
+    if (blocked.length === 0 || schedule.paused || isFull("waitingRuns", schedule.waiting.length))
       return null;
     this.#settled.set(id, { revision, runs });
     for (const run of blocked.filter((one) => !runs.has(one))) {

@@ -9,9 +9,6 @@ export const STORE_LIMIT_BYTES = 20 * 1024 * MIB;
 /** The most data in one response between nodes. */
 export const READ_BYTES_MAX = 2 * MIB;
 
-/** A new upload stays this long, so that its sender has time to submit the job. */
-export const NEW_UPLOAD_MILLIS = 3_600_000;
-
 /** What one request may rebuild from an earlier upload: far less than takes a call's timeout. */
 export const PATCH_BYTES_MAX = 8 * MIB;
 export const PATCH_STEPS_MAX = 2_048;

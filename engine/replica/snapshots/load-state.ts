@@ -6,7 +6,6 @@ import type { SnapshotStore } from "../../platform/snapshot-store.ts";
 import type { SnapshotMeta } from "../../raft/types.ts";
 import type { ClusterState } from "../../state/create-state.ts";
 import { StateLoader } from "../../state/snapshot/state-loader.ts";
-import { STATE_LIMITS } from "../../state/store/state-limits.ts";
 
 /**
  * Time and size limits of one slice on the node's only thread. A garbage collection step may add to
@@ -42,7 +41,7 @@ export class StateLoad {
     done: (loaded: Result<ClusterState, LoadError>) => void,
   ) {
     this.#options = options;
-    this.#loader = new StateLoader(STATE_LIMITS, options.random.below(2 ** 32));
+    this.#loader = new StateLoader(options.random.below(2 ** 32));
     this.#snapshot = snapshot;
     this.#done = done;
     this.#read();

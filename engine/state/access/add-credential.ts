@@ -1,5 +1,6 @@
 import { ACCESS_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
+import { LIMITS } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
@@ -36,7 +37,7 @@ export const EVICTED_FROM = 500;
 
 /** The whole list must fit into one response. The API keeps each user well below this. */
 export const credentialsMax = (featureLevel: number): number =>
-  featureLevel < ACCESS_LEVEL ? 4_000 : 15_000;
+  featureLevel < ACCESS_LEVEL ? 4_000 : LIMITS.credentials;
 
 /** Records a token or certificate that was issued. */
 function applyAddCredential(applying: Applying, command: AddCredential): Outcome {

@@ -1,3 +1,4 @@
+import { isFull, LIMITS } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
@@ -29,14 +30,12 @@ export const SET_USER: LogCommand<SetUser, "setUser"> = {
   apply: applySetUser,
 };
 
-const USERS_MAX = 1_000;
-
 /** Sets a user's role, or disables the user. Unspecified fields keep their values. */
 function applySetUser(applying: Applying, { name, role, disabled }: SetUser): Outcome {
   const { at: updatedAt, principal, state } = applying;
   const before = state.records(USER).get(name);
-  if (before === undefined && state.records(USER).size >= USERS_MAX) {
-    return { kind: "refused", rejection: { kind: "too-many-users", limit: USERS_MAX } };
+  if (before === undefined && isFull("users", state.records(USER).size)) {
+    return { kind: "refused", rejection: { kind: "too-many-users", limit: LIMITS.users } };
   }
   const after: UserRecord = {
     id: name,

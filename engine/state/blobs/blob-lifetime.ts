@@ -1,6 +1,6 @@
 import { type BlobId, blobHash } from "../../model/blobs/blob-id.ts";
-import { NEW_UPLOAD_MILLIS } from "../../model/blobs/store-limits.ts";
 import { parseAttemptId, type UnixMillis } from "../../model/ids.ts";
+import { LIMITS } from "../../model/limits.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { pinnedUploads } from "../uploads/pinned-uploads.ts";
 import type { BlobRecord } from "./blob.ts";
@@ -40,7 +40,7 @@ export class BlobLifetime {
   }
 
   #isNew({ sentAt }: BlobRecord): boolean {
-    return this.#now - sentAt < NEW_UPLOAD_MILLIS;
+    return this.#now - sentAt < LIMITS.newUploadMillis;
   }
 
   #isPinned(upload: BlobId): boolean {

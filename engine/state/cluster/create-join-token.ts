@@ -1,5 +1,6 @@
 import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
+import { isFull, LIMITS } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
 import type { NodeRole } from "../cluster-state.ts";
 import type { Outcome } from "../command.ts";
@@ -31,19 +32,14 @@ export const CREATE_JOIN_TOKEN: LogCommand<CreateJoinToken, "createJoinToken"> =
   apply: applyCreateJoinToken,
 };
 
-/** Limit on stored tokens, usable or not. */
-const TOKENS_MAX = 1_000;
-/** An expired token is kept this long, so that the error can say that it expired. */
-const EXPIRED_KEPT_MILLIS = 7 * 24 * 3_600_000;
-
 /** Records a join token. Only the hash of its secret is stored. */
 function applyCreateJoinToken(applying: Applying, command: CreateJoinToken): Outcome {
   const { state, at, principal } = applying;
   const { tokenId, secretHash, role, lifetimeMillis, uses } = command;
   if (state.joinTokens.has(tokenId)) return applying.done(true);
   forgetOldTokens(applying);
-  if (state.joinTokens.size >= TOKENS_MAX) {
-    return { kind: "refused", rejection: { kind: "too-many-tokens", limit: TOKENS_MAX } };
+  if (isFull("joinTokens", state.joinTokens.size)) {
+    return { kind: "refused", rejection: { kind: "too-many-tokens", limit: LIMITS.joinTokens } };
   }
   applying.putJoinToken({
     id: tokenId,
@@ -61,6 +57,6 @@ function applyCreateJoinToken(applying: Applying, command: CreateJoinToken): Out
 
 function forgetOldTokens({ state, at }: Applying): void {
   for (const { id, expiresAt } of [...state.joinTokens.values()]) {
-    if (expiresAt + EXPIRED_KEPT_MILLIS <= at) state.table(JOIN_TOKEN).remove(id);
+    if (expiresAt + LIMITS.expiredJoinTokenMillis <= at) state.table(JOIN_TOKEN).remove(id);
   }
 }

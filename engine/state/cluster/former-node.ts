@@ -9,7 +9,7 @@ export const FORMER_NODE = recordKind<FormerNode>({
   name: "former-node",
   number: 2,
   level: 1,
-  deletion: { newestKept: 1_024 },
+  deletion: { newestKept: "formerNodes" },
   isRestored: false,
   fields: { id: word(), peerId: number(), removedAt: number(), principal: word() },
   hashedAs: { tag: 8, textCount: 2, order: ["id", "principal", "peerId", "removedAt"] },

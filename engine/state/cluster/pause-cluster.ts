@@ -1,4 +1,5 @@
 import { MAINTENANCE_LEVEL } from "../../model/feature-level.ts";
+import { newestWithin } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
@@ -23,9 +24,6 @@ export const RESUME_CLUSTER: LogCommand<ResumeCluster, "resumeCluster"> = {
   apply: applyResumeCluster,
 };
 
-/** Older pauses are forgotten, and count toward timeouts again. */
-const PAUSES_MAX = 100;
-
 /**
  * Recalls every attempt that its node has not reported as started. Pausing again changes only the
  * reason, if one is given.
@@ -38,7 +36,7 @@ function applyPauseCluster(applying: Applying, { message }: PauseCluster): Outco
     return applying.done(true);
   }
   const pauses = [...pausesOf(state), { startedAt, endedAt: null, principal, message }];
-  applying.put(PAUSES, { id: CLUSTER, pauses: pauses.slice(-PAUSES_MAX) });
+  applying.put(PAUSES, { id: CLUSTER, pauses: newestWithin("pauses", pauses) });
   // Sorted, because the order of a node's live attempts differs after a snapshot is loaded.
   const unstarted = [...state.nodes.keys()]
     .flatMap((nodeId) => state.liveAttempts(nodeId))

@@ -54,7 +54,7 @@ export const FLOW = recordKind<Flow>({
   name: "flow",
   number: 24,
   level: 3,
-  deletion: { newestKept: 2_000 },
+  deletion: { newestKept: "flows" },
   isRestored: true,
   fields,
 });

@@ -1,10 +1,10 @@
 import { describe, expect, spyOn, test } from "bun:test";
 import type { JobId } from "../../model/ids.ts";
 import type { ArraySpec, ConcurrencyOverlap, JobSpec, NotifyWhen } from "../../model/job-spec.ts";
+import { LIMITS } from "../../model/limits.ts";
 import { elementId } from "../arrays/element-id.ts";
 import type { SubmittedFlow } from "../command.ts";
 import { DEAD_LETTER } from "../jobs/dead-letter.ts";
-import { DEAD_LETTERS_MAX } from "../jobs/dead-letters.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
 import { decodeState } from "../snapshot/state-loader.ts";
 import { encodeState } from "../snapshot/state-walk.ts";
@@ -426,7 +426,7 @@ describe("dead letters", () => {
 
     expect(letters()).toEqual([]);
     expect(one.job(4).links?.rerunOf).toBe(job(1));
-    expect(DEAD_LETTERS_MAX).toBeGreaterThan(1_000);
+    expect(LIMITS.deadLetters).toBeGreaterThan(1_000);
   });
 
   test("are not recorded below their feature level", () => {

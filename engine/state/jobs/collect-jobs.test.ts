@@ -1,13 +1,14 @@
 import { heapStats } from "bun:jsc";
 import { describe, expect, test } from "bun:test";
 import { CPU_BOUND_MILLIS } from "../../../tests/support/cpu-bound.ts";
+import { overrideLimits } from "../../model/limits.ts";
 import { decodeState } from "../snapshot/state-loader.ts";
 import { encodeState } from "../snapshot/state-walk.ts";
 import { job, node, specWith, TestCluster } from "../testing/test-cluster.ts";
 import { encodeSpec } from "./spec-codec.ts";
 
 const withJobs = (...numbers: readonly number[]): TestCluster => {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: 2, limits: { jobsMax: 4 } });
+  const cluster = new TestCluster({ nodes: 1, featureLevel: 2 });
   for (const number of numbers) {
     cluster.start(number);
     cluster.finish(number, number);
@@ -58,9 +59,10 @@ describe("a job that the leader collects", () => {
   });
 
   test("has its tombstone in snapshots until it is evicted", () => {
+    using _ = overrideLimits({ tombstones: 4 });
     const cluster = withJobs(1, 2);
     cluster.collect(1, 2);
-    const loaded = decodeState(encodeState(cluster.state), { jobsMax: 4 });
+    const loaded = decodeState(encodeState(cluster.state));
     if (!loaded.ok) throw new Error(loaded.error);
     expect(loaded.value.expired(job(1))).toEqual(cluster.state.expired(job(1)));
     expect(loaded.value.stateHash()).toBe(cluster.state.stateHash());
@@ -136,7 +138,7 @@ test("a spec counts towards the total size while a job has it", () => {
 
 /** Submits, runs and collects short jobs, and measures the heap after each quarter. */
 function passThrough(jobCount: number, kept: number) {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: 2, limits: { jobsMax: 2 * kept } });
+  const cluster = new TestCluster({ nodes: 1, featureLevel: 2 });
   const spec = encodeSpec(specWith());
   const heapBytes: number[] = [];
   for (let first = 0; first < jobCount; first += BATCH) {
@@ -163,10 +165,11 @@ test(
   "memory stays constant while many times the job limit passes through",
   () => {
     const kept = 5_000;
+    using _ = overrideLimits({ jobs: 2 * kept, tombstones: 2 * kept });
 
     const { cluster, heapBytes } = passThrough(100_000, kept);
 
-    const loaded = decodeState(encodeState(cluster.state), cluster.state.limits);
+    const loaded = decodeState(encodeState(cluster.state));
     expect(cluster.state.jobs.size).toBe(kept);
     expect(loaded.ok && loaded.value.contents()).toEqual(cluster.state.contents());
     const [, second = 0, , last = 0] = heapBytes;

@@ -1,5 +1,6 @@
 import { LINEAGE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
+import { isFull } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import { replacedFailures } from "../lineage/standing-failures.ts";
@@ -18,13 +19,10 @@ export const DROP_DEAD_LETTERS: LogCommand<DropDeadLetters, "dropDeadLetters"> =
   apply: applyDropDeadLetters,
 };
 
-/** Evicting a dead letter does not affect the retention of its job. */
-export const DEAD_LETTERS_MAX = 10_000;
-
 export function addDeadLetter(applying: Applying, job: StoredJob): void {
   const { state, at } = applying;
   if (state.featureLevel < DEAD_LETTER.level) return;
-  if (state.records(DEAD_LETTER).size >= DEAD_LETTERS_MAX)
+  if (isFull("deadLetters", state.records(DEAD_LETTER).size))
     evictOldest(applying, DEAD_LETTER, ({ id }) => state.jobs.get(id)?.principal);
   applying.put(DEAD_LETTER, { id: job.id, failedAt: at });
   dropReplacedLetters(applying, job.id);

@@ -3,6 +3,7 @@ import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { CPU_BOUND_MILLIS } from "../../../tests/support/cpu-bound.ts";
 import { attemptId, type JobId } from "../../model/ids.ts";
+import { overrideLimits } from "../../model/limits.ts";
 import type { JobState } from "../cluster-state.ts";
 import { decodeState } from "../snapshot/state-loader.ts";
 import { encodeState, StateWalk } from "../snapshot/state-walk.ts";
@@ -127,7 +128,8 @@ describe("a job that is removed", () => {
   });
 
   test("frees capacity under the limit", () => {
-    const cluster = new TestCluster({ nodes: 1, limits: { jobsMax: 1 } });
+    using _ = overrideLimits({ jobs: 1 });
+    const cluster = new TestCluster({ nodes: 1 });
     over(cluster, 1);
     expect(cluster.submit(2)).toMatchObject({ kind: "refused" });
 

@@ -1,6 +1,6 @@
+import { isFull } from "../../model/limits.ts";
 import type { SpecRecord } from "../cluster-state.ts";
 
-const ENTRIES_MAX = 2048;
 /**
  * Of the encoded specs; a decoded one is up to ten times as large. The specs of a node's live
  * attempts should fit, because the executor reads them at every turn.
@@ -21,7 +21,7 @@ export class SpecCache<T> {
     this.#values.set(record, value);
     this.#bytes += record.bytes.length;
     for (const oldest of this.#values.keys()) {
-      if (this.#values.size <= ENTRIES_MAX && this.#bytes <= BYTES_MAX) break;
+      if (!isFull("decodedSpecs", this.#values.size - 1) && this.#bytes <= BYTES_MAX) break;
       this.#values.delete(oldest);
       this.#bytes -= oldest.bytes.length;
     }

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import type { Index, UnixMillis } from "../../model/ids.ts";
+import { overrideLimits } from "../../model/limits.ts";
 import { job, START, specWith, TestCluster } from "../testing/test-cluster.ts";
 import { encodeSpec } from "./spec-codec.ts";
 
@@ -80,7 +81,8 @@ describe("submit-jobs", () => {
   });
 
   test("S12: rejects new jobs when full, and still recognizes duplicates", () => {
-    const cluster = new TestCluster({ limits: { jobsMax: 1 } });
+    using _ = overrideLimits({ jobs: 1 });
+    const cluster = new TestCluster();
     cluster.submit(1);
 
     expect(cluster.submit(2)).toEqual({

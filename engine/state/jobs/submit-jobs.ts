@@ -1,6 +1,7 @@
 import { ACCESS_LEVEL, LINEAGE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Concurrency, JobSpec } from "../../model/job-spec.ts";
+import { LIMITS } from "../../model/limits.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { rejectJobIds } from "../access/id-owners.ts";
 import type { Applying } from "../applying.ts";
@@ -116,7 +117,7 @@ export function rejectionOf(
   others: ReadonlySet<JobId> = new Set(),
 ): Rejection | null {
   const { state } = applying;
-  const limit = state.limits.jobsMax;
+  const limit = LIMITS.jobs;
   if (state.jobs.size + others.size >= limit) return { kind: "queue-full", limit };
   const original = repeatedJob(state, submitted.rerunOf);
   const rejection =

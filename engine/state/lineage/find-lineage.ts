@@ -1,5 +1,6 @@
 import { assert } from "../../lib/assert.ts";
 import type { JobId } from "../../model/ids.ts";
+import { isFull } from "../../model/limits.ts";
 import type { Owned } from "../../security/ownership.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { perState } from "../per-state.ts";
@@ -8,9 +9,6 @@ import type { Lineage, Member } from "./lineage.ts";
 import { runOf } from "./run.ts";
 
 type Kept = { readonly families: Map<JobId, Family>; rerunCount: number; changeCount: number };
-
-/** With more runs than this, the kept families are dropped and collected again on demand. */
-const KEPT_RUNS_MAX = 50_000;
 
 /** By `ClusterView.newReruns`, so that any deletion drops them. */
 const keptFamilies = new WeakMap<readonly JobId[], Kept>();
@@ -73,8 +71,9 @@ function keptFor(view: ClusterView): Map<JobId, Family> {
   const { newReruns, changeCount } = view;
   let kept = keptFamilies.get(newReruns);
   // Within one state, callers compare runs by identity.
-  const isFull = (kept?.families.size ?? 0) > KEPT_RUNS_MAX && kept?.changeCount !== changeCount;
-  if (kept === undefined || isFull) {
+  const mustDrop =
+    isFull("cachedRuns", kept?.families.size ?? 0) && kept?.changeCount !== changeCount;
+  if (kept === undefined || mustDrop) {
     kept = { families: new Map(), rerunCount: newReruns.length, changeCount };
     keptFamilies.set(newReruns, kept);
   }

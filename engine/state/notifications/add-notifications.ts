@@ -1,6 +1,7 @@
 import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId } from "../../model/ids.ts";
 import type { Notify } from "../../model/job-spec.ts";
+import { isFull } from "../../model/limits.ts";
 import type { ScheduleAlert } from "../../model/notifications/notification-subject.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
@@ -17,9 +18,6 @@ import {
   type NotificationContent,
   storedContent,
 } from "./notification.ts";
-
-/** While deliveries fail, only the newest notifications are kept. */
-export const NOTIFICATIONS_MAX = 10_000;
 
 /**
  * Queues the notifications for a finished job. The leader delivers them and then drops them.
@@ -116,7 +114,7 @@ function distinctReceivers(targets: readonly Notify[]): readonly Notify[] {
 
 function add(applying: Applying, notification: Notification): void {
   const { state } = applying;
-  if (state.records(NOTIFICATION).size >= NOTIFICATIONS_MAX) {
+  if (isFull("notifications", state.records(NOTIFICATION).size)) {
     evictOldest(applying, NOTIFICATION, (one) => notificationOwner(state, one));
   }
   applying.put(NOTIFICATION, notification);

@@ -1,6 +1,7 @@
 import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Notify } from "../../model/job-spec.ts";
+import { LIMITS } from "../../model/limits.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { hashBytes } from "../snapshot/record-hash.ts";
 import { number, text } from "../store/record-fields.ts";
@@ -45,11 +46,8 @@ export function receiverId(owner: string, { to, secret }: Pick<Notify, "to" | "s
   return `${owner}/${(high >>> 0).toString(36)}-${(low >>> 0).toString(36)}`;
 }
 
-/** A webhook that was replaced never succeeds again, so its failure is reported only this long. */
-const REPORTED_MILLIS = 24 * 3_600_000;
-
 /** The receivers that `nl status` and the metrics report, most recent failure first. */
 export const failingReceivers = (view: ClusterView, now: UnixMillis): readonly FailingReceiver[] =>
   [...view.records(FAILING_RECEIVER).values()]
-    .filter(({ failedAt }) => now - failedAt < REPORTED_MILLIS)
+    .filter(({ failedAt }) => now - failedAt < LIMITS.failingReceiverMillis)
     .sort((a, b) => b.failedAt - a.failedAt);

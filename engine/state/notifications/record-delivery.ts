@@ -1,5 +1,6 @@
 import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
+import { isFull } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
@@ -40,8 +41,6 @@ export const successfulDelivery = (
   dropped: 0,
 });
 
-const FAILING_RECEIVERS_MAX = 1_000;
-
 function applyRecordDelivery(applying: Applying, command: RecordDelivery): Outcome {
   const { receiver: id, owner, host, problem } = command;
   const { state, at } = applying;
@@ -49,7 +48,7 @@ function applyRecordDelivery(applying: Applying, command: RecordDelivery): Outco
   // Removed in either case, so that eviction takes the receiver that failed longest ago.
   applying.remove(FAILING_RECEIVER, id);
   if (problem !== "") {
-    if (state.records(FAILING_RECEIVER).size >= FAILING_RECEIVERS_MAX) {
+    if (isFull("failingReceivers", state.records(FAILING_RECEIVER).size)) {
       evictOldest(applying, FAILING_RECEIVER, (receiver) => receiver.owner);
     }
     const notBefore = (at + command.retryAfterMillis) as UnixMillis;

@@ -1,9 +1,8 @@
 import { expect, test } from "bun:test";
 import { ACCESS_LEVEL } from "../../model/feature-level.ts";
+import { LIMITS } from "../../model/limits.ts";
 import { DEAD_LETTER } from "../jobs/dead-letter.ts";
-import { DEAD_LETTERS_MAX } from "../jobs/dead-letters.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
-import { NOTIFICATIONS_MAX } from "../notifications/add-notifications.ts";
 import { NOTIFICATION } from "../notifications/notification.ts";
 import { job, node, reportOf, specWith, TestCluster } from "../testing/test-cluster.ts";
 
@@ -32,7 +31,7 @@ test.each([
   (featureLevel, survives) => {
     const cluster = new TestCluster({ nodes: 1, featureLevel });
     fail(cluster, "user/alice", [1]);
-    const flood = Array.from({ length: DEAD_LETTERS_MAX + 200 }, (_, i) => i + 2);
+    const flood = Array.from({ length: LIMITS.deadLetters + 200 }, (_, i) => i + 2);
 
     fail(cluster, "user/bob", flood);
 
@@ -42,8 +41,8 @@ test.each([
     ];
     expect([letters.has(job(1)), notifications.has(`${job(1)}/0`)]).toEqual([survives, survives]);
     expect(letters.has(job(flood.length + 1))).toBe(true);
-    expect(letters.size).toBeLessThanOrEqual(DEAD_LETTERS_MAX);
-    expect(notifications.size).toBeLessThanOrEqual(NOTIFICATIONS_MAX);
+    expect(letters.size).toBeLessThanOrEqual(LIMITS.deadLetters);
+    expect(notifications.size).toBeLessThanOrEqual(LIMITS.notifications);
   },
   30_000,
 );

@@ -1,3 +1,4 @@
+import { isFull, LIMITS } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
@@ -20,8 +21,6 @@ export const SET_QUOTA: LogCommand<SetQuota, "setQuota"> = {
   apply: applySetQuota,
 };
 
-const QUOTAS_MAX = 1_000;
-
 /** A new limit applies only to later jobs. Existing jobs stay, even if they exceed it. */
 function applySetQuota(applying: Applying, command: SetQuota): Outcome {
   const { user: id, running, jobs, share } = command;
@@ -31,8 +30,8 @@ function applySetQuota(applying: Applying, command: SetQuota): Outcome {
     applying.remove(QUOTA, id);
     return applying.done(existed);
   }
-  if (!existed && quotas.size >= QUOTAS_MAX) {
-    return { kind: "refused", rejection: { kind: "too-many-quotas", limit: QUOTAS_MAX } };
+  if (!existed && isFull("quotas", quotas.size)) {
+    return { kind: "refused", rejection: { kind: "too-many-quotas", limit: LIMITS.quotas } };
   }
   const { at: updatedAt, principal } = applying;
   applying.put(QUOTA, { id, running, jobs, share, updatedAt, principal });

@@ -27,7 +27,7 @@ const usageKind = (name: string, kindNumber: number): RecordKind<Usage> =>
     name,
     number: kindNumber,
     level: 3,
-    deletion: { newestKept: 10_000 },
+    deletion: { newestKept: "usageDays" },
     isRestored: true,
     fields: {
       id: text(),

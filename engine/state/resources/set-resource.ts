@@ -1,4 +1,5 @@
 import { STORE_LEVEL } from "../../model/feature-level.ts";
+import { isFull, LIMITS } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
@@ -22,9 +23,6 @@ export const SET_RESOURCE: LogCommand<SetResource, "setResource"> = {
   apply: applySetResource,
 };
 
-/** Of all resources together. */
-const AMOUNTS_MAX = 10_000;
-
 /** Attempts keep their units when an amount is lowered or removed. */
 function applySetResource(applying: Applying, command: SetResource): Outcome {
   const resources = applying.state.records(RESOURCE);
@@ -32,8 +30,11 @@ function applySetResource(applying: Applying, command: SetResource): Outcome {
   const before = resources.get(id)?.amounts ?? [];
   const amounts = changed(before, command);
   const total = [...resources.values()].reduce((sum, one) => sum + one.amounts.length, 0);
-  if (total - before.length + amounts.length > AMOUNTS_MAX) {
-    return { kind: "refused", rejection: { kind: "too-many-resources", limit: AMOUNTS_MAX } };
+  if (isFull("resourceAmounts", total - before.length + amounts.length - 1)) {
+    return {
+      kind: "refused",
+      rejection: { kind: "too-many-resources", limit: LIMITS.resourceAmounts },
+    };
   }
   const { at: updatedAt, principal } = applying;
   const after = projectAfter(applying.state.featureLevel, command, resources.get(id));

@@ -1,12 +1,11 @@
 import type { UnixMillis } from "../../model/ids.ts";
+import { isFull, LIMITS } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { neededRun } from "./needed-run.ts";
 import { needsStatus } from "./needs-status.ts";
 import { recorded } from "./recent-firings.ts";
 import type { BlockedRun, Schedule } from "./schedule.ts";
-
-export const BLOCKED_MAX = 100;
 
 /** Makes a time that is due wait for its needs. At the limit, the oldest such run is skipped. */
 export function blockRun(
@@ -20,8 +19,8 @@ export function blockRun(
   const firing = { instant: at, outcome: "waiting", jobIds: [], detail } as const;
   const next = recorded({ ...schedule, blocked }, firing);
   const [oldest = run] = blocked;
-  if (blocked.length <= BLOCKED_MAX) return next;
-  return skipped(next, oldest.at, `${BLOCKED_MAX} later runs were waiting too`);
+  if (!isFull("blockedRuns", blocked.length - 1)) return next;
+  return skipped(next, oldest.at, `${LIMITS.blockedRuns} later runs were waiting too`);
 }
 
 /** Skips or reports a blocked run. Null if it may start. */

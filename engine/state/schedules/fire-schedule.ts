@@ -1,5 +1,6 @@
 import { ACCESS_LEVEL, NEEDS_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
+import { isFull } from "../../model/limits.ts";
 import type { Overlap } from "../../model/schedule.ts";
 import type { RunCause } from "../../model/triggers/triggers.ts";
 import { mayAccess } from "../../security/ownership.ts";
@@ -82,8 +83,6 @@ export const FIRE_SCHEDULE: LogCommand<FireSchedule, "fireSchedule"> = {
   describe: ({ name, jobIds }) => `fire schedule ${name}: ${summarize(jobIds, String) || "missed"}`,
   apply: applyFireSchedule,
 };
-
-export const WAITING_MAX = 100;
 
 /**
  * Decides each scheduled time once, even if it is proposed twice. Overlap is checked here, where
@@ -194,7 +193,8 @@ function decide(applying: Applying, schedule: Schedule, request: FireRequest): S
   }
   const skipped = { instant, outcome: "skipped", jobIds: [], detail: running[0] ?? "" } as const;
   if (overlap === "replace") return replace(applying, schedule, request);
-  if (overlap === "skip" || waiting.length >= WAITING_MAX) return recorded(schedule, skipped);
+  if (overlap === "skip" || isFull("waitingRuns", waiting.length))
+    return recorded(schedule, skipped);
   const queued = { ...schedule, waiting: [...waiting, instant] };
   return recorded(queued, { ...skipped, outcome: "waiting" });
 }

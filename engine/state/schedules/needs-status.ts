@@ -1,12 +1,12 @@
 import { utcTime } from "../../lib/local-time.ts";
 import { NEEDS_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
+import { LIMITS } from "../../model/limits.ts";
 import { SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
 import { pausedMillis } from "../cluster/pause.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { hasSucceeded } from "./advance-backfill.ts";
 import { neededRun } from "./needed-run.ts";
-import { HISTORY_MAX } from "./recent-firings.ts";
 import { runsAt } from "./runs.ts";
 import {
   type BlockedRun,
@@ -102,6 +102,6 @@ function unstartedOutcome(
   if (at > lastAt) return "waiting";
   // Of consecutive missed times, only the first is recorded.
   const isCovered =
-    history.length < HISTORY_MAX || history.slice(0, 1).some((one) => one.instant < at);
+    history.length < LIMITS.recentFirings || history.slice(0, 1).some((one) => one.instant < at);
   return isCovered ? "missed" : null;
 }

@@ -1,11 +1,11 @@
 import { describe, expect, test } from "bun:test";
 import { undecidedInstant } from "../../calendar/instants.ts";
 import { V1_LEVEL } from "../../model/feature-level.ts";
+import { LIMITS } from "../../model/limits.ts";
 import { SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
 import type { Outcome } from "../command.ts";
 import { job } from "../testing/test-cluster.ts";
 import { minute, putNightly, TestSchedule } from "../testing/test-schedule.ts";
-import { BLOCKED_MAX } from "./blocked-runs.ts";
 import type { FireSchedule } from "./fire-schedule.ts";
 import { type NeededTime, SCHEDULE, type Schedule, type ScheduleSpec } from "./schedule.ts";
 
@@ -133,10 +133,10 @@ describe("a run with needs", () => {
     chain.exit(1, 1);
     chain.collect(1);
 
-    for (let i = 1; i <= BLOCKED_MAX + 1; i++) chain.due(i, { at: minute(1) });
+    for (let i = 1; i <= LIMITS.blockedRuns + 1; i++) chain.due(i, { at: minute(1) });
 
     expect(chain.state.jobs.size).toBe(0);
-    expect(chain.dependent.blocked).toHaveLength(BLOCKED_MAX);
+    expect(chain.dependent.blocked).toHaveLength(LIMITS.blockedRuns);
     expect(chain.outcome(1)).toBe("skipped");
   });
 });

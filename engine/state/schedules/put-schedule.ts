@@ -5,13 +5,8 @@ import {
   V1_LEVEL,
 } from "../../model/feature-level.ts";
 import type { Index, UnixMillis } from "../../model/ids.ts";
-import {
-  type AlertRules,
-  hasAlertRules,
-  NO_ALERT_RULES,
-  OVERLAPS,
-  SCHEDULES_MAX,
-} from "../../model/schedule.ts";
+import { isFull, LIMITS } from "../../model/limits.ts";
+import { type AlertRules, hasAlertRules, NO_ALERT_RULES, OVERLAPS } from "../../model/schedule.ts";
 import { hasTriggers, pickTriggers, triggersToWire } from "../../model/triggers/triggers.ts";
 import { whenFromWire, whenToWire } from "../../model/wire/schedule-message.ts";
 import { mayAccess } from "../../security/ownership.ts";
@@ -71,8 +66,8 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
   const { name, order, nextAt, mayUseAll, alert = NO_ALERT_RULES } = command;
   const schedules = state.records(SCHEDULE);
   const known = schedules.get(name);
-  if (known === undefined && schedules.size >= SCHEDULES_MAX) {
-    return { kind: "refused", rejection: { kind: "too-many-schedules", limit: SCHEDULES_MAX } };
+  if (known === undefined && isFull("schedules", schedules.size)) {
+    return { kind: "refused", rejection: { kind: "too-many-schedules", limit: LIMITS.schedules } };
   }
   const anyOwner = mayUseAll || command.takeOver === true;
   if (known !== undefined && !mayAccess({ principal, anyOwner }, known)) {

@@ -1,16 +1,14 @@
 import type { JobId, UnixMillis } from "../../model/ids.ts";
+import { newestWithin } from "../../model/limits.ts";
 import type { Firing, Schedule } from "./schedule.ts";
-
-export const HISTORY_MAX = 20;
-/** Limit on tracked jobs of a schedule that allows overlap. The oldest are no longer tracked. */
-const RUNNING_MAX = 100;
 
 /** A firing that waited and then started has one entry in the history. */
 export const recorded = (schedule: Schedule, firing: Firing): Schedule => ({
   ...schedule,
-  history: [...schedule.history.filter(({ instant }) => instant !== firing.instant), firing].slice(
-    -HISTORY_MAX,
-  ),
+  history: newestWithin("recentFirings", [
+    ...schedule.history.filter(({ instant }) => instant !== firing.instant),
+    firing,
+  ]),
 });
 
 export function withStartedRun(
@@ -18,7 +16,7 @@ export function withStartedRun(
   instant: UnixMillis,
   jobIds: readonly JobId[],
 ): Schedule {
-  const running = [...schedule.running, ...jobIds].slice(-RUNNING_MAX);
+  const running = newestWithin("trackedJobs", [...schedule.running, ...jobIds]);
   return recorded({ ...schedule, running }, { instant, outcome: "started", jobIds, detail: "" });
 }
 

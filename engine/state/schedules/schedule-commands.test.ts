@@ -335,11 +335,10 @@ test("several jobs start as a flow, with their dependencies", () => {
 
 test("a schedule round-trips through a snapshot", async () => {
   const { StateLoader } = await import("../snapshot/state-loader.ts");
-  const { STATE_LIMITS } = await import("../store/state-limits.ts");
   const schedules = new Schedules();
   schedules.as("alice", newSchedule("queue"));
   for (const number of [1, 2]) schedules.fire(number, { missedAt: minute(0) });
-  const loader = new StateLoader(STATE_LIMITS);
+  const loader = new StateLoader();
 
   loader.feed(encodeState(schedules.inner.state));
   const worked = loader.work(1_000);

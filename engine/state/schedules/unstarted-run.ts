@@ -17,7 +17,7 @@ export const UNSTARTED_RUN = recordKind<UnstartedRun>({
   name: "unstarted-run",
   number: 46,
   level: PIPELINES_LEVEL,
-  deletion: { newestKept: 10_000 },
+  deletion: { newestKept: "unstartedRuns" },
   isRestored: true,
   fields: { id: text(), schedule: word(), createdIndex: number(), firing: FIRING_FIELD },
 });

@@ -1,4 +1,5 @@
 import { V1_LEVEL } from "../../model/feature-level.ts";
+import { isFull, LIMITS } from "../../model/limits.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
@@ -24,17 +25,14 @@ export const SET_SECRET: LogCommand<SetSecret, "setSecret"> = {
   apply: applySetSecret,
 };
 
-const SECRETS_MAX = 1_000;
-const EARLIER_UPDATES_MAX = 16;
-
 /** A new value keeps the current users, unless the command lists others. */
 function applySetSecret(applying: Applying, command: SetSecret): Outcome {
   const { state, at, index, principal } = applying;
   const { name, sealed, sealedBy } = command;
   const secrets = state.records(SECRET);
   const known = secrets.get(name);
-  if (known === undefined && secrets.size >= SECRETS_MAX) {
-    return { kind: "refused", rejection: { kind: "too-many-secrets", limit: SECRETS_MAX } };
+  if (known === undefined && isFull("secrets", secrets.size)) {
+    return { kind: "refused", rejection: { kind: "too-many-secrets", limit: LIMITS.secrets } };
   }
   if (known !== undefined && !mayAccess({ principal, anyOwner: command.mayChangeAny }, known)) {
     return { kind: "refused", rejection: { kind: "not-your-secret", name } };
@@ -52,7 +50,7 @@ function applySetSecret(applying: Applying, command: SetSecret): Outcome {
     principal,
     usersSince: isSame ? known.usersSince : index,
     updatedAt: at,
-    earlierUpdates: updates?.slice(-EARLIER_UPDATES_MAX),
+    earlierUpdates: updates?.slice(-LIMITS.secretUpdates),
     isSetByAdmin: state.featureLevel >= V1_LEVEL ? command.mayChangeAny : undefined,
   });
   return applying.done(known !== undefined);

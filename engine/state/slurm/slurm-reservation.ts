@@ -15,7 +15,7 @@ export const SLURM_RESERVATION = recordKind<SlurmReservation>({
   number: 121,
   level: OWNED_SLURM_IDS_LEVEL,
   // `sbatch` uses a reservation at once, and makes another if it has been forgotten.
-  deletion: { newestKept: 2_000 },
+  deletion: { newestKept: "slurmReservations" },
   isRestored: false,
   fields: { id: word(), principal: text(), count: number() },
 });

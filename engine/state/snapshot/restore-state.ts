@@ -44,7 +44,7 @@ export function restoreState(
   uploads: ReadonlySet<string> = new Set(),
 ): ClusterState {
   endAttempts(saved, bootstrap);
-  const { appliedAt, limits } = saved;
+  const { appliedAt } = saved;
   const featureLevel = Math.max(saved.featureLevel, bootstrap.featureLevel ?? 0);
   const appliedIndex = (saved.appliedIndex + INDEXES_SKIPPED) as Index;
   const { clusterId, clusterName } = bootstrap;
@@ -54,7 +54,6 @@ export function restoreState(
     featureLevel,
     appliedIndex,
     appliedAt,
-    limits,
     kinds: saved.kinds,
   });
   addInitialVoters(state, bootstrap.members);

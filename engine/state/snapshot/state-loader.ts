@@ -7,7 +7,6 @@ import { ATTEMPT_FIELDS, JOB_FIELDS } from "../jobs/job-fields.ts";
 import { NODE } from "../nodes/node.ts";
 import type { RecordKind } from "../store/record-kind.ts";
 import { RECORD_KINDS } from "../store/record-kinds.ts";
-import { STATE_LIMITS } from "../store/state-limits.ts";
 import { StateStore, type StoredJob } from "../store/state-store.ts";
 import { ByteReader } from "./snapshot-bytes.ts";
 import { damaged, type Frame, FrameCutter, SECTIONS } from "./snapshot-frames.ts";
@@ -32,7 +31,6 @@ const MORE_WORK: Result<LoadProgress, string> = ok("more-work");
  * repeatedly. Anything that a walk could not have written is rejected with a message.
  */
 export class StateLoader {
-  readonly #limits: StateStore["limits"];
   readonly #lookupSeed: number;
   readonly #kinds: readonly RecordKind[];
   readonly #cutter = new FrameCutter();
@@ -46,8 +44,7 @@ export class StateLoader {
   #needsBytes = false;
   #isWhole = false;
 
-  constructor(limits = STATE_LIMITS, lookupSeed = 0, kinds = RECORD_KINDS) {
-    this.#limits = limits;
+  constructor(lookupSeed = 0, kinds = RECORD_KINDS) {
     this.#lookupSeed = lookupSeed;
     this.#kinds = kinds;
   }
@@ -116,7 +113,6 @@ export class StateLoader {
     if (head.nextPeerId < 1) return damaged("an invalid header");
     this.#state = new StateStore({
       ...head,
-      limits: this.#limits,
       lookupSeed: this.#lookupSeed,
       kinds: this.#kinds,
     });
@@ -201,11 +197,8 @@ export class StateLoader {
 }
 
 /** Loads a whole snapshot in one call. Only for small snapshots. */
-export function decodeState(
-  bytes: Uint8Array,
-  limits = STATE_LIMITS,
-): Result<ClusterState, string> {
-  const loader = new StateLoader(limits);
+export function decodeState(bytes: Uint8Array): Result<ClusterState, string> {
+  const loader = new StateLoader();
   loader.feed(bytes);
   const worked = loader.work(Number.POSITIVE_INFINITY);
   return worked.ok ? loader.loaded() : worked;

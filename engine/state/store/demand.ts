@@ -70,8 +70,8 @@ const RESTRICTED_REQUIREMENTS: Readonly<Record<DriverChoice, NodeRequirements>> 
 };
 
 /** A cache, so that equal demands usually share one record. Correctness does not depend on it. */
-const recent = new RecentMap<string, Demand>(4_096);
-const recentRequirements = new RecentMap<string, NodeRequirements>(1_024);
+const recent = new RecentMap<string, Demand>("internedDemands");
+const recentRequirements = new RecentMap<string, NodeRequirements>("internedRequirements");
 
 /** Runs for every submitted job, so it avoids decoding the spec where possible. */
 export function readDemand(spec: Uint8Array, principal: string): Demand {

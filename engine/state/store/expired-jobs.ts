@@ -1,5 +1,6 @@
 import { assert } from "../../lib/assert.ts";
 import { BASE32, JOB_ID_LENGTH, type JobId, type UnixMillis } from "../../model/ids.ts";
+import { isFull } from "../../model/limits.ts";
 import type { JobReason, JobState } from "../cluster-state.ts";
 import type { RunRecord } from "../lineage/run-record.ts";
 import { SlotIndex } from "./slot-index.ts";
@@ -45,7 +46,6 @@ const CHUNK_SIZE = 2 ** CHUNK_BITS;
 const CHUNK_MASK = CHUNK_SIZE - 1;
 /** Records are numbered sequentially, and their slots wrap around. */
 const SLOTS = 2 ** 21;
-const ENDS_MAX = 10_000;
 
 type Chunk = {
   /** An id is 60 bits: two halves. */
@@ -155,7 +155,7 @@ export class ExpiredJobs {
     const key = `${state} ${reason} ${exitCode} ${rule} ${outputs} ${isGated} ${principal} ${signal}`;
     const known = this.#ends.get(key);
     if (known !== undefined) return known;
-    if (this.#ends.size < ENDS_MAX) this.#ends.set(key, end);
+    if (!isFull("internedEnds", this.#ends.size)) this.#ends.set(key, end);
     return end;
   }
 }

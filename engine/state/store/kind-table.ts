@@ -1,4 +1,5 @@
 import { assert } from "../../lib/assert.ts";
+import { isFull } from "../../model/limits.ts";
 import { hashRecord } from "../snapshot/record-hash.ts";
 import type { StateHash } from "../snapshot/state-hash.ts";
 import type { KindIndex, RecordKind, SmallRecord } from "./record-kind.ts";
@@ -61,11 +62,9 @@ export class KindTable<R extends SmallRecord> {
 
   #forgetOldest(): void {
     const { deletion } = this.kind;
-    if (typeof deletion === "string" || this.#records.size <= deletion.newestKept) return;
-    for (const id of this.#records.keys()) {
-      this.#delete(id);
-      return;
-    }
+    if (typeof deletion === "string" || !isFull(deletion.newestKept, this.size - 1)) return;
+    const [oldest] = this.#records.keys();
+    if (oldest !== undefined) this.#delete(oldest);
   }
 
   #delete(id: R["id"]): boolean {

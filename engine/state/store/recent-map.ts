@@ -1,14 +1,16 @@
+import { isFull, type LimitName } from "../../model/limits.ts";
+
 /**
- * Keeps at least the last `size` entries, and fewer than twice as many. Old entries are dropped
+ * Keeps at least the last `limit` entries, and fewer than twice as many. Old entries are dropped
  * together, because repeatedly deleting the oldest entry of a large Map is slow.
  */
 export class RecentMap<K, V> {
-  readonly #size: number;
+  readonly #limit: LimitName;
   #young = new Map<K, V>();
   #old = new Map<K, V>();
 
-  constructor(size: number) {
-    this.#size = size;
+  constructor(limit: LimitName) {
+    this.#limit = limit;
   }
 
   get(key: K): V | undefined {
@@ -16,7 +18,7 @@ export class RecentMap<K, V> {
   }
 
   set(key: K, value: V): void {
-    if (this.#young.size === this.#size) {
+    if (isFull(this.#limit, this.#young.size)) {
       this.#old = this.#young;
       this.#young = new Map();
     }

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { following, type Index, type PeerId, type UnixMillis } from "../../model/ids.ts";
+import { overrideLimits } from "../../model/limits.ts";
 import { Applying } from "../applying.ts";
 import type { ClusterState } from "../create-state.ts";
 import { restoreState } from "../snapshot/restore-state.ts";
@@ -9,7 +10,6 @@ import { node, START } from "../testing/test-cluster.ts";
 import { flag, later, list, number, text, word } from "./record-fields.ts";
 import { indexedKind, type RecordKind, recordKind } from "./record-kind.ts";
 import { RECORD_KINDS } from "./record-kinds.ts";
-import { STATE_LIMITS } from "./state-limits.ts";
 import { StateStore } from "./state-store.ts";
 
 /** An example kind with a field that was added later. */
@@ -43,7 +43,7 @@ const DRAFT = recordKind<{ readonly id: string }>({
   name: "draft",
   number: 98,
   level: 2,
-  deletion: { newestKept: 2 },
+  deletion: { newestKept: "formerNodes" },
   isRestored: false,
   fields: { id: text() },
 });
@@ -57,13 +57,12 @@ function stateWith(kindsThere: readonly RecordKind[], featureLevel = 2): Cluster
     featureLevel,
     appliedIndex: 1 as Index,
     appliedAt: START,
-    limits: STATE_LIMITS,
     kinds: kindsThere,
   });
 }
 
 function reload(bytes: Uint8Array, kindsThere: readonly RecordKind[] = kinds): ClusterState {
-  const loader = new StateLoader(STATE_LIMITS, 0, kindsThere);
+  const loader = new StateLoader(0, kindsThere);
   loader.feed(bytes);
   const worked = loader.work(1_000);
   const loaded = worked.ok ? loader.loaded() : worked;
@@ -122,6 +121,7 @@ describe("a new kind of record", () => {
   });
 
   test("evicts the oldest records above its declared limit", () => {
+    using _ = overrideLimits({ formerNodes: 2 });
     const state = stateWith(kinds);
 
     for (const id of ["a", "b", "c"]) state.table(DRAFT).put({ id });

@@ -1,3 +1,4 @@
+import type { LimitName } from "../../model/limits.ts";
 import type { RecordHasher } from "../snapshot/record-hasher.ts";
 import type { ByteReader, ByteWriter } from "../snapshot/snapshot-bytes.ts";
 import { type FieldsOf, LaterFields } from "./later-fields.ts";
@@ -22,7 +23,7 @@ type Declaration<R extends SmallRecord> = {
   /** The feature level that introduced it. */
   readonly level: number;
   /** How records are deleted: never, by a command, or oldest first above a limit. */
-  readonly deletion: "never" | "by-command" | { readonly newestKept: number };
+  readonly deletion: "never" | "by-command" | { readonly newestKept: LimitName };
   /** Whether `nl snapshot restore` copies the records into the new cluster. */
   readonly isRestored: boolean;
   /** In stored order. Fields added later come last. */

@@ -1,4 +1,4 @@
-const WORDS_MAX = 10_000;
+import { isFull } from "../../model/limits.ts";
 
 /** Interns principals. Otherwise every job decoded from the log would hold its own string. */
 export class SharedWords {
@@ -7,7 +7,7 @@ export class SharedWords {
   shared(word: string): string {
     const known = this.#words.get(word);
     if (known !== undefined) return known;
-    if (this.#words.size < WORDS_MAX) this.#words.set(word, word);
+    if (!isFull("internedOwners", this.#words.size)) this.#words.set(word, word);
     return word;
   }
 }

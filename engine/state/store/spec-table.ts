@@ -8,9 +8,6 @@ import { blobsOf } from "../uploads/pinned-uploads.ts";
 import { type Demand, readDemand } from "./demand.ts";
 import { RecentMap } from "./recent-map.ts";
 
-/** How many distinct specs are cached. Equal specs usually arrive close together. */
-const REMEMBERED_MIN = 4096;
-
 const TRAITS = {
   relates: 1,
   notifies: 2,
@@ -92,12 +89,12 @@ export class InternedSpec implements SpecRecord {
 }
 
 /**
- * Interns specs: equal specs share one record if fewer than `REMEMBERED_MIN` others arrived between
+ * Interns specs: equal specs share one record if few others arrived between
  * them. Sharing only saves memory, so a record can be forgotten at any time. Mutable; owned by the
  * state store.
  */
 export class SpecTable {
-  readonly #recent = new RecentMap<number, InternedSpec>(REMEMBERED_MIN);
+  readonly #recent = new RecentMap<number, InternedSpec>("internedSpecs");
   #last: InternedSpec | null = null;
   #bytes = 0;
 

@@ -2,6 +2,7 @@ import { assert } from "../../lib/assert.ts";
 import { FEATURE_LEVEL_FIRST } from "../../model/feature-level.ts";
 import type { AttemptId, Index, JobId, NodeId, PeerId, UnixMillis } from "../../model/ids.ts";
 import { attemptId, following } from "../../model/ids.ts";
+import { isFull } from "../../model/limits.ts";
 import { BLOB } from "../blobs/blob.ts";
 import { BlobIndex } from "../blobs/blob-index.ts";
 import { FORMER_NODE } from "../cluster/former-node.ts";
@@ -51,7 +52,6 @@ import { SharedWords } from "./shared-words.ts";
 import { NO_SLOT, SlotLists } from "./slot-lists.ts";
 import { SlotQueues } from "./slot-queues.ts";
 import { type InternedSpec, SpecTable } from "./spec-table.ts";
-import type { StateLimits } from "./state-limits.ts";
 
 /** A stored job. Its queue key is computed once, at submission. */
 export type StoredJob = NewJob & { readonly queueKey: number };
@@ -68,7 +68,6 @@ const NO_ATTEMPTS: readonly Attempt[] = [];
 export class StateStore implements ClusterView {
   readonly clusterId: string;
   readonly clusterName: string;
-  readonly limits: StateLimits;
   readonly #tables: ReadonlyMap<RecordKind, KindTable<SmallRecord>>;
   #nextPeerId = 1 as PeerId;
   readonly #attempts: RecordTable<AttemptId, Attempt>;
@@ -103,7 +102,6 @@ export class StateStore implements ClusterView {
   constructor(start: StateStart) {
     this.clusterId = start.clusterId;
     this.clusterName = start.clusterName;
-    this.limits = start.limits;
     const { kinds = RECORD_KINDS } = start;
     this.#tables = new Map(
       kinds.map((kind) => [kind, new KindTable(kind, this.#hash, () => this.#featureLevel)]),
@@ -458,7 +456,7 @@ export class StateStore implements ClusterView {
     this.#hash.add(hashExpired(job));
     this.#expired.add(job);
     this.relations.reruns.noteTombstone(job.link?.earlier, this.#jobs);
-    if (this.#expired.size <= this.limits.jobsMax) return;
+    if (!isFull("tombstones", this.#expired.size - 1)) return;
     this.#hash.subtract(hashExpired(this.#expired.removeOldest()));
   }
 

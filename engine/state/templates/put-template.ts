@@ -1,3 +1,4 @@
+import { isFull, LIMITS } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
@@ -18,10 +19,7 @@ export const PUT_TEMPLATE: LogCommand<PutTemplate, "putTemplate"> = {
   apply: applyPutTemplate,
 };
 
-/** How many previous versions are kept. */
-export const FORMER_VERSIONS_MAX = 9;
-/** Limit on all versions of all templates, because a snapshot walk copies them when it starts. */
-const RECORDS_MAX = 2_000;
+/** Of all versions of all templates. */
 const CHARACTERS_MAX = 16 * 1024 * 1024;
 
 /** An unchanged definition creates no new version, and the outcome has `existed` set. */
@@ -37,13 +35,13 @@ function applyPutTemplate(applying: Applying, command: PutTemplate): Outcome {
   }
   let characters = definition.length;
   for (const one of templates.values()) characters += one.definition.length;
-  if (templates.size >= RECORDS_MAX || characters > CHARACTERS_MAX) {
+  if (isFull("templateVersions", templates.size) || characters > CHARACTERS_MAX) {
     return { kind: "refused", rejection: { kind: "too-many-templates" } };
   }
   const version = (known?.version ?? 0) + 1;
   if (known !== undefined) {
     applying.put(TEMPLATE, { ...known, id: versionId(name, known.version) });
-    const oldest = versionId(name, known.version - FORMER_VERSIONS_MAX);
+    const oldest = versionId(name, known.version - LIMITS.formerTemplateVersions);
     if (templates.has(oldest)) applying.remove(TEMPLATE, oldest);
   }
   applying.put(TEMPLATE, { id: name, version, definition, updatedAt: at, principal, ...after });

@@ -1,7 +1,7 @@
+import { LIMITS } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
-import { FORMER_VERSIONS_MAX } from "./put-template.ts";
 import { TEMPLATE, versionId } from "./template.ts";
 
 type RemoveTemplate = { readonly kind: "remove-template"; readonly name: string };
@@ -21,7 +21,7 @@ function applyRemoveTemplate(applying: Applying, { name }: RemoveTemplate): Outc
   if (known === undefined)
     return { kind: "refused", rejection: { kind: "unknown-template", name } };
   applying.remove(TEMPLATE, name);
-  for (let back = 1; back <= FORMER_VERSIONS_MAX; back++) {
+  for (let back = 1; back <= LIMITS.formerTemplateVersions; back++) {
     const former = versionId(name, known.version - back);
     if (templates.has(former)) applying.remove(TEMPLATE, former);
   }

@@ -20,7 +20,6 @@ import { encodeCommand } from "../command-codec.ts";
 import { type ClusterState, createState } from "../create-state.ts";
 import { grownMemoryOf } from "../jobs/attempts/grow-memory.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
-import { STATE_LIMITS, type StateLimits } from "../store/state-limits.ts";
 import type { StoredJob } from "../store/state-store.ts";
 
 export const START = 1_000_000 as UnixMillis;
@@ -79,7 +78,6 @@ export class TestCluster {
   constructor(
     options: {
       readonly nodes?: number;
-      readonly limits?: StateLimits;
       readonly featureLevel?: number;
       /** Continues from a loaded state. */
       readonly state?: ClusterState;
@@ -91,10 +89,13 @@ export class TestCluster {
     }
     const { nodes = 0, featureLevel = FEATURE_LEVEL_FIRST } = options;
     const members = Array.from({ length: nodes }, (_, i) => nodeInfo(i + 1, { featureLevel }));
-    this.state = createState(
-      { clusterId: "c1", clusterName: "test", at: START, members, featureLevel },
-      options.limits ?? STATE_LIMITS,
-    );
+    this.state = createState({
+      clusterId: "c1",
+      clusterName: "test",
+      at: START,
+      members,
+      featureLevel,
+    });
     for (const member of members) this.run({ kind: "register-node", node: member });
   }
 

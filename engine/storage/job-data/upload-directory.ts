@@ -1,7 +1,7 @@
 import { readdirSync, rmSync, statSync } from "node:fs";
 import { readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { NEW_UPLOAD_MILLIS } from "../../model/blobs/store-limits.ts";
+import { LIMITS } from "../../model/limits.ts";
 
 /** A small upload counts as this much, which limits the number of files. */
 const CHARGED_BYTES_MIN = 64 * 1024;
@@ -60,7 +60,8 @@ export class UploadDirectory {
       .filter(isClaim)
       .map((name) => join(this.#directory, name));
     const isNew = (path: string): boolean =>
-      (statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0) > Date.now() - NEW_UPLOAD_MILLIS;
+      (statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0) >
+      Date.now() - LIMITS.newUploadMillis;
     if (claims.some(isNew)) return false;
     for (const path of claims) rmSync(path, { force: true });
     return true;

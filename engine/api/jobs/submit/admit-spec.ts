@@ -20,12 +20,12 @@ import {
   SPEC_BYTES_MAX,
   secretsOf,
 } from "../../../model/job-spec.ts";
+import { isFull } from "../../../model/limits.ts";
 import { type DefaultValues, NO_DEFAULTS } from "../../../state/defaults/job-defaults.ts";
 import { decodeSpec, encodeSpec } from "../../../state/jobs/spec-codec.ts";
 import { fillDefaults, type SubmissionDefaults } from "../../defaults/fill-defaults.ts";
 
-/** Specs remembered as admitted, so that a thousand jobs of one spec are checked once. */
-const REMEMBERED_MAX = 512;
+/** Specs up to this size are remembered, so that a thousand jobs of one spec are checked once. */
 const REMEMBERED_BYTES_MAX = 2 * 1024;
 
 const ITEMS_BYTES_MAX = ITEMS_FROM_BYTES_MAX + 4 * ITEMS_FROM_COUNT_MAX;
@@ -95,7 +95,7 @@ export const tooNew = (level: number, featureLevel: number): NlError =>
   );
 
 function remember(key: string, canonical: Admitted): void {
-  if (remembered.size >= REMEMBERED_MAX) {
+  if (isFull("admittedSpecs", remembered.size)) {
     for (const oldest of remembered.keys()) {
       remembered.delete(oldest);
       break;

@@ -3,7 +3,6 @@ import fc from "fast-check";
 import type { Attempt, Job, JobState } from "../../cluster-state.ts";
 import { NODE } from "../../nodes/node.ts";
 import { byQueuePosition, ordinalOf } from "../../store/pending-queue.ts";
-import { STATE_LIMITS } from "../../store/state-limits.ts";
 import { StateStore } from "../../store/state-store.ts";
 import { clusterWith, type Step, steps, take, wantedJobs } from "../../testing/random-steps.ts";
 import type { TestCluster } from "../../testing/test-cluster.ts";
@@ -122,7 +121,6 @@ function rebuiltHash({ state }: TestCluster): string {
     featureLevel: state.featureLevel,
     appliedIndex: state.appliedIndex,
     appliedAt: state.appliedAt,
-    limits: STATE_LIMITS,
   });
   for (const record of [...state.nodes.values()].toReversed()) rebuilt.table(NODE).put(record);
   for (const one of [...state.jobs.values()].toReversed()) {

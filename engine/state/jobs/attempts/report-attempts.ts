@@ -7,6 +7,7 @@ import {
   V1_LEVEL,
 } from "../../../model/feature-level.ts";
 import type { AttemptId, Index, NodeId, UnixMillis } from "../../../model/ids.ts";
+import { isFull } from "../../../model/limits.ts";
 import { ATTEMPT_ENDS, neverStarted } from "../../../model/run-facts.ts";
 import { NOT_MEASURED } from "../../../model/usage/measured-use.ts";
 import type { Applying } from "../../applying.ts";
@@ -154,13 +155,11 @@ function merged(before: Attempt, report: AttemptReport, level: number): Attempt 
   };
 }
 
-/** Emptied when it is full. */
-const DIGESTS_MAX = 1_024;
 const digests = new Map<string, string>();
 
 /** A million attempts have few images, and share their strings. */
 function interned(digest: string): string {
-  if (digests.size >= DIGESTS_MAX) digests.clear();
+  if (isFull("internedDigests", digests.size)) digests.clear();
   if (!digests.has(digest)) digests.set(digest, digest);
   return digests.get(digest) ?? digest;
 }

@@ -1,0 +1,184 @@
+type LimitRow = {
+  /** Entries, or milliseconds if the name ends in `Millis`. */
+  readonly value: number;
+  readonly counts: string;
+  readonly atLimit: string;
+};
+
+const HOUR = 3_600_000;
+const DAY = 24 * HOUR;
+
+const REJECTS = "A new one is rejected";
+const EVICTS = "The oldest is deleted";
+const EVICTS_FAIRLY = "The user with the most loses the oldest";
+
+/**
+ * Every bounded table and retention period of a cluster. A value that `apply` reads is part of its
+ * feature level, so a released one never changes.
+ */
+export const LIMIT_ROWS = {
+  // Tables that reject additions.
+  jobs: { value: 1_000_000, counts: "Jobs, finished or not", atLimit: REJECTS },
+  schedules: { value: 1_000, counts: "Schedules", atLimit: REJECTS },
+  users: { value: 1_000, counts: "Users", atLimit: REJECTS },
+  credentials: { value: 15_000, counts: "Unexpired tokens and certificates", atLimit: REJECTS },
+  joinTokens: { value: 1_000, counts: "Join tokens", atLimit: REJECTS },
+  secrets: { value: 1_000, counts: "Secrets", atLimit: REJECTS },
+  quotas: { value: 1_000, counts: "Quotas", atLimit: REJECTS },
+  resourceAmounts: { value: 10_000, counts: "Amounts of all named resources", atLimit: REJECTS },
+  templateVersions: { value: 2_000, counts: "Versions of all templates", atLimit: REJECTS },
+
+  // Tables that evict.
+  finishedJobs: { value: 500_000, counts: "Finished jobs", atLimit: EVICTS },
+  tombstones: {
+    value: 1_000_000,
+    counts: "Results of deleted jobs",
+    atLimit: "The oldest id becomes unknown",
+  },
+  flows: { value: 2_000, counts: "Flows", atLimit: EVICTS },
+  deadLetters: { value: 10_000, counts: "Dead letters", atLimit: EVICTS_FAIRLY },
+  notifications: { value: 10_000, counts: "Undelivered notifications", atLimit: EVICTS_FAIRLY },
+  failingReceivers: {
+    value: 1_000,
+    counts: "Failing receivers of notifications",
+    atLimit: EVICTS_FAIRLY,
+  },
+  usageDays: {
+    value: 10_000,
+    counts: "Days of usage, of all users and of all labels",
+    atLimit: EVICTS,
+  },
+  formerNodes: {
+    value: 1_024,
+    counts: "Names of removed nodes",
+    atLimit: "The oldest can be used again",
+  },
+  slurmReservations: {
+    value: 2_000,
+    counts: "Reservations of Slurm ids",
+    atLimit: "`sbatch` reserves again",
+  },
+  pauses: {
+    value: 100,
+    counts: "Pauses of the cluster",
+    atLimit: "The oldest counts toward timeouts again",
+  },
+  formerTemplateVersions: { value: 9, counts: "Previous versions of a template", atLimit: EVICTS },
+  secretUpdates: { value: 16, counts: "Times of a secret's earlier updates", atLimit: EVICTS },
+
+  // Schedules.
+  recentFirings: { value: 20, counts: "Recent firings of a schedule", atLimit: EVICTS },
+  unstartedRuns: { value: 10_000, counts: "Older skipped and missed runs", atLimit: EVICTS },
+  trackedJobs: {
+    value: 100,
+    counts: "Unfinished jobs that a schedule tracks",
+    atLimit: "The oldest is no longer tracked",
+  },
+  waitingRuns: {
+    value: 100,
+    counts: "Runs of a schedule that wait for an earlier run",
+    atLimit: "A new one is skipped",
+  },
+  blockedRuns: {
+    value: 100,
+    counts: "Runs of a schedule that wait for `needs`",
+    atLimit: "The oldest is skipped",
+  },
+
+  // Retention periods.
+  jobsKeptMillis: {
+    value: 7 * DAY,
+    counts: "A finished job, unless `--keep-jobs` is set",
+    atLimit: "It is deleted with its output and files",
+  },
+  newUploadMillis: { value: HOUR, counts: "An upload that no job uses", atLimit: "It is deleted" },
+  notificationMillis: {
+    value: DAY,
+    counts: "An undelivered notification",
+    atLimit: "It is dropped",
+  },
+  failingReceiverMillis: {
+    value: DAY,
+    counts: "The last failure of a receiver",
+    atLimit: "It is no longer reported",
+  },
+  expiredJoinTokenMillis: {
+    value: 7 * DAY,
+    counts: "An expired join token",
+    atLimit: "It becomes unknown",
+  },
+  temporaryWorkerMillis: {
+    value: HOUR,
+    counts: "A lost temporary worker",
+    atLimit: "It is removed",
+  },
+} satisfies Record<string, LimitRow>;
+
+/** The caches of one process. Their size changes no answer. */
+const CACHE_ROWS = {
+  cachedRuns: { value: 50_000, counts: "Runs in cached lineages", atLimit: "It is emptied" },
+  decodedSpecs: { value: 2_048, counts: "Decoded specs", atLimit: EVICTS },
+  admittedSpecs: { value: 512, counts: "Validated specs", atLimit: EVICTS },
+  internedSpecs: { value: 4_096, counts: "Shared specs", atLimit: "The older half is deleted" },
+  internedDemands: {
+    value: 4_096,
+    counts: "Shared resource demands",
+    atLimit: "The older half is deleted",
+  },
+  internedRequirements: {
+    value: 1_024,
+    counts: "Shared node requirements",
+    atLimit: "The older half is deleted",
+  },
+  internedOwners: {
+    value: 10_000,
+    counts: "Shared names of owners",
+    atLimit: "A new one is not shared",
+  },
+  internedEnds: {
+    value: 10_000,
+    counts: "Shared results of deleted jobs",
+    atLimit: "A new one is not shared",
+  },
+  internedDigests: { value: 1_024, counts: "Shared image digests", atLimit: "It is emptied" },
+} satisfies Record<string, LimitRow>;
+
+export type LimitName = keyof typeof LIMIT_ROWS | keyof typeof CACHE_ROWS;
+export type Limits = Readonly<Record<LimitName, number>>;
+
+/** The values in force. Read one where it is used: a copy would escape `overrideLimits`. */
+export const LIMITS = Object.fromEntries(
+  Object.entries({ ...LIMIT_ROWS, ...CACHE_ROWS }).map(([name, { value }]) => [name, value]),
+) as Limits;
+
+let reached: Set<LimitName> | null = null;
+
+/** Whether a table of this size has no capacity for another entry. */
+export function isFull(name: LimitName, size: number): boolean {
+  if (size < LIMITS[name]) return false;
+  reached?.add(name);
+  return true;
+}
+
+/** The last entries of a list that fit. */
+export const newestWithin = <T>(name: LimitName, entries: readonly T[]): readonly T[] =>
+  isFull(name, entries.length - 1) ? entries.slice(-LIMITS[name]) : entries;
+
+/**
+ * For tests: changes limits in the whole process until the result is disposed, and collects the
+ * tables that were found full. Every node of a cluster needs the same values for its whole life.
+ */
+export function overrideLimits(
+  values: Partial<Limits>,
+): Disposable & { readonly reached: ReadonlySet<LimitName> } {
+  const before = { values: { ...LIMITS }, reached };
+  Object.assign(LIMITS, values);
+  reached = new Set();
+  return {
+    reached,
+    [Symbol.dispose]() {
+      Object.assign(LIMITS, before.values);
+      reached = before.reached;
+    },
+  };
+}
