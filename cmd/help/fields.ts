@@ -1,13 +1,14 @@
 import { FIELD_DESCRIPTIONS } from "../../engine/documents/jobs/field-descriptions.ts";
-import { SCHEDULE_DESCRIPTIONS } from "../../engine/documents/schedules/field-descriptions.ts";
+import { SCHEDULE_FIELDS } from "../../engine/model/schedule-fields.ts";
 import { markdownTable } from "./markdown-table.ts";
 
-export const jobFieldTable = (): string => fieldTable(FIELD_DESCRIPTIONS);
+export const jobFieldTable = (): string => fieldTable(Object.entries(FIELD_DESCRIPTIONS));
 
-export const scheduleFieldTable = (): string => fieldTable(SCHEDULE_DESCRIPTIONS);
+export const scheduleFieldTable = (): string =>
+  fieldTable(Object.entries(SCHEDULE_FIELDS).map(([name, { description }]) => [name, description]));
 
-const fieldTable = (fields: Readonly<Record<string, string>>): string =>
+const fieldTable = (fields: readonly (readonly [string, string])[]): string =>
   markdownTable([
     ["Field", "Description"],
-    ...Object.entries(fields).map(([name, description]) => [`\`${name}\``, description]),
+    ...fields.map(([name, description]) => [`\`${name}\``, description]),
   ]);

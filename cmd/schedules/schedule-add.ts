@@ -1,10 +1,10 @@
 import type { ArgsDef } from "citty";
-import { SCHEDULE_DESCRIPTIONS } from "../../engine/documents/schedules/field-descriptions.ts";
 import { expandTimeWords } from "../../engine/documents/time-words.ts";
 import { localTime, utcTime } from "../../engine/lib/local-time.ts";
 import { orNull } from "../../engine/lib/result.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
 import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../engine/model/schedule.ts";
+import { SCHEDULE_FIELDS, type ScheduleField } from "../../engine/model/schedule-fields.ts";
 import { willBePaused } from "../apply/schedules.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
@@ -21,26 +21,15 @@ import { TYPE_ARGS, TYPE_REPEAT, wantedSpec } from "../templates/type-flags.ts";
 import { typedSpec } from "../templates/typed-spec.ts";
 import { Uploads } from "../uploads/uploads.ts";
 
-/** The schedule fields that have a flag, with the hint for its value. */
-const TIMING = {
-  cron: "EXPRESSION",
-  every: "TIME",
-  at: "TIME",
-  timezone: "ZONE",
-  overlap: "POLICY",
-  catch_up: "WHICH",
-  jitter: "TIME",
-} as const;
-
-const TIMING_FIELDS = Object.keys(TIMING) as (keyof typeof TIMING)[];
+const FLAG_FIELDS = Object.entries<ScheduleField>(SCHEDULE_FIELDS).filter(([, { flag }]) => flag);
 
 const flagName = (field: string): string => field.replaceAll("_", "-");
 
 const TIMING_ARGS: ArgsDef = Object.fromEntries(
-  TIMING_FIELDS.map((field) => {
-    const description = SCHEDULE_DESCRIPTIONS[field].replaceAll("`", "");
-    return [flagName(field), valueFlag(TIMING[field], description)];
-  }),
+  FLAG_FIELDS.map(([field, { flag = "", description }]) => [
+    flagName(field),
+    valueFlag(flag, description.replaceAll("`", "")),
+  ]),
 );
 
 export const scheduleAdd = command({
@@ -114,11 +103,11 @@ async function readTiming(
   const zone = invocation.text("timezone") ?? SCHEDULE_DEFAULTS.timezone;
   // An unknown zone is reported with the other fields.
   const clock = orNull(() => localTime(now, zone)) ?? utcTime(now);
-  const fields = TIMING_FIELDS.flatMap((field) => {
+  const fields = FLAG_FIELDS.flatMap(([field, { options }]) => {
     const text = invocation.text(flagName(field));
     if (text === null) return [];
     if (field === "at") return [[field, expandTimeWords(text, clock, "next")]];
-    return [[field, field === "catch_up" && /^\d+$/.test(text) ? Number(text) : text]];
+    return [[field, options && /^\d+$/.test(text) ? Number(text) : text]];
   });
   const document = {
     ...Object.fromEntries(fields),

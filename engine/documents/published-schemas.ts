@@ -1,8 +1,7 @@
 import { z } from "zod";
-import { OVERLAPS } from "../model/schedule.ts";
+import { SCHEDULE_FIELDS } from "../model/schedule-fields.ts";
 import { jobFileSchema, NUMBER_SCHEMAS } from "./jobs/job-file-schema.ts";
-import { SCHEDULE_DESCRIPTIONS } from "./schedules/field-descriptions.ts";
-import { CATCH_UPS } from "./schedules/schedule-document.ts";
+import { OPTION_SCHEMAS } from "./schedules/option-syntax.ts";
 import { TRIGGER_SCHEMAS } from "./schedules/trigger-fields.ts";
 import { parameterSchema } from "./templates/template.ts";
 import { shapeWithPlaceholders } from "./with-placeholders.ts";
@@ -42,7 +41,7 @@ const steps = z.record(z.string(), step);
 const flowParameters = z.union([declarations, values]);
 
 const stepFields = {
-  defaults: step.optional().describe(SCHEDULE_DESCRIPTIONS.defaults),
+  defaults: step.optional().describe(SCHEDULE_FIELDS.defaults.description),
   jobs: steps.optional().describe("Jobs by name; `after` refers to these names"),
   finally: steps.optional().describe("Jobs that run after all others, whatever their outcome"),
 };
@@ -51,7 +50,7 @@ export const flowFile = z.strictObject({
   name: z.string().optional().describe("Flow name; does not have to be unique"),
   description: z.string().optional().describe("What the flow does, for `nl flow show`"),
   type: z.string().optional().describe("Template that supplies the jobs; use instead of `jobs`"),
-  parameters: flowParameters.optional().describe(SCHEDULE_DESCRIPTIONS.parameters),
+  parameters: flowParameters.optional().describe(SCHEDULE_FIELDS.parameters.description),
   ...stepFields,
   timeout: openTimeout.describe("Maximum time until the `finally` jobs start, such as 3h"),
   notify: openFields["notify"] ?? z.never(),
@@ -77,19 +76,13 @@ export const templateDocument = templateFile.meta({
   description: "A job or flow with parameters",
 });
 
-const SCHEDULE_TYPES: Readonly<Record<keyof typeof SCHEDULE_DESCRIPTIONS, z.ZodType>> = {
-  description: z.string(),
+const SCHEDULE_TYPES: Readonly<Record<keyof typeof SCHEDULE_FIELDS, z.ZodType>> = {
   cron: z.string(),
   every: duration,
   at: z.string(),
   timezone: z.string(),
   ...TRIGGER_SCHEMAS,
-  overlap: z.enum(OVERLAPS),
-  catch_up: z.union([z.enum([...CATCH_UPS.keys()]), z.int().min(0)]),
-  jitter: duration,
-  alert: z
-    .strictObject({ no_success_for: duration, running_for: duration, failing: z.boolean() })
-    .partial(),
+  ...OPTION_SCHEMAS,
   paused: z.boolean(),
   parameters: flowParameters,
   defaults: step,
@@ -103,7 +96,7 @@ export const scheduleDocument = z
     notify: flowFile.shape.notify,
     timeout: openTimeout,
     ...Object.fromEntries(
-      Object.entries(SCHEDULE_DESCRIPTIONS).map(([name, description]) => [
+      Object.entries(SCHEDULE_FIELDS).map(([name, { description }]) => [
         name,
         SCHEDULE_TYPES[name as keyof typeof SCHEDULE_TYPES].optional().describe(description),
       ]),

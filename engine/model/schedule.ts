@@ -33,17 +33,26 @@ export const BACKFILL_PARALLEL_MAX = 100;
 
 export const SCHEDULE_JOBS_MAX = 100;
 
+/** How the runs of a schedule are treated. Each option has a row in `SCHEDULE_FIELDS`. */
+export type RunOptions = {
+  readonly overlap: Overlap;
+  /** How many of the most recent missed times are started late. */
+  readonly catchUpMax: number;
+  /** The maximum start delay. The delay is deterministic, so every leader computes the same one. */
+  readonly jitterMillis: number;
+};
+
+/** The plain values of a schedule. Each has the same key in messages, in the state and in JSON. */
+export type ScheduleOptions = RunOptions & Required<AlertRules> & { readonly description: string };
+
 /** A schedule as the user defines it. */
 export type ScheduleDefinition = Pick<Timing, "when" | "timezone"> &
+  RunOptions &
   Triggers & {
     readonly name: string;
     readonly description?: string;
     /** Absent leaves it unchanged. */
     readonly project?: string | undefined;
-    readonly overlap: Overlap;
-    readonly catchUpMax: number;
-    /** Each firing is delayed by up to this much. */
-    readonly jitterMillis: number;
     readonly alert?: AlertRules;
     /** Null leaves it unchanged. */
     readonly paused: boolean | null;

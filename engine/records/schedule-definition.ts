@@ -3,12 +3,11 @@ import { isMapping } from "../lib/is-mapping.ts";
 import type { Values } from "../model/job-fields/field.ts";
 import { formatNumber } from "../model/job-fields/format-value.ts";
 import { REDACTED } from "../model/redacted.ts";
-import { CATCH_UP_ALL, SCHEDULE_DEFAULTS } from "../model/schedule.ts";
+import { SCHEDULE_DEFAULTS } from "../model/schedule.ts";
+import { optionFields } from "../model/schedule-options.ts";
 import { pickTriggers } from "../model/triggers/triggers.ts";
 import { definitionOf, withoutEmpty } from "./definition.ts";
 import type { ScheduleSettings, SourceRecord } from "./schedule-schema.ts";
-
-const CATCH_UPS: Readonly<Record<number, string>> = { 0: "none", 1: "", [CATCH_UP_ALL]: "all" };
 
 /** A schedule in the fields of a schedule file, without default values. Null in a list. */
 export function scheduleDefinition(schedule: ScheduleSettings): Values | null {
@@ -37,10 +36,9 @@ const withSortedKeys = (_key: string, value: unknown): unknown =>
     : value;
 
 export function timingFields(schedule: ScheduleSettings): Values {
-  const { description, cron, everyMillis, at, timezone, overlap, catchUpMax } = schedule;
+  const { description, cron, everyMillis, at, timezone } = schedule;
   const triggers = pickTriggers(schedule);
   const inheritsTimes = (cron ?? everyMillis ?? at) === null && triggers.needs !== undefined;
-  const isDefaultOverlap = overlap === SCHEDULE_DEFAULTS.overlap && catchUpMax <= 1;
   return withoutEmpty({
     description,
     cron: cron ?? "",
@@ -48,14 +46,7 @@ export function timingFields(schedule: ScheduleSettings): Values {
     at: at?.replace(".000Z", "Z") ?? "",
     timezone: inheritsTimes || timezone === SCHEDULE_DEFAULTS.timezone ? "" : timezone,
     ...triggers,
-    overlap: isDefaultOverlap ? "" : overlap,
-    catch_up: CATCH_UPS[catchUpMax] ?? catchUpMax,
-    jitter: duration(schedule.jitterMillis),
-    alert: withoutEmpty({
-      no_success_for: duration(schedule.noSuccessForMillis),
-      running_for: duration(schedule.runningForMillis),
-      failing: schedule.alertFailing || undefined,
-    }),
+    ...optionFields(schedule),
     paused: schedule.paused || undefined,
   });
 }

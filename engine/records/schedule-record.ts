@@ -7,6 +7,7 @@ import type {
 import { triggersToWire } from "../model/triggers/triggers.ts";
 import { knownTimes, timeOrNull } from "./job-record.ts";
 import { renderedDigest, scheduleDefinition } from "./schedule-definition.ts";
+import { optionsRecord } from "./schedule-options.ts";
 import type {
   BackfillRecord,
   FiringRecord,
@@ -18,21 +19,16 @@ import type {
 /** A schedule. Its jobs' specs are included only when a single schedule is requested. */
 export function scheduleRecord(schedule: Schedule): ScheduleRecord {
   const { definition } = schedule;
-  const { name = "", description = "" } = definition ?? {};
+  const { description, ...options } = optionsRecord(definition);
   const record = {
-    name,
+    name: definition?.name ?? "",
     description,
     cron: definition?.cron || null,
     everyMillis: definition?.everyMillis || null,
     at: timeOrNull(definition?.at ?? 0),
     timezone: definition?.timezone ?? "",
     ...triggersToWire(definition?.triggers),
-    overlap: definition?.overlap ?? "",
-    catchUpMax: definition?.catchUpMax ?? 0,
-    jitterMillis: definition?.jitterMillis ?? 0,
-    noSuccessForMillis: definition?.noSuccessForMillis || null,
-    runningForMillis: definition?.runningForMillis || null,
-    alertFailing: definition?.alertFailing === true,
+    ...options,
     paused: definition?.paused ?? false,
     by: schedule.principal,
     ...(definition?.project && { project: definition.project }),

@@ -1,4 +1,6 @@
 import { z } from "zod";
+import { OPTION_ROWS, type OptionRow } from "../model/schedule-options.ts";
+import type { OptionsRecord } from "./schedule-options.ts";
 import { boolean, number, runCause, text, time } from "./schema-parts.ts";
 import { spec } from "./spec-schema.ts";
 
@@ -60,9 +62,25 @@ export const scheduleSource = z.strictObject({
 
 const source = scheduleSource.extend({ digest: text.describe("Detects edits of `jobs`") });
 
+type OptionsShape = {
+  [Key in keyof OptionsRecord]-?: undefined extends OptionsRecord[Key]
+    ? z.ZodOptional<z.ZodType<OptionsRecord[Key]>>
+    : z.ZodType<OptionsRecord[Key]>;
+};
+
+function optionSchema(row: OptionRow): z.ZodType {
+  const schema = { text, number, duration: number, boolean }[row.type];
+  if (row.isNullable) return schema.nullable();
+  return row.default === undefined ? schema.optional() : schema;
+}
+
+const { description, ...options } = Object.fromEntries(
+  OPTION_ROWS.map((row) => [row.key, optionSchema(row)]),
+) as OptionsShape;
+
 const scheduleFields = z.strictObject({
   name: text,
-  description: text,
+  description,
   cron: text.nullable(),
   everyMillis: number.nullable(),
   at: time.nullable(),
@@ -70,12 +88,7 @@ const scheduleFields = z.strictObject({
   needs: z.array(text).describe("The schedules whose latest runs must succeed first"),
   except: z.array(text).describe("Dates without a run"),
   webhook: z.strictObject({ verify: text, secret: text }).exactOptional(),
-  overlap: text,
-  catchUpMax: number,
-  jitterMillis: number,
-  noSuccessForMillis: number.nullable(),
-  runningForMillis: number.nullable(),
-  alertFailing: boolean,
+  ...options,
   paused: boolean,
   by: text.describe("The owner, such as user/alice"),
   project: text.describe("The project that it was applied under").exactOptional(),

@@ -4,7 +4,7 @@ import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { needsLevel } from "../access/errors.ts";
 
-/** Validates the description in a request for a flow or a schedule. */
+/** Validates the description in a request for a flow. */
 export function rejectDescription(
   view: ClusterView,
   { description }: { readonly description?: string | undefined },

@@ -2,11 +2,6 @@ import type {
   ScheduleAlert,
   Schedule as ScheduleMessage,
 } from "../../../proto/gen/nl/v1/schedules.ts";
-import { rejectAlertRules } from "../../documents/schedules/alert-rules.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
-import { failWith, type NlError } from "../../model/error-code.ts";
-import { V1_LEVEL } from "../../model/feature-level.ts";
-import { type AlertRules, hasAlertRules } from "../../model/schedule.ts";
 import {
   healthOf,
   SCHEDULE_HEALTH,
@@ -15,28 +10,12 @@ import {
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { runsAt } from "../../state/schedules/runs.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
-import { needsLevel } from "../access/errors.ts";
 import { jobName } from "../history/spec-texts.ts";
 import { dateOfRun } from "./find-run.ts";
 import { stuckDetail } from "./waiting-run.ts";
 
 /** The status is polled every second, so it stays small. The list of schedules has all alerts. */
 const STATUS_ALERTS_MAX = 100;
-
-/** The validated rules of a request. */
-export function alertRulesOf(
-  view: ClusterView,
-  { noSuccessForMillis, runningForMillis, alertFailing = false }: AlertRules,
-): Result<AlertRules, NlError> {
-  const rules = { noSuccessForMillis, runningForMillis, alertFailing };
-  const [field, level] = alertFailing
-    ? ["alert.failing", V1_LEVEL]
-    : ["alert", SCHEDULE_HEALTH.level];
-  const tooOld = hasAlertRules(rules) ? needsLevel(view, field, { level }) : null;
-  if (tooOld !== null) return err(tooOld);
-  const error = rejectAlertRules(rules);
-  return error === null ? ok(rules) : failWith("invalid_spec", `${error.field}: ${error.message}`);
-}
 
 export function healthMessage(
   view: ClusterView,

@@ -2,12 +2,12 @@ import type { PutScheduleResponse } from "../../../proto/gen/nl/v1/schedules.ts"
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { FROM_CALLER_LABEL } from "../../model/here.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
-import { NO_ALERT_RULES } from "../../model/schedule.ts";
+import { changedOptions } from "../../model/schedule-options.ts";
 import { changedTriggers } from "../../model/triggers/triggers.ts";
 import { definitionOf } from "../../records/definition.ts";
 import { isRestrictedSpec } from "../../state/access/restricted-spec.ts";
 import { declaredTiming } from "../../state/schedules/needs-graph.ts";
-import type { PutSchedule } from "../../state/schedules/put-schedule.ts";
+import { optionsOf, type PutSchedule } from "../../state/schedules/put-schedule.ts";
 import type { Schedule, ScheduledJob } from "../../state/schedules/schedule.ts";
 import { isSameWork } from "../access/node-account.ts";
 
@@ -57,22 +57,14 @@ export const isSameTime = (one: Times, other: Times): boolean =>
 const timingText = (when: Schedule["when"]): string => Object.values(when).join(" ");
 
 /** The names of the fields that differ, as they are written in a schedule file. */
-function differences(
-  known: Schedule,
-  { order, paused, description = "", alert = NO_ALERT_RULES }: Omit<PutSchedule, "mayUseAll">,
-): readonly string[] {
+function differences(known: Schedule, body: PutSchedule): readonly string[] {
+  const { order, paused } = body;
   const { when, timezone } = declaredTiming(known);
   const isOther: Readonly<Record<string, boolean>> = {
     [order.when.kind === "none" ? when.kind : order.when.kind]:
       timingText(when) !== timingText(order.when),
-    description: known.description !== description,
     timezone: timezone !== order.timezone,
-    overlap: known.overlap !== order.overlap,
-    catch_up: known.catchUpMax !== order.catchUpMax,
-    jitter: known.jitterMillis !== order.jitterMillis,
-    "alert.no_success_for": known.noSuccessForMillis !== alert.noSuccessForMillis,
-    "alert.running_for": known.runningForMillis !== alert.runningForMillis,
-    "alert.failing": known.alertFailing !== (alert.alertFailing ?? false),
+    ...Object.fromEntries(changedOptions(known, optionsOf(body)).map(({ path }) => [path, true])),
     paused: paused !== null && known.paused !== paused,
     timeout: timeoutOf(known.jobs) !== timeoutOf(order.jobs),
   };

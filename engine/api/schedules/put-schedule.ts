@@ -5,14 +5,16 @@ import {
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { type Calendar, nextInstant } from "../../calendar/instants.ts";
-import { notOneOf, specError } from "../../documents/jobs/spec-error.ts";
+import { specError } from "../../documents/jobs/spec-error.ts";
+import { rejectOptions } from "../../documents/schedules/option-syntax.ts";
 import { rejectSchedule } from "../../documents/schedules/schedule-rules.ts";
 import { parseTriggers } from "../../documents/schedules/trigger-fields.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import { OVERLAPS } from "../../model/schedule.ts";
+import type { ScheduleOptions } from "../../model/schedule.ts";
+import { changedOptions, groupOptions, pickOptions } from "../../model/schedule-options.ts";
 import { changedTriggers, hasTriggers, pickTriggers } from "../../model/triggers/triggers.ts";
 import { whenFromWire } from "../../model/wire/schedule-message.ts";
 import { mayAccess } from "../../security/ownership.ts";
@@ -31,7 +33,6 @@ import { needsLevel, rejectProject } from "../access/errors.ts";
 import { isSameWork, mayStartAll, rejectStart, restrictFor } from "../access/node-account.ts";
 import { defaultsFor } from "../defaults/fill-defaults.ts";
 import { flowRejection } from "../flows/flow-rejection.ts";
-import { rejectDescription } from "../flows/reject-description.ts";
 import { badSpec } from "../http/input.ts";
 import { admitSpec } from "../jobs/submit/admit-spec.ts";
 import { ENTRY_SPEC_BYTES_MAX, rejectNotified } from "../jobs/submit/submit-job.ts";
@@ -41,7 +42,6 @@ import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { rejectOverLimit } from "../quotas/record-limits.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
-import { alertRulesOf } from "./alerts.ts";
 import { compareSchedule, isSameTime } from "./compare-schedule.ts";
 import { intervalStart } from "./interval-start.ts";
 import { previewMessage, withDefaults } from "./schedule-message.ts";
@@ -71,7 +71,6 @@ export const putSchedule: Handler<"putSchedule"> = async (
   const { owner, body } = planned.value;
   // Also for a dry run, which proposes nothing.
   const rejection =
-    rejectDescription(view, body) ??
     rejectProject(view, body.project) ??
     rejectSize(body) ??
     rejectOverLimit(view, owner, body) ??
@@ -289,26 +288,16 @@ function orderOf(
   message: DefinitionMessage,
   stored: Pick<Wanted, "known" | "companions">,
 ): Result<Omit<PutSchedule, "mayUseAll">, NlError> {
-  const { name, timezone, catchUpMax = 0, jitterMillis, paused = null } = message;
-  const overlap = OVERLAPS.find((word) => word === message.overlap);
-  if (overlap === undefined) return err(badSpec(notOneOf("overlap", OVERLAPS, message.overlap)));
+  const { name, timezone, paused = null } = message;
   const when = whenFromWire(message);
-  const alert = alertRulesOf(context.replica.view, message);
-  if (!alert.ok) return alert;
+  const options = admitOptions(context.replica.view, message);
+  if (!options.ok) return options;
+  const { run, ...grouped } = groupOptions(options.value);
   const jobs = admitJobs(context, message);
   if (!jobs.ok) return jobs;
   const triggers = parseTriggers(pickTriggers(message.triggers));
   if (!triggers.ok) return err(badSpec(triggers.error));
-  const rules = {
-    ...triggers.value,
-    name,
-    when,
-    timezone,
-    overlap,
-    catchUpMax,
-    jitterMillis,
-    paused,
-  };
+  const rules = { ...triggers.value, ...run, name, when, timezone, paused };
   const error = rejectSchedule({ ...rules, jobs: jobs.value });
   if (error !== null) return err(badSpec(error));
   const times = timesAfter(
@@ -318,7 +307,7 @@ function orderOf(
   );
   if (!times.ok) return times;
   const { nextAt, ...calendar } = times.value;
-  const order = { ...calendar, overlap, catchUpMax, jitterMillis, jobs: jobs.value };
+  const order = { ...calendar, ...run, jobs: jobs.value };
   return ok({
     kind: "put-schedule",
     name,
@@ -326,9 +315,21 @@ function orderOf(
     paused,
     nextAt,
     timeAheadMillis: context.replica.timeAheadMillis(),
-    alert: alert.value,
-    description: message.description ?? "",
+    ...grouped,
   });
+}
+
+function admitOptions(
+  view: ClusterView,
+  message: DefinitionMessage,
+): Result<ScheduleOptions, NlError> {
+  const options = pickOptions(message);
+  for (const option of changedOptions(options, {})) {
+    const tooOld = needsLevel(view, option.path, option);
+    if (tooOld !== null) return err(tooOld);
+  }
+  const error = rejectOptions(options);
+  return error === null ? ok(options) : err(badSpec(error));
 }
 
 /** The run times continue unchanged unless the timing itself has changed. */

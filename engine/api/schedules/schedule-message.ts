@@ -6,13 +6,14 @@ import {
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { undecidedInstant } from "../../calendar/instants.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
-import { type AlertRules, NO_ALERT_RULES, SCHEDULE_DEFAULTS } from "../../model/schedule.ts";
+import { type AlertRules, SCHEDULE_DEFAULTS } from "../../model/schedule.ts";
+import { optionsToWire } from "../../model/schedule-options.ts";
 import { hasTriggers, triggersToWire } from "../../model/triggers/triggers.ts";
 import { whenToWire } from "../../model/wire/schedule-message.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { BACKFILL } from "../../state/schedules/backfill.ts";
 import { declaredTiming } from "../../state/schedules/needs-graph.ts";
-import type { PutSchedule } from "../../state/schedules/put-schedule.ts";
+import { optionsOf, type PutSchedule } from "../../state/schedules/put-schedule.ts";
 import type { Schedule, ScheduledJob, ScheduleSpec } from "../../state/schedules/schedule.ts";
 import { specWithoutSecrets } from "../jobs/job-message.ts";
 import { withoutDefault } from "../templates/template-values.ts";
@@ -63,19 +64,11 @@ export function previewMessage(
   principal: string,
   known?: Schedule,
 ): ScheduleMessage {
-  const {
-    name: id,
-    order,
-    description = "",
-    parameters = "",
-    source = "",
-    project = known?.project,
-  } = body;
-  const rules = { ...NO_ALERT_RULES, ...body.alert };
+  const { name: id, order, parameters = "", source = "", project = known?.project } = body;
   const paused = body.paused ?? known?.paused ?? false;
   return ScheduleMessage.fromPartial({
     definition: definitionMessage(
-      { ...order, ...rules, id, description, source, paused, project },
+      { ...order, ...optionsOf(body), id, source, paused, project },
       "all",
     ),
     parameters: declaredParameters({ parameters }),
@@ -88,18 +81,12 @@ type Defined = ScheduleSpec &
   Pick<Schedule, "id" | "description" | "source" | "paused" | "project" | "inheritsTimes">;
 
 function definitionMessage(schedule: Defined, detail: Detail): DefinitionMessage {
-  const { id: name, timezone, overlap, catchUpMax, jitterMillis, paused, jobs } = schedule;
+  const { id: name, timezone, paused, jobs } = schedule;
   return {
     name,
     timezone,
-    overlap,
-    catchUpMax,
-    jitterMillis,
-    noSuccessForMillis: schedule.noSuccessForMillis,
-    runningForMillis: schedule.runningForMillis,
-    alertFailing: schedule.alertFailing,
+    ...optionsToWire(schedule),
     paused,
-    description: schedule.description || undefined,
     project: schedule.project,
     source: detail === "all" ? schedule.source : "",
     ...whenToWire(declaredTiming(schedule).when),

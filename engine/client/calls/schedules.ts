@@ -4,6 +4,7 @@ import {
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { err } from "../../lib/result.ts";
 import {
+  FLOWS_LEVEL,
   NEEDS_LEVEL,
   PIPELINES_LEVEL,
   PROJECTS_LEVEL,
@@ -12,6 +13,7 @@ import {
 import type { JobId } from "../../model/ids.ts";
 import { type SubmittedSpec, withDefaults } from "../../model/job-fields/spec-defaults.ts";
 import type { ScheduleDefinition } from "../../model/schedule.ts";
+import { changedOptions } from "../../model/schedule-options.ts";
 import { hasTriggers } from "../../model/triggers/triggers.ts";
 import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
@@ -44,15 +46,16 @@ export const scheduleCalls = (calls: UnaryCalls) => ({
   ) => {
     const jobs = submitted.jobs.map((job) => ({ ...job, spec: withDefaults(job.spec) }));
     const schedule = { ...submitted, jobs };
-    const isNewer = takeOver || schedule.source !== undefined || schedule.alert !== undefined;
+    const isNewer = takeOver || schedule.source !== undefined;
     const level = isNewer ? PIPELINES_LEVEL : 0;
-    const isLatest = schedule.alert?.alertFailing || schedule.description || hasTriggers(schedule);
-    const latestLevel = isLatest ? V1_LEVEL : 0;
+    const options = changedOptions({ ...schedule, ...schedule.alert }, {});
     const tooOld = await requireLevel(
       calls,
       Math.max(
         level,
-        latestLevel,
+        // Every version with schedules has the options of their first level.
+        ...options.map((option) => (option.level > FLOWS_LEVEL ? option.level : 0)),
+        hasTriggers(schedule) ? V1_LEVEL : 0,
         schedule.project ? PROJECTS_LEVEL : 0,
         levelOfJobs(schedule.jobs),
       ),

@@ -13,7 +13,6 @@ const MILLIS_MAX = 400 * 86_400_000;
 
 /** Parses the `alert` field of a schedule. */
 export function parseAlertRules(input: unknown): Result<AlertRules, SpecError> {
-  if (input === undefined) return ok(NO_ALERT_RULES);
   if (typeof input !== "object" || input === null || Array.isArray(input)) {
     return err(specError("alert", "must be a mapping", "alert: {no_success_for: 26h}"));
   }
@@ -24,14 +23,6 @@ export function parseAlertRules(input: unknown): Result<AlertRules, SpecError> {
     Object.assign(rules, rule.value);
   }
   return ok(rules);
-}
-
-/** Validates rules from any source. */
-export function rejectAlertRules(rules: AlertRules): SpecError | null {
-  for (const [field, key] of DURATIONS) {
-    if (rules[key] !== 0 && !isInRange(rules[key])) return outOfRange(field);
-  }
-  return null;
 }
 
 function parseRule(field: string, value: unknown): Result<Partial<AlertRules>, SpecError> {

@@ -3,28 +3,21 @@ import { instantOf, timezoneError } from "../../calendar/time-zones.ts";
 import { isMapping } from "../../lib/is-mapping.ts";
 import { nearest } from "../../lib/nearest.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import {
-  CATCH_UP_ALL,
-  hasAlertRules,
-  OVERLAPS,
-  type Overlap,
-  type ScheduleDefinition,
-  type When,
-} from "../../model/schedule.ts";
-import { parseDescription } from "../description.ts";
+import type { ScheduleDefinition, When } from "../../model/schedule.ts";
+import { SCHEDULE_FIELDS } from "../../model/schedule-fields.ts";
+import { groupOptions } from "../../model/schedule-options.ts";
 import type { Written } from "../document-error.ts";
 import { parseDuration } from "../durations.ts";
 import { parseSteps } from "../flows/flow-document.ts";
 import { FIELD_DESCRIPTIONS } from "../jobs/field-descriptions.ts";
 import { parseJobSpec } from "../jobs/parse-job-spec.ts";
 import { notOneOf, type SpecError, specError } from "../jobs/spec-error.ts";
-import { parseAlertRules } from "./alert-rules.ts";
-import { SCHEDULE_DESCRIPTIONS } from "./field-descriptions.ts";
+import { parseOptions } from "./option-syntax.ts";
 import { rejectSchedule, rejectTriggers } from "./schedule-rules.ts";
 import { parseTriggers } from "./trigger-fields.ts";
 
 /** `readSchedule` resolves the other two, so here they are unknown fields. */
-const FIELDS = Object.keys(SCHEDULE_DESCRIPTIONS).filter(
+const FIELDS = Object.keys(SCHEDULE_FIELDS).filter(
   (field) => field !== "parameters" && field !== "defaults",
 );
 
@@ -41,23 +34,19 @@ export function parseSchedule(
   }
   const reader = new FieldReader(input);
   const timezone = reader.text("timezone") ?? "UTC";
-  const alert = parseAlertRules(input["alert"]);
-  if (!alert.ok) return alert;
-  const described = parseDescription(input["description"]);
-  if (!described.ok) return described;
+  const options = parseOptions(input);
+  if (!options.ok) return options;
+  const { run, ...grouped } = groupOptions(options.value);
   const triggers = parseTriggers(input);
   if (!triggers.ok) return triggers;
   const schedule = {
     name,
-    ...described.value,
+    ...run,
+    ...grouped,
     ...triggers.value,
     timezone,
     when: reader.when(timezone),
-    overlap: reader.overlap(),
-    catchUpMax: reader.catchUp(),
-    jitterMillis: reader.duration("jitter") ?? 0,
     paused: reader.paused(),
-    ...(hasAlertRules(alert.value) && { alert: alert.value }),
   };
   const wrong = reader.cause ?? rejectTriggers(schedule);
   if (wrong !== null) return err(wrong);
@@ -97,7 +86,7 @@ function readSingleJob(name: string, fields: unknown, written: Written): Result<
 function misspelt(field: string): SpecError | null {
   if (Object.hasOwn(FIELD_DESCRIPTIONS, field)) return null;
   const suggestion =
-    field === "depends_on" ? "needs" : nearest(field, Object.keys(SCHEDULE_DESCRIPTIONS));
+    field === "depends_on" ? "needs" : nearest(field, Object.keys(SCHEDULE_FIELDS));
   return suggestion === null
     ? null
     : specError(field, "is not a field of a schedule", `did you mean ${suggestion}?`);
@@ -142,22 +131,6 @@ class FieldReader {
     return this.#at(timezone);
   }
 
-  overlap(): Overlap {
-    // Missed runs all become due at once: `skip` would drop all but the oldest.
-    const text = this.text("overlap") ?? (this.catchUp() > 1 ? "queue" : "skip");
-    const known = OVERLAPS.find((word) => word === text);
-    if (known === undefined) this.#reject(notOneOf("overlap", OVERLAPS, text));
-    return known ?? "skip";
-  }
-
-  catchUp(): number {
-    const value = this.#fields["catch_up"] ?? "latest";
-    const known = CATCH_UPS.get(String(value)) ?? (typeof value === "number" ? value : null);
-    if (known === null)
-      this.#reject(notOneOf("catch_up", [...CATCH_UPS.keys(), "a number"], value));
-    return known ?? 0;
-  }
-
   paused(): boolean | null {
     const value = this.#fields["paused"];
     if (value === undefined || typeof value === "boolean") return value ?? null;
@@ -182,11 +155,3 @@ class FieldReader {
     this.cause ??= error;
   }
 }
-
-export const CATCH_UPS: ReadonlyMap<string, number> = new Map([
-  ...([
-    ["latest", 1],
-    ["all", CATCH_UP_ALL],
-    ["none", 0],
-  ] as const),
-]);

@@ -1,3 +1,4 @@
+import { OPTION_ROWS } from "../../model/schedule-options.ts";
 import { mapping } from "../flows/each-job.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 import { parameterizedJobs } from "./parameterized-jobs.ts";
@@ -17,17 +18,9 @@ const IN_JOB: Hints = {
   unsafe_placeholders: WRITE_VALUE,
 };
 
-const TIMING = [
-  "cron",
-  "every",
-  "at",
-  "timezone",
-  "overlap",
-  "catch_up",
-  "jitter",
-  "alert",
-  "paused",
-];
+/** A description is free text, in which a placeholder stays as it is written. */
+const OPTIONS = OPTION_ROWS.map(({ field }) => field).filter((field) => field !== "description");
+const TIMING = ["cron", "every", "at", "timezone", ...OPTIONS, "paused"];
 
 const AT_TOP: Hints = {
   ...IN_JOB,

@@ -1,6 +1,6 @@
 import type { UnixMillis } from "../ids.ts";
 import type { ScheduleDefinition, When } from "../schedule.ts";
-import { NO_ALERT_RULES } from "../schedule.ts";
+import { optionsToWire } from "../schedule-options.ts";
 import { hasTriggers, triggersToWire } from "../triggers/triggers.ts";
 import { specToMessage } from "./spec-message.ts";
 
@@ -8,19 +8,14 @@ import { specToMessage } from "./spec-message.ts";
  * The wire form of a definition. It mirrors the generated message, which this layer cannot import.
  */
 export function scheduleToMessage(schedule: ScheduleDefinition) {
-  const { name, when, timezone, overlap, catchUpMax, jitterMillis, paused, jobs } = schedule;
+  const { name, when, timezone, paused, jobs } = schedule;
   return {
     name,
     timezone,
-    overlap,
-    catchUpMax,
-    jitterMillis,
-    ...NO_ALERT_RULES,
-    ...schedule.alert,
+    ...optionsToWire({ ...schedule, ...schedule.alert }),
     ...whenToWire(when),
     ...(hasTriggers(schedule) && { triggers: triggersToWire(schedule) }),
     paused: paused ?? undefined,
-    description: schedule.description,
     project: schedule.project,
     source: schedule.source ?? "",
     jobs: jobs.map((job) => ({ name: job.name, spec: specToMessage(job.spec) })),

@@ -6,14 +6,14 @@ import {
 } from "../../model/feature-level.ts";
 import type { Index, UnixMillis } from "../../model/ids.ts";
 import { isFull, LIMITS } from "../../model/limits.ts";
-import { type AlertRules, hasAlertRules, NO_ALERT_RULES, OVERLAPS } from "../../model/schedule.ts";
+import { type AlertRules, OVERLAPS, type ScheduleOptions } from "../../model/schedule.ts";
+import { groupOptions, optionsToWire, pickOptions } from "../../model/schedule-options.ts";
 import { hasTriggers, pickTriggers, triggersToWire } from "../../model/triggers/triggers.ts";
 import { whenFromWire, whenToWire } from "../../model/wire/schedule-message.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { noteScheduleChange } from "../alerts/watch-schedule.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
-import { storedDescription } from "../flows/flow.ts";
 import { rejectSecrets } from "../jobs/submit-jobs.ts";
 import type { LogCommand, WireMessage } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
@@ -63,7 +63,7 @@ const NEVER_FIRED = {
  */
 function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
   const { state, index, at, principal } = applying;
-  const { name, order, nextAt, mayUseAll, alert = NO_ALERT_RULES } = command;
+  const { name, order, nextAt, mayUseAll } = command;
   const schedules = state.records(SCHEDULE);
   const known = schedules.get(name);
   if (known === undefined && isFull("schedules", schedules.size)) {
@@ -89,10 +89,9 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
     ...before,
     ...order,
     ...triggers,
-    ...storedRules(applying, alert),
+    ...pickOptions(optionsOf(command), state.featureLevel),
     ...projectAfter(state.featureLevel, command, known),
     id: name,
-    description: storedDescription(state, command.description),
     parameters: command.parameters ?? "",
     source: command.source ?? "",
     paused: command.paused ?? before.paused,
@@ -106,10 +105,8 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
   return applying.done(known !== undefined);
 }
 
-const storedRules = ({ state }: Applying, rules: AlertRules): Required<AlertRules> => ({
-  ...rules,
-  alertFailing: state.featureLevel >= V1_LEVEL && rules.alertFailing === true,
-});
+export const optionsOf = ({ order, alert, description }: PutSchedule): ScheduleOptions =>
+  pickOptions({ ...order, ...alert, description });
 
 /** A schedule continues the stored runs of an earlier one of its name, if they are its owner's. */
 function createdIndexOf({ state, index, principal }: Applying, id: string): Index {
@@ -150,24 +147,19 @@ export const scheduledToWire = (job: ScheduledJob): PutMessage["jobs"][number] =
 
 function putToWire(command: PutSchedule): PutMessage {
   const { name, order, paused, nextAt, mayUseAll } = command;
-  const { when, timezone, startsAt, overlap, catchUpMax, jitterMillis } = order;
+  const { when, timezone, startsAt } = order;
   return {
     name,
     timezone,
     startsAt,
-    overlap,
-    catchUpMax,
-    jitterMillis,
     mayUseAll,
     ...whenToWire(when),
-    ...NO_ALERT_RULES,
-    ...command.alert,
+    ...optionsToWire(optionsOf(command)),
     triggers: hasTriggers(order) ? triggersToWire(order) : undefined,
     jobs: order.jobs.map(scheduledToWire),
     parameters: command.parameters ?? "",
     source: command.source ?? "",
     takeOver: command.takeOver ?? false,
-    description: command.description || undefined,
     project: command.project,
     timeAheadMillis: command.timeAheadMillis || undefined,
     paused: paused ?? undefined,
@@ -176,23 +168,20 @@ function putToWire(command: PutSchedule): PutMessage {
 }
 
 function putFromWire(value: PutMessage): PutSchedule {
-  const { name, timezone, catchUpMax, jitterMillis, jobs, mayUseAll } = value;
-  const { noSuccessForMillis, runningForMillis, alertFailing } = value;
-  const alert = { noSuccessForMillis, runningForMillis, ...(alertFailing && { alertFailing }) };
+  const { name, timezone, jobs, mayUseAll } = value;
+  const { run, ...grouped } = groupOptions(pickOptions(value));
   return {
     kind: "put-schedule",
-    ...(hasAlertRules(value) && { alert }),
+    ...grouped,
     name,
     mayUseAll,
     ...(value.source !== "" && { parameters: value.parameters, source: value.source }),
-    ...(value.description && { description: value.description }),
     ...(value.project && { project: value.project }),
     ...(value.timeAheadMillis && { timeAheadMillis: value.timeAheadMillis }),
     ...(value.takeOver && { takeOver: true }),
     order: {
       timezone,
-      catchUpMax,
-      jitterMillis,
+      ...run,
       jobs,
       ...(value.triggers && pickTriggers(value.triggers)),
       when: whenFromWire(value),

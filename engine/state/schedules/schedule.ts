@@ -1,6 +1,6 @@
 import { NEEDS_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
-import type { AlertRules, Overlap, Timing, When } from "../../model/schedule.ts";
+import type { AlertRules, RunOptions, Timing, When } from "../../model/schedule.ts";
 import type { Triggers, Webhook } from "../../model/triggers/triggers.ts";
 import {
   bytes,
@@ -59,14 +59,8 @@ export type BlockedRun = {
 
 /** The part of a schedule that its owner defines. */
 export type ScheduleSpec = Timing &
-  Triggers & {
-    readonly overlap: Overlap;
-    /** How many of the most recent missed times are started late. */
-    readonly catchUpMax: number;
-    /** The maximum start delay. The delay is deterministic, so every leader computes the same one. */
-    readonly jitterMillis: number;
-    readonly jobs: readonly ScheduledJob[];
-  };
+  Triggers &
+  RunOptions & { readonly jobs: readonly ScheduledJob[] };
 
 export type Schedule = ScheduleSpec &
   InProject &

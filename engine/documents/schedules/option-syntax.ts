@@ -1,0 +1,84 @@
+import { z } from "zod";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { OVERLAPS, type ScheduleOptions } from "../../model/schedule.ts";
+import { CATCH_UPS, type SCHEDULE_FIELDS } from "../../model/schedule-fields.ts";
+import { changedOptions, optionFields, pickOptions } from "../../model/schedule-options.ts";
+import { parseDescription } from "../description.ts";
+import { parseDuration } from "../durations.ts";
+import { NUMBER_SCHEMAS } from "../jobs/job-file-schema.ts";
+import { notOneOf, type SpecError, specError } from "../jobs/spec-error.ts";
+import { parseAlertRules } from "./alert-rules.ts";
+
+type Fields = typeof SCHEDULE_FIELDS;
+
+/** The fields that set options. */
+type OptionField = {
+  [Name in keyof Fields]: Fields[Name] extends { readonly options: object } ? Name : never;
+}[keyof Fields];
+
+type Parsed = Result<Partial<ScheduleOptions>, SpecError>;
+
+/** `schema` is published; `parse` decides, and is called only for a field that is present. */
+type Syntax = { readonly schema: z.ZodType; readonly parse: (value: unknown) => Parsed };
+
+const { duration } = NUMBER_SCHEMAS;
+
+const SYNTAX: Readonly<Record<OptionField, Syntax>> = {
+  description: { schema: z.string(), parse: parseDescription },
+  overlap: { schema: z.enum(OVERLAPS), parse: parseOverlap },
+  catch_up: {
+    schema: z.union([z.enum([...CATCH_UPS.keys()]), z.int().min(0)]),
+    parse: parseCatchUp,
+  },
+  jitter: { schema: duration, parse: parseJitter },
+  alert: {
+    schema: z
+      .strictObject({ no_success_for: duration, running_for: duration, failing: z.boolean() })
+      .partial(),
+    parse: parseAlertRules,
+  },
+};
+
+export const OPTION_SCHEMAS = Object.fromEntries(
+  Object.entries(SYNTAX).map(([field, { schema }]) => [field, schema]),
+) as Readonly<Record<OptionField, z.ZodType>>;
+
+/** Reads the options among the fields of a schedule file. */
+export function parseOptions(
+  fields: Readonly<Record<string, unknown>>,
+): Result<ScheduleOptions, SpecError> {
+  const given: Partial<ScheduleOptions> = {};
+  for (const [field, { parse }] of Object.entries(SYNTAX)) {
+    if (fields[field] === undefined) continue;
+    const parsed = parse(fields[field]);
+    if (!parsed.ok) return parsed;
+    Object.assign(given, parsed.value);
+  }
+  // Missed runs all become due at once: `skip` would drop all but the oldest.
+  return ok(pickOptions((given.catchUpMax ?? 0) > 1 ? { overlap: "queue", ...given } : given));
+}
+
+/** The options of a request are valid if a file can have them. */
+export function rejectOptions(options: ScheduleOptions): SpecError | null {
+  const parsed = parseOptions(optionFields(options));
+  if (!parsed.ok) return parsed.error;
+  const [lost] = changedOptions(options, parsed.value);
+  return lost ? specError(lost.path, "has conflicting values", `omit ${lost.key}`) : null;
+}
+
+function parseOverlap(value: unknown): Parsed {
+  const overlap = OVERLAPS.find((word) => word === value);
+  return overlap ? ok({ overlap }) : err(notOneOf("overlap", OVERLAPS, value));
+}
+
+function parseCatchUp(value: unknown): Parsed {
+  const catchUpMax = CATCH_UPS.get(String(value ?? "latest")) ?? value;
+  return typeof catchUpMax === "number"
+    ? ok({ catchUpMax })
+    : err(notOneOf("catch_up", [...CATCH_UPS.keys(), "a number"], value));
+}
+
+function parseJitter(value: unknown): Parsed {
+  const millis = parseDuration(value);
+  return millis.ok ? ok({ jitterMillis: millis.value }) : err(specError("jitter", millis.error));
+}

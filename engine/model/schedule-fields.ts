@@ -1,0 +1,133 @@
+import { FLOWS_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "./feature-level.ts";
+import { CATCH_UP_ALL, SCHEDULE_DEFAULTS, type ScheduleOptions } from "./schedule.ts";
+
+export const CATCH_UPS: ReadonlyMap<string, number> = new Map([
+  ["latest", 1],
+  ["all", CATCH_UP_ALL],
+  ["none", 0],
+]);
+
+export type ScheduleOption<Value = ScheduleOptions[keyof ScheduleOptions]> = {
+  readonly type: "text" | "number" | "duration" | "boolean";
+  /** If it is undefined, JSON omits the option unless it is set. */
+  readonly default: Value;
+  /** The feature level that any other value requires. */
+  readonly level: number;
+  /** Its key within the field, if the field is a mapping. */
+  readonly part?: string;
+  /** JSON has null for the default. */
+  readonly isNullable?: true;
+  /** Its value in a file, if `type` does not give it. Undefined leaves it out. */
+  readonly print?: (options: ScheduleOptions) => unknown;
+};
+
+export type ScheduleField = {
+  readonly description: string;
+  /** Gives `nl schedule add` a flag, with this hint for its value. */
+  readonly flag?: string;
+  /** The options that it sets. The times, triggers and jobs have their own code instead. */
+  readonly options?: {
+    readonly [Key in keyof ScheduleOptions]?: ScheduleOption<ScheduleOptions[Key]>;
+  };
+};
+
+const ALERT_DURATION = {
+  type: "duration",
+  default: 0,
+  level: PIPELINES_LEVEL,
+  isNullable: true,
+} as const;
+
+/** The fields of a schedule file. All other fields in it belong to the job. */
+export const SCHEDULE_FIELDS = {
+  description: {
+    description: "What the schedule does, for `nl schedule get`",
+    options: { description: { type: "text", default: "", level: V1_LEVEL } },
+  },
+  cron: {
+    description:
+      "Cron expression (minute, hour, day, month, weekday), or a shortcut such as `@daily`",
+    flag: "EXPRESSION",
+  },
+  every: { description: "Interval between runs, such as 10m; use instead of `cron`", flag: "TIME" },
+  at: {
+    description: "Time of a single run, such as 2026-12-24 18:00; use instead of `cron`",
+    flag: "TIME",
+  },
+  timezone: {
+    description: "Time zone of `cron` and `at`, such as Europe/Paris (default UTC)",
+    flag: "ZONE",
+  },
+  needs: {
+    description:
+      "Your schedules whose latest runs must succeed first; without `cron`, the first sets the times",
+  },
+  except: { description: "Dates without a run, such as `[2026-12-25]`" },
+  webhook: {
+    description:
+      "Enables `POST /v1/hooks/NAME`: `verify` (`github`, `standard` or `bearer`) and `secret`",
+  },
+  overlap: {
+    description:
+      "What to do if the previous run is unfinished: `skip` the new run, `queue` it (up to 100), `replace` the previous run, or `allow` both",
+    flag: "POLICY",
+    options: {
+      overlap: {
+        type: "text",
+        default: SCHEDULE_DEFAULTS.overlap,
+        level: FLOWS_LEVEL,
+        print: printOverlap,
+      },
+    },
+  },
+  catch_up: {
+    description:
+      "Which missed runs to start: `latest`, `all`, `none`, or up to 99 of the most recent",
+    flag: "WHICH",
+    options: {
+      catchUpMax: {
+        type: "number",
+        default: SCHEDULE_DEFAULTS.catchUpMax,
+        level: FLOWS_LEVEL,
+        print: printCatchUp,
+      },
+    },
+  },
+  jitter: {
+    description: "Maximum delay added to each run, to spread out start times (default 0)",
+    flag: "TIME",
+    options: { jitterMillis: { type: "duration", default: 0, level: FLOWS_LEVEL } },
+  },
+  alert: {
+    description:
+      "When to alert: `no_success_for` (no run has succeeded for this long), `running_for` (a run is still running after this long) and `failing` (`true` reports repeated failures once)",
+    options: {
+      noSuccessForMillis: { ...ALERT_DURATION, part: "no_success_for" },
+      runningForMillis: { ...ALERT_DURATION, part: "running_for" },
+      alertFailing: { type: "boolean", default: false, level: V1_LEVEL, part: "failing" },
+    },
+  },
+  paused: { description: "`true` or `false`; if omitted, the schedule keeps its current state" },
+  parameters: {
+    description:
+      "With `jobs`: a list of declarations, as in a template. With `type`: the values, by name",
+  },
+  defaults: { description: "Job fields that apply to every job in `jobs` and `finally`" },
+  jobs: {
+    description: "Several jobs, by name; for a single job, put its fields directly in the schedule",
+  },
+  finally: {
+    description:
+      "Jobs that run after all `jobs`, also after a failure, a cancellation or the `timeout`",
+  },
+} as const satisfies Readonly<Record<string, ScheduleField>>;
+
+/** With several missed runs, a file's default is `queue`. */
+function printOverlap({ overlap, catchUpMax }: ScheduleOptions): unknown {
+  return overlap === SCHEDULE_DEFAULTS.overlap && catchUpMax <= 1 ? undefined : overlap;
+}
+
+function printCatchUp({ catchUpMax }: ScheduleOptions): unknown {
+  if (catchUpMax === SCHEDULE_DEFAULTS.catchUpMax) return undefined;
+  return CATCH_UPS.keys().find((word) => CATCH_UPS.get(word) === catchUpMax) ?? catchUpMax;
+}

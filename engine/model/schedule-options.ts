@@ -1,0 +1,67 @@
+import { formatNumber } from "./job-fields/format-value.ts";
+import { hasAlertRules, type ScheduleOptions } from "./schedule.ts";
+import { SCHEDULE_FIELDS, type ScheduleField, type ScheduleOption } from "./schedule-fields.ts";
+
+export type OptionRow = ScheduleOption & {
+  readonly key: keyof ScheduleOptions;
+  readonly field: string;
+  /** As in `alert.failing`. */
+  readonly path: string;
+};
+
+/** A message, a command, a stored schedule or its JSON. */
+type WithOptions = { readonly [Key in keyof ScheduleOptions]?: unknown };
+
+export const OPTION_ROWS: readonly OptionRow[] = Object.entries<ScheduleField>(
+  SCHEDULE_FIELDS,
+).flatMap(([field, { options = {} }]) =>
+  Object.entries<ScheduleOption>(options).map(([key, option]) => ({
+    ...option,
+    key: key as keyof ScheduleOptions,
+    field,
+    path: option.part === undefined ? field : `${field}.${option.part}`,
+  })),
+);
+
+/** Every option, with the default for one that is absent or above `level`. Does not validate. */
+export const pickOptions = (source: WithOptions, level = Infinity): ScheduleOptions =>
+  Object.fromEntries(
+    OPTION_ROWS.map((row) => [
+      row.key,
+      (row.level > level ? null : source[row.key]) ?? row.default,
+    ]),
+  ) as ScheduleOptions;
+
+export function optionsToWire(source: WithOptions) {
+  const options = pickOptions(source);
+  return { ...options, description: options.description || undefined };
+}
+
+/** The options as a definition and a log command group them. */
+export function groupOptions(options: ScheduleOptions) {
+  const { description, noSuccessForMillis, runningForMillis, alertFailing, ...run } = options;
+  const alert = { noSuccessForMillis, runningForMillis, alertFailing };
+  return { run, ...(description && { description }), ...(hasAlertRules(alert) && { alert }) };
+}
+
+/** The options that differ. With `{}` as `other`, those that are set. */
+export const changedOptions = (one: WithOptions, other: WithOptions): readonly OptionRow[] =>
+  OPTION_ROWS.filter((row) => (one[row.key] ?? row.default) !== (other[row.key] ?? row.default));
+
+/** The options as a file writes them, without defaults. */
+export function optionFields(source: WithOptions): Readonly<Record<string, unknown>> {
+  const options = pickOptions(source);
+  const fields: Record<string, unknown> = {};
+  for (const row of OPTION_ROWS) {
+    const { field, part, print } = row;
+    const value = print ? print(options) : printValue(row, options[row.key]);
+    if (value === undefined) continue;
+    fields[field] = part ? Object.assign({}, fields[field], { [part]: value }) : value;
+  }
+  return fields;
+}
+
+function printValue(row: OptionRow, value: unknown): unknown {
+  if (value === row.default) return undefined;
+  return row.type === "duration" ? formatNumber("duration", Number(value)) : value;
+}
