@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, spyOn, test } from "bun:test";
+import { afterEach, describe, expect, jest, spyOn, test } from "bun:test";
 import { connect, createServer, type Server } from "node:net";
 import { ClusterStatus } from "../../proto/gen/nl/v1/cluster.ts";
 import { GetJobResponse } from "../../proto/gen/nl/v1/jobs.ts";
@@ -7,10 +7,12 @@ import { nlError } from "../model/error-code.ts";
 import type { WatchEvent } from "./client.ts";
 import { type FakeBehaviour, FakeServers, statusOf } from "./testing/fake-server.ts";
 import { jobId, spec } from "./testing/submission.ts";
+import { FULL_MILLIS_MAX } from "./unary-calls.ts";
 
 const servers = new FakeServers();
 const silent: Server[] = [];
 afterEach(async () => {
+  jest.useRealTimers();
   await servers.stop();
   for (const server of silent.splice(0)) server.close();
 });
@@ -47,10 +49,11 @@ function frozenAddress(): Promise<string> {
   });
 }
 
-/** How long a connection attempt takes to time out. */
-const DIAL_MILLIS = 2_000;
 /** A generous timeout for calls that should finish much sooner. */
 const LONG_MILLIS = 60_000;
+
+/** A call that waits for any timer then never returns. */
+const stopTime = (): void => void jest.useFakeTimers();
 
 async function until(reached: () => boolean): Promise<void> {
   const giveUpAt = performance.now() + 50_000;
@@ -64,13 +67,12 @@ describe("a call", () => {
   test("skips an address with no listener immediately and does not try it again", async () => {
     const good = await servers.start(accepting());
     const client = await servers.client([await deadAddress(), good.address]);
-    const startedAt = performance.now();
+    stopTime();
 
     const first = await client.submitJob({ jobId, spec });
     const second = await client.submitJob({ jobId, spec });
 
     expect([first.ok, second.ok]).toEqual([true, true]);
-    expect(performance.now() - startedAt).toBeLessThan(DIAL_MILLIS);
   });
 
   test("skips a frozen node", async () => {
@@ -85,13 +87,12 @@ describe("a call", () => {
   test("fails quickly with the addresses and the connection error if no node is reachable", async () => {
     const address = await deadAddress();
     const client = await servers.client([address], LONG_MILLIS);
-    const startedAt = performance.now();
+    stopTime();
 
     const answer = await client.getStatus();
 
     expect(answer).toMatchObject({ ok: false, error: { code: "unreachable" } });
     expect(JSON.stringify(answer)).toContain(address);
-    expect(performance.now() - startedAt).toBeLessThan(LONG_MILLIS / 2);
   });
 
   test("is retried while a node is not accepting new connections", async () => {
@@ -207,23 +208,32 @@ describe("a call", () => {
     expect(JSON.stringify(answer)).toContain(`${stuck.address} did not respond in time`);
   });
 
-  test("waits for a leader, but fails quickly on an overloaded cluster", async () => {
+  test("waits for a leader", async () => {
     let left = 3;
     const leaderless = await servers.start({
       unary: () =>
         left-- > 0 ? nlError("no_leader", "none") : { value: { jobId, index: 1, existed: false } },
     });
-    const full = await servers.start({ unary: () => nlError("overloaded", "full", "", 50) });
-    const patient = await servers.client([leaderless.address]);
-    const rejection = await servers.client([full.address], LONG_MILLIS);
-    const startedAt = performance.now();
+    const client = await servers.client([leaderless.address], LONG_MILLIS);
 
-    expect((await patient.submitJob({ jobId, spec })).ok).toBe(true);
-    expect(await rejection.submitJob({ jobId, spec })).toMatchObject({
-      ok: false,
-      error: { code: "overloaded" },
+    expect((await client.submitJob({ jobId, spec })).ok).toBe(true);
+  });
+
+  test("fails long before its timeout on an overloaded cluster", async () => {
+    let nowMillis = 0;
+    const full = await servers.start({
+      unary: () => {
+        nowMillis += FULL_MILLIS_MAX / 4;
+        return nlError("overloaded", "full", "", 1);
+      },
     });
-    expect(performance.now() - startedAt).toBeLessThan(LONG_MILLIS / 2);
+    const client = await servers.client([full.address], LONG_MILLIS);
+    using _clock = spyOn(performance, "now").mockImplementation(() => nowMillis);
+
+    const answer = await client.submitJob({ jobId, spec });
+
+    expect(answer).toMatchObject({ ok: false, error: { code: "overloaded" } });
+    expect(nowMillis).toBe(FULL_MILLIS_MAX);
   });
 
   test("fails as indefinite if an earlier try may have succeeded", async () => {
@@ -242,10 +252,9 @@ describe("a call", () => {
     const full = await servers.start({ unary: () => nlError("low_disk", "3 MiB are free") });
     const good = await servers.start(accepting());
     const client = await servers.client([full.address, good.address]);
-    const startedAt = performance.now();
+    stopTime();
 
     expect(await client.submitJob({ jobId, spec })).toMatchObject({ ok: true });
-    expect(performance.now() - startedAt).toBeLessThan(DIAL_MILLIS);
   });
 
   test("that is read-only finds new members after all configured nodes have left", async () => {

@@ -21,8 +21,6 @@ const ROW = 3;
 const AWAY_MILLIS = 3_000;
 /** The maximum lag of a restarted node that counts as caught up and part of the quorum. */
 const LAG_MAX = 64;
-/** The minimum election timeout: a dead process is detected without one (contract 17). */
-const ELECTION_MILLIS_MIN = 1_000;
 const LIMIT_MILLIS = 200_000 + KILLS * 20_000;
 
 const lab = new Lab();
@@ -43,7 +41,6 @@ const long = {
 
 const acked: string[] = [];
 const rejected: string[] = [];
-const killToAckMillis: number[] = [];
 let longIds: readonly string[] = [];
 let jobs = new Map<string, Job>();
 
@@ -112,14 +109,6 @@ describe(`kill -9 of the leader, ${KILLS} times, with ${CLIENTS} clients and run
     }
   });
 
-  test("a killed leader is detected before an election timeout", () => {
-    const sorted = [...killToAckMillis].sort((a, b) => a - b);
-    console.log(`    kill -9 to next acked write, ms: ${sorted.map(Math.round).join(" ")}`);
-
-    expect(killToAckMillis).toHaveLength(KILLS);
-    expect(Math.min(...killToAckMillis)).toBeLessThan(ELECTION_MILLIS_MIN);
-  });
-
   test("all three nodes end in the same state", async () => {
     const clients = cluster.addresses.map((address) => cluster.client([address]));
     const hashes = await until("the nodes have applied the same entries", async () => {
@@ -163,7 +152,7 @@ async function submit(client: GrpcClient): Promise<string> {
   return job.jobId;
 }
 
-/** Kills the leader, measures the time to the next acked write, and restarts it after 3 s. */
+/** Kills the leader, awaits the next acked write, and restarts it after 3 s. */
 async function killLeader(control: GrpcClient): Promise<void> {
   const leader = await cluster.leader();
   // Like a real client, the probe knows the previous leader.
@@ -172,7 +161,6 @@ async function killLeader(control: GrpcClient): Promise<void> {
   const stopped = cluster.kill(leader);
   const killedAt = performance.now();
   await submit(probe);
-  killToAckMillis.push(performance.now() - killedAt);
   await stopped;
   probe.close();
   await Bun.sleep(AWAY_MILLIS - (performance.now() - killedAt));

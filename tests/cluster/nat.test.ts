@@ -2,8 +2,6 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
-import { LEADER_DEFAULTS } from "../../engine/leader/settings.ts";
-import { median } from "../../scripts/bench/lab/statistics.ts";
 import { isMissing } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
@@ -25,7 +23,6 @@ const HTTP_OFFSET = 10;
 const DUMP_LINES = 8_000_000;
 /** Half of the artifact. The garbage collector lets about 350 MB pile up, whatever the size. */
 const GROWTH_BYTES_MAX = 512 * MIB;
-const HEARTBEAT_MILLIS = 2_000;
 
 type Worker = { readonly machine: MachineBehindNat; agent: Bun.Subprocess };
 
@@ -79,22 +76,28 @@ function twoWorkers(): void {
     expect(Buffer.from((await printed.read()).value ?? []).toString()).toBe(expected);
   });
 
-  test("an artifact of 1 GiB passes with flat memory, and delays no heartbeat", async () => {
+  test("an artifact of 1 GiB passes with flat memory, while heartbeats continue", async () => {
     // A sparse file, because writing it out would stall the disk of the tests that run meanwhile.
     const id = await makeArtifact("truncate -s 1G made");
     const pids = [w1.agent.pid, ...cluster.nodeIds.map((server) => cluster.agentPid(server))];
     const before = pids.map(peakBytes);
 
-    const line = `${cluster.shellCommand("cp", `${id}:made`, "-")} | wc -c`;
-    const copying = Bun.spawn(["sh", "-c", line], { env: cluster.env }).stdout.text();
-    const silences = await sampleSilences("w1", copying);
+    const copy = cluster.shellCommand("cp", `${id}:made`, "-");
+    // The reader pauses, so a heartbeat that waited behind the copy would never arrive.
+    const pause = "{ dd bs=1 count=1 status=none; read resume <&3; wc -c; }";
+    const reader = Bun.spawn(["sh", "-c", `exec 3<&0; ${copy} | ${pause}`], {
+      env: cluster.env,
+      stdin: "pipe",
+    });
+    const printed = reader.stdout.getReader();
+    await printed.read();
+    for (let count = 0; count < 3; count++) await nextHeartbeat("w1");
+    await reader.stdin.end();
 
-    expect(Number(await copying)).toBe(1024 * MIB);
+    const rest = Buffer.from((await printed.read()).value ?? []).toString();
+    expect(Number(rest)).toBe(1024 * MIB - 1);
     const growth = pids.map((pid, at) => peakBytes(pid) - (before[at] ?? 0));
     expect(Math.max(...growth)).toBeLessThan(GROWTH_BYTES_MAX);
-    // A busy disk can delay one heartbeat. Waiting behind the copy would delay all of them.
-    expect(median(silences)).toBeLessThan(HEARTBEAT_MILLIS);
-    expect(Math.max(...silences)).toBeLessThan(LEADER_DEFAULTS.suspectMillis);
   });
 
   test("input and output are complete across a new public address and a leader change", async () => {
@@ -197,16 +200,13 @@ async function listed(name: string) {
   return nodes.ok ? nodes.value.nodes.find(({ id }) => id === name) : undefined;
 }
 
-/** Samples of the time since the leader last heard from the node, while `work` runs. */
-async function sampleSilences(name: string, work: Promise<unknown>): Promise<number[]> {
-  const silences: number[] = [];
-  const sample = async (): Promise<boolean> => {
+async function nextHeartbeat(name: string): Promise<void> {
+  const from = performance.now();
+  await until(`${name} has sent a heartbeat`, async () => {
+    const waitedMillis = performance.now() - from;
     const node = await listed(name);
-    if (node !== undefined) silences.push(node.lastHeardMillis);
-    return Bun.peek.status(work) !== "pending";
-  };
-  await until("the work has ended", sample, 200_000);
-  return silences;
+    return node !== undefined && node.lastHeardMillis < waitedMillis;
+  });
 }
 
 function peakBytes(pid: number): number {

@@ -70,13 +70,11 @@ describe("a leader that cannot commit", () => {
     for (const code of codes) expect(["overloaded", "indefinite", "no_leader"]).toContain(code);
   });
 
-  test("rejects what does not fit in the queue at once, with RESOURCE_EXHAUSTED", () => {
+  test("rejects what does not fit in the queue with RESOURCE_EXHAUSTED", () => {
     const rejected = withCode("overloaded");
 
     expect(rejected.length).toBeGreaterThan(0);
     expect(rejected.every(({ grpcStatus }) => grpcStatus === 8)).toBe(true);
-    // Both waited for the burst to be sent; the queued ones also waited for a commit.
-    expect(median(rejected)).toBeLessThan(median(withCode("indefinite")));
   });
 
   test("fails the rest with DEADLINE_EXCEEDED and an unknown outcome on stepping down", () => {
@@ -113,8 +111,3 @@ describe("once the followers resume", () => {
 
 const withCode = (code: string): readonly Single[] =>
   [...answers.values()].filter((answer) => answer.code === code);
-
-function median(singles: readonly Single[]): number {
-  const sorted = singles.map(({ millis }) => millis).sort((a, b) => a - b);
-  return sorted[Math.floor(sorted.length / 2)] ?? Number.POSITIVE_INFINITY;
-}

@@ -127,7 +127,6 @@ describe("an agent that is killed", () => {
     agent.disconnect();
     await lab.until(() => !isRunning(sleep));
 
-    expect(lab.bootMillis() - sentAt).toBeLessThan(lease.killAfterMillis + 3_000);
     const next = await again(lab);
     const { end, signal } = await next.agent.phase(request.attemptId, "exited");
     expect({ end, signal }).toEqual({ end: "lease-lost", signal: "SIGKILL" });

@@ -38,6 +38,7 @@ function simulatedWorld(): TaskHostWorld {
   return {
     connect: () => host.connect(new SimProcess({ time, afterTurn: ignore, onSelfKill: ignore })),
     bootMillis: () => clock.monotonicMillis(),
+    hasVirtualTime: true,
     until: async (holds) => {
       const deadline = time.now + UNTIL_MILLIS;
       while (!holds()) {

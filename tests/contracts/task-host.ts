@@ -20,6 +20,8 @@ export type TaskHostWorld = {
   connect(): TaskHost;
   /** On the host's clock that counts suspend. */
   bootMillis(): number;
+  /** Only then is an upper bound on elapsed time independent of the machine. */
+  readonly hasVirtualTime?: boolean;
   /** Advances time until the condition holds. Rejects after a timeout. */
   until(holds: () => boolean): Promise<void>;
   /** A command that ends by itself with this code, soon. */
@@ -288,8 +290,6 @@ function stopsTasks(inWorld: InWorld): void {
 
 /** A tenth of the real times. */
 const SHORT = { termAfterMillis: 1500, killAfterMillis: 2500 };
-/** Slack for a busy machine. The task itself would run much longer. */
-const SLACK_MILLIS = 3_000;
 
 function fences(inWorld: InWorld): void {
   test("rejects a start without a lease", async () => {
@@ -324,7 +324,8 @@ function fences(inWorld: InWorld): void {
 
     expect(end).toBe("lease-lost");
     expect(world.bootMillis()).toBeGreaterThanOrEqual(sentAt + SHORT.termAfterMillis);
-    expect(world.bootMillis()).toBeLessThan(sentAt + SHORT.killAfterMillis + SLACK_MILLIS);
+    if (world.hasVirtualTime)
+      expect(world.bootMillis()).toBeLessThan(sentAt + SHORT.killAfterMillis);
     expect(agent.tasks.get(wait.attemptId)?.phase).toBe("running");
   });
 

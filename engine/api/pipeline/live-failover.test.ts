@@ -115,11 +115,19 @@ describe("three nodes", () => {
       "follower",
       "leader",
     ]);
-    expect(status.digestAgeMillis).toBeLessThan(3_000);
     const nodes = value(await client.listNodes()).nodes;
     expect(nodes.map((node) => node.liveness)).toEqual(["alive", "alive", "alive"]);
-    const stale = value(await client.listJobs({ stale: true }));
-    expect(stale.ageMillis).toBeLessThan(3_000);
+    // The age grows between the leader's reports, and falls with each.
+    const digestAge = async () => value(await client.getStatus()).digestAgeMillis;
+    const listAge = async () => value(await client.listJobs({ stale: true })).ageMillis;
+    for (const age of [digestAge, listAge]) {
+      let previous = 0;
+      await until(async () => {
+        const before = previous;
+        previous = await age();
+        return previous < before;
+      });
+    }
   });
 
   test("leadership is transferred to the named node", async () => {

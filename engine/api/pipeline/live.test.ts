@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import type { WatchEvent } from "../../client/client.ts";
 import type { GrpcClient } from "../../client/grpc-client.ts";
 import type { AttemptId } from "../../model/ids.ts";
+import { UNKNOWN_AGE_MILLIS } from "../../model/unknown-age.ts";
 import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
 
 let cluster: LiveCluster;
@@ -164,7 +165,7 @@ describe("lists", () => {
   test("a stale list reports its age", async () => {
     const list = value(await client.listJobs({ stale: true, limit: 1 }));
 
-    expect(list.ageMillis).toBeLessThan(2_000);
+    expect(list.ageMillis).not.toBe(UNKNOWN_AGE_MILLIS);
   });
 
   test("the log has a readable summary of each submission", async () => {

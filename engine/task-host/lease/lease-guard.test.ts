@@ -1,9 +1,10 @@
-import { afterEach, beforeEach, expect, test } from "bun:test";
+import { afterEach, beforeEach, expect, jest, spyOn, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { Task } from "../tasks/task.ts";
+import * as bootClock from "./boot-clock.ts";
 import { bootMillis } from "./boot-clock.ts";
 import { LeaseFile } from "./lease-file.ts";
 import { LeaseGuard } from "./lease-guard.ts";
@@ -12,7 +13,10 @@ let directory = "";
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), "nl-lease-"));
 });
-afterEach(() => rmSync(directory, { recursive: true, force: true }));
+afterEach(() => {
+  jest.useRealTimers();
+  rmSync(directory, { recursive: true, force: true });
+});
 
 test("a lease that expired during suspend is enforced even if a new one arrives first", () => {
   const stops: string[] = [];
@@ -75,4 +79,27 @@ test("S5: a fenced task gets its grace period, but never beyond the lease", () =
   expect(own).toBe(3_000);
   expect(rest).toBeGreaterThan(own);
   expect(rest).toBeLessThanOrEqual(60_000);
+});
+
+test("terminates and kills a task at the times of its lease, without any call", () => {
+  jest.useFakeTimers();
+  const from = Date.now();
+  using _clock = spyOn(bootClock, "bootMillis").mockImplementation(() => Date.now() - from);
+  const stops: { atMillis: number; graceMillis: number }[] = [];
+  const stop = (_: string, graceMillis: number) =>
+    stops.push({ atMillis: bootMillis(), graceMillis });
+  const task = { request: { spec: SPEC_DEFAULTS }, stop } as unknown as Task;
+  const file = new LeaseFile(join(directory, "lease.json"));
+  const running: Task[] = [];
+  const guard = new LeaseGuard({ file, fenced: () => running, pauses: { check: () => false } });
+  guard.renew({ sentAtBootMillis: 0, termAfterMillis: 1_500, killAfterMillis: 2_100, servers: [] });
+  running.push(task);
+
+  guard.enforce();
+  jest.advanceTimersByTime(10_000);
+
+  expect(stops).toEqual([
+    { atMillis: 1_500, graceMillis: 600 },
+    { atMillis: 2_100, graceMillis: 0 },
+  ]);
 });

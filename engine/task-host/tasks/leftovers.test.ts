@@ -1,9 +1,11 @@
-import { expect, test } from "bun:test";
+import { afterEach, expect, jest, test } from "bun:test";
 import type { AttemptId } from "../../model/ids.ts";
 import { Leftovers } from "./leftovers.ts";
 
 const FIRST = "0123456789ab.1" as AttemptId;
 const SECOND = "0123456789ab.2" as AttemptId;
+
+afterEach(() => jest.useRealTimers());
 
 function recorder() {
   const removed: AttemptId[] = [];
@@ -42,9 +44,10 @@ test("a host that exits removes all leftovers, each only once", async () => {
 test("a hung daemon does not keep the host from exiting", async () => {
   const leftovers = new Leftovers();
   leftovers.removeSoon({ remove: () => new Promise(() => {}) }, FIRST);
-  const from = performance.now();
+  jest.useFakeTimers();
 
-  await leftovers.removeNow();
+  const removing = leftovers.removeNow();
+  jest.advanceTimersByTime(1_000);
 
-  expect(performance.now() - from).toBeLessThan(3_000);
+  expect(await removing).toBeUndefined();
 });

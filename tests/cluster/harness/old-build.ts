@@ -34,6 +34,7 @@ export const RELEASES = [
   },
 ] as const satisfies readonly Release[];
 
+export const RELEASE_1_1: Release = RELEASES[4];
 export const LAST_RELEASE: Release = RELEASES.at(-1) ?? RELEASES[0];
 
 const repository = join(import.meta.dir, "..", "..", "..");

@@ -11,7 +11,6 @@ export type Single = {
   readonly code: string;
   readonly message: string;
   readonly grpcStatus: number;
-  readonly millis: number;
 };
 
 /** A plain channel to one node, without failover or retries. */
@@ -36,7 +35,6 @@ export function submitOnce(
   const { path, requestSerialize, responseDeserialize } = SUBMIT_JOB;
   const request = submissionBytes(submission);
   if (!request.ok) throw new Error(request.error.message);
-  const from = performance.now();
   return new Promise((resolve) => {
     channel.makeUnaryRequest(
       path,
@@ -45,9 +43,8 @@ export function submitOnce(
       request.value,
       { deadline: Date.now() + deadlineMillis },
       (failure) => {
-        const millis = performance.now() - from;
-        if (failure === null) resolve({ code: "ok", message: "", grpcStatus: 0, millis });
-        else resolve({ ...readFailure(failure), grpcStatus: failure.code, millis });
+        if (failure === null) resolve({ code: "ok", message: "", grpcStatus: 0 });
+        else resolve({ ...readFailure(failure), grpcStatus: failure.code });
       },
     );
   });

@@ -149,7 +149,7 @@ export class OldPipelines {
   }
 }
 
-async function output(cluster: LocalCluster, words: readonly string[]): Promise<string> {
+export async function output(cluster: LocalCluster, words: readonly string[]): Promise<string> {
   const { code, stdout, stderr } = await cluster.nl(words);
   if (code !== 0) throw new Error(`nl ${words.join(" ")} exited with ${code}: ${stderr}`);
   return stdout;
