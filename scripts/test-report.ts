@@ -29,6 +29,10 @@ export function parseTally(output: string): Tally {
   return { passed: count("pass"), failed: count("fail"), flaky: 0, skipped: count("skip") };
 }
 
+/** `bun test --dots` prints a dot for each finished test, and the static checks a line each. */
+export const countFinished = (output: string): number =>
+  (output.match(/^\.+$|^[✓✗]/gm) ?? []).join("").length;
+
 /**
  * The files with a failed test. Empty if the run was incomplete (it was killed, or a file did not
  * load), because rerunning only the other files would hide that.

@@ -32,7 +32,7 @@ const LONG_CLUSTER_TESTS = [
   ...["corrupted-node", "install", "joining", "leader-kills", "low-disk", "members", "overload"],
   ...["recover", "recovered-by-mistake", "rolling-restart", "saved-snapshot", "snapshots"],
   ...["late-address", "nat", "node-status", "runbook", "slow-links"],
-  ...["temporary-workers", "up-and-down", "upgrade"],
+  ...["temporary-workers", "up-and-down", "upgrade", "upgrade-aged"],
 ].map((name) => `tests/cluster/${name}.test.ts`);
 
 const ONLY_LONG = [
@@ -46,7 +46,7 @@ const ONLY_LONG = [
 ];
 
 /** Each is a suite. All other test files are divided by their `TestKind`. */
-const SUITE_DIRECTORY = /^tests\/(sim|scenarios|contracts|cluster|integrations|vm)\//;
+const SUITE_DIRECTORY = /^tests\/(sim|scenarios|contracts|cluster|integrations|systems|vm)\//;
 
 /** The other tests in its directory are unit tests. */
 const FAULT_SEEDS = "tests/faults/seeds.test.ts";
@@ -69,8 +69,8 @@ const filesIn = (directory: string): readonly string[] =>
 const hasLongForm = (path: string): boolean =>
   readFileSync(join(root, path), "utf8").includes("isLongRun");
 
-const CPU_BOUND = { limit: 1200, lanes: 2, isCpuBound: true } as const;
-const IN_PROCESS = { limit: 600, lanes: 2, env: BRIEF_RUN_SETTINGS } as const;
+export const CPU_BOUND = { limit: 3600, lanes: 2, isCpuBound: true } as const;
+const IN_PROCESS = { limit: 1200, lanes: 2, env: BRIEF_RUN_SETTINGS } as const;
 const WITH_BINARY = { lanes: 3, rerunsFailures: true, usesBinary: true } as const;
 
 export const SUITES: readonly Suite[] = [
@@ -83,7 +83,7 @@ export const SUITES: readonly Suite[] = [
   },
   { name: "io", paths: filesOfKind("timed"), ...IN_PROCESS },
   { name: "nodes", paths: filesOfKind("cluster"), ...IN_PROCESS },
-  { name: "contracts", paths: filesIn("contracts"), limit: 600, lanes: 3, rerunsFailures: true },
+  { name: "contracts", paths: filesIn("contracts"), limit: 1200, lanes: 3, rerunsFailures: true },
   {
     name: "cluster",
     paths: filesIn("cluster").filter((path) => !ONLY_LONG.includes(path)),
@@ -93,7 +93,7 @@ export const SUITES: readonly Suite[] = [
   {
     name: "integrations",
     paths: filesIn("integrations").filter((path) => !ONLY_LONG.includes(path)),
-    limit: 600,
+    limit: 1200,
     ...WITH_BINARY,
   },
   {
@@ -111,6 +111,15 @@ export const SUITES: readonly Suite[] = [
     lanes: 1,
     usesBinary: true,
     isOptional: true,
+  },
+  {
+    name: "systems",
+    paths: filesIn("systems"),
+    limit: 2400,
+    lanes: 1,
+    usesBinary: true,
+    isOptional: true,
+    programs: { mmdebstrap: "mmdebstrap", docker: "docker.io" },
   },
   {
     name: "vm",

@@ -1,24 +1,27 @@
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import knownFlaky from "../tests/flaky.json";
 import { CPU_BOUND_MILLIS } from "../tests/support/cpu-bound.ts";
-import { findTool, TOOLS } from "../tests/support/requirements.ts";
+import { reportMissing } from "../tests/support/requirements.ts";
+import { TEST_ENVIRONMENT, TEST_MILLIS } from "../tests/support/test-settings.ts";
 import { Background, type Child } from "./background.ts";
 import { reject } from "./command-line.ts";
+import { Progress } from "./test-progress.ts";
 import {
   addTallies,
   countAsFlaky,
+  countFinished,
   EMPTY_TALLY,
   formatTally,
   parseFailedFiles,
   parseTally,
   type Tally,
 } from "./test-report.ts";
-import { QUICK_SUITES, SUITES, type Suite } from "./test-suites.ts";
+import { CPU_BOUND, QUICK_SUITES, SUITES, type Suite } from "./test-suites.ts";
 
 /**
- * Runs the suites, one line of progress each; the last line is `N passed, N failed`. Suites that
+ * Runs the suites, one line each; the last line is `N passed, N failed`. Suites that
  * depend on real time run one after another. The CPU-bound ones run at the same time, in the
  * background: at the lowest priority, so that they add no load.
  */
@@ -30,8 +33,6 @@ const isCi = process.env["CI"] === "true";
 /** More failed files than this are not flakiness. */
 const RERUN_FILES_MAX = 3;
 
-/** The default of 5 s is too short on a busy machine. */
-const TEST_MILLIS = 60_000;
 /** Longest files first. Reloading all modules for each file would double the work. */
 const PARALLEL_FLAGS = ["--no-isolate", "--timings=tests/timings.json"];
 
@@ -46,9 +47,14 @@ const suites = SUITES.filter(({ name, isOptional }) =>
 );
 for (const suite of suites) requirePrograms(suite);
 const foreground = suites.filter(({ isCpuBound }) => !isCpuBound);
-const missing = missingRequirements();
-if (missing.length > 0) reportMissing();
+console.log(`… running ${new Set(suites.flatMap(({ paths }) => paths)).size} test files`);
+const missing = reportMissing();
+if (missing.length > 0) {
+  console.log("  to install the tools: scripts/bun scripts/install-test-tools.ts");
+  if (isCi) total = addTallies(total, { ...EMPTY_TALLY, failed: missing.length });
+}
 
+const progress = new Progress();
 const background = new Background(foreground.length > 0);
 await Promise.all([runSuites(foreground).then(() => background.promote()), runBackground()]);
 if (wanted.length === 0) console.log("- long         not run here; CI runs it: scripts/test long");
@@ -56,9 +62,9 @@ console.log(formatTally(total));
 process.exit(total.failed === 0 && total.passed > 0 ? 0 : 1);
 
 function add(name: string, { tally, millis, output }: Outcome): void {
-  if (tally.failed + tally.flaky > 0) console.log(output.trimEnd());
+  if (tally.failed + tally.flaky > 0) progress.print(output.trimEnd());
   const mark = tally.failed > 0 ? "✗" : tally.flaky > 0 ? "!" : "✓";
-  console.log(
+  progress.print(
     `${mark} ${name.padEnd(12)} ${formatTally(tally)} in ${(millis / 1000).toFixed(1)} s`,
   );
   total = addTallies(total, tally);
@@ -75,23 +81,49 @@ async function runBackground(): Promise<void> {
   await runSuites(suites.filter(({ isCpuBound }) => isCpuBound));
 }
 
-function spawnBun(words: readonly string[], options: Pick<Suite, "env" | "isCpuBound">): Child {
-  const { env = process.env, isCpuBound = false } = options;
-  const piped = { cwd: root, env, stdout: "pipe", stderr: "pipe" } as const;
+type Finished = { readonly output: string; readonly exitCode: number; readonly millis: number };
+type Part = Pick<Suite, "name" | "limit" | "env" | "isCpuBound">;
+
+function runBun(words: readonly string[], part: Part): Promise<Finished> {
+  const piped = {
+    cwd: root,
+    env: part.env ?? process.env,
+    stdout: "pipe",
+    stderr: "pipe",
+  } as const;
+  if (!part.isCpuBound) return collect(Bun.spawn([...bun, ...words], piped), part);
   // Ctrl-C does not reach the background's session, so its processes must end with this one.
-  if (isCpuBound) return background.spawn([...bun, "--no-orphans", ...words], piped);
-  return Bun.spawn([...bun, ...words], piped);
+  return background.run([...bun, "--no-orphans", ...words], piped, (child) => collect(child, part));
+}
+
+async function collect(child: Child, { name, limit }: Part): Promise<Finished> {
+  const started = performance.now();
+  const timeout = setTimeout(() => child.kill("SIGKILL"), limit * 1000);
+  let finishedTests = 0;
+  progress.update(name, finishedTests);
+  const read = async (stream: Child["stdout"]): Promise<string> => {
+    let text = "";
+    for await (const chunk of stream.pipeThrough(new TextDecoderStream())) {
+      text += chunk;
+      finishedTests += countFinished(chunk);
+      progress.update(name, finishedTests);
+    }
+    return text.replace(/^\.+\n/gm, "");
+  };
+  const [stdout, stderr] = await Promise.all([read(child.stdout), read(child.stderr)]);
+  const exitCode = await child.exited;
+  clearTimeout(timeout);
+  progress.finish(name);
+  const millis = performance.now() - started;
+  const late = millis >= limit * 1000 ? `\n${name}: timed out after ${limit} s\n` : "";
+  return { output: `${stdout}${stderr}${late}`, exitCode, millis };
 }
 
 async function runChecks(): Promise<void> {
-  const started = performance.now();
-  const child = spawnBun(["scripts/check.ts"], { isCpuBound: true });
-  const [stdout, stderr] = await Promise.all([child.stdout.text(), child.stderr.text()]);
-  const exitCode = await child.exited;
-  const output = `${stdout}${stderr}`;
+  const part = { name: "checks", ...CPU_BOUND };
+  const { output, exitCode, millis } = await runBun(["scripts/check.ts"], part);
   const passed = output.match(/^✓/gm)?.length ?? 0;
-  const failed = (output.match(/^✗/gm)?.length ?? 0) + (exitCode !== 0 && passed === 0 ? 1 : 0);
-  const millis = performance.now() - started;
+  const failed = Math.max(output.match(/^✗/gm)?.length ?? 0, exitCode === 0 ? 0 : 1);
   add("checks", { tally: { ...EMPTY_TALLY, passed, failed }, millis, output });
 }
 
@@ -99,10 +131,8 @@ async function run(suite: Suite): Promise<Outcome> {
   const env = {
     ...process.env,
     ...suite.env,
-    // A proxy that the machine names does not lead to what a test has started here.
-    NO_PROXY: "localhost,127.0.0.1",
-    no_proxy: "localhost,127.0.0.1",
-    NL_TEST_MISSING: missing.map(({ name }) => name).join(","),
+    ...TEST_ENVIRONMENT,
+    NL_TEST_MISSING: missing.join(","),
     ...(suite.usesBinary ? { NL_TEST_PROGRAM: builtProgram() } : {}),
   };
   const first = await runFiles(suite, env);
@@ -118,22 +148,16 @@ async function run(suite: Suite): Promise<Outcome> {
 }
 
 async function runFiles(suite: Suite, env: Record<string, string | undefined>): Promise<Outcome> {
-  const started = performance.now();
   const paths = suite.paths.map((path) => `./${path}`);
   const timeout = `--timeout=${suite.isCpuBound ? CPU_BOUND_MILLIS : TEST_MILLIS}`;
-  const flags = ["--only-failures", timeout, `--parallel=${suite.lanes}`, ...PARALLEL_FLAGS];
-  const child = spawnBun(["test", ...flags, ...paths], { ...suite, env });
-  const limit = setTimeout(() => child.kill("SIGKILL"), suite.limit * 1000);
-  const [stdout, stderr] = await Promise.all([child.stdout.text(), child.stderr.text()]);
-  const exitCode = await child.exited;
-  clearTimeout(limit);
-  const millis = performance.now() - started;
-  const output = `${stdout}${stderr}`;
+  const flags = ["--dots", timeout, `--parallel=${suite.lanes}`, ...PARALLEL_FLAGS];
+  const { output, exitCode, millis } = await runBun(["test", ...flags, ...paths], {
+    ...suite,
+    env,
+  });
   const counted = parseTally(output);
   const tally = exitCode !== 0 && counted.failed === 0 ? { ...counted, failed: 1 } : counted;
-  const late =
-    millis >= suite.limit * 1000 ? `\n${suite.name}: timed out after ${suite.limit} s\n` : "";
-  return { tally, millis, output: output + late };
+  return { tally, millis, output };
 }
 
 /** The binary starts in a fifth of the time of the source, and the tests start it hundreds of times. */
@@ -152,27 +176,4 @@ function requirePrograms({ name, programs = {} }: Suite): void {
   if (lacking.length === 0) return;
   const packages = lacking.map((one) => programs[one]).join(" ");
   reject(`the suite ${name} needs ${lacking.join(", ")}: as root, run apt-get install ${packages}`);
-}
-
-type Missing = { readonly name: string; readonly why: string };
-
-function missingRequirements(): readonly Missing[] {
-  const found = Object.entries(TOOLS).flatMap(([name, tool]): Missing[] => {
-    if (findTool(tool) === null) return [{ name, why: `no ${tool.program}` }];
-    return name === "docker" && !dockerHasImage() ? [{ name, why: "no alpine:latest" }] : [];
-  });
-  if (process.getuid?.() !== 0) found.push({ name: "root", why: "not root" });
-  return found;
-}
-
-function dockerHasImage(): boolean {
-  if (!existsSync("/var/run/docker.sock")) return false;
-  return Bun.spawnSync(["docker", "image", "inspect", "alpine:latest"]).exitCode === 0;
-}
-
-function reportMissing(): void {
-  const list = missing.map(({ name, why }) => `${name} (${why})`).join(", ");
-  console.log(`${isCi ? "✗" : "!"} skipping the tests that need: ${list}`);
-  console.log("  to install the tools: scripts/bun scripts/install-test-tools.ts");
-  if (isCi) total = addTallies(total, { ...EMPTY_TALLY, failed: missing.length });
 }

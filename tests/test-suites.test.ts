@@ -46,7 +46,11 @@ test("the quick suites have unit tests, and no test that starts a cluster", () =
 test("background work has the lowest priority until it is promoted", async () => {
   const background = new Background(true);
   const niceness = async (): Promise<number> =>
-    Number(await background.spawn(["nice"], { stdout: "pipe", stderr: "pipe" }).stdout.text());
+    Number(
+      await background.run(["nice"], { stdout: "pipe", stderr: "pipe" }, ({ stdout }) =>
+        stdout.text(),
+      ),
+    );
 
   const before = await niceness();
   background.promote();

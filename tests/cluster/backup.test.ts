@@ -42,7 +42,7 @@ async function destroy(): Promise<void> {
 
 const target = () => ["--dir", cluster.root, "--nodes", "1", "--port-base", `${cluster.portBase}`];
 
-describe.skipIf(isMissing("bubblewrap"))("after the loss of every node", () => {
+describe.skipIf(isMissing("sandbox"))("after the loss of every node", () => {
   beforeAll(async () => {
     cluster = await LocalCluster.allocate(lab, "dev");
     const up = ["up", "--nodes", "1", "--driver", "process", "--port-base", `${cluster.portBase}`];

@@ -70,7 +70,7 @@ describe("the built binary", () => {
     jobs.close();
   });
 
-  test.skipIf(isMissing("bubblewrap"))("runs jobs in the process sandbox", async () => {
+  test.skipIf(isMissing("sandbox"))("runs jobs in the process sandbox", async () => {
     const run = await nl("run", "--driver", "process", "--", "sh", "-c", "id -u; exit 7");
 
     expect(run.stdout).toBe("65534\n");

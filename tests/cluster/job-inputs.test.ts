@@ -29,7 +29,7 @@ beforeAll(async () => {
 
 const drivers = [
   ...(isMissing("docker") ? [] : ["docker"]),
-  ...(isMissing("bubblewrap") ? [] : ["process"]),
+  ...(isMissing("sandbox") ? [] : ["process"]),
 ];
 
 test("a repeated idempotency key accepts only the same piped input", async () => {

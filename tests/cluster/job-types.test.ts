@@ -35,7 +35,7 @@ afterAll(async () => {
 const run = (type: string, ...words: readonly string[]) =>
   cluster.nl(["run", "--type", type, ...words]);
 
-describe.skipIf(isMissing("bubblewrap"))("a job of the type", () => {
+describe.skipIf(isMissing("sandbox"))("a job of the type", () => {
   beforeAll(async () => {
     await cluster.up("--nodes", "1", "--driver", "process", "--allow", "host-network");
   }, LIMIT_MILLIS);

@@ -47,7 +47,7 @@ async function apply(schedules: object): Promise<void> {
 let backfill: Outcome;
 let rest: (route: string, headers?: object) => Promise<Response>;
 
-describe.skipIf(isMissing("bubblewrap"))("the runs of schedules", () => {
+describe.skipIf(isMissing("sandbox"))("the runs of schedules", () => {
   beforeAll(async () => {
     await cluster.up("--nodes", "1", "--driver", "process");
     await apply(SCHEDULES);

@@ -16,7 +16,7 @@ const lab = new Lab();
 const cluster = await LocalCluster.allocate(lab, "dev");
 afterAll(() => lab.close());
 
-describe.skipIf(isMissing("bubblewrap"))("a secret", () => {
+describe.skipIf(isMissing("sandbox"))("a secret", () => {
   beforeAll(async () => {
     await cluster.up("--nodes", "1", "--driver", "process");
     const set = await cluster.nl(["secret", "set", "db"], { stdin: VALUE });

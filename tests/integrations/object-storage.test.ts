@@ -163,7 +163,7 @@ describe.skipIf(isMissing("seaweedfs"))("with SeaweedFS", () => {
     });
   });
 
-  describe.skipIf(isMissing("bubblewrap"))("a cluster", () => {
+  describe.skipIf(isMissing("sandbox"))("a cluster", () => {
     let cluster: LocalCluster;
     let location: string;
 

@@ -10,7 +10,7 @@ const lab = new Lab();
 const cluster = await LocalCluster.allocate(lab, "dev");
 afterAll(() => lab.close());
 
-test.skipIf(isMissing("openapi-python-client", "bubblewrap"))(
+test.skipIf(isMissing("openapi-python-client", "sandbox"))(
   "a Python client generated from the OpenAPI document submits, follows and fetches a job",
   async () => {
     await cluster.up("--nodes", "1", "--driver", "process");

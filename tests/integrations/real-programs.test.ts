@@ -49,7 +49,7 @@ function pythonVolumes(): readonly string[] {
     .flatMap((path) => ["--volume", `${path}:${path}:ro`]);
 }
 
-describe.skipIf(isMissing("bubblewrap"))("the same result as in the shell", () => {
+describe.skipIf(isMissing("sandbox"))("the same result as in the shell", () => {
   beforeAll(async () => {
     expect(await cluster.up("--nodes", "1", "--driver", "process")).toMatchObject({ code: 0 });
   });

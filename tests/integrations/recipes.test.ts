@@ -104,7 +104,7 @@ slow%: ; @echo partial >$@; sleep 600
   });
 });
 
-describe.skipIf(isMissing("bubblewrap"))("in a sandbox", () => {
+describe.skipIf(isMissing("sandbox"))("in a sandbox", () => {
   test.skipIf(isMissing("python"))("the Python program runs jobs over HTTPS", async () => {
     const directory = project("python", { "squares.py": recipe("import json") });
     const env = {

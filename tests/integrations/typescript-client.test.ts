@@ -15,7 +15,7 @@ const project = lab.path("project");
 const installed = join(project, "node_modules/nl");
 const run = (...command: readonly string[]) => runProgram(command, { cwd: project, env: lab.env });
 
-describe.skipIf(isMissing("node", "bubblewrap"))("the packed package", () => {
+describe.skipIf(isMissing("node", "sandbox"))("the packed package", () => {
   // Without its dependencies, so the client cannot load any of the server's code.
   beforeAll(async () => {
     mkdirSync(installed, { recursive: true });

@@ -68,7 +68,7 @@ const runJob = (env?: Readonly<Record<string, string>>) =>
     env,
   );
 
-describe.skipIf(isMissing("uv", "python", "bubblewrap"))("a project with a lock file", () => {
+describe.skipIf(isMissing("uv", "python", "sandbox"))("a project with a lock file", () => {
   test("is downloaded once for each user, and its local environment gets a hint", async () => {
     for (const [name, text] of Object.entries(FILES)) await Bun.write(lab.path(name), text);
     mkdirSync(lab.path("tools"));

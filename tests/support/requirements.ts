@@ -11,8 +11,11 @@ export type Tool = {
   readonly packages: readonly string[];
 };
 
-/** A tool or privilege that a test needs. */
-export type Requirement = keyof typeof TOOLS | "root";
+/** A tool, driver or privilege that a test needs. `sandbox` is either process sandbox. */
+export type Requirement = keyof typeof TOOLS | "unshare" | "sandbox" | "root";
+
+/** The reason for each requirement that is not met. */
+export type MissingRequirements = Readonly<Record<string, string>>;
 
 export const TOOLS = {
   docker: debian("docker", "docker.io", "busybox-static"),
@@ -20,6 +23,7 @@ export const TOOLS = {
   registry: debian("docker-registry", "docker-registry"),
   bubblewrap: debian("bwrap", "bubblewrap"),
   pasta: debian("pasta", "passt"),
+  perl: debian("perl", "perl-base"),
   tmux: debian("tmux", "tmux"),
   strace: debian("strace", "strace"),
   chromium: debian("chromium", "chromium"),
@@ -87,14 +91,31 @@ export const ENVIRONMENTS = {
   unpacked: join(TOOL_CACHE, "unpacked"),
 } as const;
 
-const missing = new Set((process.env["NL_TEST_MISSING"] ?? "").split(",").filter(Boolean));
+let missingNames = process.env["NL_TEST_MISSING"]?.split(",");
 
 /**
- * `scripts/test` lists the missing requirements in NL_TEST_MISSING, and only then are their tests
- * skipped (in CI that is a failure). Run by hand, a test assumes that everything is installed.
+ * `scripts/test` lists the missing requirements in NL_TEST_MISSING (in CI any is a failure).
+ * Without that variable, the first call probes the machine.
  */
-export const isMissing = (...needed: readonly Requirement[]): boolean =>
-  needed.some((requirement) => missing.has(requirement));
+export function isMissing(...needed: readonly Requirement[]): boolean {
+  missingNames ??= reportMissing();
+  return needed.some((one) =>
+    one === "sandbox"
+      ? isMissing("bubblewrap") && isMissing("unshare")
+      : missingNames?.includes(one),
+  );
+}
+
+/** Probes the machine, prints each missing requirement with its reason, and returns their names. */
+export function reportMissing(): string[] {
+  const probe = Bun.spawnSync([process.execPath, join(import.meta.dir, "find-missing.ts")]);
+  if (!probe.success) throw new Error(`cannot probe this machine: ${probe.stderr}`);
+  const missing: MissingRequirements = JSON.parse(probe.stdout.toString());
+  for (const [name, why] of Object.entries(missing)) {
+    console.log(`! skipping the tests that need ${name}: ${why}`);
+  }
+  return Object.keys(missing);
+}
 
 /** The program to run. The name of a missing one is returned as it is, so that running it fails. */
 export const toolPath = (name: keyof typeof TOOLS): string =>

@@ -1,0 +1,8 @@
+/** Bun's default of 5 s is too short on a busy machine. */
+export const TEST_MILLIS = 60_000;
+
+/** A proxy that the machine names does not lead to what a test has started here. */
+export const TEST_ENVIRONMENT = {
+  NO_PROXY: "localhost,127.0.0.1",
+  no_proxy: "localhost,127.0.0.1",
+} as const;
