@@ -49,7 +49,9 @@ const baselineFailures = await failingWithout(outcomes);
 for (const { seed, why } of baselineFailures)
   console.log(`seed ${seed} fails without a mutant: ${why}`);
 console.log(`${wanted.length - survivors.length} of ${wanted.length} mutants killed`);
-process.exit(survivors.length + baselineFailures.length === 0 && wanted.length > 0 ? 0 : 1);
+const failedCount = survivors.length + baselineFailures.length;
+console.log(`${wanted.length - survivors.length} passed, ${failedCount} failed`);
+process.exit(failedCount === 0 && wanted.length > 0 ? 0 : 1);
 
 async function work(): Promise<void> {
   for (let mutant = queue.shift(); mutant !== undefined; mutant = queue.shift()) {

@@ -89,12 +89,16 @@ function replay(layer: string, one: number, lineCount: number): void {
 
 async function runMany(from: number, count: number): Promise<void> {
   const shares = values.layer === "all" ? LAYER_SHARES : { [values.layer]: 1 };
+  let [passed, failed] = [0, 0];
   for (const [layer, share] of Object.entries(shares)) {
-    await runLayer(layer, from, Math.max(1, Math.round(count * share)));
+    const batch = await runLayer(layer, from, Math.max(1, Math.round(count * share)));
+    passed += batch.reports.length;
+    failed += batch.failures.length;
   }
+  console.log(`${passed} passed, ${failed} failed`);
 }
 
-async function runLayer(layer: string, from: number, count: number): Promise<void> {
+async function runLayer(layer: string, from: number, count: number): Promise<Batch> {
   const started = performance.now();
   let printedCount = 0;
   const batch = await runInParallel({ layer, from, count }, (done, failed) => {
@@ -105,6 +109,7 @@ async function runLayer(layer: string, from: number, count: number): Promise<voi
   summarise(layer, batch, (performance.now() - started) / 1000);
   const reduced = values.shrink ? batch.failures.slice(0, SHRUNK_MAX) : [];
   for (const { seed: failed } of reduced) reduce(layer, failed);
+  return batch;
 }
 
 function summarise(layer: string, { reports, failures }: Batch, seconds: number): void {

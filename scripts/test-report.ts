@@ -22,6 +22,14 @@ export function formatTally({ passed, failed, flaky, skipped }: Tally): string {
   return `${passed} passed, ${failed} failed${ifAny(skipped, "skipped")}${ifAny(flaky, "flaky")}`;
 }
 
+/** Reads the last line that `formatTally` wrote. A run that lacks it or exits with an error has failed. */
+export function parseClosingLine(output: string, exitCode: number): Tally {
+  const line = output.match(/^\d+ passed, \d+ failed.*$/gm)?.at(-1) ?? "";
+  const count = (word: string) => Number(new RegExp(`(\\d+) ${word}`).exec(line)?.[1] ?? 0);
+  const failed = Math.max(count("failed"), exitCode === 0 && line !== "" ? 0 : 1);
+  return { passed: count("passed"), failed, flaky: count("flaky"), skipped: count("skipped") };
+}
+
 /** From the closing lines of `bun test`: ` 9 pass`, ` 1 skip`, ` 0 fail`. */
 export function parseTally(output: string): Tally {
   const count = (word: string) =>

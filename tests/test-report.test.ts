@@ -1,7 +1,13 @@
 import { describe, expect, test } from "bun:test";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { countAsFlaky, formatTally, parseFailedFiles, parseTally } from "../scripts/test-report.ts";
+import {
+  countAsFlaky,
+  formatTally,
+  parseClosingLine,
+  parseFailedFiles,
+  parseTally,
+} from "../scripts/test-report.ts";
 import flaky from "./flaky.json";
 
 const OUTPUT = [
@@ -41,4 +47,13 @@ test("the list of flaky files is short, and each entry is a file with a reason",
   expect(
     entries.filter(([file, why]) => why === "" || !existsSync(join(import.meta.dir, "..", file))),
   ).toEqual([]);
+});
+
+test.each([
+  ["1 passed, 0 failed\n7 passed, 2 failed, 3 skipped\n", 1, { passed: 7, failed: 2, skipped: 3 }],
+  ["7 passed, 0 failed\n", 0, { passed: 7, failed: 0 }],
+  ["7 passed, 0 failed\n", 137, { passed: 7, failed: 1 }],
+  ["", 0, { passed: 0, failed: 1 }],
+])("counts a part of CI that prints %j and exits with %d", (output, exitCode, tally) => {
+  expect(parseClosingLine(output, exitCode)).toMatchObject(tally);
 });
