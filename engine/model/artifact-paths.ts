@@ -18,6 +18,18 @@ export function startDirectory({ workdir, image, upload, artifacts }: JobSpec): 
   return workdir === "" && (upload !== "" || artifacts.some(isHere)) ? WORK_DIRECTORY : workdir;
 }
 
+/** Whether an absolute path is /work or lies below it. */
+export const isInWork = (path: string): boolean =>
+  `${plainPath(path)}/`.startsWith(`${WORK_DIRECTORY}/`);
+
+/** Whether the job has a /work for its upload or its artifacts. */
+export const usesWork = ({ upload, artifacts, workdir }: JobSpec): boolean =>
+  upload !== "" || artifacts.some((glob) => isInWork(artifactPattern(glob, workdir)));
+
+/** Whether a command or a message contains an absolute path that starts with /work. */
+export const mentionsWork = (text: string): boolean =>
+  /(?:^|[\s=:,;<>|&([])["'‘]?\/work(?![\w.-])/.test(text);
+
 /** Makes a pattern absolute, resolving it against the job's working directory. */
 export const artifactPattern = (glob: string, workdir: string): string =>
   plainPath(glob.startsWith("/") ? glob : `${workdir || WORK_DIRECTORY}/${glob}`);

@@ -63,6 +63,9 @@ export const OWNED_SLURM_IDS_LEVEL = 8;
  */
 export const LINEAGE_LEVEL = 8;
 
+/** A node that supports this level gives a plain job its upload, inputs and artifacts. */
+export const PLAIN_FILES_LEVEL = 9;
+
 /** From this level on, an attempt records a checksum of its streamed input. */
 export const RECEIVED_INPUT_LEVEL = 8;
 

@@ -21,7 +21,8 @@ export function carryLargePayload(spec: JobSpec, target: string): Carried | null
   }
   // An image may have no shell, or its entrypoint may not run one.
   if (target !== "stdin" || image !== "" || entrypoint.length > 0) return null;
-  const line = `exec "$@" <${READ_AS_INPUT}`;
+  // Only the relative path also works without a sandbox.
+  const line = `exec "$@" <${spec.workdir === "" ? "payload" : READ_AS_INPUT}`;
   return { name: "payload", spec: { ...spec, command: ["sh", "-c", line, "sh", ...command] } };
 }
 

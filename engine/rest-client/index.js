@@ -615,6 +615,7 @@ var note = (kind, text) => ({ kind, text, localFile: "" });
 var LISTED_MAX = 3;
 var GROUPS_MAX = 100;
 var OVERFLOW = "";
+var REPORTED_ONCE = ["hint", "isolation"];
 
 class NoteGroups {
   #groups = new Map;
@@ -622,7 +623,7 @@ class NoteGroups {
     return notes.flatMap((note) => {
       const group = this.#groupFor(note);
       const sentence = noteSentence(subject, note);
-      if (note.kind === "hint" && group.count > 0)
+      if (REPORTED_ONCE.includes(note.kind) && group.count > 0)
         return [];
       group.count += 1;
       if (group.count <= LISTED_MAX)

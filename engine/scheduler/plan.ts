@@ -66,7 +66,6 @@ type Draft = {
   readonly inFlight: ReadonlySet<JobId>;
   readonly shares: FairShare;
   readonly units: CountedUnits;
-  readonly heldBack: HeldBackJobs;
   /** The kinds whose held-back jobs fit on none of the other nodes. */
   readonly unplaceable: Set<Head["others"]>;
   readonly avoided: AvoidedNodes;
@@ -90,7 +89,6 @@ export function plan(input: PlanInput): Plan {
     freeCapacity: new FreeCapacity(capacities),
     shares: new FairShare(input.view, capacities, input.inFlight),
     units: new CountedUnits(input.view, input.inFlight),
-    heldBack,
     avoided: new AvoidedNodes(input, capacities, heldBack),
     unplaceable: new Set(),
     assignments: [],
@@ -171,7 +169,7 @@ const mayKeep = ({ keptCount, input }: Draft): boolean => keptCount < input.limi
 function settle(draft: Draft, { job, demand, others }: Head, position: QueuedJob): boolean {
   if (draft.inFlight.has(job.id) || draft.placed.has(job.id)) return true;
   if (draft.input.hasInputs?.(job) === false) return true;
-  const isHeldBack = draft.heldBack.closedNodes(job).length > 0;
+  const isHeldBack = draft.avoided.excluded(job).length > 0;
   if (isHeldBack && draft.unplaceable.has(others)) return true;
   draft.queued.reserveBefore(position, (earlier) => reserve(draft, earlier));
   if (!draft.shares.mayHaveMore(job)) return false;

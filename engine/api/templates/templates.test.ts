@@ -83,7 +83,7 @@ test("one REST request creates a job from parameters and a payload", async () =>
   const { job: carried } = value(await submitter.getJob(large.id));
 
   expect(carried?.spec?.upload).toMatch(/^[0-9a-f]{64}$/);
-  expect(carried?.spec?.command.slice(0, 3)).toEqual(["sh", "-c", 'exec "$@" </work/payload']);
+  expect(carried?.spec?.command.slice(0, 3)).toEqual(["sh", "-c", 'exec "$@" <payload']);
   expect([first.status, again.status]).toEqual([201, 200]);
   expect(job?.spec).toMatchObject({ stdin: payload.toBase64(), env: { NL_PARAM_guest: "bob" } });
 });

@@ -5,6 +5,8 @@ const LISTED_MAX = 3;
 /** Notes that belong to none of this many groups form one more group. */
 const GROUPS_MAX = 100;
 const OVERFLOW = "";
+/** These kinds describe the command or the node, so a repetition adds nothing. */
+const REPORTED_ONCE: readonly string[] = ["hint", "isolation"];
 
 type Group = { count: number; firstUnlisted: string };
 
@@ -12,12 +14,12 @@ type Group = { count: number; firstUnlisted: string };
 export class NoteGroups {
   readonly #groups = new Map<string, Group>();
 
-  /** Returns the sentences to report now. A hint is reported once. */
+  /** Returns the sentences to report now. */
   add(subject: string, notes: readonly Note[]): readonly string[] {
     return notes.flatMap((note) => {
       const group = this.#groupFor(note);
       const sentence = noteSentence(subject, note);
-      if (note.kind === "hint" && group.count > 0) return [];
+      if (REPORTED_ONCE.includes(note.kind) && group.count > 0) return [];
       group.count += 1;
       if (group.count <= LISTED_MAX) return [sentence];
       group.firstUnlisted ||= sentence;

@@ -6,6 +6,7 @@ import { permanentObstacle } from "../feasibility.ts";
 import type { HeldBackJobs } from "../inputs/held-back-jobs.ts";
 import { MissingUnits } from "../missing-units.ts";
 import { programScope, startScope } from "./failure-scope.ts";
+import { OutdatedNodes } from "./outdated-nodes.ts";
 
 /** A node that keeps failing the jobs of one scope. */
 export type Avoidance = {
@@ -48,6 +49,7 @@ export class AvoidedNodes {
   readonly #input: AvoidInput;
   readonly #capacities: readonly Capacity[];
   readonly #heldBack: HeldBackJobs;
+  readonly #outdated: OutdatedNodes;
   readonly #units: MissingUnits;
   readonly #byScope: ReadonlyMap<string, readonly Avoidance[]>;
   readonly #suitable = new Map<Demand, readonly NodeId[]>();
@@ -56,6 +58,7 @@ export class AvoidedNodes {
     this.#input = input;
     this.#capacities = capacities;
     this.#heldBack = heldBack;
+    this.#outdated = new OutdatedNodes(input.view);
     this.#units = new MissingUnits(input.view);
     this.#byScope = Map.groupBy(input.avoidances ?? NONE, ({ scope }) => scope);
   }
@@ -70,13 +73,27 @@ export class AvoidedNodes {
     return { failing, tried: isWaiting ? this.#triedAmong(healthy, job) : NONE };
   }
 
+  /** The nodes whose version cannot run the job, if another node can. */
+  outdated(job: Job): readonly NodeId[] {
+    const outdated = this.#outdated.for(job);
+    if (outdated.length === 0) return NONE;
+    return leavingOne(this.#fitting(demandOf(job)), (id) => outdated.includes(id));
+  }
+
+  /** The nodes that are closed to this job, though perhaps not to others with its demand. */
+  excluded(job: Job): readonly NodeId[] {
+    const heldBack = this.#heldBack.closedNodes(job);
+    const outdated = this.outdated(job);
+    return outdated.length === 0 ? heldBack : [...heldBack, ...outdated];
+  }
+
   /** The nodes on which the job may not start now. A trial is no job's second failure. */
   closedNodes(job: Job, { mayBeTrial }: { readonly mayBeTrial: boolean }): readonly NodeId[] {
-    const heldBack = this.#heldBack.closedNodes(job);
+    const excluded = this.excluded(job);
     const avoided = this.of(job);
-    if (avoided === NOTHING) return heldBack;
+    if (avoided === NOTHING) return excluded;
     if (avoided.tried.length > 0) this.opensAt = Math.min(this.opensAt, this.#waitEndsAt(job));
-    const closed = new Set([...heldBack, ...avoided.tried]);
+    const closed = new Set([...excluded, ...avoided.tried]);
     for (const one of this.#strictAmong(avoided.failing, job)) {
       const isEarly = this.#input.now < one.trialAt;
       if (!isEarly && mayBeTrial && !job.run?.failures && !this.trials.includes(one)) continue;
@@ -127,7 +144,12 @@ export class AvoidedNodes {
 
   /** The nodes that could run the job if they were idle. */
   #suitableFor(job: Job): readonly NodeId[] {
-    const demand = demandOf(job);
+    const suitable = this.#fitting(demandOf(job));
+    const closed = this.excluded(job);
+    return closed.length === 0 ? suitable : suitable.filter((id) => !closed.includes(id));
+  }
+
+  #fitting(demand: Demand): readonly NodeId[] {
     const suitable =
       this.#suitable.get(demand) ??
       this.#capacities
@@ -137,8 +159,7 @@ export class AvoidedNodes {
         })
         .map(({ node }) => node.id);
     this.#suitable.set(demand, suitable);
-    const closed = this.#heldBack.closedNodes(job);
-    return closed.length === 0 ? suitable : suitable.filter((id) => !closed.includes(id));
+    return suitable;
   }
 }
 

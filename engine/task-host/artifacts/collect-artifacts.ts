@@ -30,6 +30,11 @@ type FinishedTask = {
   readonly target: string;
   /** Files that a failed task did not write are a consequence, and would be read as the cause. */
   readonly hasFailed?: boolean;
+  /**
+   * If set, only this user's files are collected. A task without a sandbox can link or move a file
+   * that it cannot read into its directory.
+   */
+  readonly ownerId?: number;
 };
 
 export type Collected = {
@@ -64,20 +69,21 @@ export async function collectArtifacts(
 
 async function collect(
   spec: JobSpec,
-  { directory, target, hasFailed }: FinishedTask,
+  task: FinishedTask,
   printedResult: string | null,
 ): Promise<Collected> {
+  const { target, hasFailed } = task;
   const kept: Kept = { files: [], others: [], bytes: 0 };
   if (printedResult !== null) kept.files.push(await writeResult(target, printedResult));
-  const gaps: Gaps = { unused: new Set(spec.artifacts), unreadable: [], leftOut: 0, unsearched: 0 };
-  for await (const { entry, name } of readableMatches(spec, directory, gaps)) {
+  const gaps: Gaps = { unused: new Set(spec.artifacts), unreadable: [], foreign: [], leftOut: 0, unsearched: 0 };
+  for await (const { entry, name } of readableMatches(spec, task, gaps)) {
     if (!(await keep(kept, entry, { name, target }))) gaps.leftOut += 1;
   }
   if (kept.others.length > 0) writeIndex(join(target, ENTRIES_INDEX), kept.others);
   writeIndex(join(target, ARTIFACTS_INDEX), kept.files);
   if (hasFailed) gaps.unused.clear();
   const notes = [...whatIsMissing(gaps), ...largeResult(spec, kept.files)];
-  return { note: notes.join("; "), hasUnreadable: gaps.unreadable.length > 0 };
+  return { note: notes.join("; "), hasUnreadable: gaps.unreadable.length + gaps.foreign.length > 0 };
 }
 
 /** Handing a small write to another thread would cost more than the write. */
@@ -89,6 +95,7 @@ type Gaps = {
   /** The patterns without a match. */
   readonly unused: Set<string>;
   readonly unreadable: string[];
+  readonly foreign: string[];
   leftOut: number;
   unsearched: number;
 };
@@ -98,7 +105,7 @@ type Match = { readonly entry: Extract<FoundEntry, { stats: unknown }>; readonly
 /** The entries that match a pattern. Records in `gaps` what it cannot read or find. */
 async function* readableMatches(
   spec: JobSpec,
-  directory: string,
+  { directory, ownerId }: FinishedTask,
   gaps: Gaps,
 ): AsyncGenerator<Match> {
   const globs = spec.artifacts.map((glob) => ({ glob, ...matcherOf(glob, spec) }));
@@ -115,6 +122,7 @@ async function* readableMatches(
     for (const { glob } of matching) gaps.unused.delete(glob);
     const name = artifactName(path, spec.workdir);
     if ((isMatch || mayContainMatches) && !isReadable(entry)) gaps.unreadable.push(name);
+    else if (isMatch && isForeign(entry, ownerId)) gaps.foreign.push(name);
     else if (isMatch) yield { entry, name };
   }
 }
@@ -122,10 +130,12 @@ async function* readableMatches(
 const isReadable = (entry: Match["entry"]): boolean =>
   entry.kind === "link" || entry.makeReadable();
 
-function unreadableNote(names: readonly string[]): readonly string[] {
+const isForeign = ({ stats }: Match["entry"], ownerId = stats.uid): boolean =>
+  stats.uid !== ownerId;
+
+function unreadableNote(names: readonly string[], remedy: string): readonly string[] {
   if (names.length === 0) return [];
   const listed = names.length > NAMES_MAX ? [...names.slice(0, NAMES_MAX), "…"] : names;
-  const remedy = "make artifacts readable with chmod a+rX";
   return [skippedNote(names.length, `nl cannot read ${cleanLine(listed.join(", "))}: ${remedy}`)];
 }
 
@@ -181,9 +191,9 @@ function largeResult(spec: JobSpec, kept: readonly ArtifactFile[]): readonly str
     : [];
 }
 
-function whatIsMissing({ unused, unreadable, leftOut, unsearched }: Gaps): readonly string[] {
+function whatIsMissing({ unused, unreadable, foreign, leftOut, unsearched }: Gaps): readonly string[] {
   // Omissions come first, because a long detail is cut off.
-  const notes = [...unreadableNote(unreadable)];
+  const notes = [...unreadableNote(unreadable, "make artifacts readable with chmod a+rX"), ...unreadableNote(foreign, "copy the files of other users instead of linking or moving them")];
   const why = `over 1 GiB or ${FILES_MAX} files, or a name that is not UTF-8`;
   if (leftOut > 0) notes.push(skippedNote(leftOut, why));
   if (unsearched > 0) {

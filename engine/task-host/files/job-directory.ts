@@ -40,7 +40,7 @@ export type FoundEntry =
       readonly kind: "file";
       readonly path: Buffer;
       readonly stats: Stats;
-      /** Valid until the walk continues. Returns false if it is no longer a regular file. */
+      /** Valid until the walk continues. Returns false if its kind or its owner has changed. */
       readonly moveTo: (target: string) => Promise<boolean>;
       /** Valid until the walk continues. Returns false if only another user can read the file. */
       readonly makeReadable: () => boolean;
@@ -202,7 +202,7 @@ export class JobDirectory {
     const stats = orNull(() => lstatSync(entry));
     const makeReadable = (): boolean => grantAccess(entry);
     if (stats?.isFile()) {
-      yield { kind: "file", path, stats, makeReadable, moveTo: (to) => moveFile(entry, to) };
+      yield { kind: "file", path, stats, makeReadable, moveTo: (to) => moveFile(entry, to, stats) };
     }
     const target = stats?.isSymbolicLink() && orNull(() => readlinkSync(entry, "buffer"));
     if (stats && target) yield { kind: "link", path, stats, target };
@@ -362,18 +362,23 @@ function canAccess(path: string, mode: number): boolean {
 }
 
 /** `target` is in a directory of the host, so the job cannot swap the file after the move. */
-async function moveFile(entry: Buffer, target: string): Promise<boolean> {
+async function moveFile(entry: Buffer, target: string, { uid }: Stats): Promise<boolean> {
+  const isAsFound = (now: Stats): boolean => now.isFile() && now.uid === uid;
+  let isCopy = false;
   const fd = orNull(() => openSync(entry, OPEN_ENTRY));
   if (fd === null) return false;
   try {
-    if (!fstatSync(fd).isFile()) return false;
+    if (!isAsFound(fstatSync(fd))) return false;
     // Renaming fails if a container created the directory as another user.
-    await rename(entry, target).catch(() => copyFile(`/proc/self/fd/${fd}`, target));
+    await rename(entry, target).catch(() => {
+      isCopy = true;
+      return copyFile(`/proc/self/fd/${fd}`, target);
+    });
   } finally {
     closeSync(fd);
   }
   const moved = lstatSync(target);
-  if (!moved.isFile()) {
+  if (!isCopy && !isAsFound(moved)) {
     await JobDirectory.remove(target);
     return false;
   }

@@ -42,9 +42,12 @@ export type PreparedSandbox = Pick<
   "spec" | "mounts" | "stdin" | "uid" | "gid" | "mayBeRoot" | "allowedIds" | "account" | "etcPaths"
 > &
   Pick<TaskLaunch, "isOwnAccount"> &
-  Pick<GivenSecrets, "variables">;
+  Pick<GivenSecrets, "variables"> & { readonly externalFiles?: ExternalFiles };
 
-type Preparing = {
+/** The upload and artifacts of a task, if they are outside the task's directory. */
+export type ExternalFiles = { readonly directory: string; readonly ownerId: number };
+
+export type Preparing = {
   readonly request: TaskRequest;
   /** The task host's directory. */
   readonly hostDirectory: string;
@@ -56,6 +59,8 @@ type Preparing = {
   readonly secrets: SecretFiles;
   /** Returns false if the disk is low on space. */
   readonly hasFreeSpace: () => boolean;
+  /** The owner of the task's files. Default: the job's user. */
+  readonly fileOwner?: User;
   /** Aborts slow steps. */
   readonly signal: AbortSignal;
 };
@@ -94,13 +99,14 @@ async function prepare(preparing: Preparing): Promise<Result<PreparedSandbox, St
   const user = userOf(spec, owner);
   if (!user.ok) return user;
   const { name, ids } = user.value;
-  const upload = await uploadOf(preparing, ids);
+  const { directory, fileOwner = ids } = preparing;
+  const upload = await uploadOf(preparing, fileOwner);
   if (!upload.ok) return upload;
   const secrets = preparing.secrets.give(request.attemptId, spec);
   if (!secrets.ok) return secrets;
-  const artifacts = makeArtifactDirectories(spec, preparing.directory);
+  const artifacts = makeArtifactDirectories(spec, directory);
   const sources = { upload: upload.value, artifacts, volumes: mounts.value };
-  const written = writeFiles(spec.files, { ...sources, directory: preparing.directory, user: ids });
+  const written = writeFiles(spec.files, { ...sources, directory, user: fileOwner });
   if (!written.ok) return err({ kind: "not-started", detail: `files: ${written.error}` });
   const files = [...written.value, ...secrets.value.mounts];
   const runtime = await runtimeMounts(spec, preparing.hostDirectory);

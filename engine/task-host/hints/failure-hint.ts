@@ -1,3 +1,4 @@
+import { mentionsWork, usesWork } from "../../model/artifact-paths.ts";
 import { enforcedLimit } from "../../model/here.ts";
 import { formatNumber } from "../../model/job-fields/format-value.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
@@ -48,7 +49,7 @@ export async function failureHint(ended: Ended): Promise<string> {
   const matching = (sign: RegExp): string[] => lines.filter((line) => sign.test(line));
   if (pids && (exit.hasHitPids || matching(NO_PROCESS).length > 0)) return pids;
   if (matching(NO_DESCRIPTOR).length > 0) return filesHint(spec);
-  if (ended.driver === "plain") return "";
+  if (ended.driver === "plain") return workHint(spec, lines);
   if (exit.hasFilledTmp) return limited("/tmp", tmpBytesOf(spec), "--tmp");
   return (
     writeHint(spec, matching) ||
@@ -57,6 +58,11 @@ export async function failureHint(ended: Ended): Promise<string> {
     (await missingFileHint(ended, matching(NOT_FOUND)))
   );
 }
+
+const workHint = (spec: JobSpec, lines: readonly string[]): string =>
+  usesWork(spec) && lines.some(mentionsWork)
+    ? "a job without a sandbox has its files in its working directory, not in /work: use relative paths"
+    : "";
 
 function writeHint(spec: JobSpec, matching: (sign: RegExp) => string[]): string {
   const readOnly =

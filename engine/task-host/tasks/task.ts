@@ -29,7 +29,7 @@ import {
   type TaskLaunch,
 } from "../drivers/task-driver.ts";
 import { JobDirectory } from "../files/job-directory.ts";
-import type { PreparedSandbox } from "../files/prepare-sandbox.ts";
+import type { ExternalFiles, PreparedSandbox } from "../files/prepare-sandbox.ts";
 import { UPLOAD_DIRECTORY } from "../files/unpack-upload.ts";
 import { failureHint } from "../hints/failure-hint.ts";
 import type { SandboxView } from "../hints/link-hint.ts";
@@ -82,7 +82,7 @@ export type TaskWorld = {
   /** Prepares the task's sandbox in its directory. */
   readonly prepare: (
     request: TaskRequest,
-    directory: string,
+    task: { readonly directory: string; readonly hasSandbox: boolean },
     signal: AbortSignal,
   ) => Promise<Result<PreparedSandbox, StartFailure>>;
   /** Records the task's driver and start time. Returns false on a disk error. */
@@ -131,6 +131,7 @@ export class Task {
   readonly #notes: string[] = [];
   #status: TaskStatus;
   #sandbox: SandboxView | null = null;
+  #externalFiles: ExternalFiles | undefined;
   #running: RunningTask | null = null;
   #began: Began | null = null;
   /** Null unless nl is stopping the task. */
@@ -246,9 +247,11 @@ export class Task {
       onProgress: (detail) => this.#change({ detail }),
     };
     return startWith(driver, gate, async () => {
-      const sandbox = await this.#world.prepare(this.request, this.#directory, gate.signal);
+      const task = { directory: this.#directory, hasSandbox: driver.name !== "plain" };
+      const sandbox = await this.#world.prepare(this.request, task, gate.signal);
       if (!sandbox.ok) return sandbox;
-      const { variables, ...found } = sandbox.value;
+      const { variables, externalFiles, ...found } = sandbox.value;
+      this.#externalFiles = externalFiles;
       this.#sandbox = {
         spec: found.spec,
         mounts: found.mounts,
@@ -259,7 +262,7 @@ export class Task {
       const env = { ...DEFAULT_VARIABLES, ...variables, ...launch.env };
       const onNote = (note: string): void => void this.#notes.push(note);
       const whole = { ...launch, ...found, env, onNote, stdin: this.input ?? found.stdin };
-      return ok(withInterpreter(whole, { hasSandbox: driver.name !== "plain", onNote }));
+      return ok(withInterpreter(whole, { hasSandbox: task.hasSandbox, onNote }));
     });
   }
 
@@ -318,7 +321,7 @@ export class Task {
     this.input?.watch(() => this.#stop(SENDER_DISCONNECTED, killGraceMillis));
     const cancelWatch = watchDisk({
       spec: this.request.spec,
-      directory: this.#directory,
+      directory: this.#externalFiles?.directory ?? this.#directory,
       hasFreeSpace: this.#world.hasFreeSpace,
       onFull: () => this.#stop(DISK_FULL, 0),
     });
@@ -340,7 +343,8 @@ export class Task {
       sandbox: this.#sandbox,
     });
     const hasFailed = outcome.end !== "exited" || outcome.exitCode !== 0;
-    const files = { directory: this.#directory, target: this.output.directory, hasFailed };
+    const source = this.#externalFiles ?? { directory: this.#directory };
+    const files = { ...source, target: this.output.directory, hasFailed };
     const printed = await this.#printedResult();
     const collected = await collectArtifacts(spec, files, printed?.ok ? printed.value : null);
     const checked = collected.hasUnreadable ? withoutArtifact(outcome) : outcome;
@@ -408,9 +412,10 @@ export class Task {
 
   /** The unpacked upload may be large, and is not needed once the artifacts are collected. */
   async #removeUpload(): Promise<void> {
-    if (this.request.spec.upload === "") return;
-    // Anything that cannot be removed now is removed with the task.
-    await JobDirectory.remove(join(this.#directory, UPLOAD_DIRECTORY)).catch(() => undefined);
+    if (this.request.spec.upload === "" && this.#externalFiles === undefined) return;
+    const path = this.#externalFiles?.directory ?? join(this.#directory, UPLOAD_DIRECTORY);
+    // Anything that cannot be removed now is removed with the task, or by the next host.
+    await JobDirectory.remove(path).catch(() => undefined);
   }
 
   async #end(outcome: Outcome): Promise<void> {

@@ -26,6 +26,7 @@ import type { DriverLadder } from "../drivers/driver-ladder.ts";
 import type { TaskDriver } from "../drivers/task-driver.ts";
 import { ExecSessions } from "../exec/exec-sessions.ts";
 import { JobDirectory } from "../files/job-directory.ts";
+import { preparePlain, sweepExternalFiles } from "../files/prepare-plain.ts";
 import { prepareSandbox } from "../files/prepare-sandbox.ts";
 import { sealedPaths } from "../files/sealed.ts";
 import { SecretFiles } from "../files/secret-files.ts";
@@ -291,6 +292,7 @@ export class Tasks {
     void outputRetention.recover(finished);
     for (const driver of ladder.allowed()) void this.#sweep(driver);
     this.#removeOrphans();
+    void sweepExternalFiles(this.#options.directory);
     this.#secrets.sweep((attemptId) => this.#entries.get(attemptId)?.kind === "live");
     this.#lease.enforce();
   }
@@ -366,14 +368,14 @@ export class Tasks {
   }
 
   #prepare(...args: Parameters<TaskWorld["prepare"]>): ReturnType<TaskWorld["prepare"]> {
-    const [request, directory, signal] = args;
+    const [request, { directory, hasSandbox }, signal] = args;
     const { directory: hostDirectory } = this.#options;
     const permissions = readPermissions(hostDirectory);
     const secrets = this.#secrets;
     const own = [...permissions.sealed, hostDirectory, secrets.directory];
     const sealed = sealedPaths(own, process.env);
     const { hasFreeSpace } = this.#options.outputRetention;
-    return prepareSandbox({
+    return (hasSandbox ? prepareSandbox : preparePlain)({
       request,
       directory,
       permissions,

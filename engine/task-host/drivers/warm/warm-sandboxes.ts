@@ -174,7 +174,7 @@ function requestOf({ element, isolation }: WarmPlan): Request | null {
  */
 function sandboxKey(launch: TaskLaunch, { identity, isolation }: WarmPlan): string {
   const { attemptId, fence, directory, env, spec, mounts, ...shared } = launch;
-  const { name, command, env: variables, ...sharedSpec } = spec;
+  const { name, command, workdir, env: variables, ...sharedSpec } = spec;
   // A mount keeps showing a directory that has since been replaced.
   const sources = mounts.map((one) =>
     one === isolation?.work ? one.target : [one, statSync(one.source).ino],

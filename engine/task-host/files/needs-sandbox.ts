@@ -1,0 +1,51 @@
+import {
+  artifactPattern,
+  isInWork,
+  mentionsWork,
+  startDirectory,
+  usesWork,
+} from "../../model/artifact-paths.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+
+/** Why the files of a job cannot be provided without mounts, with the remedy; otherwise null. */
+export function needsSandbox(spec: JobSpec): string | null {
+  const found = mountObstacle(spec) ?? (usesWork(spec) ? workObstacle(spec) : null);
+  if (found === null) return null;
+  const [field, why, remedy] = found;
+  const sandbox =
+    spec.driver === "plain"
+      ? "use --driver process or docker"
+      : "run nl doctor on the node to see why it has no sandbox";
+  return `${field}: a job without a sandbox ${why}: ${remedy}, or ${sandbox}`;
+}
+
+type Obstacle = readonly [field: string, why: string, remedy: string];
+
+function mountObstacle(spec: JobSpec): Obstacle | null {
+  if (spec.volumes.length > 0) return ["volumes", "cannot mount directories", "use --here"];
+  const secret = spec.secrets.find(({ variable }) => variable === "");
+  if (secret) return ["secrets", "has no /run/secrets", `use --secret ${secret.name}:VARIABLE`];
+  const glob = spec.artifacts.find((one) => !isInWork(artifactPattern(one, spec.workdir)));
+  if (glob !== undefined) {
+    const field = glob === spec.result ? "result" : "artifacts";
+    return [field, `has no private /tmp for ${glob}`, "write it in the directory where jobs start"];
+  }
+  const file = spec.files.find(({ path }) => !(usesWork(spec) && isInWork(path)));
+  return file ? ["files", `cannot mount ${file.path}`, "send it with --upload"] : null;
+}
+
+function workObstacle(spec: JobSpec): Obstacle | null {
+  if (!isInWork(startDirectory(spec))) {
+    return ["workdir", "must start in the directory that has its files", "remove workdir"];
+  }
+  // The node may have a /work of its own, which only a job that chose this driver can mean.
+  if (spec.driver === "plain") return null;
+  const why = "has its files in its working directory, not in /work";
+  if ([...spec.entrypoint, ...spec.command].some(mentionsWork)) {
+    return ["command", why, "use relative paths"];
+  }
+  const [name] =
+    Object.entries(spec.env).find(([key, text]) => !key.startsWith("NL_") && mentionsWork(text)) ??
+    [];
+  return name === undefined ? null : [`env.${name}`, why, "use relative paths"];
+}

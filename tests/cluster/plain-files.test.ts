@@ -1,0 +1,61 @@
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { Lab } from "./harness/lab.ts";
+import { LocalCluster } from "./harness/local-cluster.ts";
+import { until } from "./harness/until.ts";
+
+/** A node without any sandbox runs pipelines, with a private directory in the role of /work. */
+
+const lab = new Lab();
+afterAll(() => lab.close());
+const cluster = await LocalCluster.allocate(lab, "dev");
+const upload = ["--upload", lab.path("source")];
+
+beforeAll(async () => {
+  await cluster.up("--nodes", "1", "--driver", "plain");
+  mkdirSync(lab.path("source"));
+  writeFileSync(lab.path("source", "a.txt"), "uploaded\n");
+  writeFileSync(lab.path("source", "absolute.sh"), "cat /work/no-such-file\n");
+});
+
+test("a step gets its upload, and the artifacts and the result of its dependency", async () => {
+  const file = lab.path("report.yaml");
+  const fetch = { run: "seq 100 >rows; echo 7 >n", artifacts: ["rows"], result: "n" };
+  const run = "echo $(wc -l <fetch/rows) $NL_RESULT_FETCH $(cat a.txt)";
+  const jobs = { fetch, count: { run, after: "fetch", upload: "source" } };
+  writeFileSync(file, JSON.stringify({ name: "report", jobs }));
+
+  const flow = await cluster.nl(["flow", "run", "--wait", file]);
+  const logs = await cluster.nl(["logs", "--flow", "report", "--name", "count"]);
+
+  expect(flow).toMatchObject({ code: 0 });
+  expect(logs.stdout).toBe("100 7 uploaded\n");
+  expect(flow.stderr.match(/without isolation/g)).toHaveLength(1);
+});
+
+test("each element has a private directory until it ends, and one note covers all", async () => {
+  const script = 'rm a.txt && test -O . && test "$(stat -c %a .)" = 700 && pwd';
+  const words = ["map", ...upload, "--", "sh", "-c", script, "{}"];
+
+  const map = await cluster.nl(words, { stdin: "1\n2\n3\n4\n5\n" });
+
+  const directories = [...new Set(map.stdout.trim().split("\n"))];
+  expect(map).toMatchObject({ code: 0 });
+  expect(directories).toHaveLength(5);
+  expect(map.stderr.match(/without isolation/g)).toHaveLength(1);
+  await until("the directories are removed", async () => !directories.some(existsSync));
+});
+
+test("a workdir below /work is in the private directory", async () => {
+  const flags = [...upload, "--workdir", "/work/new/sub", "--artifact", "b.txt"];
+
+  const ran = await cluster.nl(["run", ...flags, "--", "cp", "../../a.txt", "b.txt"]);
+
+  expect(ran).toMatchObject({ code: 0, stderr: expect.not.stringContaining("no files match") });
+});
+
+test("a script that fails on a path in /work gets a hint", async () => {
+  const ran = await cluster.nl(["run", ...upload, "--", "sh", "absolute.sh"]);
+
+  expect(ran).toMatchObject({ code: 1, stderr: expect.stringContaining("use relative paths") });
+});
