@@ -7,9 +7,11 @@ import { FEATURE_LEVEL } from "../../engine/model/feature-level.ts";
 import { NO_NOTIFICATIONS } from "../../engine/model/notifications/notification-settings.ts";
 import type { Change } from "../../engine/state/apply.ts";
 import type { Command, CommandBody } from "../../engine/state/command.ts";
+import type { Fact } from "../../engine/state/fact.ts";
+import { restoreState } from "../../engine/state/snapshot/restore-state.ts";
 import { decodeState } from "../../engine/state/snapshot/state-loader.ts";
 import { encodeState } from "../../engine/state/snapshot/state-walk.ts";
-import { TestCluster } from "../../engine/state/testing/test-cluster.ts";
+import { nodeInfo, TestCluster } from "../../engine/state/testing/test-cluster.ts";
 
 export const ALICE: Caller = {
   principal: { kind: "user", name: "alice", role: "admin" },
@@ -22,6 +24,7 @@ export const ALICE: Caller = {
 /** The API's handlers on a bare state machine, which applies each proposal at once. */
 export class ApiCluster {
   readonly context: ApiContext;
+  onFacts: (facts: readonly Fact[]) => void = () => {};
   #cluster: TestCluster;
 
   constructor(featureLevel = FEATURE_LEVEL) {
@@ -32,14 +35,22 @@ export class ApiCluster {
         return own.state;
       },
       time: () => this.now,
+      clockTime: () => this.now,
+      timeAheadMillis: () => 0,
+      status: () => ({ strayClocks: [] }),
       readBarrier: (done: (result: unknown) => void) => done(ok(this.state.appliedIndex)),
-      propose: ({ body }: Command, done: (result: unknown) => void) =>
-        done(ok({ outcomes: this.apply(body).outcomes, index: this.state.appliedIndex })),
+      propose: ({ body, principal }: Command, done: (result: unknown) => void) =>
+        done(
+          ok({ outcomes: this.apply(body, principal).outcomes, index: this.state.appliedIndex }),
+        ),
     };
-    // Only what the handlers of reruns use.
+    // Only what the handlers of reruns and schedules use.
     this.context = {
       replica,
-      platform: { clock: { monotonicMillis: () => 0 }, timers: { soon: queueMicrotask } },
+      platform: {
+        clock: { monotonicMillis: () => 0, now: () => this.now },
+        timers: { soon: queueMicrotask, after: (_: number, go: () => void) => queueMicrotask(go) },
+      },
       digests: { confirm: () => {}, contacts: () => new Map() },
       leadership: { version: 0, leads: true },
       turns: new KeyedQueue(),
@@ -58,9 +69,12 @@ export class ApiCluster {
   }
 
   /** Each entry takes a millisecond, so that times order the entries. */
-  apply(body: CommandBody): Change {
+  apply(body: CommandBody, principal = "user/alice"): Change {
     this.wait(1);
-    return this.#cluster.change(body);
+    const change = this.#cluster.change(body, { principal });
+    this.#cluster.entries.length = 0;
+    this.onFacts(change.facts);
+    return change;
   }
 
   wait(millis: number): void {
@@ -69,10 +83,32 @@ export class ApiCluster {
 
   /** Continues from a snapshot of the state. */
   reload(): void {
-    const { state, now } = this.#cluster;
+    const { state } = this;
     const loaded = decodeState(encodeState(state));
     assert(loaded.ok && loaded.value.stateHash() === state.stateHash(), "a snapshot loads whole");
-    this.#cluster = new TestCluster({ state: loaded.value });
+    this.#continueFrom(loaded.value);
+  }
+
+  /** Continues as a new cluster from a backup, at the newest feature level. */
+  restore(): void {
+    const featureLevel = FEATURE_LEVEL;
+    const node = nodeInfo(1, { featureLevel });
+    const names = { clusterId: `c${this.now}`, clusterName: "test" };
+    this.#continueFrom(
+      restoreState(this.state, { ...names, at: this.now, members: [node], featureLevel }),
+    );
+    this.apply({ kind: "register-node", node });
+  }
+
+  upgrade(): void {
+    const featureLevel = FEATURE_LEVEL;
+    this.apply({ kind: "register-node", node: nodeInfo(1, { featureLevel }) });
+    this.apply({ kind: "raise-feature-level", featureLevel });
+  }
+
+  #continueFrom(state: TestCluster["state"]): void {
+    const { now } = this;
+    this.#cluster = new TestCluster({ state });
     this.#cluster.now = now;
   }
 }

@@ -1,0 +1,74 @@
+import { planBackfillRun } from "../../../engine/api/reruns/plan-backfill-run.ts";
+import { CollectJobs } from "../../../engine/leader/collect-jobs.ts";
+import { type LeaderDutiesOptions, Leadership } from "../../../engine/leader/leadership.ts";
+import { FireSchedules } from "../../../engine/leader/schedules/fire-schedules.ts";
+import { RunBackfills } from "../../../engine/leader/schedules/run-backfills.ts";
+import { LEADER_DEFAULTS, type LeaderSettings } from "../../../engine/leader/settings.ts";
+import { watchSchedules } from "../../../engine/leader/watch-schedules.ts";
+import { assert } from "../../../engine/lib/assert.ts";
+import type { Term } from "../../../engine/model/ids.ts";
+import { LIMITS } from "../../../engine/model/limits.ts";
+import type { Random } from "../../../engine/platform/random.ts";
+import type { Fact } from "../../../engine/state/fact.ts";
+import type { ApiCluster } from "../api-cluster.ts";
+
+type Timer = { readonly at: number; readonly callback: () => void };
+
+const TURNS_MAX = 100_000;
+
+/**
+ * One term of the real duties for schedules and retention. The clock may jump: an overdue poll runs
+ * once, so a week costs no more than the work in it.
+ */
+export class Leader {
+  readonly #nl: ApiCluster;
+  readonly #timers = new Set<Timer>();
+  readonly #duties: readonly (FireSchedules | RunBackfills)[];
+
+  constructor(nl: ApiCluster, random: Random, settings: Partial<LeaderSettings> = {}) {
+    this.#nl = nl;
+    const after = (millis: number, callback: () => void) => {
+      const timer = { at: nl.now + millis, callback };
+      this.#timers.add(timer);
+      return () => this.#timers.delete(timer);
+    };
+    // Only what these duties use.
+    const options = {
+      nodeId: "n1",
+      replica: nl.context.replica,
+      clock: { monotonicMillis: () => nl.now },
+      timers: { after, soon: (callback: () => void) => after(0, callback) },
+      logger: { log: () => {} },
+      settings: {
+        ...LEADER_DEFAULTS,
+        finishedMax: LIMITS.finishedJobs,
+        endedMillisMin: 5_000,
+        ...settings,
+      },
+      random,
+      planBackfillRun,
+    } as unknown as LeaderDutiesOptions;
+    const leadership = new Leadership(1 as Term, options);
+    this.#duties = [new FireSchedules(leadership), new RunBackfills(leadership)];
+    after(0, () => {
+      for (const duty of this.#duties) duty.start();
+      new CollectJobs(leadership).start();
+      watchSchedules(leadership);
+    });
+  }
+
+  onFacts(facts: readonly Fact[]): void {
+    for (const duty of this.#duties) duty.onFacts(facts);
+  }
+
+  /** Runs the timers that are due, and those that they set for now. */
+  work(turn = (callback: () => void): void => callback()): void {
+    let turns = 0;
+    for (const timer of this.#timers) {
+      if (timer.at > this.#nl.now) continue;
+      assert(++turns < TURNS_MAX, "the leader becomes idle");
+      this.#timers.delete(timer);
+      turn(timer.callback);
+    }
+  }
+}

@@ -1,0 +1,101 @@
+import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
+import { type LimitName, overrideLimits } from "../../../engine/model/limits.ts";
+import { SimRandom } from "../../sim/world/sim-random.ts";
+import { SMALL_LIMITS, SMALL_QUEUES } from "../small-limits.ts";
+import { type Action, CHOICES, createSchedules, passTime, recreate, UPGRADE } from "./actions.ts";
+import { DAY, MINUTE } from "./definition.ts";
+import { type Answers, compareReaders } from "./readers.ts";
+import { type Setup, World } from "./world.ts";
+
+type Step = { readonly action: Action; readonly code: string; readonly answers: Answers };
+
+const ACTIONS = 12;
+const LEVEL_WITHOUT_RECORDS = 8;
+const WEIGHTED = CHOICES.flatMap(([weight, choice]) =>
+  Array.from({ length: weight }, () => choice),
+);
+
+/**
+ * Runs a random history with small limits, and again with those of production. Throws, with the
+ * history, if nl differs from the ledgers or from itself. Returns the tables that were full.
+ */
+export async function runSequence(seed: number): Promise<ReadonlySet<LimitName>> {
+  const random = new SimRandom(seed, "weeks");
+  const setup: Setup = {
+    seed,
+    featureLevel: random.chance(0.25) ? LEVEL_WITHOUT_RECORDS : FEATURE_LEVEL,
+    failureRate: random.pick([0.1, 0.3, 0.5]),
+    settings: random.chance(0.5) ? { jobsKeptMillis: 2 * DAY } : {},
+  };
+  using _ = overrideLimits(SMALL_QUEUES);
+  const { steps, reached } = await traced(new World(setup), (world) => explore(world, random));
+  // Without records, the limits do change what happens.
+  if (setup.featureLevel === FEATURE_LEVEL) {
+    await traced(new World({ ...setup, settings: { jobsKeptMillis: 365 * DAY } }), (world) =>
+      repeat(world, steps),
+    );
+  }
+  return reached;
+}
+
+async function traced<T>(world: World, run: (world: World) => Promise<T>): Promise<T> {
+  try {
+    return await run(world);
+  } catch (cause) {
+    throw new Error(
+      `seed ${world.setup.seed}: ${cause}\n${JSON.stringify(world.setup)}\n${world.trace.join("\n")}`,
+      { cause },
+    );
+  }
+}
+
+async function explore(world: World, random: SimRandom) {
+  using limits = overrideLimits(SMALL_LIMITS);
+  world.changeLeader();
+  const steps = [
+    await perform(world, createSchedules(random)),
+    await perform(world, passTime(random, world)),
+  ];
+  const upgradeAt = 4 + random.below(ACTIONS - 5);
+  while (steps.length < ACTIONS) {
+    const action =
+      !world.hasRecords && steps.length === upgradeAt ? UPGRADE : choose(world, random);
+    if (action !== null) steps.push(await perform(world, action));
+  }
+  return { steps, reached: limits.reached };
+}
+
+const choose = (world: World, random: SimRandom): Action | null =>
+  world.live.length === 0
+    ? random.pick([recreate, recreate, passTime])(random, world)
+    : random.pick(WEIGHTED)(random, world, random.pick(world.live));
+
+async function repeat(world: World, steps: readonly Step[]): Promise<void> {
+  for (const { action, code, answers } of steps) {
+    const large = await perform(
+      world,
+      code === "expired" ? { ...action, run: async () => code } : action,
+    );
+    world.expect("the result with small limits", code, large.code);
+    for (const [question, answer] of answers) {
+      world.expect(
+        "an answer with small limits",
+        [question, answer],
+        [question, large.answers.get(question)],
+      );
+    }
+  }
+}
+
+/** Ends on a whole minute, so that both worlds act at the same times. */
+async function perform(world: World, action: Action): Promise<Step> {
+  const { nl, trace } = world;
+  trace.push(`${new Date(nl.now).toISOString()} ${action.text}`);
+  const code = (await action.run(world)) ?? "ok";
+  if (code !== "ok") trace.push(`  ${code}`);
+  world.work();
+  const next = nl.now - (nl.now % MINUTE) + MINUTE;
+  world.passUntil(next - MINUTE / 2);
+  nl.wait(next - nl.now);
+  return { action, code, answers: world.hasRecords ? await compareReaders(world) : new Map() };
+}

@@ -1,0 +1,202 @@
+import type { Caller } from "../../../engine/api/pipeline/caller.ts";
+import { putSchedule } from "../../../engine/api/schedules/put-schedule.ts";
+import type { LeaderSettings } from "../../../engine/leader/settings.ts";
+import { assert } from "../../../engine/lib/assert.ts";
+import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
+import type { JobId } from "../../../engine/model/ids.ts";
+import type { Job } from "../../../engine/state/cluster-state.ts";
+import type { Fact } from "../../../engine/state/fact.ts";
+import { isJobFinished } from "../../../engine/state/jobs/attempts/attempt-lifecycle.ts";
+import { specOf } from "../../../engine/state/jobs/spec-of.ts";
+import { taskSpec } from "../../../engine/state/jobs/task-spec.ts";
+import { job, node, reportOf } from "../../../engine/state/testing/test-cluster.ts";
+import { PutScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";
+import { SimRandom } from "../../sim/world/sim-random.ts";
+import { ALICE, ApiCluster } from "../api-cluster.ts";
+import { Mismatch } from "../world.ts";
+import { type Definition, definitionMessage, nextTime } from "./definition.ts";
+import { Leader } from "./leader.ts";
+import { hasCompleted, Ledger, type SeenJob, type SeenRun } from "./ledger.ts";
+
+export type Setup = {
+  readonly seed: number;
+  readonly featureLevel: number;
+  readonly failureRate: number;
+  readonly settings: Partial<LeaderSettings>;
+};
+
+const FIRST_DAY = Date.UTC(2024, 1, 26, 12, 10);
+
+export const callerNamed = (name: string): Caller => ({
+  ...ALICE,
+  principal: { kind: "user", name, role: "admin" },
+});
+
+/** A cluster with a leader and a worker, and the ledgers of what its worker has seen. */
+export class World {
+  readonly setup: Setup;
+  readonly nl: ApiCluster;
+  /** Also those of removed schedules. */
+  readonly ledgers: Ledger[] = [];
+  readonly jobs = new Map<string, SeenJob>();
+  readonly runs = new Map<string, SeenRun>();
+  readonly trace: string[] = [];
+  isPaused = false;
+  isWorkerDown = false;
+  #leader: Leader;
+  readonly #random: SimRandom;
+  #lastId = 0;
+
+  constructor(setup: Setup) {
+    this.setup = setup;
+    this.nl = new ApiCluster(setup.featureLevel);
+    this.nl.wait(FIRST_DAY - this.nl.now);
+    this.#random = new SimRandom(setup.seed, "leader");
+    this.#leader = new Leader(this.nl, this.#random, setup.settings);
+    this.nl.onFacts = (facts) => this.#onFacts(facts);
+  }
+
+  newId = (): JobId => job(++this.#lastId);
+  isStored = ({ id }: SeenJob): boolean => this.nl.state.jobs.has(id);
+
+  get hasRecords(): boolean {
+    return this.nl.state.featureLevel === FEATURE_LEVEL;
+  }
+
+  get live(): readonly Ledger[] {
+    return this.ledgers.filter(({ removedAt }) => removedAt === null);
+  }
+
+  ledger(name: string | null): Ledger | undefined {
+    return this.ledgers.find((one) => one.removedAt === null && one.name === name);
+  }
+
+  expect(kind: string, found: unknown, expected: unknown): void {
+    if (!Bun.deepEquals(found, expected)) throw new Mismatch(kind, found, expected);
+  }
+
+  /** Returns the error code, or `ok`. */
+  async put(definition: Definition): Promise<string> {
+    const { name, owner } = definition;
+    const request = {
+      ...PutScheduleRequest.fromPartial({ takeOver: true }),
+      schedule: definitionMessage(definition),
+    };
+    const put = await putSchedule(this.nl.context, callerNamed(owner), request);
+    if (!put.ok) return put.error.code;
+    const known =
+      this.ledger(name) ??
+      this.ledgers.findLast((one) => one.name === name && one.definition.owner === owner);
+    if (known === undefined) this.ledgers.push(new Ledger(definition));
+    else Object.assign(known, { definition, removedAt: null });
+    return "ok";
+  }
+
+  changeLeader(): void {
+    this.#leader = new Leader(this.nl, this.#random, this.setup.settings);
+  }
+
+  /** Stops at each scheduled time. During an outage, nothing works until the end. */
+  passUntil(end: number, isOutage = false): void {
+    const { nl, live } = this;
+    while (nl.now < end) {
+      const times = live.map(({ definition }) => nextTime(definition, nl.now));
+      const at = Math.min(end, ...times);
+      for (const ledger of live.filter((_, i) => times[i] === at)) {
+        ledger.due.set(at, this.ledger(ledger.definition.needs));
+      }
+      nl.wait(at - nl.now);
+      if (!isOutage || at === end) this.work();
+    }
+  }
+
+  /** Until the leader and the worker are idle. */
+  work(): void {
+    do this.#leader.work();
+    while (!this.isPaused && !this.isWorkerDown && this.#runReadyJobs());
+  }
+
+  #runReadyJobs(): boolean {
+    const { nl } = this;
+    const ready = [...nl.state.ready(nl.now)];
+    if (ready.length === 0) return false;
+    const assignments = ready.map(
+      ({ id }) => ({ jobId: id, number: 1, nodeId: node(1), cause: "first" }) as const,
+    );
+    nl.apply({ kind: "assign-attempts", assignments });
+    const times = { startedAt: nl.now, finishedAt: nl.now };
+    const reports = nl.state.liveAttempts(node(1)).map((attempt) =>
+      reportOf(attempt, {
+        end: "exited",
+        exitCode: Number(this.#fails(attempt.jobId)),
+        ...times,
+      }),
+    );
+    assert(reports.length > 0, "a ready job is assigned");
+    nl.apply({ kind: "report-attempts", reports });
+    return true;
+  }
+
+  /** Independent of ids and of other work, so that a history repeats under other limits. */
+  #fails(id: JobId): boolean {
+    const { run, step } = this.jobs.get(id) ?? {};
+    const key = run ? `${run.ledger.name} ${run.at} ${run.cause} ${step} ${run.jobs.length}` : id;
+    return new SimRandom(this.setup.seed, key).chance(this.setup.failureRate);
+  }
+
+  #onFacts(facts: readonly Fact[]): void {
+    for (const fact of facts) {
+      const changed = fact.kind === "job-changed" && this.nl.state.jobs.get(fact.jobId);
+      if (changed) this.#noteJob(changed);
+      if (fact.kind === "job-removed") this.#noteDeletion(fact.jobId);
+    }
+    this.#leader.onFacts(facts);
+  }
+
+  #noteDeletion(id: JobId): void {
+    const run = this.jobs.get(id)?.run;
+    if (run === undefined) return;
+    this.trace.push(`    ${id} deleted`);
+    run.mayBeUnknown ||= !this.hasRecords;
+  }
+
+  #noteJob(job: Job): void {
+    const { id, scheduled, spec } = job;
+    const run = scheduled && (this.runs.get(scheduled.runId) ?? this.#noteRun(job, scheduled));
+    if (!run) return;
+    const seen = this.jobs.get(id) ?? { id, step: specOf(spec).name, run, end: null };
+    if (!this.jobs.has(id)) run.jobs.push(seen);
+    this.jobs.set(id, seen);
+    if (seen.end !== null || !isJobFinished(job)) return;
+    seen.end = job.state;
+    this.trace.push(`    ${id} ${run.ledger.name} ${run.date} ${seen.step} ${job.state}`);
+  }
+
+  #noteRun(job: Job, { schedule, at, runId }: NonNullable<Job["scheduled"]>): SeenRun | undefined {
+    const ledger = this.ledger(schedule);
+    if (ledger === undefined) return undefined;
+    const date = taskSpec(this.nl.state, job, specOf(job.spec)).env["NL_SCHEDULED_DATE"] ?? "";
+    const { definition } = ledger;
+    const run = {
+      ledger,
+      at,
+      date,
+      cause: job.runCause ?? "",
+      definition,
+      jobs: [],
+      mayBeUnknown: false,
+    };
+    this.trace.push(`  ${schedule} starts ${new Date(at).toISOString()} (${run.cause})`);
+    if (this.hasRecords && run.cause === "needs") {
+      const needed = [ledger.due.get(at), this.ledger(definition.needs)];
+      this.expect(
+        "a dependent run has its data",
+        needed.some((one) => hasCompleted(one?.runs.get(one.neededTime(at)))),
+        true,
+      );
+    }
+    ledger.runs.set(at, run);
+    this.runs.set(runId, run);
+    return run;
+  }
+}
