@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { $ } from "bun";
+import { debianMirror } from "../support/debian-mirror.ts";
 import { TOOL_CACHE } from "../support/requirements.ts";
 
 /** The files from which a guest boots. Nothing writes to them. */
@@ -57,9 +58,7 @@ async function build(tree: string, { disk, kernel, initrd, key }: BaseDisk): Pro
 
 /** Both steps mount /proc, in namespaces of their own so that a failure leaves nothing mounted. */
 async function installDebian(tree: string): Promise<void> {
-  const query = ["--format", "$(REPO_URI)", "Origin: Debian", "Label: Debian"];
-  const [mirror = ""] = (await $`apt-get indextargets ${query}`.text()).split("\n");
-  if (mirror === "") throw new Error("apt knows no Debian mirror: run apt-get update on Debian");
+  const mirror = await debianMirror();
   await $`unshare --mount debootstrap --variant=minbase ${RELEASE} ${tree} ${mirror}`.quiet();
   write(join(tree, "etc/hosts"), readFileSync("/etc/hosts", "utf8"));
   const isolated = ["unshare", "--pid", "--fork", `--mount-proc=${tree}/proc`, "chroot", tree];

@@ -11,8 +11,8 @@ type Env = Readonly<Record<string, string>>;
 type Step = { readonly command: string; readonly expected: readonly string[] };
 
 /** The commands of `console` blocks, and a command that writes each "Save this as `FILE`:" block. */
-function stepsOf(page: string): readonly Step[] {
-  const text = readFileSync(join(MANUAL, page), "utf8");
+export function stepsOf(path: string): readonly Step[] {
+  const text = readFileSync(path, "utf8");
   const blocks = text.matchAll(/(?:as\s`([^`]+)`:\n\n)?```(\w+)\n(.*?)```/gs);
   return [...blocks].flatMap(([, file, language, body = ""]): readonly Step[] => {
     if (file !== undefined)
@@ -44,7 +44,7 @@ export async function runPage(
   page: string,
   { lab, env }: { readonly lab: Lab; readonly env: Env },
 ): Promise<string> {
-  const steps = stepsOf(page);
+  const steps = stepsOf(join(MANUAL, page));
   const directory = lab.path(`page-${page}`);
   mkdirSync(directory);
   const script = steps.map(

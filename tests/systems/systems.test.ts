@@ -1,0 +1,123 @@
+import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Finding } from "../../cmd/doctor/finding.ts";
+import { allowedBy } from "../../engine/task-host/drivers/driver-ladder.ts";
+import { stepsOf } from "../cluster/harness/manual-page.ts";
+import { installBinary } from "../cluster/harness/program.ts";
+import { OWN_PROGRAMS, RunningSystem } from "./running-system.ts";
+import { ACCOUNTS, type AccountName, SYSTEMS, type System, systemNamed } from "./systems.ts";
+
+/** Returns the output of a script that must succeed. */
+type Shell = (script: string, timeoutMillis?: number) => Promise<string>;
+
+const COMMAND_MILLIS = 60_000;
+const CONTRACTS_MILLIS = 600_000;
+// The first test also builds the image.
+setDefaultTimeout(900_000);
+
+const root = join(import.meta.dir, "../..");
+const directory = mkdtempSync(join(tmpdir(), "nl-systems-"));
+const binary = join(directory, "nl");
+const DRIVERS = allowedBy("auto");
+
+const OPTIONS = [
+  "--network=none",
+  `--volume=${binary}:${OWN_PROGRAMS}/nl:ro`,
+  `--volume=${process.execPath}:${OWN_PROGRAMS}/bun:ro`,
+  `--volume=${root}:/srv/source:ro`,
+];
+
+/** What the README's examples expect to find. */
+const EXAMPLE_FILES = `mkdir scripts; ln -s ${OWN_PROGRAMS}/nl scripts/nl
+  echo 1,2 >a.csv; echo 3,4 >b.csv
+  printf '#!/bin/sh\\necho tidied\\n' >tidy.sh; chmod +x tidy.sh`;
+
+beforeAll(() => installBinary(binary));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+for (const system of process.env["NL_SYSTEMS"]?.split(",").map(systemNamed) ?? SYSTEMS) {
+  describe.each([...ACCOUNTS])(`${system.name} as %s`, (account) => {
+    let running: RunningSystem;
+    const sh: Shell = async (script, timeoutMillis = COMMAND_MILLIS) => {
+      const { exitCode, output } = await running.run(account, script, timeoutMillis);
+      expect(exitCode, output).toBe(0);
+      return output;
+    };
+    beforeAll(async () => {
+      running = await RunningSystem.start(system, OPTIONS);
+      await sh(EXAMPLE_FILES);
+    });
+    afterAll(() => running?.stop());
+
+    describe("cluster", () => {
+      afterAll(() => sh("nl down --now"));
+      runsExamples(sh);
+      usesItsDrivers(sh, system.drivers[account]);
+    });
+    passesContracts(sh, system, account);
+  });
+}
+
+function runsExamples(sh: Shell): void {
+  for (const { command, expected } of stepsOf(join(root, "README.md"))) {
+    // It needs a package registry: see scripts/in-system.ts.
+    if (command === "scripts/test") continue;
+    test(`README: ${command.replace(/^printf .*>/s, "save ")}`, async () => {
+      const lines = (await sh(command)).split("\n");
+
+      for (const line of expected) expect(lines).toContain(line);
+    });
+  }
+
+  test("the README's map has compressed the files", async () => {
+    expect(await sh("gzip -dc a.csv.gz b.csv.gz")).toBe("1,2\n3,4\n");
+  });
+
+  test("the README's schedule runs its script", async () => {
+    expect(await sh("nl schedule run tidy --follow")).toContain("tidied");
+  });
+}
+
+function usesItsDrivers(sh: Shell, drivers: readonly string[]): void {
+  test(`nl doctor finds exactly ${drivers.join(", ")}`, async () => {
+    const output = await sh("nl doctor -o json");
+
+    const { findings }: { findings: readonly Finding[] } = JSON.parse(output);
+    const passed = findings.filter(({ state }) => state === "ok").map(({ check }) => check);
+    const working: readonly string[] = DRIVERS.filter((name) => passed.includes(name));
+    expect(working.toSorted(), output).toEqual(drivers.toSorted());
+  });
+
+  const hasSandbox = drivers.some((name) => name !== "plain");
+  test(`a job runs ${hasSandbox ? "in" : "without"} a sandbox`, async () => {
+    const output = await sh("nl run -- sh -c 'test -d /srv/source && echo open || echo closed'");
+
+    expect(output.split("\n")).toContain(hasSandbox ? "closed" : "open");
+  });
+
+  test("nl exec enters a running job", async () => {
+    const output = await sh(`id=$(nl submit -- sh -c 'echo inside >mark; echo up; sleep 600')
+      until nl logs "$id" | grep -qx up; do sleep 0.5; done
+      nl exec "$id" -- cat mark`);
+
+    expect(output.split("\n")).toContain("inside");
+  });
+}
+
+function passesContracts(sh: Shell, system: System, account: AccountName): void {
+  const drivers = system.drivers[account];
+  const missing = [
+    ...DRIVERS.filter((name) => !drivers.includes(name)),
+    ...(account === "root" ? [] : ["root"]),
+    ...(system.lacksPerl ? ["perl"] : []),
+  ];
+  test("its drivers pass their contracts", async () => {
+    const run = `NL_TEST_MISSING=${missing} bun test ./tests/contracts/task-driver.test.ts`;
+
+    const output = await sh(`cd /srv/source; ${run}`, CONTRACTS_MILLIS);
+
+    for (const name of drivers) expect(output).toContain(`(pass) the ${name} driver`);
+  });
+}
