@@ -10,6 +10,7 @@ import { commandLines } from "./process-list.ts";
 /**
  * Runs in its own network and mount namespaces. Sets up a machine with a neighbour that serves DNS
  * and a web page, and runs a job with `--network bridge` on it, as root or an ordinary user.
+ * A third argument moves the name server to that address of the machine.
  * Prints what the job reached and how many helper processes it left.
  */
 const OUTSIDE = "10.77.0.1";
@@ -19,9 +20,9 @@ const LINK_LOCAL = "169.254.7.7";
 const [part = "", sandboxName = "", detail = ""] = process.argv.slice(2);
 if (part === "outside") await serveOutside();
 else if (part === "job") await runJob(sandboxName, Number(detail));
-else await makeMachine(sandboxName, part === "user");
+else await makeMachine(sandboxName, part === "user", detail || OUTSIDE);
 
-async function makeMachine(name: string, isUser: boolean): Promise<void> {
+async function makeMachine(name: string, isUser: boolean, resolver: string): Promise<void> {
   const outside = Bun.spawn(["unshare", "--net", process.execPath, import.meta.path, "outside"], {
     stdin: "pipe",
     stdout: "pipe",
@@ -35,7 +36,11 @@ async function makeMachine(name: string, isUser: boolean): Promise<void> {
   await outside.stdin.flush();
   await line(outside.stdout);
   const directory = mkdtempSync(join(tmpdir(), "nl-bridge-"));
-  writeFileSync(join(directory, "resolv.conf"), `nameserver ${OUTSIDE}\n`);
+  writeFileSync(join(directory, "resolv.conf"), `nameserver ${resolver}\n`);
+  if (resolver !== OUTSIDE) {
+    if (resolver !== MACHINE) run(`ip addr replace ${resolver}/32 dev lo`);
+    await serveNames(resolver);
+  }
   run(`mount --bind ${join(directory, "resolv.conf")} "$(readlink -f /etc/resolv.conf)"`);
   const own = Bun.listen({ hostname: "0.0.0.0", port: 0, socket: { data: () => undefined } });
   // Appears to itself and to nl as an ordinary user, but owns this machine's files.
@@ -65,6 +70,7 @@ async function runJob(name: string, ownPort: number): Promise<void> {
     reach("loopback", "127.0.0.1", ownPort),
     reach("gateway", OUTSIDE, ownPort),
     reach("machine", MACHINE, ownPort),
+    reach("resolver", "$(sed -n 's/^nameserver //p' /etc/resolv.conf)", ownPort),
     // bubblewrap's seccomp filter keeps a job from querying routes.
     name === "unshare" ? `ip route get ${LINK_LOCAL} 2>&1` : "",
     "exit 7",
@@ -89,12 +95,16 @@ async function serveOutside(): Promise<void> {
   for await (const _ of console) break;
   run(`ip link set lo up; ip addr add ${OUTSIDE}/24 dev d1; ip link set d1 up`);
   Bun.listen({ hostname: OUTSIDE, port: 80, socket: { data: () => undefined } });
+  await serveNames(OUTSIDE);
+  console.log("serves");
+}
+
+async function serveNames(hostname: string): Promise<void> {
   await Bun.udpSocket({
-    hostname: OUTSIDE,
+    hostname,
     port: 53,
     socket: { data: (socket, query, port, from) => void socket.send(answer(query), port, from) },
   });
-  console.log("serves");
 }
 
 /** Every name resolves to the neighbour's IPv4 address, and has no IPv6 address. */

@@ -9,13 +9,13 @@ const UNREACHABLE = "RTNETLINK answers: Network is unreachable\n";
 /** The host's own network is not touched: see `bridge-lab.ts`. */
 if (!isMissing("root") && !isMissing("pasta")) {
   test.each([
-    ["root", "bubblewrap", ""],
-    ["root", "unshare", UNREACHABLE],
-    ["user", "bubblewrap", ""],
-    ["user", "unshare", UNREACHABLE],
+    ["root", "bubblewrap", "10.77.0.1", ""],
+    ["root", "unshare", "169.254.20.10", UNREACHABLE],
+    ["user", "bubblewrap", "10.77.0.2", ""],
+    ["user", "unshare", "127.0.0.11", UNREACHABLE],
   ])(
-    "for %s a bridge of %s reaches other hosts by address and name, but not the host or link-local",
-    async (user, sandbox, linkLocal) => {
+    "for %s a bridge of %s with DNS at %s reaches other hosts by address and name, but not the host or link-local",
+    async (user, sandbox, resolver, linkLocal) => {
       const own = [
         "unshare",
         "--net",
@@ -25,7 +25,7 @@ if (!isMissing("root") && !isMissing("pasta")) {
         "--kill-child",
         "--mount-proc",
       ];
-      const lab = [process.execPath, join(import.meta.dir, "bridge-lab.ts"), user, sandbox];
+      const lab = [process.execPath, join(import.meta.dir, "bridge-lab.ts"), user, sandbox, resolver];
 
       const child = Bun.spawn([...own, ...lab], { stderr: "inherit" });
 

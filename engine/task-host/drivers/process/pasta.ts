@@ -2,6 +2,7 @@ import { accessSync, constants, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { succeeds } from "../../../lib/result.ts";
 import type { TaskLaunch } from "../task-driver.ts";
+import { bridgeDns } from "./bridge-dns.ts";
 import { isInstalled, isRoot } from "./sandbox.ts";
 
 /** The argv prefix that puts a sandbox into the network that the job requests. */
@@ -18,7 +19,8 @@ export type NetworkEntry = {
  */
 export function pastaNetwork({ directory }: TaskLaunch): NetworkEntry {
   mkdirSync(directory, { recursive: true, mode: 0o700 });
-  const attach = isRoot() ? ATTACH_AS_ROOT : ATTACH_AS_USER;
+  const pasta = [PASTA, ...bridgeDns().pastaOptions].join(" ");
+  const attach = isRoot() ? attachAsRoot(pasta) : attachAsUser(pasta);
   const inside = ["/bin/sh", "-c", INSIDE, "nl", ...(isRoot() ? [] : WITHOUT_CAPABILITIES)];
   return {
     argv: [
@@ -62,17 +64,17 @@ const PASTA = `pasta --config-net --foreground --quiet --pid "$PWD/ready" \\
   -t none -u none -T none -U none --no-map-gw`;
 
 /** pasta's pid file is a pipe: a write means that the network is ready, and EOF that it failed. */
-const ATTACH_AS_USER = `
+const attachAsUser = (pasta: string): string => `
 read -r _ <made
-setpriv --pdeathsig=KILL ${PASTA} "$1"
+setpriv --pdeathsig=KILL ${pasta} "$1"
 : >ready
 `;
 
 /** pasta cannot inspect another root process, so it gets a private mount of the namespace. */
-const ATTACH_AS_ROOT = `
+const attachAsRoot = (pasta: string): string => `
 read -r _ <made; : >net
 setpriv --pdeathsig=KILL unshare --mount /bin/sh -c 'mount --bind "$1" net &&
-  exec ${PASTA} --netns-only --runas 0 --netns "$PWD/net"' nl "/proc/$1/ns/net"
+  exec ${pasta} --netns-only --runas 0 --netns "$PWD/net"' nl "/proc/$1/ns/net"
 : >ready
 `;
 

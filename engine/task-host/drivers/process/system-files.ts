@@ -2,6 +2,7 @@ import { chmodSync, lstatSync, mkdirSync, readlinkSync, writeFileSync } from "no
 import { join } from "node:path";
 import { tryReadFile } from "../../../storage/small-files/try-read-file.ts";
 import { NOBODY_ID, type TaskLaunch } from "../task-driver.ts";
+import { bridgeDns } from "./bridge-dns.ts";
 
 /** Links into /usr on most systems, and real directories on others. */
 const MERGED = ["/bin", "/sbin", "/lib", "/lib32", "/lib64"];
@@ -40,7 +41,7 @@ export function ownSystemFiles({ spec, uid, gid }: TaskLaunch): Readonly<Record<
   const resolvers = {
     none: () => "",
     host: () => readText("/etc/resolv.conf"),
-    bridge: outerResolvers,
+    bridge: () => bridgeDns().resolvConf,
   };
   const user = uid === NOBODY_ID ? "" : `job:x:${uid}:${gid}:job:/tmp:/bin/sh\n`;
   const group = gid === NOBODY_ID ? "" : `job:x:${gid}:\n`;
@@ -54,20 +55,6 @@ export function ownSystemFiles({ spec, uid, gid }: TaskLaunch): Readonly<Record<
 }
 
 const LOCALHOST = "127.0.0.1 localhost\n::1 localhost ip6-localhost ip6-loopback\n";
-
-/**
- * The name servers that are reachable from outside the host's loopback. If the host uses a local
- * stub resolver, systemd keeps the list of its upstream servers.
- */
-function outerResolvers(): string {
-  const isLocal = /^\s*nameserver\s+(127\.|::1)/;
-  const files = ["/etc/resolv.conf", "/run/systemd/resolve/resolv.conf"];
-  for (const lines of files.map((path) => readText(path).split("\n"))) {
-    const outer = lines.filter((line) => !isLocal.test(line));
-    if (outer.some((line) => /^\s*nameserver\s/.test(line))) return `${outer.join("\n")}\n`;
-  }
-  return "";
-}
 
 /** A missing file is treated as empty. */
 function readText(path: string): string {
