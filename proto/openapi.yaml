@@ -9438,6 +9438,9 @@ components:
               project:
                 description: the project that it was applied under
                 type: string
+              owner:
+                description: "its owner, if another user changed it last"
+                type: string
             required:
               - name
               - amounts
@@ -9675,6 +9678,9 @@ components:
               project:
                 description: the project that it was applied under
                 type: string
+              owner:
+                description: "its owner, if another user changed it last"
+                type: string
               isFlow:
                 type: boolean
                 description: "submit it with POST /v1/flows and `type`"
@@ -9743,6 +9749,9 @@ components:
           type: string
         project:
           description: the project that it was applied under
+          type: string
+        owner:
+          description: "its owner, if another user changed it last"
           type: string
         isFlow:
           type: boolean

@@ -45,7 +45,7 @@ export const apply = command({
     "dry-run": switchFlag("Show the changes with their values, without applying them"),
     "exit-code": switchFlag(`With --dry-run, exit with ${EXIT_DIFFERENT} if anything would change`),
     "take-over": switchFlag(
-      "Replace the schedules of other users (operators) and of other projects",
+      "Take over the resources of other users (operators) and of other projects",
     ),
     prune: switchFlag("Remove your resources of the same project that are not in the files"),
   },

@@ -28,6 +28,7 @@ export type Relations = {
 /** A resource in the cluster. */
 export type StoredResource = Relations & {
   readonly name: string;
+  /** Its owner. */
   readonly principal: string;
   readonly project?: string | undefined;
   readonly isPaused?: boolean;
@@ -36,7 +37,7 @@ export type StoredResource = Relations & {
 export type ApplyOptions = {
   readonly takeOver: boolean;
   readonly project?: string | undefined;
-  /** For a plan: the resources of the same section that are applied first. */
+  /** For a plan: the resources of the same section that are applied or removed first. */
   readonly planned?: readonly string[];
   /** Resources of the same section that are applied together, with each of their intervals. */
   readonly together?: readonly string[];
@@ -45,6 +46,8 @@ export type ApplyOptions = {
 
 /** One desired resource from a file. */
 export type DesiredResource = Relations & {
+  /** The named resources that its jobs reserve, as `NAME` or `NAME=AMOUNT`. */
+  readonly reserves?: readonly string[];
   /** Computes the change without applying it. `after` has the new fields, if they are known. */
   readonly plan: (
     client: Client,
@@ -60,6 +63,8 @@ export type Description = { readonly fields: Values; readonly loses: readonly st
 export type Section = {
   /** The singular name of this kind of resource. */
   readonly noun: string;
+  /** Every operator can change such a resource, which keeps its owner. */
+  readonly isShared?: true;
   /** How many the cluster holds, and how many of them a user other than an administrator. */
   readonly limits?: { readonly cluster?: number; readonly user: number };
   readonly read: (
@@ -86,3 +91,8 @@ export type NamedResource = {
 /** For example: etl.yaml, line 2: schedule sales */
 export const subjectOf = ({ location, section, name }: NamedResource): string =>
   `${location()}: ${section.noun} ${name}`;
+
+/** The `principal` of a shared resource is the user who last changed it. */
+export const withOwner = (
+  one: StoredResource & { readonly owner?: string | undefined },
+): StoredResource => ({ ...one, principal: one.owner ?? one.principal });

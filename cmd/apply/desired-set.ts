@@ -7,7 +7,13 @@ import { inputName, lineSuffix } from "../jobs/submit/locate-error.ts";
 import { clusterTemplates } from "../templates/typed-jobs.ts";
 import { Uploads } from "../uploads/uploads.ts";
 import { type NamedResource, type Section, subjectOf } from "./desired-resource.ts";
-import { type FileDocument, inputFiles, readStream, sourcesIn } from "./input-files.ts";
+import {
+  type FileDocument,
+  inputDirectories,
+  inputFiles,
+  readStream,
+  sourcesIn,
+} from "./input-files.ts";
 import { inNeedsOrder } from "./needs-order.ts";
 import { resourcesIn, templatesIn, withPaths } from "./read-resources.ts";
 
@@ -22,6 +28,8 @@ export type DesiredSet = {
 export type DesiredFiles = DesiredSet & {
   /** What the jobs refer to. It must be sent before the changes are applied. */
   readonly uploads: Uploads;
+  /** The directories that the command line names. */
+  readonly directories: readonly string[];
   /** One document without a project, whose prune keeps the behaviour of version 1.0.0. */
   readonly isSingleFile: boolean;
 };
@@ -46,7 +54,8 @@ export async function readDesiredFiles(context: CommandContext): Promise<Desired
   for (const source of sources) resources.push(...(await resourcesIn(source, find)));
   const set = desiredSet(sources, resources, invocation.text("project"));
   const isOne = sources.length === 1 && !files.some(({ isInDirectory }) => isInDirectory);
-  return { ...set, uploads, isSingleFile: isOne && set.project === undefined };
+  const directories = inputDirectories(context);
+  return { ...set, uploads, directories, isSingleFile: isOne && set.project === undefined };
 }
 
 /** Checks what no single resource shows: duplicates, cycles, and the name of the project. */

@@ -15,16 +15,15 @@ export type InputFile = { readonly file: string; readonly isInDirectory: boolean
 export type FileDocument = { readonly file: string; readonly document: SpecDocument };
 
 /** Each document of a stream also has its own limit. */
-const STREAM_BYTES_MAX = 16 * 1024 ** 2;
+export const STREAM_BYTES_MAX = 16 * 1024 ** 2;
 
 /** Editors leave hidden files next to those that they have open. */
 const DOCUMENT_NAME = /^[^.].*\.(?:ya?ml|json)$/i;
 
 /** The files that `-f` and the arguments name, each once. A directory stands for the files in it. */
-export function inputFiles({ invocation, world }: CommandContext): readonly InputFile[] {
-  const words = [...invocation.list("file"), ...invocation.positionals];
-  const directories = words.filter((word) => word !== "-" && isDirectory(word));
-  const named = words.flatMap((word): InputFile[] =>
+export function inputFiles(context: CommandContext): readonly InputFile[] {
+  const directories = inputDirectories(context);
+  const named = inputPaths(context).flatMap((word): InputFile[] =>
     directories.includes(word)
       ? filesIn(word).map((file) => ({ file, isInDirectory: true }))
       : [{ file: word, isInDirectory: false }],
@@ -33,10 +32,18 @@ export function inputFiles({ invocation, world }: CommandContext): readonly Inpu
   const unread = directories.flatMap(nestedFiles).filter((file) => !files.has(resolve(file)));
   for (const file of unread.filter(hasSchedules)) {
     const sentence = `${file} has schedules, but subdirectories are not read; name it with -f`;
-    world.err(`warning: ${cleanLine(sentence)}\n`);
+    context.world.err(`warning: ${cleanLine(sentence)}\n`);
   }
   return [...files.values()];
 }
+
+export const inputDirectories = (context: CommandContext): readonly string[] =>
+  inputPaths(context).filter((path) => path !== "-" && isDirectory(path));
+
+const inputPaths = ({ invocation }: CommandContext): readonly string[] => [
+  ...invocation.list("file"),
+  ...invocation.positionals,
+];
 
 const isDirectory = (path: string): boolean => orNull(() => statSync(path).isDirectory()) === true;
 

@@ -7,7 +7,7 @@ import { specError } from "../../engine/documents/jobs/spec-error.ts";
 import type { ResourceDocument } from "../../engine/documents/resource-document.ts";
 import { err, ok } from "../../engine/lib/result.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import type { DesiredResource, Section } from "./desired-resource.ts";
+import { type DesiredResource, type Section, withOwner } from "./desired-resource.ts";
 
 /** By node; the key of the cluster's amount is empty. */
 type Amounts = ReadonlyMap<string, number>;
@@ -17,6 +17,7 @@ const SHAPE = `must be an amount from 0 to ${RESOURCE_AMOUNT_MAX}, or a mapping 
 /** `db: 10`, or `licence: {cluster: 6, nodes: {n1: 4, "*": 1}}`. */
 export const namedResources: Section = {
   noun: "resource",
+  isShared: true,
   read: async (name, value) => {
     const { resourceDocument } = await import("../../engine/documents/resource-document.ts");
     const parsed = resourceDocument.safeParse(value);
@@ -29,7 +30,9 @@ export const namedResources: Section = {
   list: async (client) => {
     const listed = await client.listResources();
     // A server of an earlier version rejects the call, and has no named resources.
-    return !listed.ok && listed.error.code === "refused" ? [] : orFail(listed).resources;
+    return !listed.ok && listed.error.code === "refused"
+      ? []
+      : orFail(listed).resources.map(withOwner);
   },
   describe: async (client, name) => ({
     fields: fieldsOf(await storedAmounts(client, name)),
@@ -70,8 +73,8 @@ function desiredFor(name: string, amounts: Amounts): DesiredResource {
       );
       return { change: fields.length === 0 ? "same" : "changed", fields, note: "", after };
     },
-    apply: async (client, { project }) => {
-      orFail(await client.setResource({ ...request, dryRun: false, project }));
+    apply: async (client, { project, takeOver }) => {
+      orFail(await client.setResource({ ...request, dryRun: false, project, takeOver }));
     },
   };
 }

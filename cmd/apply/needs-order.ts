@@ -30,8 +30,58 @@ export function inNeedsOrder(
 
 /** A schedule can be removed only after those that need it. */
 export function inRemovalOrder(removed: ReadonlyMap<string, Relations>): readonly string[] {
-  const edges = [...removed].flatMap(([by, { needs = [] }]) => needs.map((name) => ({ name, by })));
-  const dependents = Map.groupBy(edges, ({ name }) => name);
-  const order = orderByNeeds(removed.keys(), (name) => dependents.get(name)?.map(({ by }) => by));
+  const order = orderByNeeds(removed.keys(), dependentsIn(removed));
   return order.ok ? order.value : [...removed.keys()];
+}
+
+/** The schedules before and after all steps. */
+export type Transition = {
+  readonly stored: ReadonlyMap<string, Relations>;
+  readonly final: ReadonlyMap<string, Relations>;
+};
+
+const timesSource = (one?: Relations): string | undefined =>
+  one?.when?.kind === "none" ? one.needs?.[0] : undefined;
+
+/**
+ * For each schedule whose times change: those that stop inheriting them. They come first, because
+ * they would otherwise have the new times, or none, in between.
+ */
+export function formerHeirs({ stored, final }: Transition): ReadonlyMap<string, string[]> {
+  const heirs = new Map<string, string[]>();
+  for (const [name, one] of stored) {
+    const source = timesSource(one) ?? "";
+    const [before, after] = [stored.get(source), final.get(source)];
+    if (!before || !after || timesSource(final.get(name)) === source) continue;
+    const losesTimes = after.when?.kind === "none" && timesSource(after) === undefined;
+    // A need that is removed late could close a cycle in between.
+    const keepsNeeds = (before.needs ?? []).every((needed) => after.needs?.includes(needed));
+    if (losesTimes || (keepsNeeds && final.has(name) && !Bun.deepEquals(before.when, after.when))) {
+      heirs.getOrInsertComputed(source, () => []).push(name);
+    }
+  }
+  return heirs;
+}
+
+/** Moves each schedule behind its former heirs. `names` has the changes, and then the removals. */
+export function afterFormerHeirs(
+  names: readonly string[],
+  transition: Transition,
+): readonly string[] {
+  const { stored, final } = transition;
+  const heirs = formerHeirs(transition);
+  if (heirs.size === 0) return names;
+  const needsOf = (name: string): readonly string[] =>
+    (final.get(name)?.needs ?? []).flatMap((one) => (heirs.has(one) ? needsOf(one) : one));
+  const dependents = dependentsIn(stored);
+  const order = orderByNeeds(names, (name) =>
+    final.has(name) ? [...needsOf(name), ...(heirs.get(name) ?? [])] : dependents(name),
+  );
+  return order.ok ? order.value : names;
+}
+
+function dependentsIn(all: ReadonlyMap<string, Relations>): (name: string) => readonly string[] {
+  const edges = [...all].flatMap(([by, { needs = [] }]) => needs.map((name) => ({ name, by })));
+  const dependents = Map.groupBy(edges, ({ name }) => name);
+  return (name) => dependents.get(name)?.map(({ by }) => by) ?? [];
 }

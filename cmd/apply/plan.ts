@@ -1,19 +1,28 @@
 import type { Client } from "../../engine/client/client.ts";
-import { PROJECTS_LEVEL } from "../../engine/model/feature-level.ts";
+import { EDITS_LEVEL, PROJECTS_LEVEL } from "../../engine/model/feature-level.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { failureAt } from "../jobs/submit/locate-error.ts";
 import {
   type ApplyOptions,
   type Change,
   type NamedResource,
+  type Relations,
   type Section,
   type StoredResource,
   subjectOf,
 } from "./desired-resource.ts";
 import type { ByName, DesiredFiles } from "./desired-set.ts";
 import { type FieldChange, fieldChanges } from "./field-changes.ts";
-import { inNeedsOrder, inRemovalOrder } from "./needs-order.ts";
+import { namedResources } from "./named-resources.ts";
+import {
+  afterFormerHeirs,
+  formerHeirs,
+  inNeedsOrder,
+  inRemovalOrder,
+  type Transition,
+} from "./needs-order.ts";
 import { SECTIONS } from "./sections.ts";
+import { checkSkippedFiles } from "./skipped-files.ts";
 import { templates } from "./templates.ts";
 
 /** The planned change to one resource, and how to apply it. */
@@ -33,20 +42,24 @@ type Planning = Options & {
   readonly files: DesiredFiles;
   readonly principal: string;
   readonly hasLimits: boolean;
+  /** Whether a change leaves a shared resource with its owner. */
+  readonly keepsOwners: boolean;
 };
 
 /** One section of the files, and what the cluster has of its kind. */
-type Part = {
+type Part = Pick<Transition, "final"> & {
   readonly section: Section;
   readonly desired: ByName;
   readonly stored: ReadonlyMap<string, StoredResource>;
+  readonly removed: ReadonlyMap<string, StoredResource>;
 };
 
 const REQUESTS_AT_ONCE = 16;
 
-/** Has the cluster validate every step. Changes nothing. Removals come last. */
+/** Has the cluster validate every step. Changes nothing. Removals come last, if they can. */
 export async function plan(client: Client, files: DesiredFiles, options: Options): Promise<Step[]> {
-  if (files.project !== undefined) await requireProjects(client);
+  const { featureLevel } = orFail(await client.getStatus());
+  if (files.project !== undefined) requireProjects(featureLevel);
   const { user, role } = orFail(await client.whoAmI());
   const planning = {
     ...options,
@@ -54,6 +67,7 @@ export async function plan(client: Client, files: DesiredFiles, options: Options
     files,
     principal: `user/${user}`,
     hasLimits: role !== "admin",
+    keepsOwners: featureLevel >= EDITS_LEVEL,
   };
   const changes: Step[] = [];
   const removals: Step[] = [];
@@ -61,18 +75,39 @@ export async function plan(client: Client, files: DesiredFiles, options: Options
     ...files.sections.keys(),
     ...(options.prune ? SECTIONS.values() : []),
   ])) {
-    const stored = new Map((await section.list(client)).map((one) => [one.name, one]));
-    const part = { section, stored, desired: files.sections.get(section) ?? new Map() };
-    checkLimits(part, planning);
-    changes.push(...(await planChanges(part, planning)));
-    if (options.prune) removals.push(...(await planRemovals(part, planning)));
+    const steps = await planPart(await readPart(section, planning), planning);
+    const end = steps.findLastIndex((step) => !isRemoval(step)) + 1;
+    changes.push(...steps.slice(0, end));
+    removals.push(...steps.slice(end));
   }
-  return [...changes, ...removals];
+  const steps = [...changes, ...removals];
+  await checkSkippedFiles(steps.filter(isRemoval), files);
+  return steps;
+}
+
+const isRemoval = ({ change }: Step): boolean => change === "removed";
+
+async function readPart(section: Section, planning: Planning): Promise<Part> {
+  const { client, principal, files, prune } = planning;
+  const stored = new Map((await section.list(client)).map((one) => [one.name, one]));
+  const desired: ByName = files.sections.get(section) ?? new Map();
+  const isPruned = (one: StoredResource): boolean =>
+    prune && one.principal === principal && one.project === files.project && !desired.has(one.name);
+  const removed = new Map([...stored].filter(([, one]) => isPruned(one)));
+  const final = new Map<string, Relations>([...stored].filter(([name]) => !removed.has(name)));
+  for (const { name, resource } of desired.values()) final.set(name, resource);
+  return { section, desired, stored, removed, final };
+}
+
+async function planPart(part: Part, planning: Planning): Promise<Step[]> {
+  checkLimits(part, planning);
+  const steps = [...(await planChanges(part, planning)), ...(await planRemovals(part, planning))];
+  const byName = new Map(steps.map((step) => [step.name, step]));
+  return afterFormerHeirs([...byName.keys()], part).flatMap((name) => byName.get(name) ?? []);
 }
 
 /** An older server would drop the name, and a later prune without one would remove the resources. */
-async function requireProjects(client: Client): Promise<void> {
-  const { featureLevel } = orFail(await client.getStatus());
+function requireProjects(featureLevel: number): void {
   if (featureLevel >= PROJECTS_LEVEL) return;
   const message = `a project requires feature level ${PROJECTS_LEVEL}, but the cluster is at level ${featureLevel}`;
   throw nlFailure("refused", message, "upgrade every node: nl help upgrades");
@@ -91,7 +126,8 @@ function checkLimits({ section, desired, stored }: Part, { principal, hasLimits 
   throw nlFailure("refused", message, "remove some first: --prune removes only after it has added");
 }
 
-function planChanges({ desired, stored }: Part, planning: Planning): Promise<Step[]> {
+function planChanges({ desired, stored, final }: Part, planning: Planning): Promise<Step[]> {
+  const heirs = formerHeirs({ stored, final });
   const ordered = inNeedsOrder(desired, stored);
   const { takeOver, files } = planning;
   const together = onePerInterval(ordered, stored);
@@ -105,11 +141,11 @@ function planChanges({ desired, stored }: Part, planning: Planning): Promise<Ste
     const options = {
       takeOver,
       project: files.project,
-      planned,
+      planned: [...planned, ...(heirs.get(one.name) ?? [])],
       together,
       stored: stored.get(one.name),
     };
-    return located(one, planChange(one, options, planning.client));
+    return located(one, planChange(one, options, planning));
   });
 }
 
@@ -127,8 +163,9 @@ function onePerInterval(ordered: readonly NamedResource[], stored: Part["stored"
 async function planChange(
   one: NamedResource,
   options: ApplyOptions,
-  client: Client,
+  planning: Planning,
 ): Promise<Step> {
+  const { client } = planning;
   const { section, name, resource } = one;
   const { stored, takeOver, project = stored?.project } = options;
   const isMoved = stored !== undefined && stored.project !== project;
@@ -136,7 +173,8 @@ async function planChange(
     const hint = `rename it, or move it to ${project} with --take-over`;
     throw nlFailure("wrong_state", `belongs to the project ${stored.project}`, hint);
   }
-  const { after, ...planned } = await resource.plan(client, options);
+  const { after, ...own } = await resource.plan(client, options);
+  const planned = section.isShared && stored ? withOwnership(own, stored, planning) : own;
   const moved = isMoved && {
     change: "changed" as const,
     fields: [...new Set(["project", ...planned.fields])],
@@ -153,13 +191,26 @@ async function planChange(
   return { ...step, values: fieldChanges(before ?? {}, { project, ...after }) };
 }
 
+/** Adds what becomes of the owner of a shared resource, if that is another user. */
+function withOwnership(
+  change: Change,
+  { principal: previousOwner }: StoredResource,
+  { principal, keepsOwners, takeOver }: Planning,
+): Change {
+  if (previousOwner === principal || !keepsOwners) return change;
+  const user = previousOwner.replace(/^user\//, "");
+  const ownership = takeOver
+    ? `passes from ${user} to you`
+    : `belongs to ${user} (see --take-over)`;
+  const note = [change.note, ownership].filter(Boolean).join("; ");
+  if (!takeOver) return { ...change, note };
+  return { change: "changed", fields: ["owner", ...change.fields], note, previousOwner };
+}
+
 function planRemovals(part: Part, planning: Planning): Promise<Step[]> {
-  const { section, desired, stored } = part;
-  const { client, principal, files } = planning;
-  const isPruned = (one: StoredResource): boolean =>
-    one.principal === principal && one.project === files.project && !desired.has(one.name);
-  const removed = new Map([...stored].filter(([, one]) => isPruned(one)));
-  for (const { name, by } of references(part, planning, removed)) {
+  const { section, removed } = part;
+  const { client } = planning;
+  for (const { name, by } of references(part, planning)) {
     if (!removed.has(name)) continue;
     const message = `--prune would remove ${section.noun} ${name}, which ${by()}`;
     throw nlFailure("wrong_state", message, `add ${name} to the files, or remove that reference`);
@@ -176,19 +227,22 @@ type Reference = { readonly name: string; readonly by: () => string };
 
 /** The resources of a section that others still depend on after the changes. */
 function references(
-  { section, desired, stored }: Part,
+  { section, desired, stored, removed }: Part,
   { files, principal }: Planning,
-  removed: Part["stored"],
 ): readonly Reference[] {
   const from = (one: NamedResource, verb: string) => (name: string) => ({
     name,
     by: () => `${one.name} ${verb} (${one.location()})`,
   });
+  const all = [...files.sections.values()].flatMap((named) => [...named.values()]);
+  if (section === namedResources) {
+    return all.flatMap((one) =>
+      (one.resource.reserves ?? []).map((text) => from(one, "reserves")(text.replace(/=.*/, ""))),
+    );
+  }
   if (section === templates) {
     // The schedules would keep working, but the files could not be applied again.
-    const all = files.isSingleFile
-      ? []
-      : [...files.sections.values()].flatMap((named) => [...named.values()]);
+    if (files.isSingleFile) return [];
     return all.flatMap((one) => [...one.storedTemplates].map(from(one, "uses")));
   }
   const others = [...stored.values()].filter(

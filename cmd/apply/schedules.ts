@@ -55,6 +55,7 @@ export async function willBePaused(
 const desiredFor = (schedule: ScheduleDefinition): DesiredResource => ({
   needs: schedule.needs,
   when: schedule.when,
+  reserves: schedule.jobs.flatMap(({ spec }) => spec.reserve),
   plan: async (client, options) => {
     const wanted = { ...schedule, project: options.project };
     const planned = orFail(await client.putSchedule(wanted, true, options));

@@ -9,11 +9,12 @@ import { err, ok, type Result } from "../../engine/lib/result.ts";
 import { USER_LIMITS } from "../../engine/model/users/user-limits.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { rejectDependencies } from "../flows/reject-dependencies.ts";
-import type { DesiredResource, Section } from "./desired-resource.ts";
+import { type DesiredResource, type Section, withOwner } from "./desired-resource.ts";
 
 /** Job files with parameters. They are applied before the resources that may use them. */
 export const templates: Section = {
   noun: "template",
+  isShared: true,
   limits: { user: USER_LIMITS.templates },
   read: async (name, value, { written, find }) => {
     const { checkTemplate } = await import("../../engine/documents/templates/check-template.ts");
@@ -22,11 +23,17 @@ export const templates: Section = {
     const sample = await checkTemplate(parsed.value, find);
     if (!sample.ok) return sample;
     const definition = JSON.stringify(withWrittenValues(value, written));
-    return (await rejectDependencies(sample.value)) ?? ok(desiredFor(name, definition));
+    const reserves =
+      sample.value?.jobs.flatMap(({ spec }) => spec.reserve) ?? reservedBy(parsed.value);
+    return (
+      (await rejectDependencies(sample.value)) ?? ok({ ...desiredFor(name, definition), reserves })
+    );
   },
   // Version 0 is built in.
   list: async (client) =>
-    orFail(await client.listTemplates()).templates.filter(({ version }) => version > 0),
+    orFail(await client.listTemplates())
+      .templates.filter(({ version }) => version > 0)
+      .map(withOwner),
   describe: async (client, name) => ({
     fields: JSON.parse(orFail(await client.getTemplate(name)).definition),
     loses: ["all its versions"],
@@ -47,12 +54,15 @@ export async function parseTemplateIn(
   return parsed.ok ? parsed : err({ kind: "written", path: [], cause: parsed.error });
 }
 
+const reservedBy = ({ job: { reserve = [] } }: Template): readonly string[] =>
+  isMapping(reserve) ? Object.keys(reserve) : [reserve].flat().map(String);
+
 function desiredFor(name: string, definition: string): DesiredResource {
   const request = { name, definition };
   return {
-    plan: async (client) => {
+    plan: async (client, { takeOver }) => {
       const { version, unchanged } = orFail(
-        await client.putTemplate({ ...request, onlyCheck: true }),
+        await client.putTemplate({ ...request, takeOver, onlyCheck: true }),
       );
       const after = JSON.parse(definition);
       if (unchanged) return { change: "same", fields: [], note: "", after };
@@ -60,8 +70,8 @@ function desiredFor(name: string, definition: string): DesiredResource {
       const fields = await changedFields(client, name, after);
       return { change: "changed", fields, note: `version ${version}`, after };
     },
-    apply: async (client, { project }) => {
-      orFail(await client.putTemplate({ ...request, project }));
+    apply: async (client, { project, takeOver }) => {
+      orFail(await client.putTemplate({ ...request, project, takeOver }));
     },
   };
 }

@@ -54,6 +54,12 @@ export const MAINTENANCE_LEVEL = 8;
 /** From this level on, schedules, templates and named resources can belong to a project. */
 export const PROJECTS_LEVEL = 8;
 
+/**
+ * From this level on, a waiting run follows edits of its needs, an edit records the times that it
+ * drops, a delay causes no skip for overlap, and resources and templates keep their owner.
+ */
+export const EDITS_LEVEL = 9;
+
 /** From this level on, a Slurm id can be used only by the user who reserved it. */
 export const OWNED_SLURM_IDS_LEVEL = 8;
 

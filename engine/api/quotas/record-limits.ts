@@ -1,17 +1,18 @@
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { USER_LIMITS } from "../../model/users/user-limits.ts";
-import { mayAccess, type Owned } from "../../security/ownership.ts";
+import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { CommandBody } from "../../state/command.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { SECRET } from "../../state/secrets/secret.ts";
+import type { Shared } from "../../state/stored-owner.ts";
 import { TEMPLATE } from "../../state/templates/template.ts";
 import { authorOf, type Caller } from "../pipeline/caller.ts";
 
 type Table = {
   readonly noun: string;
   readonly limit: number;
-  readonly records: (view: ClusterView) => ReadonlyMap<string, Owned>;
+  readonly records: (view: ClusterView) => ReadonlyMap<string, Shared>;
 };
 
 /** Keyed by the command that adds a record to the table. */
@@ -36,7 +37,7 @@ const TABLES = {
 type Addition = {
   readonly kind: keyof typeof TABLES;
   readonly name: string;
-  readonly takeOver?: boolean;
+  readonly takeOver?: boolean | undefined;
 };
 
 /**
@@ -58,8 +59,10 @@ export function rejectOverLimit(
   if (!hasLimits(caller) || (records(view).has(name) && !takeOver)) return null;
   const actor = { principal: authorOf(caller.principal) };
   // NAME@VERSION is an earlier version of a template.
-  const own = [...records(view)].filter(([id, one]) => !id.includes("@") && mayAccess(actor, one));
-  if (own.length < limit) return null;
+  const own = [...records(view)].filter(
+    ([id, one]) => !id.includes("@") && mayAccess(actor, { principal: one.owner ?? one.principal }),
+  );
+  if (own.length < limit || own.some(([id]) => id === name)) return null;
   return nlError(
     "refused",
     `cannot create ${noun} ${name}: you have ${own.length} ${noun}s, and the limit per user is ${limit}`,

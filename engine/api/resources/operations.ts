@@ -13,6 +13,7 @@ const resource = z.looseObject({
   amounts: z.array(z.looseObject({ node, amount: z.number() })),
   principal: z.string().describe("the user who last changed it"),
   project: z.string().optional().describe("the project that it was applied under"),
+  owner: z.string().optional().describe("its owner, if another user changed it last"),
 });
 
 const change = z.strictObject({

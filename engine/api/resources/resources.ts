@@ -16,11 +16,12 @@ import { clusterPools, nodePools } from "./pool-messages.ts";
 export const listResources = withView<"listResources">(({ view }) => {
   const ledger = new Ledger(view);
   const resources = [...view.records(RESOURCE).values()]
-    .map(({ id: name, amounts, principal, project }) => ({
+    .map(({ id: name, amounts, principal, project, owner }) => ({
       name,
       amounts: [...amounts],
       principal,
       project,
+      owner,
     }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
   const pools = [
@@ -32,7 +33,7 @@ export const listResources = withView<"listResources">(({ view }) => {
 
 export const setResource: Handler<"setResource"> = async (context, caller, request) => {
   const { view } = context.replica;
-  const { name, changes, replace, dryRun, project } = request;
+  const { name, changes, replace, dryRun, project, takeOver } = request;
   const error =
     needsLevel(view, "a named resource", { level: STORE_LEVEL }) ??
     rejectProject(view, project) ??
@@ -40,7 +41,7 @@ export const setResource: Handler<"setResource"> = async (context, caller, reque
   if (error !== null) return err(error);
   if (dryRun) return ok({ index: view.appliedIndex, existed: view.records(RESOURCE).has(name) });
   return proposeOne(context, caller, {
-    body: { kind: "set-resource", name, changes, replace, project },
+    body: { kind: "set-resource", name, changes, replace, project, takeOver },
     subject: `setting the resource ${name}`,
   });
 };

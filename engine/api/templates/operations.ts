@@ -40,6 +40,7 @@ const template = z.looseObject({
   updatedAt: z.number(),
   principal: z.string(),
   project: z.string().optional().describe("the project that it was applied under"),
+  owner: z.string().optional().describe("its owner, if another user changed it last"),
   isFlow: z.boolean().describe("submit it with POST /v1/flows and `type`"),
 });
 

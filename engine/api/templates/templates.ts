@@ -36,17 +36,17 @@ const DEFINITION_BYTES_MAX = 64 * 1024;
 export const putTemplate: Handler<"putTemplate"> = async (
   context,
   caller,
-  { name, definition, onlyCheck, project },
+  { name, definition, onlyCheck, project, takeOver },
 ) => {
   const rejection =
     needsLevel(context.replica.view, `template ${name}`, TEMPLATE) ??
     rejectProject(context.replica.view, project) ??
-    rejectOverLimit(context.replica.view, caller, { kind: "put-template", name }) ??
+    rejectOverLimit(context.replica.view, caller, { kind: "put-template", name, takeOver }) ??
     (await rejectPut(context.replica.view, name, definition));
   if (rejection !== null) return err(rejection);
   if (onlyCheck) return ok(changeOf(context.replica.view, name, definition));
   const put = await proposeOne(context, caller, {
-    body: { kind: "put-template", name, definition, project },
+    body: { kind: "put-template", name, definition, project, takeOver },
     subject: `template ${name}`,
   });
   if (!put.ok) return put;
@@ -194,7 +194,7 @@ async function templateForCaller(caller: Caller, record: TemplateRecord): Promis
 }
 
 async function templateMessage(record: TemplateRecord): Promise<TemplateMessage> {
-  const { id, version, definition, updatedAt, principal, project } = record;
+  const { id, version, definition, updatedAt, principal, project, owner } = record;
   const template = await read(definition);
   const { description, parameters } = template.ok ? template.value : UNREADABLE;
   return {
@@ -204,6 +204,7 @@ async function templateMessage(record: TemplateRecord): Promise<TemplateMessage>
     updatedAt,
     principal,
     ...(project && { project }),
+    ...(owner && { owner }),
     description,
     parameters: parameters.map(parameterMessage),
     isFlow: template.ok && template.value.job["jobs"] !== undefined,

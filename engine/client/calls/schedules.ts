@@ -38,7 +38,7 @@ export const scheduleCalls = (calls: UnaryCalls) => ({
     }: {
       /** Replaces another user's schedule and makes the caller its owner. */
       readonly takeOver?: boolean;
-      /** For a dry run: the schedules that will be put first, so that this one may need them. */
+      /** For a dry run: the schedules that will be put or removed first. */
       readonly planned?: readonly string[];
       /** The schedules that are applied together with this one, whose intervals it joins. */
       readonly together?: readonly string[];
@@ -62,7 +62,7 @@ export const scheduleCalls = (calls: UnaryCalls) => ({
     );
     if (tooOld !== null) return err(tooOld);
     const request = { schedule: scheduleToMessage(schedule), dryRun, takeOver };
-    const others = schedule.needs && { planned: { names: [...planned] } };
+    const others = planned.length > 0 && { planned: { names: [...planned] } };
     const interval = schedule.when.kind === "every" && { together: { names: [...together] } };
     return calls.call(SchedulesService.putSchedule, { ...request, ...others, ...interval });
   },

@@ -13,6 +13,8 @@ export const templateCalls = (calls: UnaryCalls) => ({
     readonly onlyCheck?: boolean;
     /** Ignored by servers below feature level 8. */
     readonly project?: string | undefined;
+    /** Makes the caller its owner. */
+    readonly takeOver?: boolean;
   }) => calls.call(TemplatesService.putTemplate, { onlyCheck: false, ...request }),
   getTemplate: (name: string) => calls.call(TemplatesService.getTemplate, { name }),
   listTemplates: () => calls.call(TemplatesService.listTemplates, {}),

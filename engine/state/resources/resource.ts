@@ -2,7 +2,8 @@ import { STORE_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { group, list, number, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
-import { type InProject, PROJECT_FIELD } from "../stored-project.ts";
+import { OWNER_FIELD, type Shared } from "../stored-owner.ts";
+import { PROJECT_FIELD } from "../stored-project.ts";
 
 export const WHOLE_CLUSTER = "";
 /** Each node that has no amount of its own. */
@@ -12,12 +13,11 @@ export const EACH_NODE = "*";
 export type ResourceAmount = { readonly node: string; readonly amount: number };
 
 /** A named resource, such as a licence. A job must fit both the cluster's and its node's amount. */
-export type Resource = InProject & {
+export type Resource = Shared & {
   readonly id: string;
   /** Sorted by node; never empty. */
   readonly amounts: readonly ResourceAmount[];
   readonly updatedAt: UnixMillis;
-  readonly principal: string;
 };
 
 export const RESOURCE = recordKind<Resource>({
@@ -32,5 +32,6 @@ export const RESOURCE = recordKind<Resource>({
     updatedAt: number(),
     principal: word(),
     project: PROJECT_FIELD,
+    owner: OWNER_FIELD,
   },
 });

@@ -3,10 +3,11 @@ import { isFull, LIMITS } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
-import { type InProject, projectAfter } from "../stored-project.ts";
+import { ownerAfter, type SharedChange } from "../stored-owner.ts";
+import { projectAfter } from "../stored-project.ts";
 import { RESOURCE, type ResourceAmount } from "./resource.ts";
 
-type SetResource = InProject & {
+type SetResource = SharedChange & {
   readonly kind: "set-resource";
   readonly name: string;
   /** A change without an amount removes the amount of that node. */
@@ -36,10 +37,10 @@ function applySetResource(applying: Applying, command: SetResource): Outcome {
       rejection: { kind: "too-many-resources", limit: LIMITS.resourceAmounts },
     };
   }
-  const { at: updatedAt, principal } = applying;
+  const owner = ownerAfter(applying, command, resources.get(id));
   const after = projectAfter(applying.state.featureLevel, command, resources.get(id));
   if (amounts.length === 0) applying.remove(RESOURCE, id);
-  else applying.put(RESOURCE, { id, amounts, updatedAt, principal, ...after });
+  else applying.put(RESOURCE, { id, amounts, updatedAt: applying.at, ...owner, ...after });
   return applying.done(before.length > 0);
 }
 

@@ -35,7 +35,7 @@ export function rejectNeeds(
   if (when.kind !== "none") return null;
   const [first] = needs;
   if (first === undefined) {
-    const [heir] = heirs(view, wanted);
+    const heir = heirs(view, wanted).find(({ id }) => !planned.has(id));
     return heir === undefined ? null : { kind: "no-times", name: heir.id, needed: name };
   }
   const hasTimes = planned.has(first) || schedules.get(first)?.when.kind !== "none";

@@ -1,11 +1,13 @@
+import { EDITS_LEVEL } from "../../model/feature-level.ts";
 import { isFull, LIMITS } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
-import { type InProject, projectAfter } from "../stored-project.ts";
+import { ownerAfter, type SharedChange } from "../stored-owner.ts";
+import { projectAfter } from "../stored-project.ts";
 import { TEMPLATE, versionId } from "./template.ts";
 
-type PutTemplate = InProject & {
+type PutTemplate = SharedChange & {
   readonly kind: "put-template";
   readonly name: string;
   readonly definition: string;
@@ -24,13 +26,18 @@ const CHARACTERS_MAX = 16 * 1024 * 1024;
 
 /** An unchanged definition creates no new version, and the outcome has `existed` set. */
 function applyPutTemplate(applying: Applying, command: PutTemplate): Outcome {
-  const { state, at, principal } = applying;
+  const { state, at } = applying;
   const { name, definition } = command;
   const templates = state.records(TEMPLATE);
   const known = templates.get(name);
-  const after = projectAfter(state.featureLevel, command, known);
+  const after = {
+    ...projectAfter(state.featureLevel, command, known),
+    ...ownerAfter(applying, command, known),
+  };
   if (known?.definition === definition) {
-    if (after.project !== known.project) applying.put(TEMPLATE, { ...known, ...after, principal });
+    const isTakenOver = command.takeOver === true && state.featureLevel >= EDITS_LEVEL;
+    if (isTakenOver || after.project !== known.project)
+      applying.put(TEMPLATE, { ...known, ...after });
     return applying.done(true);
   }
   let characters = definition.length;
@@ -44,6 +51,6 @@ function applyPutTemplate(applying: Applying, command: PutTemplate): Outcome {
     const oldest = versionId(name, known.version - LIMITS.formerTemplateVersions);
     if (templates.has(oldest)) applying.remove(TEMPLATE, oldest);
   }
-  applying.put(TEMPLATE, { id: name, version, definition, updatedAt: at, principal, ...after });
+  applying.put(TEMPLATE, { id: name, version, definition, updatedAt: at, ...after });
   return applying.done();
 }

@@ -1,10 +1,11 @@
 import type { UnixMillis } from "../../model/ids.ts";
 import { number, text, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
-import { type InProject, PROJECT_FIELD } from "../stored-project.ts";
+import { OWNER_FIELD, type Shared } from "../stored-owner.ts";
+import { PROJECT_FIELD } from "../stored-project.ts";
 
 /** A job file with parameters, stored as text. `engine/documents` parses it. */
-export type TemplateRecord = InProject & {
+export type TemplateRecord = Shared & {
   /** The name, or `NAME@VERSION` for a previous version. */
   readonly id: string;
   /** Starts at 1 and increases with every change. */
@@ -12,8 +13,6 @@ export type TemplateRecord = InProject & {
   /** JSON. */
   readonly definition: string;
   readonly updatedAt: UnixMillis;
-  /** The author of this version. */
-  readonly principal: string;
 };
 
 export const TEMPLATE = recordKind<TemplateRecord>({
@@ -29,6 +28,7 @@ export const TEMPLATE = recordKind<TemplateRecord>({
     updatedAt: number(),
     principal: word(),
     project: PROJECT_FIELD,
+    owner: OWNER_FIELD,
   },
 });
 

@@ -191,7 +191,11 @@ export interface SetResource {
   /** Also remove the amounts that are not listed. */
   replace: boolean;
   /** The project of `nl apply`; absent = unchanged. Since feature level 8. */
-  project?: string | undefined;
+  project?:
+    | string
+    | undefined;
+  /** The caller becomes its owner. Below feature level 9, every change has that effect. */
+  takeOver?: boolean | undefined;
 }
 
 export interface SetResource_Change {
@@ -566,7 +570,11 @@ export interface PutTemplate {
   /** JSON: a job file with parameters. */
   definition: string;
   /** The project of `nl apply`; absent = unchanged. Since feature level 8. */
-  project?: string | undefined;
+  project?:
+    | string
+    | undefined;
+  /** The caller becomes its owner. Below feature level 9, every change has that effect. */
+  takeOver?: boolean | undefined;
 }
 
 export interface RemoveTemplate {
@@ -2516,7 +2524,7 @@ export const SetJobDefaults: MessageFns<SetJobDefaults> = {
 };
 
 function createBaseSetResource(): SetResource {
-  return { name: "", changes: [], replace: false, project: undefined };
+  return { name: "", changes: [], replace: false, project: undefined, takeOver: undefined };
 }
 
 export const SetResource: MessageFns<SetResource> = {
@@ -2532,6 +2540,9 @@ export const SetResource: MessageFns<SetResource> = {
     }
     if (message.project !== undefined) {
       writer.uint32(34).string(message.project);
+    }
+    if (message.takeOver !== undefined) {
+      writer.uint32(40).bool(message.takeOver);
     }
     return writer;
   },
@@ -2581,6 +2592,14 @@ export const SetResource: MessageFns<SetResource> = {
             message.project = reader.string();
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.takeOver = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2602,6 +2621,7 @@ export const SetResource: MessageFns<SetResource> = {
     message.changes = object.changes?.map((e) => SetResource_Change.fromPartial(e)) || [];
     message.replace = object.replace ?? false;
     message.project = object.project ?? undefined;
+    message.takeOver = object.takeOver ?? undefined;
     return message;
   },
 };
@@ -6584,7 +6604,7 @@ export const RevokeCredential: MessageFns<RevokeCredential> = {
 };
 
 function createBasePutTemplate(): PutTemplate {
-  return { name: "", definition: "", project: undefined };
+  return { name: "", definition: "", project: undefined, takeOver: undefined };
 }
 
 export const PutTemplate: MessageFns<PutTemplate> = {
@@ -6597,6 +6617,9 @@ export const PutTemplate: MessageFns<PutTemplate> = {
     }
     if (message.project !== undefined) {
       writer.uint32(26).string(message.project);
+    }
+    if (message.takeOver !== undefined) {
+      writer.uint32(32).bool(message.takeOver);
     }
     return writer;
   },
@@ -6638,6 +6661,14 @@ export const PutTemplate: MessageFns<PutTemplate> = {
             message.project = reader.string();
             continue;
           }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.takeOver = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6658,6 +6689,7 @@ export const PutTemplate: MessageFns<PutTemplate> = {
     message.name = object.name ?? "";
     message.definition = object.definition ?? "";
     message.project = object.project ?? undefined;
+    message.takeOver = object.takeOver ?? undefined;
     return message;
   },
 };

@@ -104,7 +104,10 @@ export interface PutScheduleRequest {
   dryRun: boolean;
   /** Replace another user's schedule and become its owner. Requires feature level 5. */
   takeOver: boolean;
-  /** For a dry run: the schedules that the caller will put first, so that this one may need them. */
+  /**
+   * For a dry run: the schedules that the caller will put or remove first. This one may need
+   * them, and they do not inherit its times.
+   */
   planned?:
     | ScheduleNames
     | undefined;

@@ -133,7 +133,11 @@ export interface NamedResource {
   /** The user who last changed it. */
   principal: string;
   /** The project that it was applied under. */
-  project?: string | undefined;
+  project?:
+    | string
+    | undefined;
+  /** The user whose `nl apply --prune` removes it, if that is not `principal`. */
+  owner?: string | undefined;
 }
 
 export interface NamedResource_Amount {
@@ -178,7 +182,11 @@ export interface SetResourceRequest {
   /** Only validate the request. */
   dryRun: boolean;
   /** The project of `nl apply`; absent in a request = unchanged. Requires feature level 8. */
-  project?: string | undefined;
+  project?:
+    | string
+    | undefined;
+  /** The caller becomes its owner. Below feature level 9, every change has that effect. */
+  takeOver?: boolean | undefined;
 }
 
 export interface SetResourceRequest_Change {
@@ -1312,7 +1320,7 @@ export const ListResourcesResponse: MessageFns<ListResourcesResponse> = {
 };
 
 function createBaseNamedResource(): NamedResource {
-  return { name: "", amounts: [], principal: "", project: undefined };
+  return { name: "", amounts: [], principal: "", project: undefined, owner: undefined };
 }
 
 export const NamedResource: MessageFns<NamedResource> = {
@@ -1328,6 +1336,9 @@ export const NamedResource: MessageFns<NamedResource> = {
     }
     if (message.project !== undefined) {
       writer.uint32(34).string(message.project);
+    }
+    if (message.owner !== undefined) {
+      writer.uint32(42).string(message.owner);
     }
     return writer;
   },
@@ -1377,6 +1388,14 @@ export const NamedResource: MessageFns<NamedResource> = {
             message.project = reader.string();
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.owner = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1398,6 +1417,7 @@ export const NamedResource: MessageFns<NamedResource> = {
     message.amounts = object.amounts?.map((e) => NamedResource_Amount.fromPartial(e)) || [];
     message.principal = object.principal ?? "";
     message.project = object.project ?? undefined;
+    message.owner = object.owner ?? undefined;
     return message;
   },
 };
@@ -1762,7 +1782,7 @@ export const ReservedUnits_Units: MessageFns<ReservedUnits_Units> = {
 };
 
 function createBaseSetResourceRequest(): SetResourceRequest {
-  return { name: "", changes: [], replace: false, dryRun: false, project: undefined };
+  return { name: "", changes: [], replace: false, dryRun: false, project: undefined, takeOver: undefined };
 }
 
 export const SetResourceRequest: MessageFns<SetResourceRequest> = {
@@ -1781,6 +1801,9 @@ export const SetResourceRequest: MessageFns<SetResourceRequest> = {
     }
     if (message.project !== undefined) {
       writer.uint32(42).string(message.project);
+    }
+    if (message.takeOver !== undefined) {
+      writer.uint32(48).bool(message.takeOver);
     }
     return writer;
   },
@@ -1838,6 +1861,14 @@ export const SetResourceRequest: MessageFns<SetResourceRequest> = {
             message.project = reader.string();
             continue;
           }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.takeOver = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1860,6 +1891,7 @@ export const SetResourceRequest: MessageFns<SetResourceRequest> = {
     message.replace = object.replace ?? false;
     message.dryRun = object.dryRun ?? false;
     message.project = object.project ?? undefined;
+    message.takeOver = object.takeOver ?? undefined;
     return message;
   },
 };

@@ -31,7 +31,11 @@ export interface PutTemplateRequest {
   /** Only validate the definition and report what would change. */
   onlyCheck: boolean;
   /** The project of `nl apply`; absent in a request = unchanged. Requires feature level 8. */
-  project?: string | undefined;
+  project?:
+    | string
+    | undefined;
+  /** The caller becomes its owner. Below feature level 9, every change has that effect. */
+  takeOver?: boolean | undefined;
 }
 
 export interface PutTemplateResponse {
@@ -61,7 +65,11 @@ export interface Template {
   /** True if it has several jobs and is submitted as a flow. */
   isFlow: boolean;
   /** The project that it was applied under. */
-  project?: string | undefined;
+  project?:
+    | string
+    | undefined;
+  /** The user whose `nl apply --prune` removes it, if that is not `principal`. */
+  owner?: string | undefined;
 }
 
 export interface TemplateParameter {
@@ -112,7 +120,7 @@ export interface RenderTemplateResponse {
 }
 
 function createBasePutTemplateRequest(): PutTemplateRequest {
-  return { name: "", definition: "", onlyCheck: false, project: undefined };
+  return { name: "", definition: "", onlyCheck: false, project: undefined, takeOver: undefined };
 }
 
 export const PutTemplateRequest: MessageFns<PutTemplateRequest> = {
@@ -128,6 +136,9 @@ export const PutTemplateRequest: MessageFns<PutTemplateRequest> = {
     }
     if (message.project !== undefined) {
       writer.uint32(34).string(message.project);
+    }
+    if (message.takeOver !== undefined) {
+      writer.uint32(40).bool(message.takeOver);
     }
     return writer;
   },
@@ -177,6 +188,14 @@ export const PutTemplateRequest: MessageFns<PutTemplateRequest> = {
             message.project = reader.string();
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.takeOver = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -198,6 +217,7 @@ export const PutTemplateRequest: MessageFns<PutTemplateRequest> = {
     message.definition = object.definition ?? "";
     message.onlyCheck = object.onlyCheck ?? false;
     message.project = object.project ?? undefined;
+    message.takeOver = object.takeOver ?? undefined;
     return message;
   },
 };
@@ -347,6 +367,7 @@ function createBaseTemplate(): Template {
     principal: "",
     isFlow: false,
     project: undefined,
+    owner: undefined,
   };
 }
 
@@ -378,6 +399,9 @@ export const Template: MessageFns<Template> = {
     }
     if (message.project !== undefined) {
       writer.uint32(74).string(message.project);
+    }
+    if (message.owner !== undefined) {
+      writer.uint32(82).string(message.owner);
     }
     return writer;
   },
@@ -467,6 +491,14 @@ export const Template: MessageFns<Template> = {
             message.project = reader.string();
             continue;
           }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.owner = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -493,6 +525,7 @@ export const Template: MessageFns<Template> = {
     message.principal = object.principal ?? "";
     message.isFlow = object.isFlow ?? false;
     message.project = object.project ?? undefined;
+    message.owner = object.owner ?? undefined;
     return message;
   },
 };
