@@ -838,6 +838,12 @@ paths:
           schema:
             default: ""
             type: string
+        - name: cursor
+          in: query
+          required: false
+          description: "Empty for the first page of 2,000 flows, and then the nextCursor of the previous page"
+          schema:
+            type: string
       responses:
         2XX:
           description: done
@@ -6168,6 +6174,8 @@ components:
           type: array
           items:
             $ref: "#/components/schemas/Flow"
+        nextCursor:
+          type: string
       required:
         - flows
       additionalProperties: {}

@@ -39,8 +39,15 @@ export const flowLs = command({
     name: valueFlag("NAME", "Filter by name; * matches any text"),
   },
   run: usingClient(async (client, { invocation, world }) => {
-    const { flows } = orFail(await client.listFlows(invocation.text("name") ?? ""));
-    printRows(flows, printing(world.now()), { invocation, world });
+    // A page can repeat flows if the last one of the previous page has been deleted.
+    const flows = new Map<string, FlowInfo>();
+    let cursor = "";
+    do {
+      const page = orFail(await client.listFlows(invocation.text("name") ?? "", cursor));
+      for (const flow of page.flows) flows.set(flow.id, flow);
+      cursor = page.nextCursor ?? "";
+    } while (cursor !== "");
+    printRows([...flows.values()], printing(world.now()), { invocation, world });
     return 0;
   }),
 });

@@ -35,7 +35,7 @@ export const LIMIT_ROWS = {
     counts: "Results of deleted jobs",
     atLimit: "The oldest id becomes unknown",
   },
-  flows: { value: 2_000, counts: "Flows", atLimit: EVICTS },
+  flows: { value: 2_000, counts: "Flows, below feature level 9", atLimit: EVICTS },
   deadLetters: { value: 10_000, counts: "Dead letters", atLimit: EVICTS_FAIRLY },
   notifications: { value: 10_000, counts: "Undelivered notifications", atLimit: EVICTS_FAIRLY },
   failingReceivers: {

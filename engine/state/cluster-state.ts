@@ -311,6 +311,8 @@ export interface ClusterView {
    * particular order. Only for `lineage`, which knows which of them count.
    */
   rerunIds(id: JobId): readonly JobId[];
+  /** Whether a step that was submitted with this flow, or an element of one, is stored. */
+  hasJobOfFlow(flowId: string): boolean;
   /** The stored jobs of a schedule's runs, including reruns. */
   scheduledJobs(schedule: ScheduleKey): JobsOfSchedule;
   readonly needs: Pick<NeedsIndex, "dependents">;

@@ -1,3 +1,4 @@
+import { flowById } from "../../engine/state/flows/flow.ts";
 import { getFlow } from "../../engine/api/flows/flows.ts";
 import { rerunFlow } from "../../engine/api/flows/rerun-flow.ts";
 import { listJobs } from "../../engine/api/jobs/list-jobs.ts";
@@ -30,6 +31,7 @@ function answer<T>(result: Result<T, NlError>): T {
 
 /** Compares everything that nl says about a run with the model. */
 export async function compareReaders(world: World, subject: Subject): Promise<void> {
+  if (hasExpired(world, subject)) return;
   await compareFlow(world, subject);
   await compareListed(world, subject);
   compareWaitingInputs(world, subject);
@@ -38,6 +40,17 @@ export async function compareReaders(world: World, subject: Subject): Promise<vo
   await compareDryRun(world, subject, { failed: true });
   const gated = subject.model.steps.find((step) => subject.model.lacksApproval(step));
   if (gated !== undefined) await compareDryRun(world, subject, { only: gated });
+}
+
+/** The flows of a run are stored exactly as long as one of its jobs. */
+function hasExpired(world: World, { model, flowIds }: Subject): boolean {
+  const { state } = world.nl;
+  const hasJob = model.works.some((work) => world.stored(work) !== undefined);
+  // The model does not know these jobs.
+  const isUnknown = !hasJob && state.jobs.values().some((job) => job.rerunCause === "lost-files");
+  const stored = flowIds.filter((id) => flowById(state, id) !== undefined);
+  if (!isUnknown) world.expect("the stored flows", stored, hasJob ? flowIds : []);
+  return stored.length === 0;
 }
 
 async function compareDryRun(world: World, subject: Subject, selection: Selection): Promise<void> {

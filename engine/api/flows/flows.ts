@@ -1,9 +1,9 @@
 import type { FlowInfo, FlowStep } from "../../../proto/gen/nl/v1/flows.ts";
 import { Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import { ok, type Result } from "../../lib/result.ts";
-import { patternTest } from "../../lib/text-pattern.ts";
+import { elementId } from "../../state/arrays/element-id.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
-import type { JobId } from "../../model/ids.ts";
+import { isJobId, type JobId } from "../../model/ids.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { allFlows, type Flow, type FlowMember, flowById } from "../../state/flows/flow.ts";
 import { type Step, stepDependencies } from "../../state/flows/flow-progress.ts";
@@ -24,15 +24,6 @@ import { readView } from "../pipeline/read.ts";
 import { outOfDateOf } from "../reruns/job-standing.ts";
 import { mergedProgress } from "../reruns/latest-row.ts";
 import { flowTimes } from "./flow-times.ts";
-
-export const listFlows: Handler<"listFlows"> = async (context, caller, request) => {
-  const reading = await readView(context, caller, request.stale);
-  if (!reading.ok) return reading;
-  const { view } = reading.value;
-  const fits = request.name === "" ? () => true : patternTest(request.name);
-  const flows = allFlows(view).filter(({ name }) => fits(name));
-  return ok({ flows: flows.map((flow) => infoOf(view, flow)), index: view.appliedIndex });
-};
 
 export const getFlow: Handler<"getFlow"> = async (context, caller, request) => {
   const reading = await readView(context, caller, request.stale);
@@ -118,7 +109,7 @@ export function infoOf(view: ClusterView, flow: Flow): FlowInfo {
   };
 }
 
-/** The flow remembers how a step finished for longer than its job is kept. */
+/** The flow remembers how a step finished after its job has been deleted. */
 export function deletedStepOutcome(
   view: ClusterView,
   jobId: JobId,
@@ -140,16 +131,28 @@ const PREFIX = /^[0-9a-hjkmnp-tv-z]{4,12}$/;
 export function findFlow(view: ClusterView, caller: Caller, text: string): Result<Flow, NlError> {
   const known = flowById(view, text);
   if (known !== undefined) return ok(known);
-  const newestFirst = allFlows(view);
-  const named = newestFirst.filter(({ name }) => name === text);
-  const own = named.filter((flow) => isOwner(caller, flow));
-  const candidates = own.length > 0 ? own : named;
-  const chosen = candidates.find(({ isStepTrial }) => !isStepTrial) ?? candidates[0];
-  if (chosen !== undefined) return ok(chosen);
-  const found = PREFIX.test(text) ? newestFirst.filter(({ id }) => id.startsWith(text)) : [];
-  const [first] = found;
-  if (found.length === 1 && first !== undefined) return ok(first);
-  return found.length === 0
-    ? failWith("not_found", `flow ${text} not found`, "list flows with nl flow ls")
+  const rank = (flow: Flow): number => (isOwner(caller, flow) ? 0 : 2) + (flow.isStepTrial ? 1 : 0);
+  const isPrefix = PREFIX.test(text);
+  const found: Flow[] = [];
+  let named: Flow | undefined;
+  for (const flow of allFlows(view)) {
+    if (isPrefix && flow.id.startsWith(text)) found.push(flow);
+    if (flow.name !== text) continue;
+    if (named === undefined || rank(flow) < rank(named)) named = flow;
+    if (rank(named) === 0) break;
+  }
+  if (named !== undefined) return ok(named);
+  const [first, second] = found;
+  if (first === undefined) return missingFlow(view, text);
+  return second === undefined
+    ? ok(first)
     : failWith("ambiguous_id", `more than one flow id starts with ${text}`, "use a longer prefix");
+}
+
+function missingFlow(view: ClusterView, text: string): Result<never, NlError> {
+  // The ids of an array's elements are derived in the same way as those of steps.
+  const mayBeFlow = isJobId(text) && (view.jobs.get(text) ?? view.expired(text)) === undefined;
+  return mayBeFlow && view.expired(elementId(text, 0)) !== undefined
+    ? failWith("expired", `flow ${text} has expired with its jobs`, "nl help retention")
+    : failWith("not_found", `flow ${text} not found`, "list flows with nl flow ls");
 }

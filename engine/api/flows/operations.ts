@@ -8,7 +8,8 @@ import { type Call, callApi, json, type RouteDeclaration } from "../http/route.t
 import { BATCH_BYTES, idempotentWrite, type Operation, read } from "../operations/declare.ts";
 import { OWNERS, SUBMITTERS, USERS } from "../operations/grants.ts";
 import { made, rerunRoute, submitRoute } from "./flow-routes.ts";
-import { getFlow, listFlows } from "./flows.ts";
+import { getFlow } from "./flows.ts";
+import { listFlows } from "./list-flows.ts";
 import { rerunFlow } from "./rerun-flow.ts";
 import { submitFlow } from "./submit-flow.ts";
 
@@ -31,10 +32,10 @@ export const FLOW_OPERATIONS: readonly Operation[] = [
     roles: USERS,
     route: "GET /v1/flows",
     summary: "List flows, newest first",
-    query: z.strictObject({ name: z.string().default("").describe("* matches any text") }),
-    request: ({ query }) => ({ name: query.name, stale: false }),
-    response: z.looseObject({ flows: z.array(flow) }),
-    toJson: ({ flows, index }) => ({ flows: flows.map(flowRecord), index }),
+    query: z.strictObject({ name: z.string().default("").describe("* matches any text"), cursor: z.string().optional().describe("Empty for the first page of 2,000 flows, and then the nextCursor of the previous page") }),
+    request: ({ query }) => ({ ...query, stale: false }),
+    response: z.looseObject({ flows: z.array(flow), nextCursor: z.string().optional() }),
+    toJson: ({ flows, index, nextCursor }) => ({ flows: flows.map(flowRecord), index, nextCursor }),
   }),
   read(FlowsService.getFlow, getFlow, {
     roles: USERS,

@@ -15,7 +15,7 @@ import { type FlowRun, TRIAL_RUN_INDEX } from "../../state/schedules/schedule-li
 import { isOwner } from "../access/as-owner.ts";
 import { needsLevel } from "../access/errors.ts";
 import { isSameWork } from "../access/node-account.ts";
-import { runInSlices, type Sliced } from "../history/slices.ts";
+import { filterInSlices, runInSlices, type Sliced } from "../history/slices.ts";
 import { notAnId } from "../jobs/resolve-job.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
@@ -143,8 +143,8 @@ function* latestRun(
   { name, definition, scheduled }: Trial,
 ): Sliced<{ readonly flow: Flow; readonly at: number } | null> {
   const parameters = flowParameters(definition.map(({ spec }) => spec));
-  for (const flow of allFlows(view)) {
-    if (flow.name !== name || !isOwner(caller, flow)) continue;
+  const isAlike = (flow: Flow): boolean => flow.name === name && isOwner(caller, flow);
+  for (const flow of yield* filterInSlices(allFlows(view), isAlike)) {
     const run = scheduledRun(view, flow);
     const isMatch = run.ok && isSameTime(run.value, scheduled);
     if (isMatch && Bun.deepEquals(keptParameters(view, flow), parameters)) {
@@ -166,7 +166,8 @@ function isSameTime(run: FlowRun | undefined, wanted: ScheduledTime | undefined)
  * ignored, so they are rejected.
  */
 function isAsBefore(view: ClusterView, flow: SubmittedFlow): boolean {
-  const known = flowById(view, flow.flowId)?.jobs ?? [];
+  // Of a deleted flow, apply has compared what is left.
+  const known = (flowById(view, flow.flowId) ?? flow).jobs;
   return (
     known.length === flow.jobs.length &&
     flow.jobs.every(({ name, jobId, spec }, i) => {

@@ -13,7 +13,7 @@ import { originalFlow } from "../../state/lineage/latest-runs.ts";
 import { isArray, wasLeftOut } from "./job-times.ts";
 import type { Period } from "./period.ts";
 import { jobHistory, RunGroup } from "./run-group.ts";
-import { mapInSlices, type Sliced, scanJobs } from "./slices.ts";
+import { filterInSlices, mapInSlices, type Sliced, scanJobs } from "./slices.ts";
 import { jobName } from "./spec-texts.ts";
 import { TopList } from "./top-list.ts";
 
@@ -48,7 +48,7 @@ class RunGroups {
 export function* history(view: ClusterView, request: Request): Sliced<GetHistoryResponse> {
   const { name, since, until } = request;
   const fits = patternTest(name || "*");
-  const flows = name === "" ? [] : allFlows(view).filter((flow) => isNamed(flow, fits));
+  const flows = name === "" ? [] : yield* filterInSlices(allFlows(view), (flow) => isNamed(flow, fits));
   const flowIds = new Set(flows.map(({ id }) => id));
   const isOfNamedRun = (job: Job): boolean =>
     (flowIds.size > 0 && flowIds.has(originalFlow(view, job))) ||

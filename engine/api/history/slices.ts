@@ -58,6 +58,17 @@ export function* mapInSlices<T, R>(
   return results;
 }
 
+/** The first `limit` items that pass the test, with a pause after each `SLICE_RECORDS` items. */
+export function* filterInSlices<T>(items: Iterable<T>, test: (item: T) => boolean, limit = Infinity): Sliced<T[]> {
+  const found: T[] = [];
+  let records = 0;
+  for (const item of items) {
+    if (test(item) && found.push(item) >= limit) break;
+    if (++records % SLICE_RECORDS === 0) yield;
+  }
+  return found;
+}
+
 /**
  * Runs one slice in each turn of the event loop, however many calls are in progress. Users take
  * turns, so the calls of one user slow down those of another at most by half.

@@ -107,6 +107,7 @@ export function noEarlierRun(
 }
 
 export const oldApproval = ({ gate, becauseOf }: OldApproval, flowId: string): NlError =>
+  becauseOf === null ? nlError("expired", `the rerun comes after ${gate}, and approvals cannot be checked because the record of its flow has expired`, "submit the flow again with nl flow run, or nl schedule backfill") :
   nlError(
     "wrong_state",
     `the rerun comes after ${gate}, whose approval is out of date: ${becauseOf} has changed since`,

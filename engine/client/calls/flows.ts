@@ -68,7 +68,7 @@ export const flowCalls = (calls: UnaryCalls) => ({
     if (tooOld !== null) return err(tooOld);
     return calls.call(FlowsService.submitFlow, { ...request, jobs: stepMessages(jobs) });
   },
-  listFlows: (name: string) => calls.call(FlowsService.listFlows, { name, stale: false }),
+  listFlows: (name: string, cursor?: string) => calls.call(FlowsService.listFlows, { name, cursor, stale: false }),
   /** `flow` is an id, an id prefix or a name. */
   getFlow: (flow: string) => calls.call(FlowsService.getFlow, { flow, stale: false }),
   /** Reruns all steps or some. `jobs` is a new definition of the flow. */

@@ -1,9 +1,10 @@
-import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { FlowIndex, type FlowPosition } from "../lineage/flow-index.ts";
+import { FLOW_LIFETIME_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import type { FieldsOf } from "../store/later-fields.ts";
 import { type Field, flag, later, list, number, text, word } from "../store/record-fields.ts";
-import { recordKind } from "../store/record-kind.ts";
+import { indexedKind, recordKind } from "../store/record-kind.ts";
 import { type FlowProgress, PROGRESS_FIELD } from "./flow-progress.ts";
 
 /** Jobs that were submitted together, with dependencies among them. */
@@ -49,28 +50,28 @@ const fields: FieldsOf<Flow> = {
   isStepTrial: later<boolean>(V1_LEVEL, false, flag()),
 };
 
-/** The oldest flows are evicted. Their jobs follow the normal retention rules. */
-export const FLOW = recordKind<Flow>({
+/** See `lineage/flow-lifetime.ts`. A job from an earlier feature level may have lost its flow. */
+export const FLOW = indexedKind(recordKind<Flow>({
   name: "flow",
   number: 24,
   level: 3,
-  deletion: { newestKept: "flows" },
+  deletion: { newestKept: "flows", belowLevel: FLOW_LIFETIME_LEVEL },
   isRestored: true,
   fields,
-});
+}), () => new FlowIndex());
 
 /**
- * The current version of a flow that has not finished, which newer flows must not evict. `FLOW` is
- * written only when the flow is submitted and when it finishes.
+ * The current version of a flow that has not finished. `FLOW` is written only when the flow is
+ * submitted and when it finishes.
  */
-export const RUNNING_FLOW = recordKind<Flow>({
+export const RUNNING_FLOW = indexedKind(recordKind<Flow>({
   name: "running-flow",
   number: 40,
   level: PIPELINES_LEVEL,
   deletion: "by-command",
   isRestored: true,
   fields,
-});
+}), () => new FlowIndex());
 
 /** Records below `V1_LEVEL` have no description. */
 export const storedDescription = ({ featureLevel }: ClusterView, description = ""): string =>
@@ -79,8 +80,21 @@ export const storedDescription = ({ featureLevel }: ClusterView, description = "
 export const flowById = (view: Pick<ClusterView, "records">, id: string): Flow | undefined =>
   view.records(RUNNING_FLOW).get(id) ?? view.records(FLOW).get(id);
 
-/** Newest first. */
-export function allFlows(view: Pick<ClusterView, "records">): readonly Flow[] {
-  const flows = new Map([...view.records(FLOW), ...view.records(RUNNING_FLOW)]);
-  return [...flows.values()].sort((a, b) => a.submittedAt - b.submittedAt).reverse();
+/** The partial reruns that continue a flow. One that is running is listed again, as it is now. */
+export const partialReruns = (view: ClusterView, id: string): readonly Flow[] =>
+  [FLOW, RUNNING_FLOW].flatMap((kind) => view.index(kind).partialReruns(id));
+
+/** Newest first. The state may change during the iteration. */
+export function* allFlows(view: ClusterView, olderThan?: FlowPosition): Generator<Flow, undefined> {
+  const [stored, current] = [view.records(FLOW), view.records(RUNNING_FLOW)];
+  // `FLOW` lacks a running flow that it has evicted.
+  const running = view.index(RUNNING_FLOW).newestFirst(olderThan);
+  let next = running.next().value;
+  for (const flow of view.index(FLOW).newestFirst(olderThan)) {
+    for (; next !== undefined && next.submittedAt > flow.submittedAt; next = running.next().value) {
+      if (!stored.has(next.id)) yield next;
+    }
+    yield current.get(flow.id) ?? flow;
+  }
+  for (; next !== undefined; next = running.next().value) if (!stored.has(next.id)) yield next;
 }

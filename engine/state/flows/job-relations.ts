@@ -37,6 +37,8 @@ export class JobRelations {
   /** Keys released in the current entry. */
   readonly #freed = new Set<string>();
   readonly #elements = new Map<JobId, LiveElements>();
+  /** The number of stored steps and elements, by flow. */
+  readonly #flowSizes = new Map<string, number>();
 
   /** Updates the indexes. `before` is null for a new job. */
   note(before: StoredJob | null, job: StoredJob): void {
@@ -106,12 +108,25 @@ export class JobRelations {
   add(job: StoredJob, jobs: ReadonlyMap<JobId, StoredJob>): void {
     this.displaced.add(job);
     this.reruns.add(job, jobs);
+    this.#countInFlow(job, 1);
   }
 
   remove(job: StoredJob): void {
     this.displaced.remove(job);
     this.scheduled.remove(job);
     this.reruns.remove(job);
+    this.#countInFlow(job, -1);
+  }
+
+  hasJobOfFlow(flowId: string): boolean {
+    return this.#flowSizes.has(flowId);
+  }
+
+  #countInFlow({ links }: StoredJob, by: 1 | -1): void {
+    if (!links?.flow) return;
+    const size = (this.#flowSizes.get(links.flow) ?? 0) + by;
+    if (size === 0) this.#flowSizes.delete(links.flow);
+    else this.#flowSizes.set(links.flow, size);
   }
 
   #noteElement(before: StoredJob | null, job: StoredJob): void {

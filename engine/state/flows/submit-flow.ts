@@ -1,5 +1,5 @@
 import {
-  ACCESS_LEVEL,
+  ACCESS_LEVEL,FLOW_LIFETIME_LEVEL,
   LINEAGE_LEVEL,
   PIPELINES_LEVEL,
   V1_LEVEL,
@@ -65,6 +65,8 @@ export function submitFlow(
     state.featureLevel >= ACCESS_LEVEL ? rejectFlowIds(state, principal, idsOf(flow)) : null;
   if (taken !== null) return { kind: "refused", rejection: taken };
   if (flowById(applying.state, flowId) !== undefined) return applying.done(true);
+  const repeated = repeatDeleted(applying, flow);
+  if (repeated !== null) return repeated;
   const original = flowById(applying.state, flow.rerunOf ?? "");
   const submitting: Submitting = { ...rights, flow: flowId };
   const rejection =
@@ -88,6 +90,17 @@ export function submitFlow(
   if (missing !== null) return { kind: "refused", rejection: missing };
   startFlow(applying, record, jobs);
   return applying.done();
+}
+
+/** The tombstones of its jobs keep the id of a deleted flow in use. Null if it has none. */
+function repeatDeleted(applying: Applying, { jobs }: SubmittedFlow): Outcome | null {
+  const { state } = applying;
+  if (state.featureLevel < FLOW_LIFETIME_LEVEL) return null;
+  const deleted = jobs.find(({ jobId }) => state.expired(jobId) !== undefined);
+  if (deleted === undefined) return null;
+  return jobs.every((job) => isKnown(applying, job))
+    ? applying.done(true)
+    : { kind: "refused", rejection: { kind: "job-conflict", jobId: deleted.jobId } };
 }
 
 function startFlow(applying: Applying, record: Flow, jobs: SubmittedFlow["jobs"]): void {
@@ -168,7 +181,6 @@ function firstProgress(
   return { steps, rerunOf: original?.id ?? "", deadline, timedOut: false, finishedAt: null };
 }
 
-/** A job can outlive the record of its flow. */
 const isKnown = ({ state }: Applying, { jobId }: SubmittedFlow["jobs"][number]): boolean =>
   state.jobs.has(jobId) || state.expired(jobId) !== undefined;
 

@@ -1,3 +1,4 @@
+import { deleteEmptyFlows, flowsKeptBy } from "../lineage/flow-lifetime.ts";
 import { LINEAGE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
@@ -12,6 +13,8 @@ type CollectJobs = {
   readonly jobIds: readonly JobId[];
   /** `request`: the elements of an array that a user removes. */
   readonly rule: ExpiryRule;
+  /** Flows that are left without jobs, such as those of an earlier feature level. */
+  readonly flowIds?: readonly string[];
 };
 
 const RULES = ["age", "room", "request"] as const satisfies readonly ExpiryRule[];
@@ -20,12 +23,14 @@ export const COLLECT_JOBS: LogCommand<CollectJobs, "collectJobs"> = {
   kind: "collect-jobs",
   wireCase: "collectJobs",
   level: 2,
-  decode: ({ jobIds, rule }) => ({
+  encode: ({ jobIds, rule, flowIds = [] }) => ({ jobIds: [...jobIds], rule, flowIds: [...flowIds] }),
+  decode: ({ jobIds, rule, flowIds }) => ({
     kind: "collect-jobs",
     jobIds: jobIds as JobId[],
     rule: parseEnum(RULES, rule),
+    ...(flowIds.length > 0 && { flowIds }),
   }),
-  describe: ({ jobIds, rule }) =>
+  describe: ({ jobIds, rule, flowIds }) => flowIds ? `delete flows without jobs: ${summarize(flowIds, String)}` :
     `delete finished jobs (${rule === "room" ? "capacity" : rule}): ${summarize(jobIds, String)}`,
   apply: applyCollectJobs,
 };
@@ -42,11 +47,13 @@ function applyCollectJobs(applying: Applying, command: CollectJobs): Outcome {
     if (job === undefined || !isJobFinished(job)) return false;
     return command.rule !== "age" || state.neededBy(job) === null;
   };
+  const flowIds = flowsKeptBy(state, command.jobIds.flatMap((id) => state.jobs.get(id) ?? []));
   // Deciding first reads each lineage once. Earlier levels decide after each deletion.
   const decidesFirst = state.featureLevel >= LINEAGE_LEVEL;
   for (const jobId of decidesFirst ? command.jobIds.filter(mayDelete) : command.jobIds) {
     const job = state.jobs.get(jobId);
     if (job && (decidesFirst || mayDelete(jobId))) applying.removeJob(job, command.rule);
   }
+  deleteEmptyFlows(applying, [...flowIds, ...(command.flowIds ?? [])]);
   return applying.done();
 }

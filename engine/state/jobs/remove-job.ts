@@ -1,3 +1,4 @@
+import { deleteEmptyFlows, flowsKeptBy } from "../lineage/flow-lifetime.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
@@ -28,6 +29,8 @@ function applyRemoveJob(applying: Applying, { jobId }: RemoveJob): Outcome {
   }
   const by = state.neededBy(job);
   if (by !== null) return { kind: "refused", rejection: { kind: "still-needed", jobId, by } };
+  const flowIds = flowsKeptBy(state, [job]);
   applying.removeJob(job, "request");
+  deleteEmptyFlows(applying, flowIds);
   return applying.done();
 }

@@ -8,7 +8,11 @@ import { hasMissed, newWork } from "./out-of-date.ts";
 import { isRecomputation, type Run } from "./run.ts";
 
 /** An approval that was given for earlier work of the step `becauseOf`. */
-export type OldApproval = { readonly gate: string; readonly becauseOf: string };
+export type OldApproval = {
+  readonly gate: string;
+  /** Null if that cannot be checked, because the record of the flow has been deleted. */
+  readonly becauseOf: string | null;
+};
 
 const hasApprovals = new WeakMap<object, boolean>();
 
@@ -46,7 +50,7 @@ export function oldApprovalBefore(
   { isRerun = false } = {},
 ): OldApproval | null {
   const members = currentFlow(view, job)?.jobs;
-  if (members === undefined) return null;
+  if (members === undefined) return uncheckedApproval(view, job, isRerun);
   // The scheduler calls this for every step, and most flows have no approval.
   const needsApproval = (one: Job | undefined): boolean => !one || specOf(one.spec).approve !== "";
   const isGated =
@@ -66,6 +70,26 @@ export function oldApprovalBefore(
   const positions = [...success, ...not_failed];
   const old = oldApprovalAt(view, found.steps, { positions, isStarting: !isRerun });
   return old ?? (isRerun ? null : lapsedApproval(found.steps, positions));
+}
+
+/** For the rerun of a step that has lost its flow: an approval before it, or a deleted job that may hide one. */
+function uncheckedApproval(view: ClusterView, job: Job, isNewRerun: boolean): OldApproval | null {
+  if (job.links === null) return null;
+  const run = memberOf(view, job.id);
+  const isRepeated = isNewRerun || (run.earlier !== null && !isRecomputation(run));
+  // Without a tombstone, it is unknown whether the first run was a step.
+  const mayBeStep = run.step.flow !== "" || run.step.order < 0;
+  if (!isRepeated || !mayBeStep) return null;
+  const ids = new Set(specOf((run.step.job ?? job).spec).after.map((one) => one.job));
+  // A set's iterator also visits what is added meanwhile.
+  for (const id of ids) {
+    const [first] = memberOf(view, id, job).lineage.jobs;
+    if (first === undefined) return { gate: `job ${id}`, becauseOf: null };
+    const { name, approve, after } = specOf(first.spec);
+    if (approve !== "") return { gate: name || `job ${id}`, becauseOf: null };
+    for (const before of after) ids.add(before.job);
+  }
+  return null;
 }
 
 /** An out-of-date approval whose rerun ended without a new one, while a later step was queued. */

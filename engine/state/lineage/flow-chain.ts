@@ -1,23 +1,14 @@
 import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView } from "../cluster-state.ts";
-import { FLOW, type Flow, flowById, RUNNING_FLOW } from "../flows/flow.ts";
+import { type Flow, flowById, partialReruns } from "../flows/flow.ts";
 import { perState } from "../per-state.ts";
 
 const firstFlows = perState(() => new Map<string, string>());
 const lastFlows = perState(() => new Map<string, Flow>());
 
-/** The partial rerun that continues each flow. Of two that raced, the later one counts. */
-const nextFlows = perState((view): ReadonlyMap<string, Flow> => {
-  const next = new Map<string, Flow>();
-  for (const kind of [FLOW, RUNNING_FLOW]) {
-    for (const flow of view.records(kind).values()) {
-      const earlier = flow.progress?.rerunOf;
-      if (!earlier || (next.get(earlier)?.submittedAt ?? 0) > flow.submittedAt) continue;
-      next.set(earlier, flow);
-    }
-  }
-  return next;
-});
+/** The partial rerun that continues a flow. Of two that raced, the later one counts. */
+const nextFlow = (view: ClusterView, id: string): Flow | undefined =>
+  partialReruns(view, id).toSorted((a, b) => a.submittedAt - b.submittedAt).at(-1);
 
 /** Whether a flow keeps steps of an earlier one, and so belongs to the same run. */
 export const isPartialRerun = ({ progress }: Flow): boolean => Boolean(progress?.rerunOf);
@@ -53,7 +44,7 @@ export function lastFlow(view: ClusterView, flow: Flow): Flow {
   const ids = new Set([flow.id]);
   let last = flow;
   for (const id of ids) {
-    const next = known.get(id) ?? nextFlows(view).get(id);
+    const next = known.get(id) ?? nextFlow(view, id);
     if (next === undefined || !mayAccess(flow, next)) break;
     last = next;
     if (!known.has(id)) ids.add(next.id);

@@ -56,13 +56,15 @@ export class KindTable<R extends SmallRecord> {
 
   /** False if the record did not exist. */
   remove(id: R["id"]): boolean {
-    assert(this.kind.deletion === "by-command", "commands may delete records of this kind");
+    assert(this.kind.deletion !== "never", "commands may delete records of this kind");
     return this.#delete(id);
   }
 
   #forgetOldest(): void {
     const { deletion } = this.kind;
-    if (typeof deletion === "string" || !isFull(deletion.newestKept, this.size - 1)) return;
+    if (typeof deletion === "string") return;
+    if (deletion.belowLevel !== undefined && this.#featureLevel() >= deletion.belowLevel) return;
+    if (!isFull(deletion.newestKept, this.size - 1)) return;
     const [oldest] = this.#records.keys();
     if (oldest !== undefined) this.#delete(oldest);
   }

@@ -128,7 +128,6 @@ describe("a new kind of record", () => {
 
     expect([...state.records(DRAFT).keys()]).toEqual(["b", "c"]);
     expect(reload(encodeState(state)).stateHash()).toBe(state.stateHash());
-    expect(() => state.table(DRAFT).remove("b")).toThrow("commands may delete");
   });
 
   test("is copied to a restored cluster if declared so", () => {

@@ -11,6 +11,12 @@ export type KindIndex<R> = {
   note(before: R | null, after: R | null): void;
 };
 
+type Eviction = {
+  readonly newestKept: LimitName;
+  /** From this feature level on, only commands delete records. */
+  readonly belowLevel?: number;
+};
+
 /** See "A new kind of record" in CONTRIBUTING.md. */
 type Declaration<R extends SmallRecord> = {
   /** Used in messages and facts. */
@@ -22,8 +28,8 @@ type Declaration<R extends SmallRecord> = {
   readonly number: number;
   /** The feature level that introduced it. */
   readonly level: number;
-  /** How records are deleted: never, by a command, or oldest first above a limit. */
-  readonly deletion: "never" | "by-command" | { readonly newestKept: LimitName };
+  /** How records are deleted: never, by a command, or also oldest first above a limit. */
+  readonly deletion: "never" | "by-command" | Eviction;
   /** Whether `nl snapshot restore` copies the records into the new cluster. */
   readonly isRestored: boolean;
   /** In stored order. Fields added later come last. */

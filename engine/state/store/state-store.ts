@@ -81,6 +81,7 @@ export class StateStore implements ClusterView {
   readonly #expired: ExpiredJobs;
   readonly #prefixes = new PrefixIndex((slot) => this.#jobs.at(slot).id);
   readonly relations = new JobRelations();
+  readonly hasJobOfFlow = this.relations.hasJobOfFlow.bind(this.relations);
   readonly scheduledJobs = this.relations.scheduled.of.bind(this.relations.scheduled);
   readonly needs = new NeedsIndex();
   readonly #queue = new PendingQueue<StoredJob>(demandOf);

@@ -25,13 +25,13 @@ const RELOAD_MILLIS_MIN = 3_000;
 
 type FlowsPageProps = { readonly model: Model; readonly filter: string; readonly now: number };
 
-/** All flows, newest first. Each word of the filter must match a name, state, schedule, ID or date. */
+/** Recent and running flows, newest first. Each word of the filter must match a name, state, schedule, ID or date. */
 export function FlowsPage({ model, filter, now }: FlowsPageProps) {
   const id = useId();
   const [limit, setLimit] = useState(PAGE_ROWS);
-  // biome-ignore lint/correctness/useExhaustiveDependencies: the server reads every flow, so the rate is limited
+  // biome-ignore lint/correctness/useExhaustiveDependencies: the server reads many flows, so the rate is limited
   const mark = useMemo(() => changeMarker(model), [every(RELOAD_MILLIS_MIN, now)]);
-  const { value, problem } = useRequest<{ readonly flows: readonly FlowRecord[] }>(
+  const { value, problem } = useRequest<{ readonly flows: readonly FlowRecord[]; readonly nextCursor?: string }>(
     "/v1/flows",
     mark,
   );
@@ -58,6 +58,7 @@ export function FlowsPage({ model, filter, now }: FlowsPageProps) {
         {value === null
           ? placeholderOf(problem)
           : `${formatCount(flows.length)} of ${formatCount(value.flows.length)} flows`}
+        {value?.nextCursor ? "; nl flow ls also lists older ones" : null}
       </p>
       {value?.flows.length === 0 ? (
         <p className="empty">

@@ -315,6 +315,8 @@ export interface CollectJobs {
   jobIds: string[];
   /** The reason: "age", "room", or "request" for the elements of an array that a user removes. */
   rule: string;
+  /** Flows to delete if their runs have no stored job. Feature level 9. */
+  flowIds: string[];
 }
 
 /** A user removes a finished job. */
@@ -3871,7 +3873,7 @@ export const CancelJob: MessageFns<CancelJob> = {
 };
 
 function createBaseCollectJobs(): CollectJobs {
-  return { jobIds: [], rule: "" };
+  return { jobIds: [], rule: "", flowIds: [] };
 }
 
 export const CollectJobs: MessageFns<CollectJobs> = {
@@ -3881,6 +3883,9 @@ export const CollectJobs: MessageFns<CollectJobs> = {
     }
     if (message.rule !== "") {
       writer.uint32(18).string(message.rule);
+    }
+    for (const v of message.flowIds) {
+      writer.uint32(26).string(v!);
     }
     return writer;
   },
@@ -3914,6 +3919,14 @@ export const CollectJobs: MessageFns<CollectJobs> = {
             message.rule = reader.string();
             continue;
           }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.flowIds.push(reader.string());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3933,6 +3946,7 @@ export const CollectJobs: MessageFns<CollectJobs> = {
     const message = createBaseCollectJobs();
     message.jobIds = object.jobIds?.map((e) => e) || [];
     message.rule = object.rule ?? "";
+    message.flowIds = object.flowIds?.map((e) => e) || [];
     return message;
   },
 };

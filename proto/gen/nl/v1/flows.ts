@@ -96,12 +96,19 @@ export interface ListFlowsRequest {
   /** `*` matches any text; empty = all. */
   name: string;
   stale: boolean;
+  /**
+   * Empty for the first page of 2,000 flows, and then the cursor of the previous page.
+   * If it is absent, the first page also has up to 5,000 older flows that are running.
+   */
+  cursor?: string | undefined;
 }
 
 export interface ListFlowsResponse {
   /** Newest first. */
   flows: FlowInfo[];
   index: number;
+  /** Absent on the last page. */
+  nextCursor?: string | undefined;
 }
 
 export interface FlowInfo {
@@ -832,7 +839,7 @@ export const FlowJobId: MessageFns<FlowJobId> = {
 };
 
 function createBaseListFlowsRequest(): ListFlowsRequest {
-  return { name: "", stale: false };
+  return { name: "", stale: false, cursor: undefined };
 }
 
 export const ListFlowsRequest: MessageFns<ListFlowsRequest> = {
@@ -842,6 +849,9 @@ export const ListFlowsRequest: MessageFns<ListFlowsRequest> = {
     }
     if (message.stale !== false) {
       writer.uint32(16).bool(message.stale);
+    }
+    if (message.cursor !== undefined) {
+      writer.uint32(26).string(message.cursor);
     }
     return writer;
   },
@@ -875,6 +885,14 @@ export const ListFlowsRequest: MessageFns<ListFlowsRequest> = {
             message.stale = reader.bool();
             continue;
           }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.cursor = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -894,12 +912,13 @@ export const ListFlowsRequest: MessageFns<ListFlowsRequest> = {
     const message = createBaseListFlowsRequest();
     message.name = object.name ?? "";
     message.stale = object.stale ?? false;
+    message.cursor = object.cursor ?? undefined;
     return message;
   },
 };
 
 function createBaseListFlowsResponse(): ListFlowsResponse {
-  return { flows: [], index: 0 };
+  return { flows: [], index: 0, nextCursor: undefined };
 }
 
 export const ListFlowsResponse: MessageFns<ListFlowsResponse> = {
@@ -909,6 +928,9 @@ export const ListFlowsResponse: MessageFns<ListFlowsResponse> = {
     }
     if (message.index !== 0) {
       writer.uint32(16).uint64(message.index);
+    }
+    if (message.nextCursor !== undefined) {
+      writer.uint32(26).string(message.nextCursor);
     }
     return writer;
   },
@@ -942,6 +964,14 @@ export const ListFlowsResponse: MessageFns<ListFlowsResponse> = {
             message.index = longToNumber(reader.uint64());
             continue;
           }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.nextCursor = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -961,6 +991,7 @@ export const ListFlowsResponse: MessageFns<ListFlowsResponse> = {
     const message = createBaseListFlowsResponse();
     message.flows = object.flows?.map((e) => FlowInfo.fromPartial(e)) || [];
     message.index = object.index ?? 0;
+    message.nextCursor = object.nextCursor ?? undefined;
     return message;
   },
 };

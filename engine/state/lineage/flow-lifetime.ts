@@ -1,0 +1,46 @@
+import { FLOW_LIFETIME_LEVEL } from "../../model/feature-level.ts";
+import type { Applying } from "../applying.ts";
+import type { ClusterView, Job } from "../cluster-state.ts";
+import { FLOW, flowById, partialReruns } from "../flows/flow.ts";
+import { lineageOf } from "./find-lineage.ts";
+import { firstFlowId } from "./flow-chain.ts";
+import { originalFlow } from "./latest-runs.ts";
+
+/** The flows that these jobs keep stored. Call it before they are deleted. */
+export const flowsKeptBy = (view: ClusterView, jobs: readonly Job[]): readonly string[] =>
+  view.featureLevel < FLOW_LIFETIME_LEVEL ? [] : jobs.flatMap((job) => originalFlow(view, job) || []);
+
+/**
+ * Deletes the flows whose runs have no stored job. A flow and its partial reruns are deleted
+ * together, because the outcome of each step is read from all of them.
+ */
+export function deleteEmptyFlows(applying: Applying, flowIds: readonly string[]): void {
+  const { state } = applying;
+  if (state.featureLevel < FLOW_LIFETIME_LEVEL) return;
+  const firstIds = new Set(flowIds.map((id) => firstFlowId(state, id)));
+  const empty = [...firstIds].filter((id) => !hasStoredJob(state, id));
+  for (const id of empty.flatMap((first) => [...flowsOfRun(state, first)])) {
+    applying.remove(FLOW, id);
+  }
+}
+
+/** Whether the run of a flow has a stored step, element or rerun. */
+export function hasStoredJob(view: ClusterView, flowId: string): boolean {
+  if (view.hasJobOfFlow(flowId)) return true;
+  const ids = flowsOfRun(view, firstFlowId(view, flowId));
+  if (ids.values().some((id) => view.hasJobOfFlow(id))) return true;
+  // The rerun of a single step names no flow.
+  return ids
+    .values()
+    .flatMap((id) => flowById(view, id)?.jobs ?? [])
+    .filter(({ jobId }) => view.rerunIds(jobId).length > 0)
+    .flatMap(({ jobId }) => lineageOf(view, jobId).runs)
+    .some(({ job, step }) => job !== undefined && (step.flow === "" || ids.has(step.flow)));
+}
+
+function flowsOfRun(view: ClusterView, firstId: string): ReadonlySet<string> {
+  const ids = new Set([firstId]);
+  // A set's iterator also visits what is added meanwhile.
+  for (const id of ids) for (const rerun of partialReruns(view, id)) ids.add(rerun.id);
+  return ids;
+}
