@@ -28,6 +28,7 @@ import { RaiseLevel } from "./raise-level.ts";
 import { ReconcileMembers } from "./reconcile-members.ts";
 import { ReportBatcher } from "./report-batcher.ts";
 import { FireSchedules } from "./schedules/fire-schedules.ts";
+import { maintainRunRecords } from "./schedules/maintain-run-records.ts";
 import { RunBackfills } from "./schedules/run-backfills.ts";
 import { startFlowTimeouts } from "./time-out-flows.ts";
 import { inactivePeers, unreachablePeers } from "./unreachable-peers.ts";
@@ -229,6 +230,7 @@ class RunningDuties implements LeaderDuties {
     schedules.start();
     backfills.start();
     watchSchedules(leadership);
+    maintainRunRecords(leadership);
   }
 
   #end(): void {

@@ -78,6 +78,9 @@ export const FLOW_LIFETIME_LEVEL = 9;
 /** From this level on, an attempt records a checksum of its streamed input. */
 export const RECEIVED_INPUT_LEVEL = 8;
 
+/** From this level on, each scheduled time has a record of its run, which outlives the jobs. */
+export const RUN_RECORDS_LEVEL = 9;
+
 /** The highest feature level that this version supports. */
 export const FEATURE_LEVEL = 9;
 

@@ -67,8 +67,27 @@ export const LIMIT_ROWS = {
   secretUpdates: { value: 16, counts: "Times of a secret's earlier updates", atLimit: EVICTS },
 
   // Schedules.
-  recentFirings: { value: 20, counts: "Recent firings of a schedule", atLimit: EVICTS },
-  unstartedRuns: { value: 10_000, counts: "Older skipped and missed runs", atLimit: EVICTS },
+  runRecords: {
+    value: 400,
+    counts: "Run records of a schedule",
+    atLimit: "The oldest is deleted, unless it is the last success, has jobs or is needed",
+  },
+  replacedRuns: { value: 10, counts: "Replaced runs that a record lists", atLimit: EVICTS },
+  removedSchedules: {
+    value: 1_000,
+    counts: "Removed schedules with run records and no jobs",
+    atLimit: EVICTS_FAIRLY,
+  },
+  recentFirings: {
+    value: 20,
+    counts: "Recent firings of a schedule, below feature level 9",
+    atLimit: EVICTS,
+  },
+  unstartedRuns: {
+    value: 10_000,
+    counts: "Older skipped and missed runs, below feature level 9",
+    atLimit: EVICTS,
+  },
   trackedJobs: {
     value: 100,
     counts: "Unfinished jobs that a schedule tracks",
@@ -90,6 +109,11 @@ export const LIMIT_ROWS = {
     value: 7 * DAY,
     counts: "A finished job, unless `--keep-jobs` is set",
     atLimit: "It is deleted with its output and files",
+  },
+  removedScheduleMillis: {
+    value: 90 * DAY,
+    counts: "The run records of a removed schedule",
+    atLimit: "They are deleted, once its jobs are",
   },
   newUploadMillis: { value: HOUR, counts: "An upload that no job uses", atLimit: "It is deleted" },
   notificationMillis: {

@@ -21,7 +21,7 @@ import type {
 import type { CommandBody } from "../state/command.ts";
 import { encodeCommand } from "../state/command-codec.ts";
 import { NODE } from "../state/nodes/node.ts";
-import { INDEXES_SKIPPED } from "../state/snapshot/restore-state.ts";
+import { INDEXES_SKIPPED } from "../state/snapshot/restored-index.ts";
 import { encodeState } from "../state/snapshot/state-walk.ts";
 import { nodeFiles } from "../storage/node-files.ts";
 import { digestOf, writeSnapshotFile } from "../storage/snapshots/snapshot-bytes.ts";

@@ -22,6 +22,7 @@ import { linkBefore8 } from "./legacy/rerun-links.ts";
 import { lineageToRecord } from "./lineage/run-record.ts";
 import { NODE } from "./nodes/node.ts";
 import { RESERVATION } from "./resources/reservation.ts";
+import { recordBeforeRemoval, trimAfterRemoval } from "./runs/follow-run.ts";
 import type { StartingRun } from "./schedules/schedule-link.ts";
 import { hashBytes } from "./snapshot/record-hash.ts";
 import type { ExpiryRule } from "./store/expired-jobs.ts";
@@ -91,10 +92,12 @@ export class Applying {
     const wasGated = isGated(this.state, job);
     const toRecord = this.state.featureLevel < LINEAGE_LEVEL ? linkBefore8 : lineageToRecord;
     const lineage = toRecord(this.state, job);
+    recordBeforeRemoval(this, job);
     forgetData(this, job);
     assert(!hasDataRecord(this.state, job), "no blob record outlives its job");
     this.state.removeJob(id);
     this.remove(DEAD_LETTER, id);
+    trimAfterRemoval(this, job);
     this.state.rememberExpired({
       id,
       state,

@@ -45,6 +45,7 @@ import { DROP_NOTIFICATIONS } from "./notifications/drop-notifications.ts";
 import { RECORD_DELIVERY } from "./notifications/record-delivery.ts";
 import { SET_QUOTA } from "./quotas/set-quota.ts";
 import { SET_RESOURCE } from "./resources/set-resource.ts";
+import { MAINTAIN_RUNS } from "./runs/maintain-runs.ts";
 import { ADVANCE_BACKFILL } from "./schedules/advance-backfill.ts";
 import { BACKFILL_STEPS } from "./schedules/backfill-steps.ts";
 import { CANCEL_WAITING_RUN } from "./schedules/cancel-waiting-run.ts";
@@ -97,6 +98,7 @@ export const COMMANDS = {
   fireSchedule: FIRE_SCHEDULE,
   startDelivery: START_DELIVERY,
   rejectDelivery: REJECT_DELIVERY,
+  maintainRuns: MAINTAIN_RUNS,
   startBackfill: START_BACKFILL,
   advanceBackfill: ADVANCE_BACKFILL,
   backfillSteps: BACKFILL_STEPS,

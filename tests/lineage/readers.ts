@@ -6,14 +6,15 @@ import { scheduleHistory } from "../../engine/api/schedules/schedule-history.ts"
 import { assert } from "../../engine/lib/assert.ts";
 import type { Result } from "../../engine/lib/result.ts";
 import type { NlError } from "../../engine/model/error-code.ts";
+import type { Index } from "../../engine/model/ids.ts";
 import { jobInputs } from "../../engine/scheduler/inputs/job-inputs.ts";
 import { SCHEDULE_HEALTH } from "../../engine/state/alerts/schedule-health.ts";
 import type { Job } from "../../engine/state/cluster-state.ts";
 import { DEAD_LETTER } from "../../engine/state/jobs/dead-letter.ts";
 import { specOf } from "../../engine/state/jobs/spec-of.ts";
 import { taskSpec } from "../../engine/state/jobs/task-spec.ts";
+import { runAt } from "../../engine/state/runs/read-runs.ts";
 import { needsStatus } from "../../engine/state/schedules/needs-status.ts";
-import { runsAt } from "../../engine/state/schedules/runs.ts";
 import { SCHEDULE, type Schedule } from "../../engine/state/schedules/schedule.ts";
 import { RerunFlowRequest } from "../../proto/gen/nl/v1/flows.ts";
 import { ListJobsRequest } from "../../proto/gen/nl/v1/jobs.ts";
@@ -127,14 +128,10 @@ function compareSchedule(world: World, subject: Subject): void {
   // A run is known for as long as one of its jobs is.
   if (at === null || world.newestAt(at) !== subject || !model.works.some(world.stored)) return;
   const schedule = scheduleOf(world);
-  world.expect(
-    "the state of the scheduled run",
-    runsAt(state, schedule, at).at(-1)?.state,
-    model.state,
-  );
+  world.expect("the state of the scheduled run", runAt(state, schedule, at)?.state, model.state);
   const [firing] = scheduleHistory(state, schedule, { limit: 1, before: at + 1 });
   world.expect("the history", firing?.flowState, model.state);
-  const dependent = { ...schedule, id: "report", needs: [schedule.id], history: [] };
+  const dependent = { ...schedule, id: "report", needs: [schedule.id], createdIndex: 0 as Index };
   const needs = [{ schedule: schedule.id, at, isExcepted: false }];
   const waiting = { at, since: schedule.lastAt, needs, reported: "" };
   world.expect("needs", needsStatus(state, dependent, waiting).kind, NEEDS[model.state]);

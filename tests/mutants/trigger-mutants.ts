@@ -23,8 +23,8 @@ export const TRIGGER_MUTANTS: readonly Mutant[] = [
     replace: 'if (state === "failed") return { kind: "skipped"',
   }),
   trigger("TR3", "a needed time that is not decided yet counts as missed", {
-    file: STATUS,
-    find: 'if (at > lastAt) return "waiting";',
+    file: "engine/state/schedules/needed-run.ts",
+    find: 'if (at > needed.lastAt) return "waiting";',
     replace: "",
   }),
   trigger("TR4", "a repeated delivery is another run", {

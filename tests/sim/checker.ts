@@ -65,7 +65,7 @@ export type Checker = {
   readonly onLevelRaised?: (level: number, understood: readonly number[]) => void;
   /** A leader has made this plan from this view. `suspects` have been silent for too long. */
   readonly onPlan?: (plan: Plan, view: ClusterView, suspects: ReadonlySet<NodeId>) => void;
-  /** A schedule as it is after a change. */
+  /** A schedule as it is after a change, with its run records in `history`. */
   readonly onSchedule?: (schedule: Schedule) => void;
   readonly onTaskStarted?: (task: TaskEvent) => void;
   /** The task has exited, or its node was removed from the cluster and no promise covers it. */

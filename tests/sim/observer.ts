@@ -13,6 +13,7 @@ import type { Fact } from "../../engine/state/fact.ts";
 import { isElement } from "../../engine/state/flows/job-relations.ts";
 import { specOf } from "../../engine/state/jobs/spec-of.ts";
 import { SCHEDULE } from "../../engine/state/schedules/schedule.ts";
+import { firingsOf } from "../../engine/state/testing/test-schedule.ts";
 import {
   type Acked,
   broadcast,
@@ -308,13 +309,14 @@ export class Observer {
 
   #scheduleChanged(name: string, view: ClusterView): void {
     const schedule = view.records(SCHEDULE).get(name);
-    const last = schedule?.history.at(-1);
+    const history = firingsOf(view, name);
+    const last = history.at(-1);
     if (schedule === undefined || last === undefined) return;
     this.traceLine(
       () => `schedule ${name} ${last.outcome} ${last.instant} ${last.jobIds.join(" ")}`,
     );
     if (last.outcome === "started") this.coverage.fired += 1;
-    this.#call.onSchedule(schedule);
+    this.#call.onSchedule({ ...schedule, history });
   }
 
   /** A task that outlives the lease may outlive the removal of its node: the operator vouches for it. */

@@ -1,7 +1,7 @@
 import type { FlowInfo } from "../../../proto/gen/nl/v1/flows.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { Flow } from "../../state/flows/flow.ts";
-import { runTimes } from "../history/job-times.ts";
+import { runTimes } from "../../state/jobs/run-times.ts";
 
 type FlowTimes = Pick<FlowInfo, "scheduledAt" | "timezone" | "startedAt" | "finishedAt">;
 

@@ -4,11 +4,10 @@ import type {
   ScheduleRun,
 } from "../../../proto/gen/nl/v1/history.ts";
 import type { ScheduleFiring } from "../../../proto/gen/nl/v1/schedules.ts";
-import type { JobId, UnixMillis } from "../../model/ids.ts";
+import type { JobId } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
 import { memberOf } from "../../state/lineage/find-lineage.ts";
-import { runsAt } from "../../state/schedules/runs.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { scheduleHistory } from "../schedules/schedule-history.ts";
 import { displayState, durationOf, retriesOf } from "./job-times.ts";
@@ -44,16 +43,16 @@ function runMessage(
   { schedule, firing }: { readonly schedule: Schedule; readonly firing: ScheduleFiring },
   now: number,
 ): ScheduleRun {
-  const { instant, outcome, detail, flowState, flowId = "", startedAt, finishedAt = now } = firing;
+  const { instant, outcome, detail, state = "", flowId = "", startedAt, finishedAt = now } = firing;
   const jobs = firing.jobs.flatMap(({ id }) => view.jobs.get(id as JobId) ?? []);
-  const run = runsAt(view, schedule, instant as UnixMillis).at(-1);
-  const stateOfJobs = run?.state ?? (firing.jobs.length === 1 ? firing.jobs[0]?.state : "");
   return {
     scheduledAt: instant,
     outcome,
     detail,
     cause: firing.cause,
-    state: outcome === "started" ? flowState || stateOfJobs || "expired" : "",
+    state,
+    timezone: firing.timezone,
+    failedStep: firing.failedStep,
     flowId,
     durationMillis:
       startedAt === undefined

@@ -7,7 +7,7 @@ import { firstFlowId } from "../../state/lineage/flow-chain.ts";
 import type { Generation } from "../../state/lineage/generation.ts";
 import { newerRun, originalFlow, ownRuns } from "../../state/lineage/latest-runs.ts";
 import { isRerun } from "../../state/lineage/run.ts";
-import { isRunReplaced } from "../../state/schedules/runs.ts";
+import { isRunReplaced } from "../../state/runs/read-runs.ts";
 
 /** What a table row needs in order to show only the latest run of each job, grouped by run. */
 export function latestRow(view: ClusterView, job: Job): Partial<JobMessage> {

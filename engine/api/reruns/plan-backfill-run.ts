@@ -4,8 +4,8 @@ import { failWith, type NlError } from "../../model/error-code.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
+import { runAt } from "../../state/runs/read-runs.ts";
 import type { BackfillRun, PlanBackfillRun } from "../../state/schedules/backfill-steps.ts";
-import { runsAt } from "../../state/schedules/runs.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { scheduledSpecs } from "../../state/schedules/start-run.ts";
 import { rejectEntrySize } from "../flows/propose-flow.ts";
@@ -17,7 +17,7 @@ export function backfillPlan(
   schedule: Schedule,
   { at, flowId, fromStep, onlyStep }: BackfillRun,
 ): Result<Plan, NlError> {
-  const flow = flowById(view, runsAt(view, schedule, at).at(-1)?.flowId ?? "");
+  const flow = flowById(view, runAt(view, schedule, at)?.flowId ?? "");
   const time = localTime(at, schedule.timezone);
   if (flow === undefined) {
     const hint = "choose another range, or backfill that time with all steps first";

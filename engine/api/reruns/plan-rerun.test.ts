@@ -7,10 +7,10 @@ import { elementId } from "../../state/arrays/element-id.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { storedRunsAt } from "../../state/legacy/stored-runs.ts";
 import { flowState } from "../../state/lineage/flow-outcome.ts";
 import { ownRuns } from "../../state/lineage/latest-runs.ts";
 import { BACKFILL } from "../../state/schedules/backfill.ts";
-import { runsAt } from "../../state/schedules/runs.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { firingIds } from "../../state/schedules/start-run.ts";
 import { job, specWith } from "../../state/testing/test-cluster.ts";
@@ -149,7 +149,7 @@ describe("the run of a schedule", () => {
     cluster.rerun({ onlyFailed: true, file: [A, step("d", "a")] });
     cluster.runJobs();
 
-    const runs = runsAt(cluster.state, schedule, minute(1));
+    const runs = storedRunsAt(cluster.state, schedule, minute(1));
     expect(runs.map(({ state }) => state)).toEqual(["completed"]);
     expect(runs[0]?.jobs.map(({ spec }) => specOf(spec).name)).toEqual(["a", "d"]);
   });

@@ -8,9 +8,9 @@ import {
   type ScheduleHealth,
 } from "../../state/alerts/schedule-health.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { runsAt } from "../../state/schedules/runs.ts";
+import { runsBefore } from "../../state/runs/read-runs.ts";
+import { hasStarted } from "../../state/runs/run-state.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
-import { jobName } from "../history/spec-texts.ts";
 import { dateOfRun } from "./find-run.ts";
 import { stuckDetail } from "./waiting-run.ts";
 
@@ -51,12 +51,10 @@ function withPresentDetail(view: ClusterView, alert: ScheduleAlert): ScheduleAle
 
 /** The stored detail has only a job id, because apply cannot use time zones. */
 function lastFailure(view: ClusterView, schedule: Schedule): string {
-  const at = view.scheduledJobs(schedule).times.before(Number.POSITIVE_INFINITY);
-  const run = at === undefined ? undefined : runsAt(view, schedule, at).at(-1);
+  const run = runsBefore(view, schedule).find(hasStarted);
   if (run?.state !== "failed") return "";
-  const job = run.jobs.find(({ state }) => state === "failed");
   const date = dateOfRun(view, schedule, run.at);
-  const what = job && run.flowId ? `step ${jobName(job)}` : "the run";
+  const what = run.failedStep === undefined ? "the run" : `step ${run.failedStep}`;
   return `; last failure: ${what} of ${date}; to see it: nl flow show ${schedule.id} --date ${date}`;
 }
 

@@ -1,17 +1,18 @@
 import {
   type BackfillScheduleRequest,
+  type BackfillTime,
   SchedulesService,
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { assert } from "../../lib/assert.ts";
 import { err, ok } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
-import { isJobId } from "../../model/ids.ts";
+import { isJobId, type UnixMillis } from "../../model/ids.ts";
 import { BACKFILL_PARALLEL_MAX } from "../../model/schedule.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
-import { hasSucceeded } from "../../state/schedules/advance-backfill.ts";
+import { hasSucceeded, isBeforeRecords, runAt } from "../../state/runs/read-runs.ts";
 import { BACKFILL, type BackfillPlan } from "../../state/schedules/backfill.ts";
 import { unknownSchedule } from "../../state/schedules/rejection.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
@@ -47,7 +48,7 @@ export const backfillSchedule: Handler<"backfillSchedule"> = async (context, cal
   const rerun = isRerun(request);
   if (dryRun) {
     const { view } = replica;
-    const planned = times.map((at) => ({ at, skip: !rerun && hasSucceeded(view, schedule, at) }));
+    const planned = times.map((at) => plannedTime(view, schedule, { at, rerun }));
     return ok({ index: view.appliedIndex, timezone, times: planned, backfill: undefined });
   }
   const tooOld = needsLevel(replica.view, "a backfill", { level: PIPELINES_LEVEL });
@@ -67,6 +68,21 @@ export const backfillSchedule: Handler<"backfillSchedule"> = async (context, cal
   const backfill = backfillMessage(replica.view, name);
   return ok({ index: started.value.index, timezone, times: [], backfill });
 };
+
+function plannedTime(
+  view: ClusterView,
+  schedule: Schedule,
+  { at, rerun }: { readonly at: UnixMillis; readonly rerun: boolean },
+): BackfillTime {
+  const run = runAt(view, schedule, at);
+  return {
+    at,
+    skip: !rerun && hasSucceeded(view, schedule, at),
+    isBeforeRecords: isBeforeRecords(view, schedule, at) || undefined,
+    isUnknown: run?.state === "unknown" || undefined,
+    outOfDate: run?.outOfDate?.join(", "),
+  };
+}
 
 const isRerun = ({ rerun, fromStep, onlyStep }: BackfillScheduleRequest): boolean =>
   rerun || Boolean(fromStep || onlyStep);

@@ -5,8 +5,8 @@ import { failWith, type NlError } from "../../model/error-code.ts";
 import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { Situation } from "../../scheduler/inputs/availability.ts";
+import { runAt } from "../../state/runs/read-runs.ts";
 import { BACKFILL, type BackfillPlan, WHOLE_RUNS } from "../../state/schedules/backfill.ts";
-import { runsAt } from "../../state/schedules/runs.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { needsLevel } from "../access/errors.ts";
 import { runInSlices, type Sliced } from "../history/slices.ts";
@@ -57,7 +57,7 @@ function* rejectRuns(
   for (const at of times) {
     yield;
     // The backfill waits for such a run, and plans its rerun then.
-    if (runsAt(view, schedule, at).at(-1)?.state === "running") continue;
+    if (runAt(view, schedule, at)?.state === "running") continue;
     const plan = backfillPlan(view, schedule, { ...steps, at, flowId: "" as JobId });
     if (!plan.ok) return plan.error;
     const missing = yield* rejectMissingFiles(situation, plan.value);

@@ -1,6 +1,6 @@
-import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
+import { type RunScheduleResponse, SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
 import { JobSpec } from "../../../proto/gen/nl/v1/spec.ts";
-import { err, ok } from "../../lib/result.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { isJobId, type JobId } from "../../model/ids.ts";
 import { runParameters } from "../../model/run-parameters.ts";
@@ -9,6 +9,8 @@ import { rejectFlowIds } from "../../state/access/id-owners.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
+import { firingAt } from "../../state/runs/record-firing.ts";
+import type { FireSchedule } from "../../state/schedules/fire-schedule.ts";
 import { unknownSchedule } from "../../state/schedules/rejection.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { firingIds } from "../../state/schedules/start-run.ts";
@@ -16,7 +18,6 @@ import { rejectStart } from "../access/node-account.ts";
 import { notAnId } from "../jobs/resolve-job.ts";
 import type { Handler } from "../operations/handler.ts";
 import { actorOf } from "../pipeline/caller.ts";
-import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { jobsWithValues } from "./jobs-with-values.ts";
 
@@ -83,17 +84,28 @@ export const runSchedule: Handler<"runSchedule"> = async (
     },
     subject: `starting schedule ${name}`,
   });
-  if (!ran.ok) return ran;
-  // Apply records a rejected submission in the history instead of rejecting the command.
-  const history = replica.view.records(SCHEDULE).get(name)?.history ?? [];
-  const firing = history.findLast((one) => one.instant === instant);
-  if (firing?.outcome === "refused") {
-    const message = `schedule ${name} cannot start: ${firing.detail}`;
-    return failWith("refused", message, `nl schedule get ${name}`);
-  }
-  const queuedAt = firing?.outcome === "waiting" ? instant : undefined;
-  return ok({ index: ran.value.index, jobIds: [...startedBy(context, name, jobId)], queuedAt });
+  return ran.ok ? runResponse(replica.view, { name, instant, jobIds }, ran.value.index) : ran;
 };
+
+/** Apply records a rejected submission in the history instead of rejecting the command. */
+function runResponse(
+  view: ClusterView,
+  { name, instant, jobIds }: Pick<FireSchedule, "name" | "instant" | "jobIds">,
+  index: number,
+): Result<RunScheduleResponse, NlError> {
+  const started = jobIds.filter((id) => view.jobs.has(id) || view.expired(id));
+  if (started.length > 0) return ok({ index, jobIds: started });
+  const schedule = view.records(SCHEDULE).get(name);
+  const firing = schedule && firingAt(view, schedule, instant);
+  if (firing?.outcome === "refused") {
+    return failWith(
+      "refused",
+      `schedule ${name} cannot start: ${firing.detail}`,
+      `nl schedule get ${name}`,
+    );
+  }
+  return ok({ index, jobIds: [], queuedAt: firing?.outcome === "waiting" ? instant : undefined });
+}
 
 type WantedRun = {
   readonly flowId: JobId;
@@ -113,12 +125,4 @@ function rejectUsedIds(view: ClusterView, principal: string, run: WantedRun): Nl
   if (Bun.deepEquals(runParameters(specOf(known.spec)), wanted)) return null;
   const message = `run ${run.flowId} already exists with different parameters`;
   return nlError("job_conflict", message, "use a different id or idempotency key");
-}
-
-/** The jobs that apply admitted; none if the run is queued behind another. */
-function startedBy({ replica }: ApiContext, name: string, id: JobId): readonly JobId[] {
-  const schedule = replica.view.records(SCHEDULE).get(name);
-  const [first] = firingIds(id, schedule?.jobs.length ?? 1);
-  const started = schedule?.history.findLast(({ jobIds }) => jobIds.some((one) => one === first));
-  return started?.jobIds ?? [];
 }

@@ -2,23 +2,26 @@ import { endOf, startOf } from "../../calendar/periods.ts";
 import { expandTimeWords } from "../../documents/time-words.ts";
 import { cleanLine, clip } from "../../lib/clean-text.ts";
 import { localDate, localTime } from "../../lib/local-time.ts";
-import { ok, type Result } from "../../lib/result.ts";
-import { failWith, type NlError } from "../../model/error-code.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import type { Firing, Schedule } from "../../state/schedules/schedule.ts";
-import { UNSTARTED_RUN } from "../../state/schedules/unstarted-run.ts";
+import { flowById } from "../../state/flows/flow.ts";
+import { runAt, runsBefore, timeBefore } from "../../state/runs/read-runs.ts";
+import { historyOf, presentSchedule } from "../../state/runs/run-history.ts";
+import { allJobsOf, jobsOfRun } from "../../state/runs/run-jobs.ts";
+import { hasStarted } from "../../state/runs/run-state.ts";
+import { SCHEDULED_RUN, type ScheduledRun } from "../../state/runs/scheduled-run.ts";
+import type { Schedule } from "../../state/schedules/schedule.ts";
 
 /** What is needed to find the runs of a schedule, also of one that was removed. */
-export type RunSource = Pick<
-  Schedule,
-  "id" | "createdIndex" | "timezone" | "history" | "waiting" | "blocked"
->;
+export type RunSource = Pick<Schedule, "id" | "createdIndex" | "timezone">;
 
 /** Both bounds are inclusive. */
 type Period = readonly [from: number, to: number];
 
 const LISTED_MAX = 10;
+const COUNTED_MAX = 2_000;
 const TIME_WITH_MILLIS = /^(.*:\d\d)\.(\d{3})(Z|[+-]\d\d:\d\d)?$/;
 const TIME_TO_THE_MINUTE = /^[^:]*:\d\d(Z|[+-]\d\d:\d\d)?$/;
 
@@ -31,91 +34,168 @@ export function findRun(
   schedule: RunSource,
   { date, now }: { readonly date: string; readonly now: number },
 ): Result<UnixMillis, NlError> {
-  const { id: name, timezone } = schedule;
-  const history = `nl schedule history ${name}`;
-  const periods = periodsOf(view, schedule, { date: date.trim(), now });
-  if (periods === null) {
+  const word = date.trim();
+  if (word === "" || word === "last") {
+    const stored =
+      word === "" && view.scheduledJobs(schedule).times.before(Number.POSITIVE_INFINITY);
+    const run = runAt(view, schedule, stored || lastTime(view, schedule));
+    return run === undefined
+      ? failWith("not_found", `schedule ${schedule.id} has no stored run`, historyHint(schedule))
+      : readable(view, schedule, run);
+  }
+  const text = normalized(word, localTime(now, schedule.timezone));
+  const period = periodOf(text, schedule.timezone);
+  if (period === null) {
     const hint = 'use 2026-12-01, "2026-12-01 18:00", yesterday or last';
     return failWith("invalid_argument", `"${clip(cleanLine(date), 40)}" is not a date`, hint);
   }
-  const times = periods.map((period) => timesIn(view, schedule, period));
-  const [at, ...others] = times.find(({ length }) => length > 0) ?? [];
-  if (at !== undefined && others.length === 0) return ok(at);
-  if (at !== undefined) {
-    const all = [at, ...others];
-    const listed = all.slice(-LISTED_MAX).map((one) => dateOfRun(view, schedule, one));
-    const more = all.length > LISTED_MAX ? "…, " : "";
-    const message = `schedule ${name} has ${all.length} runs for ${date}: ${more}${listed.join(", ")}`;
-    return failWith("ambiguous_id", message, "use one of these times as the date");
-  }
-  const [from = 0, to = -1] = periods.at(-1) ?? [];
-  const firing = firingsOf(view, schedule).findLast(
-    ({ instant }) => instant >= from && instant <= to,
-  );
-  if (firing === undefined) {
-    const when = to < from ? "" : ` for ${cleanLine(date)} (${timezone})`;
-    return failWith("not_found", `schedule ${name} has no stored run${when}`, history);
-  }
-  const run = `the run of ${name} for ${localTime(firing.instant, timezone)}`;
-  if (firing.outcome === "started")
-    return failWith("expired", `the jobs of ${run} were deleted`, history);
-  const reason = [firing.outcome, firing.detail].filter(Boolean).join(": ");
-  return failWith("not_found", `${run} did not start (${reason})`, history);
+  const runs = selectedRuns(view, schedule, { text, period });
+  const [run, other] = runs;
+  if (run === undefined) return err(noRun(view, schedule, { date: cleanLine(date), period }));
+  if (other === undefined) return readable(view, schedule, run);
+  const listed = runs.slice(-LISTED_MAX).map(({ at }) => dateOfRun(view, schedule, at));
+  const more = runs.length > LISTED_MAX ? "…, " : "";
+  const count = runs.length < COUNTED_MAX ? runs.length : `at least ${COUNTED_MAX}`;
+  const message = `schedule ${schedule.id} has ${count} runs for ${date}: ${more}${listed.join(", ")}`;
+  return failWith("ambiguous_id", message, "use one of these times as the date");
 }
 
 /** The latest scheduled time that was decided, including manual runs; 0 if there is none. */
-export function lastTime(view: ClusterView, schedule: RunSource): number {
-  const stored = view.scheduledJobs(schedule).times.before(Number.POSITIVE_INFINITY) ?? 0;
-  const recent = schedule.history.map(({ instant }) => instant);
-  return Math.max(stored, ...recent, ...waitingTimes(schedule));
-}
+export const lastTime = (view: ClusterView, schedule: RunSource): UnixMillis =>
+  timeBefore(view, schedule, Number.POSITIVE_INFINITY) ?? (0 as UnixMillis);
 
 /** What a user passes as `--date` for this run: its date, or its time if that is ambiguous. */
 export function dateOfRun(view: ClusterView, schedule: RunSource, at: number): string {
-  const { timezone } = schedule;
-  const { times } = view.scheduledJobs(schedule);
-  const waiting = waitingTimes(schedule).toSorted((a, b) => a - b);
-  const neighbours = [
-    times.before(at),
-    times.after(at),
-    waiting.findLast((one) => one < at),
-    waiting.find((one) => one > at),
-  ];
-  const isUnique = (format: typeof localTime): boolean =>
-    neighbours.every((one) => one === undefined || format(one, timezone) !== format(at, timezone));
-  return [localDate, localTime].find(isUnique)?.(at, timezone) ?? new Date(at).toISOString();
+  const timezone = runAt(view, schedule, at as UnixMillis)?.timezone || schedule.timezone;
+  const isUnique = (text: string): boolean =>
+    runsInOwnZone(view, schedule, (zone) => periodOf(text, zone)).every(
+      (run) => run.at === at || !isSelectable(run),
+    );
+  return (
+    [localDate(at, timezone), localTime(at, timezone)].find(isUnique) ?? new Date(at).toISOString()
+  );
 }
 
-export const waitingTimes = ({ waiting, blocked = [] }: RunSource): readonly UnixMillis[] => [
+export const waitingTimes = ({ waiting, blocked = [] }: Schedule): readonly UnixMillis[] => [
   ...waiting,
   ...blocked.map(({ at }) => at),
 ];
 
-/** The periods that a date can mean, in the order of preference. Null if it is invalid. */
-function periodsOf(
+const historyHint = ({ id }: RunSource): string => `nl schedule history ${id}`;
+
+/** A run counts even without its jobs, or a date would select another run as they expire. */
+const isSelectable = (run: ScheduledRun): boolean => hasStarted(run) || run.state === "waiting";
+
+/** The runs that a date or time means, oldest first, or else its last time that did not start. */
+function selectedRuns(
   view: ClusterView,
   schedule: RunSource,
-  { date, now }: { readonly date: string; readonly now: number },
-): readonly Period[] | null {
-  const { timezone } = schedule;
-  if (date === "" || date === "last") {
-    const { times } = view.scheduledJobs(schedule);
-    const at = date === "" ? times.before(Number.POSITIVE_INFINITY) : lastTime(view, schedule);
-    return at ? [[at, at]] : [];
+  { text, period }: { readonly text: string; readonly period: Period },
+): readonly ScheduledRun[] {
+  // Lists print a time on the minute without its seconds.
+  const widened = (exact: Period | null): Period | null =>
+    exact && TIME_TO_THE_MINUTE.test(text) ? [exact[0], exact[0] + 59_999] : exact;
+  const exactly = () => runsInOwnZone(view, schedule, (zone) => periodOf(text, zone));
+  const roughly = () => runsInOwnZone(view, schedule, (zone) => widened(periodOf(text, zone)));
+  const inPresentZone = () => runsIn(view, schedule, text.includes(":") ? widened(period) : null);
+  for (const reading of [exactly, roughly, inPresentZone]) {
+    const runs = reading().filter(isSelectable).take(COUNTED_MAX).toArray();
+    if (runs.length > 0) return runs.sort((a, b) => a.at - b.at);
+    const [unstarted] = reading === exactly ? [] : reading();
+    if (unstarted !== undefined) return [unstarted];
   }
-  const text = normalized(date, localTime(now, timezone));
+  return [];
+}
+
+/** Compares each run with the period in the time zone that its jobs were given. */
+function* runsInOwnZone(
+  view: ClusterView,
+  schedule: RunSource,
+  periodIn: (timezone: string) => Period | null,
+): Generator<ScheduledRun> {
+  const zones = new Set([
+    schedule.timezone,
+    ...view.index(SCHEDULED_RUN).of(schedule).timezones,
+    ...view.scheduledJobs(schedule).timezones,
+  ]);
+  zones.delete("");
+  for (const zone of zones) {
+    yield* runsIn(view, schedule, periodIn(zone)).filter(
+      ({ timezone }) => (timezone || schedule.timezone) === zone,
+    );
+  }
+}
+
+/** Newest first. */
+function* runsIn(
+  view: ClusterView,
+  schedule: RunSource,
+  period: Period | null,
+): Generator<ScheduledRun> {
+  if (period === null) return;
+  for (const run of runsBefore(view, schedule, period[1] + 1)) {
+    if (run.at < period[0]) return;
+    yield run;
+  }
+}
+
+function readable(
+  view: ClusterView,
+  schedule: RunSource,
+  run: ScheduledRun,
+): Result<UnixMillis, NlError> {
+  const { at, state, failedStep, detail } = run;
+  const present = presentSchedule(view, schedule);
+  const isWaiting = present !== undefined && waitingTimes(present).includes(at);
+  if (isWaiting || hasDetails(view, run)) return ok(at);
+  const name = `the run of ${schedule.id} for ${localTime(at, run.timezone || schedule.timezone)}`;
+  if (hasStarted(run)) {
+    const result = failedStep === undefined ? state : `${state} at step ${failedStep}`;
+    return failWith(
+      "expired",
+      `the jobs of ${name} were deleted (result: ${result})`,
+      historyHint(schedule),
+    );
+  }
+  const reason = [state, detail].filter(Boolean).join(": ");
+  return failWith("not_found", `${name} did not start (${reason})`, historyHint(schedule));
+}
+
+const hasDetails = (view: ClusterView, run: ScheduledRun): boolean =>
+  (flowById(view, run.flowId) === undefined ? jobsOfRun : allJobsOf)(view, run).length > 0;
+
+function noRun(
+  view: ClusterView,
+  schedule: RunSource,
+  { date, period: [from] }: { readonly date: string; readonly period: Period },
+): NlError {
+  const message = `schedule ${schedule.id} has no stored run for ${date} (${schedule.timezone})`;
+  const isRegular = (run: ScheduledRun): boolean =>
+    run.missed !== undefined || run.cause === "time" || run.cause === "needs";
+  const before = runsBefore(view, schedule, from).take(COUNTED_MAX).find(isRegular);
+  if (before?.missed !== undefined && from <= before.missed.until) {
+    const since = localTime(before.at, before.timezone);
+    return nlError(
+      "not_found",
+      `${message}: it missed ${before.missed.count} times from ${since} on`,
+      historyHint(schedule),
+    );
+  }
+  const isOlder = from <= (historyOf(view, schedule)?.unknownUntil ?? 0);
+  return nlError(
+    "not_found",
+    isOlder ? `${message}: its records of that time have expired` : message,
+    historyHint(schedule),
+  );
+}
+
+/** Null if the text is neither a date nor a time. */
+function periodOf(text: string, timezone: string): Period | null {
   const [, second, millis, offset = ""] = TIME_WITH_MILLIS.exec(text) ?? [];
   const whole = second === undefined ? text : second + offset;
   const [from, to] = [startOf(whole, timezone), endOf(whole, timezone)];
   if (from === null || to === null) return null;
-  if (millis !== undefined) return [[from + Number(millis), from + Number(millis)]];
-  // Lists print a time on the minute without its seconds.
-  return TIME_TO_THE_MINUTE.test(text)
-    ? [
-        [from, to],
-        [from, from + 59_999],
-      ]
-    : [[from, to]];
+  return millis === undefined ? [from, to] : [from + Number(millis), from + Number(millis)];
 }
 
 /** Also accepts what nl prints: `12-24` in `nl top`, and `GMT+1` in a schedule's history. */
@@ -127,25 +207,4 @@ function normalized(date: string, clock: string): string {
     (_, sign = "+", hours = "0", minutes = ":00") =>
       `${sign === "+" ? "+" : "-"}${hours.padStart(2, "0")}${minutes}`,
   );
-}
-
-/** The times that have jobs or wait, oldest first. */
-function timesIn(
-  view: ClusterView,
-  schedule: RunSource,
-  [from, to]: Period,
-): readonly UnixMillis[] {
-  const { times } = view.scheduledJobs(schedule);
-  const found = new Set(waitingTimes(schedule).filter((at) => at >= from && at <= to));
-  for (let at = times.before(to + 1); at !== undefined && at >= from; at = times.before(at)) {
-    found.add(at);
-  }
-  return [...found].sort((a, b) => a - b);
-}
-
-function firingsOf(view: ClusterView, { id, createdIndex, history }: RunSource): readonly Firing[] {
-  const older = [...view.records(UNSTARTED_RUN).values()].filter(
-    (run) => run.schedule === id && run.createdIndex === createdIndex,
-  );
-  return [...older.map(({ firing }) => firing), ...history];
 }

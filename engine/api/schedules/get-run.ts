@@ -1,16 +1,22 @@
-import { FlowInfo, type FlowStep } from "../../../proto/gen/nl/v1/flows.ts";
+import { FlowInfo, type FlowStep, type GetFlowResponse } from "../../../proto/gen/nl/v1/flows.ts";
 import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
+import { assert } from "../../lib/assert.ts";
 import { err, ok } from "../../lib/result.ts";
 import { NEEDS_LEVEL } from "../../model/feature-level.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
+import { runTimes } from "../../state/jobs/run-times.ts";
+import { latestScheduledJob } from "../../state/legacy/rebuilt-run.ts";
 import { ownRuns } from "../../state/lineage/latest-runs.ts";
+import { runAt, runsBefore } from "../../state/runs/read-runs.ts";
+import { historyKey, RUN_HISTORY } from "../../state/runs/run-history.ts";
+import { jobsOfRun } from "../../state/runs/run-jobs.ts";
+import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
 import { unknownSchedule } from "../../state/schedules/rejection.ts";
-import { runsAt, type ScheduledRun } from "../../state/schedules/runs.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { needsLevel } from "../access/errors.ts";
 import { getFlow } from "../flows/flows.ts";
-import { runTimes } from "../history/job-times.ts";
+import { displayState } from "../history/job-times.ts";
 import { jobMessage } from "../jobs/job-message.ts";
 import { redactJob } from "../jobs/redact-job.ts";
 import type { Handler } from "../operations/handler.ts";
@@ -37,30 +43,26 @@ export const getRun: Handler<"getRun"> = async (context, caller, { name, date })
     date: dateOfRun(view, source, at),
     lastAt: lastTime(view, source),
   };
-  const run = runsAt(view, source, at).at(-1) ?? {
-    id: "",
-    at,
-    state: "waiting",
-    flowId: "",
-    jobs: [],
-  };
-  const flow = flowById(view, run.flowId ?? "");
+  const run = runAt(view, source, at);
+  assert(run !== undefined, "a time that was found has a record");
+  const flow = flowById(view, run.flowId);
   if (flow !== undefined) {
     const described = await getFlow(context, caller, { flow: flow.id, stale: false });
-    return described.ok
-      ? ok({ ...described.value, ...about, hasFlow: true, wholeJobId: "" })
-      : described;
+    if (!described.ok) return described;
+    const info = withRecordedState(view, run, described.value);
+    return ok({ ...described.value, ...about, flow: info, hasFlow: true, wholeJobId: "" });
   }
+  const jobs = jobsOfRun(view, run);
   const info = FlowInfo.fromPartial({
     name,
     schedule: name,
     scheduledAt: at,
-    timezone: source.timezone,
+    timezone: run.timezone || source.timezone,
     principal: schedule?.principal ?? "",
-    ...runInfo(run),
+    ...runInfo(run, jobs),
   });
-  const steps = run.jobs.map((job) => stepMessage(view, caller, job));
-  const wholeJobId = wholeJob(run.id, steps);
+  const steps = jobs.map((job) => stepMessage(view, caller, job));
+  const wholeJobId = wholeJob(run.runId, steps);
   return ok({ flow: info, steps, wholeJobId, ...about, hasFlow: false, index: view.appliedIndex });
 };
 
@@ -73,25 +75,30 @@ export const cancelWaitingRun: Handler<"cancelWaitingRun"> = async (context, cal
   return proposeOne(context, caller, { body, subject });
 };
 
-/** The runs of a removed schedule can be found for as long as their jobs are stored. */
-function removedSchedule(view: ClusterView, id: string): RunSource | undefined {
-  const { byTime, times } = view.scheduledJobs({ id });
-  const latest = times.before(Number.POSITIVE_INFINITY);
-  const [jobId] = (latest && byTime.get(latest)) || [];
-  const link = jobId && view.jobs.get(jobId)?.scheduled;
-  if (!link) return undefined;
-  return { id, createdIndex: link.createdIndex, timezone: link.timezone, history: [], waiting: [] };
+function withRecordedState(
+  view: ClusterView,
+  run: ScheduledRun,
+  { flow, index }: GetFlowResponse,
+): FlowInfo | undefined {
+  // The run may have changed while its flow was read.
+  const latest = index === view.appliedIndex ? runAt(view, historyKey(run), run.at) : undefined;
+  return flow !== undefined && latest?.flowId === flow.id ? { ...flow, state: latest.state } : flow;
 }
 
-function runInfo({
-  at,
-  state,
-  jobs,
-}: Pick<ScheduledRun, "at" | "jobs"> & { readonly state: string }): Partial<FlowInfo> {
+/** The latest removed schedule of this name. Below `RUN_RECORDS_LEVEL`, only its jobs show it. */
+function removedSchedule(view: ClusterView, id: string): RunSource | undefined {
+  const found = view.index(RUN_HISTORY).named(id)[0] ?? latestScheduledJob(view, { id })?.scheduled;
+  const [run] = found ? runsBefore(view, historyKey(found)) : [];
+  return run && { ...historyKey(run), timezone: run.timezone || "UTC" };
+}
+
+function runInfo({ at, state }: ScheduledRun, jobs: readonly Job[]): Partial<FlowInfo> {
   const [first] = jobs;
   if (first === undefined) return { state, submittedAt: at };
   const { id, principal, submittedAt } = first;
-  return { id, principal, submittedAt, state, counts: { [state]: jobs.length }, ...runTimes(jobs) };
+  const states = Map.groupBy(jobs, (job) => (jobs.length === 1 ? state : displayState(job)));
+  const counts = Object.fromEntries([...states].map(([name, { length }]) => [name, length]));
+  return { id, principal, submittedAt, state, counts, ...runTimes(jobs) };
 }
 
 /** The id of a run without a flow is that of its first job. */

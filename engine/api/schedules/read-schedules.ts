@@ -2,6 +2,7 @@ import { nextInstants } from "../../calendar/instants.ts";
 import { err, ok } from "../../lib/result.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { HISTORY_PAGE_MAX } from "../../model/schedule.ts";
+import { historyOf } from "../../state/runs/run-history.ts";
 import { unknownSchedule } from "../../state/schedules/rejection.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { maySeeValues } from "../jobs/redact-job.ts";
@@ -42,6 +43,13 @@ export const getSchedule: Handler<"getSchedule"> = async (
     before: historyBefore || Number.POSITIVE_INFINITY,
   });
   const message = { ...scheduleMessage(schedule, view, detail), history };
+  const incompleteUntil = historyOf(view, schedule)?.unknownUntil || undefined;
   const waitingRuns = (schedule.blocked ?? []).map(({ at }) => waitingRun(view, schedule, at));
-  return ok({ schedule: message, next: [...next], waitingRuns, index: view.appliedIndex });
+  return ok({
+    schedule: message,
+    next: [...next],
+    waitingRuns,
+    incompleteUntil,
+    index: view.appliedIndex,
+  });
 };

@@ -1,15 +1,17 @@
 import type { ScheduleFiring } from "../../../proto/gen/nl/v1/schedules.ts";
-import type { JobId, UnixMillis } from "../../model/ids.ts";
+import type { JobId } from "../../model/ids.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { flowById } from "../../state/flows/flow.ts";
-import { flowState } from "../../state/lineage/flow-outcome.ts";
+import { idleMillis, runTimes } from "../../state/jobs/run-times.ts";
 import { ownRuns } from "../../state/lineage/latest-runs.ts";
+import { runsBefore } from "../../state/runs/read-runs.ts";
+import { historyKey } from "../../state/runs/run-history.ts";
+import { jobsOfRun } from "../../state/runs/run-jobs.ts";
+import { firingOutcome, hasStarted, isFlowRun } from "../../state/runs/run-state.ts";
+import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
 import { blockedRun } from "../../state/schedules/blocked-runs.ts";
 import { needsStatus } from "../../state/schedules/needs-status.ts";
-import { runsAt } from "../../state/schedules/runs.ts";
-import type { Firing, Schedule } from "../../state/schedules/schedule.ts";
-import { UNSTARTED_RUN } from "../../state/schedules/unstarted-run.ts";
-import { idleMillis, runTimes } from "../history/job-times.ts";
+import type { Schedule } from "../../state/schedules/schedule.ts";
+import { firingIds } from "../../state/schedules/start-run.ts";
 
 /** The latest `limit` scheduled times before `before`. */
 export type HistoryPage = { readonly limit: number; readonly before: number };
@@ -20,70 +22,79 @@ export function scheduleHistory(
   schedule: Schedule,
   { limit, before }: HistoryPage,
 ): ScheduleFiring[] {
-  const firings = new Map<number, Firing>();
-  for (const { schedule: name, createdIndex, firing } of view.records(UNSTARTED_RUN).values()) {
-    if (name !== schedule.id || createdIndex !== schedule.createdIndex) continue;
-    firings.set(firing.instant, firing);
-  }
-  for (const instant of [...schedule.waiting, ...(schedule.blocked ?? []).map(({ at }) => at)]) {
-    firings.set(instant, { instant, outcome: "waiting", jobIds: [], detail: "earlier runs" });
-  }
-  for (const firing of schedule.history) firings.set(firing.instant, firing);
-  const { byTime } = view.scheduledJobs(schedule);
-  const unstarted = [...firings.keys()].filter((at) => !byTime.has(at as UnixMillis));
-  const times = Float64Array.from([...unstarted, ...byTime.keys()])
-    .filter((at) => at < before)
-    .sort()
-    .slice(-limit);
-  return Array.from(times, (at) =>
-    firingMessage(view, schedule, firings.get(at) ?? startedAt(at as UnixMillis)),
-  );
+  const runs = runsBefore(view, schedule, before).take(limit);
+  return runs
+    .map((run) => firingMessage(view, schedule, run))
+    .toArray()
+    .reverse();
 }
 
-const startedAt = (instant: UnixMillis): Firing => ({
-  instant,
-  outcome: "started",
-  jobIds: [],
-  detail: "",
+function firingMessage(view: ClusterView, schedule: Schedule, run: ScheduledRun): ScheduleFiring {
+  const time = {
+    instant: run.at,
+    outcome: firingOutcome(run),
+    timezone: run.timezone || undefined,
+    missedAfter: missedAfter(view, run) || undefined,
+  };
+  if (hasStarted(run)) return { ...time, ...resultFields(view, run), detail: "" };
+  const blocked = blockedRun(schedule, run.at);
+  const detail = (blocked && needsStatus(view, schedule, blocked).detail) || (run.detail ?? "");
+  return { ...time, detail, jobs: [], flowState: "" };
+}
+
+function resultFields(
+  view: ClusterView,
+  run: ScheduledRun,
+): Omit<ScheduleFiring, "instant" | "outcome" | "detail"> {
+  const { state, failedStep, rerunId, replaced } = run;
+  const stored = jobsOfRun(view, run);
+  // The rerun of some elements stands for its whole array.
+  const jobs =
+    stored.length > 0
+      ? stored.map((job) => ({ id: job.id, state: ownRuns(view, job).state }))
+      : rememberedJobs(view, run);
+  return {
+    state,
+    failedStep,
+    rerunId,
+    jobs,
+    cause: run.cause || undefined,
+    version: run.version || undefined,
+    flowId: run.flowId || undefined,
+    flowState: isFlowRun(run) && state !== "unknown" ? state : "",
+    outOfDate: run.outOfDate?.join(", "),
+    replaced: replaced && { runs: replaced.map((one) => ({ id: one.runId, state: one.state })) },
+    isExpired: !jobs.some(({ id }) => view.jobs.has(id as JobId)) || undefined,
+    ...(state === "running"
+      ? { ...runTimes(stored), idleMillis: idleMillis(stored) }
+      : recordedTimes(run)),
+  };
+}
+
+const recordedTimes = (
+  run: ScheduledRun,
+): Pick<ScheduleFiring, "startedAt" | "finishedAt" | "idleMillis"> => ({
+  startedAt: run.startedAt ?? undefined,
+  finishedAt: run.finishedAt ?? undefined,
+  idleMillis: run.idleMillis ?? 0,
 });
 
-/** A rerun or a backfill replaces the original result of a scheduled time. */
-export function firingMessage(
-  view: ClusterView,
-  schedule: Schedule,
-  firing: Firing,
-): ScheduleFiring {
-  const { instant, outcome, jobIds } = firing;
-  const blocked = blockedRun(schedule, instant);
-  const detail = (blocked && needsStatus(view, schedule, blocked).detail) || firing.detail;
-  const run = runsAt(view, schedule, instant).at(-1);
-  const isOriginal = run === undefined || (run.state === "expired" && jobIds.length > 0);
-  const ids = isOriginal ? jobIds : run.jobs.map(({ id }) => id);
-  const jobs = ids.map((id) => ({
-    id,
-    state: latestState(view, id),
-  }));
-  const stored = ids.flatMap((id) => view.jobs.get(id) ?? []);
-  const newestFirst = stored.toSorted((a, b) => b.submittedIndex - a.submittedIndex);
-  const facts = {
-    instant,
-    jobs,
-    cause: run?.cause,
-    // The jobs of earlier versions are not linked to a run.
-    flowId: run?.flowId ?? newestFirst.find(({ links }) => links?.flow)?.links?.flow,
-    ...(stored.length === ids.length && { ...runTimes(stored), idleMillis: idleMillis(stored) }),
-  };
-  // The states of the jobs do not show it: a flow completes in spite of skipped steps.
-  const flow = flowById(view, facts.flowId ?? "");
-  const state = flow === undefined ? "" : flowState(view, flow);
-  if (isOriginal) return { ...facts, outcome, detail, flowState: state };
-  // A step that was rerun by itself is in no flow.
-  const hasOwnState = state === "" && ids.length > 1 && run.state !== "expired";
-  return { ...facts, outcome: "started", detail: "", flowState: hasOwnState ? run.state : state };
+/** The jobs that a flow started with say nothing about it once it has been rerun. */
+function rememberedJobs(view: ClusterView, run: ScheduledRun): ScheduleFiring["jobs"] {
+  const { runId, jobCount, rerunId, jobIds = firingIds(runId as JobId, jobCount) } = run;
+  if (run.state === "unknown") return jobIds.map((id) => ({ id, state: "" }));
+  if (!isFlowRun(run)) return [{ id: rerunId ?? runId, state: run.state }];
+  if (rerunId !== undefined) return [];
+  return jobIds.map((id) => ({ id, state: (view.jobs.get(id) ?? view.expired(id))?.state ?? "" }));
 }
 
-/** The rerun of some elements stands for its whole array. */
-function latestState(view: ClusterView, id: JobId): string {
-  const job = view.jobs.get(id);
-  return job === undefined ? (view.expired(id)?.state ?? "") : ownRuns(view, job).state;
+/** Leaves out the times that a backfill has run since. */
+function missedAfter(view: ClusterView, run: ScheduledRun): number {
+  if (run.missed === undefined) return 0;
+  let count = run.missed.count - 1;
+  for (const { at, cause } of runsBefore(view, historyKey(run), run.missed.until + 1)) {
+    if (at <= run.at || count === 0) break;
+    if (cause === "backfill") count -= 1;
+  }
+  return count;
 }

@@ -18,7 +18,7 @@ import type { Schedule, ScheduledJob, ScheduleSpec } from "../../state/schedules
 import { specWithoutSecrets } from "../jobs/job-message.ts";
 import { withoutDefault } from "../templates/template-values.ts";
 import { healthMessage } from "./alerts.ts";
-import { firingMessage, scheduleHistory } from "./schedule-history.ts";
+import { scheduleHistory } from "./schedule-history.ts";
 import { declaredParameters } from "./schedule-parameters.ts";
 
 /** The number of recent runs included for each schedule in a list. */
@@ -38,7 +38,7 @@ export const scheduleMessage = (
   nextAt: undecidedInstant(schedule) ?? 0,
   lastAt: schedule.lastAt,
   ...healthMessage(view, schedule.id),
-  history: recentRuns(view, schedule).slice(detail === "names" ? -LISTED_MAX : 0),
+  history: scheduleHistory(view, schedule, { limit: LISTED_MAX, before: Number.POSITIVE_INFINITY }),
   waiting: [...schedule.waiting],
   blockedRuns: schedule.blocked?.length,
   parameters: declaredParameters(schedule).map((one) =>
@@ -46,17 +46,6 @@ export const scheduleMessage = (
   ),
   backfill: backfillMessage(view, schedule.id),
 });
-
-/** Backfilled runs are not in the schedule's record. They are looked up only if it has few others. */
-function recentRuns(view: ClusterView, schedule: Schedule): ScheduleMessage["history"] {
-  if (schedule.history.length < LISTED_MAX) {
-    return scheduleHistory(view, schedule, { limit: LISTED_MAX, before: Infinity });
-  }
-  // A queued run is recorded when it starts, so it may follow runs that were due later.
-  return schedule.history
-    .toSorted((a, b) => a.instant - b.instant)
-    .map((one) => firingMessage(view, schedule, one));
-}
 
 /** The schedule that a dry run would store, without any state. */
 export function previewMessage(

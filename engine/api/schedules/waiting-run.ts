@@ -3,9 +3,11 @@ import { lastInstants } from "../../calendar/instants.ts";
 import { localTime } from "../../lib/local-time.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
+import { runAt } from "../../state/runs/read-runs.ts";
+import { jobsOfRun } from "../../state/runs/run-jobs.ts";
+import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
 import { blockedRun } from "../../state/schedules/blocked-runs.ts";
 import { needsStatus } from "../../state/schedules/needs-status.ts";
-import { runsAt } from "../../state/schedules/runs.ts";
 import { type NeededTime, SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { dateOfRun } from "./find-run.ts";
 
@@ -46,13 +48,14 @@ function releaseCommand(
   const needed = view.records(SCHEDULE).get(name);
   if (needed?.principal !== dependent.principal) return `remove ${name} from needs`;
   if (at === null) return "";
-  const state = runsAt(view, needed, at).at(-1)?.state;
+  const run = runAt(view, needed, at);
+  const state = run?.state;
   if (state === "running") return "";
-  if (state === "failed" || state === "cancelled") {
+  if (isResumable(view, run)) {
     return `nl flow rerun ${name} --date ${dateOfRun(view, needed, at)} --failed`;
   }
   if (blockedRun(needed, at) !== undefined) return `see nl explain ${name}`;
-  if (state === undefined && isUpcoming(needed, at)) {
+  if (state === "waiting" || (state === undefined && at > needed.lastAt)) {
     return needed.paused ? `nl schedule resume ${name}` : "";
   }
   // A backfill cannot repeat a manual run, but it can run the dependent without its needs.
@@ -60,9 +63,8 @@ function releaseCommand(
   return isRegular ? backfillCommand(needed, at) : backfillCommand(dependent, instant);
 }
 
-/** A manual run can be later than `lastAt`, but it is in the history. */
-const isUpcoming = ({ lastAt, waiting, history }: Schedule, at: UnixMillis): boolean =>
-  waiting.includes(at) || (at > lastAt && !history.some(({ instant }) => instant === at));
+const isResumable = (view: ClusterView, run: ScheduledRun | undefined): boolean =>
+  (run?.state === "failed" || run?.state === "cancelled") && jobsOfRun(view, run).length > 0;
 
 function backfillCommand({ id, timezone }: Schedule, at: UnixMillis): string {
   const time = localTime(at, timezone);

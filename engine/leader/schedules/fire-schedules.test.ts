@@ -6,6 +6,7 @@ import type { CommandBody } from "../../state/command.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { nodeInfo, specWith } from "../../state/testing/test-cluster.ts";
+import { firingsOf } from "../../state/testing/test-schedule.ts";
 import { createLeaderDuties } from "../leader-duties.ts";
 import { LEADER_DEFAULTS } from "../settings.ts";
 import { AT_ONCE_MAX } from "./fire-schedules.ts";
@@ -65,8 +66,7 @@ class Scheduled extends FakeCluster {
 
   /** The firings, in minutes since the first whole minute, grouped by outcome. */
   history({ replica }: FakeNode = this.leader()): readonly string[] {
-    const schedule = replica.view.records(SCHEDULE).get("minutely");
-    return (schedule?.history ?? []).map(({ instant, outcome }) => {
+    return firingsOf(replica.view, "minutely").map(({ instant, outcome }) => {
       return `${outcome} ${(instant - START - 40_000) / MINUTE}`;
     });
   }

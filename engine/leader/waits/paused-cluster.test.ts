@@ -10,7 +10,7 @@ import type { CommandBody } from "../../state/command.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { SCHEDULE, type ScheduleSpec } from "../../state/schedules/schedule.ts";
 import { job, node, reportOf, specWith } from "../../state/testing/test-cluster.ts";
-import { putNightly, scheduledJob } from "../../state/testing/test-schedule.ts";
+import { firingsOf, putNightly, scheduledJob } from "../../state/testing/test-schedule.ts";
 import { LedCluster } from "../testing/led-cluster.ts";
 
 const PAUSE = { kind: "pause-cluster", message: "migration" } as const;
@@ -44,11 +44,7 @@ function start() {
     const put = putNightly({ when, jobs: [scheduledJob(NOWHERE)], ...change });
     propose({ ...put, nextAt, alert: { ...NO_ALERT_RULES, noSuccessForMillis: 150_000 } });
   };
-  const outcomes = () =>
-    view
-      .records(SCHEDULE)
-      .get("nightly")
-      ?.history.map((one) => one.outcome);
+  const outcomes = () => firingsOf(view, "nightly").map((one) => one.outcome);
   const alerts = () =>
     view
       .records(SCHEDULE_HEALTH)

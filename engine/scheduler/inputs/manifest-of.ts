@@ -11,7 +11,7 @@ import { activeMillis } from "../../state/cluster/pause.ts";
 import type { Attempt, Job } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { memberOf } from "../../state/lineage/find-lineage.ts";
-import { predatesRestore } from "../../state/snapshot/restore-state.ts";
+import { predatesRestore } from "../../state/snapshot/restored-index.ts";
 import type { Situation } from "./availability.ts";
 import { liveServers, locationOf } from "./blob-holders.ts";
 import { inputObstacle, partAvailability } from "./input-obstacle.ts";

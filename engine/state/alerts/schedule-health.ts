@@ -12,7 +12,7 @@ export type ScheduleHealth = {
   /** When the schedule was created or last resumed. Nothing before this time raises an alert. */
   readonly watchedSince: UnixMillis;
   readonly lastSuccessAt: UnixMillis | null;
-  /** The time that the latest successful run stood for. For `needs`, it outlives the jobs. */
+  /** Only below `RUN_RECORDS_LEVEL`: the time that the latest successful run stood for. */
   readonly succeededFor?: UnixMillis | undefined;
   /** When the rejection of a webhook delivery was last recorded. */
   readonly deliveryRejectedAt?: UnixMillis | undefined;

@@ -1,19 +1,19 @@
 import { utcTime } from "../../lib/local-time.ts";
-import { LINEAGE_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { PIPELINES_LEVEL, RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
 import type { MissKind } from "../../model/schedule.ts";
 import type { Applying } from "../applying.ts";
 import { pausedMillis } from "../cluster/pause.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
-import { flowById } from "../flows/flow.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
-import { flowStateBefore8 } from "../legacy/run-outcome.ts";
-import { flowState } from "../lineage/flow-outcome.ts";
-import { countsForRun, currentFlow, hasSeveralLineages } from "../lineage/latest-runs.ts";
+import { noteJobEndBefore9 } from "../legacy/alert-at-job-end.ts";
+import { countsForRun, currentFlow } from "../lineage/latest-runs.ts";
+import { runForJob, runsBefore } from "../runs/read-runs.ts";
+import { firingAt } from "../runs/record-firing.ts";
+import { historyKey, presentSchedule } from "../runs/run-history.ts";
+import { hasStarted } from "../runs/run-state.ts";
+import type { ScheduledRun } from "../runs/scheduled-run.ts";
 import type { FireSchedule } from "../schedules/fire-schedule.ts";
-import { hasOwnValues } from "../schedules/needed-run.ts";
-import { runsAt, type ScheduledRun } from "../schedules/runs.ts";
 import { type Firing, SCHEDULE, type Schedule } from "../schedules/schedule.ts";
-import type { ScheduleLink } from "../schedules/schedule-link.ts";
 import { lastStartOf, scheduleJobs } from "./alert-changes.ts";
 import { noteFailure, noteRecovery } from "./failing-alert.ts";
 import { changeAlert, reviewAlerts } from "./review-alerts.ts";
@@ -39,25 +39,23 @@ export function noteScheduleChange(applying: Applying, name: string, before?: Sc
 }
 
 /**
- * Call when a job has finished, after its flow has advanced. Returns whether the alert `failing`
- * reports this job.
+ * Call when a job has finished, after the record of its run was updated. Returns whether the alert
+ * `failing` reports this job.
  */
 export function noteJobEnd(applying: Applying, job: Job): boolean {
   const { state, at } = applying;
-  const { scheduled } = job;
-  const schedule = scheduled === null ? undefined : state.records(SCHEDULE).get(scheduled.schedule);
-  if (schedule === undefined || schedule.createdIndex !== scheduled?.createdIndex) return false;
-  const result = resultAfter(state, { schedule, job });
+  if (state.featureLevel < RUN_RECORDS_LEVEL) return noteJobEndBefore9(applying, job);
+  const run = runForJob(state, job);
+  const schedule = run && presentSchedule(state, historyKey(run));
+  if (run === undefined || schedule === undefined || !decidesRun(state, job, run)) return false;
   // The success of an earlier date says nothing about the current runs.
-  if (scheduled.at < schedule.lastAt && !schedule.running.includes(job.id)) {
-    const isRepair = result === "completed" && state.featureLevel >= LINEAGE_LEVEL;
-    const isLast = state.scheduledJobs(schedule).times.before(Infinity) === scheduled.at;
-    if (isRepair && isLast) noteRecovery(applying, schedule, job);
+  if (run.at < schedule.lastAt && !schedule.running.includes(job.id)) {
+    const isRepair =
+      run.state === "completed" && runsBefore(state, schedule).find(hasStarted)?.at === run.at;
+    if (isRepair) noteRecovery(applying, schedule, job);
     return false;
   }
-  if (result === "ignored") return false;
-  noteLatestResult(applying, scheduled, result === "completed");
-  if (result !== "completed") return noteFailure(applying, schedule, job);
+  if (run.state !== "completed") return noteFailure(applying, schedule, job);
   const health = healthOf(state, schedule.id, at);
   if (health.lastSuccessAt !== at) applying.put(SCHEDULE_HEALTH, { ...health, lastSuccessAt: at });
   noteRecovery(applying, schedule, job);
@@ -65,36 +63,13 @@ export function noteJobEnd(applying: Applying, job: Job): boolean {
   return false;
 }
 
-/** The state of the run that a job has just ended in, unless the job does not count for it. */
-function resultAfter(
-  view: ClusterView,
-  { schedule, job }: { readonly schedule: Schedule; readonly job: Job },
-): ScheduledRun["state"] | "ignored" | undefined {
-  const { links, scheduled } = job;
-  const ofRun = () =>
-    scheduled === null
-      ? undefined
-      : runsAt(view, schedule, scheduled.at).find(({ id }) => id === scheduled.runId);
-  if (view.featureLevel < LINEAGE_LEVEL) {
-    const flow = flowById(view, links?.flow ?? "");
-    return flow === undefined ? ofRun()?.state : flowStateBefore8(view, flow);
-  }
-  if (!countsForRun(view, job)) return "ignored";
-  const flow = currentFlow(view, job);
-  if (flow === undefined) return ofRun()?.state;
-  // Of several full runs of its flow, a scheduled run follows the newest.
-  const isReplaced = hasSeveralLineages(view, job) && ofRun()?.flowId !== flow.id;
-  return isReplaced ? "ignored" : flowState(view, flow);
-}
+/** False if a backfill, a full rerun of its flow or a rerun of the job has replaced it. */
+const decidesRun = (view: ClusterView, job: Job, { runId, flowId }: ScheduledRun): boolean =>
+  job.scheduled?.runId === runId &&
+  countsForRun(view, job) &&
+  (currentFlow(view, job)?.id ?? flowId) === flowId;
 
-function noteLatestResult(applying: Applying, run: ScheduleLink, hasSucceeded: boolean): void {
-  if (applying.state.featureLevel < V1_LEVEL) return;
-  if (hasOwnValues(applying.state, { ...run, id: run.schedule }, run.at)) return;
-  const health = healthOf(applying.state, run.schedule, applying.at);
-  if (hasSucceeded ? run.at > (health.succeededFor ?? 0) : run.at === health.succeededFor) {
-    applying.put(SCHEDULE_HEALTH, { ...health, succeededFor: hasSucceeded ? run.at : undefined });
-  }
-}
+type Decided = Omit<Firing, "jobIds">;
 
 type Miss = { readonly kind: MissKind; readonly count: number; readonly detail: string };
 
@@ -107,7 +82,7 @@ export function noteFiring(applying: Applying, before: Schedule, command: FireSc
   reviewAlerts(applying, { ...schedule, running: before.running });
   // The caller of a manual run sees its outcome.
   if (command.cause === "asked") return;
-  const firing = schedule.history.findLast(({ instant }) => instant === command.instant);
+  const firing = firingAt(state, schedule, command.instant);
   const misses = [
     missedTimes(applying, before, command),
     firing?.outcome === "refused" ? rejectedRun(firing) : null,
@@ -151,14 +126,14 @@ function unmetNeed({ blocked }: Schedule, { instant }: FireSchedule): Miss | nul
   return { kind: "stuck", count: 0, detail };
 }
 
-const rejectedRun = ({ instant, detail }: Firing): Miss => ({
+const rejectedRun = ({ instant, detail }: Decided): Miss => ({
   kind: "refused",
   count: 1,
   detail: `the run of ${utcTime(instant)} was refused: ${detail}`,
 });
 
 /** A run is due while the previous one waits for a node. Only a skipped run counts as lost. */
-function stuckRun(applying: Applying, before: Schedule, firing: Firing): Miss | null {
+function stuckRun(applying: Applying, before: Schedule, firing: Decided): Miss | null {
   const { state, index } = applying;
   const { instant, outcome } = firing;
   // The previous run has not had a whole period in which to start.

@@ -1,5 +1,6 @@
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
+import { beginImport } from "../legacy/import-runs.ts";
 import type { LogCommand } from "../log-command.ts";
 import { reviewExemption } from "../nodes/lease-exemption.ts";
 import { countsResources, reserveUncountedGpus } from "../resources/reserve-units.ts";
@@ -26,7 +27,9 @@ function applyRaiseFeatureLevel(applying: Applying, command: RaiseFeatureLevel):
     }
   }
   const wasCounting = countsResources(state);
+  const formerLevel = state.featureLevel;
   applying.raiseFeatureLevel(featureLevel);
+  beginImport(applying, formerLevel);
   if (!wasCounting && countsResources(state)) reserveUncountedGpus(applying);
   reviewExemption(applying);
   return applying.done();

@@ -11,6 +11,7 @@ import { NEVER_RUN } from "../jobs/attempts/never-run.ts";
 import { addDeadLetter } from "../jobs/dead-letters.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { addNotifications } from "../notifications/add-notifications.ts";
+import { recordJobEnd } from "../runs/follow-run.ts";
 import type { StoredJob } from "../store/state-store.ts";
 import { advanceFlow, runningStep } from "./advance-flow.ts";
 import { failStranded } from "./fail-stranded.ts";
@@ -52,6 +53,7 @@ function followEnd(applying: Applying, job: StoredJob): void {
   if (running !== null && !isStepFinished(running.step)) {
     followFlow(applying, running.flow, running.progress);
   }
+  recordJobEnd(applying, job);
   const isAlerted = noteJobEnd(applying, job);
   if (job.state === "failed" && !mayFail(job)) addDeadLetter(applying, job);
   if (!isSkipped(job)) addNotifications(applying, job, isAlerted);

@@ -19,6 +19,7 @@ import {
 import { rejectSecondRerun } from "../lineage/second-rerun.ts";
 import { type LogCommand, summarize, type WireMessage } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
+import { recordRerun } from "../runs/follow-run.ts";
 import { FLOW, type Flow, flowById, RUNNING_FLOW, storedDescription } from "./flow.ts";
 import { GRAPH_STATUSES, type GraphStep, rejectMissingDependency } from "./flow-graph.ts";
 import { type FlowProgress, isUnsuccessful, type Step } from "./flow-progress.ts";
@@ -89,6 +90,7 @@ export function submitFlow(
   const missing = rejectMissingDependency(state, record, flow);
   if (missing !== null) return { kind: "refused", rejection: missing };
   startFlow(applying, record, jobs);
+  if (jobs[0] !== undefined) recordRerun(applying, jobs[0].jobId);
   return applying.done();
 }
 

@@ -1,4 +1,4 @@
-import { LINEAGE_LEVEL } from "../../model/feature-level.ts";
+import { LINEAGE_LEVEL, RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import { isFull } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
@@ -6,6 +6,7 @@ import type { Outcome } from "../command.ts";
 import { replacedFailures } from "../lineage/standing-failures.ts";
 import { type LogCommand, summarize } from "../log-command.ts";
 import { evictOldest } from "../quotas/evict-oldest.ts";
+import { isRunReplaced } from "../runs/read-runs.ts";
 import type { StoredJob } from "../store/state-store.ts";
 import { DEAD_LETTER } from "./dead-letter.ts";
 
@@ -22,6 +23,7 @@ export const DROP_DEAD_LETTERS: LogCommand<DropDeadLetters, "dropDeadLetters"> =
 export function addDeadLetter(applying: Applying, job: StoredJob): void {
   const { state, at } = applying;
   if (state.featureLevel < DEAD_LETTER.level) return;
+  if (state.featureLevel >= RUN_RECORDS_LEVEL && isRunReplaced(state, job)) return;
   if (isFull("deadLetters", state.records(DEAD_LETTER).size))
     evictOldest(applying, DEAD_LETTER, ({ id }) => state.jobs.get(id)?.principal);
   applying.put(DEAD_LETTER, { id: job.id, failedAt: at });

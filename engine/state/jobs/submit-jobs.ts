@@ -15,6 +15,7 @@ import { rejectUnlinked } from "../lineage/unlinked-rerun.ts";
 import { type LogCommand, summarize, type WireMessage } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
 import { QUOTA, quotaOf, quotaSubjectsOf } from "../quotas/quota.ts";
+import { recordRerun } from "../runs/follow-run.ts";
 import { rejectOverlap } from "../schedules/overlap.ts";
 import { isUserOf, SECRET } from "../secrets/secret.ts";
 import { rejectUnreservedId } from "../slurm/slurm-reservation.ts";
@@ -106,7 +107,9 @@ export function admitJob(
   const { rerunOf = "" } = submitted;
   if (rerunOf !== "" && submitted.rerunCause !== "lost-files") dropDeadLetter(applying, rerunOf);
   addJob(applying, submitted, flow + rerunOf === "" ? null : { ...NO_LINKS, flow, rerunOf });
-  if (rerunOf !== "") dropReplacedLetters(applying, submitted.jobId);
+  if (rerunOf === "") return;
+  dropReplacedLetters(applying, submitted.jobId);
+  if (flow === "") recordRerun(applying, submitted.jobId);
 }
 
 /** Null if the job is admissible. `others` are the earlier jobs of the same flow. */

@@ -8,7 +8,7 @@ import { type FlowState, failsFlow, stepsOf } from "../flows/flow-state.ts";
 import { isSkipped } from "../flows/skip-step.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../jobs/spec-of.ts";
-import type { RunOutcome } from "../lineage/run-outcome.ts";
+import type { RunOutcome } from "./run-outcome-8.ts";
 
 /** From `V1_LEVEL` on, the newest flow of a run. It is also `rerun`, unless it is the first. */
 type Flows = Readonly<Record<"latest" | "rerun", Flow | undefined>>;

@@ -1,13 +1,14 @@
-import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
+import { PIPELINES_LEVEL, RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import type { Outcome } from "../command.ts";
+import { storedRunsAt } from "../legacy/stored-runs.ts";
 import type { LogCommand } from "../log-command.ts";
+import { hasSucceeded, runAt } from "../runs/read-runs.ts";
 import { BACKFILL, type Backfill, rerunsSteps } from "./backfill.ts";
 import { activeJobs, isLive } from "./overlap.ts";
-import { runsAt } from "./runs.ts";
 import { SCHEDULE, type Schedule } from "./schedule.ts";
 import { firingIds, type RunRejection, startRun } from "./start-run.ts";
 
@@ -55,12 +56,24 @@ export function countFinishedRuns(
   let { completed, failed } = backfill;
   const running: Backfill["running"][number][] = [];
   for (const run of backfill.running) {
-    const state = runsAt(view, schedule, run.at).find(({ id }) => id === run.runId)?.state;
+    const state = stateOfRun(view, schedule, run);
     if (state === "running") running.push(run);
     else if (state === "completed") completed += 1;
     else failed += 1;
   }
   return { ...backfill, running, completed, failed };
+}
+
+function stateOfRun(
+  view: ClusterView,
+  schedule: Schedule,
+  { at, runId }: Backfill["running"][number],
+): string | undefined {
+  if (view.featureLevel < RUN_RECORDS_LEVEL)
+    return storedRunsAt(view, schedule, at).find(({ id }) => id === runId)?.state;
+  const run = runAt(view, schedule, at);
+  // The regular run of a time replaces that of a backfill only if it has not succeeded.
+  return run?.runId === runId ? run.state : "failed";
 }
 
 function applyAdvanceBackfill(applying: Applying, command: AdvanceBackfill): Outcome {
@@ -125,17 +138,6 @@ export function withRun(
   const { detail, isTemporary } = rejection;
   return isTemporary ? { ...backfill, detail } : stopped(backfill, detail);
 }
-
-/** The newest run of a time decides, because it may have overwritten the work of earlier ones. */
-export const hasSucceeded = (view: ClusterView, schedule: Schedule, at: UnixMillis): boolean => {
-  const newest = runsAt(view, schedule, at).at(-1);
-  if (newest !== undefined) return newest.state === "completed";
-  // Jobs from below `PIPELINES_LEVEL` have no link, and deleted jobs leave only a tombstone.
-  const jobIds = schedule.history.find(({ instant }) => instant === at)?.jobIds ?? [];
-  const isCompleted = (id: JobId): boolean =>
-    (view.jobs.get(id) ?? view.expired(id))?.state === "completed";
-  return jobIds.length > 0 && jobIds.every(isCompleted);
-};
 
 /** Runs that have started continue as regular runs. */
 const stopped = (backfill: Backfill, detail: string): Backfill => ({

@@ -1,37 +1,40 @@
 import type { UnixMillis } from "../../model/ids.ts";
 import { isFull, LIMITS } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
-import type { ClusterView } from "../cluster-state.ts";
+import { recorded } from "../runs/record-firing.ts";
 import { neededRun } from "./needed-run.ts";
 import { needsStatus } from "./needs-status.ts";
-import { recorded } from "./recent-firings.ts";
-import type { BlockedRun, Schedule } from "./schedule.ts";
+import type { BlockedRun, Firing, Schedule } from "./schedule.ts";
 
 /** Makes a time that is due wait for its needs. At the limit, the oldest such run is skipped. */
 export function blockRun(
-  { state, at: since }: Applying,
+  applying: Applying,
   schedule: Schedule,
   { at, needs }: Pick<BlockedRun, "at" | "needs">,
 ): Schedule {
+  const { state, at: since } = applying;
   const run = { at, since, needs: needs.map((one) => neededRun(state, one, at)), reported: "" };
   const blocked = [...(schedule.blocked ?? []), run];
   const detail = needs.map((one) => one.schedule).join(", ");
-  const firing = { instant: at, outcome: "waiting", jobIds: [], detail } as const;
-  const next = recorded({ ...schedule, blocked }, firing);
+  const firing = { instant: at, outcome: "waiting", detail } as const;
+  const next = recorded(applying, { ...schedule, blocked }, firing);
   const [oldest = run] = blocked;
   if (!isFull("blockedRuns", blocked.length - 1)) return next;
-  return skipped(next, oldest.at, `${LIMITS.blockedRuns} later runs were waiting too`);
+  return skipped(applying, next, {
+    instant: oldest.at,
+    detail: `${LIMITS.blockedRuns} later runs were waiting too`,
+  });
 }
 
 /** Skips or reports a blocked run. Null if it may start. */
 export function withheldRun(
-  view: ClusterView,
+  applying: Applying,
   schedule: Schedule,
   run: BlockedRun,
 ): Schedule | null {
-  const { kind, detail } = needsStatus(view, schedule, run);
+  const { kind, detail } = needsStatus(applying.state, schedule, run);
   if (kind === "ready") return null;
-  if (kind === "skipped") return skipped(schedule, run.at, detail);
+  if (kind === "skipped") return skipped(applying, schedule, { instant: run.at, detail });
   const blocked = schedule.blocked?.map((one) =>
     one === run ? { ...run, reported: detail } : one,
   );
@@ -46,5 +49,9 @@ export function unblocked(schedule: Schedule, instant: UnixMillis): Schedule {
   return { ...schedule, blocked: blocked?.length ? blocked : undefined };
 }
 
-const skipped = (schedule: Schedule, instant: UnixMillis, detail: string): Schedule =>
-  recorded(unblocked(schedule, instant), { instant, outcome: "skipped", jobIds: [], detail });
+const skipped = (
+  applying: Applying,
+  schedule: Schedule,
+  { instant, detail }: Pick<Firing, "instant" | "detail">,
+): Schedule =>
+  recorded(applying, unblocked(schedule, instant), { instant, outcome: "skipped", detail });

@@ -3,12 +3,12 @@ import type { UnixMillis } from "../../model/ids.ts";
 import { reviewAlerts } from "../alerts/review-alerts.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
+import { keepUnstartedRuns } from "../legacy/unstarted-run.ts";
 import type { LogCommand } from "../log-command.ts";
+import { recorded } from "../runs/record-firing.ts";
 import { blockedRun, unblocked } from "./blocked-runs.ts";
 import { changeSchedule } from "./change-schedule.ts";
-import { recorded } from "./recent-firings.ts";
 import { SCHEDULE } from "./schedule.ts";
-import { keepUnstartedRuns } from "./unstarted-run.ts";
 
 /** Skips a time that waits for its needs or for an earlier run, and so has no jobs to cancel. */
 type CancelWaitingRun = {
@@ -36,8 +36,9 @@ function applyCancelWaitingRun(applying: Applying, command: CancelWaitingRun): O
     const manual = known.manualWaiting?.filter((at) => at !== instant);
     const detail = `cancelled by ${applying.principal.replace("user/", "")}`;
     const schedule = recorded(
+      applying,
       { ...unblocked(known, instant), waiting, manualWaiting: manual?.length ? manual : undefined },
-      { instant, outcome: "skipped", jobIds: [], detail },
+      { instant, outcome: "skipped", detail },
     );
     applying.put(SCHEDULE, schedule);
     keepUnstartedRuns(applying, known, schedule);

@@ -3,6 +3,7 @@ import { noteScheduleChange } from "../alerts/watch-schedule.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
+import { closeHistory } from "../runs/history-lifetime.ts";
 import { BACKFILL } from "./backfill.ts";
 import { dependents } from "./needs-graph.ts";
 import { SCHEDULE, type Schedule } from "./schedule.ts";
@@ -43,6 +44,7 @@ function applyRemoveSchedule(applying: Applying, command: RemoveSchedule): Outco
     if (by !== undefined) {
       return { kind: "refused", rejection: { kind: "schedule-needed", name: command.name, by } };
     }
+    closeHistory(applying, schedule);
     applying.remove(SCHEDULE, command.name);
     applying.remove(BACKFILL, command.name);
     noteScheduleChange(applying, command.name, schedule);

@@ -1,31 +1,36 @@
-import { ACCESS_LEVEL, NEEDS_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import {
+  ACCESS_LEVEL,
+  NEEDS_LEVEL,
+  PIPELINES_LEVEL,
+  RUN_RECORDS_LEVEL,
+  V1_LEVEL,
+} from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
 import { isFull } from "../../model/limits.ts";
 import type { Overlap } from "../../model/schedule.ts";
 import type { RunCause } from "../../model/triggers/triggers.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { rejectFlowIds } from "../access/id-owners.ts";
+import { healthOf } from "../alerts/schedule-health.ts";
 import { noteFiring } from "../alerts/watch-schedule.ts";
 import type { Applying } from "../applying.ts";
+import { pausedMillis } from "../cluster/pause.ts";
+import type { ClusterView } from "../cluster-state.ts";
 import type { Outcome, Rejection } from "../command.ts";
 import { applyCancelJob } from "../jobs/cancel-job.ts";
+import { withFiring } from "../legacy/recent-firings.ts";
+import { storedRunsAt } from "../legacy/stored-runs.ts";
+import { keepUnstartedRuns } from "../legacy/unstarted-run.ts";
 import { type LogCommand, summarize } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
+import { runAt } from "../runs/read-runs.ts";
+import { recordDropped, recorded } from "../runs/record-firing.ts";
 import { blockedRun, blockRun, unblocked, withheldRun } from "./blocked-runs.ts";
 import { needsReview, needsStatus } from "./needs-status.ts";
 import { activeJobs, isLive } from "./overlap.ts";
 import { scheduledToWire } from "./put-schedule.ts";
-import { recorded, withOwnValues, withStartedRun } from "./recent-firings.ts";
-import { runsAt } from "./runs.ts";
-import {
-  type Firing,
-  type NeededTime,
-  SCHEDULE,
-  type Schedule,
-  type ScheduledJob,
-} from "./schedule.ts";
-import { startRun } from "./start-run.ts";
-import { keepUnstartedRuns } from "./unstarted-run.ts";
+import { type NeededTime, SCHEDULE, type Schedule, type ScheduledJob } from "./schedule.ts";
+import { startRun, withStartedRun } from "./start-run.ts";
 
 /** Decides one scheduled time. The leader chose the job ids and the next time. */
 export type FireSchedule = {
@@ -103,7 +108,7 @@ function applyFireSchedule(applying: Applying, command: FireSchedule): Outcome {
   const request = { command, running: [...regular, ...backfill] };
   const rejection = reject(applying, known, request);
   if (rejection !== null) return rejected(rejection);
-  const schedule = { ...advance(known, command), running: regular };
+  const schedule = { ...advance(applying, known, command), running: regular };
   const decided = jobIds.length === 0 ? schedule : applyNeeds(applying, schedule, request);
   const hasCauses = applying.state.featureLevel >= V1_LEVEL;
   applying.put(SCHEDULE, hasCauses ? withManualWaiting(decided, command) : decided);
@@ -159,14 +164,30 @@ function rejectRun(
 }
 
 /** Advances the schedule, so that this time cannot fire again. */
-function advance(schedule: Schedule, command: FireSchedule): Schedule {
+function advance(applying: Applying, schedule: Schedule, command: FireSchedule): Schedule {
   const { cause, instant, nextAt, missedAt } = command;
   if (cause === "waiting") return { ...schedule, waiting: schedule.waiting.slice(1) };
   if (cause !== "due") return schedule;
   const next = { ...schedule, lastAt: instant, nextAt };
   // A leader that had not yet applied the last firing reports that time as missed.
   if (missedAt === null || missedAt <= schedule.lastAt) return next;
-  return recorded(next, { instant: missedAt, outcome: "missed", jobIds: [], detail: "" });
+  const { missedCount: count = 1, jobIds } = command;
+  const missed =
+    count > 1 ? { count, until: jobIds.length === 0 ? instant : instant - 1 } : undefined;
+  return recorded(applying, next, {
+    instant: missedAt,
+    outcome: "missed",
+    detail: whyMissed(applying, schedule, missedAt),
+    missed,
+  });
+}
+
+function whyMissed({ state, at }: Applying, { id }: Schedule, missedAt: UnixMillis): string {
+  if (state.featureLevel < RUN_RECORDS_LEVEL) return "";
+  if (missedAt < healthOf(state, id, at).watchedSince) return "the schedule was paused";
+  return pausedMillis(state, missedAt, at) > 0
+    ? "the cluster was paused"
+    : "it could not be started in time";
 }
 
 /** A time that is due waits for its needs before the overlap policy applies to it. */
@@ -175,7 +196,7 @@ function applyNeeds(applying: Applying, schedule: Schedule, request: FireRequest
   if (cause === "due" && schedule.needs) return blockRun(applying, schedule, { at, needs });
   const run = cause === "needs" ? blockedRun(schedule, at) : undefined;
   if (run === undefined) return decide(applying, schedule, request);
-  const withheld = withheldRun(applying.state, schedule, run);
+  const withheld = withheldRun(applying, schedule, run);
   return withheld ?? decide(applying, unblocked(schedule, at), request);
 }
 
@@ -184,30 +205,42 @@ function decide(applying: Applying, schedule: Schedule, request: FireRequest): S
   const { command, running } = request;
   const { waiting } = schedule;
   const { instant } = command;
-  const backfilled = backfilledFiring(applying, schedule, command);
-  if (backfilled !== null) return recorded(schedule, backfilled);
+  const backfilled = afterBackfill(applying, schedule, command);
+  if (backfilled !== null) return backfilled;
   const overlap = overlapFor(applying, schedule, request);
   const isBehindOthers = overlap === "queue" && command.cause !== "waiting" && waiting.length > 0;
   if (overlap === "allow" || (running.length === 0 && !isBehindOthers)) {
     return start(applying, schedule, command);
   }
-  const skipped = { instant, outcome: "skipped", jobIds: [], detail: running[0] ?? "" } as const;
+  const skipped = {
+    instant,
+    outcome: "skipped",
+    cause: runCause(schedule, command),
+    detail: running[0] ?? "",
+  } as const;
   if (overlap === "replace") return replace(applying, schedule, request);
   if (overlap === "skip" || isFull("waitingRuns", waiting.length))
-    return recorded(schedule, skipped);
+    return recorded(applying, schedule, skipped);
   const queued = { ...schedule, waiting: [...waiting, instant] };
-  return recorded(queued, { ...skipped, outcome: "waiting" });
+  return recorded(applying, queued, { ...skipped, outcome: "waiting" });
 }
 
-/** A backfill can run a time before the schedule catches up with it. */
-function backfilledFiring(
+/** A backfill can run a time before the schedule catches up with it. Null if none has. */
+function afterBackfill(
   { state }: Applying,
   schedule: Schedule,
   { cause, instant }: FireSchedule,
-): Firing | null {
-  const run = cause === "asked" ? undefined : runsAt(state, schedule, instant).at(-1);
-  if (run?.state !== "running" && run?.state !== "completed") return null;
-  return { instant, outcome: "started", jobIds: run.jobs.map(({ id }) => id), detail: "" };
+): Schedule | null {
+  if (cause === "asked") return null;
+  const counts = (run?: { readonly state: string }): boolean =>
+    run?.state === "running" || run?.state === "completed";
+  if (state.featureLevel >= RUN_RECORDS_LEVEL)
+    return counts(runAt(state, schedule, instant)) ? schedule : null;
+  const run = storedRunsAt(state, schedule, instant).at(-1);
+  const jobIds = run?.jobs.map(({ id }) => id) ?? [];
+  return counts(run)
+    ? withFiring(schedule, { instant, outcome: "started", jobIds, detail: "" })
+    : null;
 }
 
 /** `skip` and `replace` are about a run that is still busy when the next one becomes due. */
@@ -235,25 +268,47 @@ function replace(applying: Applying, schedule: Schedule, request: FireRequest): 
   if (!running.some((jobId) => isLive(applying.state, jobId))) {
     return start(applying, { ...schedule, running: [] }, command);
   }
-  const firing = { instant, outcome: "waiting", jobIds: [], detail: running[0] ?? "" } as const;
-  return recorded({ ...schedule, waiting: [instant] }, firing);
+  const firing = {
+    instant,
+    outcome: "waiting",
+    cause: runCause(schedule, command),
+    detail: running[0] ?? "",
+  } as const;
+  recordDropped(applying, schedule, { times: schedule.waiting, detail: "a later run replaced it" });
+  return recorded(applying, { ...schedule, waiting: [instant] }, firing);
 }
 
 function start(applying: Applying, schedule: Schedule, command: FireSchedule): Schedule {
   const { instant, flowId, jobIds, jobs } = command;
   const hasOwnValues = jobs !== undefined && applying.state.featureLevel >= NEEDS_LEVEL;
+  const at = timeOfRun(applying.state, schedule, command);
   const rejection = startRun(applying, {
     definition: schedule,
     cause: runCause(schedule, command),
-    key: { at: instant, runId: flowId, jobIds },
+    key: { at, runId: flowId, jobIds },
     parameters: { jobs },
     hasOwnValues,
   });
-  if (rejection === null) {
-    const started = withStartedRun(schedule, instant, jobIds);
-    return hasOwnValues ? withOwnValues(started, instant) : started;
-  }
-  return recorded(schedule, { instant, outcome: "refused", jobIds: [], detail: rejection.detail });
+  if (rejection === null)
+    return withStartedRun(applying.state, schedule, { at, jobIds, hasOwnValues });
+  return recorded(applying, schedule, {
+    instant,
+    outcome: "refused",
+    cause: runCause(schedule, command),
+    detail: rejection.detail,
+  });
+}
+
+/** Of two manual runs that were requested in one millisecond, neither replaces the other. */
+function timeOfRun(
+  view: ClusterView,
+  schedule: Schedule,
+  { cause, instant }: FireSchedule,
+): UnixMillis {
+  if (cause !== "asked" || view.featureLevel < RUN_RECORDS_LEVEL) return instant;
+  let at = instant;
+  while (runAt(view, schedule, at) !== undefined) at = (at + 1) as UnixMillis;
+  return at;
 }
 
 function runCause({ manualWaiting, needs }: Schedule, { cause, instant }: FireSchedule): RunCause {

@@ -1,21 +1,11 @@
 import { utcTime } from "../../lib/local-time.ts";
 import { NEEDS_LEVEL } from "../../model/feature-level.ts";
-import type { UnixMillis } from "../../model/ids.ts";
-import { LIMITS } from "../../model/limits.ts";
-import { SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
 import { pausedMillis } from "../cluster/pause.ts";
 import type { ClusterView } from "../cluster-state.ts";
-import { hasSucceeded } from "./advance-backfill.ts";
-import { neededRun } from "./needed-run.ts";
-import { runsAt } from "./runs.ts";
-import {
-  type BlockedRun,
-  type FiringOutcome,
-  type NeededTime,
-  SCHEDULE,
-  type Schedule,
-} from "./schedule.ts";
-import { UNSTARTED_RUN } from "./unstarted-run.ts";
+import { hasSucceeded } from "../runs/read-runs.ts";
+import type { RunState } from "../runs/scheduled-run.ts";
+import { neededRun, neededState } from "./needed-run.ts";
+import { type BlockedRun, type NeededTime, SCHEDULE, type Schedule } from "./schedule.ts";
 
 /** The first of these that applies to any needed run applies to the run that waits. */
 const KINDS = ["skipped", "stuck", "waiting", "ready"] as const;
@@ -56,23 +46,18 @@ function neededStatus(view: ClusterView, dependent: Schedule, time: NeededTime):
     return { kind: "stuck", detail: `${name}, which was removed or has another owner` };
   }
   if (at === null) return { kind: "skipped", detail: `${name} had not run yet` };
-  if (hasSucceeded(view, needed, at)) return READY;
   const run = `${name} of ${utcTime(at)}`;
-  const state = runsAt(view, needed, at).at(-1)?.state;
+  const state = neededState(view, needed, at);
+  if (state === "completed") return READY;
   if (state === "running") return { kind: "waiting", detail: run };
   if (state === "failed") return { kind: "stuck", detail: `${run}, which failed` };
   if (state === "cancelled") return { kind: "stuck", detail: `${run}, which was cancelled` };
-  if (view.records(SCHEDULE_HEALTH).get(name)?.succeededFor === at) return READY;
   if (time.isExcepted) return { kind: "skipped", detail: `${run} is on an excepted date` };
-  return outcomeStatus(
-    state === undefined ? unstartedOutcome(view, needed, at) : null,
-    needed,
-    run,
-  );
+  return outcomeStatus(state, needed, run);
 }
 
-function outcomeStatus(outcome: FiringOutcome | null, needed: Schedule, run: string): NeedsStatus {
-  switch (outcome) {
+function outcomeStatus(state: RunState, needed: Schedule, run: string): NeedsStatus {
+  switch (state) {
     case "waiting":
       return needed.paused
         ? { kind: "stuck", detail: `${run}, which is paused` }
@@ -85,23 +70,4 @@ function outcomeStatus(outcome: FiringOutcome | null, needed: Schedule, run: str
     default:
       return { kind: "stuck", detail: `${run}, which has no success on record` };
   }
-}
-
-/** What became of a time that has no stored jobs. Null if that is no longer known. */
-function unstartedOutcome(
-  view: ClusterView,
-  schedule: Schedule,
-  at: UnixMillis,
-): FiringOutcome | null {
-  const { id, waiting, blocked, history, lastAt, createdIndex } = schedule;
-  if (waiting.includes(at) || blocked?.some((run) => run.at === at)) return "waiting";
-  const recent = history.find(({ instant }) => instant === at);
-  if (recent !== undefined) return recent.outcome;
-  const older = view.records(UNSTARTED_RUN).get(`${id} ${at}`);
-  if (older?.createdIndex === createdIndex) return older.firing.outcome;
-  if (at > lastAt) return "waiting";
-  // Of consecutive missed times, only the first is recorded.
-  const isCovered =
-    history.length < LIMITS.recentFirings || history.slice(0, 1).some((one) => one.instant < at);
-  return isCovered ? "missed" : null;
 }

@@ -1,9 +1,4 @@
-import {
-  CLOCK_TIME_LEVEL,
-  NEEDS_LEVEL,
-  PIPELINES_LEVEL,
-  V1_LEVEL,
-} from "../../model/feature-level.ts";
+import { CLOCK_TIME_LEVEL, RUN_RECORDS_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { Index, UnixMillis } from "../../model/ids.ts";
 import { isFull, LIMITS } from "../../model/limits.ts";
 import { type AlertRules, OVERLAPS, type ScheduleOptions } from "../../model/schedule.ts";
@@ -15,8 +10,11 @@ import { noteScheduleChange } from "../alerts/watch-schedule.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import { rejectSecrets } from "../jobs/submit-jobs.ts";
+import { createdIndexBefore9 } from "../legacy/created-index.ts";
 import type { LogCommand, WireMessage } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
+import { openHistory } from "../runs/history-lifetime.ts";
+import { removedHistory } from "../runs/run-history.ts";
 import { type InProject, projectAfter } from "../stored-project.ts";
 import { putWithTimes, rejectNeeds } from "./needs-graph.ts";
 import { SCHEDULE, type ScheduledJob, type ScheduleSpec } from "./schedule.ts";
@@ -101,6 +99,7 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
     revision: index,
     updatedAt: at,
   });
+  openHistory(applying, { id: name, createdIndex: before.createdIndex });
   noteScheduleChange(applying, name, known);
   return applying.done(known !== undefined);
 }
@@ -108,18 +107,11 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
 export const optionsOf = ({ order, alert, description }: PutSchedule): ScheduleOptions =>
   pickOptions({ ...order, ...alert, description });
 
-/** A schedule continues the stored runs of an earlier one of its name, if they are its owner's. */
-function createdIndexOf({ state, index, principal }: Applying, id: string): Index {
-  if (state.featureLevel < NEEDS_LEVEL) {
-    return state.featureLevel < PIPELINES_LEVEL ? (0 as Index) : index;
-  }
-  const isOwn = (createdIndex: Index): boolean => {
-    const { byTime, times } = state.scheduledJobs({ id, createdIndex });
-    const latest = times.before(Number.POSITIVE_INFINITY);
-    const jobIds = [...((latest && byTime.get(latest)) || [])];
-    return jobIds.some((jobId) => state.jobs.get(jobId)?.principal === principal);
-  };
-  return state.relations.scheduled.indexes(id).find(isOwn) ?? index;
+/** A schedule continues the runs of a removed one of its name, if it has that one's last owner. */
+function createdIndexOf(applying: Applying, name: string): Index {
+  const { state, principal, index } = applying;
+  if (state.featureLevel < RUN_RECORDS_LEVEL) return createdIndexBefore9(applying, name);
+  return removedHistory(state, name, principal)?.createdIndex ?? index;
 }
 
 /** Grace period for a one-time schedule whose time passes while the request is in flight. */

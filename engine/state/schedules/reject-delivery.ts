@@ -4,11 +4,11 @@ import { noteMiss } from "../alerts/watch-schedule.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import type { Outcome } from "../command.ts";
+import { keepUnstartedRuns } from "../legacy/unstarted-run.ts";
 import type { LogCommand } from "../log-command.ts";
-import { recorded } from "./recent-firings.ts";
+import { recorded } from "../runs/record-firing.ts";
 import { SCHEDULE } from "./schedule.ts";
 import { unusedInstant } from "./start-delivery.ts";
-import { keepUnstartedRuns } from "./unstarted-run.ts";
 
 /** Records that a verified delivery started no run, which its sender may never report. */
 type RejectDelivery = {
@@ -42,7 +42,12 @@ function applyRejectDelivery(applying: Applying, command: RejectDelivery): Outco
   if (before === undefined || !mayRecordRejection(state, name, at)) return applying.done(true);
   const detail = `a webhook delivery was rejected: ${command.detail}`;
   const instant = unusedInstant(applying, before);
-  const schedule = recorded(before, { instant, outcome: "refused", jobIds: [], detail });
+  const schedule = recorded(applying, before, {
+    instant,
+    outcome: "refused",
+    cause: "webhook",
+    detail,
+  });
   applying.put(SCHEDULE, schedule);
   keepUnstartedRuns(applying, before, schedule);
   applying.put(SCHEDULE_HEALTH, { ...healthOf(state, name, at), deliveryRejectedAt: at });

@@ -94,7 +94,7 @@ export type Schedule = ScheduleSpec &
     readonly inheritsTimes?: boolean | undefined;
     /** Its jobs that were unfinished at the last firing. */
     readonly running: readonly JobId[];
-    /** The most recent firings, oldest first. Older ones are in its jobs and in `UNSTARTED_RUN`. */
+    /** Only below `RUN_RECORDS_LEVEL`: the most recent firings, oldest first. */
     readonly history: readonly Firing[];
     /** Those times of `history` whose runs had their own parameter values. */
     readonly withOwnValues?: readonly UnixMillis[] | undefined;

@@ -11,6 +11,8 @@ export type JobsOfSchedule = {
   /** The keys of `byTime`, in order. */
   readonly times: Pick<SortedChunks<UnixMillis, number>, "before" | "after">;
   readonly unfinished: ReadonlySet<JobId>;
+  /** May include those of deleted jobs, so apply must not read it. */
+  readonly timezones: ReadonlySet<string>;
 };
 
 /** Without `createdIndex`, the newest schedule of that name that has jobs, even if it was removed. */
@@ -20,12 +22,14 @@ type Entry = {
   readonly byTime: Map<UnixMillis, Set<JobId>>;
   readonly times: SortedChunks<UnixMillis, number>;
   readonly unfinished: Set<JobId>;
+  readonly timezones: Set<string>;
 };
 
 const createEntry = (): Entry => ({
   byTime: new Map(),
   times: new SortedChunks((a, b) => a - b),
   unfinished: new Set(),
+  timezones: new Set(),
 });
 
 const NONE: JobsOfSchedule = createEntry();
@@ -48,6 +52,13 @@ export class ScheduledJobs {
     return all.filter((index) => index !== TRIAL_RUN_INDEX).sort((a, b) => b - a);
   }
 
+  /** Every schedule that has jobs, in the same order on all nodes. */
+  keys(): readonly Required<ScheduleKey>[] {
+    return [...this.#entries.keys()]
+      .sort()
+      .flatMap((id) => this.indexes(id).map((createdIndex) => ({ id, createdIndex })));
+  }
+
   /** Adds a new job, or updates a changed one. */
   note(job: Job): void {
     const { id, scheduled, links } = job;
@@ -56,6 +67,7 @@ export class ScheduledJobs {
     const named = this.#entries.get(schedule) ?? new Map<Index, Entry>();
     const entry = named.get(createdIndex) ?? createEntry();
     this.#entries.set(schedule, named.set(createdIndex, entry));
+    entry.timezones.add(scheduled.timezone);
     if (!entry.byTime.has(at)) entry.times.insert(at);
     entry.byTime.set(at, (entry.byTime.get(at) ?? new Set<JobId>()).add(id));
     if (isJobFinished(job)) entry.unfinished.delete(id);

@@ -9,12 +9,12 @@ import type { ClusterView } from "../cluster-state.ts";
 import type { Outcome, Rejection } from "../command.ts";
 import { flowById } from "../flows/flow.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
+import { keepUnstartedRuns } from "../legacy/unstarted-run.ts";
 import type { LogCommand } from "../log-command.ts";
+import { firingAt } from "../runs/record-firing.ts";
 import { isLive } from "./overlap.ts";
-import { withStartedRun } from "./recent-firings.ts";
 import { SCHEDULE, type Schedule, type ScheduledJob } from "./schedule.ts";
-import { firingIds, scheduledSpecs, startRun } from "./start-run.ts";
-import { keepUnstartedRuns } from "./unstarted-run.ts";
+import { firingIds, scheduledSpecs, startRun, withStartedRun } from "./start-run.ts";
 
 /** Starts the run for an event, such as a webhook call, that the leader checked against this revision. */
 type StartDelivery = {
@@ -63,7 +63,7 @@ function applyStartDelivery(applying: Applying, command: StartDelivery): Outcome
   });
   if (rejection !== null) return rejected({ kind: "run-rejected", name, ...rejection });
   const running = schedule.running.filter((jobId) => isLive(state, jobId));
-  const started = withStartedRun({ ...schedule, running }, at, jobIds);
+  const started = withStartedRun(state, { ...schedule, running }, { at, jobIds });
   applying.put(SCHEDULE, started);
   keepUnstartedRuns(applying, schedule, started);
   return applying.done();
@@ -78,7 +78,7 @@ export function unusedInstant({ state, at }: Applying, schedule: Schedule): Unix
     instant % 1_000 === 0 ||
     instant === schedule.nextAt ||
     byTime.has(instant) ||
-    schedule.history.some((firing) => firing.instant === instant);
+    firingAt(state, schedule, instant) !== undefined;
   let instant = at;
   while (isTaken(instant)) instant = (instant + 1) as UnixMillis;
   return instant;

@@ -1,12 +1,12 @@
 import { expect, test } from "bun:test";
 import { V1_LEVEL } from "../../model/feature-level.ts";
+import { runAt } from "../runs/read-runs.ts";
 import { job } from "../testing/test-cluster.ts";
 import { minute, TestSchedule } from "../testing/test-schedule.ts";
 import { WHOLE_RUNS } from "./backfill.ts";
-import { runsAt } from "./runs.ts";
 
 const causeAt = (cluster: TestSchedule, number: number): string | undefined =>
-  runsAt(cluster.state, cluster.schedule, minute(number)).at(-1)?.cause;
+  runAt(cluster.state, cluster.schedule, minute(number))?.cause || undefined;
 
 test("a run has its cause, which a rerun keeps", () => {
   const cluster = new TestSchedule({}, V1_LEVEL);

@@ -1,17 +1,28 @@
 import { assert } from "../../lib/assert.ts";
-import { LINEAGE_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import {
+  LINEAGE_LEVEL,
+  PIPELINES_LEVEL,
+  RUN_RECORDS_LEVEL,
+  V1_LEVEL,
+} from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import { newestWithin } from "../../model/limits.ts";
 import type { RunCause } from "../../model/triggers/triggers.ts";
 import { ownerRights } from "../access/owner-rights.ts";
 import type { Applying } from "../applying.ts";
 import { elementId } from "../arrays/element-id.ts";
+import type { ClusterView } from "../cluster-state.ts";
 import type { Outcome, Rejection } from "../command.ts";
 import { bindFlow, type NamedSpec } from "../flows/bind-flow.ts";
 import { submitFlow } from "../flows/submit-flow.ts";
 import { dropDeadLetter } from "../jobs/dead-letters.ts";
 import { decodeSpec } from "../jobs/spec-codec.ts";
 import { submitJob } from "../jobs/submit-jobs.ts";
+import { withFiring, withOwnValues } from "../legacy/recent-firings.ts";
+import { recordStart } from "../runs/follow-run.ts";
+import { runAt } from "../runs/read-runs.ts";
+import { timezoneFor } from "../runs/record-firing.ts";
 import type { Schedule, ScheduledJob } from "./schedule.ts";
 import type { StartingRun } from "./schedule-link.ts";
 
@@ -44,13 +55,37 @@ export function startRun(applying: Applying, run: NewRun): RunRejection | null {
   const { state } = applying;
   const { definition, key } = run;
   const replaced = [...(state.scheduledJobs(definition).byTime.get(key.at) ?? [])];
-  const owner = applying.inNameOf(definition.principal, runLink(applying, run));
+  const hasRecords = state.featureLevel >= RUN_RECORDS_LEVEL;
+  const earlier = hasRecords ? runAt(state, definition, key.at) : undefined;
+  const link = runLink(
+    applying,
+    run,
+    run.cause === "backfill" ? definition.timezone : timezoneFor(definition, earlier),
+  );
+  const owner = applying.inNameOf(definition.principal, link);
   const rejection = withOwnerRights(applying, definition, (all) => submit(owner, run, all));
   // As with a rerun, the failures of the earlier runs of this time are taken over.
   if (rejection === null && state.featureLevel >= LINEAGE_LEVEL) {
     for (const jobId of replaced) dropDeadLetter(applying, jobId);
   }
+  if (rejection === null && hasRecords && link !== null)
+    recordStart(applying, { definition, link, earlier });
   return rejection;
+}
+
+/** The schedule after a run has started that is not a backfill's. */
+export function withStartedRun(
+  view: ClusterView,
+  schedule: Schedule,
+  { at, jobIds, hasOwnValues }: Omit<NewRun["key"], "runId"> & Pick<NewRun, "hasOwnValues">,
+): Schedule {
+  const tracking = {
+    ...schedule,
+    running: newestWithin("trackedJobs", [...schedule.running, ...jobIds]),
+  };
+  if (view.featureLevel >= RUN_RECORDS_LEVEL) return tracking;
+  const started = withFiring(tracking, { instant: at, outcome: "started", jobIds, detail: "" });
+  return hasOwnValues ? withOwnValues(started, at) : started;
 }
 
 /** The ids of the jobs that start together. */
@@ -73,14 +108,14 @@ export function withOwnerRights(
   return { detail: describeRejection(rejection), isTemporary: TEMPORARY.includes(rejection.kind) };
 }
 
-function runLink({ state }: Applying, run: NewRun): StartingRun | null {
+function runLink({ state }: Applying, run: NewRun, timezone: string): StartingRun | null {
   const { definition, cause, key, hasOwnValues } = run;
   if (state.featureLevel < PIPELINES_LEVEL) return null;
   return {
     schedule: definition.id,
     createdIndex: definition.createdIndex,
     at: key.at,
-    timezone: definition.timezone,
+    timezone,
     runId: key.runId,
     jobCount: key.jobIds.length,
     ...(state.featureLevel >= V1_LEVEL && { cause }),

@@ -3,7 +3,7 @@ import { SLURM_ID_MAX, slurmJobId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
-import { predatesRestore } from "../snapshot/restore-state.ts";
+import { predatesRestore } from "../snapshot/restored-index.ts";
 import { LATEST_RESERVATION, SLURM_IDS } from "./slurm-ids.ts";
 import { SLURM_RESERVATION } from "./slurm-reservation.ts";
 

@@ -5,30 +5,21 @@ import { USER } from "../access/user.ts";
 import { Applying } from "../applying.ts";
 import { OBJECT_STORE_STATE } from "../blobs/object-store.ts";
 import { FORMER_NODE } from "../cluster/former-node.ts";
-import type { Attempt, ClusterView } from "../cluster-state.ts";
+import type { Attempt } from "../cluster-state.ts";
 import type { Bootstrap } from "../command.ts";
 import { addInitialVoters, type ClusterState } from "../create-state.ts";
 import { RUNNING_FLOW } from "../flows/flow.ts";
 import { followFlow, followJobs, reconsider } from "../flows/follow-jobs.ts";
 import { NEVER_RUN } from "../jobs/attempts/never-run.ts";
 import { settleJob } from "../jobs/attempts/settle-job.ts";
+import { beginImport } from "../legacy/import-runs.ts";
 import { attemptSpec } from "../nodes/mark-node.ts";
 import { ordinalOf } from "../store/pending-queue.ts";
 import type { RecordKind } from "../store/record-kind.ts";
 import { StateStore, type StoredJob } from "../store/state-store.ts";
 import { jobsToRepeat, producersOf } from "./lost-outputs.ts";
 import { restoreObjects } from "./restore-objects.ts";
-
-/**
- * More entries than the old cluster can have written since the snapshot. `NL_FENCE` is a log index,
- * so a system that tracks the highest fence must accept the new cluster's tasks and reject the old
- * cluster's.
- */
-export const INDEXES_SKIPPED = 1_000_000_000;
-
-/** Whether the entry at `index` was written before a restore, so that no node has its files. */
-export const predatesRestore = (view: ClusterView, index: Index): boolean =>
-  view.appliedIndex - index >= INDEXES_SKIPPED;
+import { INDEXES_SKIPPED } from "./restored-index.ts";
 
 /**
  * Builds a new cluster with new members from a saved state. The log index jumps ahead and no
@@ -73,6 +64,7 @@ export function restoreState(
     at: appliedAt,
     principal: "restore",
   });
+  beginImport(applying, saved.featureLevel);
   if (keepsAuthority) retireNodes(applying, saved);
   unblockJobs(applying);
   return state;

@@ -13,6 +13,7 @@ import { WORKER_NAMES } from "../cluster/worker-names.ts";
 import { JOB_DEFAULTS } from "../defaults/job-defaults.ts";
 import { FLOW, RUNNING_FLOW } from "../flows/flow.ts";
 import { DEAD_LETTER } from "../jobs/dead-letter.ts";
+import { UNSTARTED_RUN } from "../legacy/unstarted-run.ts";
 import { LEASE_EXEMPTION } from "../nodes/lease-exemption.ts";
 import { NODE } from "../nodes/node.ts";
 import { FAILING_RECEIVER } from "../notifications/failing-receiver.ts";
@@ -21,9 +22,10 @@ import { QUOTA } from "../quotas/quota.ts";
 import { LABEL_USAGE, USAGE } from "../quotas/usage.ts";
 import { RESERVATION } from "../resources/reservation.ts";
 import { RESOURCE } from "../resources/resource.ts";
+import { RUN_HISTORY } from "../runs/run-history.ts";
+import { SCHEDULED_RUN } from "../runs/scheduled-run.ts";
 import { BACKFILL } from "../schedules/backfill.ts";
 import { SCHEDULE } from "../schedules/schedule.ts";
-import { UNSTARTED_RUN } from "../schedules/unstarted-run.ts";
 import { SECRET } from "../secrets/secret.ts";
 import { SLURM_IDS } from "../slurm/slurm-ids.ts";
 import { SLURM_RESERVATION } from "../slurm/slurm-reservation.ts";
@@ -65,4 +67,6 @@ export const RECORD_KINDS: readonly RecordKind[] = [
   SLURM_IDS,
   PAUSES,
   SLURM_RESERVATION,
+  RUN_HISTORY,
+  SCHEDULED_RUN,
 ];

@@ -28,6 +28,17 @@ export class SortedChunks<T extends Key, Key = T> {
     return this.#chunks[0]?.[0];
   }
 
+  /** The item that has `count` items after it. */
+  fromEnd(count: number): T | undefined {
+    let left = count;
+    for (let at = this.#chunks.length - 1; at >= 0; at--) {
+      const chunk = this.#chunks[at] ?? [];
+      if (left < chunk.length) return chunk.at(-1 - left);
+      left -= chunk.length;
+    }
+    return undefined;
+  }
+
   /** False if the item was already present. */
   insert(item: T): boolean {
     const newest = this.#chunks.at(-1)?.at(-1);

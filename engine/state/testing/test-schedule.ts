@@ -1,12 +1,15 @@
 import { assert } from "../../lib/assert.ts";
-import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
+import { PIPELINES_LEVEL, RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import type { ClusterView } from "../cluster-state.ts";
 import type { Outcome } from "../command.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
+import { runsBefore } from "../runs/read-runs.ts";
+import { firingOutcome } from "../runs/run-state.ts";
 import type { FireSchedule } from "../schedules/fire-schedule.ts";
 import type { PutSchedule } from "../schedules/put-schedule.ts";
-import { SCHEDULE, type Schedule, type ScheduleSpec } from "../schedules/schedule.ts";
+import { type Firing, SCHEDULE, type Schedule, type ScheduleSpec } from "../schedules/schedule.ts";
 import { firingIds } from "../schedules/start-run.ts";
 import { job, START, specWith, TestCluster } from "./test-cluster.ts";
 
@@ -82,4 +85,21 @@ export class TestSchedule extends TestCluster {
     this.assign(number);
     this.finish(number, exitCode);
   }
+}
+
+/** The firings of a schedule at any feature level, oldest first, without backfills. */
+export function firingsOf(view: ClusterView, name: string): readonly Firing[] {
+  const schedule = view.records(SCHEDULE).get(name);
+  if (schedule === undefined || view.featureLevel < RUN_RECORDS_LEVEL)
+    return schedule?.history ?? [];
+  const runs = runsBefore(view, schedule).filter(({ cause }) => cause !== "backfill");
+  return runs
+    .toArray()
+    .reverse()
+    .map((run) => ({
+      instant: run.at,
+      outcome: firingOutcome(run),
+      jobIds: run.jobIds ?? firingIds(run.runId as JobId, run.jobCount),
+      detail: run.detail ?? "",
+    }));
 }

@@ -5,6 +5,7 @@ import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
 import { specOf } from "../../../engine/state/jobs/spec-of.ts";
 import { SCHEDULE, type ScheduleSpec } from "../../../engine/state/schedules/schedule.ts";
 import { specWith } from "../../../engine/state/testing/test-cluster.ts";
+import { firingsOf } from "../../../engine/state/testing/test-schedule.ts";
 import { must } from "../checker.ts";
 import type { SimCluster } from "../cluster.ts";
 import { RepeatedCommands } from "../node/repeated-commands.ts";
@@ -105,7 +106,7 @@ export class TriggeredRuns {
 
   /** Each acknowledged delivery has one job with its body, and one entry in the history. */
   #checkDeliveries(view: ClusterView): void {
-    const history = view.records(SCHEDULE).get("hook")?.history ?? [];
+    const history = firingsOf(view, "hook");
     for (const runId of this.#delivered) {
       const jobs = [...view.jobs.values()].filter(({ spec }) => specOf(spec).stdin === btoa(runId));
       const entries = history.filter(({ jobIds }) => jobIds.includes(runId));

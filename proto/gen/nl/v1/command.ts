@@ -19,6 +19,7 @@ import {
   CancelBackfill,
   CancelWaitingRun,
   FireSchedule,
+  MaintainRuns,
   PauseSchedule,
   PutSchedule,
   RejectDelivery,
@@ -101,6 +102,7 @@ export interface Command {
     | { $case: "cancelWaitingRun"; value: CancelWaitingRun }
     | { $case: "rejectDelivery"; value: RejectDelivery }
     | { $case: "reviewAlerts"; value: ReviewAlerts }
+    | { $case: "maintainRuns"; value: MaintainRuns }
     | { $case: "feedItems"; value: FeedItems }
     | { $case: "recallAttempts"; value: RecallAttempts }
     | { $case: "recordBlobs"; value: RecordBlobs }
@@ -770,6 +772,9 @@ export const Command: MessageFns<Command> = {
       case "reviewAlerts":
         ReviewAlerts.encode(message.kind.value, writer.uint32(602).fork()).join();
         break;
+      case "maintainRuns":
+        MaintainRuns.encode(message.kind.value, writer.uint32(2322).fork()).join();
+        break;
       case "feedItems":
         FeedItems.encode(message.kind.value, writer.uint32(922).fork()).join();
         break;
@@ -1291,6 +1296,14 @@ export const Command: MessageFns<Command> = {
             message.kind = { $case: "reviewAlerts", value: ReviewAlerts.decode(reader, reader.uint32()) };
             continue;
           }
+          case 290: {
+            if (tag !== 2322) {
+              break;
+            }
+
+            message.kind = { $case: "maintainRuns", value: MaintainRuns.decode(reader, reader.uint32()) };
+            continue;
+          }
           case 115: {
             if (tag !== 922) {
               break;
@@ -1715,6 +1728,12 @@ export const Command: MessageFns<Command> = {
       case "reviewAlerts": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "reviewAlerts", value: ReviewAlerts.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "maintainRuns": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "maintainRuns", value: MaintainRuns.fromPartial(object.kind.value) };
         }
         break;
       }

@@ -263,7 +263,7 @@ export interface ScheduleRun {
   /** As in ScheduleFiring. */
   outcome: string;
   detail: string;
-  /** running, completed, failed, cancelled, expired; empty if it did not start. */
+  /** running, completed, failed, cancelled, unknown; empty if it did not start. */
   state: string;
   flowId: string;
   /** From the first start to the last end, or to now, without the time until a rerun. */
@@ -274,6 +274,8 @@ export interface ScheduleRun {
   steps: RunStep[];
   /** As in ScheduleFiring. */
   cause?: string | undefined;
+  timezone?: string | undefined;
+  failedStep?: string | undefined;
 }
 
 export interface RunStep {
@@ -2446,6 +2448,8 @@ function createBaseScheduleRun(): ScheduleRun {
     durationMillis: undefined,
     steps: [],
     cause: undefined,
+    timezone: undefined,
+    failedStep: undefined,
   };
 }
 
@@ -2474,6 +2478,12 @@ export const ScheduleRun: MessageFns<ScheduleRun> = {
     }
     if (message.cause !== undefined) {
       writer.uint32(66).string(message.cause);
+    }
+    if (message.timezone !== undefined) {
+      writer.uint32(74).string(message.timezone);
+    }
+    if (message.failedStep !== undefined) {
+      writer.uint32(82).string(message.failedStep);
     }
     return writer;
   },
@@ -2555,6 +2565,22 @@ export const ScheduleRun: MessageFns<ScheduleRun> = {
             message.cause = reader.string();
             continue;
           }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.timezone = reader.string();
+            continue;
+          }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.failedStep = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2580,6 +2606,8 @@ export const ScheduleRun: MessageFns<ScheduleRun> = {
     message.durationMillis = object.durationMillis ?? undefined;
     message.steps = object.steps?.map((e) => RunStep.fromPartial(e)) || [];
     message.cause = object.cause ?? undefined;
+    message.timezone = object.timezone ?? undefined;
+    message.failedStep = object.failedStep ?? undefined;
     return message;
   },
 };

@@ -73,6 +73,10 @@ export interface ReviewAlerts {
   names: string[];
 }
 
+/** Builds the next run records after an upgrade, and deletes expired ones of removed schedules. */
+export interface MaintainRuns {
+}
+
 export interface RemoveSchedule {
   name: string;
   mayChangeAny: boolean;
@@ -659,6 +663,49 @@ export const ReviewAlerts: MessageFns<ReviewAlerts> = {
   fromPartial(object: DeepPartial<ReviewAlerts>): ReviewAlerts {
     const message = createBaseReviewAlerts();
     message.names = object.names?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseMaintainRuns(): MaintainRuns {
+  return {};
+}
+
+export const MaintainRuns: MessageFns<MaintainRuns> = {
+  encode(_: MaintainRuns, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): MaintainRuns {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseMaintainRuns();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<MaintainRuns>): MaintainRuns {
+    return MaintainRuns.fromPartial(base ?? {});
+  },
+  fromPartial(_: DeepPartial<MaintainRuns>): MaintainRuns {
+    const message = createBaseMaintainRuns();
     return message;
   },
 };

@@ -160,6 +160,8 @@ export interface GetScheduleResponse {
   index: number;
   /** The runs that wait for their needs, oldest first. */
   waitingRuns: WaitingRun[];
+  /** Runs up to this time may be missing from the history. */
+  incompleteUntil?: number | undefined;
 }
 
 /** A scheduled time that has no jobs yet. */
@@ -246,13 +248,13 @@ export interface ScheduleFiring {
   /** Why the run did not start. */
   detail: string;
   jobs: FiredJob[];
-  /** The state of the run's flow; empty if it has none, or if that has expired. */
+  /** The state of the run's flow; empty if it has none, or if that is unknown. */
   flowState: string;
   /** The run's newest flow, if it has one. */
   flowId?:
     | string
     | undefined;
-  /** The first start and, once all have finished, the last end of its jobs, if all are stored. */
+  /** The first start and, once all have finished, the last end of its jobs, if known. */
   startedAt?: number | undefined;
   finishedAt?:
     | number
@@ -262,7 +264,45 @@ export interface ScheduleFiring {
     | number
     | undefined;
   /** Why the run started, such as "time", "manual" or "backfill". Since feature level 7. */
-  cause?: string | undefined;
+  cause?:
+    | string
+    | undefined;
+  /** The result of a run that started: "running", "completed", "failed", "cancelled" or "unknown". */
+  state?:
+    | string
+    | undefined;
+  /** The time zone that its jobs were given, if that is known. */
+  timezone?:
+    | string
+    | undefined;
+  /** A hash of the schedule's jobs when the run started. */
+  version?: string | undefined;
+  failedStep?:
+    | string
+    | undefined;
+  /** The latest rerun that counts: a job or a flow. */
+  rerunId?:
+    | string
+    | undefined;
+  /** The earlier runs of this time, oldest first. */
+  replaced?:
+    | ReplacedRuns
+    | undefined;
+  /** The first steps that are out of date, separated by ", ". */
+  outOfDate?:
+    | string
+    | undefined;
+  /** How many of the following times were missed too, and have no entry. */
+  missedAfter?:
+    | number
+    | undefined;
+  /** Set if its jobs have been deleted. */
+  isExpired?: boolean | undefined;
+}
+
+export interface ReplacedRuns {
+  /** Each id is that of a flow, or of the run's only job. */
+  runs: FiredJob[];
 }
 
 /** An active alert. */
@@ -358,6 +398,16 @@ export interface BackfillTime {
   at: number;
   /** It has already succeeded. */
   skip: boolean;
+  /** It is older than the schedule's records, so it may have succeeded before. */
+  isBeforeRecords?:
+    | boolean
+    | undefined;
+  /** It has run, but its result is unknown. */
+  isUnknown?:
+    | boolean
+    | undefined;
+  /** As in ScheduleFiring. */
+  outOfDate?: string | undefined;
 }
 
 export interface Backfill {
@@ -1386,7 +1436,7 @@ export const GetScheduleRequest: MessageFns<GetScheduleRequest> = {
 };
 
 function createBaseGetScheduleResponse(): GetScheduleResponse {
-  return { schedule: undefined, next: [], index: 0, waitingRuns: [] };
+  return { schedule: undefined, next: [], index: 0, waitingRuns: [], incompleteUntil: undefined };
 }
 
 export const GetScheduleResponse: MessageFns<GetScheduleResponse> = {
@@ -1406,6 +1456,9 @@ export const GetScheduleResponse: MessageFns<GetScheduleResponse> = {
     }
     for (const v of message.waitingRuns) {
       WaitingRun.encode(v!, writer.uint32(34).fork()).join();
+    }
+    if (message.incompleteUntil !== undefined) {
+      writer.uint32(40).uint64(message.incompleteUntil);
     }
     return writer;
   },
@@ -1465,6 +1518,14 @@ export const GetScheduleResponse: MessageFns<GetScheduleResponse> = {
             message.waitingRuns.push(WaitingRun.decode(reader, reader.uint32()));
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.incompleteUntil = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1488,6 +1549,7 @@ export const GetScheduleResponse: MessageFns<GetScheduleResponse> = {
     message.next = object.next?.map((e) => e) || [];
     message.index = object.index ?? 0;
     message.waitingRuns = object.waitingRuns?.map((e) => WaitingRun.fromPartial(e)) || [];
+    message.incompleteUntil = object.incompleteUntil ?? undefined;
     return message;
   },
 };
@@ -2153,6 +2215,15 @@ function createBaseScheduleFiring(): ScheduleFiring {
     finishedAt: undefined,
     idleMillis: undefined,
     cause: undefined,
+    state: undefined,
+    timezone: undefined,
+    version: undefined,
+    failedStep: undefined,
+    rerunId: undefined,
+    replaced: undefined,
+    outOfDate: undefined,
+    missedAfter: undefined,
+    isExpired: undefined,
   };
 }
 
@@ -2187,6 +2258,33 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
     }
     if (message.cause !== undefined) {
       writer.uint32(594).string(message.cause);
+    }
+    if (message.state !== undefined) {
+      writer.uint32(602).string(message.state);
+    }
+    if (message.timezone !== undefined) {
+      writer.uint32(610).string(message.timezone);
+    }
+    if (message.version !== undefined) {
+      writer.uint32(618).string(message.version);
+    }
+    if (message.failedStep !== undefined) {
+      writer.uint32(626).string(message.failedStep);
+    }
+    if (message.rerunId !== undefined) {
+      writer.uint32(634).string(message.rerunId);
+    }
+    if (message.replaced !== undefined) {
+      ReplacedRuns.encode(message.replaced, writer.uint32(642).fork()).join();
+    }
+    if (message.outOfDate !== undefined) {
+      writer.uint32(650).string(message.outOfDate);
+    }
+    if (message.missedAfter !== undefined) {
+      writer.uint32(656).uint32(message.missedAfter);
+    }
+    if (message.isExpired !== undefined) {
+      writer.uint32(664).bool(message.isExpired);
     }
     return writer;
   },
@@ -2284,6 +2382,78 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
             message.cause = reader.string();
             continue;
           }
+          case 75: {
+            if (tag !== 602) {
+              break;
+            }
+
+            message.state = reader.string();
+            continue;
+          }
+          case 76: {
+            if (tag !== 610) {
+              break;
+            }
+
+            message.timezone = reader.string();
+            continue;
+          }
+          case 77: {
+            if (tag !== 618) {
+              break;
+            }
+
+            message.version = reader.string();
+            continue;
+          }
+          case 78: {
+            if (tag !== 626) {
+              break;
+            }
+
+            message.failedStep = reader.string();
+            continue;
+          }
+          case 79: {
+            if (tag !== 634) {
+              break;
+            }
+
+            message.rerunId = reader.string();
+            continue;
+          }
+          case 80: {
+            if (tag !== 642) {
+              break;
+            }
+
+            message.replaced = ReplacedRuns.decode(reader, reader.uint32());
+            continue;
+          }
+          case 81: {
+            if (tag !== 650) {
+              break;
+            }
+
+            message.outOfDate = reader.string();
+            continue;
+          }
+          case 82: {
+            if (tag !== 656) {
+              break;
+            }
+
+            message.missedAfter = reader.uint32();
+            continue;
+          }
+          case 83: {
+            if (tag !== 664) {
+              break;
+            }
+
+            message.isExpired = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2311,6 +2481,72 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
     message.finishedAt = object.finishedAt ?? undefined;
     message.idleMillis = object.idleMillis ?? undefined;
     message.cause = object.cause ?? undefined;
+    message.state = object.state ?? undefined;
+    message.timezone = object.timezone ?? undefined;
+    message.version = object.version ?? undefined;
+    message.failedStep = object.failedStep ?? undefined;
+    message.rerunId = object.rerunId ?? undefined;
+    message.replaced = (object.replaced !== undefined && object.replaced !== null)
+      ? ReplacedRuns.fromPartial(object.replaced)
+      : undefined;
+    message.outOfDate = object.outOfDate ?? undefined;
+    message.missedAfter = object.missedAfter ?? undefined;
+    message.isExpired = object.isExpired ?? undefined;
+    return message;
+  },
+};
+
+function createBaseReplacedRuns(): ReplacedRuns {
+  return { runs: [] };
+}
+
+export const ReplacedRuns: MessageFns<ReplacedRuns> = {
+  encode(message: ReplacedRuns, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.runs) {
+      FiredJob.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReplacedRuns {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReplacedRuns();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.runs.push(FiredJob.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ReplacedRuns>): ReplacedRuns {
+    return ReplacedRuns.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ReplacedRuns>): ReplacedRuns {
+    const message = createBaseReplacedRuns();
+    message.runs = object.runs?.map((e) => FiredJob.fromPartial(e)) || [];
     return message;
   },
 };
@@ -3208,7 +3444,7 @@ export const BackfillScheduleResponse: MessageFns<BackfillScheduleResponse> = {
 };
 
 function createBaseBackfillTime(): BackfillTime {
-  return { at: 0, skip: false };
+  return { at: 0, skip: false, isBeforeRecords: undefined, isUnknown: undefined, outOfDate: undefined };
 }
 
 export const BackfillTime: MessageFns<BackfillTime> = {
@@ -3218,6 +3454,15 @@ export const BackfillTime: MessageFns<BackfillTime> = {
     }
     if (message.skip !== false) {
       writer.uint32(16).bool(message.skip);
+    }
+    if (message.isBeforeRecords !== undefined) {
+      writer.uint32(24).bool(message.isBeforeRecords);
+    }
+    if (message.isUnknown !== undefined) {
+      writer.uint32(32).bool(message.isUnknown);
+    }
+    if (message.outOfDate !== undefined) {
+      writer.uint32(42).string(message.outOfDate);
     }
     return writer;
   },
@@ -3251,6 +3496,30 @@ export const BackfillTime: MessageFns<BackfillTime> = {
             message.skip = reader.bool();
             continue;
           }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.isBeforeRecords = reader.bool();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.isUnknown = reader.bool();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.outOfDate = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3270,6 +3539,9 @@ export const BackfillTime: MessageFns<BackfillTime> = {
     const message = createBaseBackfillTime();
     message.at = object.at ?? 0;
     message.skip = object.skip ?? false;
+    message.isBeforeRecords = object.isBeforeRecords ?? undefined;
+    message.isUnknown = object.isUnknown ?? undefined;
+    message.outOfDate = object.outOfDate ?? undefined;
     return message;
   },
 };

@@ -3,11 +3,11 @@ import { type Flow, flowById } from "../flows/flow.ts";
 import type { FlowState } from "../flows/flow-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../jobs/spec-of.ts";
-import { lineageOf } from "./find-lineage.ts";
-import { lastFlow } from "./flow-chain.ts";
-import { flowOutcome } from "./flow-outcome.ts";
-import { laterLineages } from "./latest-runs.ts";
-import type { Lineage } from "./lineage.ts";
+import { lineageOf } from "../lineage/find-lineage.ts";
+import { lastFlow } from "../lineage/flow-chain.ts";
+import { flowOutcome } from "../lineage/flow-outcome.ts";
+import { laterLineages } from "../lineage/latest-runs.ts";
+import type { Lineage } from "../lineage/lineage.ts";
 
 export type RunOutcome = {
   /** `expired`: no stored job failed, but the flow's record and some jobs have been deleted. */
@@ -19,7 +19,7 @@ export type RunOutcome = {
 };
 
 /** The outcome of a schedule's run, from its stored jobs. A full rerun of its flow replaces it. */
-export function scheduledOutcome(view: ClusterView, jobs: readonly Job[]): RunOutcome {
+export function outcomeAt8(view: ClusterView, jobs: readonly Job[]): RunOutcome {
   const own = new Set(jobs.map(({ id }) => lineageOf(view, id)));
   const all = new Set([...own].flatMap(({ first }) => laterLineages(view, first)));
   const newest = [...all]
@@ -44,7 +44,7 @@ function fromFlow(view: ClusterView, flow: Flow): RunOutcome {
 }
 
 /** For a single job, and for a flow whose record newer flows have evicted. */
-function stateWithoutFlow(
+export function stateWithoutFlow(
   view: ClusterView,
   lineages: readonly Lineage[],
   jobCount: number,

@@ -6,7 +6,7 @@ import { specOf } from "../jobs/spec-of.ts";
 import { taskSpec } from "../jobs/task-spec.ts";
 import { job, node, reportOf } from "../testing/test-cluster.ts";
 import { minute, putNightly, scheduledJob, TestSchedule } from "../testing/test-schedule.ts";
-import { runsAt } from "./runs.ts";
+import { storedRunsAt } from "./stored-runs.ts";
 
 function envOf({ state }: TestSchedule, id: JobId) {
   const found = state.jobs.get(id);
@@ -14,7 +14,7 @@ function envOf({ state }: TestSchedule, id: JobId) {
 }
 
 const statesAt = ({ state, schedule }: TestSchedule, number: number) =>
-  runsAt(state, schedule, minute(number)).map((run) => run.state);
+  storedRunsAt(state, schedule, minute(number)).map((run) => run.state);
 
 function failFirstStep({ allowFailure }: { readonly allowFailure: boolean }): TestSchedule {
   const jobs = [

@@ -1,24 +1,15 @@
-import type { JobId, UnixMillis } from "../../model/ids.ts";
+import type { UnixMillis } from "../../model/ids.ts";
 import { newestWithin } from "../../model/limits.ts";
-import type { Firing, Schedule } from "./schedule.ts";
+import type { Firing, Schedule } from "../schedules/schedule.ts";
 
 /** A firing that waited and then started has one entry in the history. */
-export const recorded = (schedule: Schedule, firing: Firing): Schedule => ({
+export const withFiring = (schedule: Schedule, firing: Firing): Schedule => ({
   ...schedule,
   history: newestWithin("recentFirings", [
     ...schedule.history.filter(({ instant }) => instant !== firing.instant),
     firing,
   ]),
 });
-
-export function withStartedRun(
-  schedule: Schedule,
-  instant: UnixMillis,
-  jobIds: readonly JobId[],
-): Schedule {
-  const running = newestWithin("trackedJobs", [...schedule.running, ...jobIds]);
-  return recorded({ ...schedule, running }, { instant, outcome: "started", jobIds, detail: "" });
-}
 
 /** Marks a recent firing as one with its own parameter values. The mark outlives its jobs. */
 export function withOwnValues(schedule: Schedule, instant: UnixMillis): Schedule {

@@ -1,9 +1,9 @@
-import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
+import { PIPELINES_LEVEL, RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
 import type { Index } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
+import { FIRING_FIELD, type Firing, type Schedule } from "../schedules/schedule.ts";
 import { number, text, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
-import { FIRING_FIELD, type Firing, type Schedule } from "./schedule.ts";
 
 /** A skipped, missed or rejected run that is no longer among the recent firings of its schedule. */
 type UnstartedRun = {
@@ -24,7 +24,8 @@ export const UNSTARTED_RUN = recordKind<UnstartedRun>({
 
 /** Keeps what has left the recent firings. Runs that started are found through their jobs. */
 export function keepUnstartedRuns(applying: Applying, before: Schedule, after: Schedule): void {
-  if (applying.state.featureLevel < PIPELINES_LEVEL) return;
+  const { featureLevel } = applying.state;
+  if (featureLevel < PIPELINES_LEVEL || featureLevel >= RUN_RECORDS_LEVEL) return;
   const { id: schedule, createdIndex } = before;
   for (const firing of before.history) {
     const { instant, outcome } = firing;

@@ -1,0 +1,119 @@
+import { RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
+import type { JobId, UnixMillis } from "../../model/ids.ts";
+import { SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
+import type { Applying } from "../applying.ts";
+import type { ClusterView } from "../cluster-state.ts";
+import { putRun, trimRuns } from "../runs/put-run.ts";
+import { runAt, runsBefore } from "../runs/read-runs.ts";
+import {
+  emptyHistory,
+  historyKey,
+  historyOf,
+  presentSchedule,
+  RUN_HISTORY,
+  type RunHistory,
+} from "../runs/run-history.ts";
+import type { HistoryKey, ScheduledRun } from "../runs/scheduled-run.ts";
+import { isLive } from "../schedules/overlap.ts";
+import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
+import { latestScheduledJob, unknownUntilBefore9 } from "./rebuilt-run.ts";
+import { UNSTARTED_RUN } from "./unstarted-run.ts";
+
+/** The records and jobs that one entry reads, so that the upgrade never blocks a server for long. */
+const WORK_PER_ENTRY = 1_000;
+/** Beginning with a schedule reads the unstarted runs of all. */
+const WORK_PER_SCHEDULE = 50;
+
+/** Call when the level has risen from `formerLevel`. A small cluster gets all its records at once. */
+export function beginImport(applying: Applying, formerLevel: number): void {
+  const { state, at } = applying;
+  if (formerLevel >= RUN_RECORDS_LEVEL || state.featureLevel < RUN_RECORDS_LEVEL) return;
+  const begin = (key: HistoryKey, principal: string, removedAt: UnixMillis | null): void =>
+    applying.put(RUN_HISTORY, {
+      ...emptyHistory(key, principal),
+      removedAt,
+      unknownUntil: unknownUntilBefore9(state, key),
+      importBefore: Number.MAX_SAFE_INTEGER,
+    });
+  for (const schedule of state.records(SCHEDULE).values())
+    begin(schedule, schedule.principal, null);
+  for (const key of state.relations.scheduled.keys()) {
+    const job = historyOf(state, key) === undefined ? latestScheduledJob(state, key) : undefined;
+    if (job !== undefined) begin(key, job.principal, at);
+  }
+  importRuns(applying);
+}
+
+export const canImport = (view: ClusterView): boolean =>
+  view
+    .records(RUN_HISTORY)
+    .values()
+    .some((history) => isReady(view, history));
+
+/** Stores the next records, from the newest of each schedule to its oldest. */
+export function importRuns(applying: Applying): void {
+  let work = WORK_PER_ENTRY;
+  for (const history of applying.state.records(RUN_HISTORY).values()) {
+    if (work <= 0) return;
+    if (isReady(applying.state, history))
+      work = importPart(applying, history, work) - WORK_PER_SCHEDULE;
+  }
+}
+
+/** Stores what only the schedule's own record knows, before that is removed. */
+export function importRecentFirings(applying: Applying, schedule: Schedule): void {
+  const runs = schedule.history.flatMap(
+    ({ instant }) => runAt(applying.state, schedule, instant) ?? [],
+  );
+  const { byTime } = applying.state.scheduledJobs(schedule);
+  for (const run of runs) {
+    const isUnlinked = run.state === "running" && !byTime.has(run.at);
+    putRun(applying, isUnlinked ? { ...run, state: "unknown" } : run);
+  }
+}
+
+/** A job from below `PIPELINES_LEVEL` has no link by which its end could reach a record. */
+function isReady(view: ClusterView, history: RunHistory): boolean {
+  if (history.importBefore === 0) return false;
+  const firings = presentSchedule(view, historyKey(history))?.history ?? [];
+  const isUnlinked = (id: JobId): boolean =>
+    view.jobs.get(id)?.scheduled === null && isLive(view, id);
+  return !firings.some(({ jobIds }) => jobIds.some(isUnlinked));
+}
+
+/** Returns the work that is left for other schedules. */
+function importPart(applying: Applying, history: RunHistory, work: number): number {
+  const { state } = applying;
+  const key = historyKey(history);
+  const runs: ScheduledRun[] = [];
+  let left = work;
+  // All are read first, because each write empties the caches of lineages.
+  for (const run of runsBefore(state, key, history.importBefore)) {
+    runs.push(run);
+    left -= 1 + (state.scheduledJobs(key).byTime.get(run.at)?.size ?? run.jobCount);
+    if (left <= 0) break;
+  }
+  for (const run of runs) putRun(applying, run);
+  const importBefore = left > 0 ? 0 : (runs.at(-1)?.at ?? 0);
+  applying.put(RUN_HISTORY, { ...(historyOf(state, key) ?? history), importBefore });
+  trimRuns(
+    applying,
+    key,
+    runs.map(({ at }) => at),
+  );
+  if (importBefore === 0) clearSources(applying, key);
+  return left;
+}
+
+function clearSources(applying: Applying, key: HistoryKey): void {
+  const { state } = applying;
+  for (const { id, schedule, createdIndex } of state.records(UNSTARTED_RUN).values()) {
+    if (schedule === key.id && createdIndex === key.createdIndex)
+      applying.remove(UNSTARTED_RUN, id);
+  }
+  const schedule = presentSchedule(state, key);
+  if (schedule === undefined) return;
+  applying.put(SCHEDULE, { ...schedule, history: [], withOwnValues: undefined });
+  const health = state.records(SCHEDULE_HEALTH).get(key.id);
+  if (health !== undefined) applying.put(SCHEDULE_HEALTH, { ...health, succeededFor: undefined });
+}

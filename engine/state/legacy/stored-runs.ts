@@ -1,0 +1,52 @@
+import { LINEAGE_LEVEL } from "../../model/feature-level.ts";
+import type { JobId, UnixMillis } from "../../model/ids.ts";
+import type { RunCause } from "../../model/triggers/triggers.ts";
+import type { ClusterView, Job } from "../cluster-state.ts";
+import { outcomeBefore8 } from "../legacy/run-outcome.ts";
+import type { Schedule } from "../schedules/schedule.ts";
+import { outcomeAt8, type RunOutcome } from "./run-outcome-8.ts";
+
+/** A run of a schedule, as far as its jobs are stored. */
+export type StoredRun = RunOutcome & {
+  readonly id: string;
+  readonly at: UnixMillis;
+  /** Its oldest stored job. */
+  readonly first: Job;
+  /** Unknown for a run that started below `V1_LEVEL`. */
+  readonly cause: RunCause | undefined;
+};
+
+type Named = Pick<Schedule, "id" | "createdIndex">;
+
+/** The runs for one scheduled time, oldest first. Only a backfill starts more than one. */
+export function storedRunsAt(
+  view: ClusterView,
+  schedule: Named,
+  at: UnixMillis,
+): readonly StoredRun[] {
+  const ids = view.scheduledJobs(schedule).byTime.get(at) ?? [];
+  const jobs = [...ids].flatMap((id) => view.jobs.get(id) ?? []);
+  const outcomeOf = view.featureLevel < LINEAGE_LEVEL ? outcomeBefore8 : outcomeAt8;
+  return [...Map.groupBy(jobs, ({ scheduled }) => scheduled?.runId ?? "")].map(([id, all]) => ({
+    id,
+    at,
+    first: all[0] as Job,
+    cause: all.find(({ runCause }) => runCause)?.runCause,
+    ...outcomeOf(view, all),
+  }));
+}
+
+/** The newest run of a time decides, because it may have overwritten the work of earlier ones. */
+export const hasSucceededBefore9 = (
+  view: ClusterView,
+  schedule: Schedule,
+  at: UnixMillis,
+): boolean => {
+  const newest = storedRunsAt(view, schedule, at).at(-1);
+  if (newest !== undefined) return newest.state === "completed";
+  // Jobs from below `PIPELINES_LEVEL` have no link, and deleted jobs leave only a tombstone.
+  const jobIds = schedule.history.find(({ instant }) => instant === at)?.jobIds ?? [];
+  const isCompleted = (id: JobId): boolean =>
+    (view.jobs.get(id) ?? view.expired(id))?.state === "completed";
+  return jobIds.length > 0 && jobIds.every(isCompleted);
+};

@@ -1,0 +1,105 @@
+import { RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
+import type { JobId } from "../../model/ids.ts";
+import { newestWithin } from "../../model/limits.ts";
+import type { Applying } from "../applying.ts";
+import type { ClusterView, Job } from "../cluster-state.ts";
+import { flowById } from "../flows/flow.ts";
+import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
+import { DEAD_LETTER } from "../jobs/dead-letter.ts";
+import { isInProgress } from "../lineage/flow-outcome.ts";
+import type { Schedule } from "../schedules/schedule.ts";
+import type { StartingRun } from "../schedules/schedule-link.ts";
+import { definitionVersion } from "./definition-version.ts";
+import { putRun, trimRuns } from "./put-run.ts";
+import { runForJob } from "./read-runs.ts";
+import { historyKey } from "./run-history.ts";
+import { allJobsOf, presentResult } from "./run-jobs.ts";
+import { withResult } from "./run-result.ts";
+import { hasStarted } from "./run-state.ts";
+import { blankRun, SCHEDULED_RUN, type ScheduledRun } from "./scheduled-run.ts";
+
+/**
+ * Keeps a record in step with the jobs of its run. Only a submission opens a result again, and only
+ * the end of a job decides it, so no deletion can change it.
+ */
+
+type Start = {
+  readonly definition: Schedule;
+  readonly link: StartingRun;
+  /** The record of this time from before the jobs were submitted. */
+  readonly earlier: ScheduledRun | undefined;
+};
+
+export function recordStart(applying: Applying, { definition, link, earlier }: Start): void {
+  const { at, timezone, runId, jobCount, cause = "", hasOwnValues } = link;
+  const replaced =
+    earlier !== undefined && hasStarted(earlier)
+      ? newestWithin("replacedRuns", [
+          ...(earlier.replaced ?? []),
+          { runId: earlier.runId, state: earlier.state },
+        ])
+      : undefined;
+  putRun(applying, {
+    ...blankRun(definition, at),
+    timezone,
+    cause,
+    version: definitionVersion(definition),
+    state: "running",
+    runId,
+    jobCount,
+    flowId: flowById(applying.state, runId)?.id ?? "",
+    submittedAt: applying.at,
+    replaced,
+    missed: earlier?.missed,
+    hasOwnValues,
+  });
+}
+
+/** Call after a single job was submitted, or with one job after all those of a flow. */
+export function recordRerun(applying: Applying, jobId: JobId): void {
+  const job = applying.state.jobs.get(jobId);
+  const run = job && ownRecord(applying.state, job);
+  if (job === undefined || run === undefined || job.rerunCause === "lost-files") return;
+  const flowId = job.links?.flow || run.flowId;
+  if (run.state === "running" && flowId === run.flowId) return;
+  const result = presentResult(applying.state, { ...run, flowId });
+  // The rerun of a job in a flow that a full rerun has replaced changes nothing.
+  const counts = result?.state === "running" || flowId !== run.flowId || isJobFinished(job);
+  if (result !== undefined && counts) putRun(applying, withResult(run, result));
+}
+
+/** Call when a job has finished, after its flow has advanced. */
+export function recordJobEnd(applying: Applying, job: Job): void {
+  const { state } = applying;
+  const run = ownRecord(state, job);
+  if (run?.state !== "running") return;
+  const flow = flowById(state, run.flowId);
+  if (flow !== undefined && isInProgress(state, flow)) return;
+  const result = presentResult(state, run);
+  if (result === undefined || result.state === "running") return;
+  putRun(applying, withResult(run, result));
+  if (result.state !== "completed") return;
+  for (const { id, rerunCause } of allJobsOf(state, run)) {
+    if (rerunCause !== "lost-files") applying.remove(DEAD_LETTER, id);
+  }
+}
+
+/** Stores a record that the upgrade has not reached, while it can still be built in full. */
+export function recordBeforeRemoval(applying: Applying, job: Job): void {
+  const { state } = applying;
+  const run = state.featureLevel < RUN_RECORDS_LEVEL ? undefined : runForJob(state, job);
+  if (run !== undefined && !state.records(SCHEDULED_RUN).has(run.id)) putRun(applying, run);
+}
+
+export function trimAfterRemoval(applying: Applying, { scheduled }: Job): void {
+  if (scheduled === null) return;
+  const key = historyKey(scheduled);
+  const hasJobs = applying.state.scheduledJobs(key).byTime.has(scheduled.at);
+  if (!hasJobs) trimRuns(applying, key, [scheduled.at]);
+}
+
+/** Undefined if the job's run has been replaced. */
+function ownRecord(view: ClusterView, job: Job): ScheduledRun | undefined {
+  const run = view.featureLevel < RUN_RECORDS_LEVEL ? undefined : runForJob(view, job);
+  return run?.runId === job.scheduled?.runId ? run : undefined;
+}

@@ -1,0 +1,66 @@
+import { assert } from "../../lib/assert.ts";
+import { RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import { isFull } from "../../model/limits.ts";
+import { healthOf, SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
+import type { Applying } from "../applying.ts";
+import type { ClusterView } from "../cluster-state.ts";
+import { importRecentFirings } from "../legacy/import-runs.ts";
+import type { Schedule } from "../schedules/schedule.ts";
+import { lastSuccess, runsBefore, timeBefore } from "./read-runs.ts";
+import { recordDropped } from "./record-firing.ts";
+import {
+  emptyHistory,
+  historyKey,
+  historyOf,
+  RUN_HISTORY,
+  type RunHistory,
+} from "./run-history.ts";
+import { type HistoryKey, SCHEDULED_RUN } from "./scheduled-run.ts";
+
+/** Call after a schedule was stored. Its history is created, returns, or gets a new owner. */
+export function openHistory(applying: Applying, key: HistoryKey): void {
+  const { state, principal, at } = applying;
+  if (state.featureLevel < RUN_RECORDS_LEVEL) return;
+  const history = historyOf(state, key) ?? emptyHistory(key, principal);
+  applying.put(RUN_HISTORY, { ...history, principal, removedAt: null });
+  if (history.removedAt === null) return;
+  const lastSuccessAt = (lastSuccess(state, key)?.finishedAt ?? null) as UnixMillis | null;
+  applying.put(SCHEDULE_HEALTH, { ...healthOf(state, key.id, at), lastSuccessAt });
+}
+
+/** Call before a schedule is removed. */
+export function closeHistory(applying: Applying, schedule: Schedule): void {
+  const { state, at: removedAt } = applying;
+  if (state.featureLevel < RUN_RECORDS_LEVEL) return;
+  importRecentFirings(applying, schedule);
+  const times = [...schedule.waiting, ...(schedule.blocked ?? []).map(({ at }) => at)];
+  recordDropped(applying, schedule, { times, detail: "the schedule was removed" });
+  const history = historyOf(state, schedule);
+  assert(history !== undefined, "every schedule has a history");
+  const hasRuns = timeBefore(state, schedule, Number.POSITIVE_INFINITY) !== undefined;
+  if (hasRuns) applying.put(RUN_HISTORY, { ...history, removedAt });
+  else applying.remove(RUN_HISTORY, history.id);
+}
+
+/** The histories of removed schedules that are too old or too many, in the order of deletion. */
+export function* expiredHistories(view: ClusterView, now: number): Generator<RunHistory> {
+  const unused = [...view.records(RUN_HISTORY).values()]
+    .filter(({ removedAt, importBefore }) => removedAt !== null && importBefore === 0)
+    .filter((one) => view.scheduledJobs(historyKey(one)).byTime.size === 0)
+    .sort((a, b) => (b.removedAt ?? 0) - (a.removedAt ?? 0));
+  const isOld = ({ removedAt }: RunHistory): boolean =>
+    isFull("removedScheduleMillis", now - (removedAt ?? now));
+  yield* unused.filter(isOld);
+  const recent = unused.filter((one) => !isOld(one));
+  const byOwner = [...Map.groupBy(recent, ({ principal }) => principal).values()];
+  for (let count = recent.length; isFull("removedSchedules", count - 1); count--) {
+    yield* byOwner.reduce((most, one) => (one.length > most.length ? one : most)).splice(-1);
+  }
+}
+
+export function deleteHistory(applying: Applying, history: RunHistory): void {
+  for (const { id } of runsBefore(applying.state, historyKey(history)))
+    applying.remove(SCHEDULED_RUN, id);
+  applying.remove(RUN_HISTORY, history.id);
+}

@@ -1,0 +1,68 @@
+import type { UnixMillis } from "../../model/ids.ts";
+import { isFull, LIMITS } from "../../model/limits.ts";
+import type { Applying } from "../applying.ts";
+import type { ClusterView } from "../cluster-state.ts";
+import { BACKFILL } from "../schedules/backfill.ts";
+import { dependents } from "../schedules/needs-graph.ts";
+import type { BlockedRun } from "../schedules/schedule.ts";
+import { historyKey, historyOf, presentSchedule, RUN_HISTORY } from "./run-history.ts";
+import {
+  compactRun,
+  type HistoryKey,
+  runRecordId,
+  SCHEDULED_RUN,
+  type ScheduledRun,
+} from "./scheduled-run.ts";
+
+/** Stores a record, and deletes those that the schedule no longer keeps. */
+export function putRun(applying: Applying, run: ScheduledRun): void {
+  // The table keeps the string of the first id as its key.
+  const { id } = applying.state.records(SCHEDULED_RUN).get(run.id) ?? run;
+  applying.put(SCHEDULED_RUN, compactRun({ ...run, id }));
+  trimRuns(applying, historyKey(run), [run.at]);
+}
+
+/**
+ * Examines the records that can have lost their reason to stay: the `changed` ones, the one that
+ * has just passed the limit, and the held ones. The time does not depend on the number of records.
+ */
+export function trimRuns(
+  applying: Applying,
+  key: HistoryKey,
+  changed: readonly UnixMillis[],
+): void {
+  const { state } = applying;
+  const { all } = state.index(SCHEDULED_RUN).of(key);
+  const history = historyOf(state, key);
+  const newestBeyond = isFull("runRecords", all.size - 1) && all.fromEnd(LIMITS.runRecords);
+  if (history === undefined || !newestBeyond) return;
+  const { byTime } = state.scheduledJobs(key);
+  const candidates = [...new Set([...history.held, ...changed, newestBeyond])]
+    .filter((at) => at <= newestBeyond && at >= history.importBefore && !byTime.has(at))
+    .flatMap((at) => state.records(SCHEDULED_RUN).get(runRecordId(key, at)) ?? []);
+  if (candidates.length === 0) return;
+  const held: UnixMillis[] = [];
+  let { unknownUntil } = history;
+  for (const run of candidates) {
+    if (isHeld(state, run)) held.push(run.at);
+    else {
+      applying.remove(SCHEDULED_RUN, run.id);
+      unknownUntil = Math.max(unknownUntil, run.missed?.until ?? run.at);
+    }
+  }
+  applying.put(RUN_HISTORY, { ...history, held, unknownUntil });
+}
+
+function isHeld(view: ClusterView, run: ScheduledRun): boolean {
+  const { at, state } = run;
+  const { completed, followed } = view.index(SCHEDULED_RUN).of(historyKey(run));
+  if (state === "waiting" || at === completed.fromEnd(0) || at === followed.fromEnd(0)) return true;
+  const schedule = presentSchedule(view, historyKey(run));
+  if (schedule === undefined) return false;
+  const { id, waiting, blocked = [] } = schedule;
+  const uncounted = view.records(BACKFILL).get(id)?.running ?? [];
+  if (waiting.includes(at) || [...blocked, ...uncounted].some((one) => one.at === at)) return true;
+  const mayFollow = (one: BlockedRun): boolean =>
+    at <= one.at && one.needs.some((needed) => needed.schedule === id && (needed.at ?? 0) <= at);
+  return dependents(view, schedule).some((dependent) => dependent.blocked?.some(mayFollow));
+}

@@ -1,0 +1,92 @@
+import { RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import type { ClusterView, Job } from "../cluster-state.ts";
+import { rebuiltRun, rebuiltTimeBefore, unknownUntilBefore9 } from "../legacy/rebuilt-run.ts";
+import { hasSucceededBefore9 } from "../legacy/stored-runs.ts";
+import type { Schedule } from "../schedules/schedule.ts";
+import { TRIAL_RUN_INDEX } from "../schedules/schedule-link.ts";
+import { historyKey, historyOf } from "./run-history.ts";
+import { countsForNeeds } from "./run-state.ts";
+import { type HistoryKey, runRecordId, SCHEDULED_RUN, type ScheduledRun } from "./scheduled-run.ts";
+
+/** The record of a scheduled time. Until the upgrade has stored it, it is built on demand. */
+export function runAt(
+  view: ClusterView,
+  key: HistoryKey,
+  at: UnixMillis,
+): ScheduledRun | undefined {
+  const stored = view.records(SCHEDULED_RUN).get(runRecordId(key, at));
+  return stored ?? (at < importedFrom(view, key) ? rebuiltRun(view, key, at) : undefined);
+}
+
+/** The latest time before `before` that has a record. */
+export function timeBefore(
+  view: ClusterView,
+  key: HistoryKey,
+  before: number,
+): UnixMillis | undefined {
+  const stored = view.index(SCHEDULED_RUN).of(key).all.before(before);
+  const limit = Math.min(before, importedFrom(view, key));
+  const rebuilt = limit > 0 ? rebuiltTimeBefore(view, key, limit) : undefined;
+  return (rebuilt ?? 0) > (stored ?? 0) ? rebuilt : stored;
+}
+
+/** Newest first. The state may change during the iteration. */
+export function* runsBefore(
+  view: ClusterView,
+  key: HistoryKey,
+  before = Number.POSITIVE_INFINITY,
+): Generator<ScheduledRun> {
+  for (let at = timeBefore(view, key, before); at !== undefined; at = timeBefore(view, key, at)) {
+    const run = runAt(view, key, at);
+    if (run !== undefined) yield run;
+  }
+}
+
+export function lastSuccess(view: ClusterView, key: HistoryKey): ScheduledRun | undefined {
+  if (importedFrom(view, key) > 0)
+    return runsBefore(view, key).find(({ state }) => state === "completed");
+  const at = view.index(SCHEDULED_RUN).of(key).completed.fromEnd(0);
+  return at && runAt(view, key, at);
+}
+
+/** The latest time, up to `until`, whose run `needs` follows. */
+export function followedTime(
+  view: ClusterView,
+  key: HistoryKey,
+  until: number,
+): UnixMillis | undefined {
+  if (importedFrom(view, key) > 0) return runsBefore(view, key, until + 1).find(countsForNeeds)?.at;
+  return view
+    .index(SCHEDULED_RUN)
+    .of(key)
+    .followed.before(until + 1);
+}
+
+export const hasSucceeded = (view: ClusterView, schedule: Schedule, at: UnixMillis): boolean =>
+  view.featureLevel < RUN_RECORDS_LEVEL
+    ? hasSucceededBefore9(view, schedule, at)
+    : runAt(view, schedule, at)?.state === "completed";
+
+/** Whether a time has no record, and is so old that it may have run nevertheless. */
+export const isBeforeRecords = (view: ClusterView, key: HistoryKey, at: UnixMillis): boolean =>
+  at <= (historyOf(view, key)?.unknownUntil ?? unknownUntilBefore9(view, key)) &&
+  timeBefore(view, key, at + 1) !== at;
+
+/** The record of the time that a job ran for. It describes another run if the job's was replaced. */
+export function runForJob(view: ClusterView, { scheduled }: Job): ScheduledRun | undefined {
+  if (scheduled === null || scheduled.createdIndex === TRIAL_RUN_INDEX) return undefined;
+  return runAt(view, historyKey(scheduled), scheduled.at);
+}
+
+/** Whether a later run of the same time, which a backfill starts, has replaced the job's run. */
+export function isRunReplaced(view: ClusterView, job: Job): boolean {
+  const run = runForJob(view, job);
+  return run !== undefined && run.runId !== job.scheduled?.runId;
+}
+
+/** The records from this time on are all stored. */
+const importedFrom = (view: ClusterView, key: HistoryKey): number =>
+  view.featureLevel < RUN_RECORDS_LEVEL
+    ? Number.POSITIVE_INFINITY
+    : (historyOf(view, key)?.importBefore ?? 0);

@@ -1,0 +1,76 @@
+import { RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import type { RunCause } from "../../model/triggers/triggers.ts";
+import type { Applying } from "../applying.ts";
+import type { ClusterView } from "../cluster-state.ts";
+import { withFiring } from "../legacy/recent-firings.ts";
+import type { Firing, FiringOutcome, Schedule } from "../schedules/schedule.ts";
+import { putRun } from "./put-run.ts";
+import { runAt } from "./read-runs.ts";
+import { firingOutcome, hasStarted } from "./run-state.ts";
+import { blankRun, type MissedTimes, type ScheduledRun } from "./scheduled-run.ts";
+
+/** A time that did not start, or not yet. By default, it is one of the schedule's own times. */
+type Unstarted = Pick<Firing, "instant" | "detail"> & {
+  readonly outcome: Exclude<FiringOutcome, "started">;
+  readonly cause?: RunCause;
+  readonly missed?: MissedTimes | undefined;
+};
+
+/** Records why a time did not start. Returns the schedule, which the caller must store. */
+export function recorded(applying: Applying, schedule: Schedule, firing: Unstarted): Schedule {
+  const { instant, outcome, detail } = firing;
+  if (applying.state.featureLevel < RUN_RECORDS_LEVEL) {
+    return withFiring(schedule, { instant, outcome, detail, jobIds: [] });
+  }
+  const known = runAt(applying.state, schedule, instant);
+  const missed = firing.missed ?? known?.missed;
+  if (known !== undefined && hasStarted(known)) {
+    // A backfill has run this time already, and its result stands.
+    putRun(applying, { ...known, missed, detail: outcome === "refused" ? detail : undefined });
+    return schedule;
+  }
+  putRun(applying, {
+    ...blankRun(schedule, instant),
+    timezone: timezoneFor(schedule, known),
+    cause: firing.cause ?? (known?.cause || (schedule.needs === undefined ? "time" : "needs")),
+    state: outcome,
+    detail,
+    missed,
+  });
+  return schedule;
+}
+
+/** A run that has waited keeps its date, even if the schedule has another time zone by now. */
+export const timezoneFor = (schedule: Schedule, known: ScheduledRun | undefined): string =>
+  (known?.state === "waiting" && known.timezone) || schedule.timezone;
+
+/** What was last decided about a time. */
+export function firingAt(
+  view: ClusterView,
+  schedule: Schedule,
+  instant: UnixMillis,
+): Omit<Firing, "jobIds"> | undefined {
+  if (view.featureLevel < RUN_RECORDS_LEVEL)
+    return schedule.history.findLast((one) => one.instant === instant);
+  const run = runAt(view, schedule, instant);
+  if (run === undefined) return undefined;
+  const { detail = "" } = run;
+  if (schedule.waiting.includes(instant)) return { instant, outcome: "waiting", detail };
+  return {
+    instant,
+    outcome: hasStarted(run) && detail !== "" ? "refused" : firingOutcome(run),
+    detail,
+  };
+}
+
+/** Records that waiting times will not start. Below `RUN_RECORDS_LEVEL` they stayed `waiting`. */
+export function recordDropped(
+  applying: Applying,
+  schedule: Schedule,
+  { times, detail }: { readonly times: readonly UnixMillis[]; readonly detail: string },
+): void {
+  if (applying.state.featureLevel < RUN_RECORDS_LEVEL) return;
+  for (const instant of times)
+    recorded(applying, schedule, { instant, outcome: "skipped", detail });
+}

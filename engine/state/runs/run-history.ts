@@ -1,0 +1,104 @@
+import { RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
+import type { Index, UnixMillis } from "../../model/ids.ts";
+import type { ClusterView } from "../cluster-state.ts";
+import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
+import { list, number, optional, text, word } from "../store/record-fields.ts";
+import { indexedKind, recordKind } from "../store/record-kind.ts";
+import type { HistoryKey } from "./scheduled-run.ts";
+
+/** Describes the run records of one schedule as a whole, and outlives its removal with them. */
+export type RunHistory = {
+  readonly id: string;
+  readonly schedule: string;
+  readonly createdIndex: Index;
+  /** The last owner of the schedule. */
+  readonly principal: string;
+  readonly removedAt: UnixMillis | null;
+  /** Up to this time, a time without a record may have had a run. */
+  readonly unknownUntil: number;
+  /** The upgrade has yet to build the records before this time. 0 when it has finished. */
+  readonly importBefore: number;
+  /** The records beyond the limit that are kept although they have no jobs. */
+  readonly held: readonly UnixMillis[];
+};
+
+/** The histories of removed schedules, by name. Mutable; owned by the store. */
+class RemovedHistories {
+  readonly #byName = new Map<string, readonly RunHistory[]>();
+
+  /** The latest removal first. */
+  named(name: string): readonly RunHistory[] {
+    return this.#byName.get(name) ?? [];
+  }
+
+  note(before: RunHistory | null, after: RunHistory | null): void {
+    const history = after ?? before;
+    if (history === null) return;
+    const all = this.named(history.schedule).filter(({ id }) => id !== history.id);
+    if (after !== null && after.removedAt !== null) all.push(after);
+    all.sort((a, b) => (b.removedAt ?? 0) - (a.removedAt ?? 0) || b.createdIndex - a.createdIndex);
+    if (all.length === 0) this.#byName.delete(history.schedule);
+    else this.#byName.set(history.schedule, all);
+  }
+}
+
+export const RUN_HISTORY = indexedKind(
+  recordKind<RunHistory>({
+    name: "run-history",
+    number: 91,
+    level: RUN_RECORDS_LEVEL,
+    deletion: "by-command",
+    isRestored: true,
+    fields: {
+      id: text(),
+      schedule: word(),
+      createdIndex: number(),
+      principal: word(),
+      removedAt: optional(),
+      unknownUntil: number(),
+      importBefore: number(),
+      held: list(number<UnixMillis>()),
+    },
+  }),
+  () => new RemovedHistories(),
+);
+
+export const historyId = ({ id, createdIndex }: HistoryKey): string => `${id} ${createdIndex}`;
+
+/** The key of a record, a history or a job's link. */
+export const historyKey = (of: Pick<RunHistory, "schedule" | "createdIndex">): HistoryKey => ({
+  id: of.schedule,
+  createdIndex: of.createdIndex,
+});
+
+/** Undefined below `RUN_RECORDS_LEVEL`, and for trial runs. */
+export const historyOf = (view: ClusterView, key: HistoryKey): RunHistory | undefined =>
+  view.records(RUN_HISTORY).get(historyId(key));
+
+export const emptyHistory = (key: HistoryKey, principal: string): RunHistory => ({
+  id: historyId(key),
+  schedule: key.id,
+  createdIndex: key.createdIndex,
+  principal,
+  removedAt: null,
+  unknownUntil: 0,
+  importBefore: 0,
+  held: [],
+});
+
+/** The history that a new schedule of this name and owner continues. */
+export const removedHistory = (
+  view: ClusterView,
+  name: string,
+  principal: string,
+): RunHistory | undefined =>
+  view
+    .index(RUN_HISTORY)
+    .named(name)
+    .find((one) => one.principal === principal);
+
+/** Undefined if the schedule was removed, even if another has its name now. */
+export function presentSchedule(view: ClusterView, key: HistoryKey): Schedule | undefined {
+  const schedule = view.records(SCHEDULE).get(key.id);
+  return schedule?.createdIndex === key.createdIndex ? schedule : undefined;
+}

@@ -1,0 +1,72 @@
+import type { ClusterView, Job } from "../cluster-state.ts";
+import type { Flow } from "../flows/flow.ts";
+import { failsFlow } from "../flows/flow-state.ts";
+import { idleMillis, runTimes } from "../jobs/run-times.ts";
+import { lineageOf } from "../lineage/find-lineage.ts";
+import { flowOutcome } from "../lineage/flow-outcome.ts";
+import { isRecomputation } from "../lineage/run.ts";
+import type { ScheduledRun } from "./scheduled-run.ts";
+
+/** What the jobs of a run, with their reruns, have come to. */
+export type RunResult = Pick<
+  ScheduledRun,
+  "state" | "flowId" | "failedStep" | "outOfDate" | "rerunId"
+> & {
+  /** The job that stands for each step; undefined if it was deleted. */
+  readonly jobs: readonly (Job | undefined)[];
+};
+
+export function flowResult(view: ClusterView, flow: Flow, runId: string): RunResult {
+  const { state, steps } = flowOutcome(view, flow);
+  const [newest] = steps
+    .flatMap(({ own, rerun, settled }) =>
+      [...settled.runs, rerun ?? own].filter(
+        (run) => run.order > own.order && !isRecomputation(run),
+      ),
+    )
+    .sort((a, b) => b.order - a.order);
+  const behind = steps.filter(
+    ({ outOfDate, status }) => outOfDate.length > 0 && status === "completed",
+  );
+  const names = new Set(behind.map(({ name }) => name));
+  const first = behind.filter(({ outOfDate }) => !outOfDate.some((name) => names.has(name)));
+  return {
+    state,
+    flowId: flow.id,
+    failedStep: steps.find(failsFlow)?.name,
+    outOfDate: first.length === 0 ? undefined : first.map(({ name }) => name),
+    rerunId: newest?.id ?? (flow.id === runId ? undefined : flow.id),
+    jobs: steps.map(({ rerun, settled }) => rerun?.job ?? settled.job),
+  };
+}
+
+/** For a run of one job. `jobId` is that job, or any of its reruns. */
+export function jobResult(view: ClusterView, jobId: string, runId: string): RunResult {
+  const lineage = lineageOf(view, jobId);
+  const { state, job, latest } = lineage.latest((run) => !isRecomputation(run));
+  const hasEnded = state === "completed" || state === "failed" || state === "cancelled";
+  return {
+    state: hasEnded && lineage.unfinishedReruns.length === 0 ? state : "running",
+    flowId: "",
+    rerunId: latest.id === runId ? undefined : latest.id,
+    jobs: [job],
+  };
+}
+
+export function withResult(run: ScheduledRun, result: RunResult): ScheduledRun {
+  const { state, flowId, failedStep, outOfDate, rerunId, jobs } = result;
+  const isTimed = state !== "running" && !jobs.includes(undefined);
+  const timed = isTimed ? jobs.flatMap((job) => job ?? []) : [];
+  const { startedAt = null, finishedAt = null } = runTimes(timed);
+  return {
+    ...run,
+    state,
+    flowId,
+    failedStep,
+    outOfDate,
+    rerunId,
+    startedAt,
+    finishedAt,
+    idleMillis: idleMillis(timed) || undefined,
+  };
+}

@@ -1,0 +1,21 @@
+import type { FiringOutcome } from "../schedules/schedule.ts";
+import type { ScheduledRun } from "./scheduled-run.ts";
+
+type WithState = Pick<ScheduledRun, "state">;
+
+export const firingOutcome = ({ state }: WithState): FiringOutcome =>
+  state === "waiting" || state === "skipped" || state === "missed" || state === "refused"
+    ? state
+    : "started";
+
+export const hasStarted = (run: WithState): boolean => firingOutcome(run) === "started";
+
+/** Whether `needs` follows it. A manual run or a delivery that never started was not owed. */
+export function countsForNeeds(run: ScheduledRun): boolean {
+  if (hasStarted(run)) return run.hasOwnValues !== true;
+  return run.state === "waiting" || run.cause === "time" || run.cause === "needs";
+}
+
+/** The upgrade may have found the jobs of a flow without its id. */
+export const isFlowRun = ({ flowId, jobCount }: ScheduledRun): boolean =>
+  flowId !== "" || jobCount !== 1;

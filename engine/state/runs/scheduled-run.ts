@@ -1,0 +1,174 @@
+import { RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
+import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
+import type { RunCause } from "../../model/triggers/triggers.ts";
+import type { FlowState } from "../flows/flow-state.ts";
+import type { FiringOutcome, Schedule } from "../schedules/schedule.ts";
+import type { FieldsOf } from "../store/later-fields.ts";
+import {
+  choice,
+  flag,
+  group,
+  list,
+  number,
+  omittable,
+  optional,
+  text,
+  word,
+} from "../store/record-fields.ts";
+import { indexedKind, recordKind } from "../store/record-kind.ts";
+import { RunIndex } from "./run-index.ts";
+
+/** Identifies the runs of a schedule, also after its removal. */
+export type HistoryKey = Pick<Schedule, "id" | "createdIndex">;
+
+/** `unknown`: it started below `RUN_RECORDS_LEVEL`, and its result was lost before the upgrade. */
+type StartedState = FlowState | "unknown";
+export type RunState = StartedState | Exclude<FiringOutcome, "started">;
+
+/** What became of one scheduled time. A rerun amends it, and a backfill replaces it (ADR 81). */
+export type ScheduledRun = {
+  readonly id: string;
+  readonly schedule: string;
+  readonly createdIndex: Index;
+  readonly at: UnixMillis;
+  /** With `at`, it gives the date that the jobs saw. This and the next two are empty if unknown. */
+  readonly timezone: string;
+  readonly cause: RunCause | "";
+  /** The `definitionVersion` that it started with. */
+  readonly version: string;
+  readonly state: RunState;
+  /** With `jobCount`, it gives the ids of the jobs that it started with. */
+  readonly runId: string;
+  readonly jobCount: number;
+  /** Its newest flow; empty for the run of a single job. */
+  readonly flowId: string;
+  readonly submittedAt: number | null;
+  /** The first start and the last end of the jobs that count, once all have finished. */
+  readonly startedAt: number | null;
+  readonly finishedAt: number | null;
+} & Partial<RareFields>;
+
+type RareFields = {
+  /** Why it did not start. Of a backfill's run: why the regular run was rejected after it. */
+  readonly detail: string | undefined;
+  /** The part of its duration in which it had finished and had not yet been rerun. */
+  readonly idleMillis: number | undefined;
+  readonly failedStep: string | undefined;
+  /** The first steps whose dependencies have newer work. The steps after them are not listed. */
+  readonly outOfDate: readonly string[] | undefined;
+  /** The latest rerun that counts: a job or a flow. */
+  readonly rerunId: string | undefined;
+  /** The earlier runs of this time, oldest first. */
+  readonly replaced: readonly ReplacedRun[] | undefined;
+  readonly missed: MissedTimes | undefined;
+  /** Its parameter values differ from the defaults. */
+  readonly hasOwnValues: boolean | undefined;
+  /** The jobs that it started with, if the upgrade found them without `runId`. */
+  readonly jobIds: readonly JobId[] | undefined;
+};
+
+type ReplacedRun = { readonly runId: string; readonly state: RunState };
+
+/** Consecutive missed times share the record of the first. None is later than `until`. */
+export type MissedTimes = { readonly count: number; readonly until: number };
+
+const STATE = choice<RunState>({
+  waiting: 0,
+  skipped: 1,
+  missed: 2,
+  refused: 3,
+  running: 4,
+  completed: 5,
+  failed: 6,
+  cancelled: 7,
+  unknown: 8,
+});
+
+const RARE_FIELDS: FieldsOf<RareFields> = {
+  detail: omittable(RUN_RECORDS_LEVEL, text()),
+  idleMillis: omittable(RUN_RECORDS_LEVEL, number()),
+  failedStep: omittable(RUN_RECORDS_LEVEL, word()),
+  outOfDate: omittable(RUN_RECORDS_LEVEL, list(word())),
+  rerunId: omittable(RUN_RECORDS_LEVEL, text()),
+  replaced: omittable(RUN_RECORDS_LEVEL, list(group<ReplacedRun>({ runId: text(), state: STATE }))),
+  missed: omittable(RUN_RECORDS_LEVEL, group<MissedTimes>({ count: number(), until: number() })),
+  hasOwnValues: omittable(RUN_RECORDS_LEVEL, flag()),
+  jobIds: omittable(RUN_RECORDS_LEVEL, list(text<JobId>())),
+};
+const RARE_NAMES = Object.keys(RARE_FIELDS) as readonly (keyof RareFields)[];
+
+const kind = recordKind<ScheduledRun>({
+  name: "scheduled-run",
+  number: 90,
+  level: RUN_RECORDS_LEVEL,
+  deletion: "by-command",
+  isRestored: true,
+  fields: {
+    id: text(),
+    schedule: word(),
+    createdIndex: number(),
+    at: number(),
+    timezone: word(),
+    cause: word(),
+    version: word(),
+    state: STATE,
+    runId: text(),
+    jobCount: number(),
+    flowId: text(),
+    submittedAt: optional(),
+    startedAt: optional(),
+    finishedAt: optional(),
+    ...RARE_FIELDS,
+  },
+});
+
+export const SCHEDULED_RUN = indexedKind<ScheduledRun, RunIndex>(
+  { ...kind, read: (reader, level) => compactRun(kind.read(reader, level)) },
+  () => new RunIndex(),
+);
+
+/** Only schedules from below `PIPELINES_LEVEL` share their index. Joining yields one flat string. */
+export const runRecordId = ({ id, createdIndex }: HistoryKey, at: number): string =>
+  [createdIndex === 0 ? ` ${id}` : createdIndex.toString(32), at.toString(32)].join(" ");
+
+/** A record with no facts but its time. */
+export const blankRun = (key: HistoryKey, at: UnixMillis): ScheduledRun => ({
+  id: runRecordId(key, at),
+  schedule: key.id,
+  createdIndex: key.createdIndex,
+  at,
+  timezone: "",
+  cause: "",
+  version: "",
+  state: "unknown",
+  runId: "",
+  jobCount: 0,
+  flowId: "",
+  submittedAt: null,
+  startedAt: null,
+  finishedAt: null,
+});
+
+/** An equal record for the table. A literal takes about half the memory of a spread object. */
+export function compactRun(run: ScheduledRun): ScheduledRun {
+  const compact = {
+    id: run.id,
+    schedule: run.schedule,
+    createdIndex: run.createdIndex,
+    at: run.at,
+    timezone: run.timezone,
+    cause: run.cause,
+    version: run.version,
+    state: run.state,
+    runId: run.runId,
+    jobCount: run.jobCount,
+    flowId: run.flowId === run.runId ? run.runId : run.flowId,
+    submittedAt: run.submittedAt,
+    startedAt: run.startedAt,
+    finishedAt: run.finishedAt,
+  };
+  for (const name of RARE_NAMES) {
+    if (run[name] !== undefined) Object.assign(compact, { [name]: run[name] });
+  }
+  return compact;
+}
