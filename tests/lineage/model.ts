@@ -127,7 +127,9 @@ export class ModelRun {
         const all = this.generations(dependency);
         const best = all.findLastIndex((one) => mayComplete(one, dependency));
         const fallsBack =
-          repeated && when !== "failure" && best >= (repeated.awaits.get(dependency) ?? 0);
+          repeated &&
+          when !== "failure" &&
+          best >= (this.ownWork(step).awaits.get(dependency) ?? 0);
         return [dependency, fallsBack ? best : all.length - 1];
       }),
     );
@@ -171,10 +173,11 @@ export class ModelRun {
 
   /** Whether a rerun of the step alone would run it although a failure holds it back. */
   wouldForce(step: Step): boolean {
-    const isBeingRepaired = (one: Step): boolean =>
-      this.reruns(one).at(-1)?.isForced === false && mayComplete(this.latest(one), one);
-    const wasSkipped = isSkip(this.ownWork(step).end) || this.wasForced(step);
-    return wasSkipped && this.unmet(step).some((one) => !isBeingRepaired(one));
+    const awaited = this.awaits(step, this.ownWork(step));
+    return this.unmet(step).some((one) => {
+      const works = this.generations(one)[awaited.get(one) ?? 0] ?? [];
+      return !mayComplete(works, one) || indexesOf(one).some((i) => latestIn(works, i)?.isForced);
+    });
   }
 
   /** Whether the step comes after an approval that was given for earlier work. */

@@ -45,8 +45,8 @@ export const DATA_MUTANTS: readonly Mutant[] = [
   }),
   mutant("I7", "the rerun of an element moves its files to another directory", {
     file: "engine/state/lineage/dependency-runs.ts",
-    find: "return job?.links?.array ? job : undefined;",
-    replace: "return job?.links?.array && view.rerunIds(id).length === 0 ? job : undefined;",
+    find: "if (links?.array) return links.index;",
+    replace: "if (links?.array && view.rerunIds(id).length === 0) return links.index;",
   }),
   mutant("I8", "the lost files of a failed job stop its alarm", {
     file: `${INPUTS}/input-obstacle.ts`,

@@ -3,13 +3,12 @@ import type { JobId } from "../../model/ids.ts";
 import type { Dependency } from "../../model/job-spec.ts";
 import { hasStarted } from "../../state/approvals/is-gated.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import { flowById } from "../../state/flows/flow.ts";
-import { stepsOf } from "../../state/flows/flow-state.ts";
 import { wasNotNeeded } from "../../state/flows/not-needed.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { flowEdges } from "../../state/lineage/conditions.ts";
 import { familyOf, lineageOf, memberOf } from "../../state/lineage/find-lineage.ts";
-import { originalFlow } from "../../state/lineage/latest-runs.ts";
+import { newerRun, originalFlow } from "../../state/lineage/latest-runs.ts";
 import { newerDependency } from "../../state/lineage/out-of-date.ts";
 import { isRerun } from "../../state/lineage/run.ts";
 import { jobName } from "../history/spec-texts.ts";
@@ -71,7 +70,7 @@ export function rejectRevivedApproval(view: ClusterView, job: Job): NlError | nu
   if (specOf(job.spec).approve === "" || !isRerun(job)) return null;
   const runs = familyOf(view, job.id).lineages.flatMap(({ jobs }) => jobs);
   const earlier = runs.find((run) => isApproved(run) && run.submittedIndex < job.submittedIndex);
-  if (earlier === undefined || isApproved(runs.at(-1))) return null;
+  if (earlier === undefined || isApproved(newerRun(view, job) ?? job)) return null;
   const message = `job ${job.id} replaces the approval of job ${earlier.id}, which would count again`;
   return nlError("wrong_state", message, `remove that job first: nl rm ${earlier.id}`);
 }
@@ -93,15 +92,6 @@ export function requiredJobs(view: ClusterView, job: Job): readonly string[] {
 function stepJob(view: ClusterView, job: Job): Job {
   const { step, lineage } = memberOf(view, job.id);
   return step.job ?? lineage.jobs[0] ?? job;
-}
-
-function flowEdges(view: ClusterView, { id, links }: Job): readonly Dependency[] {
-  const flow = flowById(view, links?.flow ?? "");
-  if (flow === undefined) return [];
-  const step = stepsOf(view, flow)[flow.jobs.findIndex(({ jobId }) => jobId === id)];
-  return Object.entries(step?.after ?? {}).flatMap(([when, positions]) =>
-    positions.map((position) => ({ job: flow.jobs[position]?.jobId, when }) as Dependency),
-  );
 }
 
 function notApproved(view: ClusterView, job: Job): NlError {

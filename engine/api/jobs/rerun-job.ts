@@ -10,7 +10,6 @@ import {
   withoutItems,
 } from "../../model/job-fields/items-from.ts";
 import type { ArraySpec, JobSpec } from "../../model/job-spec.ts";
-import { unmetSources } from "../../scheduler/inputs/job-inputs.ts";
 import { removedInput } from "../../scheduler/inputs/removed-input.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { NO_DEFAULTS } from "../../state/defaults/job-defaults.ts";
@@ -18,12 +17,8 @@ import { isElement } from "../../state/flows/job-relations.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { oldApprovalBefore } from "../../state/lineage/approvals.ts";
-import {
-  dependenciesOfRerun,
-  dependentOf,
-  rerunDependencies,
-} from "../../state/lineage/dependency-runs.ts";
-import { currentFlow } from "../../state/lineage/latest-runs.ts";
+import { dependenciesOfRerun } from "../../state/lineage/dependency-runs.ts";
+import { currentFlow, originalFlow } from "../../state/lineage/latest-runs.ts";
 import { withCause } from "../../state/lineage/run-record.ts";
 import { asOwner, auditOnBehalf, isOwner, ownerName } from "../access/as-owner.ts";
 import { needsLevel } from "../access/errors.ts";
@@ -31,7 +26,12 @@ import { rejectMissingApproval, requiredJobs } from "../approvals/missing-approv
 import { withView } from "../operations/handler.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import { proposeOne } from "../pipeline/propose.ts";
-import { failedIndexes, isRepaired, remainderAfter, unmetBefore } from "../reruns/failed-work.ts";
+import {
+  failedIndexes,
+  isRepaired,
+  remainderAfter,
+  unmetConditions,
+} from "../reruns/failed-work.ts";
 import { oldApproval } from "../reruns/rerun-errors.ts";
 import { rejectUncertainInputs } from "../reruns/uncertain-inputs.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
@@ -63,7 +63,9 @@ export const rerunJob = withView<"rerunJob">(async ({ context, caller, view, req
   // The job already has the defaults that applied when it was submitted.
   const admitted = admitJob(context, { jobId: newJobId, spec: bytes.value }, NO_DEFAULTS);
   if (!admitted.ok) return admitted;
-  const unmet = unmetBefore(view, job);
+  const { after, array } = SpecMessage.decode(bytes.value);
+  // Admission has validated the conditions.
+  const unmet = unmetConditions(view, job, after as JobSpec["after"]);
   const cause = unmet.length > 0 && withCause(view, "forced");
   const submitted = await proposeOne(context, submitter.value.caller, {
     body: submission([{ ...admitted.value, rerunOf: job.id, ...cause }], submitter.value.mayUseAll),
@@ -73,21 +75,12 @@ export const rerunJob = withView<"rerunJob">(async ({ context, caller, view, req
   auditOnBehalf(context, caller, { owner: job, what: `rerun job ${job.id} as ${newJobId}` });
   // Only now does the state have the reruns that were requested at the same time.
   const now = context.replica.view;
-  const remainder = {
-    ...remainderAfter(now, job, onlyIndexes(bytes.value)),
-    unmet: dependentOf(now, job).isStep ? unmet : unmetOutsideFlow(now, newJobId as JobId),
-  };
+  const rerun = now.jobs.get(newJobId as JobId);
+  // A rerun that needs deleted files does not go on without them: it fails, and says why.
+  const fails = unmet.length > 0 && !originalFlow(now, job) && rerun && removedInput(now, rerun);
+  const remainder = { ...remainderAfter(now, job, array?.only ?? []), unmet: fails ? [] : unmet };
   return ok({ jobId: newJobId, ...submitted.value, remainder });
 });
-
-/** A rerun that needs deleted files does not go on without them: it fails, and says why. */
-function unmetOutsideFlow(view: ClusterView, rerunId: JobId): string[] {
-  const rerun = view.jobs.get(rerunId);
-  return rerun === undefined || removedInput(view, rerun) ? [] : unmetSources(view, rerun);
-}
-
-const onlyIndexes = (spec: Uint8Array): readonly number[] =>
-  SpecMessage.decode(spec).array?.only ?? [];
 
 /** It would run one user's command with another user's rights, whichever of them owned it. */
 function rejectChanged(caller: Caller, job: Job, { spec }: RerunJobRequest): NlError | null {
@@ -183,7 +176,7 @@ export function rerunSpec(view: ClusterView, job: Job, { onlyFailed, after }: Re
   // A part keeps the items that its indexes refer to.
   const array = part?.only.length === 0 && !onlyFailed ? withoutItems(part) : part;
   const latestRun = (id: string): string =>
-    rerunDependencies(view, dependentOf(view, job), [{ job: id, when: "any" }]).at(-1)?.job ?? id;
+    dependenciesOfRerun(view, job, [{ job: id, when: "any" }]).at(-1)?.job ?? id;
   return renameItemsSource({ ...spec, held: false, after, array }, latestRun);
 }
 

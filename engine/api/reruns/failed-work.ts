@@ -1,9 +1,11 @@
 import type { Remainder } from "../../../proto/gen/nl/v1/jobs.ts";
+import type { Dependency } from "../../model/job-spec.ts";
+import { jobSources, unmetSources } from "../../scheduler/inputs/job-inputs.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { memberOf } from "../../state/lineage/find-lineage.ts";
-import { stepOf, unmetDependencies } from "../../state/lineage/flow-outcome.ts";
+import { type StepOutcome, stepOf, unmetDependencies } from "../../state/lineage/flow-outcome.ts";
 import type { Generation } from "../../state/lineage/generation.ts";
 import { remainingSteps } from "../../state/lineage/remaining-steps.ts";
 
@@ -72,14 +74,7 @@ function amendsReplacedRun(view: ClusterView, job: Job): boolean {
 /** The generation that a partial rerun of this job would amend. */
 function repairedRuns(view: ClusterView, job: Job): Generation {
   const own = memberOf(view, job.id);
-  const latest = own.lineage.latest();
-  const items = (one: Job | undefined) => {
-    const array = one && specOf(one.spec).array;
-    return [array?.count, array?.items, array?.itemsHash];
-  };
-  // A later full run may have other items, and an index then means another element.
-  const isSame = latest.runs.includes(own) || Bun.deepEquals(items(latest.job ?? job), items(job));
-  return isSame ? latest : own.lineage.generationOf(own);
+  return own.lineage.repairedBy(own);
 }
 
 function otherFailures(runs: Generation, only: readonly number[]): number {
@@ -94,13 +89,26 @@ function otherFailures(runs: Generation, only: readonly number[]): number {
   return Math.max(0, total - completed - covered.length);
 }
 
-/** The dependencies that still hold back a skipped step. The rerun waits for one that may complete. */
-export function unmetBefore(view: ClusterView, job: Job): string[] {
-  const found = stepOf(view, job);
-  if (found === undefined) return [];
-  const { step, steps } = found;
-  if (!step.own.isSkipped && !step.wasForced) return [];
-  return unmetDependencies(step, steps)
-    .filter(({ rerun }) => !rerun?.lineage.latest().mayComplete || rerun.cause === "forced")
-    .map(({ name }) => name);
+/**
+ * The dependencies whose success a rerun with this `after` list needs, and goes without. They make
+ * it forced. The work of a forced step is no success.
+ */
+export function unmetConditions(
+  view: ClusterView,
+  job: Job,
+  after: readonly Dependency[],
+): string[] {
+  const { step, steps = [] } = stepOf(view, job) ?? {};
+  const sources = jobSources(view, job, after);
+  const received = new Map(sources.map(({ named, runs }) => [named.lineage.first.id, runs]));
+  const isUnmet = ({ own, wasForced, rerun }: StepOutcome): boolean => {
+    const runs = received.get(own.lineage.first.id);
+    if (!runs?.mayComplete || (wasForced && rerun === undefined)) return true;
+    return runs.sources.some(({ cause }) => cause === "forced");
+  };
+  // Only the graph shows whether a skipped step was needed.
+  const inside = step ? unmetDependencies(step, steps).filter(isUnmet) : [];
+  const inGraph = new Set(steps.map(({ own }) => own.lineage.first.id));
+  const outside = sources.filter(({ named }) => !inGraph.has(named.lineage.first.id));
+  return [...inside.map(({ name }) => name), ...unmetSources(view, job, outside)];
 }

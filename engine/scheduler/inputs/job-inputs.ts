@@ -9,8 +9,8 @@ import { isArray } from "../../state/flows/job-relations.ts";
 import { isSkipped } from "../../state/flows/skip-step.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { writtenConditions } from "../../state/lineage/conditions.ts";
 import { dependentOf, type Source, sourcesOf } from "../../state/lineage/dependency-runs.ts";
-import { familyOf, memberOf } from "../../state/lineage/find-lineage.ts";
 import type { Generation } from "../../state/lineage/generation.ts";
 import { type Run, shapeOf } from "../../state/lineage/run.ts";
 
@@ -36,10 +36,14 @@ export type JobInput = Input<Producer> & {
 type Parts = Omit<JobInput, "directory" | "isRequired">;
 
 /** The runs that stand for the dependencies of a job, with the `repairs` that it requires. */
-export function jobSources(view: ClusterView, job: Job): readonly Source[] {
+export function jobSources(
+  view: ClusterView,
+  job: Job,
+  after = specOf(job.spec).after,
+): readonly Source[] {
   const isAwaited = awaitedTest(view, job);
   // The rerun of an alarm or a `finally` step names an array with its repairs, and must still run.
-  return sourcesOf(view, dependentOf(view, job), specOf(job.spec).after).map((source) =>
+  return sourcesOf(view, dependentOf(view, job), after).map((source) =>
     source.repairs.length === 0 || namesOnlyRepairs(source) || isAwaited(source)
       ? source
       : { ...source, repairs: [] },
@@ -47,7 +51,11 @@ export function jobSources(view: ClusterView, job: Job): readonly Source[] {
 }
 
 /** The names of the dependencies whose success a rerun goes without, as they will not complete. */
-export function unmetSources(view: ClusterView, rerun: Job): string[] {
+export function unmetSources(
+  view: ClusterView,
+  rerun: Job,
+  sources = jobSources(view, rerun),
+): string[] {
   const isUnmet = (source: Source): boolean => {
     const { element, named, runs, repairs } = source;
     if (element === undefined)
@@ -55,7 +63,7 @@ export function unmetSources(view: ClusterView, rerun: Job): string[] {
     const isOpen = !isJobFinished(element) || named.lineage.unfinishedReruns.length > 0;
     return !isOpen && !isCompleted(element);
   };
-  return jobSources(view, rerun)
+  return sources
     .filter(isUnmet)
     .filter(awaitedTest(view, rerun))
     .map((source) => {
@@ -114,22 +122,11 @@ function stdoutInput({ runs }: Parts, listsItems: boolean): StdoutInput | undefi
   };
 }
 
-/** A rerun waits for `any` outcome of finished jobs, so the conditions of earlier runs count. */
+/** Whether the job, or the job that it repeats, needs the success of a source. */
 function awaitedTest(view: ClusterView, job: Job): (source: Source) => boolean {
-  let awaited: ReadonlySet<JobId> | undefined;
-  const familyId = (id: string): JobId | undefined =>
-    familyOf(view, memberOf(view, id, job).id, job).lineages[0]?.first.id;
-  return ({ named, after }) => {
-    if (after.some((dependency) => needsSuccess(view, dependency))) return true;
-    const { step, lineage } = memberOf(view, job.id);
-    const first = familyOf(view, lineage.first.id).lineages[0]?.first;
-    awaited ??= new Set(
-      [step, lineage.first, first]
-        .flatMap((run) => (run?.job ? specOf(run.job.spec).after : []))
-        .flatMap((one) => (needsSuccess(view, one) && familyId(one.job)) || []),
-    );
-    return awaited.has(familyId(named.id) ?? named.id);
-  };
+  const written = writtenConditions(view, job);
+  const isNeeded = (dependency: Dependency): boolean => needsSuccess(view, dependency);
+  return ({ after }) => after.some((one) => isNeeded(one) || written(one.job).some(isNeeded));
 }
 
 /** Each element comes from the newest run in which it completed, or else from its latest. */

@@ -5,11 +5,26 @@ import { elementId, itemOf } from "../arrays/element-id.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../jobs/spec-of.ts";
+import { excludesFailure, type WrittenConditions, writtenConditions } from "./conditions.ts";
 import { memberOf } from "./find-lineage.ts";
 import { Generation } from "./generation.ts";
 import { laterLineages, originalFlow } from "./latest-runs.ts";
 import { hasSameElements, isForgotten, type Member } from "./lineage.ts";
 import { isRecomputation, type Run, shapeOf } from "./run.ts";
+
+/**
+ * Which runs stand for the ids in `after`. A job that starts and a rerun that is being submitted
+ * both call `sourcesOf`. The job takes what is complete, and the rerun what still may complete.
+ *
+ *   The runs of an array           A job after A starts with    Its rerun comes after
+ *   A   element 1 of 2 fails       A/0, and what A/1 left       A (forced, if it needs success)
+ *   B   reruns element 1           the same                     A, and waits for B
+ *       and completes              A/0, B/1                     A, B
+ *   C   reruns all                 A/0, B/1                     C, and waits for it
+ *       and fails                  A/0, B/1                     A, B; an alarm comes after C
+ *
+ * B is a repair. If it is deleted, a job that names it fails rather than receive A/1.
+ */
 
 /** A step ignores reruns in other flows, because their code or data may differ. */
 export type Dependent = Owned & { readonly isStep: boolean };
@@ -17,7 +32,7 @@ export type Dependent = Owned & { readonly isStep: boolean };
 /** The runs whose files stand for a dependency. */
 export type Source = {
   /** The entries of `after` that it stands for. A rerun lists several runs of one job. */
-  readonly after: readonly Dependency[];
+  readonly after: readonly Entry[];
   /** The named run that `runs` was found from. */
   readonly named: Member;
   readonly runs: Generation;
@@ -31,7 +46,13 @@ export type Source = {
   readonly repairs: readonly Member[];
 };
 
-type Entry = { readonly dependency: Dependency; readonly run: Member };
+/** `index` is set if it names one element. */
+type Entry = Dependency & { readonly run: Member; readonly index: number | undefined };
+
+/** `written` is set for a rerun that is being submitted. */
+type Seeker = Dependent & { readonly written?: WrittenConditions };
+
+type Awaitable = Pick<Run, "id" | "state">;
 
 export const dependentOf = (view: ClusterView, job: Job): Dependent => ({
   principal: job.principal,
@@ -41,75 +62,147 @@ export const dependentOf = (view: ClusterView, job: Job): Dependent => ({
 /** What a job receives from these dependencies. The files of another user's job are private. */
 export function sourcesOf(
   view: ClusterView,
-  dependent: Dependent,
+  seeker: Seeker,
   after: readonly Dependency[],
-): readonly Source[] {
-  const entries = after.flatMap((dependency) => {
-    const id = dependency.job as JobId;
-    if (privateRecord(view, dependent, id)) return [];
-    const run = memberOf(view, id, dependent);
-    const element = elementOf(view, id);
-    return { dependency, run, element, deletedIndex: element ? undefined : deletedIndexOf(run) };
+): Source[] {
+  const entries = after.flatMap(({ job, when }) => {
+    if (privateRecord(view, seeker, job as JobId)) return [];
+    const run = memberOf(view, job, seeker);
+    return { job, when, run, index: elementIndex(view, job as JobId, run) };
   });
-  const lineages = Map.groupBy(entries, ({ run }) => run.lineage.first.id);
-  return [...lineages.values()].flatMap((same): readonly Source[] => {
-    const elements = same.flatMap(({ dependency, run: named, element, deletedIndex }) => {
-      if (deletedIndex !== undefined) return deletedSource(view, dependency, named, deletedIndex);
-      if (element === undefined) return [];
-      const runs = named.lineage.generationOf(named);
-      const newest = newestElement(view, element, named);
-      return {
-        after: [dependency],
-        named,
-        runs,
-        element: newest,
-        forgotten: [],
-        missing: [],
-        repairs: [],
-      };
-    });
-    const indexes = same.flatMap((one) => one.element?.links?.index ?? one.deletedIndex ?? []);
-    const wholes = same.filter(
-      ({ element, deletedIndex }) => (element ?? deletedIndex) === undefined,
-    );
+  return [...Map.groupBy(entries, ({ run }) => run.lineage.first.id).values()].flatMap((same) => {
+    const elements = same.flatMap((one) => elementSource(view, one) ?? []);
+    const wholes = same.filter(({ index }) => index === undefined);
     // The rerun of an element is an array, which the element's dependents only wait for.
-    if (wholes.every(({ run }) => indexes.some((index) => repeats(run, index)))) return elements;
-    return [...elements, wholeSource(view, dependent, wholes)];
+    if (wholes.every(({ run }) => same.some(({ index }) => repeats(run, index)))) return elements;
+    return [...elements, wholeSource(view, seeker, wholes)];
   });
+}
+
+/** The `after` list of a rerun: the runs of its sources. Only unfinished ones can block it. */
+export function rerunDependencies(
+  view: ClusterView,
+  { written = () => [], ...dependent }: Seeker,
+  after: readonly Dependency[],
+): readonly Dependency[] {
+  const own = sourcesOf(view, { ...dependent, written }, after).flatMap((source) => {
+    const when = conditionOf(source.after, written);
+    // A required repair keeps its condition, so that the next rerun requires it too.
+    const required = new Set(source.after.filter(isRequiredRepair).map(({ job }) => job));
+    return runsToName(source, when === "failure").map((run) =>
+      required.has(run.id) ? { job: run.id, when } : waitFor(run, when),
+    );
+  });
+  const foreign = after.flatMap(({ job, when }) => {
+    const record = privateRecord(view, dependent, job as JobId);
+    return record ? waitFor(record, when) : [];
+  });
+  return [...new Map([...own, ...foreign].map((one) => [one.job, one])).values()];
+}
+
+/** Whichever job of a step is rerun, it starts from what the step followed in its newest flow. */
+export function dependenciesOfRerun(
+  view: ClusterView,
+  job: Job,
+  after = specOf(job.spec).after,
+): readonly Dependency[] {
+  const step = memberOf(view, job.id).lineage.runs.findLast(({ flow }) => flow !== "");
+  const current = after.map((one) => {
+    const { id, lineage, siblings } = memberOf(view, one.job, job);
+    if (id !== one.job || lineage.firstFlow !== step?.lineage.firstFlow) return one;
+    const { full } = lineage.latest(({ order }) => order < step.order);
+    return full === siblings[0] ? one : { ...one, job: full.id };
+  });
+  const written = writtenConditions(view, job);
+  return rerunDependencies(view, { ...dependentOf(view, job), written }, current);
 }
 
 /**
  * The runs of one job share a directory, so one generation stands for all that are named. Each
- * named generation is a candidate. The newest complete candidate counts. Without one, the oldest
- * with a required repair counts, because it includes the later repairs, or else the newest.
+ * named generation gives a candidate. The newest complete one counts. Without one, the oldest with
+ * a required repair counts, because it includes the later repairs, or else the newest.
  */
-function wholeSource(view: ClusterView, dependent: Dependent, entries: readonly Entry[]): Source {
-  const all = entries.map(({ run }) => run);
+function wholeSource(view: ClusterView, seeker: Seeker, after: readonly Entry[]): Source {
+  const { isStep, written } = seeker;
+  const isAlarm = written && conditionOf(after, written) === "failure";
+  const suits = (runs: Generation) => !isAlarm && (written ? runs.mayComplete : runs.isComplete);
+  const all = after.map(({ run }) => run);
+  const required = after.filter(isRequiredRepair).map(({ run }) => run);
   const candidates = [...Map.groupBy(all, ({ siblings }) => siblings).values()]
     .map(([first]) => first as Member)
     .sort((a, b) => startOf(b) - startOf(a))
     .map((named) => {
-      const base = usableRuns(view, dependent, named) ?? named.lineage.generationOf(named);
-      const full = memberOf(view, base.full.id, dependent);
+      const lineages = isStep ? [named.lineage] : laterLineages(view, named);
+      const isRequired = required.some(({ siblings }) => siblings === named.siblings);
+      const base =
+        lineages.flatMap((one) => one.newestSince(named, suits) ?? []).at(-1) ??
+        (written && !isRequired ? lineages.at(-1)?.latest() : undefined) ??
+        named.lineage.generationOf(named);
+      const full = memberOf(view, base.full.id, seeker);
       const later = all.filter((run) => startOf(run) > full.order && mayAmend(run, full));
-      return { named, later, runs: later.length > 0 ? amended(view, full, later) : base };
+      return { named, later, isRequired, runs: later[0] ? amended(view, full, later) : base };
     });
-  const required = entries.filter(isRequiredRepair).map(({ run }) => run);
-  const { named, later, runs } = (candidates.find((one) => one.runs.isComplete) ??
-    candidates.findLast((one) => required.some((run) => run.siblings === one.named.siblings)) ??
+  const { named, later, runs } = (candidates.find((one) => suits(one.runs)) ??
+    candidates.findLast((one) => one.isRequired) ??
     candidates[0]) as (typeof candidates)[number];
-  const forgotten = [memberOf(view, runs.full.id, dependent), ...all].filter(
+  const forgotten = [memberOf(view, runs.full.id, seeker), ...all].filter(
     (run) => run.siblings[0]?.id === runs.full.id && isForgotten(run),
   );
   const own = [...all.filter(({ siblings }) => siblings === named.siblings), ...later];
   const repairs = runs.isComplete ? [] : own.filter(isCompletedRepair);
-  const after = entries.map(({ dependency }) => dependency);
   // A complete array is required as it was named, whatever the condition.
-  const followed = runs.isComplete
-    ? entries.filter(isFollowedRepair).map(({ run }) => run)
-    : required;
-  const missing = followed.flatMap((repair) => missingReruns(repair, runs));
+  const followed = after.flatMap(({ run, when }) => (when === "failure" ? [] : run));
+  const needed = (runs.isComplete ? followed : required).filter(isCompletedRepair);
+  const missing = needed.flatMap((repair) => missingReruns(repair, runs));
   return { after, named, runs, element: undefined, forgotten, missing, repairs };
+}
+
+/** Without a completed rerun, the files of a deleted element are missing. */
+function elementSource(view: ClusterView, entry: Entry): Source | undefined {
+  const { job: id, run: named, index } = entry;
+  if (index === undefined) return undefined;
+  const stored = view.jobs.get(id as JobId);
+  const reruns = named.lineage.runs
+    .filter((run) => run.order > named.order)
+    .filter((run) => !isRecomputation(run) || run.siblings === named.siblings)
+    .flatMap((run) => view.element(run.id, index) ?? []);
+  const first = stored ?? reruns.find((job) => memberOf(view, job.id).earlier === named);
+  const item = (job: Job): string | undefined => itemOf(job, specOf(job.spec).array);
+  const replaces = (job: Job) => first && job.state === "completed" && item(job) === item(first);
+  const element = reruns.findLast(replaces) ?? stored;
+  const runs = element ? named.lineage.generationOf(named) : new Generation(view, [named]);
+  const repairs = element ? [] : [named];
+  return { after: [entry], named, runs, element, forgotten: [], missing: [], repairs };
+}
+
+/** The runs from which `sourcesOf` finds this source again when the rerun starts. */
+function runsToName(source: Source, isAlarm: boolean): readonly Awaitable[] {
+  const { after, named, runs, element, missing } = source;
+  const { job, index } = after[0] as Entry;
+  if (index !== undefined) {
+    const reruns = named.lineage.unfinishedReruns.filter((run) => repeats(run, index));
+    return [{ id: job as JobId, state: (element ?? named).state }, ...reruns];
+  }
+  const all = after.map(({ run }) => run);
+  if (!runs.mayComplete && after.every(isRequiredRepair)) return all;
+  // It fails for a deleted repair, rather than receive the elements that this had replaced.
+  const isMissed = (run: Member): boolean =>
+    runs.mayComplete ? missing.includes(run) : run.isPartial && isDeletedWork(run);
+  // Apply accepts no dependency without a record, and the inputs are found through the others.
+  const known = runs.runs.filter(({ order }) => order >= 0);
+  return [...(isAlarm ? [] : all.filter(isMissed)), ...(known[0] ? known : [named])];
+}
+
+const waitFor = (run: Awaitable, when: Dependency["when"]): Dependency => ({
+  job: run.id,
+  when: isJobFinished(run) ? "any" : when,
+});
+
+/** Of several conditions on one job, the strictest. Only `failure` makes the dependent an alarm. */
+function conditionOf(after: readonly Entry[], written: WrittenConditions): Dependency["when"] {
+  const own = after.filter(({ when }) => when !== "any");
+  const all = own[0] ? own : after.flatMap(({ job }) => written(job));
+  return (all.find(excludesFailure) ?? all[0])?.when ?? "any";
 }
 
 /**
@@ -130,111 +223,11 @@ function isReplaced(run: Member, runs: Generation): boolean {
   return run.isPartial && (shapeOf(run)?.only.every(isNewer) ?? false);
 }
 
-/**
- * The dependencies of a rerun: for each, the newest generation that has completed or still may, and
- * for an alarm the latest. A finished run does not block the job again, whatever its outcome. A
- * required repair keeps its condition, so that the next rerun requires it too, even if it is missing.
- */
-export function rerunDependencies(
-  view: ClusterView,
-  dependent: Dependent,
-  after: readonly Dependency[],
-): readonly Dependency[] {
-  const again = new Map<string, Dependency>();
-  const required = after.filter((dependency) =>
-    isRequiredRepair({ dependency, run: memberOf(view, dependency.job, dependent) }),
-  );
-  const sources = sourcesOf(view, dependent, after);
-  const missing = new Set<string>(sources.flatMap((source) => source.missing.map(({ id }) => id)));
-  for (const one of after) {
-    if (missing.has(one.job) && one.when !== "failure") again.set(one.job, one);
-  }
-  // An entry without a source is a rerun of a named element. That element adds it while it runs.
-  const used = new Set(sources.flatMap((source) => source.after));
-  const followed = after.filter(
-    (one) => used.has(one) || privateRecord(view, dependent, one.job as JobId),
-  );
-  for (const { job, when } of followed) {
-    for (const { id, state } of awaitedRuns(view, dependent, { job, when })) {
-      const kept = required.find((one) => one.job === id);
-      again.set(id, kept ?? { job: id, when: isJobFinished({ state }) ? "any" : when });
-    }
-  }
-  return [...again.values()];
-}
-
-/** The `after` list for a rerun of this job. */
-export const dependenciesOfRerun = (view: ClusterView, job: Job): readonly Dependency[] =>
-  rerunDependencies(view, dependentOf(view, job), withAlarms(view, job));
-
-/**
- * The dependencies of a job. A rerun waits for `any` outcome, so its first run decides for which
- * lineages it is an alarm: those of which it needs a failure and no success.
- */
-function withAlarms(view: ClusterView, job: Job): readonly Dependency[] {
-  const lineageId = (one: Dependency): JobId => memberOf(view, one.job, job).lineage.first.id;
-  const { step, lineage } = memberOf(view, job.id);
-  const alarms = [step, lineage.first].flatMap((run) => {
-    const after = run.job ? specOf(run.job.spec).after : [];
-    const failures = after.filter(({ when }) => when === "failure").map(lineageId);
-    const successes = failures.length > 0 ? after.filter(excludesFailure).map(lineageId) : [];
-    return failures.filter((id) => !successes.includes(id));
-  });
-  return specOf(job.spec).after.map((one) =>
-    one.when === "any" && alarms.length > 0 && alarms.includes(lineageId(one))
-      ? { ...one, when: "failure" }
-      : one,
-  );
-}
-
-function awaitedRuns(
-  view: ClusterView,
-  dependent: Dependent,
-  { job: id, when }: Dependency,
-): readonly Pick<Job, "id" | "state">[] {
-  const record = privateRecord(view, dependent, id as JobId);
-  if (record !== undefined) return [record];
-  const named = memberOf(view, id, dependent);
-  const element = elementOf(view, id as JobId);
-  const index = element?.links?.index ?? deletedIndexOf(named);
-  if (index !== undefined) {
-    const reruns = named.lineage.unfinishedReruns.filter((run) => repeats(run, index));
-    return [element ?? named, ...reruns];
-  }
-  const candidates = startingPoints(view, dependent, named);
-  const awaitable =
-    when === "failure" ? [] : candidates.flatMap((run) => run.lineage.awaitable(run) ?? []);
-  const runs =
-    awaitable.at(-1)?.runs ??
-    incompleteRuns({ dependency: { job: id, when }, run: named }, candidates.at(-1) ?? named);
-  // Apply accepts no dependency without a record, and the inputs are found through the others.
-  const known = runs.filter((run) => run.order >= 0);
-  return known.length > 0 ? known : [named];
-}
-
-/**
- * What a rerun follows if no generation can complete: the latest, or a required repair by itself,
- * as a new job does. It keeps a deleted repair that it named, so that it fails rather than receive
- * the failed elements that this had replaced.
- */
-function incompleteRuns({ dependency, run: named }: Entry, newest: Member): readonly Run[] {
-  const maySucceed = named.state === "completed" || !isJobFinished(named);
-  if (excludesFailure(dependency) && isRepair(named) && maySucceed) return [named];
-  const { runs } = newest.lineage.latest();
-  const isDeletedRepair = named.isPartial && isDeletedWork(named);
-  return dependency.when !== "failure" && isDeletedRepair ? [...runs, named] : runs;
-}
-
 /** The job with this id, or its record, if it belongs to another user. */
 function privateRecord(view: ClusterView, dependent: Dependent, id: JobId) {
   const record = view.jobs.get(id) ?? view.expired(id);
   return record?.principal && !mayAccess(dependent, record) ? record : undefined;
 }
-
-const usableRuns = (view: ClusterView, dependent: Dependent, named: Member) =>
-  startingPoints(view, dependent, named)
-    .flatMap((run) => run.lineage.usable(run) ?? [])
-    .at(-1);
 
 /**
  * A full rerun can be committed while a partial one is being submitted, which then amends the new
@@ -264,15 +257,10 @@ function amended(view: ClusterView, named: Member, later: readonly Member[]): Ge
   );
 }
 
-const startingPoints = (view: ClusterView, { isStep }: Dependent, named: Member) =>
-  isStep
-    ? [named]
-    : laterLineages(view, named).map((one) => (one === named.lineage ? named : one.first));
-
 const startOf = ({ siblings }: Member): number => siblings[0]?.order ?? 0;
 
-const repeats = (run: Member, index: number): boolean =>
-  run.isPartial && (shapeOf(run)?.only.includes(index) ?? true);
+const repeats = (run: Member, index: number | undefined): boolean =>
+  index !== undefined && run.isPartial && (shapeOf(run)?.only.includes(index) ?? true);
 
 const isRepair = (run: Member): boolean => run.isPartial && run !== run.siblings[0];
 
@@ -281,54 +269,19 @@ const isCompletedRepair = (run: Member): boolean => isRepair(run) && run.state =
 const isDeletedWork = (run: Member): boolean =>
   isForgotten(run) && (run.elements?.completed ?? 0) > 0;
 
-const excludesFailure = ({ when }: Dependency): boolean =>
-  when === "success" || when === "not_failed";
-
-const isFollowedRepair = ({ dependency, run }: Entry): boolean =>
-  dependency.when !== "failure" && isCompletedRepair(run);
-
-const isRequiredRepair = ({ dependency, run }: Entry): boolean =>
-  excludesFailure(dependency) && isCompletedRepair(run);
-
-function elementOf(view: ClusterView, id: JobId): Job | undefined {
-  const job = view.jobs.get(id);
-  return job?.links?.array ? job : undefined;
-}
+const isRequiredRepair = ({ when, run, index }: Entry): boolean =>
+  index === undefined &&
+  excludesFailure({ when }) &&
+  isRepair(run) &&
+  (run.state === "completed" || !isJobFinished(run));
 
 /** A deleted element that has been rerun stays in its lineage, like a partial run. */
-function deletedIndexOf(run: Member): number | undefined {
+function elementIndex(view: ClusterView, id: JobId, run: Member): number | undefined {
   const { lacksRecord, isPartial, earlier, lineage } = run;
-  if (run.job !== undefined || !lacksRecord || !isPartial || earlier === null) return undefined;
+  const links = view.jobs.get(id)?.links;
+  if (links?.array) return links.index;
+  if (!lacksRecord || !isPartial || earlier === null) return undefined;
   return lineage.runs
     .flatMap((one) => (one.earlier === run ? (shapeOf(one)?.only ?? []) : []))
     .find((index) => elementId(earlier.id, index) === run.id);
-}
-
-/** A dependency on a deleted element. Without a completed rerun of it, its files are missing. */
-function deletedSource(
-  view: ClusterView,
-  dependency: Dependency,
-  named: Member,
-  index: number,
-): Source {
-  const source = { after: [dependency], named, forgotten: [], missing: [] };
-  for (const rerun of named.lineage.runs.filter(({ earlier }) => earlier === named)) {
-    const first = view.element(rerun.id, index);
-    const element = first && newestElement(view, first, rerun);
-    if (element?.state !== "completed") continue;
-    return { ...source, runs: named.lineage.generationOf(rerun), element, repairs: [] };
-  }
-  return { ...source, runs: new Generation(view, [named]), element: undefined, repairs: [named] };
-}
-
-function newestElement(view: ClusterView, element: Job, own: Member): Job {
-  const index = element.links?.index ?? 0;
-  const item = (job: Job): string | undefined => itemOf(job, specOf(job.spec).array);
-  const newest = own.lineage.runs
-    .filter(
-      (run) => run.order > own.order && (!isRecomputation(run) || run.siblings === own.siblings),
-    )
-    .flatMap(({ id }) => view.element(id, index) ?? [])
-    .findLast((job) => job.state === "completed" && item(job) === item(element));
-  return newest ?? element;
 }

@@ -23,7 +23,7 @@ export type StepOutcome = Step &
     readonly rerun: Member | undefined;
     /** The names of the dependencies that have newer work, or are out of date themselves. */
     readonly outOfDate: readonly string[];
-    /** It was skipped, and then ran before its dependencies had completed. */
+    /** It was rerun before its dependencies had completed. */
     readonly wasForced: boolean;
   };
 

@@ -132,12 +132,21 @@ export class Lineage {
     return this.#newest({ named, isVisible, upTo }, ({ isComplete }) => isComplete);
   }
 
-  /** Like `usable`, but counts on the unfinished runs. */
-  awaitable(named: Member): Generation | undefined {
-    return this.#newest(
-      { named, isVisible: always, upTo: undefined },
-      ({ mayComplete }) => mayComplete,
-    );
+  /** Like `usable`, with another test. All generations are since a run of an earlier lineage. */
+  newestSince(run: Member, suits: (one: Generation) => boolean): Generation | undefined {
+    const named = run.lineage === this ? run : this.first;
+    return this.#newest({ named, isVisible: always, upTo: undefined }, suits);
+  }
+
+  /** The generation that a rerun of the failed elements would amend, if it repeats this run. */
+  repairedBy(run: Member): Generation {
+    const [own, latest] = [this.generationOf(run), this.latest()];
+    if (own.full === latest.full) return latest;
+    const differs = (index: number): boolean =>
+      !hasSameElements(run, latest.full, [index]) || !hasSameElements(latest.full, run, [index]);
+    const hasOtherFailure = (runs: Generation): boolean =>
+      runs.indexes.some((index) => differs(index) && runs.elementState(index) !== "completed");
+    return [own, latest].some(hasOtherFailure) ? own : latest;
   }
 
   #noteProgress(run: Member): void {
@@ -212,8 +221,7 @@ function isSameSelection(run: Run, full: Run): boolean {
 }
 
 /** A full rerun may have fewer elements or other items, and an index then means something else. */
-export function hasSameElements(part: Run, full: Run): boolean {
-  const only = shapeOf(part)?.only ?? [];
+export function hasSameElements(part: Run, full: Run, only = shapeOf(part)?.only ?? []): boolean {
   const count = shapeOf(full)?.count ?? 0;
   if (only.some((index) => index >= count)) return false;
   const [own, other] = [arrayOf(part), arrayOf(full)];

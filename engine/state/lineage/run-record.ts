@@ -7,8 +7,8 @@ import type { ExpiredJob } from "../store/expired-jobs.ts";
 import { flag, group, list, number, optional, word } from "../store/record-fields.ts";
 
 /**
- * Why a job is a rerun: at a user's `request`; `forced`, although the failure that skipped its step
- * has not been repaired; or because the leader computes `lost-files` again.
+ * Why a job is a rerun: at a user's `request`; `forced`, although a dependency whose success it
+ * needs has not completed; or because the leader computes `lost-files` again.
  */
 export type RerunCause = (typeof RERUN_CAUSES)[number];
 export const RERUN_CAUSES = ["request", "forced", "lost-files"] as const;

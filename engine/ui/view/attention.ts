@@ -80,7 +80,6 @@ function findAttention({ jobs, polled: { overview }, status, updatedAt }: Model)
  */
 function unresolved(failures: readonly Job[], all: readonly Job[]): readonly Job[] {
   if (failures.length === 0) return [];
-  const rerun = new Set(all.map(({ rerunOf }) => rerunOf));
   const finished = [...failures, ...all.filter(({ state }) => state === "completed")];
   const latest = new Map<string, Job>();
   for (const job of finished.sort((a, b) => b.finishedAt - a.finishedAt)) {
@@ -93,6 +92,6 @@ function unresolved(failures: readonly Job[], all: readonly Job[]): readonly Job
   const isAdHoc = ({ schedule, flow }: Job): number => Number(!schedule && flow === "");
   return [...latest.values()]
     .filter(({ state, reason }) => state === "failed" && reason !== "dependency")
-    .filter(({ id, newerRun }) => !rerun.has(id) && newerRun === undefined)
+    .filter(({ newerRun }) => newerRun === undefined)
     .sort((a, b) => isAdHoc(a) - isAdHoc(b));
 }

@@ -208,7 +208,7 @@ test("a failure needs no attention after a rerun or a later success", () => {
 
   expect(urgent(morning([earlier]))).toEqual(["backup"]);
   expect(urgent(morning([later]))).toEqual([]);
-  expect(urgent(morning([job("other", { rerunOf: BACKUP.id })]))).toEqual([]);
+  expect(urgent(morning([{ ...BACKUP, newerRun: "other0000000" }]))).toEqual([]);
 });
 
 test("many failures are counted, and leave the running jobs on the first page", () => {
