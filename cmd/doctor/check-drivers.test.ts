@@ -1,6 +1,10 @@
-import { expect, test } from "bun:test";
+import { describe, expect, test } from "bun:test";
 import type { DriverStatus } from "../../engine/platform/task-host.ts";
 import { SOCKET_DENIED } from "../../engine/task-host/drivers/docker/access/socket-access.ts";
+import { missingImage } from "../../engine/task-host/drivers/docker/failure.ts";
+import { UNSEEN_FILES } from "../../engine/task-host/drivers/driver-fallback.ts";
+import { findNetwork } from "./check-machine.ts";
+import type { Machine } from "./machine.ts";
 import { findDrivers } from "./check-drivers.ts";
 
 const LIMITS = ["memory", "cpu", "pids"];
@@ -32,7 +36,7 @@ test("warns about jobs without isolation or limits", () => {
 });
 
 test("suggests one command when Docker lacks the default image", () => {
-  const lacking = status("docker", { detail: "the image alpine:latest is not there" });
+  const lacking = status("docker", { detail: missingImage("alpine:latest") });
 
   const findings = findDrivers([lacking, status("bubblewrap")]);
 
@@ -72,4 +76,61 @@ test("reports a task host that lacks the access to Docker that this process has"
     { check: "jobs", detail: "run in bubblewrap" },
     { check: "docker", state: "warning", detail },
   ]);
+});
+
+describe("a fix", () => {
+  const APPARMOR = "kernel.apparmor_restrict_unprivileged_userns=1";
+  const PODMAN_SOCKET = "/run/user/7/podman/podman.sock";
+  const broken = (name: DriverStatus["name"]) => status(name, { usable: false });
+
+  /** An ordinary user's machine with these programs, files and kernel settings. */
+  const machineWith = (...facts: readonly string[]): Machine => ({
+    isRoot: false,
+    env: { HOME: "/home/ada", XDG_RUNTIME_DIR: "/run/user/7" },
+    which: (program) => (facts.includes(program) ? `/usr/bin/${program}` : null),
+    exists: (path) => facts.includes(path),
+    sysctl: (key) => facts.find((fact) => fact.startsWith(`${key}=`))?.split("=")[1] ?? null,
+  });
+
+  const fixForJobs = (machine: Machine, docker = broken("docker")) =>
+    findDrivers([docker, broken("unshare"), broken("bubblewrap"), status("plain")], [], machine)[0]
+      ?.fix;
+
+  test.each<[string, readonly string[], RegExp]>([
+    ["Ubuntu 24.04", ["apt-get", APPARMOR], /^sudo apt-get .* bubblewrap && .*apparmor_parser/],
+    ["it with bubblewrap", ["apt-get", APPARMOR, "bwrap"], /^printf .*"\/usr\/bin\/bwrap".*userns/],
+    [
+      "Ubuntu 25.04",
+      ["apt-get", APPARMOR, "/etc/apparmor.d/bwrap-userns-restrict"],
+      /^sudo apt-get install -y bubblewrap$/,
+    ],
+    ["disabled namespaces", ["user.max_user_namespaces=0"], /=15000' \| sudo tee \/etc\/sysctl.d/],
+    ["a container", ["apt-get", "/.dockerenv"], /^start this container .* seccomp=unconfined/],
+    ["Podman", ["dnf", "podman", PODMAN_SOCKET], /^export DOCKER_HOST=unix:.*7\/podman/],
+    ["a stopped Podman", ["podman", "/run/systemd/system"], /^systemctl --user .* && export/],
+    ["a stopped Docker without systemd", ["dockerd"], /^sudo service docker start$/],
+    ["an unknown system", [], /^$/],
+  ])("for jobs without isolation suits %s", (_name, facts, expected) => {
+    expect(fixForJobs(machineWith(...facts))).toMatch(expected);
+  });
+
+  test("pulls the node's own default image, unless the daemon cannot see files anyway", () => {
+    const lack = missingImage("debian:13");
+    const fixOf = (detail: string) => fixForJobs(machineWith(), status("docker", { detail }));
+
+    expect(fixOf(lack)).toBe("docker pull debian:13");
+    expect(fixOf(`${UNSEEN_FILES}, and ${lack}`)).toContain("NL_DATA_DIR");
+  });
+
+  test("installs nothing that would not be used", () => {
+    const drivers = [broken("docker"), status("unshare"), broken("bubblewrap")];
+
+    const findings = [
+      ...findDrivers(drivers, [], machineWith("apt-get", "/.dockerenv")),
+      findNetwork(false, machineWith("apt-get")),
+      findNetwork(true, machineWith("apt-get", APPARMOR)),
+    ];
+
+    expect(findings.filter(({ fix }) => fix !== "")).toEqual([]);
+  });
 });

@@ -1,15 +1,10 @@
-import { accessSync, constants, existsSync } from "node:fs";
-import { join } from "node:path";
 import type { DriverStatus } from "../../engine/platform/task-host.ts";
-import {
-  SOCKET_DENIED,
-  socketAccessFix,
-} from "../../engine/task-host/drivers/docker/access/socket-access.ts";
-import { runsUnnamed } from "../../engine/task-host/drivers/driver-fallback.ts";
-import { unitDirectory } from "../agent/service-unit.ts";
+import { SOCKET_DENIED } from "../../engine/task-host/drivers/docker/access/socket-access.ts";
+import { runsOnlyWithoutFiles, runsUnnamed } from "../../engine/task-host/drivers/driver-fallback.ts";
+import { dockerFix } from "./docker-fix.ts";
 import { type Finding, failure, fine, warning } from "./finding.ts";
-import { asRoot, installCommand } from "./install-command.ts";
-import { userNamespaceFix } from "./user-namespace-fix.ts";
+import { type Machine, THIS_MACHINE } from "./machine.ts";
+import { sandboxFix } from "./sandbox-fix.ts";
 
 const LIMITS = ["memory", "cpu", "pids"] as const;
 
@@ -19,16 +14,18 @@ type Drivers = readonly DriverStatus[];
  * Reports each driver, whether any of them works, and which limits it enforces. The limits are those
  * of the weakest of the `hosts`, because a task host has other cgroups than this process.
  */
-export function findDrivers(probed: Drivers, hosts: readonly Drivers[] = []): readonly Finding[] {
+export function findDrivers(probed: Drivers, hosts: readonly Drivers[] = [], machine = THIS_MACHINE): readonly Finding[] {
   const drivers = probed.map((driver) => {
     const real = hosts.flat().filter(({ name, usable }) => usable && name === driver.name);
     return weakest(real) ?? driver;
   });
   const used = weakest(hosts.flatMap((host) => host.find(runsUnnamed) ?? []));
   const first = used ?? drivers.find(runsUnnamed);
-  const findings = drivers.map((driver) => staleGroups(driver, hosts) ?? driverFinding(driver));
-  const docker = findings.find(({ check }) => check === "docker");
-  return [jobsFinding(first), ...findings, limitsFinding(first, docker?.fix ?? "")];
+  const findings = drivers.map((driver) => staleGroups(driver, hosts) ?? driverFinding(driver, drivers, machine));
+  const useDocker = findings.find(({ check }) => check === "docker")?.fix ?? "";
+  // With a working sandbox, plain jobs are the operator's choice.
+  const isolate = hasSandbox(drivers) ? "" : sandboxFix(machine) || useDocker;
+  return [jobsFinding(first, drivers, isolate), ...findings, limitsFinding(first, useDocker)];
 }
 
 /** A task host keeps the groups that it started with, so Docker may work for this process only. */
@@ -40,51 +37,31 @@ function staleGroups({ name, usable }: DriverStatus, hosts: readonly Drivers[]):
 const weakest = (drivers: Drivers): DriverStatus | undefined =>
   drivers.toSorted((a, b) => a.limits.length - b.limits.length)[0];
 
-function jobsFinding(first: DriverStatus | undefined): Finding {
-  if (first === undefined) {
-    return failure(
-      "jobs",
-      "no task driver is available: jobs cannot run",
-      installCommand("bubblewrap"),
-    );
+const isSandbox = ({ name }: DriverStatus): boolean => name === "unshare" || name === "bubblewrap";
+
+export const hasSandbox = (drivers: Drivers): boolean =>
+  drivers.some((driver) => driver.usable && isSandbox(driver));
+
+function jobsFinding(first: DriverStatus | undefined, drivers: Drivers, fix: string): Finding {
+  if (first !== undefined && first.name !== "plain") return fine("jobs", `run in ${first.name}`);
+  const how = first === undefined ? "cannot run" : "run as plain processes, without isolation";
+  if (drivers.some(runsOnlyWithoutFiles)) {
+    return warning("jobs", `run in docker, but those with files ${how}`, fix);
   }
-  if (first.name !== "plain") return fine("jobs", `run in ${first.name}`);
-  const how = "run as plain processes, without isolation";
-  return warning("jobs", how, installCommand("bubblewrap"));
+  return first === undefined
+    ? failure("jobs", `no task driver is available: jobs ${how}`, fix)
+    : warning("jobs", how, fix);
 }
 
-function driverFinding(status: DriverStatus): Finding {
-  const { name, usable, detail, limits } = status;
+function driverFinding(status: DriverStatus, drivers: Drivers, machine: Machine): Finding {
+  const { name, detail, limits } = status;
   if (runsUnnamed(status))
     return fine(name, detail || `works, limits ${limits.join(", ") || "none"}`);
-  return warning(name, detail, name === "docker" ? dockerFix(usable) : sandboxFix(name));
-}
-
-function dockerFix(answers: boolean): string {
-  if (answers) return "docker pull alpine:latest";
-  if (Bun.which("docker") === null) return installCommand("docker");
-  // With a custom DOCKER_HOST, nl cannot know how to start Docker.
-  if ((process.env["DOCKER_HOST"] ?? "") !== "") return "";
-  const hasRootless = existsSync(join(unitDirectory("user", process.env), "docker.service"));
-  if (hasRootless) return "systemctl --user start docker && docker context use rootless";
-  return isForbidden("/var/run/docker.sock") ? socketAccessFix() : asRoot("systemctl start docker");
-}
-
-function isForbidden(path: string): boolean {
-  try {
-    accessSync(path, constants.R_OK | constants.W_OK);
-    return false;
-  } catch (cause) {
-    return (cause as NodeJS.ErrnoException).code === "EACCES";
-  }
-}
-
-const PROGRAM_OF = { bubblewrap: "bwrap", unshare: "unshare", plain: "setpriv" } as const;
-
-function sandboxFix(name: keyof typeof PROGRAM_OF): string {
-  const program = Bun.which(PROGRAM_OF[name]);
-  if (program === null) return installCommand(name === "bubblewrap" ? "bubblewrap" : "util-linux");
-  return userNamespaceFix(name === "bubblewrap" ? program : null);
+  if (name === "docker") return warning(name, detail, dockerFix(status, machine));
+  if (!isSandbox(status)) return warning(name, detail);
+  if (hasSandbox(drivers)) return warning(name, `${detail}; not needed, as the other sandbox works`);
+  // One fix serves both.
+  return warning(name, detail, status === drivers.find(isSandbox) ? sandboxFix(machine) : "");
 }
 
 /** `useDocker` is what it takes to have Docker enforce them instead. */

@@ -8,11 +8,12 @@ import { describePortHolder, findFreePorts, firstTaken } from "../data-root/port
 import { findSpace } from "./check-space.ts";
 import { type Finding, failure, fine, warning } from "./finding.ts";
 import { asRoot, installCommand } from "./install-command.ts";
+import { THIS_MACHINE } from "./machine.ts";
+import { isRestrictedByAppArmor } from "./sandbox-fix.ts";
 
 /** Checks what nodes and commands need other than a driver. `root` is the data directory. */
 export async function findMachine(root: string, hasCluster: boolean): Promise<readonly Finding[]> {
   return [
-    networkFinding(),
     gitFinding(),
     perlFinding(),
     directoryFinding(root),
@@ -23,11 +24,15 @@ export async function findMachine(root: string, hasCluster: boolean): Promise<re
   ];
 }
 
-function networkFinding(): Finding {
-  if (Bun.which("pasta") !== null)
+export function findNetwork(hasSandbox: boolean, machine = THIS_MACHINE): Finding {
+  const effect = "`--network bridge` works in Docker only";
+  if (!hasSandbox) return warning("pasta", `needs a process sandbox: ${effect}`);
+  if (isRestrictedByAppArmor(machine)) {
+    return warning("pasta", `AppArmor restricts user namespaces: ${effect}`);
+  }
+  if (machine.which("pasta") !== null)
     return fine("pasta", "provides an isolated network for sandboxed jobs");
-  const lacks = "not found: `--network bridge` works in Docker only";
-  return warning("pasta", lacks, installCommand("passt"));
+  return warning("pasta", `not found: ${effect}`, installCommand("passt", machine));
 }
 
 function gitFinding(): Finding {

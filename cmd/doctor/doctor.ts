@@ -5,12 +5,12 @@ import { asTyped } from "../cli/program-name.ts";
 import { EXIT_FAILED } from "../cli/report-error.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { readClusterFile } from "../data-root/cluster-file.ts";
-import { dataRoot } from "../data-root/data-root.ts";
+import { dataRoot, nearestExisting } from "../data-root/data-root.ts";
 import { localNodeIds } from "../dev-cluster/restart-hint.ts";
 import { isForPeople, outputFormat, printRecord } from "../print/print.ts";
 import { findBoot, findCluster, queryCluster } from "./check-cluster.ts";
-import { findDrivers } from "./check-drivers.ts";
-import { findMachine } from "./check-machine.ts";
+import { findDrivers, hasSandbox } from "./check-drivers.ts";
+import { findMachine, findNetwork } from "./check-machine.ts";
 import { type Finding, failure } from "./finding.ts";
 import { realDrivers } from "./real-drivers.ts";
 import { writeBundle } from "./write-bundle.ts";
@@ -54,8 +54,9 @@ async function findHere(root: string, hasCluster: boolean): Promise<readonly Fin
       failure("jobs", "run on Linux only: on this system nl works as a client of remote clusters"),
     ];
   }
-  const drivers = findDrivers(await tryDrivers(), await realDrivers(root));
-  return [...drivers, ...(await findMachine(root, hasCluster))];
+  const probed = await tryDrivers(nearestExisting(root));
+  const drivers = findDrivers(probed, await realDrivers(root));
+  return [...drivers, findNetwork(hasSandbox(probed)), ...(await findMachine(root, hasCluster))];
 }
 
 type Report = { readonly canRunJobs: boolean; readonly findings: readonly Finding[] };

@@ -1,3 +1,5 @@
+import { THIS_MACHINE } from "./machine.ts";
+
 /** Package managers and their install commands. */
 const MANAGERS = [
   ["apt-get", "apt-get install -y"],
@@ -7,12 +9,13 @@ const MANAGERS = [
   ["zypper", "zypper install -y"],
 ] as const;
 
-/** The command that installs a package on this machine. Debian uses another name for Docker. */
-export function installCommand(name: string): string {
-  const [manager, words] = MANAGERS.find(([program]) => Bun.which(program) !== null) ?? MANAGERS[0];
+/** Empty on a machine with none of these. Debian uses another name for Docker. */
+export function installCommand(name: string, machine = THIS_MACHINE): string {
+  const [manager, words] = MANAGERS.find(([program]) => machine.which(program) !== null) ?? [];
+  if (words === undefined) return "";
   const known = name === "docker" && manager === "apt-get" ? "docker.io" : name;
-  return asRoot(`${words} ${known}`);
+  return asRoot(`${words} ${known}`, machine);
 }
 
-export const asRoot = (command: string): string =>
-  process.getuid?.() === 0 ? command : `sudo ${command}`;
+export const asRoot = (command: string, machine = THIS_MACHINE): string =>
+  machine.isRoot ? command : `sudo ${command}`;

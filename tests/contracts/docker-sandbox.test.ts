@@ -49,6 +49,15 @@ if (!isMissing("docker"))
       if (madeImages.length > 0) docker(["rmi", "--force", ...madeImages]);
     });
 
+    test("a default image needs no shell to pass the probe, and keeps its entrypoint out of it", async () => {
+      const defaultImage = makeImage("no-shell", "ENV PATH=/none", 'ENTRYPOINT ["/bin/false"]');
+      const host = { hostKey, directory: lab.directory, settings: { defaultImage } };
+
+      const probe = await new DockerDriver(host).probe();
+
+      expect(probe).toMatchObject({ runsUnnamed: true, status: { detail: "" } });
+    });
+
     /** Runs in a sandbox that the task host has prepared. */
     async function runIn(overrides: Partial<TaskLaunch>, command: readonly string[]): Promise<Ran> {
       const output = { stdout: [], stderr: [] };

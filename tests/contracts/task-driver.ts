@@ -83,10 +83,10 @@ export function taskDriverContract(
 
 function runsCommands(lab: DriverLab): void {
   test("is usable on this machine", async () => {
-    const { status, runsUnnamed } = await lab.driver.probe();
+    const { status, runsUnnamed, isImpaired = false } = await lab.driver.probe();
 
     expect(status).toMatchObject({ name: lab.driver.name, usable: true });
-    expect(runsUnnamed).toBe(true);
+    expect({ runsUnnamed, isImpaired }).toEqual({ runsUnnamed: true, isImpaired: false });
   });
 
   test("runs a command and delivers its output", async () => {

@@ -21,6 +21,8 @@ const root = join(import.meta.dir, "../..");
 const directory = mkdtempSync(join(tmpdir(), "nl-systems-"));
 const binary = join(directory, "nl");
 const DRIVERS = allowedBy("auto");
+const CONTAINER = systemNamed("container");
+const DOCKER_SOCKET = "/var/run/docker.sock";
 
 const OPTIONS = [
   "--network=none",
@@ -37,27 +39,51 @@ const EXAMPLE_FILES = `mkdir scripts; ln -s ${OWN_PROGRAMS}/nl scripts/nl
 beforeAll(() => installBinary(binary));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-for (const system of process.env["NL_SYSTEMS"]?.split(",").map(systemNamed) ?? SYSTEMS) {
-  describe.each([...ACCOUNTS])(`${system.name} as %s`, (account) => {
-    let running: RunningSystem;
-    const sh: Shell = async (script, timeoutMillis = COMMAND_MILLIS) => {
-      const { exitCode, output } = await running.run(account, script, timeoutMillis);
-      expect(exitCode, output).toBe(0);
-      return output;
-    };
-    beforeAll(async () => {
-      running = await RunningSystem.start(system, OPTIONS);
-      await sh(EXAMPLE_FILES);
-    });
-    afterAll(() => running?.stop());
+const selected = process.env["NL_SYSTEMS"]?.split(",").map(systemNamed) ?? SYSTEMS;
 
+for (const system of selected) {
+  describe.each([...ACCOUNTS])(`${system.name} as %s`, (account) => {
+    const sh = useSystem(system, account);
     describe("cluster", () => {
       afterAll(() => sh("nl down --now"));
       runsExamples(sh);
       usesItsDrivers(sh, system.drivers[account]);
     });
     passesContracts(sh, system, account);
+    if (system === CONTAINER) getsSandboxAsAdvised(sh, account);
   });
+}
+
+if (selected.includes(CONTAINER)) {
+  describe("container with a Docker daemon outside it", () => {
+    const sh = useSystem(CONTAINER, "root", [`--volume=${DOCKER_SOCKET}:${DOCKER_SOCKET}`]);
+    describe("cluster", () => {
+      afterAll(() => sh("nl down --now"));
+      runsExamples(sh);
+
+      test("a job without files still runs in Docker", async () => {
+        await sh("nl run -- test ! -d /srv/source");
+
+        expect(await sh("nl doctor")).toContain("cannot see nl's files");
+      });
+    });
+  });
+}
+
+/** Runs the system during the tests of the enclosing `describe`. */
+function useSystem(system: System, account: AccountName, options: readonly string[] = []): Shell {
+  let running: RunningSystem;
+  const sh: Shell = async (script, timeoutMillis = COMMAND_MILLIS) => {
+    const { exitCode, output } = await running.run(account, script, timeoutMillis);
+    expect(exitCode, output).toBe(0);
+    return output;
+  };
+  beforeAll(async () => {
+    running = await RunningSystem.start(system, [...OPTIONS, ...options]);
+    await sh(EXAMPLE_FILES);
+  });
+  afterAll(() => running?.stop());
+  return sh;
 }
 
 function runsExamples(sh: Shell): void {
@@ -119,5 +145,17 @@ function passesContracts(sh: Shell, system: System, account: AccountName): void 
     const output = await sh(`cd /srv/source; ${run}`, CONTRACTS_MILLIS);
 
     for (const name of drivers) expect(output).toContain(`(pass) the ${name} driver`);
+  });
+}
+
+function getsSandboxAsAdvised(sh: Shell, account: AccountName): void {
+  test("the options that nl doctor advises give it a sandbox", async () => {
+    const [, advised = ""] = /start this container.*?: (.*)/.exec(await sh("nl doctor")) ?? [];
+    const running = await RunningSystem.start(CONTAINER, [...OPTIONS, ...advised.split(" ")]);
+
+    const { output } = await running.run(account, "nl doctor", COMMAND_MILLIS);
+    await running.stop();
+
+    expect(output).toContain("run in unshare");
   });
 }

@@ -47,7 +47,7 @@ test("always warns about plain processes, with reasons if plain was not selected
 
   expect(driverFallback(ALL, "plain")).toBe("jobs run as plain processes, without isolation");
   expect(driverFallback(drivers, "auto")).toBe(
-    "jobs run as plain processes, without isolation (docker: is not here; bubblewrap: is not here; unshare: is not here)",
+    "jobs run as plain processes, without isolation (docker: is not here; bubblewrap: is not here; unshare: is not here): see nl doctor",
   );
 });
 
@@ -64,7 +64,7 @@ test("warns about a driver that enforces no limits, even if it is the first choi
 
 test("reports that no driver works, and why", () => {
   expect(driverFallback([driver("docker", "no daemon")], "docker")).toBe(
-    "jobs without an image cannot run here (docker: no daemon)",
+    "jobs without an image cannot run here (docker: no daemon): see nl doctor",
   );
 });
 

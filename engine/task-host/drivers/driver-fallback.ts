@@ -3,6 +3,9 @@ import { SANDBOX_HINT } from "../../model/node/node-warnings.ts";
 import type { DriverStatus } from "../../platform/task-host.ts";
 import { allowedBy } from "./driver-ladder.ts";
 
+/** The detail of a Docker daemon on another machine, or outside the container that nl runs in. */
+export const UNSEEN_FILES = "the daemon cannot see nl's files, such as uploads and artifacts";
+
 /** An ordinary user can create cgroups only where their service manager delegates them. */
 function unlimited(driver: DriverStatus["name"] | undefined, isRoot: boolean): string {
   if (driver === "docker") {
@@ -34,9 +37,11 @@ export function driverFallback(
       ? [`${chosen}: ${unlimited(chosen, isRoot)}`]
       : []),
   ].join("; ");
-  if (chosen === undefined) return `jobs without an image cannot run here (${why})`;
-  if (chosen === "plain") {
-    return `jobs run as plain processes, without isolation${why === "" ? "" : ` (${why})`}`;
+  if (chosen === undefined || chosen === "plain") {
+    const all = chosen === "plain" ? "jobs" : "jobs without an image";
+    const jobs = allowed.some(runsOnlyWithoutFiles) ? "jobs with files" : all;
+    const how = chosen === "plain" ? "run as plain processes, without isolation" : "cannot run here";
+    return `${jobs} ${how}${why === "" ? "" : ` (${why}): see nl doctor`}`;
   }
   return why === "" ? "" : `${SANDBOX_HINT} ${chosen} (${why})`;
 }
@@ -44,3 +49,5 @@ export function driverFallback(
 /** A usable Docker driver with a detail runs images, but did not pass the probe job. */
 export const runsUnnamed = ({ name, usable, detail }: DriverStatus): boolean =>
   usable && (name !== "docker" || detail === "");
+
+export const runsOnlyWithoutFiles = ({ detail }: DriverStatus): boolean => detail === UNSEEN_FILES;

@@ -269,3 +269,30 @@ describe("a sandbox whose probe timed out", () => {
     expect(probes).toBe(2);
   });
 });
+
+describe("with a Docker that failed the probe job", () => {
+  const files = { artifacts: ["rows.txt"] };
+  const secret = (variable: string) => ({ secrets: [{ name: "key", variable }] });
+
+  test.each<[string, boolean, Partial<JobSpec>, Partial<DriverPolicy>, string]>([
+    ["an ordinary job", true, {}, {}, "unshare"],
+    ["a job with files", true, files, {}, "unshare"],
+    ["a job with an image", true, { image: "python" }, {}, "docker"],
+    ["a job that chooses Docker", true, { driver: "docker" }, {}, "docker"],
+    ["a job with a device", true, { devices: ["/dev/fuse"] }, {}, "docker"],
+    ["a job on a node that chooses Docker", true, {}, { choice: "docker" }, "docker"],
+    ["a job on a node with its own image", true, {}, { defaultImage: "python" }, "docker"],
+    ["a job with a secret variable", false, secret("KEY"), {}, "docker"],
+    ["a job with files", false, files, {}, "plain"],
+    ["a job with files that may not be plain", false, files, { plainFor: "nobody" }, "docker"],
+  ])("chooses for %s (process sandbox: %p)", async (...row) => {
+    const [, hasSandbox, spec, policy, expected] = row;
+    const docker = driver("docker", true);
+    const probe = async () => ({ ...(await docker.probe()), isImpaired: true });
+    const drivers = [{ ...docker, probe }, driver("unshare", hasSandbox), driver("plain", true)];
+    const steps = new DriverLadder(drivers, { ...ALLOWED, ...policy });
+    await steps.statuses();
+
+    expect(await chosen(steps, job(spec))).toBe(expected);
+  });
+});

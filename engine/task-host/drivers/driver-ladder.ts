@@ -1,6 +1,7 @@
 import { unreachable } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import type { DriverChoice, JobSpec } from "../../model/job-spec.ts";
+import { RUNTIME_PATH } from "../../model/node/runtime-path.ts";
+import { DEFAULT_IMAGE, type DriverChoice, type JobSpec } from "../../model/job-spec.ts";
 import { mayRunPlain, type PlainAccess } from "../../model/node/plain-access.ts";
 import { privilegedPrincipal } from "../../model/restricted.ts";
 import type { DriverStatus, TaskRequest } from "../../platform/task-host.ts";
@@ -13,6 +14,7 @@ export type DriverPolicy = {
   /** `auto` allows all drivers; any other choice allows only that one. */
   readonly choice: DriverChoice;
   readonly plainFor: PlainAccess;
+  readonly defaultImage?: string;
 };
 
 /**
@@ -38,6 +40,7 @@ export class DriverLadder {
   readonly #policy: DriverPolicy;
   readonly #known = new Map<DriverName, Promise<Known>>();
   #hasDockerWorked = false;
+  #isDockerImpaired = false;
   /** Whether `statuses` last reported that Docker runs jobs without an image; null before that. */
   #isDockerReported: boolean | null = null;
 
@@ -105,7 +108,7 @@ export class DriverLadder {
   ): Promise<Result<TaskDriver, readonly StartFailure[]>> {
     const until = performance.now() + DOCKER_TIMEOUT_MILLIS;
     for (;;) {
-      const tried = await this.#firstOf(this.#asReported(steps), job, signal);
+      const tried = await this.#firstOf(this.#asReported(steps, job.spec), job, signal);
       if (tried.ok) return tried;
       const isWorthWaiting = this.#isDockerUnavailable(tried.error) && performance.now() < until;
       if (!isWorthWaiting || signal.aborted) return tried;
@@ -118,11 +121,24 @@ export class DriverLadder {
    * An image and the node have different programs. A job that can use either gets the one that the
    * node reports, and does not depend on whether a busy daemon answers a single probe in time.
    */
-  #asReported(steps: readonly DriverName[]): readonly DriverName[] {
+  #asReported(steps: readonly DriverName[], spec: JobSpec): readonly DriverName[] {
     const hasChoice = steps.length > 1 && steps.includes("docker");
     if (!hasChoice || this.#isDockerReported === null || this.#policy.choice !== "auto")
       return steps;
+    if (this.#isDockerReported && this.#isDockerImpaired) return this.#demoteDocker(spec);
     return steps.filter((name) => (name === "docker") === this.#isDockerReported);
+  }
+
+  /**
+   * A Docker that failed the probe job still runs the jobs that need none of nl's files. For those
+   * it is better than no sandbox, and best if they depend on something that a container provides.
+   */
+  #demoteDocker(spec: JobSpec): readonly DriverName[] {
+    const sandboxes = allowedBy("process");
+    if (needsOwnFiles(spec)) return [...sandboxes, "plain", "docker"];
+    const hasOwnImage = (this.#policy.defaultImage ?? DEFAULT_IMAGE) !== DEFAULT_IMAGE;
+    return hasOwnImage || mayNeedContainer(spec)
+      ? ["docker"] : [...sandboxes, "docker"];
   }
 
   /** A job with `here` needs an account instead of a driver permission: see `prepareSandbox`. */
@@ -182,7 +198,8 @@ export class DriverLadder {
     const { plainFor } = this.#policy;
     if (mayRunPlain(plainFor, privilegedPrincipal(spec, principal))) return null;
     const subject = plainFor === "admins" ? "users" : `its owner, ${plainFor},`;
-    return `this node runs jobs without a sandbox only for ${subject} with the admin role: use --driver process or docker`;
+    const remedy = spec.driver === "plain" ? "remove --driver plain" : "run nl doctor on the node";
+    return `this node runs jobs without a sandbox only for ${subject} with the admin role: ${remedy}`;
   }
 
   /** Whether Docker is allowed and used to work, but was unavailable for the last job. */
@@ -214,7 +231,10 @@ export class DriverLadder {
     const next = probing.then((probe) => ({ probe, at: performance.now() }));
     this.#known.set(name, next);
     const { probe } = await next;
-    if (name === "docker" && probe.status.usable) this.#hasDockerWorked = true;
+    if (name === "docker" && probe.status.usable) {
+      this.#hasDockerWorked = true;
+      this.#isDockerImpaired = probe.isImpaired === true;
+    }
     return probe;
   }
 }
@@ -230,6 +250,19 @@ function summaryOf(failures: readonly StartFailure[]): StartFailure {
 function stepsFor(spec: JobSpec): readonly DriverName[] {
   return spec.image === "" ? allowedBy(spec.driver) : allowedBy(spec.driver).slice(0, 1);
 }
+
+/** Whether nl mounts files of its own directory. Inputs and results imply an upload and artifacts. */
+const needsOwnFiles = (spec: JobSpec): boolean =>
+  spec.upload !== "" ||
+  spec.artifacts.length > 0 ||
+  spec.files.length > 0 ||
+  spec.secrets.some(({ variable }) => variable === "") ||
+  [...spec.entrypoint, ...spec.command].some((word) => word.includes(RUNTIME_PATH));
+
+/** A process sandbox rejects some values of these fields. A volume may be hidden from the daemon. */
+const mayNeedContainer = ({ network, devices, gpus, user, volumes }: JobSpec): boolean =>
+  devices.length > 0 ||
+  (volumes.length === 0 && (network === "bridge" || gpus !== "" || user !== ""));
 
 /** The drivers that a choice allows, best first. */
 export function allowedBy(choice: DriverChoice): readonly DriverName[] {

@@ -169,6 +169,8 @@ export type DriverProbe = {
   readonly status: DriverStatus;
   /** Whether the driver can run a job that specifies no image. */
   readonly runsUnnamed: boolean;
+  /** It starts containers, but the probe job failed in one, as under a daemon on another machine. */
+  readonly isImpaired?: boolean;
   /** The machine was too busy to tell whether the driver works. */
   readonly hasTimedOut?: boolean;
 };
@@ -185,7 +187,7 @@ export interface TaskDriver {
    */
   readonly outlivesHost: boolean;
 
-  /** Tests the driver. Never throws: an unusable driver reports the cause and the remedy. */
+  /** Runs the probe job (`probe-job.ts`). Never throws: an unusable driver reports the cause. */
   probe(): Promise<DriverProbe>;
 
   /**

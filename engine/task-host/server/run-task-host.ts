@@ -1,6 +1,7 @@
 import { chmodSync, mkdirSync, mkdtempSync, realpathSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { orNull } from "../../lib/result.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { DEFAULT_IMAGE, type DriverChoice } from "../../model/job-spec.ts";
 import type { PlainAccess } from "../../model/node/plain-access.ts";
@@ -134,9 +135,13 @@ async function serve({ options, directory, lock, journal }: Serving): Promise<nu
 /** Whether a task host finds the Perl that warm sandboxes need. It ignores the user's PATH. */
 export const hasPerl = (): boolean => isInstalled("perl");
 
-/** Probes each driver once, as a node of this user would, in a temporary directory and cgroups. */
-export async function tryDrivers(): Promise<readonly DriverStatus[]> {
-  const directory = mkdtempSync(join(tmpdir(), "nl-drivers-"));
+/**
+ * Probes each driver once, as a node of this user would, in a temporary directory and cgroups. The
+ * directory is in `parent` if possible, because a Docker daemon may see only some directories.
+ */
+export async function tryDrivers(parent = tmpdir()): Promise<readonly DriverStatus[]> {
+  const createIn = (path: string): string => realpathSync(mkdtempSync(join(path, ".nl-drivers-")));
+  const directory = orNull(() => createIn(parent)) ?? createIn(tmpdir());
   const hostKey = hostKeyOf(directory);
   const cgroups = Cgroups.open(hostKey);
   try {

@@ -24,7 +24,7 @@ test("uses the socket in DOCKER_HOST if it exists", () => {
 test("without a daemon, names the socket that the docker.io package creates", () => {
   const found = defaultSocket({ XDG_RUNTIME_DIR: directory }, "/no/system.sock");
 
-  expect(found).toMatchObject({ error: expect.stringContaining("at /no/system.sock:") });
+  expect(found).toMatchObject({ error: expect.stringContaining("at /no/system.sock") });
 });
 
 test("follows the context that `docker context use` has chosen, as docker does", () => {

@@ -97,7 +97,7 @@ export function defaultSocket(
   const rootless = runtime === "" ? [] : [join(runtime, "docker.sock")];
   const socketPath = [systemSocket, ...rootless].find(existsSync);
   return socketPath === undefined
-    ? err(`no Docker daemon at ${systemSocket}: install docker.io, or start its service`)
+    ? err(`no Docker daemon at ${systemSocket}`)
     : ok({ socketPath });
 }
 

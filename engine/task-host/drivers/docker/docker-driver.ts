@@ -3,6 +3,8 @@ import { err, ok, type Result } from "../../../lib/result.ts";
 import type { AttemptId } from "../../../model/ids.ts";
 import { DEFAULT_IMAGE } from "../../../model/job-spec.ts";
 import type { HostSettings } from "../../server/host-settings.ts";
+import { UNSEEN_FILES } from "../driver-fallback.ts";
+import { runProbeJob } from "../probe-job.ts";
 import { Slots } from "../slots.ts";
 import type {
   BeforeAdoption,
@@ -33,6 +35,8 @@ const CONCURRENT_STARTS_MAX = 4;
 const PROBE_MILLIS = 3000;
 /** A busy machine takes seconds to start a container. */
 const TRIAL_MILLIS = 20_000;
+/** The cause of a failed probe job may pass, but every job would wait for a new one. */
+const FAILURE_VALID_MILLIS = 60_000;
 
 export type DockerHost = {
   /** Distinguishes this host's containers from those of other nodes on the same machine. */
@@ -42,6 +46,9 @@ export type DockerHost = {
 };
 
 type Proof = { readonly life: DaemonLife; readonly capabilities: DaemonCapabilities };
+
+/** The probe job in one image. `failure` is empty if it passed. */
+type JobTrial = { readonly imageId: string; readonly failure: Promise<string>; validUntil: number };
 
 /**
  * Runs tasks as containers. They belong to the daemon, so they outlive the task host and the next
@@ -64,6 +71,10 @@ export class DockerDriver implements TaskDriver {
   /** Concurrent probes share one trial, because its container has a fixed name. */
   #trial: Promise<Result<DaemonCapabilities, string>> | null = null;
 
+  #jobTrial: JobTrial | null = null;
+  /** The attempt of the latest probe job, which no journal knows. */
+  #probeAttempt: AttemptId | null = null;
+
   constructor(host: DockerHost) {
     this.#host = host;
   }
@@ -81,10 +92,16 @@ export class DockerDriver implements TaskDriver {
       const capabilities = await this.#prove(docker);
       if (!capabilities.ok) return unusable(capabilities.error);
       const signal = AbortSignal.timeout(PROBE_MILLIS);
-      const hasImage = (await findImage(docker, this.#defaultImage, signal)) !== null;
-      const { limits } = capabilities.value;
-      const detail = hasImage ? "" : missingImage(this.#defaultImage);
-      return { status: { name: this.name, usable: true, limits, detail }, runsUnnamed: hasImage };
+      const image = await findImage(docker, this.#defaultImage, signal);
+      const failure =
+        image === null ? this.#unseenFiles() : await this.#tryImage(image.id);
+      const lack = image === null ? missingImage(this.#defaultImage) : "";
+      const detail = [failure, lack].filter(Boolean).join(", and ");
+      return {
+        status: { name: this.name, usable: true, limits: capabilities.value.limits, detail },
+        runsUnnamed: image !== null,
+        isImpaired: failure !== "",
+      };
     } catch (error) {
       return unusable(noAnswer(error));
     }
@@ -157,7 +174,8 @@ export class DockerDriver implements TaskDriver {
     const filters = { label: [`nl.host=${this.#host.hostKey}`] };
     const containers = await connected.value.listContainers({ all: true, filters });
     for (const { Id: id, Labels: labels } of containers) {
-      if (!isKnown((labels["nl.attempt"] ?? "") as AttemptId))
+      const attemptId = (labels["nl.attempt"] ?? "") as AttemptId;
+      if (!isKnown(attemptId) && attemptId !== this.#probeAttempt)
         await discard(connected.value.getContainer(id));
     }
   }
@@ -175,7 +193,44 @@ export class DockerDriver implements TaskDriver {
     const signal = AbortSignal.timeout(TRIAL_MILLIS);
     const tried = await unlessAborted(signal, probeDaemon(docker, this.#host, signal));
     this.#proof = tried.ok ? { life, capabilities: tried.value } : null;
+    this.#jobTrial = null;
     return tried;
+  }
+
+  async #tryImage(imageId: string): Promise<string> {
+    const known = this.#jobTrial;
+    if (known?.imageId === imageId && performance.now() < known.validUntil) return known.failure;
+    const signal = AbortSignal.timeout(TRIAL_MILLIS);
+    const failure = unlessAborted(signal, this.#runProbeJob(signal));
+    const trial = { imageId, failure, validUntil: Number.POSITIVE_INFINITY };
+    this.#jobTrial = trial;
+    try {
+      if ((await failure) !== "") trial.validUntil = performance.now() + FAILURE_VALID_MILLIS;
+    } catch {
+      trial.validUntil = 0;
+    }
+    return failure;
+  }
+
+  /** Returns why the job failed, or an empty string. Throws if the daemon did not respond. */
+  async #runProbeJob(signal: AbortSignal): Promise<string> {
+    const start = (launch: TaskLaunch) => {
+      this.#probeAttempt = launch.attemptId;
+      return this.start(launch, { mayStart: () => true, signal });
+    };
+    const driver = { hasMounts: true, start, remove: (id: AttemptId) => this.remove(id) };
+    const outcome = await runProbeJob(driver, this.#host.directory, signal);
+    if (outcome.kind === "interrupted") throw new Error(outcome.detail);
+    if (outcome.kind === "passed") return "";
+    // An image needs no shell, and its container did start with the mount.
+    if (outcome.kind === "no-programs") return "";
+    return this.#unseenFiles() || outcome.detail;
+  }
+
+  /** Empty unless the daemon rejected the mount of the hosts file, which SELinux rules out anyway. */
+  #unseenFiles(): string {
+    const capabilities = this.#proof?.capabilities;
+    return capabilities?.hostsFile === null && !capabilities.hasSelinux ? UNSEEN_FILES : "";
   }
 
   /** Does not use a start slot: a pull is slow but puts little load on the daemon. */
@@ -220,7 +275,9 @@ export class DockerDriver implements TaskDriver {
       // On a name conflict, the container was not created by this call.
       if (httpStatus(error) !== CONFLICT) await discardQuietly(docker.getContainer(name));
       if (gate.signal.aborted) return aborted();
-      return err(startFailure(error, image.name));
+      const failure = startFailure(error, image.name);
+      const cause = launch.mounts.length > 0 ? this.#unseenFiles() : "";
+      return err(cause === "" ? failure : { ...failure, detail: `${failure.detail} (${cause})` });
     }
   }
 

@@ -19,6 +19,8 @@ let engine = "Engine";
 let securityOptions: readonly string[] = [];
 let made: ContainerCreateOptions = {};
 let startCount = 0;
+/** This daemon runs nothing, so with the default image the probe job fails. */
+let hasDefaultImage = false;
 let images: readonly string[] = [];
 const { DOCKER_HOST: hostBefore } = process.env;
 
@@ -26,12 +28,13 @@ beforeEach(async () => {
   directory = mkdtempSync(join(tmpdir(), "nl-trial-"));
   [engine, securityOptions, startCount, rejection] = ["Engine", [], 0, () => ""];
   images = ["sha256:1"];
+  hasDefaultImage = false;
   const answers: Readonly<Record<string, (body: string) => readonly [number, unknown]>> = {
     "/_ping": () => [200, "OK"],
     "/version": () => [200, { Components: [{ Name: engine }] }],
     "/info": () => [200, { SecurityOptions: securityOptions }],
     "/images/json": () => [200, images.map((Id) => ({ Id }))],
-    "/images/alpine:latest/json": () => [200, { Id: "sha256:1", Config: {} }],
+    "/images/alpine:latest/json": () => [hasDefaultImage ? 200 : 404, { Id: "sha256:1", Config: {} }],
     "/containers/create": (body) => {
       made = JSON.parse(body);
       const message = rejection(made);
@@ -83,6 +86,22 @@ test("a daemon that cannot start containers is unusable even if it answers a pin
 
   expect(usable).toBe(false);
   expect(detail).toContain("no space left on device");
+});
+
+test("a daemon that cannot see nl's files is usable, but reports that", async () => {
+  hasDefaultImage = true;
+  rejection = ({ HostConfig: host }) => (host?.Mounts?.length ? "no bind source" : "");
+
+  const probe = await new DockerDriver({ hostKey: "test", directory }).probe();
+
+  expect(probe).toMatchObject({ isImpaired: true, status: { usable: true } });
+  expect(probe.status.detail).toContain("cannot see nl's files");
+});
+
+test("a daemon without cgroups is not taken for one that cannot see files", async () => {
+  rejection = ({ HostConfig: host }) => (host?.Memory ? "no cgroups" : "");
+
+  expect(await probed()).toMatchObject({ limits: [], detail: expect.stringMatching(/^image /) });
 });
 
 test("Podman gets the seccomp profile as a file, and a log driver that it supports", async () => {
@@ -139,6 +158,7 @@ test.each<[readonly string[], readonly Mount[], boolean]>([
   const gate = { mayStart: () => false, signal: new AbortController().signal };
 
   await driver.probe();
+  hasDefaultImage = true;
   await driver.start({ ...launch, onOutput: () => undefined }, gate);
 
   expect(made.Cmd).toEqual(["x"]);

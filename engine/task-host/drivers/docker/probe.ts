@@ -70,6 +70,7 @@ const driverFallback = (best: DaemonCapabilities): readonly DaemonCapabilities[]
   { ...best, limits: ["memory", "pids"] },
   { ...best, hostsFile: null },
   { ...best, limits: ["memory", "pids"], hostsFile: null },
+  { ...best, limits: [] },
   { ...best, limits: [], hostsFile: null },
 ];
 

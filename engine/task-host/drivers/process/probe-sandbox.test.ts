@@ -1,4 +1,4 @@
-import { expect, test } from "bun:test";
+import { afterAll, expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -6,20 +6,37 @@ import { plainSandbox } from "./plain.ts";
 import { probeSandbox } from "./probe-sandbox.ts";
 import type { Sandbox } from "./sandbox.ts";
 
+const directory = mkdtempSync(join(tmpdir(), "nl-probe-"));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+const plain = plainSandbox(() => true);
+
+/** A sandbox whose shell runs `script` before the job's own. */
+const after = (script: string): Sandbox => ({
+  ...plain,
+  enter(launch) {
+    const command = ["-c", `${script}; ${launch.spec.command.at(-1)}`];
+    return plain.enter({ ...launch, spec: { ...launch.spec, entrypoint: ["sh"], command } });
+  },
+});
+
+test.each([
+  ["finds no programs", "PATH=/none", "not found"],
+  ["gets other contents in its file", "exec </dev/null", "did not read its file"],
+  ["loses its exit code", "trap 'exit 0' EXIT", "returned exit code 0"],
+])("a sandbox does not work if its job %s", async (_name, script, cause) => {
+  const outcome = await probeSandbox(after(script), directory);
+
+  expect(outcome).toMatchObject({ detail: expect.stringContaining(cause) });
+});
+
 test("the cleanup of one probe does not kill another", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "nl-probe-"));
   const [entered, end] = [join(directory, "entered"), join(directory, "end")];
-  const plain = plainSandbox(() => true);
-  const running = (script: string): Sandbox => ({
-    ...plain,
-    enter: (one) => plain.enter({ ...one, spec: { ...one.spec, command: ["sh", "-c", script] } }),
-  });
   const until = (file: string) => `until [ -e ${file} ]; do sleep 0.01; done`;
 
-  const slow = probeSandbox(running(`touch ${entered}; ${until(end)}`), directory);
-  const fast = await probeSandbox(running(until(entered)), directory);
+  const slow = probeSandbox(after(`touch ${entered}; ${until(end)}`), directory);
+  const fast = await probeSandbox(after(until(entered)), directory);
   await Bun.write(end, "");
 
-  expect([await slow, fast]).toEqual(["", ""]);
-  rmSync(directory, { recursive: true });
+  expect([await slow, fast]).toEqual([{ kind: "passed" }, { kind: "passed" }]);
 });

@@ -16,9 +16,9 @@ import { isOwnWarmName, isWarmName, WarmSandboxes } from "../warm/warm-sandboxes
 import type { Cgroups, TaskCgroup } from "./cgroups.ts";
 import { execInTask } from "./exec.ts";
 import { launchProcess } from "./launch-process.ts";
-import { PROBE_TIMED_OUT, probeSandbox } from "./probe-sandbox.ts";
+import { probeSandbox } from "./probe-sandbox.ts";
 import { markedProcesses, sendSignal } from "./process-table.ts";
-import { isInstalled, isRoot, possibleMarks, type Sandbox } from "./sandbox.ts";
+import { isRoot, possibleMarks, type Sandbox } from "./sandbox.ts";
 
 /** Runs tasks as host processes in one kind of sandbox, limited by cgroups if available. */
 export class ProcessDriver implements TaskDriver {
@@ -48,16 +48,12 @@ export class ProcessDriver implements TaskDriver {
   }
 
   async probe(): Promise<DriverProbe> {
-    const lacking = this.#sandbox.programs.filter((program) => !isInstalled(program));
-    const failure =
-      lacking.length > 0
-        ? `${lacking.join(", ")} not found: install ${packagesOf(lacking)}`
-        : await probeSandbox(this.#sandbox, this.#hostDirectory);
-    const usable = failure === "";
+    const outcome = await probeSandbox(this.#sandbox, this.#hostDirectory);
+    const usable = outcome.kind === "passed";
     const limits = this.#cgroups?.limits ?? this.#sandbox.ownLimits;
-    const detail = usable ? this.#describe(limits) : failure;
+    const detail = usable ? this.#describe(limits) : outcome.detail;
     const status = { name: this.name, usable, detail, limits };
-    return { status, runsUnnamed: usable, hasTimedOut: failure === PROBE_TIMED_OUT };
+    return { status, runsUnnamed: usable, hasTimedOut: outcome.kind === "interrupted" };
   }
 
   async start(
@@ -164,8 +160,4 @@ export class ProcessDriver implements TaskDriver {
     const unlimited = missing.length > 0 ? `limits not enforced: ${missing.join(", ")}` : "";
     return [this.#sandbox.caveat, unlimited].filter(Boolean).join("; ");
   }
-}
-
-function packagesOf(programs: readonly string[]): string {
-  return programs.includes("bwrap") ? "bubblewrap (and util-linux)" : "util-linux";
 }

@@ -1,0 +1,102 @@
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Result } from "../../lib/result.ts";
+import { WORK_DIRECTORY } from "../../model/artifact-paths.ts";
+import type { AttemptId } from "../../model/ids.ts";
+import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
+import { storedInput } from "./standard-input.ts";
+import {
+  EMPTY_SANDBOX,
+  type RunningTask,
+  type StartFailure,
+  type TaskLaunch,
+} from "./task-driver.ts";
+import { unlessAborted } from "./unless-aborted.ts";
+
+/** The part of a driver that the probe job uses. */
+export type ProbedDriver = {
+  readonly hasMounts: boolean;
+  start(launch: TaskLaunch): Promise<Result<Pick<RunningTask, "exited" | "kill">, StartFailure>>;
+  remove(attemptId: AttemptId): Promise<void>;
+};
+
+/** `no-programs`: the job started, but found no `sh` or `cat`. `interrupted` proves nothing. */
+export type ProbeOutcome =
+  | { readonly kind: "passed" }
+  | { readonly kind: "failed" | "no-programs" | "interrupted"; readonly detail: string };
+
+/** No shell or sandbox exits with this code by itself. */
+const EXIT_CODE = 42;
+const NOT_FOUND = 127;
+/** The shell has to fork, because it continues after `cat`. */
+const SCRIPT = `cat input && exit ${EXIT_CODE}`;
+
+/** Runs a job that reads a given file, forks and returns an exit code. Throws on a disk error. */
+export async function runProbeJob(
+  driver: ProbedDriver,
+  hostDirectory: string,
+  signal: AbortSignal,
+): Promise<ProbeOutcome> {
+  const directory = mkdtempSync(join(hostDirectory, "probe-"));
+  // Unique, because other hosts on this machine also run probes.
+  const attemptId = `probe${crypto.randomUUID().slice(0, 7)}.1` as AttemptId;
+  try {
+    return await run(driver, probeLaunch(attemptId, directory, driver.hasMounts), signal);
+  } finally {
+    await driver.remove(attemptId);
+    rmSync(directory, { recursive: true, force: true });
+  }
+}
+
+type ProbeLaunch = Omit<TaskLaunch, "onOutput">;
+
+/** The file contains the attempt's ID. A job without mounts saves it from its standard input. */
+function probeLaunch(attemptId: AttemptId, directory: string, hasMounts: boolean): ProbeLaunch {
+  const spec = { ...SPEC_DEFAULTS, name: "", image: "", env: {}, labels: {}, entrypoint: ["sh"] };
+  const launch = { ...EMPTY_SANDBOX, attemptId, directory, fence: 0, clusterId: "probe", env: {} };
+  if (!hasMounts) {
+    const command = ["-c", `cat >input && ${SCRIPT}`];
+    return { ...launch, spec: { ...spec, command }, stdin: storedInput(Buffer.from(attemptId)) };
+  }
+  const source = join(directory, "given");
+  mkdirSync(source);
+  writeFileSync(join(source, "input"), attemptId);
+  // The job's user must be able to read them, regardless of the umask.
+  chmodSync(source, 0o755);
+  chmodSync(join(source, "input"), 0o644);
+  return {
+    ...launch,
+    spec: { ...spec, command: ["-c", SCRIPT], workdir: WORK_DIRECTORY },
+    mounts: [{ source, target: WORK_DIRECTORY, readOnly: true }],
+  };
+}
+
+async function run(
+  driver: ProbedDriver,
+  launch: ProbeLaunch,
+  signal: AbortSignal,
+): Promise<ProbeOutcome> {
+  const late = { kind: "interrupted", detail: "a test job did not finish in time" } as const;
+  const output = { stdout: "", stderr: "" };
+  const onOutput: TaskLaunch["onOutput"] = (stream, bytes) => {
+    output[stream] += Buffer.from(bytes).toString();
+  };
+  const started = await driver.start({ ...launch, onOutput });
+  if (!started.ok) {
+    const { kind, detail } = started.error;
+    return signal.aborted ? late : { kind: kind === "aborted" ? "interrupted" : "failed", detail };
+  }
+  const exit = await unlessAborted(signal, started.value.exited).catch(() => null);
+  if (exit === null) {
+    await started.value.kill();
+    return late;
+  }
+  if (exit.lostDetail !== "") return { kind: "interrupted", detail: exit.lostDetail };
+  const hasRead = output.stdout === launch.attemptId;
+  if (hasRead && exit.exitCode === EXIT_CODE) return { kind: "passed" };
+  const ending = exit.signal || `exit code ${exit.exitCode}`;
+  const detail = hasRead
+    ? `a test job returned ${ending} instead of ${EXIT_CODE}`
+    : `a test job did not read its file (${output.stderr.trim().split("\n")[0] || ending})`;
+  return { kind: exit.exitCode === NOT_FOUND ? "no-programs" : "failed", detail };
+}
