@@ -14,6 +14,7 @@ type Libc = {
   flock(fd: number, operation: number): number;
   fcntl(fd: number, command: number, value: number): number;
   ioctl(fd: number, request: number): number;
+  strerror(errno: number): unknown;
 };
 
 const CANDIDATES = ["libc.so.6", "libc.musl-x86_64.so.1", "libc.musl-aarch64.so.1"];
@@ -24,12 +25,18 @@ const SYMBOLS = {
   flock: { args: [FFIType.i32, FFIType.i32], returns: FFIType.i32 },
   fcntl: { args: [FFIType.i32, FFIType.i32, FFIType.i32], returns: FFIType.i32 },
   ioctl: { args: [FFIType.i32, FFIType.u64], returns: FFIType.i32 },
+  strerror: { args: [FFIType.i32], returns: FFIType.cstring },
 } as const;
 
 const O_CLOEXEC = 0o2000000;
 const AF_UNIX = 1;
 const SOCK_STREAM = 1;
 const MFD_CLOEXEC = 1;
+const MFD_ALLOW_SEALING = 2;
+const MFD_EXEC = 0x10;
+const F_ADD_SEALS = 1033;
+/** Against more seals, shrinking, growing and writing. */
+const ALL_SEALS = 0xf;
 const MEMORY_FILE_NAME = Buffer.from("nl\0");
 const LOCK_EX_NB = 2 | 4;
 const F_SETPIPE_SZ = 1031;
@@ -55,7 +62,25 @@ export function createSocketPair(): ReturnType<typeof createPipe> {
 
 /** An open in-memory file that no directory lists, positioned at its start. */
 export function openContent(content: Uint8Array | string): number {
-  const fd = libc().memfd_create(MEMORY_FILE_NAME, MFD_CLOEXEC);
+  return fill(libc().memfd_create(MEMORY_FILE_NAME, MFD_CLOEXEC), content);
+}
+
+/** Like `openContent`, but the file cannot be changed, and is executable if the machine allows. */
+export function openSealedProgram(program: Uint8Array): number {
+  const create = (flags: number): number =>
+    libc().memfd_create(MEMORY_FILE_NAME, MFD_CLOEXEC | MFD_ALLOW_SEALING | flags);
+  const executable = create(MFD_EXEC);
+  // Before Linux 6.3 the flag is unknown, and every such file is executable.
+  const fd = fill(executable < 0 ? create(0) : executable, program);
+  if (libc().fcntl(fd, F_ADD_SEALS, ALL_SEALS) === 0) return fd;
+  closeSync(fd);
+  throw new Error("cannot seal an in-memory file");
+}
+
+/** The C library's description of an error number. */
+export const errorText = (errno: number): string => String(libc().strerror(errno));
+
+function fill(fd: number, content: Uint8Array | string): number {
   if (fd < 0) throw new Error("cannot create an in-memory file");
   const bytes = typeof content === "string" ? Buffer.from(content) : content;
   try {

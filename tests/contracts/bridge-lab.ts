@@ -71,8 +71,7 @@ async function runJob(name: string, ownPort: number): Promise<void> {
     reach("gateway", OUTSIDE, ownPort),
     reach("machine", MACHINE, ownPort),
     reach("resolver", "$(sed -n 's/^nameserver //p' /etc/resolv.conf)", ownPort),
-    // bubblewrap's seccomp filter keeps a job from querying routes.
-    name === "unshare" ? `ip route get ${LINK_LOCAL} 2>&1` : "",
+    `ip route get ${LINK_LOCAL} 2>&1`,
     "exit 7",
   ].join("\n");
   const { exit, stdout, stderr } = await lab.run(["bash", "-c", script], { network: "bridge" });

@@ -7,35 +7,25 @@ setDefaultTimeout(60_000);
 const UNREACHABLE = "RTNETLINK answers: Network is unreachable\n";
 
 /** The host's own network is not touched: see `bridge-lab.ts`. */
-if (!isMissing("root") && !isMissing("pasta")) {
-  test.each([
-    ["root", "bubblewrap", "10.77.0.1", ""],
-    ["root", "unshare", "169.254.20.10", UNREACHABLE],
-    ["user", "bubblewrap", "10.77.0.2", ""],
-    ["user", "unshare", "127.0.0.11", UNREACHABLE],
-  ])(
-    "for %s a bridge of %s with DNS at %s reaches other hosts by address and name, but not the host or link-local",
-    async (user, sandbox, resolver, linkLocal) => {
-      const own = [
-        "unshare",
-        "--net",
-        "--mount",
-        "--pid",
-        "--fork",
-        "--kill-child",
-        "--mount-proc",
-      ];
-      const lab = [process.execPath, join(import.meta.dir, "bridge-lab.ts"), user, sandbox, resolver];
+test.skipIf(isMissing("root", "pasta", "unshare", "bubblewrap")).each([
+  ["root", "bubblewrap", "10.77.0.1"],
+  ["root", "unshare", "169.254.20.10"],
+  ["user", "bubblewrap", "10.77.0.2"],
+  ["user", "unshare", "127.0.0.11"],
+])(
+  "for %s a bridge of %s with DNS at %s reaches other hosts by address and name, but not the host or link-local",
+  async (user, sandbox, resolver) => {
+    const own = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"];
+    const lab = [process.execPath, join(import.meta.dir, "bridge-lab.ts"), user, sandbox, resolver];
 
-      const child = Bun.spawn([...own, ...lab], { stderr: "inherit" });
+    const child = Bun.spawn([...own, ...lab], { stderr: "inherit" });
 
-      expect(JSON.parse(await child.stdout.text())).toEqual({
-        exitCode: 7,
-        stdout: `by-address\nby-name\n${linkLocal}`,
-        stderr: "",
-        left: 0,
-        execResult: { code: 0, stdout: "by-address\n", stderr: "" },
-      });
-    },
-  );
-}
+    expect(JSON.parse(await child.stdout.text())).toEqual({
+      exitCode: 7,
+      stdout: `by-address\nby-name\n${UNREACHABLE}`,
+      stderr: "",
+      left: 0,
+      execResult: { code: 0, stdout: "by-address\n", stderr: "" },
+    });
+  },
+);

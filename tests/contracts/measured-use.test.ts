@@ -30,32 +30,42 @@ const plain = processLab(plainSandbox());
 const { username: name, uid, gid } = userInfo();
 const account = { name, uid, gid, home: homedir(), principal: "user/alice", needsAdmin: true };
 
-type Case = readonly [string, DriverLab, Partial<JobSpec>, Partial<TaskLaunch>];
+type Case = readonly [
+  DriverLab["driver"]["name"] | "here",
+  DriverLab,
+  Partial<JobSpec>,
+  Partial<TaskLaunch>,
+];
 
 const CASES: Case[] = [
   ["unshare", processLab(unshareSandbox()), {}, {}],
   ["plain", plain, {}, {}],
   ["here", plain, { here: "/" }, { account }],
+  ["bubblewrap", processLab(bubblewrapSandbox()), {}, {}],
+  ["docker", docker, {}, {}],
 ];
-if (!isMissing("bubblewrap")) CASES.push(["bubblewrap", processLab(bubblewrapSandbox()), {}, {}]);
-if (!isMissing("docker")) CASES.push(["docker", docker, {}, {}]);
+
+const isSkipped = (name: Case[0]): boolean =>
+  name !== "plain" && name !== "here" && isMissing(name);
 
 afterAll(async () => {
   for (const [, lab] of CASES) lab.remove();
   await cgroups?.removeAll();
 });
 
-test.concurrent.each(CASES)(
-  "%s reports 200 MiB and one second of CPU within 20 percent",
-  async (_name, lab, spec, launch) => {
+for (const [name, lab, spec, launch] of CASES) {
+  const title = `${name} reports 200 MiB and one second of CPU within 20 percent`;
+  test.concurrent.skipIf(isSkipped(name))(title, async () => {
     const run = (script: string) => lab.run(["sh", "-c", script], { resources, ...spec }, launch);
     const empty = await run(":");
 
     expectKnownLoad(await run(KNOWN_LOAD), empty.exit.cpuTimeMillis ?? 0);
-  },
-);
+  });
+}
 
-const limiting = CASES.filter(([name]) => name === "docker" || (name === "plain" && cgroups));
+const limiting = CASES.filter(
+  ([name]) => (name === "docker" && !isSkipped(name)) || (name === "plain" && cgroups),
+);
 
 test.concurrent.each(limiting)("%s reports live use and throttling", async (_name, lab) => {
   const script = "echo up; while :; do :; done";

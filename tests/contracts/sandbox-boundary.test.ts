@@ -18,17 +18,16 @@ import { NO_PERMISSIONS } from "../../engine/model/permissions.ts";
 import { collectArtifacts } from "../../engine/task-host/artifacts/collect-artifacts.ts";
 import { readArtifacts } from "../../engine/task-host/artifacts/read-artifacts.ts";
 import { DockerDriver } from "../../engine/task-host/drivers/docker/docker-driver.ts";
-import { bubblewrapSandbox } from "../../engine/task-host/drivers/process/bubblewrap.ts";
 import { plainSandbox } from "../../engine/task-host/drivers/process/plain.ts";
 import { ProcessDriver } from "../../engine/task-host/drivers/process/process-driver.ts";
 import { isRoot, type Sandbox } from "../../engine/task-host/drivers/process/sandbox.ts";
-import { unshareSandbox } from "../../engine/task-host/drivers/process/unshare.ts";
 import type { TaskDriver } from "../../engine/task-host/drivers/task-driver.ts";
 import { JobDirectory } from "../../engine/task-host/files/job-directory.ts";
 import { prepareSandbox } from "../../engine/task-host/files/prepare-sandbox.ts";
 import { SecretFiles } from "../../engine/task-host/files/secret-files.ts";
 import { isMissing } from "../support/requirements.ts";
 import { DriverLab } from "./driver-lab.ts";
+import { SANDBOXES } from "./sandboxes.ts";
 
 setDefaultTimeout(180_000);
 
@@ -227,14 +226,11 @@ test("preparing, collecting and removing stay in the job's directory", () =>
 
 test("a job of the plain driver", () => holds(plain, 250));
 
-test("a job of the unshare driver", () => holds(inSandbox(unshareSandbox), 60));
-
-if (!isMissing("bubblewrap")) {
-  test("a job of the bubblewrap driver", () => holds(inSandbox(bubblewrapSandbox), 80));
+for (const [name, sandbox] of SANDBOXES) {
+  test.skipIf(isMissing(name))(`a job of the ${name} driver`, () => holds(inSandbox(sandbox), 80));
 }
 
-if (!isMissing("docker")) {
+test.skipIf(isMissing("docker"))("a job of the docker driver", () => {
   const hostKey = `boundary-${process.pid}`;
-  test("a job of the docker driver", () =>
-    holds((directory) => new DockerDriver({ hostKey, directory }), 30));
-}
+  return holds((directory) => new DockerDriver({ hostKey, directory }), 30);
+});

@@ -1,18 +1,23 @@
-import { afterAll, expect, setDefaultTimeout, test } from "bun:test";
-import { bubblewrapSandbox } from "../../engine/task-host/drivers/process/bubblewrap.ts";
+import { afterAll, describe, expect, setDefaultTimeout, test } from "bun:test";
 import { ProcessDriver } from "../../engine/task-host/drivers/process/process-driver.ts";
+import type { Sandbox } from "../../engine/task-host/drivers/process/sandbox.ts";
 import { isMissing } from "../support/requirements.ts";
 import { ALLOWED_BY_PROBE, buildCallProbe, CALL_PROBE_TITLE } from "./call-probe.ts";
 import { DriverLab } from "./driver-lab.ts";
 import { FORBIDDEN_CALLS_PROGRAM } from "./escapes.ts";
+import { SANDBOXES } from "./sandboxes.ts";
 
 setDefaultTimeout(60_000);
 
-if (!isMissing("bubblewrap") && process.arch === "x64") {
+for (const [name, sandbox] of SANDBOXES) {
+  describe.skipIf(isMissing(name, "perl") || process.arch !== "x64")(name, () => filters(sandbox));
+}
+
+function filters(sandbox: () => Sandbox): void {
   const lab = new DriverLab(
     (hostDirectory) =>
       new ProcessDriver({
-        sandbox: bubblewrapSandbox(),
+        sandbox: sandbox(),
         cgroups: null,
         hostDirectory,
       }),

@@ -10,14 +10,17 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { shellQuote } from "../../engine/model/script-file.ts";
 import type { DriverStatus } from "../../engine/platform/task-host.ts";
 import { plainSandbox } from "../../engine/task-host/drivers/process/plain.ts";
 import { ProcessDriver } from "../../engine/task-host/drivers/process/process-driver.ts";
 import { isMissing } from "../support/requirements.ts";
 import { ALLOWED_BY_PROBE, CALL_PROBE_TITLE } from "./call-probe.ts";
 import { DriverLab, type Ran } from "./driver-lab.ts";
+import { ESCAPE_SCRIPT, FORBIDDEN_CALLS_PROGRAM } from "./escapes.ts";
 import { expectKnownLoad, KNOWN_LOAD } from "./known-load.ts";
 import { commandLines } from "./process-list.ts";
+import { SANDBOXES } from "./sandboxes.ts";
 import { ownWorkContract, warmSandboxContract } from "./warm-sandbox.ts";
 
 setDefaultTimeout(60_000);
@@ -25,109 +28,125 @@ setDefaultTimeout(60_000);
 /** Tests the process drivers without root, so without cgroups or user switching. */
 
 const USER = "12345";
-const names = isMissing("bubblewrap") ? ["unshare"] : ["bubblewrap", "warm", "unshare"];
 
-if (!isMissing("root")) {
-  describe.each([...names, "plain"])("the %s driver for an ordinary user", (name) => {
-    test("runs commands, keeps streams apart and reports exit codes", async () => {
-      const { status, results, execResult } = await asUser(name, [
-        "echo out; echo err >&2; exit 7",
-        "exec no-such-command",
-        "kill -9 $$",
-      ]);
+describe.skipIf(isMissing("root"))("the plain driver for an ordinary user", () =>
+  runsTasks("plain"),
+);
 
-      expect(status.usable).toBe(true);
-      expect(results[0]).toMatchObject({ stdout: "out\n", stderr: "err\n", exit: { exitCode: 7 } });
-      expect(results[1]?.exit.exitCode).toBe(127);
-      expect(results[2]?.exit.signal).toBe("SIGKILL");
-      const user = name === "plain" ? USER : "65534";
-      expect(execResult).toEqual({ code: 7, stdout: `mine\n${user}\n`, stderr: "" });
+for (const [sandbox] of SANDBOXES) {
+  describe.skipIf(isMissing("root", sandbox))("for an ordinary user", () => {
+    describe.each([sandbox, `${sandbox} warm`])("%s", (name) => {
+      runsTasks(name);
+      isolates(name);
     });
-
-    test("leaves nothing behind", async () => {
-      const sleep = `3000.${process.pid}`;
-
-      await asUser(name, [`exec >&- 2>&-; setsid sleep ${sleep} & (setsid sleep ${sleep} &)`]);
-
-      expect(commandLines().filter((line) => line.includes(sleep))).toEqual([]);
-    });
-
-    test("waits for a background process that holds the output", async () => {
-      const { results } = await asUser(name, ["(sleep 0.3; echo late) & exit 3"]);
-
-      expect(results[0]).toMatchObject({ stdout: "late\n", exit: { exitCode: 3 } });
-    });
-
-    test("reports which limits are not enforced", async () => {
-      const { status } = await asUser(name, []);
-
-      expect(status.limits).not.toContain("memory");
-      expect(status.detail).toContain("limits not enforced: memory, cpu");
-    });
-  });
-
-  test.concurrent.each([...names, "plain"])(
-    "the %s driver measures within 20 percent without a cgroup",
-    async (name) => {
-      const [empty, ...results] = (await asUser(name, [":", KNOWN_LOAD])).results;
-
-      expect(results.map(({ exit }) => exit.throttledMillis)).toEqual([null]);
-      for (const ran of results) expectKnownLoad(ran, empty?.exit.cpuTimeMillis ?? 0);
-    },
-  );
-
-  describe.each(names)("the %s sandbox of an ordinary user", (name) => {
-    test("isolates as root's does", async () => {
-      const { results } = await asUser(name, [
-        "id -u; grep CapEff /proc/self/status",
-        "echo x >/tmp/file && cat /tmp/file",
-        "(echo x >/x || cat /etc/shadow || ls /home || ls /root) 2>/dev/null",
-        "cp /bin/true /tmp/t && /tmp/t && getent hosts localhost && id -un",
-        "test $(tail -n +3 /proc/net/dev | wc -l) = 1 && grep -q lo: /proc/net/dev",
-      ]);
-
-      expect(results[0]?.stdout).toBe("65534\nCapEff:\t0000000000000000\n");
-      expect(results[1]?.stdout).toBe("x\n");
-      expect(results[2]?.exit.exitCode).not.toBe(0);
-      expect(results[3]?.stdout).toMatch(/localhost.*\nnobody\n$/);
-      expect(results[4]?.exit.exitCode).toBe(0);
-    });
-
-    test.skipIf(isMissing("gcc"))(CALL_PROBE_TITLE, async () => {
-      const source = readFileSync(join(import.meta.dir, "call-probe.c"), "utf8");
-
-      const { results } = await asUser(name, [`gcc -xc - <<'END' && ./a.out\n${source}END`]);
-
-      // Without a filter, every netlink protocol is available.
-      const unfiltered = name === "unshare" ? "open another netlink protocol\n" : "";
-      expect(results[0]?.stdout.replaceAll(unfiltered, "")).toBe(ALLOWED_BY_PROBE);
-    });
-
-    test("stops a fork bomb at the limit of processes", async () => {
-      const bomb =
-        "i=0; while [ $i -lt 100 ]; do sleep 2 >&- 2>&- & i=$((i+1)); done; wait; echo all";
-
-      const { results } = await asUser(name, [bomb]);
-
-      expect(results[0]?.stdout).toBe("");
-      expect(results[0]?.stderr.toLowerCase()).toContain("fork");
-    });
+    describe.skipIf(isMissing("perl"))(`a warm sandbox of ${sandbox}`, () => reuses(sandbox));
   });
 }
 
-if (!isMissing("root") && !isMissing("bubblewrap")) {
-  describe("a warm sandbox of an ordinary user", () => {
-    warmSandboxContract(async (scripts) => (await asUser("warm", scripts)).results);
-    ownWorkContract(async (scripts) => (await asUser("warm-work", scripts)).results);
+function runsTasks(name: string): void {
+  test("runs commands, keeps streams apart and reports exit codes", async () => {
+    const { status, results, execResult } = await asUser(name, [
+      "echo out; echo err >&2; exit 7",
+      "exec no-such-command",
+      "kill -9 $$",
+    ]);
 
-    test("is not needed: without Perl, each element gets a new sandbox", async () => {
-      const hide = 'mount --bind /dev/null "$(command -v perl)" && exec "$@"';
-      const withoutPerl = ["unshare", "--mount", "sh", "-c", hide, "sh"];
+    expect(status.usable).toBe(true);
+    expect(results[0]).toMatchObject({ stdout: "out\n", stderr: "err\n", exit: { exitCode: 7 } });
+    expect(results[1]?.exit.exitCode).toBe(127);
+    expect(results[2]?.exit.signal).toBe("SIGKILL");
+    const user = name === "plain" ? USER : "65534";
+    expect(execResult).toEqual({ code: 7, stdout: `mine\n${user}\n`, stderr: "" });
+  });
 
-      const { results } = await asUser("warm", ["cat /proc/1/comm", "exit 7"], withoutPerl);
+  test("leaves nothing behind", async () => {
+    const sleep = `3000.${process.pid}`;
 
-      expect(results).toMatchObject([{ stdout: "sh\n" }, { exit: { exitCode: 7 } }]);
-    });
+    await asUser(name, [`exec >&- 2>&-; setsid sleep ${sleep} & (setsid sleep ${sleep} &)`]);
+
+    expect(commandLines().filter((line) => line.includes(sleep))).toEqual([]);
+  });
+
+  test("waits for a background process that holds the output", async () => {
+    const { results } = await asUser(name, ["(sleep 0.3; echo late) & exit 3"]);
+
+    expect(results[0]).toMatchObject({ stdout: "late\n", exit: { exitCode: 3 } });
+  });
+
+  test("reports which limits are not enforced", async () => {
+    const { status } = await asUser(name, []);
+
+    expect(status.limits).not.toContain("memory");
+    expect(status.detail).toContain("limits not enforced: memory, cpu");
+  });
+
+  test("measures within 20 percent without a cgroup", async () => {
+    const [empty, ...results] = (await asUser(name, [":", KNOWN_LOAD])).results;
+
+    expect(results.map(({ exit }) => exit.throttledMillis)).toEqual([null]);
+    for (const ran of results) expectKnownLoad(ran, empty?.exit.cpuTimeMillis ?? 0);
+  });
+}
+
+function isolates(name: string): void {
+  test("isolates as root's does", async () => {
+    const { results } = await asUser(name, [
+      "id -u; grep CapEff /proc/self/status",
+      "echo x >/tmp/file && cat /tmp/file",
+      "(echo x >/x || cat /etc/shadow || ls /home || ls /root) 2>/dev/null",
+      "cp /bin/true /tmp/t && /tmp/t && getent hosts localhost && id -un",
+      "test $(tail -n +3 /proc/net/dev | wc -l) = 1 && grep -q lo: /proc/net/dev",
+    ]);
+
+    expect(results[0]?.stdout).toBe("65534\nCapEff:\t0000000000000000\n");
+    expect(results[1]?.stdout).toBe("x\n");
+    expect(results[2]?.exit.exitCode).not.toBe(0);
+    expect(results[3]?.stdout).toMatch(/localhost.*\nnobody\n$/);
+    expect(results[4]?.exit.exitCode).toBe(0);
+  });
+
+  test.skipIf(isMissing("gcc"))(CALL_PROBE_TITLE, async () => {
+    const source = readFileSync(join(import.meta.dir, "call-probe.c"), "utf8");
+
+    const { results } = await asUser(name, [`gcc -xc - <<'END' && ./a.out\n${source}END`]);
+
+    expect(results[0]?.stdout).toBe(ALLOWED_BY_PROBE);
+  });
+
+  test("allows no escape", async () => {
+    const calls = process.arch === "x64" ? [`perl -e ${shellQuote(FORBIDDEN_CALLS_PROGRAM)}`] : [];
+
+    const { results } = await asUser(name, [ESCAPE_SCRIPT, ...calls]);
+
+    expect(new Set(results.map(({ stdout }) => stdout))).toEqual(new Set(["tried\n"]));
+  });
+
+  test("stops a fork bomb at the limit of processes", async () => {
+    const bomb =
+      "i=0; while [ $i -lt 100 ]; do sleep 2 >&- 2>&- & i=$((i+1)); done; wait; echo all";
+
+    const { results } = await asUser(name, [bomb]);
+
+    expect(results[0]?.stdout).toBe("");
+    expect(results[0]?.stderr.toLowerCase()).toContain("fork");
+  });
+}
+
+function reuses(sandbox: string): void {
+  warmSandboxContract(async (scripts) => (await asUser(`${sandbox} warm`, scripts)).results);
+  ownWorkContract(async (scripts) => (await asUser(`${sandbox} warm-work`, scripts)).results);
+
+  test("is not needed: without Perl, each element gets a new sandbox", async () => {
+    const hide = 'mount --bind /dev/null "$(command -v perl)" && exec "$@"';
+    const withoutPerl = ["unshare", "--mount", "sh", "-c", hide, "sh"];
+
+    const { results } = await asUser(
+      `${sandbox} warm`,
+      ["cat /proc/1/comm", "exit 7"],
+      withoutPerl,
+    );
+
+    expect(results).toMatchObject([{ stdout: "nl-launcher\n" }, { exit: { exitCode: 7 } }]);
   });
 }
 

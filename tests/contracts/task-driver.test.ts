@@ -1,14 +1,13 @@
-import { afterAll, setDefaultTimeout } from "bun:test";
+import { afterAll, describe, setDefaultTimeout } from "bun:test";
 import { readdirSync, rmdirSync } from "node:fs";
 import { join } from "node:path";
 import { DockerDriver } from "../../engine/task-host/drivers/docker/docker-driver.ts";
-import { bubblewrapSandbox } from "../../engine/task-host/drivers/process/bubblewrap.ts";
 import { Cgroups } from "../../engine/task-host/drivers/process/cgroups.ts";
 import { plainSandbox } from "../../engine/task-host/drivers/process/plain.ts";
 import { ProcessDriver } from "../../engine/task-host/drivers/process/process-driver.ts";
 import { isRoot, type Sandbox } from "../../engine/task-host/drivers/process/sandbox.ts";
-import { unshareSandbox } from "../../engine/task-host/drivers/process/unshare.ts";
 import { isMissing } from "../support/requirements.ts";
+import { SANDBOXES } from "./sandboxes.ts";
 import { type DriverTraits, taskDriverContract } from "./task-driver.ts";
 
 // These tests start real processes and containers, which is slow on a busy machine.
@@ -40,15 +39,17 @@ const sandboxed: DriverTraits = {
   isAdoptable: false,
   obeys: "all",
   isImageless: true,
+  reportsTmp: true,
 };
 const plain: DriverTraits = {
   ...sandboxed,
   isSandbox: false,
   obeys: "command",
+  reportsTmp: false,
   isImageless: false,
 };
 
-if (!isMissing("docker")) {
+describe.skipIf(isMissing("docker"))("in a container", () => {
   const traits = {
     ...sandboxed,
     limitsMemory: true,
@@ -57,19 +58,15 @@ if (!isMissing("docker")) {
     reportsTmp: isRoot(),
   };
   taskDriverContract("docker", (directory) => new DockerDriver({ hostKey, directory }), traits);
-}
-if (!isMissing("bubblewrap")) {
-  taskDriverContract("bubblewrap", processDriver(bubblewrapSandbox), {
-    ...sandboxed,
-    reportsTmp: true,
+});
+for (const [name, sandbox] of SANDBOXES) {
+  describe.skipIf(isMissing(name))("in a new sandbox", () => {
+    taskDriverContract(name, processDriver(sandbox), sandboxed);
   });
-  taskDriverContract("warm bubblewrap", processDriver(bubblewrapSandbox), {
-    ...sandboxed,
-    reportsTmp: true,
-    array: "a",
+  describe.skipIf(isMissing(name, "perl"))("in an array", () => {
+    taskDriverContract(`warm ${name}`, processDriver(sandbox), { ...sandboxed, array: "a" });
   });
 }
-taskDriverContract("unshare", processDriver(unshareSandbox), sandboxed);
 taskDriverContract(
   "plain",
   processDriver(() => plainSandbox()),

@@ -7,12 +7,12 @@ import { DriverLab, firstOutput } from "./driver-lab.ts";
 
 /**
  * Runs shell scripts as tasks, for tests that need an ordinary user: `SANDBOX PIDS SCRIPT…`.
- * The sandbox `warm` is bubblewrap with all scripts as elements of one array. With
+ * With `warm` after the sandbox's name, all scripts are elements of one array. With
  * `warm-work`, each also has its own /work.
  * Prints the probe and the outcomes of each script and of an exec command.
  */
 const [wanted = "", pids = "", ...scripts] = process.argv.slice(2);
-const [sandboxName, array] = wanted.startsWith("warm") ? ["bubblewrap", "a"] : [wanted, ""];
+const [sandboxName, array = ""] = wanted.split(" ");
 const cgroups = Cgroups.open("never");
 const lab = new DriverLab((hostDirectory) => {
   const sandboxes = [bubblewrapSandbox(), unshareSandbox(), plainSandbox()];
@@ -25,7 +25,7 @@ const { status } = await lab.driver.probe();
 const results = [];
 for (const script of scripts) {
   const command = ["sh", "-c", script];
-  const ran = wanted === "warm-work" ? lab.runInWork(command) : lab.run(command, { resources });
+  const ran = array === "warm-work" ? lab.runInWork(command) : lab.run(command, { resources });
   results.push(await ran);
 }
 const runsOn = ["sh", "-c", "echo mine >place; echo up; sleep 1000"];

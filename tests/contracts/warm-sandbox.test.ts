@@ -11,11 +11,11 @@ import {
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
-import { bubblewrapSandbox } from "../../engine/task-host/drivers/process/bubblewrap.ts";
 import { Cgroups } from "../../engine/task-host/drivers/process/cgroups.ts";
 import { plainSandbox } from "../../engine/task-host/drivers/process/plain.ts";
 import { ProcessDriver } from "../../engine/task-host/drivers/process/process-driver.ts";
 import { isRoot, type Sandbox } from "../../engine/task-host/drivers/process/sandbox.ts";
+import { unshareSandbox } from "../../engine/task-host/drivers/process/unshare.ts";
 import type { TaskLaunch } from "../../engine/task-host/drivers/task-driver.ts";
 import { isMissing } from "../support/requirements.ts";
 import { DriverLab, firstOutput, type Ran } from "./driver-lab.ts";
@@ -44,8 +44,8 @@ function labOf(sandbox: Sandbox, limits = cgroups): DriverLab {
 
 const sh = (script: string): readonly string[] => ["sh", "-c", script];
 
-if (!isMissing("bubblewrap")) {
-  const lab = labOf(bubblewrapSandbox());
+describe.skipIf(isMissing("unshare", "perl"))("an array in a sandbox", () => {
+  const lab = labOf(unshareSandbox());
   const idOf = async (spec: Partial<JobSpec> = {}, launch: Partial<TaskLaunch> = {}) =>
     (await lab.run(sh(SANDBOX_ID), spec, launch)).stdout;
 
@@ -69,7 +69,7 @@ if (!isMissing("bubblewrap")) {
     const single = await idOf({ env: { NL_ARRAY_ID: "a" } }, { array: "" });
 
     expect(new Set([first, ...others]).size).toBe(3);
-    expect(single).toStartWith("(sh) ");
+    expect(single).toStartWith("(nl-launcher) ");
     expect(await idOf({ env: { NL_ARRAY_ITEM: "x" } })).toBe(first);
   });
 
@@ -228,20 +228,20 @@ if (!isMissing("bubblewrap")) {
   });
 
   test("an element runs in a sandbox of its own if the starter does not work", async () => {
-    const sandbox = bubblewrapSandbox();
+    const sandbox = unshareSandbox();
     const broken = labOf({
       ...sandbox,
       warm(launch) {
         const plan = sandbox.warm?.(launch) ?? null;
-        return plan && { ...plan, enter: (one) => ({ ...plan.enter(one), argv: ["false"] }) };
+        return plan && { ...plan, enter: () => (steps) => void steps.call("exit", 1) };
       },
     });
 
-    expect((await broken.run(sh(SANDBOX_ID))).stdout).toStartWith("(sh) ");
+    expect((await broken.run(sh(SANDBOX_ID))).stdout).toStartWith("(nl-launcher) ");
   });
 
   test("an element keeps its /work if the starter dies before it has mounted it", async () => {
-    const sandbox = bubblewrapSandbox();
+    const sandbox = unshareSandbox();
     const broken = labOf({
       ...sandbox,
       warm(launch) {
@@ -252,13 +252,13 @@ if (!isMissing("bubblewrap")) {
 
     const { stdout, stderr } = await broken.runInWork(sh(`${SANDBOX_ID}; touch made`));
 
-    expect(stdout).toStartWith("(sh) ");
+    expect(stdout).toStartWith("(nl-launcher) ");
     expect(stderr).toBe("input made");
     expect(readdirSync(join(broken.directory, "warm"))).toEqual([]);
   });
-}
+});
 
-describe("an array with here, without cgroups", () => {
+describe.skipIf(isMissing("perl"))("an array with here, without cgroups", () => {
   const lab = labOf(plainSandbox(), null);
   const { username: name, uid, gid } = userInfo();
   const account = { principal: "user/a", name, uid, gid, home: "/h", needsAdmin: true };

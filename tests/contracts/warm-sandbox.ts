@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { quoted } from "../../engine/task-host/drivers/process/main-program.ts";
+import { shellQuote } from "../../engine/model/script-file.ts";
 import type { Ran } from "./driver-lab.ts";
 import { ESCAPE_SCRIPT, FORBIDDEN_CALLS_PROGRAM } from "./escapes.ts";
 
@@ -12,7 +12,7 @@ export const SANDBOX_ID = "echo $(cut -d ' ' -f 2,22 /proc/1/stat) $(readlink /p
 const IS_ARM = process.arch === "arm64";
 const O_CREAT = 0o100;
 
-const perl = (program: string): string => `perl -e ${quoted(program)}`;
+const perl = (program: string): string => `perl -e ${shellQuote(program)}`;
 
 /** Opens a POSIX message queue with these flags, and prints whether that worked. */
 const openQueue = (flags: number): string =>

@@ -35,11 +35,11 @@ function driver(name: DriverStatus["name"], works: Works): TaskDriver {
 const ALLOWED: DriverPolicy = { choice: "auto", plainFor: "everyone" };
 
 function ladder(works: Record<DriverStatus["name"], Works>, policy = ALLOWED): DriverLadder {
-  const { docker, bubblewrap, unshare, plain } = works;
+  const { docker, unshare, bubblewrap, plain } = works;
   const drivers = [
     driver("docker", docker),
-    driver("bubblewrap", bubblewrap),
     driver("unshare", unshare),
+    driver("bubblewrap", bubblewrap),
     driver("plain", plain),
   ];
   return new DriverLadder(drivers, policy);
@@ -49,7 +49,7 @@ const { signal } = new AbortController();
 
 const byAlice = (spec: JobSpec) => ({ spec, principal: "user/alice" });
 
-const ALL = { docker: true, bubblewrap: true, unshare: true, plain: true } as const;
+const ALL = { docker: true, unshare: true, bubblewrap: true, plain: true } as const;
 
 async function chosen(steps: DriverLadder, spec: JobSpec): Promise<string> {
   const choice = await steps.choose(byAlice(spec), signal);
@@ -58,11 +58,11 @@ async function chosen(steps: DriverLadder, spec: JobSpec): Promise<string> {
 
 test.each([
   ["docker when it is there", ALL, "docker"],
-  ["bubblewrap without the default image", { ...ALL, docker: "without-image" }, "bubblewrap"],
-  ["unshare without bubblewrap", { ...ALL, docker: false, bubblewrap: false }, "unshare"],
+  ["unshare without the default image", { ...ALL, docker: "without-image" }, "unshare"],
+  ["bubblewrap without unshare", { ...ALL, docker: false, unshare: false }, "bubblewrap"],
   [
     "plain as the last step",
-    { docker: false, bubblewrap: false, unshare: false, plain: true },
+    { docker: false, unshare: false, bubblewrap: false, plain: true },
     "plain",
   ],
 ] as const)("an ordinary job runs with %s", async (_name, works, expected) => {
@@ -70,7 +70,7 @@ test.each([
 });
 
 test("plain is never chosen where it is not allowed", async () => {
-  const works = { docker: false, bubblewrap: false, unshare: false, plain: true };
+  const works = { docker: false, unshare: false, bubblewrap: false, plain: true };
   const steps = ladder(works, { choice: "auto", plainFor: "nobody" });
 
   const rejection = await steps.choose(byAlice(job()), signal);
@@ -96,19 +96,17 @@ test("a named image needs no default image", async () => {
 test("the node's driver setting restricts the job's", async () => {
   const steps = ladder(ALL, { choice: "process", plainFor: "everyone" });
 
-  expect(await chosen(steps, job())).toBe("bubblewrap");
+  expect(await chosen(steps, job())).toBe("unshare");
   expect(await chosen(steps, job({ driver: "docker" }))).toBe("no-docker");
   expect((await steps.statuses()).map(({ usable }) => usable)).toEqual([false, true, true, false]);
 });
 
 test("if no driver works, the error gives the reason for each", async () => {
-  const steps = ladder({ docker: false, bubblewrap: false, unshare: false, plain: false });
+  const steps = ladder({ docker: false, unshare: false, bubblewrap: false, plain: false });
 
   const rejection = await steps.choose(byAlice(job()), signal);
 
-  expect(rejection.ok ? "" : rejection.error.detail).toContain(
-    "docker: absent; bubblewrap: absent",
-  );
+  expect(rejection.ok ? "" : rejection.error.detail).toContain("docker: absent; unshare: absent");
 });
 
 describe("a Docker daemon that is restarting", () => {
@@ -118,7 +116,7 @@ describe("a Docker daemon that is restarting", () => {
     const probe = () =>
       driver("docker", left.length > 1 ? left.shift() === true : checks.at(-1) === true).probe();
     return new DriverLadder(
-      [{ ...driver("docker", true), probe }, driver("bubblewrap", true)],
+      [{ ...driver("docker", true), probe }, driver("unshare", true)],
       policy,
     );
   }
@@ -146,7 +144,7 @@ describe("a Docker daemon that is restarting", () => {
     const choice = chosen(steps, job());
     await steps.statuses();
 
-    expect(await choice).toBe("bubblewrap");
+    expect(await choice).toBe("unshare");
   });
 
   test("is awaited if the node allows no other driver", async () => {
@@ -161,10 +159,10 @@ test("a job falls back if the default image was removed since the last report", 
   const answers: Works[] = [true];
   const probe = () => driver("docker", answers.shift() ?? "without-image").probe();
   const docker = { ...driver("docker", true), probe };
-  const steps = new DriverLadder([docker, driver("bubblewrap", true)], ALLOWED);
+  const steps = new DriverLadder([docker, driver("unshare", true)], ALLOWED);
   await steps.statuses();
 
-  expect(await chosen(steps, job())).toBe("bubblewrap");
+  expect(await chosen(steps, job())).toBe("unshare");
 });
 
 test("a hung Docker daemon is not probed for each job that can run without it", async () => {
@@ -174,7 +172,7 @@ test("a hung Docker daemon is not probed for each job that can run without it", 
     return driver("docker", false).probe();
   };
   const docker = { ...driver("docker", false), probe };
-  const steps = new DriverLadder([docker, driver("bubblewrap", true)], ALLOWED);
+  const steps = new DriverLadder([docker, driver("unshare", true)], ALLOWED);
 
   for (let i = 0; i < 3; i++) await steps.choose(byAlice(job()), signal);
 
@@ -190,7 +188,7 @@ test.each<[DriverPolicy["plainFor"], boolean, boolean]>([
 ])(
   "plain for %s: alice with the admin role %p, without it %p",
   async (plainFor, asAdmin, without) => {
-    const onlyPlain = { docker: false, bubblewrap: false, unshare: false, plain: true } as const;
+    const onlyPlain = { docker: false, unshare: false, bubblewrap: false, plain: true } as const;
     const steps = ladder(onlyPlain, { choice: "auto", plainFor });
     const runs = async (spec: JobSpec) => (await steps.choose(byAlice(spec), signal)).ok;
 
@@ -206,7 +204,7 @@ test("a job without an image uses Docker exactly when the node reports that it d
     ...driver("docker", true),
     probe: () => driver("docker", answers.shift() ?? true).probe(),
   };
-  const steps = new DriverLadder([docker, driver("bubblewrap", true)], ALLOWED);
+  const steps = new DriverLadder([docker, driver("unshare", true)], ALLOWED);
   const now = spyOn(performance, "now");
   await steps.statuses();
   now.mockReturnValue(performance.now() + 60_000);
@@ -216,13 +214,13 @@ test("a job without an image uses Docker exactly when the node reports that it d
   const afterMissedProbe = await chosen(steps, job());
   now.mockRestore();
 
-  expect([beforeReport, afterMissedProbe]).toEqual(["bubblewrap", "docker"]);
+  expect([beforeReport, afterMissedProbe]).toEqual(["unshare", "docker"]);
 });
 
 test("does not repeat a probe that has just timed out, which would delay every response", async () => {
   const now = spyOn(performance, "now").mockReturnValue(0);
   let probeCount = 0;
-  const hung = driver("unshare", false);
+  const hung = driver("bubblewrap", false);
   const probe: TaskDriver["probe"] = async () => {
     probeCount += 1;
     now.mockReturnValue(probeCount * 20_000);
@@ -239,10 +237,10 @@ test("does not repeat a probe that has just timed out, which would delay every r
 
 describe("a sandbox whose probe timed out", () => {
   function slowLadder(onProbe: () => boolean): DriverLadder {
-    const [working, failing] = [driver("bubblewrap", true), driver("bubblewrap", false)];
+    const [working, failing] = [driver("unshare", true), driver("unshare", false)];
     const probe = async () =>
       onProbe() ? working.probe() : { ...(await failing.probe()), hasTimedOut: true };
-    return new DriverLadder([{ ...working, probe }, driver("unshare", true)], ALLOWED);
+    return new DriverLadder([{ ...working, probe }, driver("bubblewrap", true)], ALLOWED);
   }
 
   test("is probed again, and the job neither fails nor gets a weaker one", async () => {
@@ -253,7 +251,7 @@ describe("a sandbox whose probe timed out", () => {
       job({ driver: "process" }),
     );
 
-    expect(name).toBe("bubblewrap");
+    expect(name).toBe("unshare");
   });
 
   test("is no longer probed once the start is aborted", async () => {

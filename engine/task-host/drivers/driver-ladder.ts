@@ -1,8 +1,8 @@
 import { unreachable } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { RUNTIME_PATH } from "../../model/node/runtime-path.ts";
 import { DEFAULT_IMAGE, type DriverChoice, type JobSpec } from "../../model/job-spec.ts";
 import { mayRunPlain, type PlainAccess } from "../../model/node/plain-access.ts";
+import { RUNTIME_PATH } from "../../model/node/runtime-path.ts";
 import { privilegedPrincipal } from "../../model/restricted.ts";
 import type { DriverStatus, TaskRequest } from "../../platform/task-host.ts";
 import type { DriverProbe, StartFailure, TaskDriver } from "./task-driver.ts";
@@ -33,7 +33,7 @@ type Known = { readonly probe: DriverProbe; readonly at: number };
 
 /**
  * Chooses the driver for a job: Docker if it specifies an image, otherwise the first of Docker,
- * bubblewrap, unshare and plain that works and is allowed.
+ * unshare, bubblewrap and plain that works and is allowed.
  */
 export class DriverLadder {
   readonly #drivers: ReadonlyMap<DriverName, TaskDriver>;
@@ -137,8 +137,7 @@ export class DriverLadder {
     const sandboxes = allowedBy("process");
     if (needsOwnFiles(spec)) return [...sandboxes, "plain", "docker"];
     const hasOwnImage = (this.#policy.defaultImage ?? DEFAULT_IMAGE) !== DEFAULT_IMAGE;
-    return hasOwnImage || mayNeedContainer(spec)
-      ? ["docker"] : [...sandboxes, "docker"];
+    return hasOwnImage || mayNeedContainer(spec) ? ["docker"] : [...sandboxes, "docker"];
   }
 
   /** A job with `here` needs an account instead of a driver permission: see `prepareSandbox`. */
@@ -268,11 +267,11 @@ const mayNeedContainer = ({ network, devices, gpus, user, volumes }: JobSpec): b
 export function allowedBy(choice: DriverChoice): readonly DriverName[] {
   switch (choice) {
     case "auto":
-      return ["docker", "bubblewrap", "unshare", "plain"];
+      return ["docker", "unshare", "bubblewrap", "plain"];
     case "docker":
       return ["docker"];
     case "process":
-      return ["bubblewrap", "unshare"];
+      return ["unshare", "bubblewrap"];
     case "plain":
       return ["plain"];
     default:

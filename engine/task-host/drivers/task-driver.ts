@@ -70,6 +70,8 @@ export type TaskLaunch = {
   readonly allowedIds?: AllowedIds | undefined;
   /** Set for a job with `here`, after the node's settings have been checked. */
   readonly account?: Account;
+  /** The groups of `account`. Set by the process driver if it switches to that account. */
+  readonly groups?: readonly number[];
   /** The device files of the attempt's GPUs, which a process sandbox adds to its /dev. */
   readonly gpuDevices?: readonly string[];
   /** The paths that the node adds to the /etc of a process sandbox. */

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { isGpuIndex } from "../../model/node/gpus.ts";
-import { SYSTEM_PATH } from "../drivers/process/sandbox.ts";
+import { SYSTEM_PATH } from "../drivers/process/system-path.ts";
 import type { TaskLaunch } from "../drivers/task-driver.ts";
 import { assignedGpus, withHostGpus, withRenumberedGpus } from "./assigned-gpus.ts";
 

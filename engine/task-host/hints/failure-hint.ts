@@ -54,7 +54,7 @@ export async function failureHint(ended: Ended): Promise<string> {
   return (
     writeHint(spec, matching) ||
     networkHint(spec, matching) ||
-    (ended.driver === "unshare" ? "" : filterHint(outcome, lines)) ||
+    filterHint(outcome, lines) ||
     (await missingFileHint(ended, matching(NOT_FOUND)))
   );
 }

@@ -19,7 +19,8 @@ import { isInScope, SCOPE_STOP_SIGNAL, userScope } from "../drivers/process/host
 import { leaveParentCgroup, removeOwnCgroup } from "../drivers/process/own-cgroup.ts";
 import { plainSandbox } from "../drivers/process/plain.ts";
 import { ProcessDriver } from "../drivers/process/process-driver.ts";
-import { isInstalled, isRoot } from "../drivers/process/sandbox.ts";
+import { isRoot } from "../drivers/process/sandbox.ts";
+import { isInstalled } from "../drivers/process/system-path.ts";
 import { unshareSandbox } from "../drivers/process/unshare.ts";
 import { executableCopy } from "../executable.ts";
 import { bootMillis } from "../lease/boot-clock.ts";
@@ -164,7 +165,7 @@ function ladderOf(
   { directory, hostKey, cgroups }: HostContext,
 ): DriverLadder {
   const plain = plainSandbox(() => readPermissions(directory).plainAsRoot, hostKey);
-  const sandboxes = [bubblewrapSandbox(), unshareSandbox(), plain];
+  const sandboxes = [unshareSandbox(), bubblewrapSandbox(), plain];
   const processDrivers = sandboxes.map(
     (sandbox) => new ProcessDriver({ sandbox, cgroups, hostDirectory: directory }),
   );

@@ -11,7 +11,7 @@ import { sendSignal } from "./process-table.ts";
 
 /** The limits of one task, enforced by the kernel. */
 export type TaskCgroup = {
-  /** A process joins the cgroup, with all its descendants, by writing its pid to each file. */
+  /** A process with one thread joins the cgroup by writing 0 to each file. */
   readonly joinFiles: readonly string[];
   /** The current members, including children that left their session. */
   processes(): readonly number[];
@@ -159,8 +159,10 @@ export class Cgroups {
   #handle(directories: readonly string[]): TaskCgroup {
     const [first = "", , pids = first] = directories;
     const events = join(first, this.#isUnified ? "memory.events" : "memory.oom_control");
+    // Moving a whole process takes a lock of the machine, which can take many milliseconds.
+    const members = this.#isUnified ? "cgroup.procs" : "tasks";
     return {
-      joinFiles: directories.map((directory) => join(directory, "cgroup.procs")),
+      joinFiles: directories.map((directory) => join(directory, members)),
       processes: () => [...new Set(directories.flatMap(processesIn))],
       kill: () => {
         for (const pid of new Set(directories.flatMap(processesIn))) sendSignal(pid, "SIGKILL");

@@ -1,6 +1,6 @@
 import { closeSync, existsSync, fstatSync, openSync, readFileSync } from "node:fs";
+import { InvariantError } from "../../../lib/assert.ts";
 import { err, ok, type Result } from "../../../lib/result.ts";
-import { DEFAULT_UMASK } from "../../../model/here.ts";
 import type { MeasuredUse } from "../../../model/usage/measured-use.ts";
 import { afterAwakeMillis } from "../../after-millis.ts";
 import { watchTmp } from "../../hints/watch-tmp.ts";
@@ -9,23 +9,26 @@ import { Changes } from "../../tasks/changes.ts";
 import { meterProcess } from "../../usage/process-meter.ts";
 import { EarlyOutput } from "../early-output.ts";
 import { signalNumber, signalOf } from "../exit-signal.ts";
+import { encodePlan } from "../launcher/encode-plan.ts";
+import { LAUNCHER_NAME, LAUNCHER_PATH, withLauncherFiles } from "../launcher/launcher-files.ts";
+import { Plan } from "../launcher/plan.ts";
 import { storedInput } from "../standard-input.ts";
-import {
-  OPEN_FILES_MAX,
-  type RunningTask,
-  type StartFailure,
-  type TaskExit,
-  type TaskLaunch,
-  type TerminalSize,
+import type {
+  RunningTask,
+  StartFailure,
+  TaskExit,
+  TaskLaunch,
+  TerminalSize,
 } from "../task-driver.ts";
 import { BackgroundWait } from "./background-wait.ts";
 import type { TaskCgroup } from "./cgroups.ts";
 import { feedPipe, fillPipe } from "./feed-pipe.ts";
-import { quoted } from "./main-program.ts";
-import { initBelow, limitMark } from "./process-table.ts";
+import { entryEnvironment } from "./main-program.ts";
+import { setLimits } from "./process-limits.ts";
+import { initBelow } from "./process-table.ts";
 import { ProcessTree } from "./process-tree.ts";
 import { type PipeReader, readPipe } from "./read-pipe.ts";
-import { giveToTask, marksOf, type Sandbox, type SandboxEntry } from "./sandbox.ts";
+import { giveToTask, marksOf, type Sandbox } from "./sandbox.ts";
 import { readStatus, type SandboxStatus, sandboxBackground } from "./sandbox-init.ts";
 
 /** Maximum length of the error output kept from a sandbox that failed to start. */
@@ -57,6 +60,8 @@ type Start = {
   readonly terminal?: TerminalSize | null;
 };
 
+type EncodedPlan = { readonly bytes: Uint8Array; readonly files: readonly number[] };
+
 /** A running task, with the details that its driver needs. */
 export type LaunchedProcess = Omit<RunningTask, "open"> & {
   /** The host pid of the command's main process, or null if it has exited. */
@@ -69,11 +74,18 @@ export type LaunchedProcess = Omit<RunningTask, "open"> & {
  * Anything written before that is an error message from the sandbox, not task output.
  */
 export async function launchProcess(start: Start): Promise<Result<LaunchedProcess, StartFailure>> {
-  const entry = start.sandbox.enter({ ...start.launch, cgroup: start.cgroup?.metered?.paths });
-  if (!entry.ok) return err({ kind: "not-started", detail: entry.error });
+  const plan = new Plan();
+  const encoded = writePlan(plan, start);
   const { terminal } = start;
   const startedAtMillis = performance.now();
-  const spawned = terminal ? spawnOn(terminal, entry.value, start) : spawn(entry.value, start);
+  let spawned: Result<Spawned, StartFailure>;
+  try {
+    if (!encoded.ok) spawned = encoded;
+    else if (terminal) spawned = spawnOn(terminal, encoded.value, start);
+    else spawned = spawn(encoded.value, start);
+  } finally {
+    plan.release();
+  }
   if (!spawned.ok) {
     await start.cgroup?.remove();
     return spawned;
@@ -86,10 +98,39 @@ export async function launchProcess(start: Start): Promise<Result<LaunchedProces
   await spawned.value.outputEnded();
   await start.cgroup?.remove();
   if (start.signal.aborted) return ABORTED;
-  const setupError = spawned.value.setupError();
-  const isHere = start.launch.account !== undefined;
-  const subject = isHere ? "here" : `cannot enter the ${start.sandbox.name} sandbox`;
-  return err({ kind: "not-started", detail: `${subject}: ${setupError}` });
+  const failure = spawned.value.status.failure();
+  const reasons = [
+    failure && plan.explain(failure),
+    spawned.value.earlyText() || lastOf(plan.logFile),
+  ];
+  const { exitCode, signalCode } = spawned.value.child;
+  const end =
+    exitCode === null ? `it was killed by ${signalCode}` : `it exited with code ${exitCode}`;
+  return notStarted(start, reasons.filter(Boolean).join(": ") || end);
+}
+
+function writePlan(plan: Plan, start: Start): Result<EncodedPlan, StartFailure> {
+  const { sandbox, launch, cgroup } = start;
+  const entry = sandbox.enter({ ...launch, cgroup: cgroup?.metered?.paths });
+  if (!entry.ok) return err({ kind: "not-started", detail: entry.error });
+  try {
+    setLimits(plan, {
+      launch,
+      joinFiles: cgroup?.joinFiles ?? [],
+      isNamespace: sandbox.isNamespace,
+    });
+    entry.value(plan);
+    return ok({ bytes: encodePlan(plan), files: plan.files });
+  } catch (error) {
+    if (error instanceof InvariantError || !(error instanceof Error)) throw error;
+    return notStarted(start, error.message);
+  }
+}
+
+function notStarted({ sandbox, launch }: Start, reason: string): Result<never, StartFailure> {
+  const subject =
+    launch.account === undefined ? `cannot enter the ${sandbox.name} sandbox` : "here";
+  return err({ kind: "not-started", detail: `${subject}: ${reason}` });
 }
 
 /** The command may have started just as the start was aborted. */
@@ -135,27 +176,29 @@ type Spawned = {
   readonly status: SandboxStatus;
   /** The output pipes as `/proc` names them, and whether any process has one open. */
   readonly output: { readonly pipes: readonly string[]; readonly isOpen: () => boolean };
-  readonly setupError: () => string;
+  /** What a program wrote before the command started. */
+  readonly earlyText: () => string;
   readonly outputEnded: () => Promise<void>;
   readonly resize?: (size: TerminalSize) => void;
 };
 
-function spawn(entry: SandboxEntry, start: Start): Result<Spawned, StartFailure> {
+function spawn(plan: EncodedPlan, start: Start): Result<Spawned, StartFailure> {
   const { launch } = start;
   const [stdout, stderr, status] = [taskPipe(launch), taskPipe(launch), createSocketPair()];
   const input = openInput(launch);
   const own = [input.readFd, stdout.writeFd, stderr.writeFd] as const;
-  const given = [...own, status.writeFd, ...entry.fds] as const;
+  const given = [...own, status.writeFd] as const;
   let child: Spawned["child"] | undefined;
   try {
-    child = Bun.spawn([...limited(entry, start)], {
-      cwd: entry.cwd,
-      env: entry.env,
-      stdio: [...given],
-      detached: true,
-    });
+    child = withLauncherFiles(plan.bytes, (fds) =>
+      Bun.spawn([LAUNCHER_PATH], {
+        ...launcherOptions(launch),
+        stdio: [...given, ...fds, ...plan.files],
+        detached: true,
+      }),
+    );
     input.feed(child.exited);
-    return ok(watch(child, [stdout.readFd, stderr.readFd, status.readFd], { launch, entry }));
+    return ok(watch(child, [stdout.readFd, stderr.readFd, status.readFd], launch));
   } catch (error) {
     // Once there is a child, readers own the descriptors. A second close could hit another task's.
     if (child === undefined) {
@@ -172,7 +215,7 @@ function spawn(entry: SandboxEntry, start: Start): Result<Spawned, StartFailure>
 /** Gives the command its own terminal, whose output is reported as stdout. */
 function spawnOn(
   { columns: cols, rows }: TerminalSize,
-  entry: SandboxEntry,
+  plan: EncodedPlan,
   start: Start,
 ): Result<Spawned, StartFailure> {
   const { onOutput, stdin } = start.launch;
@@ -181,23 +224,23 @@ function spawnOn(
   const { promise: ended, resolve: end } = Promise.withResolvers<void>();
   const flushed = new Changes();
   let bytes = 0;
-  const given = [status.writeFd, ...entry.fds];
   try {
-    const child = Bun.spawn([...limited(entry, start)], {
-      cwd: entry.cwd,
-      env: entry.env,
-      stdio: [null, null, null, ...given],
-      terminal: {
-        cols,
-        rows,
-        exit: () => end(),
-        drain: () => flushed.notify(),
-        data: (_, chunk) => {
-          bytes += chunk.length;
-          void early.write(Uint8Array.from(chunk));
+    const child = withLauncherFiles(plan.bytes, (fds) =>
+      Bun.spawn([LAUNCHER_PATH], {
+        ...launcherOptions(start.launch),
+        stdio: [null, null, null, status.writeFd, ...fds, ...plan.files],
+        terminal: {
+          cols,
+          rows,
+          exit: () => end(),
+          drain: () => flushed.notify(),
+          data: (_, chunk) => {
+            bytes += chunk.length;
+            void early.write(Uint8Array.from(chunk));
+          },
         },
-      },
-    });
+      }),
+    );
     const { terminal } = child;
     if (terminal === undefined) throw new Error("cannot allocate a terminal for the command");
     void ended.then(() => terminal.close());
@@ -211,7 +254,7 @@ function spawnOn(
       mainPid,
       status: sandboxStatus,
       output: { pipes: [], isOpen: () => false },
-      setupError: () => early.text() || `it exited with code ${child.exitCode}`,
+      earlyText: () => early.text(),
       outputEnded: () => drained([reader], TERMINAL_DRAIN_LIMITS),
       resize: ({ columns, rows }) => {
         if (!terminal.closed) terminal.resize(columns, rows);
@@ -221,7 +264,7 @@ function spawnOn(
     closeSync(status.readFd);
     return err({ kind: "aborted", detail: `cannot start the task's process: ${String(error)}` });
   } finally {
-    for (const fd of given) closeSync(fd);
+    closeSync(status.writeFd);
   }
 }
 
@@ -266,31 +309,16 @@ function taskPipe(launch: TaskLaunch): ReturnType<typeof createPipe> {
   return pipe;
 }
 
-/** Joins the cgroups first, so that everything the task does happens inside them. */
-function limited(entry: SandboxEntry, { sandbox, cgroup, launch }: Start): readonly string[] {
-  const join = 'while [ "$1" != -- ]; do echo $$ >"$1" || exit 1; shift; done; shift; ';
-  // When memory is short, the kernel should kill tasks before nl.
-  const first = "echo 500 >/proc/self/oom_score_adj 2>/dev/null; ";
-  // As in a shell, a job with `here` may raise its limit of open files.
-  const files = `ulimit ${launch.account === undefined ? "-n" : "-S -n"} ${OPEN_FILES_MAX} 2>/dev/null; `;
-  const umask = `umask ${quoted(launch.spec.umask || DEFAULT_UMASK)} || exit 1; `;
-  const isContained = sandbox.isNamespace || (cgroup?.joinFiles.length ?? 0) > 0;
-  // A probe has no marks, so all probes would get the same value.
-  const needsMark = !isContained && "NL_JOB_ID" in launch.env;
-  const mark = needsMark ? markProcesses(limitMark(marksOf(launch.env))) : "";
-  const trap = entry.ignoresStopSignals ? "trap '' TERM HUP; " : "";
-  const script = `${trap}${join}${first}${umask}ulimit -c 0; ${files}${mark}exec "$@"`;
-  return ["/bin/sh", "-c", script, "nl", ...(cgroup?.joinFiles ?? []), "--", ...entry.argv];
-}
-
-/** Sets the soft limit of file locks. The option differs between shells. */
-const markProcesses = (mark: bigint): string =>
-  `ulimit -S -x ${mark} 2>/dev/null || ulimit -S -w ${mark} 2>/dev/null; `;
+const launcherOptions = (launch: TaskLaunch) => ({
+  argv0: LAUNCHER_NAME,
+  cwd: "/",
+  env: entryEnvironment(launch),
+});
 
 function watch(
   child: Bun.Subprocess,
   [stdoutFd, stderrFd, statusFd]: readonly [number, number, number],
-  { launch: { onOutput }, entry }: { readonly launch: TaskLaunch; readonly entry: SandboxEntry },
+  { onOutput }: TaskLaunch,
 ): Spawned {
   const early = new EarlyOutput((bytes) => onOutput("stderr", bytes));
   const pipes = [stdoutFd, stderrFd].map((fd) => `pipe:[${fstatSync(fd).ino}]`);
@@ -302,8 +330,7 @@ function watch(
     mainPid: releasing(early, status.mainPid),
     status,
     output: { pipes, isOpen: () => !(stdout.hasEnded() && stderr.hasEnded()) },
-    setupError: () =>
-      early.text() || lastOf(entry.logFile) || `it exited with code ${child.exitCode}`,
+    earlyText: () => early.text(),
     outputEnded: () => drained([stdout, stderr]),
   };
 }
@@ -359,8 +386,7 @@ function runningTask(
   // After the exit the pid may be reused. Remaining processes are killed below.
   const hasEnded = (): boolean => child.exitCode !== null || child.signalCode !== null;
   const meter = meterProcess(child, cgroup?.metered ?? null, startedAtMillis);
-  // Process 1 of the unshare driver does not have the task's root directory.
-  const tmp = sandbox.name === "bubblewrap" ? watchTmp(launch, () => initBelow(child.pid)) : null;
+  const tmp = sandbox.isNamespace ? watchTmp(launch, () => initBelow(child.pid)) : null;
   const wait = new BackgroundWait(launch.spec.killGraceMillis);
   const exited = async (): Promise<TaskExit> => {
     const { exitCode, killedProcesses } = await endProcesses(sandbox, spawned, { tree, wait });

@@ -1,112 +1,78 @@
-import { isShellName } from "../../../model/variable-name.ts";
-import { openContent } from "../../libc.ts";
+import { constants } from "node:fs";
+import { DEFAULT_UMASK } from "../../../model/here.ts";
+import { AT_FDCWD } from "../launcher/linux.ts";
+import { type Plan, STATUS_FD } from "../launcher/plan.ts";
+import { variablesOf } from "../launcher/processes.ts";
 import type { TaskLaunch } from "../task-driver.ts";
-import {
-  type ElementRequest,
-  MARKS,
-  type SandboxEntry,
-  STATUS_FD,
-  SYSTEM_PATH,
-} from "./sandbox.ts";
+import { type ElementRequest, MARKS } from "./sandbox.ts";
+import { SYSTEM_PATH } from "./system-path.ts";
 
-/** The job's environment, passed to the innermost shell as the first extra file descriptor. */
-const ENVIRONMENT_FD = STATUS_FD + 1;
-/** The first file descriptor that a sandbox can use. */
-export const FIRST_SANDBOX_FD = ENVIRONMENT_FD + 1;
+const STDERR_FD = 2;
+const EXIT_NOT_EXECUTABLE = 126;
+const NO_SHELL = "nl: cannot run the command: Argument list too long, or /bin/sh is missing\n";
+
+/** The last steps of a plan, which run as the task's user: its directory and its command. */
+export function runMainProgram(plan: Plan, launch: TaskLaunch, home: string): void {
+  const request = elementRequest(launch, home);
+  const { directory } = request;
+  setUmask(plan, launch);
+  plan.onFailure(`the job's workdir ${directory} does not exist and cannot be created`);
+  for (const { index, 0: name } of directory.matchAll(/[^/]+/g)) {
+    plan.tolerate("any error", "mkdirat", AT_FDCWD, directory.slice(0, index) + name, 0o777);
+  }
+  plan.call("chdir", directory);
+  runCommand(plan, request);
+}
+
+export function setUmask(plan: Plan, { spec }: TaskLaunch): void {
+  plan.call("umask", Number.parseInt(spec.umask || DEFAULT_UMASK, 8));
+}
 
 /**
- * The innermost step, which runs as the task's user. It changes to the job's directory, loads the
- * environment, writes its pid to signal that the sandbox is ready, then execs the command. As in a
+ * Reports the pid, which signals that the setup is complete, and executes the command. As in a
  * shell, a missing command exits with 127 and a non-executable one with 126.
  */
-export function mainProgram(launch: TaskLaunch, home: string, before: string): readonly string[] {
-  const directory = launch.spec.workdir || home;
-  return ["/bin/sh", "-c", `${before}${GO}${BECOME}`, "nl", directory, ...taskCommand(launch)];
-}
-
-/** What `mainProgram` and `openEnvironment` would run, for a starter to run instead. */
-export function elementRequest(launch: TaskLaunch, home: string, start = home): ElementRequest {
-  const directory = launch.spec.workdir || start;
-  const env = { PWD: directory, ...environmentOf(launch, home) };
-  return { directory, env, command: taskCommand(launch) };
-}
-
-const taskCommand = ({ spec }: TaskLaunch): readonly string[] => [
-  ...spec.entrypoint.filter((word) => word !== ""),
-  ...spec.command,
-];
-
-const environmentOf = ({ env }: TaskLaunch, home: string): TaskLaunch["env"] => ({
-  PATH: SYSTEM_PATH,
-  HOME: home,
-  ...env,
-});
-
-const GO = `
-cd "$1" 2>/dev/null || { mkdir -p "$1" && cd "$1"; } 2>/dev/null || {
-  echo "the job's workdir $1 does not exist and cannot be created" >&2; exit 1; }
-shift
-. /proc/self/fd/${ENVIRONMENT_FD}; exec ${ENVIRONMENT_FD}<&-
-`;
-const BECOME = `echo $$ >&${STATUS_FD}; exec ${STATUS_FD}>&-; exec "$@"`;
-
-/**
- * A first step for `mainProgram` where root has changed the user: ends the start unless the real,
- * effective, saved and file system ids are the wanted ones. `setpriv` reports success for an id that
- * the kernel reads as "leave unchanged".
- */
-export const verifyIds = ({ uid, gid }: Pick<TaskLaunch, "uid" | "gid">): string => `
-{ ids=; while read -r key a b c d; do
-    case $key in Uid:|Gid:) ids="$ids$a $b $c $d ";; esac; [ "$key" != Gid: ] || break
-  done </proc/self/status
-  [ "$ids" = "${`${uid} `.repeat(4)}${`${gid} `.repeat(4)}" ]
-} || { echo "the process did not become user ${uid}:${gid}" >&2; exit 1; }
-`;
-
-/** The innermost process limit, for machines without cgroups. The option differs between shells. */
-export const limitProcesses = (count: number): string =>
-  `ulimit -u ${count} 2>/dev/null || ulimit -p ${count} 2>/dev/null; `;
-
-/**
- * Passes the job's environment in an unlinked in-memory file. Programs that run before the command
- * must not get it, because it could make them load libraries as root. Arguments are visible to all
- * users of the machine, and it may contain secrets. Only variables whose names a shell cannot
- * export appear briefly in arguments, and a secret cannot have such a name.
- */
-export function openEnvironment(launch: TaskLaunch, home: string): number {
-  const env = environmentOf(launch, home);
-  const given = Object.entries(env).filter(([name]) => !SHELL_OWN.includes(name));
-  const lines = given
-    .filter(([name]) => isShellName(name))
-    .map(([name, value]) => `export ${name}=${quoted(value)}\n`);
-  const others = given.filter(([name]) => !isShellName(name));
-  if (others.length > 0) {
-    const words = others.map(([name, value]) => quoted(`${name}=${value}`)).join(" ");
-    // env takes a program with = in its path for a variable, and a shell would drop these names.
-    const nice = Bun.which("nice", { PATH: SYSTEM_PATH }) ?? "nice";
-    lines.push(`case $1 in *=*) set -- ${nice} -n 0 "$@";; esac\n`);
-    // The shell sources this file, so these arguments are prepended to the command that it execs.
-    lines.push(`set -- /usr/bin/env -- ${words} "$@"\n`);
+export function runCommand(plan: Plan, { command, env }: ElementRequest): void {
+  const [argv, variables] = [[...command, 0], variablesOf(env)];
+  plan.call("report", plan.call("getpid"));
+  plan.close(STATUS_FD);
+  const paths = programPaths(command[0] ?? "", env["PATH"] ?? "");
+  // A shell runs a script without an interpreter line, or reports why the command cannot run.
+  const shell = ["/bin/sh", "-c", 'exec "$@"', "nl", ...argv];
+  const leaveToShell = (): void => {
+    plan.tolerate("any error", "execve", "/bin/sh", shell, variables);
+    plan.call("write", STDERR_FD, NO_SHELL, NO_SHELL.length);
+    plan.call("exit", EXIT_NOT_EXECUTABLE);
+  };
+  for (const path of paths) {
+    plan.unless("any error", ["faccessat", AT_FDCWD, path, constants.X_OK], () => {
+      plan.tolerate("any error", "execve", path, argv, variables);
+      leaveToShell();
+    });
   }
-  return openContent(lines.join(""));
+  leaveToShell();
 }
 
-/** Quotes a string as one shell word. */
-export const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
-
-/** The environment of the sandbox's own programs. Its markers identify them from the start. */
-export function entryEnvironment({ env }: TaskLaunch): SandboxEntry["env"] {
-  const names = Object.keys(env).filter((name) => [...MARKS, ...SHELL_OWN].includes(name));
-  const passed = names.map((name) => [name, env[name] ?? ""]);
-  return { PATH: SYSTEM_PATH, ...Object.fromEntries(passed) };
+/** What the task runs, whether the launcher or a starter executes it. */
+export function elementRequest(launch: TaskLaunch, home: string, start = home): ElementRequest {
+  const { workdir, entrypoint, command } = launch.spec;
+  const directory = workdir || start;
+  return {
+    directory,
+    env: { PWD: directory, PATH: SYSTEM_PATH, HOME: home, ...launch.env },
+    command: [...entrypoint.filter((word) => word !== ""), ...command],
+  };
 }
 
-/** If sh is bash, a script that sets one of these exits. No intermediate program uses them. */
-const SHELL_OWN: readonly string[] = [
-  "UID",
-  "EUID",
-  "PPID",
-  "SHELLOPTS",
-  "BASHOPTS",
-  "BASH_VERSINFO",
-];
+/**
+ * The environment of the sandbox's own programs, whose marks identify them from the start. The
+ * job's variables could make them load libraries as root.
+ */
+export function entryEnvironment({ env }: TaskLaunch): TaskLaunch["env"] {
+  const marks = Object.entries(env).filter(([name]) => MARKS.includes(name));
+  return { PATH: SYSTEM_PATH, ...Object.fromEntries(marks) };
+}
+
+/** In the order of execvp(3). */
+const programPaths = (name: string, path: string): readonly string[] =>
+  name.includes("/") ? [name] : path.split(":").map((directory) => `${directory || "."}/${name}`);

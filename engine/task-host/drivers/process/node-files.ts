@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
+import { existsSync, readdirSync, realpathSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { orNull } from "../../../lib/result.ts";
 import type { CgroupPaths } from "../../usage/cgroup-usage.ts";
@@ -13,7 +13,7 @@ export type NodeFiles = {
 
 type Link = Pick<Mount, "source" | "target">;
 
-type Launch = Pick<TaskLaunch, "mounts" | "etcPaths" | "cgroup">;
+type Launch = Pick<TaskLaunch, "mounts" | "etcPaths">;
 
 /** What every program needs to find libraries, time zones, services and certificates. */
 export const SYSTEM_FILES: readonly string[] = [
@@ -42,11 +42,10 @@ const CGROUP = "/sys/fs/cgroup";
 /** A copy counts as the task's memory. */
 const COPIED_BYTES_MAX = 80 * 1024;
 
-/** Checked at each start, so a new package needs no restart. */
 export function nodeFiles(launch: Launch): NodeFiles {
   const files = etcFiles(launch).map((target) => ({ source: realpathSync(target), target }));
   const topology = TOPOLOGY.filter(existsSync).map((path) => ({ source: path, target: path }));
-  const bound = [...files.filter((file) => !isLink(file)), ...topology, ...cpuLimit(launch.cgroup)];
+  const bound = [...files.filter((file) => !isLink(file)), ...topology];
   return {
     mounts: bound.map((file) => ({ ...file, readOnly: true })),
     links: files.filter(isLink),
@@ -70,14 +69,13 @@ export function etcFiles({ mounts, etcPaths = [] }: Launch): readonly string[] {
 }
 
 /**
- * The content of a small file that everyone may read and nobody executes, or null. What the node's
- * settings add stays a mount, so that a running task sees it change.
+ * Whether it is a small file that everyone may read and nobody executes. What the node's settings
+ * add stays a mount, so that a running task sees it change.
  */
-export function copyOf({ source, target }: Mount, { etcPaths = [] }: Launch): Uint8Array | null {
-  if (!target.startsWith("/etc/") || etcPaths.includes(target)) return null;
-  const stats = statSync(source, { throwIfNoEntry: false });
-  if (!stats?.isFile() || (stats.mode & 0o777) !== 0o644) return null;
-  return stats.size <= COPIED_BYTES_MAX ? orNull(() => readFileSync(source)) : null;
+export function isCopied({ source, target }: Mount, { etcPaths = [] }: Launch): boolean {
+  if (!target.startsWith("/etc/") || etcPaths.includes(target)) return false;
+  const stats = statSync(source);
+  return stats.isFile() && (stats.mode & 0o777) === 0o644 && stats.size <= COPIED_BYTES_MAX;
 }
 
 export const isWithin = (path: string, directory: string): boolean =>
@@ -105,7 +103,7 @@ const namesIn = (directory: string): readonly string[] =>
  * The task's own cgroup, for its CPU limit. The memory limit is hidden, because Java and Node would
  * restrict their heaps to a fraction of what the job requested.
  */
-function cpuLimit(cgroup: CgroupPaths | undefined): readonly Link[] {
+export function cpuLimit(cgroup: CgroupPaths | undefined): readonly Link[] {
   if (cgroup === undefined) return [];
   if (cgroup.kind === "v1") return [{ source: cgroup.cpu, target: `${CGROUP}/cpu` }];
   const hidden = ["memory.max"].filter((name) => existsSync(join(cgroup.directory, name)));

@@ -6,17 +6,13 @@ import {
   REJECTED_STEP_FILE,
   withPrivateDirectory,
 } from "../../../model/script-file.ts";
+import { becomeUser } from "../launcher/privileges.ts";
+import { closeLauncherFiles, dieWithParent } from "../launcher/processes.ts";
 import type { TaskLaunch } from "../task-driver.ts";
 import { accountEntry, accountPlan } from "./account-entry.ts";
-import {
-  elementRequest,
-  entryEnvironment,
-  mainProgram,
-  openEnvironment,
-  verifyIds,
-} from "./main-program.ts";
+import { elementRequest, runMainProgram } from "./main-program.ts";
 import { PrivateDirectories } from "./private-directories.ts";
-import { becomeUser, isRoot, type Sandbox, type SandboxEntry } from "./sandbox.ts";
+import { isRoot, type Sandbox, type SandboxEntry } from "./sandbox.ts";
 import { isImageUser } from "./unsupported-options.ts";
 
 const REJECTED_STEP = "srun rejected a step, which did not run: the job's output has the reason";
@@ -30,16 +26,14 @@ export function plainSandbox(mayBeRoot: () => boolean = () => false, hostKey = "
   const isGivenUp = (): boolean => isRoot() && !mayBeRoot();
   const homeOf = (launch: TaskLaunch): string =>
     isGivenUp() ? directories.pathOf(launch.attemptId) : join(launch.directory, "work");
-  const entryOf = (launch: TaskLaunch): SandboxEntry => ({
-    argv: [
-      ...["setpriv", "--pdeathsig=KILL", ...(isGivenUp() ? becomeUser(launch) : [])],
-      ...mainProgram(launch, homeOf(launch), isGivenUp() ? verifyIds(launch) : ""),
-    ],
-    fds: [openEnvironment(launch, homeOf(launch))],
-    cwd: "/",
-    env: entryEnvironment(launch),
-    logFile: "",
-  });
+  const entryOf =
+    (launch: TaskLaunch): SandboxEntry =>
+    (plan) => {
+      closeLauncherFiles(plan);
+      if (isGivenUp()) becomeUser(plan, launch);
+      dieWithParent(plan, process.pid);
+      runMainProgram(plan, launch, homeOf(launch));
+    };
   const entryAsOwner = (launch: TaskLaunch): SandboxEntry =>
     launch.account === undefined ? entryOf(launch) : accountEntry(launch, launch.account);
   const prepare = (launch: TaskLaunch): void => {
@@ -57,7 +51,7 @@ export function plainSandbox(mayBeRoot: () => boolean = () => false, hostKey = "
     },
     isNamespace: false,
     ownLimits: [],
-    programs: ["setpriv"],
+    programs: [],
     enter(requested) {
       const launch = withDirectory(requested, directories);
       const error = launch.account === undefined ? plainError(launch) : null;

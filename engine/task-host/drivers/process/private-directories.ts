@@ -3,7 +3,13 @@ import { chownSync, lstatSync, mkdirSync, readdirSync, rmdirSync } from "node:fs
 import { join } from "node:path";
 import { succeeds } from "../../../lib/result.ts";
 import type { AttemptId } from "../../../model/ids.ts";
-import { becomeUser, isRoot, SYSTEM_PATH } from "./sandbox.ts";
+import { encodePlan } from "../launcher/encode-plan.ts";
+import { LAUNCHER_PATH, withLauncherFiles } from "../launcher/launcher-files.ts";
+import { Plan } from "../launcher/plan.ts";
+import { becomeUser } from "../launcher/privileges.ts";
+import { variablesOf } from "../launcher/processes.ts";
+import { isRoot } from "./sandbox.ts";
+import { SYSTEM_PATH } from "./system-path.ts";
 
 type Owner = { readonly uid: number; readonly gid: number };
 
@@ -59,7 +65,11 @@ async function removeAsOwner(path: string): Promise<void> {
   const found = lstatSync(path, { throwIfNoEntry: false });
   // Saves two programs in the common case, an empty directory. It follows no link.
   if (found === undefined || succeeds(() => rmdirSync(path))) return;
-  const become = isRoot() ? ["setpriv", ...becomeUser(found)] : [];
-  const options = { cwd: "/", env: { PATH: SYSTEM_PATH }, stderr: "ignore" } as const;
-  await Bun.spawn([...become, "sh", "-c", REMOVE, path], options).exited;
+  const plan = new Plan();
+  if (isRoot() && found.uid !== 0) becomeUser(plan, found);
+  plan.call("execve", "/bin/sh", ["sh", "-c", REMOVE, path, 0], variablesOf({ PATH: SYSTEM_PATH }));
+  const child = withLauncherFiles(encodePlan(plan), (fds) =>
+    Bun.spawn([LAUNCHER_PATH], { cwd: "/", env: {}, stdio: [null, null, null, null, ...fds] }),
+  );
+  await child.exited;
 }

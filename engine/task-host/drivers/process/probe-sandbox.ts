@@ -1,6 +1,7 @@
 import { type ProbedDriver, type ProbeOutcome, runProbeJob } from "../probe-job.ts";
 import { launchProcess } from "./launch-process.ts";
-import { isInstalled, type Sandbox } from "./sandbox.ts";
+import type { Sandbox } from "./sandbox.ts";
+import { isInstalled } from "./system-path.ts";
 
 /** Shorter than the time that an agent waits for its host's driver statuses. */
 const PROBE_MILLIS = 10_000;

@@ -11,7 +11,7 @@ import { EMPTY_SANDBOX, type TaskLaunch } from "../task-driver.ts";
 import { launchProcess } from "./launch-process.ts";
 import { ProcessDriver } from "./process-driver.ts";
 import { readProcess } from "./process-table.ts";
-import type { Sandbox } from "./sandbox.ts";
+import type { Sandbox, SandboxEntry } from "./sandbox.ts";
 
 let directory = "";
 beforeEach(() => {
@@ -21,14 +21,15 @@ afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 /** A sandbox that is entered by running `argv`. */
 function sandboxOf(argv: readonly string[], isNamespace = false): Sandbox {
+  const entry: SandboxEntry = (plan) => void plan.call("execve", argv[0] ?? "", [...argv, 0], [0]);
   return {
     name: "plain",
     caveat: "",
     isNamespace,
     ownLimits: [],
     programs: [],
-    enter: () => ok({ argv, fds: [], cwd: "/", env: {}, logFile: "" }),
-    join: () => ({ argv, fds: [], cwd: "/", env: {}, logFile: "" }),
+    enter: () => ok(entry),
+    join: () => entry,
   };
 }
 

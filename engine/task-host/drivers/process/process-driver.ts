@@ -13,6 +13,7 @@ import type {
   TaskLaunch,
 } from "../task-driver.ts";
 import { isOwnWarmName, isWarmName, WarmSandboxes } from "../warm/warm-sandboxes.ts";
+import { withAccountGroups } from "./account-groups.ts";
 import type { Cgroups, TaskCgroup } from "./cgroups.ts";
 import { execInTask } from "./exec.ts";
 import { launchProcess } from "./launch-process.ts";
@@ -62,7 +63,9 @@ export class ProcessDriver implements TaskDriver {
   ): Promise<Result<RunningTask, StartFailure>> {
     const withGpus = await withGpuAccess(requested, { hasOwnDevices: this.#sandbox.isNamespace });
     if (!withGpus.ok) return err({ kind: "not-started", detail: withGpus.error });
-    const launch = withGpus.value;
+    const withGroups = await withAccountGroups(withGpus.value);
+    if (!withGroups.ok) return err({ kind: "not-started", detail: withGroups.error });
+    const launch = withGroups.value;
     // Unless nl is root, the task's IDs exist only inside its sandbox.
     if (launch.allowedIds !== undefined && isRoot()) {
       const foreign = await rejectIds(

@@ -50,12 +50,11 @@ export function innermostPid(pid: number): number | null {
   return last === undefined ? null : Number(last);
 }
 
-/** Process 1 of the pid namespace that `pid` or one of its first descendants has created. */
+/** Process 1 of the pid namespace that `pid` or one of its last descendants has created. */
 export function initBelow(pid: number): number | null {
-  const child = Number.parseInt(
-    tryReadFile(`/proc/${pid}/task/${pid}/children`, "latin1") ?? "",
-    10,
-  );
+  const children = tryReadFile(`/proc/${pid}/task/${pid}/children`, "latin1") ?? "";
+  // With a bridge network, the first child is pasta.
+  const child = Number.parseInt(children.trimEnd().split(" ").at(-1) ?? "", 10);
   if (Number.isNaN(child)) return null;
   return innermostPid(child) === 1 ? child : initBelow(child);
 }

@@ -61,7 +61,7 @@ export class ProcessTree {
     const had = this.#main(living) !== null;
     const { rootPid, cgroup, isNamespace } = this.#options;
     // Killing the first process of a namespace kills all the others. It also dies with its parent,
-    // but only from shortly after the command has started.
+    // but under bubblewrap only from shortly after the command has started.
     const all = isNamespace ? descendantsOf(rootPid).map(({ pid }) => pid) : living;
     for (const pid of [rootPid, ...all]) sendSignal(pid, "SIGKILL");
     cgroup?.kill();

@@ -1,29 +1,16 @@
+import type { StepFailure } from "../launcher/plan.ts";
 import type { Background } from "./background-wait.ts";
 import { descendantsOf, innermostPid, mayHaveOpen } from "./process-table.ts";
 import { readPipe } from "./read-pipe.ts";
-import { STATUS_FD } from "./sandbox.ts";
 
-/**
- * The script of process 1 of a sandbox, which runs its arguments. As process 1, the command itself
- * would ignore signals that it has no handler for. If the command leaves processes behind, the
- * script reports the exit code and keeps the sandbox alive until the host closes the status socket.
- */
-export const INIT_SCRIPT = `
-trap : INT
-exec 9>&2 2>/dev/null
-(exec 2>&9 9>&-; exec "$@")
-code=$?
-trap '' INT
-kill -0 -1 && echo $code >&${STATUS_FD} && read -r _ <&${STATUS_FD}
-exit $code
-`;
-
-/** The lines that a sandbox writes to `STATUS_FD`. Each is null if the socket closes without it. */
+/** The lines that the launcher writes to `STATUS_FD`. Each is null if the socket closes without it. */
 export type SandboxStatus = {
   /** The command's pid inside the sandbox. */
   readonly mainPid: Promise<number | null>;
-  /** Sent only by `INIT_SCRIPT`, which then waits for `close`. */
+  /** Sent only by process 1, which then waits for `close`. */
   readonly exitCode: Promise<number | null>;
+  /** Sent instead of the pid. */
+  readonly failure: () => StepFailure | null;
   readonly close: () => void;
 };
 
@@ -43,7 +30,11 @@ export function readStatus(fd: number): SandboxStatus {
     mainPid.resolve(null);
     exitCode.resolve(null);
   });
-  return { mainPid: mainPid.promise, exitCode: exitCode.promise, close: reader.cancel };
+  const failure = (): StepFailure | null => {
+    const [, step, errno] = /^(\d+) (\d+)\n/.exec(text) ?? [];
+    return step === undefined ? null : { step: Number(step), errno: Number(errno) };
+  };
+  return { mainPid: mainPid.promise, exitCode: exitCode.promise, failure, close: reader.cancel };
 }
 
 /** Lists the processes of the sandbox below `rootPid`, except its process 1. */

@@ -1,10 +1,9 @@
-import { accessSync, constants, fchownSync } from "node:fs";
-import { delimiter, join } from "node:path";
+import { fchownSync } from "node:fs";
 import type { Result } from "../../../lib/result.ts";
-import { succeeds } from "../../../lib/result.ts";
 import type { AttemptId } from "../../../model/ids.ts";
 import type { JobSpec } from "../../../model/job-spec.ts";
 import type { DriverStatus } from "../../../platform/task-host.ts";
+import type { Plan } from "../launcher/plan.ts";
 import type { ArgumentRule } from "../seccomp/seccomp-rules.ts";
 import type { Mount, TaskLaunch } from "../task-driver.ts";
 
@@ -74,23 +73,8 @@ export type Joined = {
   readonly hasTerminal: boolean;
 };
 
-export type SandboxEntry = {
-  /** Start with SIGTERM and SIGHUP ignored. `argv` restores them for the command. */
-  readonly ignoresStopSignals?: boolean;
-  /** Sets up the sandbox and then runs `main` in it. */
-  readonly argv: readonly string[];
-  /** Open files that the argv refers to as 4, 5, …; closed after the start. */
-  readonly fds: readonly number[];
-  readonly cwd: string;
-  /** The environment of `argv`. It must be trusted: `argv` may run as root outside the sandbox. */
-  readonly env: Readonly<Record<string, string>>;
-  /** The error log of a program that leaves stderr to the job. Empty if there is none. */
-  readonly logFile: string;
-};
-
-export const SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-
-export const STATUS_FD = 3;
+/** Adds the steps that set up the sandbox and run the command. Throws if a file is missing. */
+export type SandboxEntry = (plan: Plan) => void;
 
 /** Both are in memory, and at these default sizes count against the job's limit. */
 const TMP_BYTES = 64 * 1024 * 1024;
@@ -107,16 +91,6 @@ export const isRoot = (): boolean => process.getuid?.() === 0;
 export function giveToTask(fd: number, { uid, gid }: User): void {
   if (isRoot()) fchownSync(fd, uid, gid);
 }
-
-/** `setpriv` arguments that switch permanently from root to the task's user. */
-export const becomeUser = ({ uid, gid }: User): readonly string[] => [
-  ...[`--reuid=${uid}`, `--regid=${gid}`, "--clear-groups"],
-];
-
-/** `setpriv` arguments that drop all capabilities and prevent gaining new ones. */
-export const GIVE_UP = [
-  ...["--no-new-privs", "--bounding-set=-all", "--inh-caps=-all", "--ambient-caps=-all"],
-];
 
 /**
  * Distinguishes the clusters of one machine, whose job ids and fences can be equal. It is derived
@@ -135,9 +109,3 @@ export const possibleMarks = (env: TaskLaunch["env"]): readonly (readonly string
   marksOf(env),
   marksOf(env).filter((mark) => !mark.startsWith(NODE_MARK)),
 ];
-
-export function isInstalled(program: string): boolean {
-  return SYSTEM_PATH.split(delimiter).some((directory) =>
-    succeeds(() => accessSync(join(directory, program), constants.X_OK)),
-  );
-}

@@ -1,168 +1,117 @@
-import { basename, join } from "node:path";
-import { err, ok } from "../../../lib/result.ts";
-import type { Mount, TaskLaunch } from "../task-driver.ts";
+import { existsSync, realpathSync, statSync } from "node:fs";
+import { unreachable } from "../../../lib/assert.ts";
+import { AF, CLONE, ERRNO, MS, SOCK_DGRAM } from "../launcher/linux.ts";
+import { readMountTable } from "../launcher/mount-table.ts";
+import { type Bind, NewRoot, NO_PRIVILEGES } from "../launcher/new-root.ts";
+import type { Plan } from "../launcher/plan.ts";
+import { emptyBoundingSet, mapUser, passCapabilities } from "../launcher/privileges.ts";
 import {
-  entryEnvironment,
-  FIRST_SANDBOX_FD,
-  limitProcesses,
-  mainProgram,
-  openEnvironment,
-  quoted,
-  verifyIds,
-} from "./main-program.ts";
-import { nodeFiles } from "./node-files.ts";
-import { nsenterCommand } from "./nsenter.ts";
-import { pastaError, pastaNetwork } from "./pasta.ts";
-import { GIVE_UP, isRoot, type Sandbox, shmBytesOf, tmpBytesOf } from "./sandbox.ts";
-import { INIT_SCRIPT } from "./sandbox-init.ts";
-import { writeSystemFiles } from "./system-files.ts";
-import { unsupportedOption } from "./unsupported-options.ts";
+  closeLauncherFiles,
+  continueInChild,
+  prepareToDieWithParent,
+} from "../launcher/processes.ts";
+import { INIT_MEMORY_FILES, type Mount, type TaskLaunch } from "../task-driver.ts";
+import { namespaceSandbox, type Role, starterCapabilities } from "./namespace-sandbox.ts";
+import { isRoot, type Sandbox, shmBytesOf, tmpBytesOf } from "./sandbox.ts";
+import { type SystemEntry, systemLayout } from "./system-layout.ts";
 
-const HOME = "/tmp";
+const NAMESPACES = CLONE.NEWNS | CLONE.NEWPID | CLONE.NEWIPC | CLONE.NEWUTS | CLONE.NEWCGROUP;
+const HOSTNAME = "job";
+const READ_ONLY = NO_PRIVILEGES | MS.RDONLY;
 
-/**
- * Namespaces using only util-linux, for machines without bubblewrap: a read-only root and no
- * capabilities, but no system call filter.
- */
+const SIOCSIFFLAGS = 0x8914;
+/** A `struct ifreq` with the name of the interface and IFF_UP. */
+const LOOPBACK_UP = Buffer.from(`${"lo".padEnd(16, "\0")}\x01`.padEnd(40, "\0"));
+
+/** Their owner can write them even without capabilities. */
+const KERNEL_SETTINGS = ["/proc/sys", "/proc/sysrq-trigger", "/proc/irq", "/proc/bus"];
+
+const DEVICES = ["null", "zero", "full", "random", "urandom", "tty"].map((name) => `/dev/${name}`);
+const DEVICE_LINKS = Object.entries({
+  "/dev/fd": "/proc/self/fd",
+  "/dev/stdin": "/proc/self/fd/0",
+  "/dev/stdout": "/proc/self/fd/1",
+  "/dev/stderr": "/proc/self/fd/2",
+  "/dev/core": "/proc/kcore",
+  "/dev/ptmx": "pts/ptmx",
+});
+
+/** The sandbox that the launcher builds by itself, without any program of the host (ADR-0077). */
 export function unshareSandbox(): Sandbox {
-  return {
-    name: "unshare",
-    caveat: "no system call filter, unlike bubblewrap",
-    isNamespace: true,
-    ownLimits: isRoot() ? [] : ["pids"],
-    programs: ["unshare", "setpriv", "mount", "chroot"],
-    enter(launch) {
-      const error = unsupportedOption(launch) ?? pastaError(launch);
-      if (error !== null) return err(error);
-      const network = launch.spec.network === "bridge" ? pastaNetwork(launch) : null;
-      return ok({
-        argv: ["setpriv", "--pdeathsig=KILL", ...(network?.argv ?? []), ...unshareArgv(launch)],
-        fds: [openEnvironment(launch, HOME)],
-        cwd: "/",
-        env: entryEnvironment(launch),
-        logFile: network?.logFile ?? "",
-      });
-    },
-    join(launch, { pid }) {
-      const enterCommand = nsenterCommand(pid, FIRST_SANDBOX_FD);
-      return {
-        argv: ["setpriv", "--pdeathsig=KILL", ...asTask(launch, enterCommand.argv)],
-        fds: [openEnvironment(launch, HOME), ...enterCommand.fds],
-        cwd: "/",
-        env: entryEnvironment(launch),
-        logFile: "",
-      };
-    },
-  };
+  return namespaceSandbox({ name: "unshare", programs: [] }, (plan, launch, role) => {
+    closeLauncherFiles(plan);
+    createNamespaces(plan, launch);
+    createRoot(plan, launch, role);
+    if (role === "starter") passCapabilities(plan, starterCapabilities());
+    emptyBoundingSet(plan);
+  });
 }
 
-function unshareArgv(launch: TaskLaunch): readonly string[] {
-  const { uid, gid, spec } = launch;
-  const asUser = ["--user", `--map-user=${uid}`, `--map-group=${gid}`, "--keep-caps"];
-  return [
-    ...["unshare", ...(isRoot() ? [] : asUser), ...(spec.network === "none" ? ["--net"] : [])],
-    ...["--mount", "--pid", "--ipc", "--uts", "--cgroup", "--fork", "--kill-child=KILL"],
-    ...[
-      "/bin/sh",
-      "-c",
-      setup(launch),
-      "nl",
-      ...(isRoot() ? leaveRoot(launch) : [...leave(launch), ...GIVE_UP]),
-    ],
-    // Processes are counted per user and user namespace, so this limit needs a user namespace.
-    ...mainProgram(
-      launch,
-      HOME,
-      isRoot() ? verifyIds(launch) : limitProcesses(spec.resources.pids),
-    ),
-  ];
+function createNamespaces(plan: Plan, launch: TaskLaunch): void {
+  const network = launch.spec.network === "none" ? CLONE.NEWNET : 0;
+  const tieToParent = prepareToDieWithParent(plan);
+  continueInChild(plan, NAMESPACES | network | (isRoot() ? 0 : CLONE.NEWUSER));
+  tieToParent();
+  if (!isRoot()) mapUser(plan, launch);
+  plan.onFailure("cannot start a session");
+  plan.call("setsid");
+  // A service or a container may be denied the name and the loopback. Isolation needs neither.
+  plan.onFailure("cannot set the host name");
+  plan.tolerate([ERRNO.EPERM], "sethostname", HOSTNAME, HOSTNAME.length);
+  if (network === 0) return;
+  plan.onFailure("cannot start the loopback interface");
+  const socket = plan.call("socket", AF.INET, SOCK_DGRAM);
+  plan.tolerate([ERRNO.EPERM], "ioctl", socket, SIOCSIFFLAGS, LOOPBACK_UP);
+  plan.close(socket);
 }
 
-/** As when the task starts, no program that the job could have supplied runs as root. */
-function asTask(
-  launch: TaskLaunch,
-  [nsenter = "", ...enterCommand]: readonly string[],
-): readonly string[] {
-  const main = mainProgram(launch, HOME, isRoot() ? verifyIds(launch) : "");
-  if (!isRoot()) return [nsenter, ...enterCommand, "setpriv", ...GIVE_UP, ...main];
-  const withoutWayUp = ["--no-new-privs", "--inh-caps=-all", "--ambient-caps=-all"];
-  const user = [`--setuid=${launch.uid}`, `--setgid=${launch.gid}`];
-  return ["setpriv", ...withoutWayUp, nsenter, ...user, ...enterCommand, ...main];
+function createRoot(plan: Plan, launch: TaskLaunch, role: Role): void {
+  const binds = launch.mounts.map(bindOf);
+  const root = new NewRoot(plan, readMountTable());
+  for (const entry of systemLayout(launch)) addEntry(root, entry);
+  mountProc(root, role);
+  mountDevices(root, launch);
+  root.mount("/tmp", inMemory(`mode=1777,size=${tmpBytesOf(launch.spec)}`));
+  for (const bind of binds) root.bindUntrusted(bind);
+  root.enter();
 }
 
-const leave = (launch: TaskLaunch): readonly string[] => ["chroot", rootOf(launch), "setpriv"];
-
-/** `chroot` also switches user, so no program that the job could have supplied runs as root. */
-const leaveRoot = (launch: TaskLaunch): readonly string[] => [
-  ...["setpriv", "--inh-caps=-all,+sys_chroot,+setuid,+setgid"],
-  // Two steps: in a single one, the kernel would reject one change because of the other.
-  ...["setpriv", "--no-new-privs", "--bounding-set=-all"],
-  ...["chroot", `--userspec=+${launch.uid}:+${launch.gid}`, "--groups="],
-  ...[rootOf(launch), "setpriv", "--inh-caps=-all"],
-];
-
-/** Not below any directory that a job can mount, so that it hides none of them. */
-const rootOf = ({ directory }: TaskLaunch): string => join(directory, "root");
-
-/**
- * Runs as the first process of the new namespaces. Until the root is ready, stderr carries setup
- * errors; after that it belongs to the command alone.
- */
-const setup = (launch: TaskLaunch): string => `
-set -e
-root=${quoted(rootOf(launch))}
-mkdir -p "$root"
-mount -t tmpfs -o nosuid,nodev,size=1m,mode=755 nl "$root"
-cd "$root"
-mkdir usr proc dev tmp etc
-place() {
-  if [ -d "$1" ]; then [ -d ".$2" ] || mkdir -p ".$2"
-  else [ -d ".\${2%/*}" ] || mkdir -p ".\${2%/*}"; [ -e ".$2" ] || : >".$2"; fi
-  mount -o "rbind,$3,nosuid,nodev" "$1" ".$2"
+function bindOf({ source, target, readOnly }: Mount): Bind {
+  // Looking inside triggers an automount, which must happen before the mount table is read.
+  const isDirectory = existsSync(`${source}/.`) || statSync(source).isDirectory();
+  const flags = readOnly ? READ_ONLY : NO_PRIVILEGES;
+  return { source: realpathSync(source), target, isDirectory, flags };
 }
-place /usr /usr ro
-for directory in /bin /sbin /lib /lib32 /lib64; do
-  if [ -L $directory ]; then ln -s "$(readlink $directory)" .$directory
-  elif [ -d $directory ]; then place $directory $directory ro; fi
-done
-${nodeFileCommands(launch).join("\n")}
-cp ${writeSystemFiles(launch).map(quoted).join(" ")} etc
-for name in null zero full random urandom ${(launch.gpuDevices ?? []).map((path) => basename(path)).join(" ")}; do
-  : > dev/$name; mount --bind /dev/$name dev/$name
-done
-ln -s /proc/self/fd dev/fd
-ln -s /proc/self/fd/0 dev/stdin
-ln -s /proc/self/fd/1 dev/stdout
-ln -s /proc/self/fd/2 dev/stderr
-mkdir dev/shm
-mount -t tmpfs -o nosuid,nodev,size=${shmBytesOf(launch.spec)},mode=1777 shm dev/shm
-mount -t proc -o nosuid,nodev,noexec proc proc
-for name in sys sysrq-trigger irq bus; do
-  if [ -e proc/$name ]; then mount --bind proc/$name proc/$name
-    mount -o remount,bind,ro,nosuid,nodev,noexec proc/$name; fi
-done
-mount -t tmpfs -o nosuid,nodev,size=${tmpBytesOf(launch.spec)},mode=1777 tmp tmp
-${launch.mounts.map(placed).join("\n")}
-hostname job 2>/dev/null || true
-${launch.spec.network === "none" ? LOOPBACK : ""}
-mount -o remount,bind,ro,nosuid,nodev "$root"
-set +e
-${INIT_SCRIPT}`;
 
-/** Uses whichever tool is installed. Without either, `localhost` resolves but is unreachable. */
-const LOOPBACK = "ip link set lo up 2>/dev/null || ifconfig lo up 2>/dev/null || true";
-
-const placed = ({ source, target, readOnly }: Mount): string =>
-  `place ${quoted(source)} ${quoted(target)} ${readOnly ? "ro" : "rw"}`;
-
-function nodeFileCommands(launch: TaskLaunch): readonly string[] {
-  const { mounts, links } = nodeFiles(launch);
-  // In a user namespace, a bind mount must keep the flags of its source.
-  const options = (target: string): string => (target.startsWith("/sys/") ? "ro,noexec" : "ro");
-  return [
-    ...mounts.map(
-      ({ source, target }) => `place ${quoted(source)} ${quoted(target)} ${options(target)}`,
-    ),
-    ...links.map(({ source, target }) => `ln -s ${quoted(source)} ${quoted(`.${target}`)}`),
-  ];
+function addEntry(root: NewRoot, entry: SystemEntry): void {
+  if (entry.kind === "bind") root.bind({ ...entry, flags: READ_ONLY });
+  else if (entry.kind === "text") root.write(entry.target, entry.text);
+  else if (entry.kind === "link") root.link(entry.target, entry.source);
+  else if (entry.kind === "copy") root.copy(entry.target, entry.source);
+  else unreachable(entry.kind);
 }
+
+function mountProc(root: NewRoot, role: Role): void {
+  const flags = NO_PRIVILEGES | MS.NOEXEC;
+  root.mount("/proc", { type: "proc", flags, options: "" });
+  for (const path of KERNEL_SETTINGS) root.protect(path, flags);
+  // Unless nl is root, process 1 has the task's user. A starter protects its memory itself.
+  if (isRoot() || role === "starter") return;
+  for (const target of INIT_MEMORY_FILES) {
+    root.bind({ source: "/dev/null", target, isDirectory: false, flags: READ_ONLY });
+  }
+}
+
+function mountDevices(root: NewRoot, { spec, gpuDevices = [] }: TaskLaunch): void {
+  root.mount("/dev", inMemory("mode=755"));
+  for (const path of [...DEVICES.filter(existsSync), ...gpuDevices]) {
+    root.bind({ source: path, target: path, isDirectory: false, flags: MS.NOSUID });
+  }
+  for (const [target, text] of DEVICE_LINKS) root.link(target, text);
+  const options = "newinstance,ptmxmode=0666,mode=620";
+  root.mount("/dev/pts", { type: "devpts", flags: MS.NOSUID | MS.NOEXEC, options });
+  root.mount("/dev/shm", inMemory(`mode=1777,size=${shmBytesOf(spec)}`));
+  root.makeReadOnly("/dev", NO_PRIVILEGES);
+}
+
+const inMemory = (options: string) => ({ type: "tmpfs", flags: NO_PRIVILEGES, options });

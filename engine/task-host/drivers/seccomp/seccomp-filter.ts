@@ -21,7 +21,7 @@ type Instruction = {
 };
 
 /**
- * The seccomp filter in the format that `bwrap --seccomp` reads. It checks the architecture first:
+ * The seccomp filter as the instructions that the kernel takes. It checks the architecture first:
  * system call numbers differ between architectures, so a foreign call kills the task.
  */
 export function seccompFilter(

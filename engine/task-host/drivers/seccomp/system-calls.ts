@@ -63,6 +63,12 @@ const ALLOWED = `
   writev:20:66
 `;
 
+/** The calls of the launcher and the starter that a task may not make, or not with every argument. */
+const PRIVILEGED = `
+  chroot:161:51 clone:56:220 mount:165:40 pivot_root:155:41 sethostname:170:161 setns:308:268
+  socket:41:198 umount2:166:39 unshare:272:97
+`;
+
 export type SystemCall = {
   readonly name: string;
   /** Null if the architecture has no such call. */
@@ -70,12 +76,18 @@ export type SystemCall = {
   readonly arm64: number | null;
 };
 
-export const ALLOWED_CALLS: readonly SystemCall[] = ALLOWED.trim()
-  .split(/\s+/)
-  .map((word) => {
-    const [name = "", x64 = "-", arm64 = "-"] = word.split(":");
-    return { name, x64: numberOf(x64), arm64: numberOf(arm64) };
-  });
+export const ALLOWED_CALLS = parseCalls(ALLOWED);
+export const PRIVILEGED_CALLS = parseCalls(PRIVILEGED);
+
+function parseCalls(table: string): readonly SystemCall[] {
+  return table
+    .trim()
+    .split(/\s+/)
+    .map((word) => {
+      const [name = "", x64 = "-", arm64 = "-"] = word.split(":");
+      return { name, x64: numberOf(x64), arm64: numberOf(arm64) };
+    });
+}
 
 function numberOf(text: string): number | null {
   return text === "-" ? null : Number(text);

@@ -1,16 +1,8 @@
 import type { Isolation } from "../process/sandbox.ts";
 import { type FilterMachine, seccompFilter } from "../seccomp/seccomp-filter.ts";
 import { type ArgumentRule, EPERM } from "../seccomp/seccomp-rules.ts";
-import { ALLOWED_CALLS } from "../seccomp/system-calls.ts";
+import { ALLOWED_CALLS, PRIVILEGED_CALLS } from "../seccomp/system-calls.ts";
 import program from "./starter.pl" with { type: "text" };
-
-/** The starter's calls that a task may not make, or not with every argument. */
-const PRIVILEGED_CALLS = [
-  { name: "clone", x64: 56, arm64: 220 },
-  { name: "mount", x64: 165, arm64: 40 },
-  { name: "umount2", x64: 166, arm64: 39 },
-  { name: "unshare", x64: 272, arm64: 97 },
-];
 
 /**
  * Calls whose first argument is a process. The kernel already keeps signals from process 1, but

@@ -3,6 +3,7 @@ import { Changes } from "../../tasks/changes.ts";
 import { ElementMeters } from "../../usage/element-meters.ts";
 import { OpenKernelFiles } from "../../usage/kernel-files.ts";
 import { signalName, signalOf } from "../exit-signal.ts";
+import { MACHINE } from "../launcher/linux.ts";
 import type { TaskCgroup } from "../process/cgroups.ts";
 import { execInTask } from "../process/exec.ts";
 import { type LaunchedProcess, launchProcess } from "../process/launch-process.ts";
@@ -169,7 +170,7 @@ export class WarmSandbox {
   /** The starter gets nothing that the job supplied, except its mounts. */
   #starterLaunch(): TaskLaunch {
     const { name, plan, launch, handover } = this.#options;
-    const command = starterCommand(process.arch === "arm64" ? "arm64" : "x64", plan.isolation);
+    const command = starterCommand(MACHINE, plan.isolation);
     return {
       ...launch,
       spec: { ...launch.spec, entrypoint: [], command, workdir: "/", killGraceMillis: 0 },

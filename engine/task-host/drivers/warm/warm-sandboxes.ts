@@ -2,7 +2,8 @@ import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { err, ok, orNull, type Result } from "../../../lib/result.ts";
 import type { TaskCgroup } from "../process/cgroups.ts";
-import { isInstalled, type Sandbox, type WarmPlan } from "../process/sandbox.ts";
+import type { Sandbox, WarmPlan } from "../process/sandbox.ts";
+import { isInstalled } from "../process/system-path.ts";
 import type { RunningTask, StartFailure, StartGate, TaskLaunch } from "../task-driver.ts";
 import { encodeElement } from "./starter-protocol.ts";
 import { type Request, WarmSandbox } from "./warm-sandbox.ts";
@@ -49,7 +50,7 @@ export class WarmSandboxes {
   /** Oldest first. */
   readonly #idle: Idle[] = [];
   readonly #cold = new Set<string>();
-  readonly #isPossible = ["x64", "arm64"].includes(process.arch) && isInstalled("perl");
+  readonly #isPossible = isInstalled("perl");
 
   constructor(options: Options) {
     this.#options = options;

@@ -1,0 +1,92 @@
+import { closeSync, fchmodSync, openSync, unlinkSync, writeFileSync } from "node:fs";
+import { homedir, tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { orNull } from "../../../lib/result.ts";
+import { openContent, openSealedProgram } from "../../libc.ts";
+import { encodePlan } from "./encode-plan.ts";
+import { LAUNCHER_BUILDS } from "./launcher-builds.ts";
+import { MACHINE } from "./linux.ts";
+import { LAUNCHER_FD, Plan } from "./plan.ts";
+
+export const LAUNCHER_PATH = `/proc/self/fd/${LAUNCHER_FD}`;
+export const LAUNCHER_NAME = "nl-launcher";
+
+const PROGRAM = Buffer.from(LAUNCHER_BUILDS[MACHINE], "base64");
+
+/** Opens a new copy of the launcher. */
+type Source = () => number;
+
+let working: Source | null = null;
+
+/**
+ * Calls `spawn` with the files that the launcher needs from `PLAN_FD` on. Each start gets its own
+ * copy of the launcher: unless nl is root, a job owns /proc/1/exe, and can change its mode.
+ * Throws if this machine cannot execute the launcher.
+ */
+export function withLauncherFiles<T>(plan: Uint8Array, spawn: (fds: readonly number[]) => T): T {
+  working ??= findSource();
+  try {
+    return withFiles(working, plan, spawn);
+  } catch (error) {
+    working = null;
+    throw error;
+  }
+}
+
+function withFiles<T>(source: Source, plan: Uint8Array, spawn: (fds: readonly number[]) => T): T {
+  const fds = [openContent(plan)];
+  try {
+    fds.push(source());
+    return spawn(fds);
+  } finally {
+    for (const fd of fds) closeSync(fd);
+  }
+}
+
+/** `vm.memfd_noexec`, a `noexec` mount or a security module can each rule out some of them. */
+function findSource(): Source {
+  const runtime = `/run/user/${process.getuid?.()}`;
+  const own = [dirname(process.execPath), orNull(homedir) ?? "/"];
+  const directories = [...new Set(["/dev/shm", runtime, tmpdir(), "/var/tmp", ...own])];
+  const onDisk = directories.map((directory) => () => openUnlinked(directory));
+  const errors: unknown[] = [];
+  for (const source of [() => openSealedProgram(PROGRAM), ...onDisk]) {
+    try {
+      runOnce(source);
+      return source;
+    } catch (error) {
+      errors.push(error);
+    }
+  }
+  throw new Error(
+    `nl's launcher runs neither from memory (${errors[0]}) nor from ${directories.join(", ")}: ` +
+      "set TMPDIR to a writable directory that allows programs",
+  );
+}
+
+function runOnce(source: Source): void {
+  const plan = new Plan();
+  plan.call("exit", 0);
+  const { success, exitCode, signalCode } = withFiles(source, encodePlan(plan), (fds) =>
+    Bun.spawnSync([LAUNCHER_PATH], {
+      cwd: "/",
+      env: {},
+      stdio: ["ignore", "ignore", "ignore", "ignore", ...fds],
+    }),
+  );
+  if (!success) throw new Error(`it ended with ${signalCode ?? exitCode}`);
+}
+
+function openUnlinked(directory: string): number {
+  const path = join(directory, `.${LAUNCHER_NAME}-${crypto.randomUUID()}`);
+  const fd = openSync(path, "wx", 0o600);
+  try {
+    unlinkSync(path);
+    writeFileSync(fd, PROGRAM);
+    fchmodSync(fd, 0o500);
+    // The kernel does not execute a file that is open for writing.
+    return openSync(`/proc/self/fd/${fd}`, "r");
+  } finally {
+    closeSync(fd);
+  }
+}

@@ -1,0 +1,99 @@
+/*
+ * Executes the list of system calls that `plan.ts` writes to a file (ADR-0077). It holds no policy
+ * and uses no library. After a change, run `scripts/bun scripts/build-launcher.ts`.
+ */
+
+#if defined(__x86_64__)
+enum { WRITE = 1, LSEEK = 8, MMAP = 9, EXIT = 60, WAIT4 = 61 };
+
+static long call(long number, const long a[6]) {
+  register long r10 __asm__("r10") = a[3], r8 __asm__("r8") = a[4], r9 __asm__("r9") = a[5];
+  __asm__ volatile("syscall"
+                   : "+a"(number)
+                   : "D"(a[0]), "S"(a[1]), "d"(a[2]), "r"(r10), "r"(r8), "r"(r9)
+                   : "rcx", "r11", "memory");
+  return number;
+}
+
+/* The kernel pushes no return address, so the stack is not aligned as a function expects. */
+__attribute__((force_align_arg_pointer)) void _start(void);
+#elif defined(__aarch64__)
+enum { WRITE = 64, LSEEK = 62, MMAP = 222, EXIT = 93, WAIT4 = 260 };
+
+static long call(long number, const long a[6]) {
+  register long x0 __asm__("x0") = a[0], x1 __asm__("x1") = a[1], x2 __asm__("x2") = a[2];
+  register long x3 __asm__("x3") = a[3], x4 __asm__("x4") = a[4], x5 __asm__("x5") = a[5];
+  register long x8 __asm__("x8") = number;
+  __asm__ volatile("svc 0"
+                   : "+r"(x0)
+                   : "r"(x1), "r"(x2), "r"(x3), "r"(x4), "r"(x5), "r"(x8)
+                   : "memory");
+  return x0;
+}
+#endif
+
+#define CALL(number, ...) call(number, (const long[6]){__VA_ARGS__})
+
+enum { SEEK_CUR = 1, SEEK_END = 2, PROT_READ_WRITE = 3, MAP_PRIVATE_FIXED = 0x12 };
+enum { STATUS_FD = 3, PLAN_FD = 4, PLAN_ADDRESS = 0x20000000 };
+/* The two steps that are not system calls. */
+enum { WAIT = -1, REPORT = -2 };
+
+struct step {
+  long number;
+  long arguments[6];
+  long indirect; /* Bit n: argument n is the address of an int, which is passed instead. */
+  long expected; /* The only result that is a success, or -1 for every result but an error. */
+  long handled;  /* Bit n: the result -n is no failure, and skips steps. Bit 63: lower results. */
+  long skipped;  /* How many. */
+  long result;
+};
+
+/* Writes a number and one character to the task host. */
+static long report(unsigned long number, char last) {
+  char text[24], *end = text + sizeof text, *start = end;
+  *--start = last;
+  do *--start = '0' + number % 10;
+  while (number /= 10);
+  return CALL(WRITE, STATUS_FD, (long)start, end - start);
+}
+
+/* Collects children until this one has exited. Returns its exit code as a shell does. */
+static long wait_for(long child) {
+  for (;;) {
+    int status = 0;
+    long pid = CALL(WAIT4, -1, (long)&status);
+    if (pid < 0) return pid;
+    if (pid == child) return status & 127 ? 128 + (status & 127) : status >> 8;
+  }
+}
+
+static long execute(const struct step *step) {
+  long arguments[6];
+  for (int n = 0; n < 6; n++) {
+    long argument = step->arguments[n];
+    arguments[n] = step->indirect >> n & 1 ? *(int *)argument : argument;
+  }
+  if (step->number == WAIT) return wait_for(arguments[0]);
+  if (step->number == REPORT) return report(arguments[0], '\n');
+  return call(step->number, arguments);
+}
+
+void _start(void) {
+  /* The file's position is the first step, so a plan can continue after another program. */
+  long index = CALL(LSEEK, PLAN_FD, 0, SEEK_CUR);
+  long size = CALL(LSEEK, PLAN_FD, 0, SEEK_END);
+  long address = CALL(MMAP, PLAN_ADDRESS, size, PROT_READ_WRITE, MAP_PRIVATE_FIXED, PLAN_FD);
+  if (address != PLAN_ADDRESS) CALL(EXIT, 126);
+  for (;; index++) {
+    struct step *step = (struct step *)address + index;
+    long result = step->result = execute(step);
+    if (result <= 0 && step->handled >> (result < -63 ? 63 : -result) & 1) {
+      index += step->skipped;
+    } else if (result < 0 || (step->expected >= 0 && result != step->expected)) {
+      report(index, ' ');
+      report(result < 0 ? -result : 0, '\n');
+      CALL(EXIT, 1);
+    }
+  }
+}

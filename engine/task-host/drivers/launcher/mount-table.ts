@@ -1,0 +1,81 @@
+import { readFileSync } from "node:fs";
+import { isWithin } from "../process/node-files.ts";
+import { MS } from "./linux.ts";
+
+/** `flags` are the restrictions of the mount, which a remount would lift unless it repeats them. */
+export type MountPoint = { readonly path: string; readonly flags: number };
+
+type Entry = MountPoint & {
+  readonly id: string;
+  readonly parentId: string;
+  readonly isBindable: boolean;
+};
+
+const FLAGS: Readonly<Record<string, number>> = {
+  ro: MS.RDONLY,
+  nosuid: MS.NOSUID,
+  nodev: MS.NODEV,
+  noexec: MS.NOEXEC,
+  nosymfollow: MS.NOSYMFOLLOW,
+};
+
+/** Stands for a parent that lies outside this process's root directory. */
+const OUTSIDE: Entry = { id: "", parentId: "", path: "", flags: 0, isBindable: true };
+
+let last: { readonly text: string; readonly table: MountTable } | null = null;
+
+export function readMountTable(): MountTable {
+  const text = readFileSync("/proc/self/mountinfo", "utf8");
+  if (last?.text !== text) last = { text, table: new MountTable(text) };
+  return last.table;
+}
+
+/** Before Linux 5.12, no call restricts a tree of mounts, so a plan must name each of them. */
+export class MountTable {
+  readonly #children: ReadonlyMap<string, readonly Entry[]>;
+
+  /** `text` has the format of /proc/self/mountinfo. */
+  constructor(text: string) {
+    const entries = text.split("\n").filter(Boolean).map(parseEntry);
+    const ids = new Set(entries.map(({ id }) => id));
+    // Of two mounts on one parent, the one nearer to the root hides the other.
+    entries.sort((a, b) => a.path.length - b.path.length);
+    this.#children = Map.groupBy(entries, ({ id, parentId }) =>
+      ids.has(parentId) && parentId !== id ? parentId : OUTSIDE.id,
+    );
+  }
+
+  /** The visible mounts of a recursive bind of a real path, relative to it. The first is "". */
+  boundWith(source: string): readonly MountPoint[] {
+    const directory = source === "/" ? "" : source;
+    const top = this.#mountOf(directory, OUTSIDE);
+    const below = this.#below(top, directory).filter((one) => this.#mountOf(one.path, top) === one);
+    return [
+      { path: "", flags: top.flags },
+      ...below.map(({ path, flags }) => ({ path: path.slice(directory.length), flags })),
+    ];
+  }
+
+  #mountOf(path: string, from: Entry): Entry {
+    const next = this.#children.get(from.id)?.find((child) => isWithin(path, child.path));
+    return next === undefined ? from : this.#mountOf(path, next);
+  }
+
+  #below(parent: Entry, directory: string): readonly Entry[] {
+    return (this.#children.get(parent.id) ?? [])
+      .filter(({ path, isBindable }) => isBindable && isWithin(path, directory))
+      .flatMap((child) => [child, ...this.#below(child, directory)]);
+  }
+}
+
+function parseEntry(line: string): Entry {
+  const [id = "", parentId = "", , , path = "", options = "", ...rest] = line.split(" ");
+  const character = (_: string, octal: string) => String.fromCharCode(Number.parseInt(octal, 8));
+  return {
+    id,
+    parentId,
+    path: path === "/" ? "" : path.replace(/\\([0-7]{3})/g, character),
+    flags: options.split(",").reduce((flags, name) => flags | (FLAGS[name] ?? 0), 0),
+    isBindable: !rest.slice(0, rest.indexOf("-")).includes("unbindable"),
+  };
+}
