@@ -7098,6 +7098,10 @@ components:
           type: number
         jitterMillis:
           type: number
+        keepMillis:
+          type: number
+        keepRuns:
+          type: number
         noSuccessForMillis:
           type:
             - number
@@ -7462,6 +7466,10 @@ components:
         catchUpMax:
           type: number
         jitterMillis:
+          type: number
+        keepMillis:
+          type: number
+        keepRuns:
           type: number
         noSuccessForMillis:
           type:
@@ -8352,6 +8360,17 @@ components:
               pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
             - type: number
               const: 0
+        keep:
+          description: "How long to keep the jobs and output of its runs, such as 90d, or how many runs (`nl help retention`)"
+          anyOf:
+            - anyOf:
+                - type: string
+                  pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+                - type: number
+                  const: 0
+            - type: integer
+              minimum: 1
+              maximum: 10000
         alert:
           description: "When to alert: `no_success_for` (no run has succeeded for this long), `running_for` (a run is still running after this long) and `failing` (`true` reports repeated failures once)"
           type: object

@@ -6,7 +6,7 @@ import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { outputFormat, printRecord } from "../print/print.ts";
 import { zonedTime } from "../print/zoned-time.ts";
-import { alertRulesText, lastSuccessText, whenText } from "./schedule-text.ts";
+import { alertRulesText, keepFields, lastSuccessText, whenText } from "./schedule-text.ts";
 
 export const scheduleGet = command({
   name: "get",
@@ -40,6 +40,7 @@ export const scheduleGet = command({
         (run) => ["waiting", `${zonedTime(run.instant, timezone)} for ${run.detail}`] as const,
       ),
       ["overlap", waiting.length === 0 ? overlap : `${overlap}, ${waiting.length} waiting`],
+      ...keepFields(schedule),
       ...schedule.parameters.map((one) => ["parameter", `${one.name}=${one.default}`] as const),
       ...backfillFields(schedule),
       ["jobs", jobs.map((job) => job.name).join(", ")],

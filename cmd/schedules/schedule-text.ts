@@ -25,3 +25,9 @@ export function alertRulesText({ definition }: Schedule): string {
     .concat(definition?.alertFailing ? ["failing"] : [])
     .join(", ");
 }
+
+export function keepFields({ definition }: Schedule): readonly (readonly [string, string])[] {
+  const { keepRuns, keepMillis } = definition ?? {};
+  if (keepRuns !== undefined) return [["keep", keepRuns === 1 ? "1 run" : `${keepRuns} runs`]];
+  return keepMillis === undefined ? [] : [["keep", shortestSpan(keepMillis)]];
+}

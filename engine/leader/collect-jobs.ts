@@ -1,21 +1,18 @@
 import { RETENTION_LEVEL } from "../model/feature-level.ts";
-import type { Index, JobId, UnixMillis } from "../model/ids.ts";
+import type { Index } from "../model/ids.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
-import { finishTime, mayExpire } from "../state/lineage/retention.ts";
-import type { ExpiryRule } from "../state/store/expired-jobs.ts";
+import type { CollectJobs as Deletion } from "../state/jobs/collect-jobs.ts";
+import { canImport } from "../state/legacy/import-runs.ts";
+import { evictionOrder } from "./retention/eviction-order.ts";
+import { ExpiryPass, JOBS_PER_ENTRY_MAX, type Slices } from "./retention/expiry-pass.ts";
 import type { Leadership } from "./leadership.ts";
 import type { LeaderSettings } from "./settings.ts";
-
-/** Applying an entry of this size blocks each node for about 2 ms. */
-const JOBS_PER_ENTRY_MAX = 250;
-/** Jobs scanned per pass. Jobs that must be kept may precede those that can be deleted. */
-const SCAN_MAX = 2_000;
 
 /** Limit on the total size of all job specs. Beyond it, finished jobs are deleted. */
 const SPEC_BYTES_MAX = 512 * 1024 * 1024;
 
 /**
- * Deletes finished jobs, oldest first, when they expire or there are too many. It pauses while
+ * Deletes finished jobs when they expire or there are too many. It pauses while
  * clocks disagree, because job ages are then unreliable.
  */
 export class CollectJobs {
@@ -23,10 +20,7 @@ export class CollectJobs {
   /** Jobs that ended by this log index are old enough to delete. The next index applies later. */
   #endedBy = 0 as Index;
   #nextEndedBy = 0 as Index;
-  /**
-   * How many of the oldest jobs to skip, because the last pass found that they are still needed.
-   */
-  #passed = 0;
+  #pass: Slices | null = null;
 
   constructor(leadership: Leadership) {
     this.#leadership = leadership;
@@ -54,9 +48,15 @@ export class CollectJobs {
   #check(): void {
     const { replica, settings } = this.#leadership.options;
     const { collectMillis, collectAgainMillis } = settings;
-    const body = this.#due(replica.view);
-    if (body === null) {
+    if (!this.#mayCollect(replica.view)) {
       this.#scheduleIn(collectMillis);
+      return;
+    }
+    const body = this.#nextExpired() ?? this.#nextExcess(replica.view);
+    const isMore = this.#pass !== null || body?.jobIds.length === JOBS_PER_ENTRY_MAX;
+    const restMillis = isMore ? collectAgainMillis : collectMillis;
+    if (body === null) {
+      this.#scheduleIn(restMillis);
       return;
     }
     for (const job of body.jobIds) {
@@ -67,48 +67,41 @@ export class CollectJobs {
     }
     this.#leadership.propose(body, (proposed) => {
       if (this.#leadership.hasEnded) return;
-      const isMore = proposed.ok && body.jobIds.length === JOBS_PER_ENTRY_MAX;
-      this.#scheduleIn(isMore ? collectAgainMillis : collectMillis);
+      this.#scheduleIn(proposed.ok ? restMillis : collectMillis);
     });
   }
 
-  #due(view: ClusterView) {
-    const { replica, settings } = this.#leadership.options;
-    if (view.featureLevel < RETENTION_LEVEL || this.#endedBy === 0) return null;
-    if (replica.status().strayClocks.length > 0) return null;
-    const before = (replica.time() - settings.jobsKeptMillis) as UnixMillis;
-    const isOld = (job: Job): boolean => finishTime(job) < before;
-    const mayGo = (job: Job): boolean => isOld(job) && mayExpire(view, job, before);
-    const old = this.#choose(finishedAfter(view, this.#passed), JOBS_PER_ENTRY_MAX, mayGo);
-    if (old.length > 0) return collect(old, "age");
-    const [next] = finishedAfter(view, this.#passed + SCAN_MAX);
-    this.#passed = next !== undefined && isOld(next) ? this.#passed + SCAN_MAX : 0;
-    const excess = this.#choose(
-      view.finished(),
-      Math.min(excessOf(view, settings), JOBS_PER_ENTRY_MAX),
-      () => true,
-    );
-    return excess.length > 0 ? collect(excess, "room") : null;
+  /** An upgrade builds the records of scheduled runs from the stored jobs. */
+  #mayCollect(view: ClusterView): boolean {
+    if (view.featureLevel < RETENTION_LEVEL || this.#endedBy === 0 || canImport(view)) return false;
+    return this.#leadership.options.replica.status().strayClocks.length === 0;
   }
 
-  #choose(finished: Iterable<Job>, count: number, mayGo: (job: Job) => boolean): readonly JobId[] {
-    const chosen: JobId[] = [];
-    if (count <= 0) return chosen;
-    let scanned = 0;
-    for (const job of finished) {
-      if (job.updatedIndex <= this.#endedBy && mayGo(job)) chosen.push(job.id);
-      scanned += 1;
-      if (chosen.length >= count || scanned === SCAN_MAX) break;
-    }
-    return chosen;
+  #nextExpired(): Deletion | null {
+    const { replica, settings } = this.#leadership.options;
+    const read = () => ({ view: replica.view, now: replica.time(), settings, endedBy: this.#endedBy });
+    this.#pass ??= new ExpiryPass(read).slices();
+    const { done, value = null } = this.#pass.next();
+    if (done === true) this.#pass = null;
+    return value;
+  }
+
+  #nextExcess(view: ClusterView): Deletion | null {
+    const { settings } = this.#leadership.options;
+    const excess = excessOf(view, settings);
+    if (excess <= 0) return null;
+    const groups = view.finishedJobs.groups().map((group) => ({ ...group, items: () => view.finishedJobs.of(group.source) }));
+    // Others do not pay for jobs that are still too new, unless submissions would be rejected.
+    const isUrgent = view.jobs.size > settings.jobsMax || view.specBytes > SPEC_BYTES_MAX;
+    const jobIds = evictionOrder<Job>(view, { groups, sizeOf: () => 1, jobOf: (job) => job })
+      .take(isUrgent ? Infinity : excess)
+      .filter(({ updatedIndex }) => updatedIndex <= this.#endedBy)
+      .take(Math.min(excess, JOBS_PER_ENTRY_MAX))
+      .map(({ id }) => id)
+      .toArray();
+    return jobIds.length === 0 ? null : { kind: "collect-jobs", jobIds, rule: "room" };
   }
 }
-
-const finishedAfter = (view: ClusterView, passed: number): Iterable<Job> =>
-  Iterator.from(view.finished()).drop(passed);
-
-const collect = (jobIds: readonly JobId[], rule: ExpiryRule) =>
-  ({ kind: "collect-jobs", jobIds, rule }) as const;
 
 function excessOf(
   { counts, jobs, specBytes }: ClusterView,

@@ -34,7 +34,9 @@ export type LeaderSettings = {
   readonly planRetryMillis: number;
   /** The retention time of finished jobs, unless a limit is reached first. */
   readonly jobsKeptMillis: number;
-  /** Limits on finished jobs and on all jobs. Beyond them, the oldest finished jobs are deleted. */
+  /** The last runs of a schedule outlast that time. False if the operator has set it. */
+  readonly keepsLastRuns: boolean;
+  /** Limits on finished jobs and on all jobs. Beyond them, finished jobs are deleted. */
   readonly finishedMax: number;
   readonly jobsMax: number;
   /** The minimum retention time, so that the submitter can still read the result. */
@@ -60,6 +62,7 @@ export const LEADER_DEFAULTS: LeaderSettings = {
   retryWaitMillis: RETRY_WAIT_MILLIS,
   planRetryMillis: 100,
   jobsKeptMillis: LIMITS.jobsKeptMillis,
+  keepsLastRuns: true,
   finishedMax: LIMITS.finishedJobs,
   jobsMax: LIMITS.jobs * 0.9,
   endedMillisMin: 120_000,

@@ -29,7 +29,7 @@ export const LIMIT_ROWS = {
   templateVersions: { value: 2_000, counts: "Versions of all templates", atLimit: REJECTS },
 
   // Tables that evict.
-  finishedJobs: { value: 500_000, counts: "Finished jobs", atLimit: EVICTS },
+  finishedJobs: { value: 500_000, counts: "Finished jobs", atLimit: "The most frequent schedule, or the unscheduled jobs, lose the oldest" },
   tombstones: {
     value: 1_000_000,
     counts: "Results of deleted jobs",
@@ -107,7 +107,7 @@ export const LIMIT_ROWS = {
   // Retention periods.
   jobsKeptMillis: {
     value: 7 * DAY,
-    counts: "A finished job, unless `--keep-jobs` is set",
+    counts: "A finished job, unless `--keep-jobs` or `keep` is set",
     atLimit: "It is deleted with its output and files",
   },
   removedScheduleMillis: {

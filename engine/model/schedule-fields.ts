@@ -1,4 +1,4 @@
-import { FLOWS_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "./feature-level.ts";
+import { FLOWS_LEVEL, KEEP_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "./feature-level.ts";
 import { CATCH_UP_ALL, SCHEDULE_DEFAULTS, type ScheduleOptions } from "./schedule.ts";
 
 export const CATCH_UPS: ReadonlyMap<string, number> = new Map([
@@ -97,6 +97,14 @@ export const SCHEDULE_FIELDS = {
     description: "Maximum delay added to each run, to spread out start times (default 0)",
     flag: "TIME",
     options: { jitterMillis: { type: "duration", default: 0, level: FLOWS_LEVEL } },
+  },
+  keep: {
+    description: "How long to keep the jobs and output of its runs, such as 90d, or how many runs (`nl help retention`)",
+    flag: "TIME|RUNS",
+    options: {
+      keepMillis: { type: "duration", default: undefined, level: KEEP_LEVEL },
+      keepRuns: { type: "number", default: undefined, level: KEEP_LEVEL },
+    },
   },
   alert: {
     description:

@@ -40,6 +40,10 @@ export type RunOptions = {
   readonly catchUpMax: number;
   /** The maximum start delay. The delay is deterministic, so every leader computes the same one. */
   readonly jitterMillis: number;
+  /** How long its finished jobs are kept, in place of the cluster's retention period. */
+  readonly keepMillis?: number | undefined;
+  /** How many of its last runs keep their jobs, at any age. Excludes `keepMillis`. */
+  readonly keepRuns?: number | undefined;
 };
 
 /** The plain values of a schedule. Each has the same key in messages, in the state and in JSON. */

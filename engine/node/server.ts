@@ -281,6 +281,9 @@ function dutiesOf(
       suspectMillis,
       lostMillis,
       leaseMillis,
+      get keepsLastRuns() {
+ return config.given["keep-jobs"] === undefined;
+ },
       get jobsKeptMillis() {
         return config.keepJobsMillis;
       },

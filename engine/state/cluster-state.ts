@@ -1,3 +1,4 @@
+import type { FinishedJobs } from "./store/finished-jobs.ts";
 import type { Approval } from "../model/approval.ts";
 import type { AttemptId, Index, JobId, NodeId, PeerId, UnixMillis } from "../model/ids.ts";
 import type { JOB_STATES, RunFacts } from "../model/run-facts.ts";
@@ -259,7 +260,8 @@ export interface ClusterView {
   readonly formerNodes: ReadonlyMap<NodeId, FormerNode>;
   /** The tombstone of a deleted job. */
   expired(id: JobId): ExpiredJob | undefined;
-  /** Finished jobs in order of completion; those loaded from a snapshot are in submission order. */
+  readonly finishedJobs: Pick<FinishedJobs, "groups" | "of">;
+  /** All of `finishedJobs`, one group after another. */
   finished(): IterableIterator<Job>;
   /** Current job counts per user. */
   readonly owners: Pick<JobOwners, "of" | "all" | "runningElements"> & {

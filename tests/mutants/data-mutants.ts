@@ -74,7 +74,7 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     "large output is not cut first",
     {
       file: `${LEADER}/choose-trimmed.ts`,
-      find: "yield* user.largeOutputs.values();",
+      find: "yield* part.largeOutputs.values();",
       replace: "",
     },
     {

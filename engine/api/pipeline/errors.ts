@@ -35,7 +35,7 @@ export const expiredJob = ({ id, removedAt, rule }: ExpiredJob): NlError =>
   );
 
 const RULES: Readonly<Record<ExpiryRule, string>> = {
-  age: "its age (nl agent --keep-jobs)",
+  age: "its age (nl agent --keep-jobs) or the keep of its schedule",
   room: "the limit on finished jobs",
   request: "nl rm",
 };

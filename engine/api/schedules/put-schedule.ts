@@ -1,3 +1,4 @@
+import { rejectKeep } from "./reject-keep.ts";
 import {
   type ScheduleDefinition as DefinitionMessage,
   type PutScheduleRequest,
@@ -73,6 +74,7 @@ export const putSchedule: Handler<"putSchedule"> = async (
   const rejection =
     rejectProject(view, body.project) ??
     rejectSize(body) ??
+    rejectKeep(view, authorOf(owner.principal), body) ??
     rejectOverLimit(view, owner, body) ??
     rejectTheirSecrets(view, owner, body) ??
     rejectTriggers(view, owner, { body, dryRun, planned: others });

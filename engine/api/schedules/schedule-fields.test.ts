@@ -21,6 +21,7 @@ const EXAMPLES: Record<Exclude<keyof typeof SCHEDULE_FIELDS, "defaults">, readon
   webhook: [{ verify: "github", secret: "hook" }],
   overlap: ["replace"],
   catch_up: ["none", "all", 5],
+  keep: ["90d", 12],
   jitter: ["90s"],
   alert: [{ no_success_for: "26h" }, { running_for: "2h" }, { failing: true }],
   paused: [true],

@@ -23,6 +23,9 @@ type Syntax = { readonly schema: z.ZodType; readonly parse: (value: unknown) => 
 
 const { duration } = NUMBER_SCHEMAS;
 
+/** The leader counts this many runs in one turn of the event loop. */
+const KEEP_RUNS_MAX = 10_000;
+
 const SYNTAX: Readonly<Record<OptionField, Syntax>> = {
   description: { schema: z.string(), parse: parseDescription },
   overlap: { schema: z.enum(OVERLAPS), parse: parseOverlap },
@@ -31,6 +34,7 @@ const SYNTAX: Readonly<Record<OptionField, Syntax>> = {
     parse: parseCatchUp,
   },
   jitter: { schema: duration, parse: parseJitter },
+  keep: { schema: z.union([duration, z.int().min(1).max(KEEP_RUNS_MAX)]), parse: parseKeep },
   alert: {
     schema: z
       .strictObject({ no_success_for: duration, running_for: duration, failing: z.boolean() })
@@ -81,4 +85,13 @@ function parseCatchUp(value: unknown): Parsed {
 function parseJitter(value: unknown): Parsed {
   const millis = parseDuration(value);
   return millis.ok ? ok({ jitterMillis: millis.value }) : err(specError("jitter", millis.error));
+}
+
+function parseKeep(value: unknown): Parsed {
+  const keepRuns = typeof value === "string" && /^\d+$/.test(value) ? Number(value) : value;
+  const isCount = typeof keepRuns === "number" && Number.isInteger(keepRuns);
+  if (isCount && keepRuns >= 1 && keepRuns <= KEEP_RUNS_MAX) return ok({ keepRuns });
+  const millis = parseDuration(value);
+  if (millis.ok && millis.value > 0) return ok({ keepMillis: millis.value });
+  return err(specError("keep", `must be a duration such as 12h or 90d, or a number of runs from 1 to ${KEEP_RUNS_MAX}`));
 }

@@ -1,3 +1,4 @@
+import { evictionOrder } from "../retention/eviction-order.ts";
 import { Heap } from "../../lib/heap.ts";
 import type { BlobId } from "../../model/blobs/blob-id.ts";
 import { BUNDLED_BYTES_MAX, bytesOnDisk } from "../../model/blobs/store-limits.ts";
@@ -7,7 +8,7 @@ import type { BlobRecord } from "../../state/blobs/blob.ts";
 import { BlobLifetime } from "../../state/blobs/blob-lifetime.ts";
 import { type OtherCopies, otherCopies } from "../../state/blobs/other-copies.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { type Holdings, isLargeOutput, type UserHoldings } from "./holdings.ts";
+import { type Holdings, isLargeOutput, jobOfBlob, type SourceHoldings, type UserHoldings } from "./holdings.ts";
 
 export type TrimInput = {
   readonly view: ClusterView;
@@ -50,7 +51,8 @@ const EXCERPT_BYTES = 128 * 1024;
 
 /**
  * Decides what a node that is short of space gives up (ADR-0046): redundant copies first, and then
- * the oldest data of the user who stores the most, beginning with the middle of large output.
+ * data of the user who stores the most, in `evictionOrder`. Each source gives up the middle of its
+ * large output, and then its oldest data.
  */
 export function chooseTrimmed(input: TrimInput): Trimming {
   const { excessBytes, lackingDiskBytes } = input;
@@ -192,7 +194,7 @@ class Draft {
   }
 
   *#candidates(user: Readonly<UserHoldings>, spared: Share["spared"]): Generator<BlobRecord> {
-    for (const blob of largeOutputsFirst(user)) {
+    for (const blob of trimmingOrder(this.#input.view, user)) {
       if (this.#redundant.has(blob)) continue;
       if (this.#input.isCopyDue(blob)) spared.copyingBytes += bytesOnDisk(blob.sizeBytes);
       else if (!this.#lifetime.isNeeded(blob)) yield blob;
@@ -235,9 +237,14 @@ class Draft {
 const storesMore = (a: Share, b: Share): boolean =>
   a.bytes === b.bytes ? a.principal < b.principal : a.bytes > b.bytes;
 
-function* largeOutputsFirst(user: Readonly<UserHoldings>): Generator<BlobRecord> {
-  yield* user.largeOutputs.values();
-  yield* user.blobs.values().filter((blob) => !isLargeOutput(blob));
+function trimmingOrder(view: ClusterView, user: Readonly<UserHoldings>): Iterable<BlobRecord> {
+  const groups = [...user.sources.values()].map((part) => ({ source: part.source, size: part.bytes, items: () => largeOutputsFirst(part) }));
+  return evictionOrder(view, { groups, sizeOf: freedBytes, jobOf: (blob) => jobOfBlob(view, blob) });
+}
+
+function* largeOutputsFirst(part: Readonly<SourceHoldings>): Generator<BlobRecord> {
+  yield* part.largeOutputs.values();
+  yield* part.blobs.values().filter((blob) => !isLargeOutput(blob));
 }
 
 const freedBytes = (blob: BlobRecord): number =>

@@ -1,9 +1,10 @@
+import { type JobSource, sourceName, sourceOf } from "../../state/schedules/job-source.ts";
 import { type BlobId, SEALED_CONTENTS } from "../../model/blobs/blob-id.ts";
 import { bytesOnDisk } from "../../model/blobs/store-limits.ts";
 import { type AttemptId, type NodeId, parseAttemptId } from "../../model/ids.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
 import { isReplicated } from "../../state/blobs/blob-index.ts";
-import type { ClusterView } from "../../state/cluster-state.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { BlobsByAge } from "./blobs-by-age.ts";
 
 /** Reducing a smaller output to the head and tail of both streams would save almost nothing. */
@@ -14,6 +15,14 @@ const NO_OWNER = "";
 /** What one user stores on a node, oldest first. */
 export type UserHoldings = {
   readonly principal: string;
+  bytes: number;
+  readonly blobs: BlobsByAge;
+  readonly sources: Map<string, SourceHoldings>;
+};
+
+/** The part of a user's data that one schedule, or no schedule, has produced. */
+export type SourceHoldings = {
+  readonly source: JobSource;
   bytes: number;
   readonly blobs: BlobsByAge;
   readonly largeOutputs: BlobsByAge;
@@ -31,6 +40,7 @@ export class Holdings {
   readonly holder: NodeId;
   readonly #users = new Map<string, UserHoldings>();
   readonly #owners = new Map<BlobId, UserHoldings>();
+  readonly #sources = new Map<BlobId, SourceHoldings>();
   readonly #replicated = new Map<BlobId, BlobRecord>();
 
   constructor(view: ClusterView, holder: NodeId) {
@@ -83,29 +93,50 @@ export class Holdings {
       principal,
       bytes: 0,
       blobs: new BlobsByAge(),
-      largeOutputs: new BlobsByAge(),
+      sources: new Map<string, SourceHoldings>(),
     };
     this.#users.set(principal, user);
     this.#owners.set(id, user);
-    if (!user.blobs.has(id)) user.bytes += bytesOnDisk(blob.sizeBytes);
-    user.blobs.put(view, blob);
-    if (isLargeOutput(blob)) user.largeOutputs.put(view, blob);
+    const part = this.#sources.get(id) ?? partFor(user, jobOfBlob(view, blob));
+    this.#sources.set(id, part);
+    for (const held of [user, part]) {
+      if (!held.blobs.has(id)) held.bytes += bytesOnDisk(blob.sizeBytes);
+      held.blobs.put(view, blob);
+    }
+    if (isLargeOutput(blob)) part.largeOutputs.put(view, blob);
     if (isReplicated(blob)) this.#replicated.set(id, blob);
     else this.#replicated.delete(id);
   }
 
   #remove(id: BlobId): void {
     const user = this.#owners.get(id);
-    if (user === undefined) return;
-    user.bytes -= bytesOnDisk(user.blobs.get(id)?.sizeBytes ?? 0);
-    for (const index of [user.blobs, user.largeOutputs, this.#owners, this.#replicated]) {
+    const part = this.#sources.get(id);
+    if (user === undefined || part === undefined) return;
+    for (const held of [user, part]) {
+      held.bytes -= bytesOnDisk(held.blobs.get(id)?.sizeBytes ?? 0);
+      held.blobs.delete(id);
+    }
+    for (const index of [part.largeOutputs, this.#sources, this.#owners, this.#replicated]) {
       index.delete(id);
     }
+    if (part.blobs.size === 0) user.sources.delete(sourceName(part.source));
     if (user.blobs.size === 0) this.#users.delete(user.principal);
   }
 }
 
-function ownerPrincipal(view: ClusterView, { id, attemptId }: BlobRecord): string {
-  if (attemptId === "") return view.blobs.uploadOwner(id) ?? NO_OWNER;
-  return view.jobs.get(parseAttemptId(attemptId).jobId)?.principal ?? NO_OWNER;
+/** Undefined for an upload. */
+export const jobOfBlob = (view: ClusterView, { attemptId }: BlobRecord): Job | undefined =>
+  attemptId === "" ? undefined : view.jobs.get(parseAttemptId(attemptId).jobId);
+
+function ownerPrincipal(view: ClusterView, blob: BlobRecord): string {
+  if (blob.attemptId === "") return view.blobs.uploadOwner(blob.id) ?? NO_OWNER;
+  return jobOfBlob(view, blob)?.principal ?? NO_OWNER;
+}
+
+function partFor({ sources }: UserHoldings, job: Job | undefined): SourceHoldings {
+  const source = job === undefined ? null : sourceOf(job);
+  const name = sourceName(source);
+  const part = sources.get(name) ?? { source, bytes: 0, blobs: new BlobsByAge(), largeOutputs: new BlobsByAge() };
+  sources.set(name, part);
+  return part;
 }

@@ -83,7 +83,7 @@ export type NodeConfig = {
   readonly membersAt: readonly string[];
   /** Settings for serving nomad-lite clients, or null if that is off. */
   readonly compat: CompatSettings | null;
-  /** The settings as the operator wrote them, for backups. */
+  /** The settings as the operator wrote them, without defaults. */
   readonly given: GivenSettings;
 };
 

@@ -8,7 +8,7 @@ import { parseEnum } from "../parse-enum.ts";
 import type { ExpiryRule } from "../store/expired-jobs.ts";
 import { isJobFinished } from "./attempts/attempt-lifecycle.ts";
 
-type CollectJobs = {
+export type CollectJobs = {
   readonly kind: "collect-jobs";
   readonly jobIds: readonly JobId[];
   /** `request`: the elements of an array that a user removes. */

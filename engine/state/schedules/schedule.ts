@@ -1,4 +1,4 @@
-import { NEEDS_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { KEEP_LEVEL, NEEDS_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
 import type { AlertRules, RunOptions, Timing, When } from "../../model/schedule.ts";
 import type { Triggers, Webhook } from "../../model/triggers/triggers.ts";
@@ -191,5 +191,7 @@ export const SCHEDULE = recordKind<Schedule>({
     webhook: omittable(V1_LEVEL, group<Webhook>({ verify: word(), secret: word() })),
     withOwnValues: omittable(NEEDS_LEVEL, list(at)),
     project: PROJECT_FIELD,
+    keepMillis: omittable(KEEP_LEVEL, number()),
+    keepRuns: omittable(KEEP_LEVEL, number()),
   },
 });

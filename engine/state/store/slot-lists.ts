@@ -7,8 +7,8 @@ export const NO_SLOT = -1;
  */
 export class SlotLists {
   /** Slots are stored plus one, so that zeroed memory means none. */
-  readonly #oldest: Int32Array;
-  readonly #newest: Int32Array;
+  #oldest: Int32Array;
+  #newest: Int32Array;
   /** The neighbors of each slot. */
   #older = new Int32Array(1024);
   #newer = new Int32Array(1024);
@@ -39,6 +39,10 @@ export class SlotLists {
     if (slot >= this.#older.length) {
       this.#older = grown(this.#older, slot);
       this.#newer = grown(this.#newer, slot);
+    }
+    if (list >= this.#oldest.length) {
+      this.#oldest = grown(this.#oldest, list);
+      this.#newest = grown(this.#newest, list);
     }
     const newest = this.#newest[list] ?? 0;
     this.#older[slot] = newest;

@@ -49,7 +49,7 @@ import type { IndexedKind, RecordKind, SmallRecord } from "./record-kind.ts";
 import { RECORD_KINDS } from "./record-kinds.ts";
 import { RecordTable } from "./record-table.ts";
 import { SharedWords } from "./shared-words.ts";
-import { NO_SLOT, SlotLists } from "./slot-lists.ts";
+import { FinishedJobs } from "./finished-jobs.ts";
 import { SlotQueues } from "./slot-queues.ts";
 import { type InternedSpec, SpecTable } from "./spec-table.ts";
 
@@ -76,8 +76,7 @@ export class StateStore implements ClusterView {
   readonly #jobs: RecordTable<JobId, StoredJob>;
   /** Jobs are numbered in the same order on all nodes. Numbers are never reused. */
   #nextOrdinal = 0;
-  /** The slots of finished jobs, in order of completion. */
-  readonly #finished = new SlotLists(1);
+  readonly finishedJobs: FinishedJobs<StoredJob>;
   readonly #expired: ExpiredJobs;
   readonly #prefixes = new PrefixIndex((slot) => this.#jobs.at(slot).id);
   readonly relations = new JobRelations();
@@ -111,6 +110,7 @@ export class StateStore implements ClusterView {
     if (kinds.includes(SCHEDULE)) this.table(SCHEDULE).index = this.needs;
     this.#attempts = new RecordTable(start.lookupSeed);
     this.#jobs = new RecordTable(start.lookupSeed);
+    this.finishedJobs = new FinishedJobs(this.#jobs);
     this.#expired = new ExpiredJobs(start.lookupSeed);
     this.#featureLevel = start.featureLevel;
     this.#appliedIndex = start.appliedIndex;
@@ -225,13 +225,8 @@ export class StateStore implements ClusterView {
     return this.#expired.frozen();
   }
 
-  /** During iteration, only the last returned job may be removed. */
   *finished(): IterableIterator<StoredJob> {
-    for (let slot = this.#finished.oldest(0); slot !== NO_SLOT; ) {
-      const next = this.#finished.newerThan(slot);
-      yield this.#jobs.at(slot);
-      slot = next;
-    }
+    for (const { source } of this.finishedJobs.groups()) yield* this.finishedJobs.of(source);
   }
 
   liveAttempts(nodeId: NodeId): readonly Attempt[] {
@@ -446,7 +441,7 @@ export class StateStore implements ClusterView {
     this.#tally.count(job, -1);
     this.#specs.count(job.spec, -1, job.item);
     const slot = this.#jobs.remove(id);
-    this.#finished.remove(0, slot);
+    this.finishedJobs.remove(job, slot);
     this.#prefixes.remove(id, slot);
     this.relations.remove(job);
     this.blobs.noteJob(job, null);
@@ -478,7 +473,7 @@ export class StateStore implements ClusterView {
     this.#hash.add(hashJob(job));
     this.#tally.count(job, 1);
     if (job.state === "pending") this.#queue.add(job, this.#appliedAt);
-    else if (isJobFinished(job)) this.#finished.append(0, slot);
+    else if (isJobFinished(job)) this.finishedJobs.add(job, slot);
     if (job.spec.relates) this.relations.note(before, job);
     this.owners.note(before, job);
     this.waits.note(before, job);

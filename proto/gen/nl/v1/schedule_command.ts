@@ -42,6 +42,11 @@ export interface PutSchedule {
   runningForMillis: number;
   /** Since feature level 7. */
   alertFailing: boolean;
+  /** How long finished jobs are kept, or of how many runs; at most one. Requires feature level 9. */
+  keepMillis?: number | undefined;
+  keepRuns?:
+    | number
+    | undefined;
   /** JSON: the declared parameters, and the jobs with their placeholders. Empty without parameters. */
   parameters: string;
   source: string;
@@ -206,6 +211,8 @@ function createBasePutSchedule(): PutSchedule {
     noSuccessForMillis: 0,
     runningForMillis: 0,
     alertFailing: false,
+    keepMillis: undefined,
+    keepRuns: undefined,
     parameters: "",
     source: "",
     takeOver: false,
@@ -265,6 +272,12 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     }
     if (message.alertFailing !== false) {
       writer.uint32(416).bool(message.alertFailing);
+    }
+    if (message.keepMillis !== undefined) {
+      writer.uint32(480).uint64(message.keepMillis);
+    }
+    if (message.keepRuns !== undefined) {
+      writer.uint32(488).uint32(message.keepRuns);
     }
     if (message.parameters !== "") {
       writer.uint32(162).string(message.parameters);
@@ -431,6 +444,22 @@ export const PutSchedule: MessageFns<PutSchedule> = {
             message.alertFailing = reader.bool();
             continue;
           }
+          case 60: {
+            if (tag !== 480) {
+              break;
+            }
+
+            message.keepMillis = longToNumber(reader.uint64());
+            continue;
+          }
+          case 61: {
+            if (tag !== 488) {
+              break;
+            }
+
+            message.keepRuns = reader.uint32();
+            continue;
+          }
           case 20: {
             if (tag !== 162) {
               break;
@@ -520,6 +549,8 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     message.noSuccessForMillis = object.noSuccessForMillis ?? 0;
     message.runningForMillis = object.runningForMillis ?? 0;
     message.alertFailing = object.alertFailing ?? false;
+    message.keepMillis = object.keepMillis ?? undefined;
+    message.keepRuns = object.keepRuns ?? undefined;
     message.parameters = object.parameters ?? "";
     message.source = object.source ?? "";
     message.takeOver = object.takeOver ?? false;

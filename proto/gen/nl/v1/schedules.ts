@@ -53,6 +53,9 @@ export interface ScheduleDefinition {
   runningForMillis: number;
   /** Report only the first of consecutive failures, and then the recovery. Requires feature level 7. */
   alertFailing: boolean;
+  /** How long finished jobs are kept, or of how many runs; at most one. Requires feature level 9. */
+  keepMillis?: number | undefined;
+  keepRuns?: number | undefined;
   jobs: ScheduledJob[];
   /**
    * For a schedule with parameters: JSON from which the server renders the jobs, in place of
@@ -473,6 +476,8 @@ function createBaseScheduleDefinition(): ScheduleDefinition {
     noSuccessForMillis: 0,
     runningForMillis: 0,
     alertFailing: false,
+    keepMillis: undefined,
+    keepRuns: undefined,
     jobs: [],
     source: "",
     description: undefined,
@@ -518,6 +523,12 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
     }
     if (message.alertFailing !== false) {
       writer.uint32(416).bool(message.alertFailing);
+    }
+    if (message.keepMillis !== undefined) {
+      writer.uint32(480).uint64(message.keepMillis);
+    }
+    if (message.keepRuns !== undefined) {
+      writer.uint32(488).uint32(message.keepRuns);
     }
     for (const v of message.jobs) {
       ScheduledJob.encode(v!, writer.uint32(82).fork()).join();
@@ -646,6 +657,22 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
             message.alertFailing = reader.bool();
             continue;
           }
+          case 60: {
+            if (tag !== 480) {
+              break;
+            }
+
+            message.keepMillis = longToNumber(reader.uint64());
+            continue;
+          }
+          case 61: {
+            if (tag !== 488) {
+              break;
+            }
+
+            message.keepRuns = reader.uint32();
+            continue;
+          }
           case 10: {
             if (tag !== 82) {
               break;
@@ -715,6 +742,8 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
     message.noSuccessForMillis = object.noSuccessForMillis ?? 0;
     message.runningForMillis = object.runningForMillis ?? 0;
     message.alertFailing = object.alertFailing ?? false;
+    message.keepMillis = object.keepMillis ?? undefined;
+    message.keepRuns = object.keepRuns ?? undefined;
     message.jobs = object.jobs?.map((e) => ScheduledJob.fromPartial(e)) || [];
     message.source = object.source ?? "";
     message.description = object.description ?? undefined;

@@ -1,0 +1,86 @@
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { timeBefore } from "../../state/runs/read-runs.ts";
+import type { JobSource } from "../../state/schedules/job-source.ts";
+import { lastRunsTest } from "./last-runs.ts";
+
+/** Jobs or their data, grouped by source. All sizes have the same unit. */
+type Evictable<T> = {
+  readonly groups: readonly {
+    readonly source: JobSource;
+    readonly size: number;
+    /** In the order in which the group gives them up. */
+    readonly items: () => Iterable<T>;
+  }[];
+  readonly sizeOf: (item: T) => number;
+  readonly jobOf: (item: T) => Job | undefined;
+};
+
+/** The frequency of a schedule is measured over this many runs, because a webhook declares none. */
+const MEASURED_RUNS = 10;
+
+/**
+ * What is deleted first at a limit (ADR-0082). Scheduled and unscheduled work each have a claim to
+ * half of the capacity, so that a flood of one cannot displace the other.
+ */
+export function* evictionOrder<T>(view: ClusterView, evictable: Evictable<T>): Generator<T> {
+  const { groups, sizeOf } = evictable;
+  const others = groups.find(({ source }) => source === null);
+  const unscheduled = { size: others?.size ?? 0, items: Iterator.from(others?.items() ?? []) };
+  const scheduled = {
+    size: groups.reduce((sum, { size }) => sum + size, 0) - unscheduled.size,
+    items: scheduledOrder(view, evictable),
+  };
+  for (;;) {
+    const larger = unscheduled.size > scheduled.size ? unscheduled : scheduled;
+    const next = larger.items.next();
+    if (next.done === true) break;
+    larger.size -= sizeOf(next.value);
+    yield next.value;
+  }
+  yield* unscheduled.items;
+  yield* scheduled.items;
+}
+
+/** The most frequent schedule comes first. */
+export function byFrequency<G extends { readonly source: JobSource }>(view: ClusterView, groups: readonly G[]): readonly G[] {
+  return groups
+    .map((group) => ({ group, millis: intervalMillis(view, group.source) }))
+    .sort((a, b) => a.millis - b.millis)
+    .map(({ group }) => group);
+}
+
+/** No schedule loses its last runs, or the inputs of unfinished jobs, while another has more. */
+function* scheduledOrder<T>(view: ClusterView, { groups, jobOf }: Evictable<T>): Generator<T> {
+  const schedules = byFrequency(view, groups.filter(({ source }) => source !== null));
+  const spared: T[] = [];
+  const needed: T[] = [];
+  for (const { source, items } of schedules) {
+    const isOfLastRuns = lastRunsTest(view, source);
+    for (const item of items()) {
+      const job = jobOf(item);
+      if (job !== undefined && isOfLastRuns(job)) spared.push(item);
+      else if (isNeeded(view, job)) needed.push(item);
+      else yield item;
+    }
+  }
+  for (const item of spared) {
+    if (isNeeded(view, jobOf(item))) needed.push(item);
+    else yield item;
+  }
+  yield* needed;
+}
+
+const isNeeded = (view: ClusterView, job: Job | undefined): boolean =>
+  job !== undefined && view.neededBy(job) !== null;
+
+/** Measured up to the present, so that a burst of runs, or a schedule that has stopped, fades. */
+function intervalMillis(view: ClusterView, source: JobSource): number {
+  const times: number[] = [];
+  while (source !== null && times.length < MEASURED_RUNS) {
+    const at = timeBefore(view, source, times.at(-1) ?? Infinity);
+    if (at === undefined) break;
+    times.push(at);
+  }
+  if (times.length < 2) return Number.MAX_SAFE_INTEGER;
+  return (Math.max(view.appliedAt, ...times) - Math.min(...times)) / (times.length - 1);
+}

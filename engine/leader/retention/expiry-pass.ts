@@ -1,0 +1,115 @@
+import { FLOW_LIFETIME_LEVEL } from "../../model/feature-level.ts";
+import type { Index, JobId } from "../../model/ids.ts";
+import type { Job } from "../../state/cluster-state.ts";
+import { FLOW } from "../../state/flows/flow.ts";
+import type { CollectJobs } from "../../state/jobs/collect-jobs.ts";
+import { hasStoredJob } from "../../state/lineage/flow-lifetime.ts";
+import { QUOTA, quotaOf } from "../../state/quotas/quota.ts";
+import type { JobSource } from "../../state/schedules/job-source.ts";
+import { byFrequency } from "./eviction-order.ts";
+import { keepingSchedule } from "./last-runs.ts";
+import { clusterRule, hasKeep, type RetentionInput, retentionRule } from "./retention-rule.ts";
+
+/** Jobs that ended after the log index `endedBy` are too new to delete. */
+type Input = RetentionInput & { readonly endedBy: Index };
+
+/** Each value ends a turn of the event loop, with or without a deletion to propose. */
+export type Slices = Generator<CollectJobs | null, undefined>;
+
+/** Applying an entry of this size blocks each node for about 2 ms. */
+export const JOBS_PER_ENTRY_MAX = 250;
+/** Records read in one slice. Jobs that must be kept may precede those that can be deleted. */
+const SCAN_MAX = 2_000;
+/** Finding the rule of a schedule costs as much as reading this many jobs. */
+const RULE_COST = 10;
+
+/** One pass over everything that may have expired. Each slice decides from the state as it is then. */
+export class ExpiryPass {
+  readonly #read: () => Input;
+  readonly #jobIds: JobId[] = [];
+  #rule: CollectJobs["rule"] = "age";
+  #scanned = 0;
+
+  constructor(read: () => Input) {
+    this.#read = read;
+  }
+
+  *slices(): Slices {
+    for (const { source } of this.#read().view.finishedJobs.groups()) {
+      yield* this.#scan(source, retentionRule, ({ id }) => this.#jobIds.push(id));
+    }
+    if (this.#jobIds.length > 0) yield this.#endSlice();
+    this.#rule = "room";
+    yield* this.#enforceQuotas();
+    if (this.#jobIds.length > 0) yield this.#endSlice();
+    yield* this.#findEmptyFlows();
+  }
+
+  /** The jobs that only `keep` retains fit in their owner's quota. Rare schedules are served first. */
+  *#enforceQuotas(): Slices {
+    const { view } = this.#read();
+    const limited = view.finishedJobs.groups().flatMap(({ source }) => {
+      const schedule = keepingSchedule(view, source);
+      if (schedule === undefined || !hasKeep(schedule)) return [];
+      const limit = quotaOf(view.records(QUOTA), schedule.principal)?.jobs;
+      return limit ? { source, owner: schedule.principal, limit } : [];
+    });
+    const used = new Map<string, number>();
+    for (const { source, owner, limit } of byFrequency(view, limited).toReversed()) {
+      let count = used.get(owner) ?? 0;
+      yield* this.#scan(source, clusterRule, () => {
+        count += 1;
+      });
+      used.set(owner, Math.min(count, limit));
+      if (count <= limit) continue;
+      yield* this.#scan(source, clusterRule, ({ id }) => {
+        if (count-- > limit) this.#jobIds.push(id);
+      });
+    }
+  }
+
+  /** Visits the expired jobs, oldest first. If its position is deleted, the next pass continues. */
+  *#scan(source: JobSource, ruleOf: typeof retentionRule, visit: (job: Job) => void): Slices {
+    let lastKept: Job | undefined;
+    do {
+      if (this.#isSliceFull) yield this.#endSlice();
+      const input = this.#read();
+      const { view, endedBy } = input;
+      if (lastKept !== undefined && view.jobs.get(lastKept.id) !== lastKept) return;
+      const { before, hasExpired } = ruleOf(input, source);
+      this.#scanned += RULE_COST;
+      for (const job of view.finishedJobs.of(source, lastKept?.id)) {
+        // Every later job finished after this one was submitted.
+        if (job.submittedAt >= before) return;
+        if (job.updatedIndex <= endedBy && hasExpired(job)) visit(job);
+        if (this.#jobIds.at(-1) !== job.id) lastKept = job;
+        this.#scanned += 1;
+        if (this.#isSliceFull) break;
+      }
+    } while (this.#isSliceFull);
+  }
+
+  /** Apply deletes a flow with its last job. This finds those that lost it at an earlier level. */
+  *#findEmptyFlows(): Slices {
+    const { view, now, settings } = this.#read();
+    if (view.featureLevel < FLOW_LIFETIME_LEVEL) return;
+    const flowIds: string[] = [];
+    for (const { id, submittedAt } of view.records(FLOW).values()) {
+      if (submittedAt >= now - settings.jobsKeptMillis) break;
+      if (!hasStoredJob(view, id) && flowIds.push(id) === JOBS_PER_ENTRY_MAX) break;
+      this.#scanned += 1;
+      if (this.#isSliceFull) yield this.#endSlice();
+    }
+    if (flowIds.length > 0) yield { kind: "collect-jobs", jobIds: [], rule: "age", flowIds };
+  }
+
+  get #isSliceFull(): boolean {
+    return this.#scanned >= SCAN_MAX || this.#jobIds.length >= JOBS_PER_ENTRY_MAX;
+  }
+
+  #endSlice(): CollectJobs | null {
+    this.#scanned = 0;
+    const jobIds = this.#jobIds.splice(0);
+    return jobIds.length === 0 ? null : { kind: "collect-jobs", jobIds, rule: this.#rule };
+  }
+}

@@ -1,0 +1,78 @@
+import type { UnixMillis } from "../../model/ids.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { finishTime, mayExpire } from "../../state/lineage/retention.ts";
+import type { JobSource } from "../../state/schedules/job-source.ts";
+import type { Schedule } from "../../state/schedules/schedule.ts";
+import type { LeaderSettings } from "../settings.ts";
+import { keepingSchedule, lastRunsTest, startOfLastRuns, unfinishedTimes } from "./last-runs.ts";
+
+export type RetentionInput = {
+  readonly view: ClusterView;
+  readonly now: number;
+  readonly settings: Pick<LeaderSettings, "jobsKeptMillis" | "keepsLastRuns">;
+};
+
+/** Which finished jobs of one source have expired. Valid until the state changes. */
+export type RetentionRule = {
+  /** No job has expired that finished at this time or later. */
+  readonly before: number;
+  readonly hasExpired: (job: Job) => boolean;
+};
+
+/** The rule for jobs without `keep`. */
+export function clusterRule(input: RetentionInput, source: JobSource): RetentionRule {
+  return ageRule(input, source, input.settings.jobsKeptMillis);
+}
+
+/** With `keep`, nothing is deleted from a run that has not finished. */
+export function retentionRule(input: RetentionInput, source: JobSource): RetentionRule {
+  const schedule = keepingSchedule(input.view, source);
+  if (schedule === undefined || !hasKeep(schedule)) return clusterRule(input, source);
+  const { keepRuns, keepMillis = 0 } = schedule;
+  const rule = keepRuns === undefined ? ageRule(input, source, keepMillis) : countRule(input, schedule, keepRuns);
+  const unfinished = unfinishedTimes(input.view, schedule);
+  return { ...rule, hasExpired: (job) => !unfinished.has(timeOf(job)) && rule.hasExpired(job) };
+}
+
+export const hasKeep = ({ keepRuns, keepMillis }: Schedule): boolean => (keepRuns ?? keepMillis) !== undefined;
+
+function ageRule({ view, now, settings }: RetentionInput, source: JobSource, millis: number): RetentionRule {
+  const before = now - millis;
+  const isOfLastRuns = lastRunsTest(view, settings.keepsLastRuns ? source : null);
+  return {
+    before,
+    hasExpired: (job) => finishTime(job) < before && !isOfLastRuns(job) && mayExpire(view, job, before),
+  };
+}
+
+/**
+ * A run expires when `count` runs for later times have started after it. The backfill or repair of
+ * an old day can therefore be read, though for no longer than the cluster's period.
+ */
+function countRule(input: RetentionInput, schedule: Schedule, count: number): RetentionRule {
+  const { view } = input;
+  const { byTime } = view.scheduledJobs(schedule);
+  const start = startOfLastRuns(view, schedule, count);
+  const [firstKept] = byTime.get(start) ?? [];
+  const keptOrder = firstKept === undefined ? Infinity : view.orderOf(firstKept);
+  const [atOnce, byAge] = [ageRule(input, schedule, 0), clusterRule(input, schedule)];
+  const rules = new Map<UnixMillis, RetentionRule>();
+  const ruleAt = (at: UnixMillis): RetentionRule => {
+    const newest = [...(byTime.get(at) ?? [])].at(-1);
+    const rule = newest === undefined || view.orderOf(newest) < keptOrder ? atOnce : byAge;
+    rules.set(at, rule);
+    return rule;
+  };
+  // Elements can be left of a run whose array has been deleted.
+  const [oldest] = view.finishedJobs.of(schedule);
+  const hasSurplus = byTime.size > count || (oldest !== undefined && timeOf(oldest) < start);
+  return {
+    before: hasSurplus ? atOnce.before : -Infinity,
+    hasExpired(job) {
+      const at = timeOf(job);
+      return at < start && (rules.get(at) ?? ruleAt(at)).hasExpired(job);
+    },
+  };
+}
+
+const timeOf = ({ scheduled }: Job): UnixMillis => scheduled?.at ?? (0 as UnixMillis);

@@ -1,0 +1,196 @@
+import { describe, expect, test } from "bun:test";
+import { noChanges } from "../../model/blobs/blob-sync.ts";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import { FLOW } from "../../state/flows/flow.ts";
+import { SCHEDULE, type Schedule, type ScheduleSpec } from "../../state/schedules/schedule.ts";
+import type { CommandBody } from "../../state/command.ts";
+import { blobId, MIB, StoredData } from "../../state/testing/stored-data.ts";
+import { job, node, nodeInfo } from "../../state/testing/test-cluster.ts";
+import { submitSteps } from "../../state/testing/test-flow.ts";
+import { putNightly } from "../../state/testing/test-schedule.ts";
+import { chooseTrimmed } from "../blobs/choose-trimmed.ts";
+import { Holdings, jobOfBlob } from "../blobs/holdings.ts";
+import { CollectJobs } from "../collect-jobs.ts";
+import type { Leadership } from "../leadership.ts";
+import { LEADER_DEFAULTS, type LeaderSettings } from "../settings.ts";
+
+const MINUTE = 60_000;
+const DAY = 24 * 60 * MINUTE;
+const OPERATOR = { keepsLastRuns: false };
+
+const range = (first: number, last: number): number[] =>
+  Array.from({ length: last - first + 1 }, (_, i) => first + i);
+
+/** Each run is one numbered job, with a mebibyte of files. */
+class Runs extends StoredData {
+  put(name: string, change: Partial<ScheduleSpec> = {}): void {
+    expect(this.run({ ...putNightly({ overlap: "allow", ...change }), name }).kind).toBe("ok");
+  }
+
+  fire(name: string, number: number): void {
+    const { revision } = this.state.records(SCHEDULE).get(name) as Schedule;
+    const times = { instant: this.now, nextAt: (this.now + MINUTE) as UnixMillis, missedAt: null };
+    const ids = { jobIds: [job(number)], flowId: job(number) };
+    this.run({ kind: "fire-schedule", name, revision, cause: "due", ...times, ...ids, mayChangeAny: false });
+  }
+
+  runEvery(millis: number, name: string, numbers: readonly number[], exitCode = 0): void {
+    for (const number of numbers) {
+      this.wait(millis);
+      this.fire(name, number);
+      this.assign(number);
+      this.finish(number, exitCode);
+      const blobs = [{ id: blobId(number), sizeBytes: MIB, content: "files" }] as const;
+      const sealed = [{ attemptId: this.newest(number).id, blobs }];
+      this.run({ kind: "record-blobs", ...noChanges(node(1)), sealed });
+    }
+  }
+
+  /** Runs the duty for five minutes, and returns the jobs that are left. */
+  kept(settings: Partial<LeaderSettings> = {}, afterEntry = (): void => {}): number[] {
+    const timers: { at: number; callback: () => void }[] = [];
+    const replica = { view: this.state, time: () => this.now, status: () => ({ strayClocks: [] }) };
+    // Only what the duty uses.
+    const leadership = {
+      options: { replica, logger: { log: () => {} }, settings: { ...LEADER_DEFAULTS, ...settings } },
+      after: (millis: number, callback: () => void) => timers.push({ at: this.now + millis, callback }),
+      propose: (body: CommandBody, done: (result: { ok: boolean }) => void) => {
+        done({ ok: this.run(body).kind === "ok" });
+        afterEntry();
+      },
+    };
+    new CollectJobs(leadership as unknown as Leadership).start();
+    for (const end = this.now + 5 * MINUTE; this.now < end; ) {
+      const { at, callback } = timers.sort((a, b) => a.at - b.at).shift() ?? expect.unreachable();
+      this.wait(Math.max(0, at - this.now));
+      callback();
+    }
+    return [...this.state.jobs.keys()].map(Number);
+  }
+}
+
+/** Runs 1 and 2 have completed, and runs 3 to 7 have failed. The last is ten days old. */
+function monthly(change: Partial<ScheduleSpec> = {}): Runs {
+  const runs = new Runs();
+  runs.put("monthly", change);
+  runs.runEvery(30 * DAY, "monthly", [1, 2]);
+  runs.runEvery(30 * DAY, "monthly", range(3, 7), 1);
+  runs.wait(10 * DAY);
+  return runs;
+}
+
+describe("a schedule", () => {
+  test.each([
+    [{}, {}, [2, 5, 6, 7]],
+    [{}, OPERATOR, []],
+    [{ keepRuns: 1 }, {}, [2, 7]],
+    [{ keepRuns: 4 }, OPERATOR, [4, 5, 6, 7]],
+    [{ keepRuns: 9 }, {}, range(1, 7)],
+    [{ keepMillis: 45 * DAY }, OPERATOR, [6, 7]],
+    [{ keepMillis: 101 * DAY }, {}, [2, 4, 5, 6, 7]],
+    [{ keepMillis: DAY }, {}, [2, 5, 6, 7]],
+    [{ keepMillis: 11 * DAY }, { ...OPERATOR, jobsKeptMillis: 999 * DAY }, [7]],
+  ])("with %j and the settings %j keeps runs %j", (keep, settings, expected) => {
+    expect(monthly(keep).kept(settings)).toEqual(expected);
+  });
+
+  test("does not count an unfinished run", () => {
+    const runs = monthly({ keepRuns: 1 });
+
+    runs.fire("monthly", 8);
+
+    expect(runs.kept(OPERATOR)).toEqual([7, 8]);
+  });
+
+  test("keeps the repair of an older run until enough runs have followed it", () => {
+    const runs = monthly({ keepRuns: 2 });
+    const jobs = [{ jobId: job(30), spec: runs.job(3).spec.bytes, rerunOf: job(3) }];
+    runs.run({ kind: "submit-jobs", jobs });
+    runs.assign(30);
+    runs.finish(30, 0);
+
+    expect(runs.kept(OPERATOR)).toEqual([3, 6, 7, 30]);
+    runs.runEvery(MINUTE, "monthly", [8, 9]);
+    expect(runs.kept(OPERATOR)).toEqual([8, 9]);
+  });
+
+  test("keeps nothing from nl rm, or after its own removal", () => {
+    const runs = monthly({ keepRuns: 9 });
+
+    runs.run({ kind: "remove-job", jobId: job(7) });
+    expect(runs.kept()).toEqual(range(1, 6));
+    runs.run({ kind: "remove-schedule", name: "monthly", mayChangeAny: true });
+    expect(runs.kept()).toEqual([]);
+  });
+
+  test("loses no more runs once keep is raised in the middle of a pass", () => {
+    const runs = new Runs();
+    runs.put("poll", { keepRuns: 1 });
+    runs.runEvery(MINUTE, "poll", range(1, 300));
+
+    expect(runs.kept({}, () => runs.put("poll", { keepRuns: 40 }))).toEqual(range(261, 300));
+  });
+});
+
+describe("the most frequent schedule loses its runs first", () => {
+  function mixed(): Runs {
+    const runs = monthly({ keepRuns: 9 });
+    runs.put("poll", { keepRuns: 9 });
+    runs.runEvery(MINUTE, "poll", range(11, 15));
+    return runs;
+  }
+
+  test("at the limit on jobs, but the last runs of all schedules go last", () => {
+    const runs = mixed();
+
+    expect(runs.kept({ finishedMax: 10 })).toEqual([...range(1, 7), 13, 14, 15]);
+    expect(runs.kept({ finishedMax: 7 })).toEqual([2, 5, 6, 7, 13, 14, 15]);
+    expect(runs.kept({ finishedMax: 4 })).toEqual([2, 5, 6, 7]);
+  });
+
+  test("unless unscheduled jobs are the majority", () => {
+    const runs = mixed();
+    for (const number of range(21, 50)) runs.store(number, 1);
+
+    expect(runs.kept({ finishedMax: 24 })).toEqual([...range(1, 7), ...range(11, 15), ...range(39, 50)]);
+  });
+
+  test("at its owner's quota, which counts only what the cluster would delete", () => {
+    const runs = mixed();
+    runs.run({ kind: "set-quota", user: "*", running: 0, jobs: 4, share: 0 });
+
+    expect(runs.kept()).toHaveLength(12);
+    runs.wait(8 * DAY);
+    expect(runs.kept()).toEqual([...range(1, 7), ...range(12, 15)]);
+  });
+
+  test("when a node is short of space", () => {
+    const { state: view, now } = mixed();
+
+    const { trimmed } = chooseTrimmed({
+      view, now, suspects: new Set(), holdings: new Holdings(view, node(1)), excessBytes: 6 * MIB,
+      lackingDiskBytes: 0, isCopyDue: () => false, spareBytes: new Map(), moving: new Set(), mayMove: () => true,
+    });
+
+    expect(trimmed.map((blob) => Number(jobOfBlob(view, blob)?.id))).toEqual([11, 12, 1, 3, 4, 13]);
+  });
+});
+
+test("a flow that lost its jobs at level 8 is deleted after the retention period", () => {
+  const runs = new Runs(8);
+  const empty = submitSteps(runs, job(1), { a: {} });
+  submitSteps(runs, job(2), { a: {} });
+  empty.cancel("a");
+  empty.remove("a");
+  const featureLevel = FEATURE_LEVEL;
+  for (const i of [1, 2, 3]) runs.run({ kind: "register-node", node: nodeInfo(i, { featureLevel }) });
+  runs.run({ kind: "raise-feature-level", featureLevel });
+
+  runs.kept();
+  expect(runs.state.records(FLOW).size).toBe(2);
+  runs.wait(7 * DAY);
+  runs.kept();
+
+  expect([...runs.state.records(FLOW).keys()]).toEqual([job(2)]);
+});
