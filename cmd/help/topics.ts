@@ -11,6 +11,7 @@ const page =
 
 const jobFields: Page = async () => (await import("./fields.ts")).jobFieldTable();
 const scheduleFields: Page = async () => (await import("./fields.ts")).scheduleFieldTable();
+const limits: Page = async () => (await import("./limits.ts")).limitTable();
 const roles: Page = async (tree) => (await import("./roles.ts")).roleTable(tree);
 const settings: Page = async () => (await import("./config.ts")).settingsTable();
 
@@ -69,6 +70,7 @@ export const TOPICS: ReadonlyMap<string, Page> = new Map([
   ["audit-log", page(() => import("./audit-log.md", { with: { type: "text" } }))],
   ["past-runs", page(() => import("./past-runs.md", { with: { type: "text" } }))],
   ["retention", page(() => import("./retention.md", { with: { type: "text" } }))],
+  ["limits", page(() => import("./limits.md", { with: { type: "text" } }), limits)],
   ["backups", page(() => import("./backups.md", { with: { type: "text" } }))],
   ["object-storage", page(() => import("./object-storage.md", { with: { type: "text" } }))],
   ["upgrades", page(() => import("./upgrades.md", { with: { type: "text" } }))],
