@@ -13,6 +13,7 @@ import { benchNodes } from "./bench/nodes/nodes.ts";
 import { benchWorkers } from "./bench/nodes/workers.ts";
 import { parseOptions } from "./bench/options.ts";
 import { benchRaft } from "./bench/raft.ts";
+import { benchRecords } from "./bench/records.ts";
 import { benchRelease } from "./bench/release.ts";
 import { benchSchedules } from "./bench/schedules.ts";
 import { benchSlowDisk } from "./bench/slow-disk.ts";
@@ -24,7 +25,7 @@ import { benchTop } from "./bench/top.ts";
 
 /** `bun run bench submit`, `bun run bench up`, …: see scripts/bench/README.md. */
 
-const USAGE = `usage: bun run bench release|submit|raft|up|jobs|map|data|nodes|workers|measuring|memory|snapshot|failover|soak|slow-disk|top|history|schedules [options]
+const USAGE = `usage: bun run bench release|submit|raft|up|jobs|map|data|nodes|workers|measuring|memory|snapshot|failover|soak|slow-disk|top|history|schedules|records [options]
 options: --rounds N --seconds S --only TEXT --no-etcd --distinct --binary PATH
          --baseline PATH --profile DIR --data DIR --kills N --minutes N --jobs N --workers N`;
 
@@ -46,6 +47,7 @@ const BENCHES = new Map([
   ["slow-disk", benchSlowDisk],
   ["top", benchTop],
   ["history", benchHistory],
+  ["records", benchRecords],
   ["schedules", benchSchedules],
 ]);
 

@@ -23,6 +23,7 @@ import { JobSpec as SpecMessage } from "../../proto/gen/nl/v1/spec.ts";
 import { ALICE } from "./api-cluster.ts";
 import { indexesOf, latestIn, type Selection, type Step } from "./model.ts";
 import { comparePlan, compareStart, isExcused, scheduleOf } from "./readers.ts";
+import { submitUnrelated } from "./unrelated-work.ts";
 import { FLOW_TIMEOUT_MILLIS, type Known, type Subject, type World } from "./world.ts";
 
 type Operation = (world: World) => Promise<void> | void;
@@ -367,6 +368,15 @@ const recompute: Operation = (world) => {
   end(world, job, exitCode);
   if (exitCode === 0) world.copies.set(`${id}/${index}`, jobId as JobId);
 };
+
+/** Unrelated flows and jobs are submitted and deleted. The model is not told. */
+export function passWeeks({ nl, newId, trace }: World): void {
+  trace.push("two weeks of unrelated work");
+  const jobIds = submitUnrelated(nl, newId);
+  for (const jobId of jobIds) nl.apply({ kind: "cancel-job", jobId });
+  nl.wait(14 * 86_400_000);
+  nl.apply({ kind: "collect-jobs", jobIds, rule: "age" });
+}
 
 const reload: Operation = (world) => {
   world.trace.push("snapshot");

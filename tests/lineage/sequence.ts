@@ -1,8 +1,13 @@
+import { overrideLimits } from "../../engine/model/limits.ts";
+import { SimRandom } from "../sim/world/sim-random.ts";
 import { compareFamilies } from "./kept-families.ts";
-import { OPERATIONS, runJobs, startRun } from "./operations.ts";
+import { OPERATIONS, passWeeks, runJobs, startRun } from "./operations.ts";
 import { compareReaders } from "./readers.ts";
+import { SMALL_LIMITS } from "./small-limits.ts";
 import { World } from "./world.ts";
 
+/** The model expects every dead letter. */
+const LIMITS_OF_ODD_SEEDS = { ...SMALL_LIMITS, deadLetters: 1_000, tombstones: 1_000 };
 const OPERATIONS_MAX = 8;
 const CHOICES = OPERATIONS.flatMap(([weight, operation]) =>
   Array.from({ length: weight }, () => operation),
@@ -10,7 +15,9 @@ const CHOICES = OPERATIONS.flatMap(([weight, operation]) =>
 
 /** Applies random operations to nl and to the model. Throws, with the history, if they differ. */
 export async function runSequence(seed: number): Promise<World> {
+  using _ = overrideLimits(seed % 2 === 1 ? LIMITS_OF_ODD_SEEDS : {});
   const world = new World(seed);
+  const weeks = new SimRandom(seed, "weeks");
   let [compared, index] = [world.nl.state, 0];
   const compare = async (): Promise<void> => {
     const { state } = world.nl;
@@ -24,6 +31,10 @@ export async function runSequence(seed: number): Promise<World> {
     for (let left = 2 + world.random.below(OPERATIONS_MAX - 1); left > 0; left--) {
       runJobs(world);
       await compare();
+      if (weeks.chance(0.15)) {
+        passWeeks(world);
+        await compare();
+      }
       await world.random.pick(CHOICES)(world);
       await compare();
     }

@@ -2,13 +2,17 @@ import type { Limits } from "../../engine/model/limits.ts";
 
 /** Limits that may remove detail, but must change no outcome. */
 export const SMALL_LIMITS = {
-  finishedJobs: 16,
+  finishedJobs: 10,
   tombstones: 4,
   flows: 2,
   deadLetters: 3,
   usageDays: 2,
+  runRecords: 3,
+  replacedRuns: 1,
+  removedSchedules: 1,
+  removedScheduleMillis: 3 * 86_400_000,
   recentFirings: 3,
-  unstartedRuns: 2,
+  unstartedRuns: 1,
   cachedRuns: 2,
   decodedSpecs: 4,
   admittedSpecs: 2,
@@ -24,6 +28,6 @@ export const SMALL_LIMITS = {
 export const SMALL_QUEUES = {
   waitingRuns: 2,
   blockedRuns: 3,
-  trackedJobs: 4,
-  pauses: 2,
+  trackedJobs: 2,
+  pauses: 1,
 } satisfies Partial<Limits>;

@@ -10,7 +10,7 @@ import { SMALL_LIMITS } from "./small-limits.ts";
 export function submitUnrelated(nl: ApiCluster, newId: () => JobId): readonly JobId[] {
   const before = nl.state.jobs.size;
   for (let i = 0; i <= SMALL_LIMITS.flows; i++) {
-    const spec = specWith({ name: "other", timeoutMillis: 60_000 + i });
+    const spec = specWith({ name: "other", timeoutMillis: 60_000 + nl.state.appliedIndex });
     const flow = bindFlow({ flowId: newId(), name: "other", jobs: [{ name: "other", spec }] });
     assert(flow.ok, "the flow is valid");
     nl.apply({ kind: "submit-flow", flow: flow.value, mayUseAll: false }, "user/carol");

@@ -4,6 +4,7 @@ import { leaseProfile } from "./lease/lease-profile.ts";
 import { bucketProfile, storeProfile } from "./node/node-profile.ts";
 import { NodeSimulation } from "./node/node-simulation.ts";
 import { pauseProfile } from "./pauses/pause-profile.ts";
+import { createRecordsWorld } from "./records/records-world.ts";
 import { type CreateWorld, type Limits, NO_LIMITS, type Trace, type World } from "./run.ts";
 import { SqliteSimulation } from "./sqlite/sqlite-simulation.ts";
 import { temporaryProfile } from "./temporary/temporary-profile.ts";
@@ -20,6 +21,7 @@ const LAYERS: Readonly<Record<string, CreateWorld>> = {
   pauses: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, pauseProfile),
   broken: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, brokenProfile),
   triggers: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, triggerProfile),
+  records: createRecordsWorld,
   temporary: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, temporaryProfile),
   // Must fail: it shows that the checkers detect lost fsyncs.
   lying: (seed, trace, limits) => new CoreSimulation(seed, trace, { ...limits, ...LYING_DISKS }),

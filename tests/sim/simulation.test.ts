@@ -50,6 +50,13 @@ describe("whole nodes", () => {
     expect(reports.reduce((sum, { coverage }) => sum + coverage.fired, 0)).toBeGreaterThan(60);
   });
 
+  test("keep the outcome of each scheduled run through edits, upgrades and full tables", async () => {
+    const { reports, failures } = await runInParallel({ layer: "records", from: 0, count: 4 });
+
+    expect(failures).toEqual([]);
+    expect(reports.some(({ coverage }) => coverage.recordsWithoutJobs > 0)).toBe(true);
+  });
+
   test("start no attempt once a pause has reached its node, and run every job afterwards", async () => {
     const { reports, failures } = await runInParallel({ layer: "pauses", from: 0, count: 6 });
 

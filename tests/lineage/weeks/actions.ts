@@ -8,8 +8,7 @@ import {
   runSchedule,
 } from "../../../engine/api/schedules/change-schedule.ts";
 import { getRun } from "../../../engine/api/schedules/get-run.ts";
-import type { Result } from "../../../engine/lib/result.ts";
-import type { NlError } from "../../../engine/model/error-code.ts";
+import { putNightly } from "../../../engine/state/testing/test-schedule.ts";
 import { RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";
 import { RerunJobRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { BackfillScheduleRequest, GetRunRequest } from "../../../proto/gen/nl/v1/schedules.ts";
@@ -18,7 +17,7 @@ import { ALICE } from "../api-cluster.ts";
 import { submitUnrelated } from "../unrelated-work.ts";
 import { DAILY, DAY, type Definition, dateIn, HOUR, ZONES, type Zone } from "./definition.ts";
 import { type Ledger, outcomeOf, type SeenRun } from "./ledger.ts";
-import { callerNamed, type World } from "./world.ts";
+import { callerNamed, codeOf, type World } from "./world.ts";
 
 /** Something that a user does. It names no job id, so another world can repeat it. */
 export type Action = {
@@ -30,7 +29,6 @@ export type Action = {
 /** `ledger` is that of a random schedule. Null if the action does not apply. */
 type Choice = (random: SimRandom, seen: World, ledger: Ledger) => Action | null;
 
-const codeOf = (result: Result<unknown, NlError>): string => (result.ok ? "ok" : result.error.code);
 const timeOf = ({ at }: SeenRun): string => new Date(at).toISOString();
 
 const sameRun = (world: World, { ledger, at }: SeenRun): SeenRun =>
@@ -89,6 +87,7 @@ async function remove(world: World, name: string): Promise<string> {
   const removed = await removeSchedule(world.nl.context, ALICE, { name });
   if (removed.ok)
     Object.assign(world.ledger(name) as Ledger, { removedAt: world.nl.now, isPaused: false });
+  world.removals += Number(removed.ok);
   return codeOf(removed);
 }
 
@@ -170,7 +169,7 @@ export async function rerunByDate(
     caller,
     GetRunRequest.fromPartial({ name: run.ledger.name, date: timeOf(run) }),
   );
-  if (!found.ok) return found.error.code;
+  if (!found.ok) return codeOf(found);
   const { flow, wholeJobId: jobId } = found.value;
   const id = world.newId();
   return codeOf(
@@ -219,6 +218,9 @@ const backfill: Choice = (random, { nl }, { name, definition: { zone, owner } })
         rerun,
         backfillId: world.newId(),
       });
+      const plan = await backfillSchedule(world.nl.context, ALICE, { ...request, dryRun: true });
+      if (!rerun && plan.ok && plan.value.times.some(({ isBeforeRecords }) => isBeforeRecords))
+        world.hasActedOnExpired = true;
       return codeOf(await backfillSchedule(world.nl.context, callerNamed(owner), request));
     },
   };
@@ -263,6 +265,36 @@ const flood: Choice = () => ({
   run: ({ nl, newId }) => void submitUnrelated(nl, newId),
 });
 
+const floodSchedules: Choice = () => ({
+  text: "unrelated schedules run once, and are removed with their jobs",
+  run: async (world) => {
+    const { nl } = world;
+    for (const jobId of [world.newId(), world.newId()]) {
+      const name = `other${jobId}`;
+      nl.apply({ ...putNightly(), name, paused: true });
+      await runSchedule(nl.context, ALICE, { name, jobId, parameters: {} });
+      nl.apply({ kind: "cancel-job", jobId });
+      await removeJob(nl.context, ALICE, { jobId });
+      await removeSchedule(nl.context, ALICE, { name });
+      world.removals += 1;
+    }
+    return "ok";
+  },
+});
+
+const pauseBriefly: Choice = (_, { isPaused }) =>
+  isPaused
+    ? null
+    : {
+        text: "two short pauses of the cluster",
+        run: ({ nl }) => {
+          for (const message of ["first", "second"]) {
+            nl.apply({ kind: "pause-cluster", message });
+            nl.apply({ kind: "resume-cluster" });
+          }
+        },
+      };
+
 const restart: Choice = (random, { isPaused }) => {
   const how = random.pick(
     isPaused ? (["reload"] as const) : (["reload", "reload", "restore"] as const),
@@ -296,5 +328,7 @@ export const CHOICES: readonly (readonly [number, Choice])[] = [
   [2, cancel],
   [2, removeJobs],
   [2, flood],
+  [1, floodSchedules],
+  [1, pauseBriefly],
   [2, restart],
 ];

@@ -2,6 +2,7 @@ import { planBackfillRun } from "../../../engine/api/reruns/plan-backfill-run.ts
 import { CollectJobs } from "../../../engine/leader/collect-jobs.ts";
 import { type LeaderDutiesOptions, Leadership } from "../../../engine/leader/leadership.ts";
 import { FireSchedules } from "../../../engine/leader/schedules/fire-schedules.ts";
+import { maintainRunRecords } from "../../../engine/leader/schedules/maintain-run-records.ts";
 import { RunBackfills } from "../../../engine/leader/schedules/run-backfills.ts";
 import { LEADER_DEFAULTS, type LeaderSettings } from "../../../engine/leader/settings.ts";
 import { watchSchedules } from "../../../engine/leader/watch-schedules.ts";
@@ -54,6 +55,7 @@ export class Leader {
       for (const duty of this.#duties) duty.start();
       new CollectJobs(leadership).start();
       watchSchedules(leadership);
+      maintainRunRecords(leadership);
     });
   }
 
@@ -62,13 +64,13 @@ export class Leader {
   }
 
   /** Runs the timers that are due, and those that they set for now. */
-  work(turn = (callback: () => void): void => callback()): void {
+  *turns(): Generator<void> {
     let turns = 0;
     for (const timer of this.#timers) {
       if (timer.at > this.#nl.now) continue;
       assert(++turns < TURNS_MAX, "the leader becomes idle");
       this.#timers.delete(timer);
-      turn(timer.callback);
+      yield timer.callback();
     }
   }
 }

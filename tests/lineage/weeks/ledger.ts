@@ -26,6 +26,10 @@ export type SeenRun = {
 export class Ledger {
   definition: Definition;
   isPaused = false;
+  /** Of its latest creation. */
+  createdAt = 0;
+  /** How nl distinguishes it from other schedules of its name. */
+  createdIndex = 0;
   removedAt: number | null = null;
   /** The run that counts for each time. */
   readonly runs = new Map<number, SeenRun>();

@@ -1,47 +1,197 @@
+import { backfillSchedule } from "../../../engine/api/schedules/backfill-schedule.ts";
 import { getRun } from "../../../engine/api/schedules/get-run.ts";
 import { getSchedule } from "../../../engine/api/schedules/read-schedules.ts";
 import { assert } from "../../../engine/lib/assert.ts";
-import { GetRunRequest, GetScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";
+import { LIMITS } from "../../../engine/model/limits.ts";
+import { allFlows } from "../../../engine/state/flows/flow.ts";
+import { DEAD_LETTER } from "../../../engine/state/jobs/dead-letter.ts";
+import {
+  BackfillScheduleRequest,
+  GetRunRequest,
+  GetScheduleRequest,
+  type GetScheduleResponse,
+  type ScheduleFiring,
+} from "../../../proto/gen/nl/v1/schedules.ts";
 import { ALICE } from "../api-cluster.ts";
-import { type Ledger, outcomeOf } from "./ledger.ts";
-import type { World } from "./world.ts";
+import { dateIn, type Zone } from "./definition.ts";
+import { hasCompleted, type Ledger, latestJobs, outcomeOf, type SeenRun } from "./ledger.ts";
+import { codeOf, type World } from "./world.ts";
 
-/** What nl reports, by question. A question has no entry if nl reports that the answer has expired. */
-export type Answers = Map<string, string>;
+/** What nl reports, by question. A question has no entry if its answer has expired. */
+export type Answers = Map<string, unknown>;
 
-/** Compares what nl reports about each schedule with its ledger. */
-export async function compareReaders(world: World): Promise<Answers> {
+type Expect = World["expect"];
+type Read = GetScheduleResponse & { readonly history: readonly ScheduleFiring[] };
+
+/** Compares the history of each schedule with its ledger. */
+export async function compareHistories(world: World): Promise<Answers> {
   const answers: Answers = new Map();
   for (const ledger of world.live) {
-    await compareHistory(world, ledger, answers);
-    await compareDates(world, ledger);
+    const { name } = ledger;
+    const request = GetScheduleRequest.fromPartial({ name, historyLimit: 1_000 });
+    const result = await getSchedule(world.nl.context, ALICE, request);
+    assert(result.ok && result.value.schedule !== undefined, "a schedule can be read");
+    const { history, alerts, missedRuns } = result.value.schedule;
+    const read = { ...result.value, history };
+    for (const entry of history) {
+      compareEntry(world, ledger, entry);
+      const { outcome, state, cause, timezone, version, failedStep } = entry;
+      answers.set(`${name} ${entry.instant}`, [
+        outcome,
+        state,
+        cause,
+        timezone,
+        version,
+        failedStep,
+      ]);
+    }
+    compareKept(world, ledger, read);
+    compareDue(world, ledger, read);
+    compareWaiting(world, ledger, read);
+    answers.set(`alerts of ${name}`, [missedRuns, ...alerts.map(({ kind }) => kind).sort()]);
+    answers.set(`runs of ${name}`, ledger.runs.size);
   }
+  compareFlows(world);
+  compareDeadLetters(world);
   return answers;
 }
 
-async function compareHistory(
-  world: World,
-  { name, runs }: Ledger,
-  answers: Answers,
-): Promise<void> {
-  const read = await getSchedule(
-    world.nl.context,
-    ALICE,
-    GetScheduleRequest.fromPartial({ name, historyLimit: 1_000 }),
-  );
-  assert(read.ok, "a schedule can be read");
-  for (const { instant, outcome, flowState, jobs } of read.value.schedule?.history ?? []) {
-    const run = runs.get(instant);
-    const state = flowState || jobs[0]?.state.replace("pending", "running") || outcome;
-    if (run && !run.mayBeUnknown) world.expect("the outcome in the history", state, outcomeOf(run));
-    answers.set(`${name} ${instant}`, state);
+function compareEntry(world: World, ledger: Ledger, entry: ScheduleFiring): void {
+  const { instant, outcome, state } = entry;
+  const run = ledger.runs.get(instant);
+  const expect: Expect = (kind, found, expected) =>
+    world.expect(`${kind} (${ledger.name} ${instant})`, found, expected);
+  if (run === undefined) {
+    expect("a time has started", outcome === "started", false);
+    if (outcome === "skipped") expect("a skipped time has a reason", entry.detail !== "", true);
+    return;
+  }
+  if (run.mayBeUnknown && state === "unknown") return;
+  expect("the outcome", state ?? outcome, outcomeOf(run));
+  if (run.mayBeUnknown) return;
+  const written = `${run.definition.steps} ${run.definition.version}`;
+  if (entry.version)
+    expect("the version", world.versions.getOrInsert(entry.version, written), written);
+  expect("the jobs are deleted", entry.isExpired ?? false, !run.jobs.some(world.isStored));
+  compareDetails(expect, entry, run);
+}
+
+function compareDetails(expect: Expect, entry: ScheduleFiring, run: SeenRun): void {
+  const { steps } = run.definition;
+  expect("the date that the jobs saw", dateIn(run.at, entry.timezone as Zone), run.date);
+  expect("the cause", entry.cause, run.cause);
+  if (entry.state === "running") return;
+  expect("a rerun is named", Boolean(entry.rerunId), run.jobs.length > steps.length);
+  if (entry.state === "cancelled") return;
+  expect("the duration is known", Boolean(entry.startedAt && entry.finishedAt), true);
+  const failed = latestJobs(run).find(({ end }) => end === "failed");
+  if (steps.length > 1) expect("the failed step", entry.failedStep, failed?.step);
+}
+
+/** A run may leave the history only behind enough newer ones, and nl must state that. */
+function compareKept(world: World, ledger: Ledger, { history, incompleteUntil = 0 }: Read): void {
+  const listed = new Set(history.map(({ instant }) => instant));
+  const oldestKept = history.at(-LIMITS.runRecords)?.instant ?? 0;
+  const { lastSuccess, name } = ledger;
+  for (const run of ledger.runs.values().filter(({ at }) => !listed.has(at))) {
+    const { at, jobs, mayBeUnknown } = run;
+    const isKept = !mayBeUnknown && (at > oldestKept || run === lastSuccess);
+    world.expect("a record is lost", isKept || jobs.some(world.isStored) ? [name, at] : [], []);
+    world.expect("a record is missing without a note", at > incompleteUntil ? [name, at] : [], []);
   }
 }
 
-async function compareDates(world: World, { name, sortedRuns }: Ledger): Promise<void> {
-  for (const { date, at } of sortedRuns.filter(({ jobs }) => jobs.every(world.isStored))) {
-    const found = await getRun(world.nl.context, ALICE, GetRunRequest.fromPartial({ name, date }));
-    if (!found.ok && found.error.code === "ambiguous_id") continue;
-    world.expect("the run of a date", found.ok && found.value.flow?.scheduledAt, at);
+/** Each time that came has an entry, or is among the missed times that an entry counts. */
+function compareDue(
+  world: World,
+  ledger: Ledger,
+  { history, incompleteUntil = 0, schedule }: Read,
+): void {
+  const since = Math.max(incompleteUntil, world.recordsSince, ledger.createdAt);
+  for (const at of ledger.due
+    .keys()
+    .filter((one) => one > since && one <= (schedule?.lastAt ?? 0))) {
+    const isCovered = history.some(
+      ({ instant, missedAfter }) => instant === at || (instant < at && missedAfter),
+    );
+    world.expect("a time has no record", isCovered ? [] : [ledger.name, at], []);
+  }
+}
+
+function compareWaiting(world: World, ledger: Ledger, { waitingRuns, schedule }: Read): void {
+  const needed = world.ledger(ledger.definition.needs);
+  if (world.isPaused || ledger.isPaused || schedule?.waiting.length) return;
+  if (needed?.definition.owner !== ledger.definition.owner) return;
+  for (const { instant, detail } of waitingRuns) {
+    const run = needed.runs.get(needed.neededTime(instant));
+    const isReady = hasCompleted(run) && !run?.mayBeUnknown && ledger.due.get(instant) === needed;
+    if (/no success on record|unknown|older than/.test(detail)) world.hasActedOnExpired = true;
+    world.expect("a run waits although it has its data", isReady ? [instant, detail] : [], []);
+  }
+}
+
+function compareFlows(world: World): void {
+  const { state } = world.nl;
+  const flows = new Map(allFlows(state).map((flow) => [flow.id, flow]));
+  for (const { id, links, submittedAt } of state.jobs.values()) {
+    if (submittedAt < world.recordsSince || !links?.flow) continue;
+    world.expect("a job has outlived its flow", flows.has(links.flow) ? "" : id, "");
+  }
+  for (const { id, jobs, submittedAt } of flows.values()) {
+    const isUsed = jobs.some(
+      ({ jobId }) => state.jobs.has(jobId) || world.jobs.get(jobId)?.run.jobs.some(world.isStored),
+    );
+    world.expect(
+      "a flow has outlived its jobs",
+      isUsed || submittedAt < world.recordsSince ? "" : id,
+      "",
+    );
+  }
+}
+
+function compareDeadLetters(world: World): void {
+  for (const id of world.nl.state.records(DEAD_LETTER).keys()) {
+    const run = world.jobs.get(id)?.run;
+    const isRepaired = run && !run.mayBeUnknown && hasCompleted(run.ledger.runs.get(run.at));
+    world.expect("a repaired run has a dead letter", isRepaired ? id : "", "");
+  }
+}
+
+/** `--date`, and what a backfill of that date would skip. */
+export async function compareDate(world: World, run: SeenRun): Promise<void> {
+  const {
+    ledger: { name, runs },
+    date,
+    at,
+  } = run;
+  const { context } = world.nl;
+  if (run.mayBeUnknown) return;
+  await compareBackfill(world, run);
+  const times = [...runs.keys(), ...run.ledger.due.keys()];
+  const isShared = times.some(
+    (one) =>
+      one !== at && (runs.get(one)?.date ?? dateIn(one, run.ledger.definition.zone)) === date,
+  );
+  const found = await getRun(context, ALICE, GetRunRequest.fromPartial({ name, date }));
+  if (!found.ok && found.error.code === "ambiguous_id" && isShared) return;
+  if (found.ok && (found.value.waiting || (isShared && !run.jobs.some(world.isStored)))) return;
+  const answer = found.ok
+    ? [found.value.flow?.scheduledAt, found.value.flow?.state]
+    : codeOf(found);
+  if (answer === "expired" && !run.jobs.every(world.isStored)) return;
+  world.expect(`the run of ${name} for ${date}`, answer, [at, outcomeOf(run)]);
+}
+
+async function compareBackfill(world: World, { ledger, date }: SeenRun): Promise<void> {
+  const { name, runs } = ledger;
+  const request = BackfillScheduleRequest.fromPartial({ name, from: date, to: date, dryRun: true });
+  const plan = await backfillSchedule(world.nl.context, ALICE, request);
+  for (const time of plan.ok ? plan.value.times : []) {
+    if (time.isBeforeRecords || time.isUnknown) continue;
+    world.expect(
+      "a backfill skips",
+      [time.at, time.skip],
+      [time.at, hasCompleted(runs.get(time.at))],
+    );
   }
 }

@@ -4,7 +4,7 @@ import { SimRandom } from "../../sim/world/sim-random.ts";
 import { SMALL_LIMITS, SMALL_QUEUES } from "../small-limits.ts";
 import { type Action, CHOICES, createSchedules, passTime, recreate, UPGRADE } from "./actions.ts";
 import { DAY, MINUTE } from "./definition.ts";
-import { type Answers, compareReaders } from "./readers.ts";
+import { type Answers, compareDate, compareHistories } from "./readers.ts";
 import { type Setup, World } from "./world.ts";
 
 type Step = { readonly action: Action; readonly code: string; readonly answers: Answers };
@@ -57,12 +57,17 @@ async function explore(world: World, random: SimRandom) {
     await perform(world, passTime(random, world)),
   ];
   const upgradeAt = 4 + random.below(ACTIONS - 5);
+  let comparable = 0;
   while (steps.length < ACTIONS) {
     const action =
       !world.hasRecords && steps.length === upgradeAt ? UPGRADE : choose(world, random);
-    if (action !== null) steps.push(await perform(world, action));
+    if (action === null) continue;
+    steps.push(await perform(world, action));
+    if (!world.hasActedOnExpired) comparable = steps.length;
+    const runs = world.live.flatMap(({ sortedRuns }) => sortedRuns);
+    if (world.hasRecords && runs.length > 0) await compareDate(world, random.pick(runs));
   }
-  return { steps, reached: limits.reached };
+  return { steps: steps.slice(0, comparable), reached: limits.reached };
 }
 
 const choose = (world: World, random: SimRandom): Action | null =>
@@ -97,5 +102,5 @@ async function perform(world: World, action: Action): Promise<Step> {
   const next = nl.now - (nl.now % MINUTE) + MINUTE;
   world.passUntil(next - MINUTE / 2);
   nl.wait(next - nl.now);
-  return { action, code, answers: world.hasRecords ? await compareReaders(world) : new Map() };
+  return { action, code, answers: world.hasRecords ? await compareHistories(world) : new Map() };
 }

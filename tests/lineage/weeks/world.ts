@@ -2,13 +2,18 @@ import type { Caller } from "../../../engine/api/pipeline/caller.ts";
 import { putSchedule } from "../../../engine/api/schedules/put-schedule.ts";
 import type { LeaderSettings } from "../../../engine/leader/settings.ts";
 import { assert } from "../../../engine/lib/assert.ts";
-import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
+import type { Result } from "../../../engine/lib/result.ts";
+import type { NlError } from "../../../engine/model/error-code.ts";
+import { RUN_RECORDS_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { JobId } from "../../../engine/model/ids.ts";
+import { LIMITS } from "../../../engine/model/limits.ts";
 import type { Job } from "../../../engine/state/cluster-state.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
+import { flowById } from "../../../engine/state/flows/flow.ts";
 import { isJobFinished } from "../../../engine/state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../../engine/state/jobs/spec-of.ts";
 import { taskSpec } from "../../../engine/state/jobs/task-spec.ts";
+import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
 import { job, node, reportOf } from "../../../engine/state/testing/test-cluster.ts";
 import { PutScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";
 import { SimRandom } from "../../sim/world/sim-random.ts";
@@ -27,6 +32,12 @@ export type Setup = {
 
 const FIRST_DAY = Date.UTC(2024, 1, 26, 12, 10);
 
+/** A date before the records is `not_found`, because it may never have had a run. */
+export function codeOf(result: Result<unknown, NlError>): string {
+  if (result.ok) return "ok";
+  return result.error.message.includes("have expired") ? "expired" : result.error.code;
+}
+
 export const callerNamed = (name: string): Caller => ({
   ...ALICE,
   principal: { kind: "user", name, role: "admin" },
@@ -40,9 +51,16 @@ export class World {
   readonly ledgers: Ledger[] = [];
   readonly jobs = new Map<string, SeenJob>();
   readonly runs = new Map<string, SeenRun>();
+  /** The definition that each version in the history stands for. */
+  readonly versions = new Map<string, string>();
   readonly trace: string[] = [];
   isPaused = false;
   isWorkerDown = false;
+  /** nl has reported that a record has expired, and has done something else for that reason. */
+  hasActedOnExpired = false;
+  /** The last time at which the cluster kept no records. */
+  recordsSince = 0;
+  removals = 0;
   #leader: Leader;
   readonly #random: SimRandom;
   #lastId = 0;
@@ -60,7 +78,7 @@ export class World {
   isStored = ({ id }: SeenJob): boolean => this.nl.state.jobs.has(id);
 
   get hasRecords(): boolean {
-    return this.nl.state.featureLevel === FEATURE_LEVEL;
+    return this.nl.state.featureLevel >= RUN_RECORDS_LEVEL;
   }
 
   get live(): readonly Ledger[] {
@@ -84,12 +102,32 @@ export class World {
     };
     const put = await putSchedule(this.nl.context, callerNamed(owner), request);
     if (!put.ok) return put.error.code;
-    const known =
-      this.ledger(name) ??
-      this.ledgers.findLast((one) => one.name === name && one.definition.owner === owner);
-    if (known === undefined) this.ledgers.push(new Ledger(definition));
-    else Object.assign(known, { definition, removedAt: null });
+    (this.ledger(name) ?? this.#create(definition)).definition = definition;
     return "ok";
+  }
+
+  /** The runs of a removed schedule return only to its last owner. */
+  #create(definition: Definition): Ledger {
+    const { name, owner } = definition;
+    const createdIndex = this.nl.state.records(SCHEDULE).get(name)?.createdIndex;
+    const known = this.ledgers.find((one) => one.createdIndex === createdIndex);
+    const own = this.ledgers.findLast((one) => one.name === name && one.definition.owner === owner);
+    if (own !== undefined && known === undefined && this.#mayHaveExpired(own))
+      this.hasActedOnExpired = true;
+    else if (this.hasRecords)
+      this.expect("the runs that return", known?.createdIndex, own?.createdIndex);
+    const ledger = known ?? new Ledger(definition);
+    if (known === undefined) this.ledgers.push(ledger);
+    return Object.assign(ledger, { createdIndex, removedAt: null, createdAt: this.nl.now });
+  }
+
+  #mayHaveExpired({ removedAt, sortedRuns }: Ledger): boolean {
+    if (sortedRuns.length === 0 || (removedAt ?? 0) <= this.recordsSince) return true;
+    if (sortedRuns.some(({ jobs }) => jobs.some(this.isStored))) return false;
+    return (
+      this.removals > LIMITS.removedSchedules ||
+      this.nl.now - (removedAt ?? 0) >= LIMITS.removedScheduleMillis
+    );
   }
 
   changeLeader(): void {
@@ -112,7 +150,7 @@ export class World {
 
   /** Until the leader and the worker are idle. */
   work(): void {
-    do this.#leader.work();
+    do Array.from(this.#leader.turns());
     while (!this.isPaused && !this.isWorkerDown && this.#runReadyJobs());
   }
 
@@ -124,7 +162,7 @@ export class World {
       ({ id }) => ({ jobId: id, number: 1, nodeId: node(1), cause: "first" }) as const,
     );
     nl.apply({ kind: "assign-attempts", assignments });
-    const times = { startedAt: nl.now, finishedAt: nl.now };
+    const times = { startedAt: nl.now, finishedAt: nl.now, imageDigest: "sha256:0" };
     const reports = nl.state.liveAttempts(node(1)).map((attempt) =>
       reportOf(attempt, {
         end: "exited",
@@ -150,7 +188,18 @@ export class World {
       if (changed) this.#noteJob(changed);
       if (fact.kind === "job-removed") this.#noteDeletion(fact.jobId);
     }
+    if (!this.hasRecords) this.#noteEvictedFlows();
     this.#leader.onFacts(facts);
+  }
+
+  /** A cluster without records evicts flows whose jobs are stored. */
+  #noteEvictedFlows(): void {
+    const { state, now } = this.nl;
+    this.recordsSince = now;
+    for (const { id, run } of this.jobs.values()) {
+      const flow = state.jobs.get(id)?.links?.flow;
+      if (flow && flowById(state, flow) === undefined) run.mayBeUnknown = true;
+    }
   }
 
   #noteDeletion(id: JobId): void {

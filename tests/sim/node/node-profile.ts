@@ -1,5 +1,8 @@
 import { FEATURE_LEVEL, FEATURE_LEVEL_FIRST } from "../../../engine/model/feature-level.ts";
 import type { SnapshotPolicy } from "../../../engine/replica/replica.ts";
+import type { ClusterView } from "../../../engine/state/cluster-state.ts";
+import type { Fact } from "../../../engine/state/fact.ts";
+import type { SimCluster } from "../cluster.ts";
 import {
   type CoreProfile,
   diskProfile,
@@ -8,7 +11,17 @@ import {
 } from "../core/core-profile.ts";
 import type { Fault } from "../fault.ts";
 import type { SimRandom } from "../world/sim-random.ts";
+import type { SimNode } from "./sim-node.ts";
 import type { JobMix } from "./workload.ts";
+
+/** Creates schedules, and checks their runs. */
+export interface ScheduleWorkload {
+  start(): void;
+  stop(): void;
+  onFacts(facts: readonly Fact[], view: ClusterView): void;
+  /** Empty once its work is done. */
+  unmetCondition(view: ClusterView): string;
+}
 
 /** The theme of a seed: its faults, their rate, and its jobs. */
 type Theme = {
@@ -56,8 +69,11 @@ export type NodeProfile = Pick<CoreProfile, "disk" | "network"> & {
   readonly hasBucket: boolean;
   /** Jobs that fail on one node replace most others. */
   readonly hasBrokenNode?: boolean;
-  /** Schedules with triggers replace most other jobs. */
-  readonly hasTriggers?: boolean;
+  /** Replaces the usual schedule and its checker. */
+  readonly schedules?: new (
+    cluster: SimCluster<SimNode>,
+    random: SimRandom,
+  ) => ScheduleWorkload;
   /** An operator pauses and resumes the cluster. */
   readonly hasPauses?: boolean;
   readonly jobsKeptMillis: number;

@@ -25,7 +25,6 @@ import { recoveryMillisMax } from "../recovery-time.ts";
 import type { Limits, RunReport, Trace, World } from "../run.ts";
 import { SimStore } from "../store/sim-store.ts";
 import { TemporaryWorkers } from "../temporary/temporary-workers.ts";
-import { TriggeredRuns } from "../triggers/triggered-runs.ts";
 import { latestMillisOf, SimNetwork } from "../world/network.ts";
 import { EPOCH_MILLIS, type SimProcess } from "../world/sim-process.ts";
 import { SimRandom } from "../world/sim-random.ts";
@@ -34,7 +33,7 @@ import { AlertReceiver } from "./alert-receiver.ts";
 import { Machine } from "./machine.ts";
 import { CLOCK_JUMP_MILLIS_MAX, nodeFaults } from "./node-faults.ts";
 import { NodeOperator } from "./node-operator.ts";
-import { type NodeProfile, nodeProfile } from "./node-profile.ts";
+import { type NodeProfile, nodeProfile, type ScheduleWorkload } from "./node-profile.ts";
 import { QueueFaults } from "./queue-faults.ts";
 import { gpuLabelsOf } from "./resource-workload.ts";
 import { longArray } from "./short-jobs.ts";
@@ -71,7 +70,7 @@ export class NodeSimulation implements World {
   readonly #queueFaults: QueueFaults;
   readonly #alerts: AlertReceiver;
   readonly #shared: SharedMachine;
-  #triggers: TriggeredRuns | null = null;
+  #schedules: ScheduleWorkload | null = null;
   #pauses: ClusterPauses | null = null;
   readonly #nemesis: Nemesis;
   readonly #stopFaults: () => void;
@@ -170,7 +169,7 @@ export class NodeSimulation implements World {
     for (const worker of this.#workers) worker.stopFaults();
     this.#stopFaults();
     this.#workload.stop();
-    this.#triggers?.stop();
+    this.#schedules?.stop();
     this.#pauses?.stop();
     this.#operator?.stop();
     this.#time.runUntil(this.#faultyMillis + RECOVERY_MILLIS_MIN);
@@ -196,9 +195,10 @@ export class NodeSimulation implements World {
       startBrokenJobs(workload);
       return;
     }
-    if (this.#profile.hasTriggers) {
-      this.#triggers = new TriggeredRuns(this.#cluster, new SimRandom(this.#seed, "triggers"));
-      this.#triggers.start();
+    if (this.#profile.schedules) {
+      const random = new SimRandom(this.#seed, "triggers");
+      this.#schedules = new this.#profile.schedules(this.#cluster, random);
+      this.#schedules.start();
       return;
     }
     if (this.#temporary !== null) {
@@ -234,9 +234,9 @@ export class NodeSimulation implements World {
     const timing = { now, ...ticks, latestMillis };
     observer.use([
       ...raftCheckers(observer.members, bootstrap.conf, timing),
-      // The checker of schedules follows a single one. `TriggeredRuns` checks its own.
+      // The checker of schedules follows a single one. A `ScheduleWorkload` checks its own.
       ...jobCheckers(clock, observer.coverage).filter(
-        ({ onSchedule }) => !(this.#profile.hasTriggers && onSchedule),
+        ({ onSchedule }) => !(this.#profile.schedules && onSchedule),
       ),
       ...(this.#profile.hasBrokenNode ? [healthyNodesRunJobs(clock, observer.coverage)] : []),
     ]);
@@ -402,7 +402,7 @@ export class NodeSimulation implements World {
     this.#alerts.onFacts(facts, view);
     this.#temporary?.onFacts(facts, view);
     this.#shared.onFacts(facts, view);
-    this.#triggers?.onFacts(facts, view);
+    this.#schedules?.onFacts(facts, view);
     this.#pauses?.onFacts(facts, view);
     this.#store?.onFacts(facts, view);
     this.#queueFaults.onApplied(view);
@@ -449,7 +449,7 @@ export class NodeSimulation implements World {
     const open =
       whatStays(first) ||
       unfinishedBackfill(first) ||
-      (this.#triggers ?? this.#alerts).unmetCondition(first);
+      (this.#schedules ?? this.#alerts).unmetCondition(first);
     if (open !== "") return open;
     const machines = [...this.#machines, ...this.#workers.map(({ machine }) => machine)];
     const running = machines.find(({ host }) => host.runningCount > 0);

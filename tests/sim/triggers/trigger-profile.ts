@@ -1,6 +1,7 @@
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { type NodeProfile, nodeProfile } from "../node/node-profile.ts";
 import type { SimRandom } from "../world/sim-random.ts";
+import { TriggeredRuns } from "./triggered-runs.ts";
 
 /** The worlds of the `triggers` layer: few other jobs, and many leader changes. */
 export function triggerProfile(random: SimRandom): NodeProfile {
@@ -21,7 +22,7 @@ export function triggerProfile(random: SimRandom): NodeProfile {
     workerCount: 0,
     serversRunJobs: true,
     isAboutQueues: false,
-    hasTriggers: true,
+    schedules: TriggeredRuns,
     jobsKeptMillis: 600_000,
   };
 }
