@@ -3530,6 +3530,37 @@ components:
             - wasForced
           additionalProperties: {}
           description: For one job whose step is out of date
+        runChanges:
+          type: object
+          properties:
+            schedule:
+              type: string
+            date:
+              type: string
+              description: Selects the scheduled time with --date
+            changedSteps:
+              type: array
+              items:
+                type: string
+              description: The steps that the schedule now defines differently
+            isReplaced:
+              type: boolean
+              description: A backfill has started another run for this time
+            flowId:
+              type: string
+              description: Empty for a run without a flow
+            step:
+              type: string
+              description: "For a job of a flow, its step"
+          required:
+            - schedule
+            - date
+            - changedSteps
+            - isReplaced
+            - flowId
+            - step
+          additionalProperties: {}
+          description: What has happened to a scheduled run since it started; not in lists
         origin:
           type: object
           properties:
@@ -4667,6 +4698,37 @@ components:
             - wasForced
           additionalProperties: {}
           description: For one job whose step is out of date
+        runChanges:
+          type: object
+          properties:
+            schedule:
+              type: string
+            date:
+              type: string
+              description: Selects the scheduled time with --date
+            changedSteps:
+              type: array
+              items:
+                type: string
+              description: The steps that the schedule now defines differently
+            isReplaced:
+              type: boolean
+              description: A backfill has started another run for this time
+            flowId:
+              type: string
+              description: Empty for a run without a flow
+            step:
+              type: string
+              description: "For a job of a flow, its step"
+          required:
+            - schedule
+            - date
+            - changedSteps
+            - isReplaced
+            - flowId
+            - step
+          additionalProperties: {}
+          description: What has happened to a scheduled run since it started; not in lists
         origin:
           type: object
           properties:
@@ -5117,6 +5179,9 @@ components:
           type: string
         onlyFailed:
           description: "for an array, rerun only the elements that did not complete"
+          type: boolean
+        current:
+          description: "use the present definition of the job's schedule"
           type: boolean
         upload:
           description: "the hash of an upload that replaces the job's"
@@ -6130,6 +6195,37 @@ components:
         outOfDateSteps:
           type: number
           description: The number of steps that are out of date
+        runChanges:
+          type: object
+          properties:
+            schedule:
+              type: string
+            date:
+              type: string
+              description: Selects the scheduled time with --date
+            changedSteps:
+              type: array
+              items:
+                type: string
+              description: The steps that the schedule now defines differently
+            isReplaced:
+              type: boolean
+              description: A backfill has started another run for this time
+            flowId:
+              type: string
+              description: Empty for a run without a flow
+            step:
+              type: string
+              description: "For a job of a flow, its step"
+          required:
+            - schedule
+            - date
+            - changedSteps
+            - isReplaced
+            - flowId
+            - step
+          additionalProperties: {}
+          description: What has happened to a scheduled run since it started; not in lists
         by:
           type: string
         submittedAt:

@@ -5,6 +5,7 @@ import type { JobId } from "../engine/model/ids.ts";
 import type { Effect } from "../engine/ui/view/ui-state.ts";
 import { changeJobs } from "./change-jobs.ts";
 import { changeSchedule } from "./change-schedule.ts";
+import { checkRun } from "./check-run.ts";
 import { guardTerminal } from "./crash-guard.ts";
 import { followElements } from "./follow-elements.ts";
 import { FlowFollower } from "./follow-flow.ts";
@@ -146,22 +147,34 @@ function perform(host: Host, effect: Effect, store: TopStore): void {
       );
       return;
     case "resume-flow":
-      report(store, `resumed flow ${effect.flowId}`, () =>
-        client.rerunFlow({ flow: effect.flowId, newFlowId: host.newId(), onlyFailed: true }),
-      );
+      resumeFlow(host, effect, store);
       return;
     case "rerun":
-      void rerunAll(host, effect.jobIds, store);
+      void rerunAll(host, effect, store);
+      return;
+    case "check-run":
+      void checkRun(client, effect.dialog).then((dialog) => store.updateDialog(dialog));
       return;
     default:
       effect satisfies never;
   }
 }
 
+function resumeFlow(
+  { client, newId }: Host,
+  { flowId: flow, onlyStep, current }: Extract<Effect, { kind: "resume-flow" }>,
+  store: TopStore,
+): void {
+  const options = { onlyFailed: onlyStep === undefined, onlyStep, current: current === true };
+  report(store, `resumed flow ${flow}`, () =>
+    client.rerunFlow({ flow, newFlowId: newId(), ...options }),
+  );
+}
+
 /** Reruns dependencies before the jobs that depend on them. */
 async function rerunAll(
   { client, newId }: Host,
-  jobIds: readonly string[],
+  { jobIds, current }: Extract<Effect, { kind: "rerun" }>,
   store: TopStore,
 ): Promise<void> {
   store.showMessage({ text: "…", tone: "plain" });
@@ -170,7 +183,7 @@ async function rerunAll(
     jobIds.map((id) => ({ id, job: null })),
   );
   const call = (jobId: string): CallResult<unknown> =>
-    client.rerunJob({ jobId, newJobId: newId(), spec: null, onlyFailed: false });
+    client.rerunJob({ jobId, newJobId: newId(), spec: null, onlyFailed: false, current });
   const ordered = waves.map((wave) => wave.map(({ id }) => id));
   store.showMessage(await changeJobs(jobIds, "resubmitted", call, ordered));
 }

@@ -71,6 +71,13 @@ export class TopStore {
     this.#change({ ...this.ui, message });
   }
 
+  /** Does nothing if the user has closed the dialog with this command meanwhile. */
+  updateDialog(dialog: NonNullable<UiState["dialog"]>): void {
+    const open = this.ui.dialog;
+    if (open?.cli === dialog.cli)
+      this.#change({ ...this.ui, dialog: { ...dialog, focus: open.focus } });
+  }
+
   setLog(log: LogState): void {
     this.ui = withLog(this.ui, log);
     this.#notifySoon();

@@ -128,7 +128,8 @@ export const missingValue = (written: string, name: string, hint = ""): UsageErr
   new UsageError(`${isLong(written) ? written : `${written} (--${name})`} needs a value`, hint);
 
 /** One letter from `--data`, which every command has, but never a typing error for it. */
-const DATE_HINT = "to run for a date: nl flow run --date DATE FILE, or nl schedule backfill";
+const DATE_HINT =
+  "for the jobs of a scheduled run: nl ps SCHEDULE --date DATE; to run for a date: nl flow run --date DATE FILE, or nl schedule backfill";
 
 function unknownFlag(
   written: string,

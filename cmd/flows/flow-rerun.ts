@@ -2,32 +2,23 @@ import type { Client } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { flowParameters, parametersUnknown } from "../../engine/model/run-parameters.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
-import { NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
+import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { newId } from "../jobs/rerun.ts";
 import { inputName } from "../jobs/submit/locate-error.ts";
 import { printId } from "../jobs/submit/run-job.ts";
-import { isForPeople, outputFormat, printRows } from "../print/print.ts";
-import {
-  DATE_ARGS,
-  type NamedRun,
-  onlyJob,
-  runName,
-  runOfFlowWord,
-} from "../schedules/named-run.ts";
+import { outputFormat } from "../print/print.ts";
+import { DATE_ARGS, type NamedRun, runName, runOfFlowWord } from "../schedules/named-run.ts";
 import { awaitRun } from "../schedules/wait-for-run.ts";
 import { readNewDefinition } from "./flow-file.ts";
-import { noteChangedSteps, noteKeptSteps, noteOlderItems, PLAN_PRINTING } from "./plan-lines.ts";
-import { printRepairNotes, remainderNotes } from "./repair-notes.ts";
-import { awaitStarted, START_ARGS } from "./started-flow.ts";
+import { printRepairNotes, remainderNotes, runChangeNotes } from "./repair-notes.ts";
+import { START_ARGS } from "./started-flow.ts";
 import { stepFlag } from "./step-flag.ts";
+import { jobToRerun, submitRerun } from "./submit-rerun.ts";
 
-const UNCHANGED_NOTE =
-  "the rerun uses the earlier definition, with its upload if it has one; to change them, add -f FILE or --current";
-
-const STEP_FLAGS = ["from-step", "only", "file", "current", "dry-run", "here", "schedule"];
+const STEP_FLAGS = ["from-step", "only", "file", "dry-run", "here", "schedule"];
 
 export const flowRerun = command({
   name: "rerun",
@@ -60,7 +51,7 @@ export const flowRerun = command({
   repeat: ["from-step"],
   positionals: { name: "FLOW", min: 1, max: 1 },
   run: usingClient(async (client, context) => {
-    const { invocation, world } = context;
+    const { invocation } = context;
     const [onlyStep] = stepFlag(invocation, "only");
     const options = {
       newFlowId: newId(),
@@ -73,20 +64,7 @@ export const flowRerun = command({
     const run = await runOfFlowWord(client, invocation.first(), context);
     if (run?.hasFlow === false) return rerunOnlyJob(client, run, context);
     const target = await flowWithDefinition(client, run?.flow.id ?? invocation.first(), context);
-    const { plan } = orFail(await client.rerunFlow({ ...options, ...target }));
-    const format = outputFormat(invocation);
-    if (options.dryRun) printRows(plan?.steps ?? [], PLAN_PRINTING, context);
-    else printId(options.newFlowId, format, world);
-    const isUnchanged = !options.current && target.jobs === undefined;
-    if (isUnchanged && isForPeople(format)) world.err(`nl: ${UNCHANGED_NOTE}\n`);
-    if (options.dryRun) return 0;
-    printRepairNotes(remainderNotes(options.newFlowId, plan?.remainder), world);
-    if (plan !== undefined && !isUnchanged) {
-      noteChangedSteps(plan, world);
-      noteKeptSteps(plan, world);
-    }
-    if (plan !== undefined) noteOlderItems(plan, world);
-    return awaitStarted(client, { flowId: options.newFlowId, onlyStep }, context);
+    return submitRerun(client, { ...options, ...target }, context);
   }),
 });
 
@@ -97,22 +75,19 @@ async function rerunOnlyJob(
   context: CommandContext,
 ): Promise<number> {
   const { invocation, world } = context;
-  const job = onlyJob(run);
-  const { schedule: name, scheduledAt: at = 0, state } = run.flow;
+  const { schedule: name, scheduledAt: at = 0 } = run.flow;
   const flag = STEP_FLAGS.find((one) => invocation.isGiven(one));
   if (flag !== undefined) {
-    const hint = `to run its present definition: nl schedule backfill ${name} --from ${run.date} --to ${run.date} --rerun`;
+    const hint = `to run its present definition: nl flow rerun ${name} --date ${run.date} --current`;
     throw new UsageError(`--${flag} applies to a flow, but ${runName(run.flow)} is one job`, hint);
   }
   const onlyFailed = invocation.isSet("failed");
-  if (state === "running" || (onlyFailed && state === "completed")) {
-    const hint = state === "running" ? `nl flow wait ${name} --date ${run.date}` : "omit --failed";
-    throw nlFailure("wrong_state", `${runName(run.flow)} is ${state}`, hint);
-  }
-  const jobId = onlyFailed ? job.id : run.wholeJobId;
-  const request = { jobId, newJobId: newId(), spec: null, onlyFailed };
-  orFail(await client.rerunJob(request));
+  const current = invocation.isSet("current");
+  const request = { jobId: jobToRerun(run, onlyFailed), newJobId: newId(), spec: null };
+  const { remainder } = orFail(await client.rerunJob({ ...request, onlyFailed, current }));
   printId(request.newJobId, outputFormat(invocation), world);
+  printRepairNotes(runChangeNotes(remainder?.runChanges, current ? "present" : "earlier"), world);
+  printRepairNotes(remainderNotes(request.newJobId, remainder), world);
   return awaitRun(client, { name, at }, context);
 }
 

@@ -1,5 +1,13 @@
 import type { FlowInfo, Job, RerunPlan } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
+import {
+  affectsRerun,
+  changedText,
+  currentCommand,
+  type RunChanges,
+  replacedText,
+  withVersions,
+} from "../../engine/model/notes/run-changes.ts";
 import { outOfDateText } from "../../engine/ui/view/flow-steps.ts";
 import { counted } from "../../engine/ui/view/format.ts";
 import type { World } from "../cli/world.ts";
@@ -10,26 +18,48 @@ type Remainder = NonNullable<RerunPlan["remainder"]>;
 
 const NAMED_STEPS_MAX = 8;
 
-const resumeCommand = (flowId: string): string => `nl flow rerun --failed ${flowId}`;
+export const resumeCommand = (flowId: string, changes: RunChanges | undefined): string =>
+  withVersions(`nl flow rerun --failed ${flowId}`, changes);
+
+/** For a rerun of a scheduled run: whether it counts, and which definition it uses if they differ. */
+export function runChangeNotes(
+  changes: RunChanges | undefined,
+  version: "earlier" | "present" | "file",
+): string[] {
+  if (changes === undefined) return [];
+  const notes = changes.isReplaced ? [replacedText(changes)] : [];
+  if (version === "file" || !affectsRerun(changes)) return notes;
+  const toPresent = changes.step === "" ? ", add --current" : `: ${currentCommand("", changes)}`;
+  const other = version === "present" ? "earlier one, omit --current" : `present one${toPresent}`;
+  return [
+    ...notes,
+    `${changedText(changes)}; the rerun uses the ${version} definition; for the ${other}`,
+  ];
+}
 
 /** For commands that read a job's output. Null unless the job's step is out of date. */
 export function outOfDateNote(job: Job | undefined): string | null {
   if (job?.standing?.outOfDate === undefined) return null;
-  const { step, outOfDate, flowId } = job.standing;
-  return `step ${step} is ${outOfDateText(outOfDate)}; to update it: ${resumeCommand(flowId)}`;
+  const { step, outOfDate, flowId, runChanges } = job.standing;
+  return `step ${step} is ${outOfDateText(outOfDate)}; to update it: ${resumeCommand(flowId, runChanges)}`;
 }
 
-export function outOfDateFlowNote({ id, state, outOfDateSteps = 0 }: FlowInfo): string | null {
+export function outOfDateFlowNote({
+  id,
+  state,
+  outOfDateSteps = 0,
+  runChanges,
+}: FlowInfo): string | null {
   if (outOfDateSteps === 0 || state === "running") return null;
   const [verb, them] = outOfDateSteps === 1 ? ["is", "it"] : ["are", "them"];
   const steps = counted(outOfDateSteps, "step");
-  return `${steps} ${verb} out of date; to update ${them}: ${resumeCommand(id)}`;
+  return `${steps} ${verb} out of date; to update ${them}: ${resumeCommand(id, runChanges)}`;
 }
 
 /** What is left once the rerun `rerunId` has completed. */
 export function remainderNotes(rerunId: string, remainder: Remainder | undefined): string[] {
   if (remainder === undefined) return [];
-  const { flowId, steps, outOfDate, elements, unmet } = remainder;
+  const { flowId, steps, outOfDate, elements, unmet, runChanges } = remainder;
   const notes: string[] = [];
   if (unmet.length > 0) {
     notes.push(
@@ -47,7 +77,7 @@ export function remainderNotes(rerunId: string, remainder: Remainder | undefined
     const stale = new Set(outOfDate);
     const names = steps.map((name) => (stale.has(name) ? `${name} (out of date)` : name));
     notes.push(
-      `still to run after this rerun: ${listed(names)}; then use: ${resumeCommand(flowId)}`,
+      `still to run after this rerun: ${listed(names)}; then use: ${resumeCommand(flowId, runChanges)}`,
     );
   }
   return notes;

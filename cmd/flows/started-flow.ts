@@ -3,6 +3,7 @@ import { switchFlag, valueFlag } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { followFlow } from "./follow-flow.ts";
+import { resumeCommand } from "./repair-notes.ts";
 import { flowExitCode, waitForFlow } from "./wait-for-flow.ts";
 
 /** The flags of the commands that start a flow. */
@@ -30,7 +31,7 @@ export async function awaitStarted(
   const { flow, steps } = orFail(await client.getFlow(flowId));
   const job = steps.find(({ name }) => name === onlyStep)?.job;
   if (job?.state === "completed" && code !== 0) {
-    world.err(`nl: to run the remaining steps: nl flow rerun --failed ${flowId}\n`);
+    world.err(`nl: to run the remaining steps: ${resumeCommand(flowId, flow?.runChanges)}\n`);
   }
   return job === undefined || flow?.timedOut ? code : flowExitCode(job);
 }

@@ -6,7 +6,7 @@ import { isForPeople, outputFormat, PrintedList } from "../print/print.ts";
 import { withFailedItems } from "../schedules/run-failures.ts";
 import { INSPECT_SUMMARY, inspectOne } from "./inspect.ts";
 import { jobPrinting } from "./print-jobs.ts";
-import { newId } from "./rerun.ts";
+import { CURRENT_ARGS, newId } from "./rerun.ts";
 import { changeCommand, changeJobs, selectingCommand } from "./select/change-jobs.ts";
 import { jobPages } from "./select/job-pages.ts";
 import { FINISHED_STATES } from "./select/job-states.ts";
@@ -46,6 +46,7 @@ const RETRY = {
   summary: "Retry failed jobs with a reset retry count",
   operation: "Jobs.RerunJob",
   examples: ["nl dlq retry 01j9xk5a", "nl dlq retry --name 'train-*'"],
+  args: CURRENT_ARGS,
   selects: () => ({ deadLetters: true }),
   states: FINISHED_STATES,
   inOrder: true,
@@ -56,11 +57,12 @@ const RETRY = {
 export const dlqRetry = selectingCommand(RETRY, async (client, context) => {
   const reruns = new SubmittedReruns();
   const call = async (_: Client, jobId: string) => {
-    const request = { jobId, newJobId: newId(), spec: null, onlyFailed: false };
+    const current = context.invocation.isSet("current");
+    const request = { jobId, newJobId: newId(), spec: null, onlyFailed: false, current };
     return reruns.add(await ifFailed(client, jobId, () => client.rerunJob(request)));
   };
   const code = await changeJobs(client, context, { ...RETRY, call });
-  await reruns.printRemainders(client, context.world);
+  await reruns.printRemainders(client, context);
   return code;
 });
 

@@ -3,15 +3,16 @@ import { jobDetail } from "../../engine/records/job-record.ts";
 import type { JobDetail } from "../../engine/records/job-schema.ts";
 import { jobUsageRecord } from "../../engine/records/live-usage-record.ts";
 import { command } from "../cli/command.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import type { CommandContext, World } from "../cli/world.ts";
-import { withClient } from "../connection/with-client.ts";
+import type { CommandContext } from "../cli/world.ts";
+import { usingClient } from "../connection/with-client.ts";
 import { noteNewerRun } from "../output/note-newer-run.ts";
 import { isForPeople, outputFormat, PrintedList } from "../print/print.ts";
 import { printData } from "../print/print-data.ts";
+import { DATE_ARGS } from "../schedules/named-run.ts";
 import { Missing, namedJobPages } from "./select/named-job-pages.ts";
-import { isOneWord, SOME_JOBS } from "./select/selection.ts";
+import { hasFilter, jobsOfRun, selectRun } from "./select/run-selection.ts";
+import { isOneWord, type Selected, SOME_JOBS } from "./select/selection.ts";
 import { resolveLatestRun } from "./submit/resolve-job-id.ts";
 import { RunningUsage } from "./usage/running-usage.ts";
 
@@ -24,29 +25,47 @@ export const inspect = command({
   examples: [
     "nl inspect 01j9xk5a",
     "nl inspect 01j9 -o yaml",
+    "nl inspect nightly --date yesterday",
     "nl inspect --state failed -o jsonl",
   ],
   ...SOME_JOBS,
-  run: (invocation, world) =>
-    isOneWord(invocation)
-      ? inspectOne(invocation, world)
-      : withClient({ invocation, world }, (client) => inspectMany(client, { invocation, world })),
+  args: { ...SOME_JOBS.args, ...DATE_ARGS },
+  run: usingClient(async (client, context) => {
+    const { invocation } = context;
+    const selection = await selectRun(client, context);
+    if (selection === null && isOneWord(invocation))
+      return printJob(client, invocation.first(), context);
+    const [only] = selection?.jobs ?? [];
+    if (only !== undefined && !hasFilter(invocation)) return printJob(client, only.id, context);
+    return inspectMany(client, selection && (await jobsOfRun(client, selection, context)), context);
+  }),
 });
 
-export const inspectOne = (invocation: Invocation, world: World): Promise<number> =>
-  withClient({ invocation, world }, async (client) => {
-    const { id } = await resolveLatestRun(client, invocation.first());
-    const { job } = orFail(await client.getJob(id));
-    noteNewerRun(job, world);
-    const usage = new RunningUsage(client);
-    if (job !== undefined) await usage.load([job]);
-    const data = job === undefined ? null : detailOf(job, usage);
-    printData(data, [job?.id ?? ""], { invocation, world });
-    return 0;
-  });
+export const inspectOne = usingClient((client, context) =>
+  printJob(client, context.invocation.first(), context),
+);
+
+async function printJob(
+  client: Client,
+  word: string,
+  { invocation, world }: CommandContext,
+): Promise<number> {
+  const { id } = await resolveLatestRun(client, word);
+  const { job } = orFail(await client.getJob(id));
+  noteNewerRun(job, world);
+  const usage = new RunningUsage(client);
+  if (job !== undefined) await usage.load([job]);
+  const data = job === undefined ? null : detailOf(job, usage);
+  printData(data, [job?.id ?? ""], { invocation, world });
+  return 0;
+}
 
 /** Prints the jobs as a single list, whatever their number. */
-async function inspectMany(client: Client, context: CommandContext): Promise<number> {
+async function inspectMany(
+  client: Client,
+  ofRun: readonly Selected[] | null,
+  context: CommandContext,
+): Promise<number> {
   const format = outputFormat(context.invocation);
   const usage = new RunningUsage(client);
   const data = (job: Job) => detailOf(job, usage);
@@ -54,7 +73,7 @@ async function inspectMany(client: Client, context: CommandContext): Promise<num
   const list = new PrintedList(printing, isForPeople(format) ? "json" : format, context.world);
   const missing = new Missing(context);
   let count = 0;
-  for await (const { jobs } of namedJobPages(client, context, missing.add)) {
+  for await (const { jobs } of namedJobPages(client, { ...context, jobs: ofRun }, missing.add)) {
     await usage.load(jobs);
     list.add(jobs);
     count += jobs.length;

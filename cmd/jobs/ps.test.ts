@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import type { Client, Job } from "../../engine/client/client.ts";
+import type { Job } from "../../engine/client/client.ts";
 import { err, ok } from "../../engine/lib/result.ts";
 import { nlError } from "../../engine/model/error-code.ts";
 import { Invocation } from "../cli/invocation.ts";
@@ -21,7 +21,9 @@ const JOB = {
 const JOBS = Array.from({ length: 250 }, (_, at) => ({ ...JOB, id: `job${at}` }) as Job);
 
 /** A cluster with more than one page of jobs; its cursor is the next offset. */
-const client: Pick<Client, "listJobs" | "getFlow" | "getJob" | "getLiveUsage"> = {
+const client: Parameters<typeof listJobs>[0] = {
+  getRun: () => expect.unreachable(),
+  getSchedule: () => expect.unreachable(),
   getLiveUsage: async () => err(nlError("not_found", "no usage")),
   getJob: async () => err(nlError("not_found", "no job")),
   getFlow: async () => err(nlError("not_found", "no flow")),

@@ -11,11 +11,13 @@ import type { CommandContext, World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 import { isForPeople, outputFormat, PrintedList } from "../print/print.ts";
 import { afterControl, CLEAR_SCREEN } from "../print/terminal-controls.ts";
+import { DATE_ARGS } from "../schedules/named-run.ts";
 import { withFailedItems } from "../schedules/run-failures.ts";
 import { jobPrinting, pastJobPrinting } from "./print-jobs.ts";
 import { type JobPage, jobPages } from "./select/job-pages.ts";
 import { LIVE_STATES } from "./select/job-states.ts";
 import { Missing, namedJobPages } from "./select/named-job-pages.ts";
+import { jobsOfRun, selectRun } from "./select/run-selection.ts";
 import { SELECT_ARGS, SELECT_REPEAT, SOME_JOBS, selectionOf } from "./select/selection.ts";
 import { readSortOrder } from "./select/sort-jobs.ts";
 import { RunningUsage } from "./usage/running-usage.ts";
@@ -32,10 +34,12 @@ export const ps = command({
     "nl ps --all --name 'train-*'",
     "nl ps --state failed --since 1d -o wide",
     "nl ps --at 03:00",
+    "nl ps nightly --date yesterday",
     "nl ps -q",
   ],
   args: {
     ...SELECT_ARGS,
+    ...DATE_ARGS,
     all: switchFlag("Include finished jobs (also -a)"),
     at: timeArg("List the jobs that ran or waited at this time"),
     limit: valueFlag(
@@ -57,7 +61,10 @@ export const ps = command({
     ),
 });
 
-type Lister = Pick<Client, "listJobs" | "getFlow" | "getJob" | "getLiveUsage">;
+type Lister = Pick<
+  Client,
+  "listJobs" | "getFlow" | "getJob" | "getLiveUsage" | "getRun" | "getSchedule"
+>;
 
 const WATCH_MILLIS = 2_000;
 /** Rows taken by the header, the footer and the cursor line. */
@@ -81,19 +88,25 @@ async function watchJobs(client: Lister, invocation: Invocation, world: World): 
   return EXIT_INTERRUPTED;
 }
 
-/** Output for programs is not truncated: one page would be mistaken for the full list. */
 export async function listJobs(
   client: Lister,
   invocation: Invocation,
   world: World,
   pageLength = LIMIT_DEFAULT,
 ): Promise<number> {
-  const format = outputFormat(invocation);
-  const isPaged = isForPeople(format) && world.outIsTerminal;
-  const limit = invocation.integer("limit", 1, LIMIT_MAX) ?? (isPaged ? pageLength : Infinity);
+  const limit = limitOf({ invocation, world }, pageLength);
   const order = readSortOrder(invocation, world.now());
   const activeAt = pastTimeOf(invocation, world);
   const missing = new Missing({ invocation, world });
+  const context = { invocation, world };
+  const run = await selectRun(client, context);
+  if (run !== null) {
+    const jobs = await jobsOfRun(client, run, context);
+    const all = namedJobPages(client, { ...context, jobs }, missing.add);
+    const listed = await printPages(client, sorted(all, order ?? (() => 0), limit), context);
+    if (listed.isCut) reportOmittedJobs(listed, invocation, world);
+    return missing.exitCode(listed.count);
+  }
   const pages =
     invocation.positionals.length === 0
       ? jobPages(
@@ -101,15 +114,22 @@ export async function listJobs(
           { ...selected(invocation, world), activeAt },
           order === null ? limit : Infinity,
         )
-      : namedJobPages(client, { invocation, world }, missing.add);
-  const listed = await printPages(client, order === null ? pages : sorted(pages, order, limit), {
-    invocation,
-    world,
-  });
+      : namedJobPages(client, { ...context, jobs: null }, missing.add);
+  const listed = await printPages(
+    client,
+    order === null ? pages : sorted(pages, order, limit),
+    context,
+  );
   if (invocation.isSet("stale")) reportStaleness(listed.ageMillis, world);
   if (invocation.positionals.length > 0) return missing.exitCode(listed.count);
   reportOmittedJobs(listed, invocation, world);
   return 0;
+}
+
+/** Output for programs is not truncated: one page would be mistaken for the full list. */
+function limitOf({ invocation, world }: CommandContext, pageLength: number): number {
+  const isPaged = isForPeople(outputFormat(invocation)) && world.outIsTerminal;
+  return invocation.integer("limit", 1, LIMIT_MAX) ?? (isPaged ? pageLength : Infinity);
 }
 
 const selected = (invocation: Invocation, world: World): JobSelection => ({
@@ -123,6 +143,8 @@ const selected = (invocation: Invocation, world: World): JobSelection => ({
 
 function pastTimeOf(invocation: Invocation, world: World): number | undefined {
   if (!invocation.isGiven("at")) return undefined;
+  if (invocation.isGiven("date"))
+    throw new UsageError("--date cannot be combined with --at", "use one of them");
   if (invocation.positionals.length > 0) {
     throw new UsageError("ids cannot be combined with --at", "use either ids or filter flags");
   }

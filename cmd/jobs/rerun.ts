@@ -11,14 +11,22 @@ import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext } from "../cli/world.ts";
+import { jobToRerun, submitRerun } from "../flows/submit-rerun.ts";
+import { DATE_ARGS, runName } from "../schedules/named-run.ts";
 import { Uploads } from "../uploads/uploads.ts";
 import { changeJobs, selectingCommand } from "./select/change-jobs.ts";
 import { FINISHED_STATES } from "./select/job-states.ts";
+import { hasFilter, jobsOfRun, type RunSelection, selectRun } from "./select/run-selection.ts";
+import type { Selected } from "./select/selection.ts";
 import { withOwnValue } from "./submit/custom-flags.ts";
 import { parseSpec } from "./submit/spec-file.ts";
 import { pairs } from "./submit/spec-values.ts";
 import { SubmittedReruns } from "./submitted-reruns.ts";
 import { waitForIds } from "./wait.ts";
+
+export const CURRENT_ARGS = {
+  current: switchFlag("Use the present definition of the job's schedule"),
+} as const;
 
 const RERUN = {
   name: "rerun",
@@ -28,10 +36,12 @@ const RERUN = {
     "nl rerun 01j9xk5a",
     "nl rerun --failed --since 1d",
     "nl rerun --failed -l batch=7 --set resources.memory=2Gi --set retries=3",
-    "nl rerun 01j9xk5a --failed",
+    "nl rerun nightly --date yesterday --current",
     "nl rerun 01j9xk5a --failed --upload . -e DEBUG=1 -j 4 --wait",
   ],
   args: {
+    ...DATE_ARGS,
+    ...CURRENT_ARGS,
     set: valueFlag("FIELD=VALUE", "Override a field of the job file; may be repeated"),
     failed: switchFlag(
       "Rerun only failed jobs not yet rerun; in an array, elements that did not complete",
@@ -50,7 +60,10 @@ const RERUN = {
     wait: switchFlag("Wait for the new jobs, and exit as nl wait does"),
   },
   repeat: ["set", "env"],
-  foreign: { "--": "to change the command: nl rerun ID --set run='CMD'; for several ids, omit --" },
+  foreign: {
+    "-f --file": "to rerun a flow with a file: nl flow rerun FLOW -f FILE",
+    "--": "to change the command: nl rerun ID --set run='CMD'; for several ids, omit --",
+  },
   selecting: ["failed"],
   selects: (invocation: Invocation) => (invocation.isSet("failed") ? { deadLetters: true } : {}),
   states: FINISHED_STATES,
@@ -69,6 +82,10 @@ type Rerun = { readonly jobId: string };
 
 export const rerun = selectingCommand(RERUN, async (client, context) => {
   const { invocation, world } = context;
+  const selection = await selectRun(client, context);
+  if (selection?.run.hasFlow && !hasFilter(invocation))
+    return rerunFlow(client, selection, context);
+  const jobs = selection && (await jobsToRerun(client, selection, context));
   const changes = await readChanges(client, context);
   const reruns = new SubmittedReruns();
   let hasSlurmJob = false;
@@ -78,15 +95,16 @@ export const rerun = selectingCommand(RERUN, async (client, context) => {
   };
   let hasUpload = false;
   const note = (job: Job): string | null => {
-    hasUpload ||= Boolean(job.spec?.upload);
-    return invocation.isSet("failed") ? null : partialRunNote(job);
+    hasUpload ||= Boolean(job.spec?.upload) && !job.standing?.runChanges?.changedSteps.length;
+    return invocation.isSet("failed") || invocation.isSet("current") ? null : partialRunNote(job);
   };
-  const code = await changeJobs(client, context, { ...RERUN, call, note });
+  const code = await changeJobs(client, context, { ...RERUN, call, note, jobs });
   if (hasSlurmJob) world.err(SLURM_NOTE);
   const { ids } = reruns;
-  const isReplaced = changes.some((change) => change.startsWith("upload="));
+  const isReplaced =
+    invocation.isSet("current") || changes.some((change) => change.startsWith("upload="));
   if (hasUpload && !isReplaced && ids.length > 0) world.err(UPLOAD_NOTE);
-  await reruns.printRemainders(client, world);
+  await reruns.printRemainders(client, context);
   if (!invocation.isSet("wait") || ids.length === 0) return code;
   // Standard output has only the new ids.
   const waited = await waitForIds(client, ids, {
@@ -96,6 +114,34 @@ export const rerun = selectingCommand(RERUN, async (client, context) => {
   });
   return code || waited;
 });
+
+/** Only a rerun of the flow evaluates the conditions of its steps again. */
+function rerunFlow(
+  client: Client,
+  { run }: RunSelection,
+  context: CommandContext,
+): Promise<number> {
+  const { invocation } = context;
+  const flag = ["set", "env", "upload", "max-parallel"].find((one) => invocation.isGiven(one));
+  if (flag !== undefined) {
+    const hint = `select a step with --name, or use nl flow rerun ${run.flow.id} -f FILE`;
+    throw new UsageError(`--${flag} applies to a job, but ${runName(run.flow)} is a flow`, hint);
+  }
+  const options = { onlyFailed: invocation.isSet("failed"), current: invocation.isSet("current") };
+  return submitRerun(client, { flow: run.flow.id, newFlowId: newId(), ...options }, context);
+}
+
+async function jobsToRerun(
+  client: Client,
+  selection: RunSelection,
+  { invocation, world }: CommandContext,
+): Promise<readonly Selected[]> {
+  const onlyFailed = invocation.isSet("failed");
+  const states = onlyFailed ? ["failed"] : FINISHED_STATES;
+  const jobs = await jobsOfRun(client, selection, { world, states });
+  const { run } = selection;
+  return run.hasFlow ? jobs : jobs.map(() => ({ id: jobToRerun(run, onlyFailed), job: null }));
+}
 
 /** A name or a flow can select a partial rerun, which is easily taken for the whole array. */
 export function partialRunNote({ id, spec, array, rerunOf, flow }: Job): string | null {
@@ -131,7 +177,12 @@ async function rerunOne(
   jobId: string,
   { invocation, changes }: { readonly invocation: Invocation; readonly changes: readonly string[] },
 ): ReturnType<Client["rerunJob"]> {
-  const request = { jobId, newJobId: newId(), onlyFailed: invocation.isSet("failed") };
+  const request = {
+    jobId,
+    newJobId: newId(),
+    onlyFailed: invocation.isSet("failed"),
+    current: invocation.isSet("current"),
+  };
   if (changes.length === 0) return client.rerunJob({ ...request, spec: null });
   const { job } = orFail(await client.getJob(jobId));
   if (invocation.isGiven("max-parallel") && job?.spec?.array === undefined) {

@@ -1,7 +1,7 @@
 import type { Client } from "../../engine/client/client.ts";
 import { withJobs } from "../../engine/client/in-waves.ts";
-import type { World } from "../cli/world.ts";
-import { printRepairNotes, remainderNotes } from "../flows/repair-notes.ts";
+import type { CommandContext } from "../cli/world.ts";
+import { printRepairNotes, remainderNotes, runChangeNotes } from "../flows/repair-notes.ts";
 
 type Result = Awaited<ReturnType<Client["rerunJob"]>>;
 type Submitted = Extract<Result, { readonly ok: true }>["value"];
@@ -20,7 +20,16 @@ export class SubmittedReruns {
   }
 
   /** Of several reruns in one run, only the last accounts for all the others. */
-  async printRemainders(client: Pick<Client, "getJob">, world: World): Promise<void> {
+  async printRemainders(
+    client: Pick<Client, "getJob">,
+    { invocation, world }: CommandContext,
+  ): Promise<void> {
+    const version = invocation.isSet("current") ? "present" : "earlier";
+    const changes = this.#submitted.map(({ remainder }) => remainder?.runChanges);
+    printRepairNotes(
+      changes.flatMap((one) => runChangeNotes(one, version)),
+      world,
+    );
     const hasNotes = ({ jobId, remainder }: Submitted): boolean =>
       remainderNotes(jobId, remainder).length > 0;
     if (!this.#submitted.some(hasNotes)) return;

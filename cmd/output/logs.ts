@@ -7,7 +7,7 @@ import { usingClient } from "../connection/with-client.ts";
 import { outOfDateNote, printRepairNotes } from "../flows/repair-notes.ts";
 import { FINISHED_STATES, LIVE_STATES } from "../jobs/select/job-states.ts";
 import { checkStepName } from "../jobs/select/resolve-step.ts";
-import { selectDatedRun, selectLastRun } from "../jobs/select/run-selection.ts";
+import { selectRun } from "../jobs/select/run-selection.ts";
 import {
   SELECT_ARGS,
   SELECT_REPEAT,
@@ -16,7 +16,7 @@ import {
   selectionOf,
 } from "../jobs/select/selection.ts";
 import { outputFormat } from "../print/print.ts";
-import { DATE_ARGS } from "../schedules/named-run.ts";
+import { DATE_ARGS, noteLastRun } from "../schedules/named-run.ts";
 import { deletedElementsNote, deletedStepNotes } from "./deleted-notes.ts";
 import { expandArrays } from "./expand-arrays.ts";
 import { noteFailures, withLabels } from "./log-labels.ts";
@@ -62,7 +62,8 @@ export const logs = command({
   run: usingClient(async (client, { invocation, world }) => {
     const options = readLogOptions(invocation, world);
     const given = { invocation: invocation.without("since"), world };
-    const run = (await selectDatedRun(client, given)) ?? (await selectLastRun(client, given));
+    const run = await selectRun(client, given);
+    if (run === null) await noteLastRun(client, invocation.text("flow"), world);
     const context = { invocation: run?.invocation ?? given.invocation, world };
     const states = defaultStates(options, run !== null);
     const groups: (readonly Selected[])[] = [];

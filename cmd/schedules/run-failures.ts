@@ -1,5 +1,12 @@
-import type { Client, FlowInfo, FlowStep, Job } from "../../engine/client/client.ts";
+import type {
+  Client,
+  FlowInfo,
+  FlowStep,
+  GetRunResponse,
+  Job,
+} from "../../engine/client/client.ts";
 import { clip } from "../../engine/lib/clean-text.ts";
+import { REPLACED_TEXT, withVersions } from "../../engine/model/notes/run-changes.ts";
 import { jobDisplayName } from "../../engine/ui/view/job-rows.ts";
 import { runDate } from "../../engine/ui/view/runs/run-text.ts";
 import { asTyped } from "../cli/program-name.ts";
@@ -70,12 +77,16 @@ export async function printFailures(
   world: World,
 ): Promise<void> {
   await printFailedJobs(client, run.steps, world);
-  const { id, schedule, scheduledAt = 0, state } = run.flow;
+  const { id, schedule, scheduledAt = 0, state, runChanges: changes } = run.flow;
+  if (changes?.isReplaced)
+    world.err(
+      `nl: ${REPLACED_TEXT}; see nl flow show ${changes.schedule} --date ${changes.date}\n`,
+    );
   if (schedule === "" || state !== "failed") return;
   const found = await client.getRun(schedule, new Date(scheduledAt).toISOString());
   // A backfill may have replaced this run, and the date then selects another.
   if (!found.ok || found.value.flow?.id !== id) return;
-  printRepairHint(`${schedule} --date ${found.value.date}`, world);
+  printRepairHint(schedule, found.value, world);
 }
 
 /** A job that is neither scheduled nor an element has been named in full by the caller. */
@@ -90,8 +101,12 @@ export async function printFailedJobs(
   }
 }
 
-/** `words` name a run on a command line. */
-export function printRepairHint(words: string, world: World): void {
+export function printRepairHint(
+  schedule: string,
+  { date, flow }: GetRunResponse,
+  world: World,
+): void {
+  const words = `${schedule} --date ${date}`;
   const hint = `to read it: nl logs ${words} --state failed; to resume it: nl flow rerun ${words} --failed`;
-  world.err(`hint: ${asTyped(hint, world.env)}\n`);
+  world.err(`hint: ${asTyped(withVersions(hint, flow?.runChanges), world.env)}\n`);
 }

@@ -129,7 +129,9 @@ async function printFailedRuns(
   if (more > 0) lines.unshift(`${more} earlier runs; see nl schedule history ${name}`);
   for (const line of lines) world.err(`nl: failed: ${displayLine(line, world.errIsTerminal)}\n`);
   const first = [...failures.values()].at(-1);
-  if (first !== undefined) printRepairHint(`${name} --date ${first.date}`, world);
+  if (first === undefined) return;
+  const run = await client.getRun(name, first.date);
+  if (run.ok) printRepairHint(name, run.value, world);
 }
 
 async function follow(client: Client, { invocation, world }: CommandContext, first: Backfill) {

@@ -10,6 +10,7 @@ import type { ClusterView, Job } from "../state/cluster-state.ts";
 import { flowById } from "../state/flows/flow.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
 import { flowState } from "../state/lineage/flow-outcome.ts";
+import { changesOfJob } from "../state/lineage/run-changes.ts";
 import type { NotificationContent } from "../state/notifications/notification.ts";
 import { SECRET } from "../state/secrets/secret.ts";
 
@@ -66,6 +67,7 @@ function reported(view: ClusterView, ended: EndedJob, budget: Budget): ReportedJ
   return {
     ...ended,
     flowState: flow === undefined ? null : flowState(view, flow),
+    runChanges: isStored && job.state === "failed" ? changesOfJob(view, job) : undefined,
     failedElements: elements,
     secrets: isStored ? receivedSecrets(view, job, elements) : [],
   };

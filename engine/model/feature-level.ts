@@ -78,6 +78,9 @@ export const KEEP_LEVEL = 9;
 /** From this level on, a flow is deleted with the last job of its run, and no sooner. */
 export const FLOW_LIFETIME_LEVEL = 9;
 
+/** From this level on, every server knows `current` in the rerun of a job. */
+export const CURRENT_JOB_LEVEL = 9;
+
 /** From this level on, an attempt records a checksum of its streamed input. */
 export const RECEIVED_INPUT_LEVEL = 8;
 

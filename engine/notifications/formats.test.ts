@@ -193,3 +193,14 @@ test.each([
   expect(formatOfTarget({ to })).toBe(format);
   expect(formatOfTarget({ to, format: "mattermost" })).toBe("mattermost");
 });
+
+test("a failure whose schedule has changed since is reported with both ways to resume it", async () => {
+  const run = { schedule: "etl", date: "", flowId: "f00000000000", step: "part" };
+  const jobs = [
+    { ...PARTITION, runChanges: { ...run, changedSteps: ["part"], isReplaced: false } },
+  ];
+
+  await send(sampleMessage(`${receiver.url}slack`, { format: "slack", jobs }));
+
+  expect(receiver.displayed.at(-1)).toMatch(/--failed f0+ .uses the earlier .* add --current/);
+});

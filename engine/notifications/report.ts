@@ -1,5 +1,6 @@
 import { localTime } from "../lib/local-time.ts";
 import { type Change, changeText, NO_CHANGES } from "../model/notes/change-text.ts";
+import { REPLACED_TEXT, withVersions } from "../model/notes/run-changes.ts";
 import type { FailedElement, Message, ReportedJob } from "../platform/notifier.ts";
 
 /** A message with what only the sending node can add. */
@@ -119,5 +120,13 @@ function contextLines(steps: readonly ReportedJob[]): readonly string[] {
   }
   const values = Object.entries(parameters).map(([name, value]) => `${name}=${value}`);
   if (values.length > 0) lines.push(`parameters: ${values.join(", ")}`);
-  return lines;
+  return [...lines, ...repairLines(first)];
+}
+
+/** Without them, a reader would expect a rerun of the reported id to use a fix that was applied. */
+function repairLines({ id, runChanges }: ReportedJob): readonly string[] {
+  if (runChanges === undefined) return [];
+  const { isReplaced, flowId } = runChanges;
+  const command = flowId === "" ? `nl rerun --failed ${id}` : `nl flow rerun --failed ${flowId}`;
+  return [isReplaced ? REPLACED_TEXT : withVersions(`to resume it: ${command}`, runChanges)];
 }

@@ -1,4 +1,5 @@
 import type { Notify } from "../model/job-spec.ts";
+import type { RunChanges } from "../model/notes/run-changes.ts";
 import type { EndedJob, ScheduleAlert } from "../model/notifications/notification-subject.ts";
 
 /** One request to a receiver. */
@@ -21,6 +22,8 @@ export type SealedSecret = {
 export type ReportedJob = EndedJob & {
   /** Null outside a flow, and if the flow's record has expired. */
   readonly flowState: string | null;
+  /** For a failed job of a schedule, when the message is sent. */
+  readonly runChanges?: RunChanges | undefined;
   /** The first few failed elements of an array. */
   readonly failedElements: readonly FailedElement[];
   /** The secrets to mask. Null if one was changed or removed since the job received it. */

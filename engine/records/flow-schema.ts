@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { job, outOfDate } from "./job-schema.ts";
+import { job, outOfDate, runChanges } from "./job-schema.ts";
 import { number, oneOf, text, texts, time } from "./schema-parts.ts";
 
 export const flow = z
@@ -16,6 +16,7 @@ export const flow = z
     newerRun: text.describe("The last of the partial reruns that continue it").optional(),
     isStepTrial: z.boolean().describe("It tries one step (nl flow run --only)").optional(),
     outOfDateSteps: number.describe("The number of steps that are out of date").optional(),
+    runChanges: runChanges.optional(),
     by: text,
     submittedAt: time,
     scheduledAt: time.describe("The time that a scheduled run stands for").exactOptional(),

@@ -22,7 +22,7 @@ export function jobRecord(job: Job): JobRecord {
     waitingFor: job.waitingFor,
     ...linksOf(job),
     ...(job.newerRun === undefined ? {} : { newerRun: job.newerRun }),
-    ...(job.standing?.outOfDate && { outOfDate: job.standing.outOfDate }),
+    ...standingOf(job),
     ...(job.origin === undefined ? {} : { origin: job.origin }),
     ...(job.runCause && { runCause: job.runCause }),
     ...(job.approval === undefined ? {} : { approval: approvalRecord(job.approval) }),
@@ -98,3 +98,8 @@ export const knownTimes = <Key extends string>(
 
 export const timeOrNull = (millis: number): string | null =>
   millis === 0 ? null : new Date(millis).toISOString();
+
+const standingOf = ({ standing }: Job): Pick<JobRecord, "outOfDate" | "runChanges"> => ({
+  ...(standing?.outOfDate && { outOfDate: standing.outOfDate }),
+  ...(standing?.runChanges && { runChanges: standing.runChanges }),
+});

@@ -69,6 +69,17 @@ export const outOfDate = z.strictObject({
   wasForced: z.boolean().describe("It ran before they had completed, and must run again"),
 });
 
+export const runChanges = z
+  .strictObject({
+    schedule: text,
+    date: text.describe("Selects the scheduled time with --date"),
+    changedSteps: texts.describe("The steps that the schedule now defines differently"),
+    isReplaced: z.boolean().describe("A backfill has started another run for this time"),
+    flowId: text.describe("Empty for a run without a flow"),
+    step: text.describe("For a job of a flow, its step"),
+  })
+  .describe("What has happened to a scheduled run since it started; not in lists");
+
 const origin = z.strictObject({
   flowId: text.describe("The flow that the job's run began with, if any"),
   name: text.describe("The name of the schedule or flow"),
@@ -109,6 +120,7 @@ const jobFields = z.strictObject({
   rerunOf: text.describe("The job that this job reruns").exactOptional(),
   newerRun: text.describe("The latest run of this job, if that is another job").exactOptional(),
   outOfDate: outOfDate.describe("For one job whose step is out of date").exactOptional(),
+  runChanges: runChanges.exactOptional(),
   origin: origin.describe("In an overview, and in events with latestRuns").exactOptional(),
   schedule: text.describe("The schedule that started the job or its original").exactOptional(),
   stateThen: oneOf(["pending", "running"]).optional().describe("In a list for a past time"),

@@ -313,6 +313,14 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     expect(stdout).toMatch(/"newerRun": ?"\w+"/);
     await page.goto(first);
     await page.getByText("This flow has a newer run").waitFor();
+
+    await cluster.nl(["apply", "-f", "-"], { stdin: file.replace("reported", "corrected") });
+    await cluster.nl(["flow", "wait", "daily"]);
+    await page.getByRole("button", { name: "Rerun", exact: true }).click();
+    await page.getByRole("button", { name: "Present definition" }).click();
+    await page.waitForURL((url) => url.href !== first);
+    await cluster.nl(["flow", "wait", "daily"]);
+    expect((await cluster.nl(["logs", "daily", "--name", "report"])).stdout).toContain("corrected");
   });
 
   test("reports an unreachable node and links to another one", async () => {

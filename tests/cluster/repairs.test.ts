@@ -143,3 +143,55 @@ test("a job outside a flow also gets a note if its rerun goes on without a depen
   expect(forced.stderr).toContain("runs although extract did not complete");
   expect(repeated).toMatchObject({ code: 0, stderr: expect.not.stringContaining("although") });
 });
+
+const DAY = "2024-01-01";
+
+async function applySchedule(name: string, fields: object): Promise<void> {
+  const schedules = { [name]: { cron: "0 2 1 1 *", paused: true, ...fields } };
+  writeFileSync(lab.path(`${name}.json`), JSON.stringify({ schedules }));
+  expect(await nl(`apply -f ${name}.json`)).toMatchObject({ code: 0 });
+}
+
+test("a day of a schedule with one job is repaired and read by name and date", async () => {
+  const printing = (word: string) => ({
+    run: `echo ${word} $NL_SCHEDULED_DATE >out`,
+    artifacts: ["out"],
+  });
+  await applySchedule("sum", printing("wrong"));
+  await nl(`schedule backfill sum --from 2023-01-01 --to ${DAY} --wait`);
+  await applySchedule("sum", printing("right"));
+
+  const earlier = await nl(`flow rerun sum --date ${DAY} --wait`);
+  const present = await nl(`rerun sum --date ${DAY} --current --wait -q`);
+
+  expect(earlier.stderr).toContain(
+    "uses the earlier definition; for the present one, add --current",
+  );
+  expect(present.stderr).toContain("uses the present definition");
+  expect((await nl("cp sum:out -")).stdout).toBe(`right ${DAY}\n`);
+  expect((await nl(`ps sum --date ${DAY} -q`)).stdout).toBe(present.stdout);
+  const inspected = JSON.parse((await nl(`inspect sum --date ${DAY}`)).stdout);
+  expect([inspected.id, inspected.runChanges]).toEqual([present.stdout.trim(), undefined]);
+});
+
+test("hints offer a fix that was applied, and a rerun in a replaced run says so", async () => {
+  const steps = (run: string) => ({
+    jobs: { load: { run: "true" }, send: { run, after: "load" } },
+  });
+  const backfill = `schedule backfill etl --from ${DAY} --to ${DAY} --wait --rerun`;
+  await applySchedule("etl", steps("false"));
+  const unchanged = await nl(backfill);
+  await applySchedule("etl", steps("true"));
+
+  const hinted = await nl(`flow show etl --date ${DAY}`);
+  const step = await nl(`rerun etl --date ${DAY} --name send --wait -q`);
+  const repaired = await nl(`rerun etl --date ${DAY} --failed --current --wait`);
+  await nl(backfill);
+  const replaced = await nl(`rerun ${step.stdout.trim()}`);
+
+  expect(unchanged.stderr).toEndWith(`nl flow rerun etl --date ${DAY} --failed\n`);
+  expect(hinted.stderr).toMatch(/--failed \(uses the earlier definition; .* add --current\)/);
+  expect(step.stderr).toMatch(/another definition \(send\); .* --only send --current/);
+  expect(repaired.code).toBe(0);
+  expect(replaced.stderr).toContain("a backfill has replaced this run");
+});

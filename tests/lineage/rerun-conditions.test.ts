@@ -50,6 +50,15 @@ test("a step is forced if a job outside its flow did not complete", async () => 
   withFlow({ load: after("success", job(9)) }, nl);
   end(nl, job(9), 1);
 
+  const request = { onlyFailed: false, fromSteps: [], onlyStep: "", definition: null };
+  const plan = planRerun(nl.state, flowById(nl.state, job(1)) as Flow, {
+    ...request,
+    flowId: job(3),
+  });
+
+  expect(plan).toMatchObject({
+    value: { remainder: { unmet: ["export"] }, flow: { jobs: [{ rerunCause: "forced" }] } },
+  });
   expect(await rerun(nl, LOAD, 2)).toEqual(["export"]);
 });
 

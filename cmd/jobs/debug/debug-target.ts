@@ -2,9 +2,10 @@ import type { Client, Job, JobSelection } from "../../../engine/client/client.ts
 import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import { nlFailure, orFail } from "../../cli/nl-failure.ts";
 import type { CommandContext } from "../../cli/world.ts";
+import { noteLastRun } from "../../schedules/named-run.ts";
 import { jobPages } from "../select/job-pages.ts";
 import { checkStepName } from "../select/resolve-step.ts";
-import { selectDatedRun } from "../select/run-selection.ts";
+import { selectRun } from "../select/run-selection.ts";
 import { isSelection, selectionOf } from "../select/selection.ts";
 import { resolveLatestRun } from "../submit/resolve-job-id.ts";
 
@@ -24,10 +25,9 @@ export async function debugTarget(client: Finder, context: CommandContext): Prom
 }
 
 async function targetId(client: Finder, context: CommandContext): Promise<string> {
-  const { invocation, jobs } = (await selectDatedRun(client, context)) ?? {
-    ...context,
-    jobs: undefined,
-  };
+  const run = await selectRun(client, context);
+  const { invocation, jobs } = run ?? { ...context, jobs: undefined };
+  if (run === null) await noteLastRun(client, invocation.text("flow"), context.world);
   if (jobs !== undefined) return (jobs[0] ?? chooseJob([])).id;
   if (isSelection(invocation)) return (await selectedJob(client, { ...context, invocation })).id;
   return (await resolveLatestRun(client, invocation.first())).id;

@@ -64,7 +64,10 @@ type ChangeOptions<T> = {
   readonly word: (answer: T) => string;
 };
 
-type Change<T> = Omit<ChangeOptions<T>, "summary" | "operation" | "examples">;
+type Change<T> = Omit<ChangeOptions<T>, "summary" | "operation" | "examples"> & {
+  /** The jobs of a schedule's run, if the command line names one. */
+  readonly jobs?: readonly Selected[] | null;
+};
 
 type Run = (client: Client, context: CommandContext) => Promise<number>;
 
@@ -100,9 +103,10 @@ export async function changeJobs<T>(
   const { invocation, world } = context;
   const format = outputFormat(invocation);
   const matching = await jobsToChange(client, context, options);
+  const isFiltered = Boolean(options.jobs) || isSelection(invocation);
   const selected = options.narrow?.(matching) ?? matching;
-  if (isSelection(invocation) && matching.length === 0) world.err("no jobs match the selection\n");
-  const needsConfirmation = isSelection(invocation) && options.isFinal && selected.length > 0;
+  if (isFiltered && matching.length === 0) world.err("no jobs match the selection\n");
+  const needsConfirmation = isFiltered && options.isFinal && selected.length > 0;
   if (needsConfirmation && !(await confirm(options.name, selected.length, context))) {
     return EXIT_FAILED;
   }
@@ -111,7 +115,7 @@ export async function changeJobs<T>(
     const record = options.record(answer);
     return listLine(record, `${record.id} ${options.word(answer)}`, format);
   };
-  const movedOn = isSelection(invocation) ? (options.movedOn ?? null) : null;
+  const movedOn = isFiltered ? (options.movedOn ?? null) : null;
   const codes = new Set<number>();
   const waves = options.inOrder === true ? await inWaves(client, selected) : [selected];
   for (const wave of waves) {
@@ -138,8 +142,9 @@ async function printNotes(
 async function jobsToChange<T>(
   client: Client,
   context: CommandContext,
-  { states, selects, takes = () => true }: Change<T>,
+  { jobs, states, selects, takes = () => true }: Change<T>,
 ): Promise<readonly Selected[]> {
+  if (jobs) return jobs;
   const found: Selected[] = [];
   const selection = { states, selects: selects?.(context.invocation) ?? {} };
   for await (const page of selectedJobs(client, context, selection)) {

@@ -4,7 +4,7 @@ import { EXIT_PARTLY_FAILED, reportError } from "../../cli/report-error.ts";
 import type { CommandContext } from "../../cli/world.ts";
 import { outputFormat } from "../../print/print.ts";
 import type { JobPage } from "./job-pages.ts";
-import { selectedJobs } from "./selection.ts";
+import { type Selected, selectedJobs } from "./selection.ts";
 
 const AT_ONCE = 128;
 
@@ -32,15 +32,16 @@ export class Missing {
 
 /**
  * Yields the full records of the specified jobs in pages, like a listing, and calls `onMissing`
- * for those not found.
+ * for those not found. `jobs` are those of a schedule's run, if the command line names one.
  */
 export async function* namedJobPages(
   client: Pick<Client, "getJob" | "listJobs" | "getFlow">,
-  context: CommandContext,
+  context: CommandContext & { readonly jobs: readonly Selected[] | null },
   onMissing: (error: NlError) => void,
 ): AsyncGenerator<JobPage> {
   const stale = context.invocation.isSet("stale");
-  for await (const given of selectedJobs(client, context, { states: [] })) {
+  const pages = context.jobs ? [context.jobs] : selectedJobs(client, context, { states: [] });
+  for await (const given of pages) {
     for (let at = 0; at < given.length; at += AT_ONCE) {
       const some = given.slice(at, at + AT_ONCE);
       const answers = await Promise.all(some.map(({ id }) => client.getJob(id, { stale })));

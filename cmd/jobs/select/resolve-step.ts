@@ -8,7 +8,6 @@ import { UsageError } from "../../cli/usage-error.ts";
 import type { CommandContext } from "../../cli/world.ts";
 import {
   DATE_ARGS,
-  datedRun,
   type NamedRun,
   requireJobs,
   runName,
@@ -16,6 +15,7 @@ import {
 } from "../../schedules/named-run.ts";
 import { type ResolvedJob, resolveLatestRun } from "../submit/resolve-job-id.ts";
 import { jobPages } from "./job-pages.ts";
+import { runOfWord } from "./run-selection.ts";
 
 type Finder = Pick<Client, "listJobs" | "getFlow" | "getJob">;
 
@@ -34,8 +34,8 @@ type Wanted = {
 };
 
 /**
- * Like `resolveLatestRun`. With `--flow`, the word is a step's name, or `STEP/INDEX`. With only
- * `--date`, it is a schedule's name.
+ * Like `resolveLatestRun`. With `--flow`, the word is a step's name, or `STEP/INDEX`. Otherwise
+ * it can be a schedule's name.
  */
 export async function resolveStep(
   client: Finder & Pick<Client, "getRun" | "getSchedule">,
@@ -45,7 +45,7 @@ export async function resolveStep(
   const { word, step } = wanted;
   const flow = context.invocation.text("flow");
   const run = await (flow === null
-    ? datedRun(client, word, context)
+    ? runOfWord(client, word, context)
     : runOfFlowWord(client, flow, context));
   if (run === null && flow === null) return resolveLatestRun(client, word);
   const name = flow === null ? step : word;

@@ -6,63 +6,95 @@ import { runDate } from "../../../engine/ui/view/runs/run-text.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { NlFailure } from "../../cli/nl-failure.ts";
 import { UsageError } from "../../cli/usage-error.ts";
-import type { CommandContext } from "../../cli/world.ts";
+import type { CommandContext, World } from "../../cli/world.ts";
 import {
   datedRun,
   fetchRun,
   type NamedRun,
-  noteLastRun,
   onlyJob,
   requireJobs,
   runName,
 } from "../../schedules/named-run.ts";
-import { resolveLatestRun } from "../submit/resolve-job-id.ts";
+import { resolveJobId, resolveLatestRun } from "../submit/resolve-job-id.ts";
+import { jobPages } from "./job-pages.ts";
 import { SELECT_ARGS, type Selected, selectionOf } from "./selection.ts";
 
 type Finder = Pick<Client, "listJobs" | "getFlow" | "getJob" | "getRun" | "getSchedule">;
 
 /** The command line with a schedule's run replaced by its flow, or else the run's selected job. */
-export type RunSelection = { readonly invocation: Invocation; readonly jobs?: readonly Selected[] };
+export type RunSelection = {
+  readonly run: NamedRun;
+  readonly invocation: Invocation;
+  readonly jobs?: readonly Selected[];
+};
 
 /** For a command that selects jobs and takes `--date`. Null if it names no schedule's run. */
-export async function selectDatedRun(
+export async function selectRun(
   client: Finder,
   context: CommandContext,
 ): Promise<RunSelection | null> {
-  const { invocation, world } = context;
+  const { invocation } = context;
   const flow = invocation.text("flow");
   const [name, other] = [...(flow === null ? [] : [flow]), ...invocation.positionals];
   if (other !== undefined && invocation.isGiven("date")) {
     throw new UsageError("--date applies to one schedule", "select a step with --name");
   }
-  const run = await datedRun(client, name, context);
-  if (run !== null) return selectionIn(run, context);
-  await noteLastRun(client, flow, world);
-  return null;
+  const isOnlyWord = flow === null && other === undefined;
+  const run = await (isOnlyWord ? runOfWord : datedRun)(client, name, context);
+  return run && selectionIn(run, context);
 }
 
-/** The last run of the schedule that the only argument names, unless that word names one job. */
-export async function selectLastRun(
+/** The latest job of each selected step. `states` is the default of `--state`. */
+export async function jobsOfRun(
   client: Finder,
+  { invocation, jobs }: RunSelection,
+  { world, states = [] }: { readonly world: World; readonly states?: readonly string[] },
+): Promise<readonly Selected[]> {
+  if (jobs !== undefined) return jobs;
+  const pages = jobPages(client, { ...selectionOf(invocation, world, states), latestRuns: true });
+  return (await Array.fromAsync(pages)).flatMap((page) =>
+    page.jobs.map((job) => ({ id: job.id, job })),
+  );
+}
+
+/** Whether flags select among the jobs of a run. */
+export const hasFilter = (invocation: Invocation): boolean =>
+  Object.keys(SELECT_ARGS).some((flag) => flag !== "flow" && invocation.isGiven(flag));
+
+/**
+ * The run of the schedule that a word names: that of `--date`, or else its last one with a note.
+ * Without `--date`, null if the word is no schedule or names one job.
+ */
+export async function runOfWord(
+  client: Finder,
+  word: string | undefined,
   context: CommandContext,
-): Promise<RunSelection | null> {
+): Promise<NamedRun | null> {
   const { invocation, world } = context;
-  const [word, other] = invocation.positionals;
-  if (!word || other !== undefined || isJobId(word) || invocation.isGiven("flow")) return null;
-  if (!(await client.getRun(word, "")).ok) return null;
-  const hasFilter = Object.keys(SELECT_ARGS).some((flag) => invocation.isGiven(flag));
-  if (!hasFilter && (await namesOneJob(client, word))) return null;
+  if (invocation.isGiven("date")) return datedRun(client, word, context);
+  // Finding a run needs a quorum.
+  if (!word || word === "-" || isJobId(word) || invocation.isSet("stale")) return null;
+  const last = await client.getRun(word, "");
+  if (!last.ok) return null;
+  const isFiltered = invocation.positionals.length > 0 && hasFilter(invocation);
+  if (!isFiltered && (await namesOneJob(client, word, last.value.flow?.id))) return null;
   const run = await fetchRun(client, word, "");
   const { scheduledAt, timezone } = run.flow;
   const later =
     run.lastAt === scheduledAt ? "" : `; that for ${runDate(run.lastAt, timezone)} has no jobs`;
   world.err(`nl: using ${runName(run.flow)}${later}\n`);
-  return selectionIn(run, context);
+  return run;
 }
 
-async function namesOneJob(client: Finder, word: string): Promise<boolean> {
+/** The only job of the last run stands for that run once its reruns share its name. */
+async function namesOneJob(
+  client: Finder,
+  word: string,
+  lastId: string | undefined,
+): Promise<boolean> {
   try {
     const { id, isByName } = await resolveLatestRun(client, word);
+    if (id === lastId) await resolveJobId(client, word);
     return isByName || id !== word;
   } catch (failure) {
     const code = failure instanceof NlFailure ? failure.error.code : "";
@@ -74,7 +106,7 @@ async function namesOneJob(client: Finder, word: string): Promise<boolean> {
 function selectionIn(run: NamedRun, { invocation: given, world }: CommandContext): RunSelection {
   const invocation = given.withPositionals([]).without("flow");
   if (requireJobs(run).hasFlow)
-    return { invocation: invocation.with(new Map([["flow", run.flow.id]])) };
+    return { run, invocation: invocation.with(new Map([["flow", run.flow.id]])) };
   const { id, state, spec } = onlyJob(run);
   const flag = Object.keys(SELECT_ARGS).find(
     (one) => invocation.isGiven(one) && !["all", "state", "name"].includes(one),
@@ -86,5 +118,5 @@ function selectionIn(run: NamedRun, { invocation: given, world }: CommandContext
   const isNamed = name === "" || patternTest(name)(spec?.name ?? "");
   // The states select among the elements of an array.
   const isSelected = isNamed && (spec?.array !== undefined || states.includes(state));
-  return { invocation, jobs: isSelected ? [{ id, job: null, isByName: true }] : [] };
+  return { run, invocation, jobs: isSelected ? [{ id, job: null, isByName: true }] : [] };
 }

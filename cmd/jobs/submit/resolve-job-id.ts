@@ -56,13 +56,16 @@ async function idOfName(
   const live = await firstTwo(client, { name, latestRuns, states: [...LIVE_STATES] });
   const [one, other] = live.length > 0 ? live : await firstTwo(client, { name, latestRuns });
   if (one === undefined || other === undefined) return one?.id ?? null;
-  throw ambiguous(`several jobs are named ${cleanLine(name)}: ${one.id}, ${other.id}, …`);
+  const hint = one.schedule
+    ? `use a full id; for those of a run: nl ps ${one.schedule} --date last`
+    : undefined;
+  throw ambiguous(`several jobs are named ${cleanLine(name)}: ${one.id}, ${other.id}, …`, hint);
 }
 
-const ambiguous = (message: string): NlFailure =>
-  new NlFailure(
-    nlError("ambiguous_id", message, "use a full id, or --name if the command has that flag"),
-  );
+const ambiguous = (
+  message: string,
+  hint = "use a full id, or --name if the command has that flag",
+): NlFailure => new NlFailure(nlError("ambiguous_id", message, hint));
 
 const noSuchName = (word: string): NlFailure => {
   const message = `no job matches the name or id prefix ${cleanLine(word)}`;

@@ -1,9 +1,9 @@
 import type { FlowInfo, FlowStep } from "../../../proto/gen/nl/v1/flows.ts";
 import { Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import { ok, type Result } from "../../lib/result.ts";
-import { elementId } from "../../state/arrays/element-id.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import { isJobId, type JobId } from "../../model/ids.ts";
+import { elementId } from "../../state/arrays/element-id.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { allFlows, type Flow, type FlowMember, flowById } from "../../state/flows/flow.ts";
 import { type Step, stepDependencies } from "../../state/flows/flow-progress.ts";
@@ -13,6 +13,7 @@ import { specOf } from "../../state/jobs/spec-of.ts";
 import { isPartialRerun, lastFlow } from "../../state/lineage/flow-chain.ts";
 import { flowOutcome } from "../../state/lineage/flow-outcome.ts";
 import { stepRuns } from "../../state/lineage/latest-runs.ts";
+import { changesOfFlow } from "../../state/lineage/run-changes.ts";
 import { isOwner } from "../access/as-owner.ts";
 import { jobMessage } from "../jobs/job-message.ts";
 import { redactJob } from "../jobs/redact-job.ts";
@@ -33,7 +34,8 @@ export const getFlow: Handler<"getFlow"> = async (context, caller, request) => {
   if (!found.ok) return found;
   const flow = found.value;
   const steps = stepMessages(context, caller, flow);
-  return ok({ flow: infoOf(view, flow), steps, index: view.appliedIndex });
+  const runChanges = changesOfFlow(view, flow);
+  return ok({ flow: { ...infoOf(view, flow), runChanges }, steps, index: view.appliedIndex });
 };
 
 function stepMessages(context: ApiContext, caller: Caller, flow: Flow): FlowStep[] {

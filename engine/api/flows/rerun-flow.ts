@@ -13,6 +13,7 @@ import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { bindFlow, type NamedSpec } from "../../state/flows/bind-flow.ts";
 import { type Flow, flowById } from "../../state/flows/flow.ts";
+import { changesOfFlow } from "../../state/lineage/run-changes.ts";
 import { asOwner, auditOnBehalf, isOwner, ownerName, type Submitter } from "../access/as-owner.ts";
 import { needsLevel } from "../access/errors.ts";
 import { runInSlices, type Sliced } from "../history/slices.ts";
@@ -23,6 +24,7 @@ import { readView } from "../pipeline/read.ts";
 import { currentDefinition } from "../reruns/current-definition.ts";
 import { rejectMissingFiles } from "../reruns/kept-files.ts";
 import { flowToRerun, type Plan, planInSlices, type RerunRequest } from "../reruns/plan-rerun.ts";
+import { withVersionHint } from "../reruns/rerun-errors.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
 import { flowRejection } from "./flow-rejection.ts";
 import { findFlow } from "./flows.ts";
@@ -76,7 +78,7 @@ async function submitRerun(
   if (!steps.ok) return steps;
   const rerun = { ...request, flowId, definition: steps.value };
   const plan = await checkedPlan(context, caller, flow, rerun);
-  if (!plan.ok) return plan;
+  if (!plan.ok) return err(withVersionHint(plan.error, changesOfFlow(view, flow)));
   const owner = hasChanges
     ? ok({ caller, mayUseAll: mayUseAll(caller) })
     : unchangedSubmitter(view, caller, plan.value);

@@ -2,6 +2,7 @@ import { JobsService, type RerunJobRequest } from "../../../proto/gen/nl/v1/jobs
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
+import { CURRENT_JOB_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import { hasLayout, type ItemLayout } from "../../model/job-fields/item-values.ts";
 import {
@@ -18,21 +19,25 @@ import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { oldApprovalBefore } from "../../state/lineage/approvals.ts";
 import { dependenciesOfRerun } from "../../state/lineage/dependency-runs.ts";
+import { memberOf } from "../../state/lineage/find-lineage.ts";
 import { currentFlow, originalFlow } from "../../state/lineage/latest-runs.ts";
+import { changesOfJob } from "../../state/lineage/run-changes.ts";
 import { withCause } from "../../state/lineage/run-record.ts";
-import { asOwner, auditOnBehalf, isOwner, ownerName } from "../access/as-owner.ts";
+import { asOwner, auditOnBehalf, isOwner, ownerName, type Submitter } from "../access/as-owner.ts";
 import { needsLevel } from "../access/errors.ts";
 import { rejectMissingApproval, requiredJobs } from "../approvals/missing-approval.ts";
 import { withView } from "../operations/handler.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import { proposeOne } from "../pipeline/propose.ts";
+import { currentSpec } from "../reruns/current-definition.ts";
 import {
   failedIndexes,
   isRepaired,
   remainderAfter,
   unmetConditions,
 } from "../reruns/failed-work.ts";
-import { oldApproval } from "../reruns/rerun-errors.ts";
+import { oldApproval, withVersionHint } from "../reruns/rerun-errors.ts";
+import { fieldChanges } from "../reruns/step-changes.ts";
 import { rejectUncertainInputs } from "../reruns/uncertain-inputs.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
 import { hasFinished } from "./get-job.ts";
@@ -48,18 +53,18 @@ export const rerunJob = withView<"rerunJob">(async ({ context, caller, view, req
     needsLevel(view, "rerunning a job") ??
     rejectUnlessOwner(caller, JobsService.rerunJob.path, job) ??
     rejectChanged(caller, job, request) ??
+    rejectCurrent(view, request) ??
     rejectStreamed(job, request) ??
     rejectLive(job, request);
   if (rejection !== null) return err(rejection);
-  const { spec, newJobId } = request;
-  const original = { subject: `job ${job.id}`, principal: job.principal, jobs: [job] };
-  const submitter =
-    spec === undefined
-      ? asOwner(view, caller, original)
-      : ok({ caller, mayUseAll: mayUseAll(caller) });
+  const { newJobId, current } = request;
+  const submitter = submitterOf(view, caller, { job, request });
   if (!submitter.ok) return submitter;
-  const bytes = specBytes(view, job, request);
-  if (!bytes.ok) return bytes;
+  const defined = current ? await currentSpec(context, caller, job) : ok(undefined);
+  if (!defined.ok) return defined;
+  const runChanges = changesOfJob(view, job);
+  const bytes = specBytes(view, job, { ...request, defined: defined.value });
+  if (!bytes.ok) return err(withVersionHint(bytes.error, runChanges));
   // The job already has the defaults that applied when it was submitted.
   const admitted = admitJob(context, { jobId: newJobId, spec: bytes.value }, NO_DEFAULTS);
   if (!admitted.ok) return admitted;
@@ -75,16 +80,35 @@ export const rerunJob = withView<"rerunJob">(async ({ context, caller, view, req
   auditOnBehalf(context, caller, { owner: job, what: `rerun job ${job.id} as ${newJobId}` });
   // Only now does the state have the reruns that were requested at the same time.
   const now = context.replica.view;
-  const rerun = now.jobs.get(newJobId as JobId);
-  // A rerun that needs deleted files does not go on without them: it fails, and says why.
-  const fails = unmet.length > 0 && !originalFlow(now, job) && rerun && removedInput(now, rerun);
-  const remainder = { ...remainderAfter(now, job, array?.only ?? []), unmet: fails ? [] : unmet };
+  const remainder = {
+    ...remainderAfter(now, job, array?.only ?? []),
+    unmet: notedAsUnmet(now, admitted.value.jobId, unmet),
+    runChanges,
+  };
   return ok({ jobId: newJobId, ...submitted.value, remainder });
 });
 
+const hasChanges = ({ spec, current }: RerunJobRequest): boolean =>
+  spec !== undefined || current === true;
+
+function submitterOf(
+  view: ClusterView,
+  caller: Caller,
+  { job, request }: { readonly job: Job; readonly request: RerunJobRequest },
+): Result<Submitter, NlError> {
+  if (hasChanges(request)) return ok({ caller, mayUseAll: mayUseAll(caller) });
+  return asOwner(view, caller, { subject: `job ${job.id}`, principal: job.principal, jobs: [job] });
+}
+
+/** A rerun that needs deleted files does not go on without them: it fails, and says why. */
+function notedAsUnmet(view: ClusterView, rerunId: JobId, unmet: string[]): string[] {
+  const rerun = unmet.length > 0 ? view.jobs.get(rerunId) : undefined;
+  return rerun && !originalFlow(view, rerun) && removedInput(view, rerun) ? [] : unmet;
+}
+
 /** It would run one user's command with another user's rights, whichever of them owned it. */
-function rejectChanged(caller: Caller, job: Job, { spec }: RerunJobRequest): NlError | null {
-  if (spec === undefined || isOwner(caller, job)) return null;
+function rejectChanged(caller: Caller, job: Job, request: RerunJobRequest): NlError | null {
+  if (!hasChanges(request) || isOwner(caller, job)) return null;
   return nlError(
     "forbidden",
     `job ${job.id} belongs to ${ownerName(job)}: only its owner can rerun it with changes`,
@@ -92,24 +116,49 @@ function rejectChanged(caller: Caller, job: Job, { spec }: RerunJobRequest): NlE
   );
 }
 
+function rejectCurrent(view: ClusterView, { current, spec }: RerunJobRequest): NlError | null {
+  if (!current) return null;
+  if (spec === undefined)
+    return needsLevel(view, "--current for one job", { level: CURRENT_JOB_LEVEL });
+  return nlError(
+    "invalid_argument",
+    "--current cannot be combined with other changes",
+    "use one of them",
+  );
+}
+
+/** `defined` is the present definition of the job's schedule, if the rerun uses it. */
 function specBytes(
   view: ClusterView,
   job: Job,
-  { spec, onlyFailed }: RerunJobRequest,
+  { spec, onlyFailed, defined }: RerunJobRequest & Pick<Rerunning, "defined">,
 ): Result<Uint8Array, NlError> {
-  const after = dependenciesOfRerun(view, job);
-  const again = rerunSpec(view, job, { onlyFailed, after });
+  const after = dependenciesOfRerun(view, job, defined?.after);
+  const whole = memberOf(view, job.id).job ?? job;
+  const changes = defined ? fieldChanges(specOf(whole.spec), defined) : [];
+  if (isElement(job) && changes.includes("array")) return err(otherElements(whole));
+  // As in a flow, a changed array keeps none of its elements.
+  const again = rerunSpec(view, job, {
+    onlyFailed: onlyFailed && changes.length === 0,
+    after,
+    defined,
+  });
   if (onlyFailed && isRepaired(view, job)) return err(nothingFailed(job));
   // A replacement spec may have dropped the dependency.
   const kept = after.filter((one) => spec?.after.some(({ job: id }) => id === one.job) ?? true);
-  const approval = oldApprovalBefore(view, job, { isRerun: true });
-  const rejection =
-    rejectUncertainInputs(view, job, kept) ??
-    rejectMissingApproval(view, requiredJobs(view, job), kept) ??
-    (approval && oldApproval(approval, currentFlow(view, job)?.id ?? ""));
+  const rejection = rejectDependencies(view, job, kept);
   if (rejection !== null) return err(rejection);
   const isPart = onlyFailed || isElement(job);
   return ok(spec === undefined ? encodeSpec(again) : changedSpec(spec, job, { again, isPart }));
+}
+
+function rejectDependencies(view: ClusterView, job: Job, after: JobSpec["after"]): NlError | null {
+  const approval = oldApprovalBefore(view, job, { isRerun: true });
+  return (
+    rejectUncertainInputs(view, job, after) ??
+    rejectMissingApproval(view, requiredJobs(view, job), after) ??
+    (approval && oldApproval(approval, currentFlow(view, job)?.id ?? ""))
+  );
 }
 
 /** Applies the caller's replacement spec. Unchanged dependencies are resolved as for any rerun. */
@@ -167,12 +216,20 @@ const sameItems = ({ array }: JobSpec) =>
     allNodes: array.allNodes,
   };
 
-type Rerunning = { readonly onlyFailed: boolean; readonly after: JobSpec["after"] };
+type Rerunning = {
+  readonly onlyFailed: boolean;
+  readonly after: JobSpec["after"];
+  readonly defined?: JobSpec | undefined;
+};
 
 /** The spec of a rerun, with its updated dependencies. */
-export function rerunSpec(view: ClusterView, job: Job, { onlyFailed, after }: Rerunning): JobSpec {
-  const spec = specOf(job.spec);
-  const part = arrayAgain(view, job, onlyFailed);
+export function rerunSpec(
+  view: ClusterView,
+  job: Job,
+  { onlyFailed, after, defined }: Rerunning,
+): JobSpec {
+  const spec = defined ?? specOf(job.spec);
+  const part = spec.array && { ...spec.array, ...selectedElements(view, job, onlyFailed) };
   // A part keeps the items that its indexes refer to.
   const array = part?.only.length === 0 && !onlyFailed ? withoutItems(part) : part;
   const latestRun = (id: string): string =>
@@ -180,12 +237,18 @@ export function rerunSpec(view: ClusterView, job: Job, { onlyFailed, after }: Re
   return renameItemsSource({ ...spec, held: false, after, array }, latestRun);
 }
 
-function arrayAgain(view: ClusterView, job: Job, onlyFailed: boolean): ArraySpec | null {
+/** Null if the whole job runs again. */
+function selectedElements(
+  view: ClusterView,
+  job: Job,
+  onlyFailed: boolean,
+): Partial<ArraySpec> | null {
   const { array } = specOf(job.spec);
   if (array === null) return null;
   // An element that is rerun alone keeps its index.
   if (job.links !== null && isElement(job)) return { ...array, only: [job.links.index] };
-  return onlyFailed ? { ...array, only: failedIndexes(view, job) } : array;
+  const { count, items } = array;
+  return onlyFailed ? { count, items, only: failedIndexes(view, job) } : null;
 }
 
 function rejectStreamed(job: Job, request: RerunJobRequest): NlError | null {
@@ -214,4 +277,11 @@ const nothingFailed = ({ id }: Job): NlError =>
     "wrong_state",
     `job ${id} has no failures to rerun`,
     `to rerun all of it: nl rerun ${id}`,
+  );
+
+const otherElements = ({ id }: Job): NlError =>
+  nlError(
+    "wrong_state",
+    `the schedule now has other elements than job ${id}`,
+    `to rerun all of them: nl rerun ${id} --current`,
   );

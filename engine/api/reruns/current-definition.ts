@@ -1,20 +1,23 @@
 import { keptValues, readRun } from "../../documents/flows/read-run.ts";
 import { isFlowTemplate } from "../../documents/templates/template.ts";
 import { templatesBy } from "../../documents/templates/typed-jobs.ts";
+import { localTime } from "../../lib/local-time.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import { currentCommand } from "../../model/notes/run-changes.ts";
 import { flowParameters, parametersUnknown } from "../../model/run-parameters.ts";
 import { TYPE_LABEL } from "../../model/template-labels.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
-import { mayAccess } from "../../security/ownership.ts";
-import type { ClusterView } from "../../state/cluster-state.ts";
+import { mayAccess, type Owned } from "../../security/ownership.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import type { NamedSpec } from "../../state/flows/bind-flow.ts";
 import type { Flow } from "../../state/flows/flow.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { stepOf } from "../../state/lineage/flow-outcome.ts";
 import { unknownSchedule } from "../../state/schedules/rejection.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
-import { scheduledSpecs } from "../../state/schedules/start-run.ts";
+import { needsFlow, scheduledSpecs } from "../../state/schedules/start-run.ts";
 import { ownerName } from "../access/as-owner.ts";
 import { admitSteps } from "../flows/propose-flow.ts";
 import type { Caller } from "../pipeline/caller.ts";
@@ -40,11 +43,60 @@ export async function currentDefinition(
   if (kept === null) return err(parametersUnknown(flow));
   const name = run.value?.schedule ?? flow.schedule;
   if (name === "") return fromTemplate(context, caller, { flow, kept });
-  const schedule = view.records(SCHEDULE).get(name);
+  return fromSchedule(context, caller, { name, kept, owner: flow });
+}
+
+/** The present definition of a job that is a whole run of its schedule. */
+export async function currentSpec(
+  context: ApiContext,
+  caller: Caller,
+  job: Job,
+): Promise<Result<JobSpec, NlError>> {
+  const found = stepOf(context.replica.view, job);
+  if (found !== undefined) {
+    const command = currentCommand(job.id, { flowId: found.flow.id, step: found.step.name });
+    return failWith(
+      "invalid_argument",
+      `job ${job.id} is a step, so its flow takes --current`,
+      command,
+    );
+  }
+  if (job.scheduled === null) {
+    return failWith(
+      "invalid_argument",
+      `job ${job.id} was not started by a schedule`,
+      "omit --current, and change it with --set or --upload",
+    );
+  }
+  const { schedule: name, at, timezone, jobCount } = job.scheduled;
+  const earlier = specOf(job.spec);
+  const kept = flowParameters([earlier]);
+  const steps = await fromSchedule(context, caller, { name, kept, owner: job });
+  if (!steps.ok) return steps;
+  const [spec, other] = steps.value.map((step) => step.spec);
+  if (spec === undefined || other !== undefined || needsFlow(spec) || jobCount > 1) {
+    const time = localTime(at, timezone);
+    const hint = `to run its present definition: nl schedule backfill ${name} --from ${time} --to ${time} --rerun`;
+    return failWith(
+      "wrong_state",
+      `schedule ${name} starts a flow, and job ${job.id} has none`,
+      hint,
+    );
+  }
+  // The body of a webhook belongs to the run, like its parameters.
+  return ok(job.runCause === "webhook" ? { ...spec, stdin: spec.stdin || earlier.stdin } : spec);
+}
+
+async function fromSchedule(
+  context: ApiContext,
+  caller: Caller,
+  { name, kept, owner }: { readonly name: string; readonly kept: Values; readonly owner: Owned },
+): Definition {
+  const schedule = context.replica.view.records(SCHEDULE).get(name);
   if (schedule === undefined) return err(unknownSchedule(name));
-  if (!mayAccess(flow, schedule)) {
-    const message = `schedule ${name} now belongs to ${ownerName(schedule)}, and flow ${flow.id} to ${ownerName(flow)}`;
-    return failWith("forbidden", message, "give the definition with -f FILE");
+  if (!mayAccess(owner, schedule)) {
+    const message = `schedule ${name} now belongs to ${ownerName(schedule)}, and the run to ${ownerName(owner)}`;
+    return failWith("forbidden", message, "omit --current; a flow also takes -f FILE");
   }
   const given = keptValues(declaredParameters(schedule), kept);
   const jobs = await jobsWithValues(context, caller, { schedule, given });

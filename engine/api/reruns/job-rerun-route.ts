@@ -23,6 +23,7 @@ const body = z.strictObject({
   onlyFailed: flag
     .default(false)
     .describe("for an array, rerun only the elements that did not complete"),
+  current: flag.optional().describe("use the present definition of the job's schedule"),
   upload: z.string().min(1).optional().describe("the hash of an upload that replaces the job's"),
   env: z.record(z.string(), z.string()).optional().describe("variables to set"),
   maxParallel: z
@@ -57,6 +58,7 @@ async function rerun(call: Call): Promise<Response> {
     jobId: call.id,
     newJobId: options.id ?? newId.value,
     onlyFailed: options.onlyFailed,
+    current: options.current,
     spec: spec.value,
   });
   if (!response.ok) return problemResponse(response.error);

@@ -3,6 +3,7 @@ import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { memberOf } from "../../state/lineage/find-lineage.ts";
 import { isDue, type StepOutcome, stepOf } from "../../state/lineage/flow-outcome.ts";
 import type { Generation } from "../../state/lineage/generation.ts";
+import { changesOfJob } from "../../state/lineage/run-changes.ts";
 import { perState } from "../../state/per-state.ts";
 
 /** A list needs it for each job of a flow. */
@@ -36,6 +37,7 @@ export function jobStanding(view: ClusterView, job: Job): JobStanding {
     outOfDate: found && outOfDateOf(found.step, found.steps),
     isCurrent,
     currentJobs,
+    runChanges: changesOfJob(view, job),
     holdsOutput: isCurrent && (job.state === "completed" || !!job.links?.elements?.completed),
   };
 }

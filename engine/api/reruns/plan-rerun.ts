@@ -21,6 +21,7 @@ import { memberOf } from "../../state/lineage/find-lineage.ts";
 import { continuedFlows, lastFlow } from "../../state/lineage/flow-chain.ts";
 import { flowOutcome, isInProgress } from "../../state/lineage/flow-outcome.ts";
 import { remainingSteps } from "../../state/lineage/remaining-steps.ts";
+import { changesOfFlow } from "../../state/lineage/run-changes.ts";
 import { rejectSecondRerun } from "../../state/lineage/second-rerun.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import type { FlowRun } from "../../state/schedules/schedule-link.ts";
@@ -47,7 +48,7 @@ import {
   unknownStep,
   unmetCondition,
 } from "./rerun-errors.ts";
-import { rerunJobs } from "./rerun-jobs.ts";
+import { rerunJobs, unmetOutside } from "./rerun-jobs.ts";
 import { stepChanges } from "./step-changes.ts";
 
 export type RerunRequest = StepSelection & {
@@ -138,7 +139,9 @@ export function* planInSlices(
     wanted,
     chosen,
     steps: [...listed, ...removed],
-    remainder: trial ? undefined : remainderOf(choice),
+    remainder: trial
+      ? undefined
+      : { ...remainderOf(view, choice), runChanges: changesOfFlow(view, flow) },
   });
 }
 
@@ -288,14 +291,15 @@ function rejectOldApproval(view: ClusterView, flow: Flow, { wanted, request }: C
   return approval && oldApproval(approval, flow.id);
 }
 
-function remainderOf({ wanted, chosen, request }: Chosen): Remainder {
+function remainderOf(view: ClusterView, { wanted, chosen, request }: Chosen): Remainder {
   const positions = new Map(wanted.map(({ name }, position) => [name, position]));
   const steps = wanted.map(({ name, spec, earlier }) => {
     const { status = "waiting", outOfDate = [] } = earlier ?? {};
     return { ...newStep(spec, positions), name, status, outOfDate } as const;
   });
   const remaining = remainingSteps(steps, new Set(chosen.keys()));
-  return { ...remaining, flowId: request.flowId, elements: 0, unmet: [] };
+  const unmet = wanted.flatMap((step) => (chosen.has(step.name) ? unmetOutside(view, step) : []));
+  return { ...remaining, flowId: request.flowId, elements: 0, unmet: [...new Set(unmet)] };
 }
 
 /** The run of a schedule that the flow is or continues. Its jobs record it. */

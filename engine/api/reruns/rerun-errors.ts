@@ -3,6 +3,7 @@ import { localDate, localTime } from "../../lib/local-time.ts";
 import { nearest } from "../../lib/nearest.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { Dependency } from "../../model/job-spec.ts";
+import { changedText, hasOtherDefinition, type RunChanges } from "../../model/notes/run-changes.ts";
 import type { Flow } from "../../state/flows/flow.ts";
 import type { OldApproval } from "../../state/lineage/approvals.ts";
 import type { EarlierStep } from "./earlier-steps.ts";
@@ -107,9 +108,23 @@ export function noEarlierRun(
 }
 
 export const oldApproval = ({ gate, becauseOf }: OldApproval, flowId: string): NlError =>
-  becauseOf === null ? nlError("expired", `the rerun comes after ${gate}, and approvals cannot be checked because the record of its flow has expired`, "submit the flow again with nl flow run, or nl schedule backfill") :
-  nlError(
-    "wrong_state",
-    `the rerun comes after ${gate}, whose approval is out of date: ${becauseOf} has changed since`,
-    `request a new approval: nl flow rerun ${flowId} --failed`,
-  );
+  becauseOf === null
+    ? nlError(
+        "expired",
+        `the rerun comes after ${gate}, and approvals cannot be checked because the record of its flow has expired`,
+        "submit the flow again with nl flow run, or nl schedule backfill",
+      )
+    : nlError(
+        "wrong_state",
+        `the rerun comes after ${gate}, whose approval is out of date: ${becauseOf} has changed since`,
+        `request a new approval: nl flow rerun ${flowId} --failed`,
+      );
+
+/** The hint of a rejected rerun names another rerun, which has the same choice of definitions. */
+export function withVersionHint(error: NlError, changes: RunChanges | undefined): NlError {
+  if (!changes || !hasOtherDefinition(changes) || !error.hint) return error;
+  return {
+    ...error,
+    hint: `${error.hint}; ${changedText(changes)}, which only a rerun with --current uses`,
+  };
+}

@@ -3,6 +3,7 @@ import type { NlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 import { isListedAtStart, renameItemsSource } from "../../model/job-fields/items-from.ts";
 import type { ArraySpec, Dependency, JobSpec } from "../../model/job-spec.ts";
+import { jobSources, unmetSources } from "../../scheduler/inputs/job-inputs.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { NamedSpec } from "../../state/flows/bind-flow.ts";
 import { type Flow, flowById } from "../../state/flows/flow.ts";
@@ -10,6 +11,7 @@ import { specOf } from "../../state/jobs/spec-of.ts";
 import { rerunDependencies } from "../../state/lineage/dependency-runs.ts";
 import { memberOf } from "../../state/lineage/find-lineage.ts";
 import { firstFlowId } from "../../state/lineage/flow-chain.ts";
+import { withCause } from "../../state/lineage/run-record.ts";
 import type { FlowRun } from "../../state/schedules/schedule-link.ts";
 import { needsSuccess, rejectMissingApproval } from "../approvals/missing-approval.ts";
 import { mapInSlices, type Sliced } from "../history/slices.ts";
@@ -42,7 +44,7 @@ export function* rerunJobs(
     if (work === null) return err(stepDeleted(flow, name));
     const spec = dependencies.resolve(work.spec);
     dependencies.run(name, work.keptRuns);
-    jobs.push({ name, spec, ...(original && { rerunOf: original.jobId }) });
+    jobs.push({ name, spec, ...(original && { rerunOf: original.jobId, ...causeOf(view, step) }) });
   }
   const outside = jobs.flatMap(({ spec }) => spec.after).filter(({ job }) => !chosen.has(job));
   const rejection =
@@ -50,6 +52,22 @@ export function* rerunJobs(
     rejectMissingApproval(view, keptRequirements(rerun), outside);
   return rejection === null ? ok(jobs) : err(rejection);
 }
+
+/** The flow evaluates its own conditions, but a failed job outside it blocks no step again. */
+export function unmetOutside(
+  view: ClusterView,
+  { spec, definition, earlier }: WantedStep,
+): string[] {
+  const inside = new Set(spec.after.map(({ job }) => job));
+  const outside = definition?.after.filter(({ job }) => !inside.has(job)) ?? [];
+  const job = earlier?.job;
+  if (job === undefined || outside.length === 0) return [];
+  const after = rerunDependencies(view, { principal: job.principal, isStep: false }, outside);
+  return unmetSources(view, job, jobSources(view, job, after));
+}
+
+const causeOf = (view: ClusterView, step: WantedStep) =>
+  unmetOutside(view, step).length > 0 && withCause(view, "forced");
 
 /**
  * The jobs whose success the chosen steps need, outside the flow or kept as completed. The flow

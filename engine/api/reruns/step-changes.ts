@@ -41,7 +41,7 @@ export function stepChanges(
   return [...changes];
 }
 
-function fieldChanges(before: JobSpec, after: JobSpec): readonly string[] {
+export function fieldChanges(before: JobSpec, after: JobSpec): readonly string[] {
   const [one, other] = [comparable(before), comparable(after)];
   const isWritten = (name: string): boolean => !differsByCaller(before, after, name);
   return Object.entries(JOB_FIELDS).flatMap(([field, row]) => {

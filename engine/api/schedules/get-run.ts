@@ -8,6 +8,7 @@ import { flowById } from "../../state/flows/flow.ts";
 import { runTimes } from "../../state/jobs/run-times.ts";
 import { latestScheduledJob } from "../../state/legacy/rebuilt-run.ts";
 import { ownRuns } from "../../state/lineage/latest-runs.ts";
+import { changesOfJob } from "../../state/lineage/run-changes.ts";
 import { runAt, runsBefore } from "../../state/runs/read-runs.ts";
 import { historyKey, RUN_HISTORY } from "../../state/runs/run-history.ts";
 import { jobsOfRun } from "../../state/runs/run-jobs.ts";
@@ -60,9 +61,10 @@ export const getRun: Handler<"getRun"> = async (context, caller, { name, date })
     timezone: run.timezone || source.timezone,
     principal: schedule?.principal ?? "",
     ...runInfo(run, jobs),
+    runChanges: jobs[0] && changesOfJob(view, jobs[0]),
   });
   const steps = jobs.map((job) => stepMessage(view, caller, job));
-  const wholeJobId = wholeJob(run.runId, steps);
+  const wholeJobId = wholeJob(view, jobs);
   return ok({ flow: info, steps, wholeJobId, ...about, hasFlow: false, index: view.appliedIndex });
 };
 
@@ -101,9 +103,9 @@ function runInfo({ at, state }: ScheduledRun, jobs: readonly Job[]): Partial<Flo
   return { id, principal, submittedAt, state, counts, ...runTimes(jobs) };
 }
 
-/** The id of a run without a flow is that of its first job. */
-const wholeJob = (runId: string, [step]: readonly FlowStep[]): string =>
-  step?.job?.spec?.array?.only.length ? runId : (step?.job?.id ?? "");
+/** The latest job of an array may have only some of its elements. */
+const wholeJob = (view: ClusterView, [job]: readonly Job[]): string =>
+  job === undefined ? "" : ownRuns(view, job).full.id;
 
 function stepMessage(view: ClusterView, caller: Caller, job: Job): FlowStep {
   const merged = { ...jobMessage(job, view), ...mergedProgress(ownRuns(view, job), job) };

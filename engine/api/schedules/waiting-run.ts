@@ -2,7 +2,9 @@ import type { WaitingRun } from "../../../proto/gen/nl/v1/schedules.ts";
 import { lastInstants } from "../../calendar/instants.ts";
 import { localTime } from "../../lib/local-time.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import type { ClusterView } from "../../state/cluster-state.ts";
+import { withVersions } from "../../model/notes/run-changes.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { changesOfJob } from "../../state/lineage/run-changes.ts";
 import { runAt } from "../../state/runs/read-runs.ts";
 import { jobsOfRun } from "../../state/runs/run-jobs.ts";
 import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
@@ -51,8 +53,10 @@ function releaseCommand(
   const run = runAt(view, needed, at);
   const state = run?.state;
   if (state === "running") return "";
-  if (isResumable(view, run)) {
-    return `nl flow rerun ${name} --date ${dateOfRun(view, needed, at)} --failed`;
+  const job = jobToResume(view, run);
+  if (job !== undefined) {
+    const command = `nl flow rerun ${name} --date ${dateOfRun(view, needed, at)} --failed`;
+    return withVersions(command, changesOfJob(view, job));
   }
   if (blockedRun(needed, at) !== undefined) return `see nl explain ${name}`;
   if (state === "waiting" || (state === undefined && at > needed.lastAt)) {
@@ -63,8 +67,8 @@ function releaseCommand(
   return isRegular ? backfillCommand(needed, at) : backfillCommand(dependent, instant);
 }
 
-const isResumable = (view: ClusterView, run: ScheduledRun | undefined): boolean =>
-  (run?.state === "failed" || run?.state === "cancelled") && jobsOfRun(view, run).length > 0;
+const jobToResume = (view: ClusterView, run: ScheduledRun | undefined): Job | undefined =>
+  run?.state === "failed" || run?.state === "cancelled" ? jobsOfRun(view, run)[0] : undefined;
 
 function backfillCommand({ id, timezone }: Schedule, at: UnixMillis): string {
   const time = localTime(at, timezone);

@@ -5,7 +5,7 @@ import {
 } from "../../../proto/gen/nl/v1/flows.ts";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err } from "../../lib/result.ts";
-import { V1_LEVEL } from "../../model/feature-level.ts";
+import { CURRENT_JOB_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import { type SubmittedSpec, withDefaults } from "../../model/job-fields/spec-defaults.ts";
 import { rerunLevel } from "../../model/wire/rerun-level.ts";
@@ -37,7 +37,7 @@ export const flowCalls = (calls: UnaryCalls) => ({
   releaseJob: (jobId: string) =>
     calls.call(JobsService.releaseJob, { jobId }, { isOneOfMany: true }),
   /** Reruns a job, optionally with a new spec. `newJobId` makes the call idempotent. */
-  rerunJob: ({
+  rerunJob: async ({
     spec,
     ...request
   }: {
@@ -46,12 +46,18 @@ export const flowCalls = (calls: UnaryCalls) => ({
     readonly spec: SubmittedSpec | null;
     /** For an array, rerun only the elements that did not complete. */
     readonly onlyFailed: boolean;
-  }) =>
-    calls.call(
+    /** Use the present definition of the job's schedule. */
+    readonly current?: boolean | undefined;
+  }) => {
+    // An older server would ignore the field, and run the earlier definition.
+    const tooOld = await requireLevel(calls, request.current ? CURRENT_JOB_LEVEL : 0);
+    if (tooOld !== null) return err(tooOld);
+    return calls.call(
       JobsService.rerunJob,
       { ...request, spec: spec === null ? undefined : defaultedSpecMessage(spec) },
       { isOneOfMany: true },
-    ),
+    );
+  },
   dropDeadLetters: (jobIds: readonly string[]) =>
     calls.call(JobsService.dropDeadLetters, { jobIds: [...jobIds] }),
   /** Atomically submits jobs that refer to each other in `after`. */
@@ -68,7 +74,8 @@ export const flowCalls = (calls: UnaryCalls) => ({
     if (tooOld !== null) return err(tooOld);
     return calls.call(FlowsService.submitFlow, { ...request, jobs: stepMessages(jobs) });
   },
-  listFlows: (name: string, cursor?: string) => calls.call(FlowsService.listFlows, { name, cursor, stale: false }),
+  listFlows: (name: string, cursor?: string) =>
+    calls.call(FlowsService.listFlows, { name, cursor, stale: false }),
   /** `flow` is an id, an id prefix or a name. */
   getFlow: (flow: string) => calls.call(FlowsService.getFlow, { flow, stale: false }),
   /** Reruns all steps or some. `jobs` is a new definition of the flow. */

@@ -5,12 +5,14 @@ import { type JobSpec, secretsOf } from "../../model/job-spec.ts";
 import { elementId } from "../arrays/element-id.ts";
 import type { SubmittedFlow } from "../command.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
+import type { RerunCause } from "../lineage/run-record.ts";
 
 export type NamedSpec = {
   readonly name: string;
   readonly spec: JobSpec;
   /** The job that this one reruns. */
   readonly rerunOf?: JobId;
+  readonly rerunCause?: RerunCause;
 };
 
 export type UnboundFlow = {

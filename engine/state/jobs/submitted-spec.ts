@@ -24,7 +24,7 @@ function beforeFanOut(spec: JobSpec): JobSpec {
   return { ...spec, array: withoutItems(array) };
 }
 
-function beforeGrowth(spec: JobSpec): JobSpec {
+export function beforeGrowth(spec: JobSpec): JobSpec {
   if (spec.submittedMemoryBytes === 0) return spec;
   const resources = { ...spec.resources, memoryBytes: spec.submittedMemoryBytes };
   return { ...spec, resources, submittedMemoryBytes: 0 };

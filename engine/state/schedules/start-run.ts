@@ -141,7 +141,7 @@ function submit(applying: Applying, run: NewRun, mayUseAll: boolean): Outcome {
 }
 
 /** These fields are obeyed by the flow, so even a single job needs one. */
-const needsFlow = ({ flowTimeoutMillis, allowFailure }: JobSpec): boolean =>
+export const needsFlow = ({ flowTimeoutMillis, allowFailure }: JobSpec): boolean =>
   flowTimeoutMillis > 0 || allowFailure;
 
 export const scheduledSpecs = (jobs: readonly ScheduledJob[]): readonly NamedSpec[] =>

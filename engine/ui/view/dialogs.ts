@@ -36,7 +36,7 @@ export function rerunDialog(jobs: readonly Job[]): Dialog | string | null {
   }
   const left = jobs.length - over.length;
   return jobsDialog("rerun", over, [
-    over.length === 1 ? jobDisplayName(one) : "each job reruns with the same spec and a new ID",
+    over.length === 1 ? jobDisplayName(one) : "each job reruns with a new ID",
     ...(left === 0 ? [] : [`${formatCount(left)} unfinished: not affected`]),
   ]);
 }

@@ -13,6 +13,7 @@ import { type Action, actionForKey } from "./keymap.ts";
 import { scrollLog } from "./logs/log-scroll.ts";
 import { show } from "./logs/log-search.ts";
 import { type Model, whyActionsWait } from "./model.ts";
+import { whileChecking } from "./runs/rerun-versions.ts";
 import { scheduleEffects } from "./schedule-selection.ts";
 import { PANE_COLUMNS_MIN } from "./screens/side-pane.ts";
 import {
@@ -172,7 +173,7 @@ const JOB_DIALOGS: Partial<Record<Action, typeof cancelDialog>> = {
 function act(ui: UiState, action: Action, model: Model): Pressed {
   const text = whyActionsWait(model);
   if (text !== "") return only({ ...ui, message: { text, tone: "warn", isOfWaiting: true } });
-  if (action === "rerun") return only(withDialog(ui, repairDialog(ui, model)));
+  if (action === "rerun") return repair(ui, model);
   const jobDialog = JOB_DIALOGS[action];
   if (jobDialog !== undefined) return only(withDialog(ui, jobDialog(actedOn(ui, model))));
   if (action === "hold" || action === "release") return keep(ui, action, model);
@@ -191,10 +192,15 @@ function act(ui: UiState, action: Action, model: Model): Pressed {
   return only({ ...ui, nodeId, dialog });
 }
 
-function repairDialog(ui: UiState, model: Model): Dialog | string | null {
-  if (ui.view === "flows") return resumeFlowDialog(selectedFlow(ui));
-  const jobs = actedOn(ui, model);
-  return resumeStepDialog(jobs, ui.flow) ?? rerunDialog(jobs);
+function repair(ui: UiState, model: Model): Pressed {
+  const isOfFlow = ui.view === "flows";
+  const [flow, jobs] = isOfFlow ? [selectedFlow(ui), []] : [undefined, actedOn(ui, model)];
+  const dialog = isOfFlow
+    ? resumeFlowDialog(flow)
+    : (resumeStepDialog(jobs, ui.flow) ?? rerunDialog(jobs));
+  const isScheduled = [flow, ...jobs].some((one) => one?.scheduledAt !== undefined);
+  if (!isScheduled || !dialog || typeof dialog === "string") return only(withDialog(ui, dialog));
+  return { ui: withDialog(ui, whileChecking(dialog)), effects: [{ kind: "check-run", dialog }] };
 }
 
 function openShell(ui: UiState, model: Model): Pressed {
@@ -231,6 +237,14 @@ function pressInDialog(ui: UiState, dialog: Dialog, key: string): Pressed {
     case "n":
     case "q":
       return only(closed);
+    case "c": {
+      const { alternative, cli, warnings = [] } = dialog;
+      if (alternative === undefined) return only(ui);
+      return only({
+        ...ui,
+        dialog: { ...dialog, ...alternative, alternative: { cli, effect, warnings } },
+      });
+    }
     case "y":
       return taken;
     case "return":

@@ -36,6 +36,8 @@ export type Dialog = {
   readonly fields?: DrainFields;
   /** Facts that speak against the action. */
   readonly warnings?: readonly string[];
+  /** The same rerun with the other definition, which `c` switches to. */
+  readonly alternative?: Pick<Dialog, "cli" | "effect" | "warnings">;
 };
 
 export const DRAIN_FIELDS = ["nodes", "deadline", "reason"] as const;
@@ -48,8 +50,15 @@ export type Effect =
   | { readonly kind: "undrain"; readonly nodeId: string }
   | { readonly kind: "transfer"; readonly nodeId: string }
   | { readonly kind: "cancel"; readonly jobIds: readonly string[] }
-  | { readonly kind: "rerun"; readonly jobIds: readonly string[] }
-  | { readonly kind: "resume-flow"; readonly flowId: string }
+  | { readonly kind: "rerun"; readonly jobIds: readonly string[]; readonly current?: true }
+  | {
+      readonly kind: "resume-flow";
+      readonly flowId: string;
+      readonly onlyStep?: string;
+      readonly current?: true;
+    }
+  /** Reads what has changed since a scheduled run, and then shows the dialog of its rerun. */
+  | { readonly kind: "check-run"; readonly dialog: Dialog }
   | { readonly kind: "hold" | "release" | "drop"; readonly jobIds: readonly string[] }
   | { readonly kind: "approve" | "reject"; readonly jobIds: readonly string[] }
   | { readonly kind: "run"; readonly name: string }

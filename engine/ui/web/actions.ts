@@ -1,4 +1,11 @@
 import { mintJobId } from "../../model/ids.ts";
+import {
+  affectsRerun,
+  changedText,
+  currentCommand,
+  type RunChanges,
+  replacedText,
+} from "../../model/notes/run-changes.ts";
 import type { Question } from "./parts/confirm.tsx";
 import { problemMessage, request } from "./request.ts";
 import { go } from "./route.ts";
@@ -65,16 +72,72 @@ export function decide(kind: keyof typeof DECISIONS, { id, name, question }: Und
 const newId = (): string =>
   mintJobId((n) => (crypto.getRandomValues(new Uint32Array(1))[0] ?? 0) % n);
 
-/** Reruns the job and opens the new job's page. */
-export async function rerun(jobId: string): Promise<void> {
-  const id = newId();
-  if (await post(`/v1/jobs/${jobId}/rerun`, `Submitted ${id}`, { id })) go({ view: "job", id });
+type Prompt = (question: Question) => void;
+type Rerun = Pick<Question, "command" | "onYes">;
+type Subject = { readonly view: "job" | "flow"; readonly id: string };
+
+export function rerun(id: string, onPrompt: Prompt): Promise<void> {
+  const job = { view: "job", id } as const;
+  return chooseRerun(job, onPrompt, {
+    earlier: rerunOf(job, `nl rerun ${id}`, {}),
+    present: (changes) => {
+      const command = currentCommand(id, changes);
+      if (changes.flowId === "") return rerunOf(job, command, { current: true });
+      const flow = { view: "flow", id: changes.flowId } as const;
+      return rerunOf(flow, command, { onlyStep: changes.step, current: true });
+    },
+  });
 }
 
-export async function rerunFlow(flowId: string, onlyFailed: boolean): Promise<void> {
-  const id = newId();
-  const path = `/v1/flows/${flowId}/rerun`;
-  if (await post(path, `Submitted ${id}`, { id, onlyFailed })) go({ view: "flow", id });
+export function rerunFlow(id: string, onlyFailed: boolean, onPrompt: Prompt): Promise<void> {
+  const flow = { view: "flow", id } as const;
+  const command = `nl flow rerun ${id}${onlyFailed ? " --failed" : ""}`;
+  return chooseRerun(flow, onPrompt, {
+    earlier: rerunOf(flow, command, { onlyFailed }),
+    present: () => rerunOf(flow, `${command} --current`, { onlyFailed, current: true }),
+  });
+}
+
+/** Submits the rerun and opens its page. */
+const rerunOf = ({ view, id: earlier }: Subject, command: string, options: object): Rerun => ({
+  command,
+  onYes: async () => {
+    const id = newId();
+    if (await post(`/v1/${view}s/${earlier}/rerun`, `Submitted ${id}`, { id, ...options }))
+      go({ view, id });
+  },
+});
+
+/** Reads the run again, because a fix is usually applied while its page is open. */
+async function chooseRerun(
+  { view, id }: Subject,
+  onPrompt: Prompt,
+  {
+    earlier,
+    present,
+  }: { readonly earlier: Rerun; readonly present: (changes: RunChanges) => Rerun },
+): Promise<void> {
+  const found = await request<Record<typeof view, { runChanges?: RunChanges }>>(
+    "GET",
+    `/v1/${view}s/${id}`,
+  );
+  if (!found.ok) return toasts.show(problemMessage(found.error), "error");
+  const changes = found.value[view].runChanges;
+  const facts = runChangeFacts(changes);
+  if (changes === undefined || facts.length === 0) return earlier.onYes();
+  const question = { ...earlier, title: `Rerun ${id}?`, facts, verb: "Rerun" };
+  if (!affectsRerun(changes)) return onPrompt(question);
+  const alternative = { ...present(changes), verb: "Present definition" };
+  onPrompt({ ...question, verb: "Earlier definition", alternative });
+}
+
+export function runChangeFacts(changes: RunChanges | undefined): readonly string[] {
+  if (changes === undefined) return [];
+  const texts = [
+    ...(affectsRerun(changes) ? [`${changedText(changes)}.`] : []),
+    ...(changes.isReplaced ? [replacedText(changes)] : []),
+  ];
+  return texts.map((text) => text.charAt(0).toUpperCase() + text.slice(1));
 }
 
 export const cancelJob = (id: string, name: string): Question => ({

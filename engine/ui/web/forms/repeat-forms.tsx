@@ -1,9 +1,11 @@
-import type { FlowRecord } from "../../../records/flow-schema.ts";
+import type { FlowDetail, FlowRecord } from "../../../records/flow-schema.ts";
 import type { ScheduleRecord } from "../../../records/schedule-schema.ts";
+import { runChangeFacts } from "../actions.ts";
 import { quoted } from "../job-draft.ts";
 import { problemMessage, request } from "../request.ts";
 import { go } from "../route.ts";
 import { toasts } from "../toasts.ts";
+import { useRequest } from "../use-request.ts";
 import { formField, ParameterForm, type Values } from "./parameter-form.tsx";
 
 type Option = readonly [flag: string, value: string | boolean | undefined];
@@ -31,9 +33,12 @@ type RerunProps = {
 
 /** Reruns part of a flow, and opens the new flow. */
 export function RerunFromStep({ flow: { id, schedule }, step, onClose }: RerunProps) {
+  // The schedule may have changed since the page was loaded.
+  const { value } = useRequest<FlowDetail>(`/v1/flows/${id}`, "");
+  const facts = runChangeFacts(value?.flow?.runChanges).join(" ");
   const definition = formField("Definition", {
     choices: ["as in this run", ...(schedule === "" ? [] : ["as in the schedule now"])],
-    description: "To use an edited file or upload, run nl flow rerun with -f FILE.",
+    description: facts || "To use an edited file or upload, run nl flow rerun with -f FILE.",
   });
   const command = (values: Values): string => {
     const { from, only } = selection(step, values);

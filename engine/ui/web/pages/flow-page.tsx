@@ -166,7 +166,7 @@ function FlowActions({ flow, steps, step, onPrompt }: ActionsProps) {
   return (
     <>
       {state === "completed" && !flow.outOfDateSteps ? null : (
-        <button type="button" onClick={() => void rerunFlow(id, true)}>
+        <button type="button" onClick={() => void rerunFlow(id, true, onPrompt)}>
           {state === "completed" ? "Rerun out-of-date steps" : "Rerun failed jobs"}
         </button>
       )}
@@ -175,7 +175,7 @@ function FlowActions({ flow, steps, step, onPrompt }: ActionsProps) {
           Rerun from {step}
         </button>
       )}
-      <button type="button" onClick={() => void rerunFlow(id, false)}>
+      <button type="button" onClick={() => void rerunFlow(id, false, onPrompt)}>
         Rerun
       </button>
       {isFormOpen && step !== undefined && (

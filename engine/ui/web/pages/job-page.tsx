@@ -136,7 +136,7 @@ function Actions({ job, onPrompt }: Pick<DetailPageProps, "onPrompt"> & { readon
   const { id, state, reason, finishedAt } = job;
   if (finishedAt > 0) {
     return (
-      <button type="button" onClick={() => void rerun(id)}>
+      <button type="button" onClick={() => void rerun(id, onPrompt)}>
         Rerun
       </button>
     );

@@ -7,6 +7,8 @@ export type Question = {
   readonly command: string;
   readonly verb: string;
   readonly onYes: () => void;
+  /** A second way to confirm. */
+  readonly alternative?: Pick<Question, "command" | "verb" | "onYes">;
 };
 
 type ConfirmProps = { readonly question: Question | null; readonly onClose: () => void };
@@ -20,29 +22,35 @@ export function Confirm({ question, onClose }: ConfirmProps): ReactNode {
   }, [question]);
   if (question === null) return null;
   const close = (): void => dialog.current?.close();
+  const answers = question.alternative ? [question, question.alternative] : [question];
   return (
     <dialog ref={dialog} onClose={onClose} aria-labelledby={title}>
       <h2 id={title}>{question.title}</h2>
       {question.facts.map((fact) => (
         <p key={fact}>{fact}</p>
       ))}
-      <p>
-        <code>{question.command}</code>
-      </p>
+      {answers.map(({ command }) => (
+        <p key={command}>
+          <code>{command}</code>
+        </p>
+      ))}
       <div className="actions">
         <button type="button" onClick={close}>
           No
         </button>
-        <button
-          type="button"
-          className="strong"
-          onClick={() => {
-            close();
-            question.onYes();
-          }}
-        >
-          {question.verb}
-        </button>
+        {answers.map(({ verb, onYes }) => (
+          <button
+            key={verb}
+            type="button"
+            className="strong"
+            onClick={() => {
+              close();
+              onYes();
+            }}
+          >
+            {verb}
+          </button>
+        ))}
       </div>
     </dialog>
   );

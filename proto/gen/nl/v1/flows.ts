@@ -18,7 +18,7 @@ import {
   type ServiceError,
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
-import { Job, OutOfDate, Remainder } from "./jobs.ts";
+import { Job, OutOfDate, Remainder, RunChanges } from "./jobs.ts";
 import { JobSpec } from "./spec.ts";
 
 export const protobufPackage = "nl.v1";
@@ -148,7 +148,11 @@ export interface FlowInfo {
     | boolean
     | undefined;
   /** The number of steps that are out of date; absent if none is. */
-  outOfDateSteps?: number | undefined;
+  outOfDateSteps?:
+    | number
+    | undefined;
+  /** Not set in lists. */
+  runChanges?: RunChanges | undefined;
 }
 
 export interface FlowInfo_CountsEntry {
@@ -1016,6 +1020,7 @@ function createBaseFlowInfo(): FlowInfo {
     newerRun: undefined,
     isStepTrial: undefined,
     outOfDateSteps: undefined,
+    runChanges: undefined,
   };
 }
 
@@ -1074,6 +1079,9 @@ export const FlowInfo: MessageFns<FlowInfo> = {
     }
     if (message.outOfDateSteps !== undefined) {
       writer.uint32(288).uint32(message.outOfDateSteps);
+    }
+    if (message.runChanges !== undefined) {
+      RunChanges.encode(message.runChanges, writer.uint32(322).fork()).join();
     }
     return writer;
   },
@@ -1238,6 +1246,14 @@ export const FlowInfo: MessageFns<FlowInfo> = {
             message.outOfDateSteps = reader.uint32();
             continue;
           }
+          case 40: {
+            if (tag !== 322) {
+              break;
+            }
+
+            message.runChanges = RunChanges.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1281,6 +1297,9 @@ export const FlowInfo: MessageFns<FlowInfo> = {
     message.newerRun = object.newerRun ?? undefined;
     message.isStepTrial = object.isStepTrial ?? undefined;
     message.outOfDateSteps = object.outOfDateSteps ?? undefined;
+    message.runChanges = (object.runChanges !== undefined && object.runChanges !== null)
+      ? RunChanges.fromPartial(object.runChanges)
+      : undefined;
     return message;
   },
 };

@@ -53,8 +53,10 @@ export interface Remainder {
   outOfDate: string[];
   /** The elements of the array that have not completed, and that the rerun does not include. */
   elements: number;
-  /** The rerun forces a skipped job: these dependencies have not completed. */
+  /** The rerun is forced: these dependencies have not completed. */
   unmet: string[];
+  /** Of the job or flow that is repeated. */
+  runChanges?: RunChanges | undefined;
 }
 
 export interface SubmitJobsRequest {
@@ -227,6 +229,22 @@ export interface JobStanding {
   currentJobs: number;
   /** It is current, and it or one of its elements has completed. */
   holdsOutput: boolean;
+  runChanges?: RunChanges | undefined;
+}
+
+/** What has happened to a scheduled run since it started. Absent if nothing has. */
+export interface RunChanges {
+  schedule: string;
+  /** A `date` that selects its scheduled time. */
+  date: string;
+  /** The steps that the schedule now defines differently, or has added or removed. */
+  changedSteps: string[];
+  /** A backfill has started another run for its time. */
+  isReplaced: boolean;
+  /** Empty for a run without a flow. */
+  flowId: string;
+  /** For a job of a flow: its step. */
+  step: string;
 }
 
 export interface OutOfDate {
@@ -442,6 +460,8 @@ export interface RerunJobRequest {
     | undefined;
   /** For an array: rerun only the elements that did not complete. */
   onlyFailed: boolean;
+  /** Use the present definition of the job's schedule, which has one job. Since feature level 9. */
+  current?: boolean | undefined;
 }
 
 export interface DebugJobRequest {
@@ -815,7 +835,7 @@ export const SubmitJobResponse: MessageFns<SubmitJobResponse> = {
 };
 
 function createBaseRemainder(): Remainder {
-  return { flowId: "", steps: [], outOfDate: [], elements: 0, unmet: [] };
+  return { flowId: "", steps: [], outOfDate: [], elements: 0, unmet: [], runChanges: undefined };
 }
 
 export const Remainder: MessageFns<Remainder> = {
@@ -834,6 +854,9 @@ export const Remainder: MessageFns<Remainder> = {
     }
     for (const v of message.unmet) {
       writer.uint32(42).string(v!);
+    }
+    if (message.runChanges !== undefined) {
+      RunChanges.encode(message.runChanges, writer.uint32(50).fork()).join();
     }
     return writer;
   },
@@ -891,6 +914,14 @@ export const Remainder: MessageFns<Remainder> = {
             message.unmet.push(reader.string());
             continue;
           }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.runChanges = RunChanges.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -913,6 +944,9 @@ export const Remainder: MessageFns<Remainder> = {
     message.outOfDate = object.outOfDate?.map((e) => e) || [];
     message.elements = object.elements ?? 0;
     message.unmet = object.unmet?.map((e) => e) || [];
+    message.runChanges = (object.runChanges !== undefined && object.runChanges !== null)
+      ? RunChanges.fromPartial(object.runChanges)
+      : undefined;
     return message;
   },
 };
@@ -2141,6 +2175,7 @@ function createBaseJobStanding(): JobStanding {
     isCurrent: false,
     currentJobs: 0,
     holdsOutput: false,
+    runChanges: undefined,
   };
 }
 
@@ -2166,6 +2201,9 @@ export const JobStanding: MessageFns<JobStanding> = {
     }
     if (message.holdsOutput !== false) {
       writer.uint32(56).bool(message.holdsOutput);
+    }
+    if (message.runChanges !== undefined) {
+      RunChanges.encode(message.runChanges, writer.uint32(66).fork()).join();
     }
     return writer;
   },
@@ -2239,6 +2277,14 @@ export const JobStanding: MessageFns<JobStanding> = {
             message.holdsOutput = reader.bool();
             continue;
           }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.runChanges = RunChanges.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2265,6 +2311,124 @@ export const JobStanding: MessageFns<JobStanding> = {
     message.isCurrent = object.isCurrent ?? false;
     message.currentJobs = object.currentJobs ?? 0;
     message.holdsOutput = object.holdsOutput ?? false;
+    message.runChanges = (object.runChanges !== undefined && object.runChanges !== null)
+      ? RunChanges.fromPartial(object.runChanges)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseRunChanges(): RunChanges {
+  return { schedule: "", date: "", changedSteps: [], isReplaced: false, flowId: "", step: "" };
+}
+
+export const RunChanges: MessageFns<RunChanges> = {
+  encode(message: RunChanges, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.schedule !== "") {
+      writer.uint32(10).string(message.schedule);
+    }
+    if (message.date !== "") {
+      writer.uint32(18).string(message.date);
+    }
+    for (const v of message.changedSteps) {
+      writer.uint32(26).string(v!);
+    }
+    if (message.isReplaced !== false) {
+      writer.uint32(32).bool(message.isReplaced);
+    }
+    if (message.flowId !== "") {
+      writer.uint32(42).string(message.flowId);
+    }
+    if (message.step !== "") {
+      writer.uint32(50).string(message.step);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RunChanges {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRunChanges();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.schedule = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.date = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.changedSteps.push(reader.string());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.isReplaced = reader.bool();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.flowId = reader.string();
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.step = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<RunChanges>): RunChanges {
+    return RunChanges.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<RunChanges>): RunChanges {
+    const message = createBaseRunChanges();
+    message.schedule = object.schedule ?? "";
+    message.date = object.date ?? "";
+    message.changedSteps = object.changedSteps?.map((e) => e) || [];
+    message.isReplaced = object.isReplaced ?? false;
+    message.flowId = object.flowId ?? "";
+    message.step = object.step ?? "";
     return message;
   },
 };
@@ -4057,7 +4221,7 @@ export const HoldJobResponse: MessageFns<HoldJobResponse> = {
 };
 
 function createBaseRerunJobRequest(): RerunJobRequest {
-  return { jobId: "", newJobId: "", spec: undefined, onlyFailed: false };
+  return { jobId: "", newJobId: "", spec: undefined, onlyFailed: false, current: undefined };
 }
 
 export const RerunJobRequest: MessageFns<RerunJobRequest> = {
@@ -4073,6 +4237,9 @@ export const RerunJobRequest: MessageFns<RerunJobRequest> = {
     }
     if (message.onlyFailed !== false) {
       writer.uint32(32).bool(message.onlyFailed);
+    }
+    if (message.current !== undefined) {
+      writer.uint32(40).bool(message.current);
     }
     return writer;
   },
@@ -4122,6 +4289,14 @@ export const RerunJobRequest: MessageFns<RerunJobRequest> = {
             message.onlyFailed = reader.bool();
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.current = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4143,6 +4318,7 @@ export const RerunJobRequest: MessageFns<RerunJobRequest> = {
     message.newJobId = object.newJobId ?? "";
     message.spec = (object.spec !== undefined && object.spec !== null) ? JobSpec.fromPartial(object.spec) : undefined;
     message.onlyFailed = object.onlyFailed ?? false;
+    message.current = object.current ?? undefined;
     return message;
   },
 };

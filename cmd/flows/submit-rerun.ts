@@ -1,0 +1,58 @@
+import type { Client } from "../../engine/client/client.ts";
+import type { JobId } from "../../engine/model/ids.ts";
+import { hasOtherDefinition, withVersions } from "../../engine/model/notes/run-changes.ts";
+import { nlFailure, orFail } from "../cli/nl-failure.ts";
+import type { CommandContext } from "../cli/world.ts";
+import { printId } from "../jobs/submit/run-job.ts";
+import { isForPeople, outputFormat, printRows } from "../print/print.ts";
+import { type NamedRun, onlyJob, runName } from "../schedules/named-run.ts";
+import { noteChangedSteps, noteKeptSteps, noteOlderItems, PLAN_PRINTING } from "./plan-lines.ts";
+import { printRepairNotes, remainderNotes, runChangeNotes } from "./repair-notes.ts";
+import { awaitStarted } from "./started-flow.ts";
+
+/** What `nl flow rerun` and `nl rerun` have in common. */
+
+const UNCHANGED_NOTE =
+  "the rerun uses the earlier definition, with its upload if it has one; to change them, add -f FILE or --current";
+
+/** Reruns a flow, prints its id and notes, and obeys `--wait`. */
+export async function submitRerun(
+  client: Client,
+  request: Parameters<Client["rerunFlow"]>[0] & { readonly newFlowId: JobId },
+  context: CommandContext,
+): Promise<number> {
+  const { invocation, world } = context;
+  const { newFlowId: flowId, onlyStep, dryRun, current, jobs } = request;
+  const { plan } = orFail(await client.rerunFlow(request));
+  const format = outputFormat(invocation);
+  if (dryRun) printRows(plan?.steps ?? [], PLAN_PRINTING, context);
+  else printId(flowId, format, world);
+  const changes = plan?.remainder?.runChanges;
+  const version = jobs ? "file" : current ? "present" : "earlier";
+  if (version === "earlier" && !hasOtherDefinition(changes) && isForPeople(format)) {
+    world.err(`nl: ${UNCHANGED_NOTE}\n`);
+  }
+  printRepairNotes(runChangeNotes(changes, version), world);
+  if (dryRun) return 0;
+  printRepairNotes(remainderNotes(flowId, plan?.remainder), world);
+  if (plan !== undefined && version !== "earlier") {
+    noteChangedSteps(plan, world);
+    noteKeptSteps(plan, world);
+  }
+  if (plan !== undefined) noteOlderItems(plan, world);
+  return awaitStarted(client, { flowId, onlyStep }, context);
+}
+
+/** The job to rerun for a run that has no flow. */
+export function jobToRerun(run: NamedRun, onlyFailed: boolean): string {
+  const job = onlyJob(run);
+  const { schedule, state } = run.flow;
+  if (state === "running" || (onlyFailed && state === "completed")) {
+    const hint =
+      state === "running"
+        ? `nl flow wait ${schedule} --date ${run.date}`
+        : withVersions("omit --failed", run.flow.runChanges);
+    throw nlFailure("wrong_state", `${runName(run.flow)} is ${state}`, hint);
+  }
+  return onlyFailed ? job.id : run.wholeJobId;
+}

@@ -1,0 +1,47 @@
+/** What has happened to a scheduled run since it started. It mirrors the generated `RunChanges`. */
+export type RunChanges = {
+  readonly schedule: string;
+  readonly date: string;
+  readonly changedSteps: readonly string[];
+  readonly isReplaced: boolean;
+  readonly flowId: string;
+  readonly step: string;
+};
+
+const NAMED_STEPS_MAX = 4;
+
+/** Whether `--current` changes a rerun of the run's flow, or of its only job. */
+export const hasOtherDefinition = (changes: RunChanges | undefined): boolean =>
+  (changes?.changedSteps.length ?? 0) > 0;
+
+/** Whether `--current` changes a rerun of the flow or job that `changes` describes. */
+export const affectsRerun = (changes: RunChanges): boolean =>
+  changes.step === "" ? hasOtherDefinition(changes) : changes.changedSteps.includes(changes.step);
+
+/** `schedule etl now has another definition (load, publish)` */
+export function changedText({ schedule, changedSteps, flowId }: RunChanges): string {
+  const more = changedSteps.length > NAMED_STEPS_MAX ? ", …" : "";
+  const steps = ` (${changedSteps.slice(0, NAMED_STEPS_MAX).join(", ")}${more})`;
+  return `schedule ${schedule} now has another definition${flowId === "" ? "" : steps}`;
+}
+
+export const REPLACED_TEXT = "a backfill has replaced this run";
+
+export const replacedText = ({ schedule, date }: RunChanges): string =>
+  `${REPLACED_TEXT}, so a rerun has the old run's inputs and does not count for its date; ` +
+  `for the run that counts: nl flow rerun ${schedule} --date ${date}`;
+
+/** Completes a hint that ends with a command for a rerun. */
+export const withVersions = (hint: string, changes: RunChanges | undefined): string =>
+  hasOtherDefinition(changes)
+    ? `${hint} (uses the earlier definition; for the schedule's present one, add --current)`
+    : hint;
+
+/** Reruns one job with its present definition. That of a step includes its position in the graph. */
+export const currentCommand = (
+  jobId: string,
+  { flowId, step }: Pick<RunChanges, "flowId" | "step">,
+): string =>
+  flowId === ""
+    ? `nl rerun ${jobId} --current`
+    : `nl flow rerun ${flowId} --only ${step} --current`;

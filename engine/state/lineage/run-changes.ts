@@ -1,0 +1,134 @@
+import { localTime } from "../../lib/local-time.ts";
+import { renameItemsSource, withoutItems } from "../../model/job-fields/items-from.ts";
+import type { Dependency, JobSpec } from "../../model/job-spec.ts";
+import type { RunChanges } from "../../model/notes/run-changes.ts";
+import { withoutRestriction } from "../../model/restricted.ts";
+import { PARAMETER_PREFIX } from "../../model/run-parameters.ts";
+import { mayAccess } from "../../security/ownership.ts";
+import type { ClusterView, Job } from "../cluster-state.ts";
+import type { Flow } from "../flows/flow.ts";
+import { stepsOf } from "../flows/flow-state.ts";
+import { encodeSpec } from "../jobs/spec-codec.ts";
+import { specOf } from "../jobs/spec-of.ts";
+import { beforeGrowth } from "../jobs/submitted-spec.ts";
+import { perState } from "../per-state.ts";
+import { definitionVersion } from "../runs/definition-version.ts";
+import { isRunReplaced, runForJob } from "../runs/read-runs.ts";
+import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
+import { TRIAL_RUN_INDEX } from "../schedules/schedule-link.ts";
+import { scheduledSpecs } from "../schedules/start-run.ts";
+import { isSameBytes } from "../store/spec-table.ts";
+import { memberOf } from "./find-lineage.ts";
+import { stepOf } from "./flow-outcome.ts";
+
+/**
+ * A rerun repeats stored jobs, so those are compared with the schedule. The version that a run
+ * started with would be wrong for the steps that have been rerun with changes.
+ */
+
+type Changes = (RunChanges & { readonly changedSteps: string[] }) | undefined;
+type Definition = ReadonlyMap<string, JobSpec>;
+
+const definitions = new WeakMap<Schedule["jobs"], Definition>();
+/** Each state would otherwise compare every step of a flow that is being read. */
+const compared = new WeakMap<Job, { readonly defined: JobSpec; readonly differs: boolean }>();
+/** A list needs them for each job of a flow. */
+const byFlow = perState(() => new Map<Flow, readonly string[]>());
+
+/** Undefined unless the flow's run has been replaced, or its schedule has another definition. */
+export function changesOfFlow(view: ClusterView, flow: Flow): Changes {
+  const job = flow.jobs
+    .values()
+    .map(({ jobId }) => view.jobs.get(jobId))
+    .find(Boolean);
+  if (job === undefined || flow.isStepTrial) return undefined;
+  const definition = definitionFor(view, job);
+  const changedSteps = definition ? changedStepsOf(view, flow, definition) : [];
+  return described(view, job, { changedSteps, flowId: flow.id, step: "" });
+}
+
+/** Like `changesOfFlow`. The job stands for its own step, even if a rerun has replaced it. */
+export function changesOfJob(view: ClusterView, job: Job): Changes {
+  if (job.scheduled === null) return undefined;
+  const definition = definitionFor(view, job);
+  const found = stepOf(view, job);
+  const [flowId = "", step = ""] = [found?.flow.id, found?.step.name];
+  const changed = new Set(found && definition && changedStepsOf(view, found.flow, definition));
+  for (const [name, spec] of definition ?? []) {
+    if (found !== undefined && name !== step) continue;
+    if (differs(view, job, spec)) changed.add(name);
+  }
+  return described(view, job, { changedSteps: [...changed], flowId, step });
+}
+
+function described(
+  view: ClusterView,
+  job: Job,
+  steps: Pick<RunChanges, "changedSteps" | "flowId" | "step">,
+): Changes {
+  const isReplaced = isRunReplaced(view, job);
+  if (job.scheduled === null || (!isReplaced && steps.changedSteps.length === 0)) return undefined;
+  const { schedule, at, timezone } = job.scheduled;
+  const changedSteps = [...steps.changedSteps];
+  return { ...steps, changedSteps, schedule, date: localTime(at, timezone), isReplaced };
+}
+
+/** Undefined if `--current` would find no schedule, or if there is nothing to compare. */
+function definitionFor(view: ClusterView, job: Job): Definition | undefined {
+  const { scheduled } = job;
+  if (scheduled === null || scheduled.createdIndex === TRIAL_RUN_INDEX) return undefined;
+  const schedule = view.records(SCHEDULE).get(scheduled.schedule);
+  if (schedule === undefined || !mayAccess(job, schedule)) return undefined;
+  // The stored definition has the default values, which can also fill other fields than `env`.
+  if (
+    job.hasOwnValues &&
+    [definitionVersion(schedule), ""].includes(runForJob(view, job)?.version ?? "")
+  )
+    return undefined;
+  const { jobs } = schedule;
+  const definition =
+    definitions.get(jobs) ?? new Map(scheduledSpecs(jobs).map(({ name, spec }) => [name, spec]));
+  definitions.set(jobs, definition);
+  return definition;
+}
+
+/** The steps that are new, removed or different. Of a deleted job, only the edges are known. */
+function changedStepsOf(view: ClusterView, flow: Flow, definition: Definition): readonly string[] {
+  const known = byFlow(view).get(flow);
+  if (known !== undefined) return known;
+  const steps = stepsOf(view, flow);
+  const edgeText = ({ job, when }: Dependency): string => `${when} ${job}`;
+  const changed = new Set([...flow.jobs.map(({ name }) => name), ...definition.keys()]);
+  for (const [position, { name, jobId }] of flow.jobs.entries()) {
+    const [job, spec] = [view.jobs.get(jobId), definition.get(name)];
+    if (spec === undefined || (job && differs(view, job, spec))) continue;
+    const before = Object.entries(steps[position]?.after ?? {}).flatMap(([when, positions]) =>
+      positions.map((one) => `${when} ${flow.jobs[one]?.name}`),
+    );
+    const now = spec.after.filter((one) => definition.has(one.job)).map(edgeText);
+    if (new Set(before).symmetricDifference(new Set(now)).size === 0) changed.delete(name);
+  }
+  byFlow(view).set(flow, [...changed]);
+  return [...changed];
+}
+
+/** Ignores what nl sets when it starts or repeats a job, and the values that a rerun keeps. */
+function differs(view: ClusterView, job: Job, defined: JobSpec): boolean {
+  const { isPartial, job: whole = job } = memberOf(view, job.id);
+  const known = compared.get(whole);
+  if (known?.defined === defined) return known.differs;
+  const isDefined = ([name]: readonly [string, string]): boolean =>
+    !name.startsWith(PARAMETER_PREFIX);
+  const written = (spec: JobSpec): JobSpec => ({
+    ...withoutRestriction(spec),
+    after: [],
+    held: false,
+    env: Object.fromEntries(Object.entries(spec.env).filter(isDefined)),
+    stdin: whole.runCause === "webhook" && defined.stdin === "" ? "" : spec.stdin,
+    array: spec.array && withoutItems(isPartial ? { ...spec.array, only: [] } : spec.array),
+  });
+  const bytes = (spec: JobSpec) => encodeSpec(renameItemsSource(written(spec), () => ""));
+  const isSame = isSameBytes(bytes(beforeGrowth(specOf(whole.spec))), bytes(defined));
+  compared.set(whole, { defined, differs: !isSame });
+  return !isSame;
+}

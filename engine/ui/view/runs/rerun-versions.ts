@@ -1,0 +1,56 @@
+import {
+  affectsRerun,
+  currentCommand,
+  hasOtherDefinition,
+  REPLACED_TEXT,
+  type RunChanges,
+} from "../../../model/notes/run-changes.ts";
+import type { Dialog } from "../ui-state.ts";
+
+/** Rows do not show what has changed since a run, so its dialog cannot be confirmed until that is read. */
+export const whileChecking = (dialog: Dialog): Dialog => ({
+  ...dialog,
+  effect: null,
+  warnings: ["comparing the run with its schedule …"],
+});
+
+/** Completes the dialog of a rerun. `all` has an entry for its flow, or for each of its jobs. */
+export function withRunChanges(dialog: Dialog, all: readonly (RunChanges | undefined)[]): Dialog {
+  const replaced = all.some((one) => one?.isReplaced)
+    ? [REPLACED_TEXT, "the rerun has its old inputs, and does not count"]
+    : [];
+  const isOfFlow = dialog.effect?.kind === "resume-flow";
+  if (!all.some((one) => one && (isOfFlow ? hasOtherDefinition(one) : affectsRerun(one)))) {
+    return { ...dialog, warnings: replaced };
+  }
+  const warnings = (text: string) => [...replaced, "the schedule now has another definition", text];
+  const current = currentRerun(dialog, all);
+  if (current === null) {
+    return { ...dialog, warnings: warnings("the earlier one runs; to choose, select one job") };
+  }
+  return {
+    ...dialog,
+    warnings: warnings("the EARLIER one runs; press c for the present one"),
+    alternative: {
+      ...current,
+      warnings: warnings("the PRESENT one runs; press c for the earlier one"),
+    },
+  };
+}
+
+function currentRerun(
+  { effect, cli }: Dialog,
+  all: readonly (RunChanges | undefined)[],
+): Pick<Dialog, "effect" | "cli"> | null {
+  if (effect?.kind !== "rerun" && effect?.kind !== "resume-flow") return null;
+  if (effect.kind === "resume-flow" || all.every((one) => one?.flowId === "")) {
+    return { effect: { ...effect, current: true }, cli: `${cli} --current` };
+  }
+  const [changes] = all;
+  if (changes === undefined || all.length > 1) return null;
+  const { flowId, step: onlyStep } = changes;
+  return {
+    effect: { kind: "resume-flow", flowId, onlyStep, current: true },
+    cli: currentCommand("", changes),
+  };
+}
