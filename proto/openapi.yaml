@@ -8531,6 +8531,30 @@ components:
         previousOwner:
           type: string
           description: empty unless the owner changes
+        effects:
+          type: array
+          items:
+            type: object
+            properties:
+              kind:
+                type: string
+              schedule:
+                type: string
+              times:
+                type: array
+                items:
+                  type: string
+                  format: date-time
+                  pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+              message:
+                type: string
+            required:
+              - kind
+              - schedule
+              - times
+              - message
+            additionalProperties: {}
+          description: "the runs that are dropped, owed, released, held or left running"
         warnings:
           description: "text that looks like a placeholder but does not get a parameter's value"
           type: array
@@ -8633,6 +8657,30 @@ components:
           anyOf:
             - $ref: "#/components/schemas/Backfill"
             - type: "null"
+        effects:
+          type: array
+          items:
+            type: object
+            properties:
+              kind:
+                type: string
+              schedule:
+                type: string
+              times:
+                type: array
+                items:
+                  type: string
+                  format: date-time
+                  pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+              message:
+                type: string
+            required:
+              - kind
+              - schedule
+              - times
+              - message
+            additionalProperties: {}
+          description: "the runs that are dropped, owed, released, held or left running"
         times:
           type: array
           items:

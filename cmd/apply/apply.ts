@@ -11,6 +11,7 @@ import { isForPeople, outputFormat } from "../print/print.ts";
 import { readDesiredFiles } from "./desired-set.ts";
 import { plan, type Step } from "./plan.ts";
 import { printSteps } from "./print-steps.ts";
+import { effectLines, withNetEffects } from "./run-effects.ts";
 
 const FOR_ENVIRONMENTS = "put the values in a template for each environment: nl help git";
 const FOR_SUBDIRECTORIES = "name each directory with -f";
@@ -93,6 +94,7 @@ async function confirmRemovals(steps: readonly Step[], context: CommandContext):
   if (removals.length === 0 || invocation.isSet("yes") || !world.inIsTerminal) return true;
   for (const { kind, name, note } of removals)
     world.err(`${cleanLine(`${kind} ${name} ${note}`)}\n`);
+  for (const { effects } of withNetEffects(steps)) world.err(effectLines(effects));
   if (await promptYesNo(`remove ${removals.length === 1 ? "it" : "them"}?`, world)) return true;
   world.err("nothing was changed\n");
   return false;
@@ -104,8 +106,7 @@ async function takeAll(steps: readonly Step[], context: CommandContext): Promise
   try {
     for (const step of steps) {
       if (context.world.interrupted.aborted) throw new Interrupted("apply again to continue");
-      if (isChange(step)) await step.take();
-      taken.push(step);
+      taken.push(isChange(step) ? { ...step, effects: await step.take() } : step);
     }
   } catch (failure) {
     if (taken.length > 0) printSteps(taken, context);

@@ -7,6 +7,7 @@ import type {
 import type { Result } from "../../engine/lib/result.ts";
 import type { Values } from "../../engine/model/job-fields/field.ts";
 import type { When } from "../../engine/model/schedule.ts";
+import type { RunEffect } from "../../engine/records/schedule-record.ts";
 
 export type Change = {
   readonly change: "created" | "changed" | "same" | "removed";
@@ -16,6 +17,9 @@ export type Change = {
   readonly note: string;
   /** Set if the resource gets a new owner. */
   readonly previousOwner?: string;
+  readonly effects?: readonly RunEffect[] | undefined;
+  /** Of a named resource: the most that one job can reserve afterwards. */
+  readonly amountMax?: number;
 };
 
 /** How a schedule relates to others. */
@@ -53,11 +57,15 @@ export type DesiredResource = Relations & {
     client: Client,
     options: ApplyOptions,
   ) => Promise<Change & { readonly after?: Values | undefined }>;
-  readonly apply: (client: Client, options: ApplyOptions) => Promise<void>;
+  /** Returns the effects that the change has had, because time has passed since the plan. */
+  readonly apply: (client: Client, options: ApplyOptions) => Promise<readonly RunEffect[]>;
 };
 
 /** A stored resource in the fields of a file, and what its removal would lose. */
-export type Description = { readonly fields: Values; readonly loses: readonly string[] };
+export type Description = Pick<Change, "effects"> & {
+  readonly fields: Values;
+  readonly loses: readonly string[];
+};
 
 /** One section of a file: resources of one kind, by name. */
 export type Section = {

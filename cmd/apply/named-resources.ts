@@ -61,20 +61,33 @@ const fieldsOf = (amounts: Amounts): Readonly<Record<string, number>> =>
 
 function desiredFor(name: string, amounts: Amounts): DesiredResource {
   const changes = [...amounts].map(([node, amount]) => ({ node, amount }));
+  const ofNodes = changes.filter(({ node }) => node !== "").map(({ amount }) => amount);
+  const amountMax = Math.min(
+    amounts.get("") ?? Infinity,
+    ofNodes.length === 0 ? Infinity : Math.max(...ofNodes),
+  );
   const request = { name, changes, replace: true };
   return {
     plan: async (client, { stored }) => {
       orFail(await client.setResource({ ...request, dryRun: true }));
       const after = fieldsOf(amounts);
-      if (stored === undefined) return { change: "created", fields: [], note: "", after };
+      if (stored === undefined)
+        return { change: "created", fields: [], note: "", after, amountMax };
       const before = fieldsOf(await storedAmounts(client, name));
       const fields = Object.keys({ ...before, ...after }).filter(
         (one) => before[one] !== after[one],
       );
-      return { change: fields.length === 0 ? "same" : "changed", fields, note: "", after };
+      return {
+        change: fields.length === 0 ? "same" : "changed",
+        fields,
+        note: "",
+        after,
+        amountMax,
+      };
     },
     apply: async (client, { project, takeOver }) => {
       orFail(await client.setResource({ ...request, dryRun: false, project, takeOver }));
+      return [];
     },
   };
 }

@@ -32,7 +32,7 @@ export type Step = Change & {
   readonly values: readonly FieldChange[];
   /** What a removal loses. */
   readonly loses: readonly string[];
-  readonly take: () => Promise<void>;
+  readonly take: () => Promise<Change["effects"]>;
 };
 
 type Options = { readonly takeOver: boolean; readonly prune: boolean };
@@ -179,7 +179,7 @@ async function planChange(
     change: "changed" as const,
     fields: [...new Set(["project", ...planned.fields])],
   };
-  const take = (): Promise<void> => located(one, resource.apply(client, options));
+  const take = () => located(one, resource.apply(client, options));
   const step = { ...planned, ...moved, kind: section.noun, name, values: [], loses: [], take };
   if (step.change === "same") return step;
   if (after === undefined)
@@ -204,7 +204,7 @@ function withOwnership(
     : `belongs to ${user} (see --take-over)`;
   const note = [change.note, ownership].filter(Boolean).join("; ");
   if (!takeOver) return { ...change, note };
-  return { change: "changed", fields: ["owner", ...change.fields], note, previousOwner };
+  return { ...change, change: "changed", fields: ["owner", ...change.fields], note, previousOwner };
 }
 
 function planRemovals(part: Part, planning: Planning): Promise<Step[]> {
@@ -216,10 +216,18 @@ function planRemovals(part: Part, planning: Planning): Promise<Step[]> {
     throw nlFailure("wrong_state", message, `add ${name} to the files, or remove that reference`);
   }
   return inBatches(inRemovalOrder(removed), async (name) => {
-    const { fields, loses } = await section.describe(client, name);
+    const { fields, loses, effects } = await section.describe(client, name);
     const removal = { change: "removed", fields: [], note: `loses ${loses.join(", ")}` } as const;
-    const take = (): Promise<void> => section.remove(client, name);
-    return { ...removal, kind: section.noun, name, values: fieldChanges(fields, {}), loses, take };
+    const take = () => section.remove(client, name).then(() => effects);
+    return {
+      ...removal,
+      kind: section.noun,
+      name,
+      values: fieldChanges(fields, {}),
+      loses,
+      effects,
+      take,
+    };
   });
 }
 

@@ -1,14 +1,23 @@
 import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { effectsField } from "../../engine/records/schedule-record.ts";
 import type { CommandContext, World } from "../cli/world.ts";
 import { isForPeople, outputFormat, type Printing, printRows } from "../print/print.ts";
 import type { FieldChange } from "./field-changes.ts";
 import type { Step } from "./plan.ts";
+import { effectLines, withNetEffects } from "./run-effects.ts";
 
 /** Prints one row for each step. A preview also has the values, in the form of a diff. */
-export function printSteps(steps: readonly Step[], context: CommandContext): void {
+export function printSteps(all: readonly Step[], context: CommandContext): void {
   const { invocation, world } = context;
+  const steps = withNetEffects(all);
   printRows(steps, printing(world), context);
-  if (!invocation.isSet("dry-run") || !isForPeople(outputFormat(invocation))) return;
+  const warnings = effectLines(steps.flatMap(({ effects = [] }) => effects));
+  if (!invocation.isSet("dry-run") || !isForPeople(outputFormat(invocation))) {
+    world.err(warnings);
+    return;
+  }
+  // The output of a preview is what reviewers read.
+  if (warnings !== "") world.out(`\n${warnings}`);
   for (const step of steps.filter(({ values }) => values.length > 0)) {
     const lines = step.values.flatMap((value) => {
       const source = isFromShell(value, world) ? "  # from your shell" : "";
@@ -47,7 +56,7 @@ const printing = (world: World): Printing<Step> => ({
         [step.fields.join(" "), shellNote(step, world), step.note].filter(Boolean).join("; "),
     },
   ],
-  data: ({ kind, name, change, fields, previousOwner, values, loses }) => ({
+  data: ({ kind, name, change, fields, previousOwner, values, loses, effects }) => ({
     kind,
     name,
     change,
@@ -58,6 +67,7 @@ const printing = (world: World): Printing<Step> => ({
       return { ...rest, ...(isFromShell(value, world) && { fromShell: true }) };
     }),
     ...(change === "removed" && { loses }),
+    ...effectsField(effects),
   }),
   name: ({ name }) => name,
 });

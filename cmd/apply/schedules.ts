@@ -33,9 +33,10 @@ export const schedules: Section = {
       return { name, principal, project, needs: triggers?.needs, when, isPaused: paused };
     }),
   describe: async (client, name) => {
-    const { schedule } = orFail(await client.getSchedule(name));
+    const request = { nextCount: 0, after: 0, withRemovalEffects: true };
+    const { schedule, removalEffects: effects } = orFail(await client.getSchedule(name, request));
     assert(schedule !== undefined, "a schedule that was found is in the response");
-    return { fields: fieldsOf(schedule), loses: lossesOf(schedule) };
+    return { fields: fieldsOf(schedule), loses: lossesOf(schedule), effects };
   },
   remove: async (client, name) => {
     orFail(await client.removeSchedule(name));
@@ -59,10 +60,11 @@ const desiredFor = (schedule: ScheduleDefinition): DesiredResource => ({
   plan: async (client, options) => {
     const wanted = { ...schedule, project: options.project };
     const planned = orFail(await client.putSchedule(wanted, true, options));
-    const { fields, nextAt, previousOwner, preview } = planned;
+    const { fields, nextAt, previousOwner, preview, effects } = planned;
     const change = {
       change: planned.change as Change["change"],
       fields,
+      effects,
       after: preview && fieldsOf(preview),
     };
     const time = nextAt === 0 ? "no future runs" : `next ${zonedTime(nextAt, schedule.timezone)}`;
@@ -76,7 +78,8 @@ const desiredFor = (schedule: ScheduleDefinition): DesiredResource => ({
     return { ...change, note: `passes ${note}`, previousOwner };
   },
   apply: async (client, options) => {
-    orFail(await client.putSchedule({ ...schedule, project: options.project }, false, options));
+    const wanted = { ...schedule, project: options.project };
+    return orFail(await client.putSchedule(wanted, false, options)).effects;
   },
 });
 

@@ -72,6 +72,7 @@ function desiredFor(name: string, definition: string): DesiredResource {
     },
     apply: async (client, { project, takeOver }) => {
       orFail(await client.putTemplate({ ...request, project, takeOver }));
+      return [];
     },
   };
 }

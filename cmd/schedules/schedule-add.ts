@@ -5,6 +5,7 @@ import { orNull } from "../../engine/lib/result.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
 import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../engine/model/schedule.ts";
 import { SCHEDULE_FIELDS, type ScheduleField } from "../../engine/model/schedule-fields.ts";
+import { effectLines } from "../apply/run-effects.ts";
 import { willBePaused } from "../apply/schedules.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
@@ -70,7 +71,7 @@ export const scheduleAdd = command({
         throw nlFailure("wrong_state", message, "to replace it, add --replace");
       }
       await uploads.send(client);
-      const { change, nextAt } = orFail(await client.putSchedule(whole, false));
+      const { change, nextAt, effects } = orFail(await client.putSchedule(whole, false));
       const time = nextAt === 0 ? "never" : zonedTime(nextAt, schedule.timezone);
       const next = (await willBePaused(client, schedule)) ? "paused" : time;
       const columns = [
@@ -80,6 +81,7 @@ export const scheduleAdd = command({
       ];
       const data = { name, change, nextAt: nextAt === 0 ? null : new Date(nextAt).toISOString() };
       printRows([data], { columns, data: () => data, name: () => name }, { invocation, world });
+      world.err(effectLines(effects));
       if (change === "created") warnUnlessAtBoot({ invocation, world });
       return 0;
     });

@@ -5,6 +5,7 @@ import { bunRandom } from "../../engine/node/bun-platform.ts";
 import { backfillRecord } from "../../engine/records/schedule-record.ts";
 import { runDate } from "../../engine/ui/view/runs/run-text.ts";
 import { backfillText } from "../../engine/ui/view/schedule-text.ts";
+import { effectLines } from "../apply/run-effects.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
@@ -58,6 +59,7 @@ export const scheduleBackfill = command({
       const backfillId = mintJobId((n) => bunRandom().below(n));
       await noteSucceededDays(client, { name, backfillId, ...options }, world);
       const answer = orFail(await client.backfillSchedule({ name, backfillId, ...options }));
+      world.err(effectLines(answer.effects));
       if (options.dryRun) {
         printRows(answer.times, printing(answer.timezone), io);
         return 0;

@@ -71,6 +71,13 @@ export function nextInstants(
   return instants;
 }
 
+/** An interval counts from the creation of its schedule, so its origin moves back by whole steps. */
+export function extendedTo({ when, timezone, startsAt }: Timing, before: UnixMillis): Timing {
+  if (when.kind !== "every" || startsAt <= before) return { when, timezone, startsAt };
+  const steps = Math.ceil((startsAt - before) / when.everyMillis);
+  return { when, timezone, startsAt: (startsAt - steps * when.everyMillis) as UnixMillis };
+}
+
 /** Each step through a cron expression is slow, so the count stops here. */
 const COUNTED_MAX = 200;
 

@@ -1,5 +1,6 @@
 import type {
   Backfill,
+  RunEffect,
   Schedule,
   ScheduleFiring,
   WaitingRun,
@@ -91,4 +92,17 @@ export const backfillRecord = (backfill: Backfill): BackfillRecord => ({
   ...backfill,
   from: new Date(backfill.from).toISOString(),
   to: new Date(backfill.to).toISOString(),
+});
+
+export type { RunEffect };
+
+/** The field is omitted if there are none. */
+export const effectsField = (effects: readonly RunEffect[] = []) =>
+  effects.length === 0 ? {} : { effects: effects.map(effectRecord) };
+
+const effectRecord = ({ kind, schedule, instants, message }: RunEffect) => ({
+  kind,
+  schedule,
+  times: instants.map((at) => new Date(at).toISOString()),
+  message,
 });

@@ -24,6 +24,7 @@ import { actorOf, type Caller } from "../pipeline/caller.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { backfillTimes } from "./backfill-times.ts";
 import { backfilledSteps } from "./backfilled-steps.ts";
+import { unreleasedRuns } from "./edits/waiting-effects.ts";
 import { backfillMessage } from "./schedule-message.ts";
 
 const DAY_MILLIS = 86_400_000;
@@ -46,10 +47,11 @@ export const backfillSchedule: Handler<"backfillSchedule"> = async (context, cal
   const steps = await backfilledSteps(context, caller, { schedule, request, times });
   if (!steps.ok) return steps;
   const rerun = isRerun(request);
+  const effects = unreleasedRuns(replica.view, schedule, times);
   if (dryRun) {
     const { view } = replica;
     const planned = times.map((at) => plannedTime(view, schedule, { at, rerun }));
-    return ok({ index: view.appliedIndex, timezone, times: planned, backfill: undefined });
+    return ok({ index: view.appliedIndex, timezone, times: planned, backfill: undefined, effects });
   }
   const tooOld = needsLevel(replica.view, "a backfill", { level: PIPELINES_LEVEL });
   if (tooOld !== null) return err(tooOld);
@@ -66,7 +68,7 @@ export const backfillSchedule: Handler<"backfillSchedule"> = async (context, cal
   });
   if (!started.ok) return started;
   const backfill = backfillMessage(replica.view, name);
-  return ok({ index: started.value.index, timezone, times: [], backfill });
+  return ok({ index: started.value.index, timezone, times: [], effects, backfill });
 };
 
 function plannedTime(

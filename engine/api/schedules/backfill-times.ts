@@ -1,4 +1,4 @@
-import { type Calendar, nextInstant } from "../../calendar/instants.ts";
+import { type Calendar, extendedTo, nextInstant } from "../../calendar/instants.ts";
 import { endOf, startOf } from "../../calendar/periods.ts";
 import { expandTimeWords } from "../../documents/time-words.ts";
 import { localTime } from "../../lib/local-time.ts";
@@ -61,13 +61,6 @@ function boundsOf(
   if (to === null) return invalid(`to: "${range.to}" is not a date since 1972`, example);
   if (from > to) return invalid(`from (${range.from}) is after to (${range.to})`, "swap them");
   return ok({ from, to });
-}
-
-/** An interval counts from the creation of its schedule, so its origin moves back by whole steps. */
-function extendedTo({ when, timezone, startsAt }: Timing, before: UnixMillis): Timing {
-  if (when.kind !== "every" || startsAt <= before) return { when, timezone, startsAt };
-  const steps = Math.ceil((startsAt - before) / when.everyMillis);
-  return { when, timezone, startsAt: (startsAt - steps * when.everyMillis) as UnixMillis };
 }
 
 const invalid = (message: string, hint: string) => failWith("invalid_argument", message, hint);

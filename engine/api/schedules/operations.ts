@@ -14,7 +14,12 @@ import { BACKFILL_PARALLEL_MAX, HISTORY_PAGE_MAX } from "../../model/schedule.ts
 import { hasTriggers } from "../../model/triggers/triggers.ts";
 import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
 import { done } from "../../records/cluster-schema.ts";
-import { backfillRecord, scheduleRecord, waitingRunRecord } from "../../records/schedule-record.ts";
+import {
+  backfillRecord,
+  effectsField,
+  scheduleRecord,
+  waitingRunRecord,
+} from "../../records/schedule-record.ts";
 import { backfill, schedule, scheduleWithNextRuns } from "../../records/schedule-schema.ts";
 import { time } from "../../records/schema-parts.ts";
 import { chosenId } from "../http/chosen-id.ts";
@@ -51,11 +56,24 @@ const putQuery = z.strictObject({
   takeOver: flag.default(false).describe("replace another user's schedule and become its owner"),
 });
 
+const runEffects = z
+  .array(
+    z.looseObject({
+      kind: z.string(),
+      schedule: z.string(),
+      times: z.array(time),
+      message: z.string(),
+    }),
+  )
+  .describe("the runs that are dropped, owed, released, held or left running")
+  .optional();
+
 const put = z.looseObject({
   change: z.enum(["created", "changed", "same"]),
   fields: z.array(z.string()).describe("names of the changed fields, as in the schedule file"),
   nextAt: time.nullable(),
   previousOwner: z.string().describe("empty unless the owner changes"),
+  effects: runEffects,
   ...WARNINGS_SHAPE,
 });
 
@@ -177,9 +195,13 @@ export const SCHEDULE_OPERATIONS: readonly Operation[] = [
     }),
     request: ({ id, body, newId }) => ({ name: id, backfillId: newId, ...body }),
     level: ({ fromStep, onlyStep }) => (fromStep || onlyStep ? V1_LEVEL : 0),
-    response: backfillAnswer.extend({ times: z.array(z.object({ at: time, skip: z.boolean() })) }),
+    response: backfillAnswer.extend({
+      effects: runEffects,
+      times: z.array(z.object({ at: time, skip: z.boolean() })),
+    }),
     toJson: (response) => ({
       ...showBackfill(response),
+      ...effectsField(response.effects),
       times: response.times.map(({ at, skip }) => ({ at: new Date(at).toISOString(), skip })),
     }),
   }),
@@ -206,9 +228,9 @@ async function handlePut(call: Call): Promise<Response> {
   const request = { schedule: scheduleToMessage(parsed.value), ...query.value };
   const answer = await callApi(call, SchedulesService.putSchedule, request);
   if (!answer.ok) return problemResponse(answer.error);
-  const { nextAt, preview: _, ...rest } = answer.value;
+  const { nextAt, effects, preview: _, ...rest } = answer.value;
   const next = nextAt === 0 ? null : new Date(nextAt).toISOString();
-  return json({ ...rest, nextAt: next, ...documentWarnings(value) });
+  return json({ ...rest, nextAt: next, ...effectsField(effects), ...documentWarnings(value) });
 }
 
 async function handleRun(call: Call): Promise<Response> {

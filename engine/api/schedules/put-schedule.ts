@@ -1,7 +1,6 @@
 import { rejectKeep } from "./reject-keep.ts";
 import {
   type ScheduleDefinition as DefinitionMessage,
-  type PutScheduleRequest,
   SchedulesService,
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
@@ -44,6 +43,7 @@ import { proposeOne } from "../pipeline/propose.ts";
 import { rejectOverLimit } from "../quotas/record-limits.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
 import { compareSchedule, isSameTime } from "./compare-schedule.ts";
+import { editEffects } from "./edits/edit-effects.ts";
 import { intervalStart } from "./interval-start.ts";
 import { previewMessage, withDefaults } from "./schedule-message.ts";
 import { renderJobs } from "./schedule-parameters.ts";
@@ -64,12 +64,11 @@ export const putSchedule: Handler<"putSchedule"> = async (
   const rendered = await withRenderedJobs(view, withDefaults(schedule));
   if (!rendered.ok) return rendered;
   const known = view.records(SCHEDULE).get(schedule.name);
-  const companions = (together?.names ?? [])
-    .filter((name) => name !== schedule.name)
-    .flatMap((name) => view.records(SCHEDULE).get(name) ?? []);
+  const companions = companionsOf(view, schedule.name, together?.names);
   const planned = commandFor(context, caller, { ...rendered.value, known, takeOver, companions });
   if (!planned.ok) return planned;
   const { owner, body } = planned.value;
+  const earlier = new Set(dryRun ? others?.names : []);
   // Also for a dry run, which proposes nothing.
   const rejection =
     rejectProject(view, body.project) ??
@@ -77,14 +76,26 @@ export const putSchedule: Handler<"putSchedule"> = async (
     rejectKeep(view, authorOf(owner.principal), body) ??
     rejectOverLimit(view, owner, body) ??
     rejectTheirSecrets(view, owner, body) ??
-    rejectTriggers(view, owner, { body, dryRun, planned: others });
+    rejectTriggers(view, owner, { body, earlier });
   if (rejection !== null) return err(rejection);
   const principal = authorOf(owner.principal);
   const { change, fields } = compareSchedule(known, body, principal);
   const foreign = rejectTiming(view, caller, { id: body.name, known, principal, fields });
   if (foreign !== null) return err(foreign);
   const previousOwner = change === "same" ? "" : previousOwnerOf(known, principal);
-  const answer = { change, fields, previousOwner, nextAt: firstTime(context, body) };
+  const { dropped, effects } = editEffects(view, {
+    body,
+    principal,
+    now: context.replica.clockTime(),
+    planned: earlier,
+  });
+  const answer = {
+    change,
+    fields,
+    effects: [...effects],
+    previousOwner,
+    nextAt: firstTime(context, body),
+  };
   if (change === "same") return ok({ index: view.appliedIndex, ...answer });
   if (dryRun)
     return ok({
@@ -93,11 +104,14 @@ export const putSchedule: Handler<"putSchedule"> = async (
       preview: previewMessage(body, principal, known),
     });
   const subject = `setting schedule ${body.name}`;
-  const put = await proposeOne(context, owner, { body, subject });
+  const put = await proposeOne(context, owner, { body: { ...body, dropped }, subject });
   if (!put.ok) return put;
   auditOnBehalf(context, caller, { owner: { principal }, what: `change schedule ${body.name}` });
   return ok({ index: put.value.index, ...answer });
 };
+
+const companionsOf = (view: ClusterView, own: string, names: readonly string[] = []): Schedule[] =>
+  names.filter((name) => name !== own).flatMap((name) => view.records(SCHEDULE).get(name) ?? []);
 
 /** Apply finds the times of a schedule that inherits them, so its command has none. */
 function firstTime({ replica }: ApiContext, { order, nextAt }: PutSchedule): number {
@@ -109,11 +123,7 @@ function firstTime({ replica }: ApiContext, { order, nextAt }: PutSchedule): num
 function rejectTriggers(
   view: ClusterView,
   owner: Caller,
-  {
-    body,
-    dryRun,
-    planned,
-  }: Pick<PutScheduleRequest, "dryRun" | "planned"> & { readonly body: PutSchedule },
+  { body, earlier }: { readonly body: PutSchedule; readonly earlier: ReadonlySet<string> },
 ): NlError | null {
   const { name: id, order } = body;
   const fields = changedTriggers({}, order).join(" and ");
@@ -127,7 +137,7 @@ function rejectTriggers(
     return nlError("invalid_spec", message, "use files instead of stdin");
   }
   const wanted = { ...order, id, principal: authorOf(owner.principal) };
-  const rejection = rejectNeeds(view, wanted, new Set(dryRun ? planned?.names : []));
+  const rejection = rejectNeeds(view, wanted, earlier);
   return rejection === null ? null : rejectionError(rejection);
 }
 

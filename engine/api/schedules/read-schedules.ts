@@ -8,6 +8,7 @@ import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { maySeeValues } from "../jobs/redact-job.ts";
 import type { Handler } from "../operations/handler.ts";
 import { readView } from "../pipeline/read.ts";
+import { removalEffects } from "./edits/edit-effects.ts";
 import { scheduleHistory } from "./schedule-history.ts";
 import { scheduleMessage } from "./schedule-message.ts";
 import { waitingRun } from "./waiting-run.ts";
@@ -28,7 +29,7 @@ export const listSchedules: Handler<"listSchedules"> = async (context, caller) =
 export const getSchedule: Handler<"getSchedule"> = async (
   context,
   caller,
-  { name, nextCount, after, historyLimit, historyBefore },
+  { name, nextCount, after, historyLimit, historyBefore, withRemovalEffects },
 ) => {
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
@@ -48,6 +49,7 @@ export const getSchedule: Handler<"getSchedule"> = async (
   return ok({
     schedule: message,
     next: [...next],
+    removalEffects: withRemovalEffects ? removalEffects(view, schedule) : [],
     waitingRuns,
     incompleteUntil,
     index: view.appliedIndex,

@@ -1,5 +1,5 @@
 import type { WaitingRun } from "../../../proto/gen/nl/v1/schedules.ts";
-import { lastInstants } from "../../calendar/instants.ts";
+import { latestTime, PRESENT_TIMES } from "../../calendar/moved-times.ts";
 import { localTime } from "../../lib/local-time.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { withVersions } from "../../model/notes/run-changes.ts";
@@ -10,17 +10,27 @@ import { jobsOfRun } from "../../state/runs/run-jobs.ts";
 import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
 import { blockedRun } from "../../state/schedules/blocked-runs.ts";
 import { needsStatus } from "../../state/schedules/needs-status.ts";
-import { type NeededTime, SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
+import {
+  type BlockedRun,
+  type NeededTime,
+  SCHEDULE,
+  type Schedule,
+} from "../../state/schedules/schedule.ts";
+import { substitutesFor } from "../../state/schedules/substitutes.ts";
 import { dateOfRun } from "./find-run.ts";
 
 /** What a time that is blocked or queued waits for, and what its owner can do about it. */
 export function waitingRun(view: ClusterView, schedule: Schedule, instant: UnixMillis): WaitingRun {
   const blocked = blockedRun(schedule, instant);
-  const status = blocked && needsStatus(view, schedule, blocked);
+  const status = blocked && presentStatus(view, schedule, blocked);
   const release = [
     status?.needed &&
       status.kind !== "ready" &&
-      releaseCommand(view, { schedule, instant }, status.needed),
+      releaseCommand(
+        view,
+        { schedule, instant },
+        { ...status.needed, substitute: status.substitute },
+      ),
     schedule.paused && `nl schedule resume ${schedule.id}`,
   ].filter(Boolean);
   const cancel = `nl flow cancel ${schedule.id} --date ${dateOfRun(view, schedule, instant)}`;
@@ -30,6 +40,15 @@ export function waitingRun(view: ClusterView, schedule: Schedule, instant: UnixM
     detail: status?.detail || (schedule.paused ? "the schedule to be resumed" : "earlier runs"),
     remedy: [...remedies, `to cancel it: ${cancel}`].join("; "),
   };
+}
+
+/** The status as the leader sees it, and the substitute for the run that it is about. */
+export function presentStatus(view: ClusterView, schedule: Schedule, run: BlockedRun) {
+  const substitutes = substitutesFor(view, { schedule, run, times: PRESENT_TIMES });
+  const status = needsStatus(view, schedule, { ...run, substitutes });
+  const substitute =
+    substitutes.find((one) => one.schedule === status.needed?.schedule)?.at ?? null;
+  return { ...status, substitute };
 }
 
 /** The present text of the alert `stuck`, if runs that wait for their needs are its cause. */
@@ -45,11 +64,21 @@ export function stuckDetail(view: ClusterView, schedule: Schedule): string | und
 function releaseCommand(
   view: ClusterView,
   { schedule: dependent, instant }: { readonly schedule: Schedule; readonly instant: UnixMillis },
-  { schedule: name, at }: NeededTime,
+  { schedule: name, at: own, substitute }: NeededTime & { readonly substitute: UnixMillis | null },
 ): string {
   const needed = view.records(SCHEDULE).get(name);
   if (needed?.principal !== dependent.principal) return `remove ${name} from needs`;
-  if (at === null) return "";
+  const isOwnFirst =
+    own !== null && (blockedRun(needed, own) || isResumable(view, runAt(view, needed, own)));
+  const at = isOwnFirst ? own : (substitute ?? own);
+  const repair = at === null ? null : repairCommand(view, needed, at);
+  // A backfill cannot repeat a manual run, but it can run the dependent without its needs.
+  return repair ?? backfillCommand(dependent, instant) ?? `remove ${name} from needs`;
+}
+
+/** Null if no command can make this time succeed. */
+function repairCommand(view: ClusterView, needed: Schedule, at: UnixMillis): string | null {
+  const { id: name, lastAt, startsAt } = needed;
   const run = runAt(view, needed, at);
   const state = run?.state;
   if (state === "running") return "";
@@ -59,18 +88,18 @@ function releaseCommand(
     return withVersions(command, changesOfJob(view, job));
   }
   if (blockedRun(needed, at) !== undefined) return `see nl explain ${name}`;
-  if (state === "waiting" || (state === undefined && at > needed.lastAt)) {
+  if (state === "waiting" || (state === undefined && at > Math.max(lastAt, startsAt))) {
     return needed.paused ? `nl schedule resume ${name}` : "";
   }
-  // A backfill cannot repeat a manual run, but it can run the dependent without its needs.
-  const isRegular = lastInstants(needed, at, 1)[0] === at;
-  return isRegular ? backfillCommand(needed, at) : backfillCommand(dependent, instant);
+  return backfillCommand(needed, at);
 }
 
 const jobToResume = (view: ClusterView, run: ScheduledRun | undefined): Job | undefined =>
   run?.state === "failed" || run?.state === "cancelled" ? jobsOfRun(view, run)[0] : undefined;
 
-function backfillCommand({ id, timezone }: Schedule, at: UnixMillis): string {
+function backfillCommand(schedule: Schedule, at: UnixMillis): string | null {
+  if (latestTime(schedule, at) !== at) return null;
+  const { id, timezone } = schedule;
   const time = localTime(at, timezone);
   return `nl schedule backfill ${id} --from ${time} --to ${time}`;
 }

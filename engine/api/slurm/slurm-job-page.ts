@@ -7,18 +7,19 @@ import {
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { enforcedLimit } from "../../model/here.ts";
 import { parseSlurmId, SLURM_PREFIX, slurmJobId } from "../../model/ids.ts";
+import { demandOf } from "../../scheduler/capacity.ts";
+import { type UnmetDemand, unmetDemands } from "../../scheduler/unmet-demands.ts";
 import { expiredElement } from "../../state/arrays/displaced-elements.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { SPEC_FIELD, withoutFields } from "../../state/jobs/spec-wire-fields.ts";
 import type { ExpiredJob } from "../../state/store/expired-jobs.ts";
-import { type UnmetRequest, unmetRequests } from "./unmet-requests.ts";
 
 /** Jobs from `sbatch` as compact rows: their specs have a script and a whole environment each. */
 
 type Selection = {
   readonly view: ClusterView;
-  readonly unmet: UnmetRequest;
+  readonly unmet: UnmetDemand;
   readonly finishedSince: number;
   /** The array indexes that are selected, or null for all, by Slurm id. Empty = every job. */
   readonly tasksById: ReadonlyMap<number, ReadonlySet<number> | null>;
@@ -72,7 +73,7 @@ function readSelection(view: ClusterView, request: ListSlurmJobsRequest): Select
     !view.jobs.has(slurmJobId(id)) && view.expired(slurmJobId(id)) === undefined;
   const elementIds = [...tasksById.keys()].filter((id) => !tasksById.get(id) && isUnknown(id));
   const { finishedSince } = request;
-  const unmet = unmetRequests(view);
+  const unmet = unmetDemands(view);
   return { view, unmet, finishedSince, tasksById, elementIds: new Set(elementIds) };
 }
 
@@ -105,7 +106,7 @@ function jobRows(
   const spec = SpecMessage.decode(
     withoutFields(job.spec.bytes, SPEC_FIELD.command, SPEC_FIELD.env),
   );
-  const lacking = isJobFinished(job) ? "" : unmet(job);
+  const lacking = isJobFinished(job) ? "" : unmet(demandOf(job));
   const common = { ...commonFields(job, spec), unmet: lacking || undefined };
   const { array } = spec;
   if (array === undefined) {

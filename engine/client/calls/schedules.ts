@@ -70,7 +70,11 @@ export const scheduleCalls = (calls: UnaryCalls) => ({
   /** Includes the next `nextCount` run times after `after` (Unix milliseconds; 0 means now). */
   getSchedule: (
     name: string,
-    next: { readonly nextCount: number; readonly after: number } = { nextCount: 0, after: 0 },
+    next: {
+      readonly nextCount: number;
+      readonly after: number;
+      readonly withRemovalEffects?: boolean;
+    } = { nextCount: 0, after: 0 },
   ) => calls.call(SchedulesService.getSchedule, { name, ...next }),
   /** Includes the latest `limit` runs (at most 1,000) for times before `before`; 0 means any time. */
   getScheduleHistory: (

@@ -112,7 +112,8 @@ export class FireSchedules {
     const flowId = mintJobId((n) => random.below(n));
     const jobIds = starts ? firingIds(flowId, jobs.length) : [];
     this.#proposed.add(name);
-    const needs = next.cause === "due" ? neededTimes(replica.view, schedule, next.instant) : [];
+    const needs =
+      next.cause === "due" ? neededTimes(replica.view, schedule, next.instant) : (next.needs ?? []);
     const chosen = { ...instant, jobIds, flowId, needs, mayChangeAny: false };
     this.#leadership.propose({ kind: "fire-schedule", name, revision, ...chosen }, (proposed) => {
       this.#proposed.delete(name);

@@ -1,6 +1,9 @@
-import { isExcepted, lastInstants } from "../../calendar/instants.ts";
+import { isExcepted } from "../../calendar/instants.ts";
+import { latestTime, periodOf, unitOf } from "../../calendar/moved-times.ts";
+import { EDITS_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
+import { followedTime } from "../../state/runs/read-runs.ts";
 import { type NeededTime, SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 
 /** The latest time of each needed schedule at or before `instant`. */
@@ -11,9 +14,31 @@ export const neededTimes = (
 ): readonly NeededTime[] =>
   needs.map((schedule) => {
     const needed = view.records(SCHEDULE).get(schedule);
-    const [at] = needed ? lastInstants({ ...needed, except: undefined }, instant, 1) : [];
-    // A cron expression also matches times from before it was set.
-    return needed === undefined || at === undefined || at < needed.startsAt
+    const at = needed && neededTime(view, needed, instant);
+    return needed === undefined || at === undefined
       ? { schedule, at: null, isExcepted: false }
       : { schedule, at, isExcepted: isExcepted(needed, at) };
   });
+
+function neededTime(
+  view: ClusterView,
+  needed: Schedule,
+  instant: UnixMillis,
+): UnixMillis | undefined {
+  const at = latestTime({ ...needed, except: undefined }, instant);
+  if (at === undefined) return undefined;
+  const isOwn = needed.when.kind === "every" ? at > needed.startsAt : at >= needed.startsAt;
+  return isOwn || isGap(view, needed, at) ? at : undefined;
+}
+
+/**
+ * A time from before the times were set counts only if its date had no run, because it is excepted
+ * or the schedule was removed. The run of an earlier date must not be taken for it.
+ */
+function isGap(view: ClusterView, needed: Schedule, at: UnixMillis): boolean {
+  const latest = view.featureLevel < EDITS_LEVEL ? undefined : followedTime(view, needed, at);
+  if (latest === undefined) return false;
+  if (isExcepted(needed, at)) return true;
+  const unit = at <= needed.lastAt ? unitOf(needed, at) : undefined;
+  return unit !== undefined && latest < periodOf({ at, timezone: needed.timezone }, unit).from;
+}

@@ -25,7 +25,7 @@ export type NextFiring =
       readonly kind: "fire";
       /** False if this firing is skipped. */
       readonly starts: boolean;
-    } & Pick<FireSchedule, "cause" | "instant" | "nextAt" | "missedAt" | "missedCount">);
+    } & Pick<FireSchedule, "cause" | "instant" | "nextAt" | "missedAt" | "missedCount" | "needs">);
 
 /**
  * What the leader must propose for a schedule at `now`. Of the missed firings it starts the latest

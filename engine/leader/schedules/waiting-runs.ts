@@ -1,9 +1,11 @@
+import { PRESENT_TIMES } from "../../calendar/moved-times.ts";
 import { isFull } from "../../model/limits.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { Fact } from "../../state/fact.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { needsReview, needsStatus } from "../../state/schedules/needs-status.ts";
 import { type BlockedRun, SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
+import { substitutesFor } from "../../state/schedules/substitutes.ts";
 import type { NextFiring } from "./next-firing.ts";
 
 /** The runs of a schedule that are stuck and reported, as of one revision of it. */
@@ -56,10 +58,11 @@ export class WaitingRuns {
       return null;
     this.#settled.set(id, { revision, runs });
     for (const run of blocked.filter((one) => !runs.has(one))) {
-      const status = needsStatus(view, schedule, run);
+      const substitutes = substitutesFor(view, { schedule, run, times: PRESENT_TIMES });
+      const status = needsStatus(view, schedule, { ...run, substitutes });
       if (needsReview(run, status)) {
         const times = { instant: run.at, nextAt: null, missedAt: null };
-        return { kind: "fire", starts: true, cause: "needs", ...times };
+        return { kind: "fire", starts: true, cause: "needs", needs: substitutes, ...times };
       }
       if (status.kind === "stuck") runs.add(run);
     }

@@ -3,7 +3,7 @@ import { isFull, LIMITS } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
 import { recorded } from "../runs/record-firing.ts";
 import { neededRun } from "./needed-run.ts";
-import { needsStatus } from "./needs-status.ts";
+import { needsStatus, type ReviewedRun } from "./needs-status.ts";
 import type { BlockedRun, Firing, Schedule } from "./schedule.ts";
 
 /** Makes a time that is due wait for its needs. At the limit, the oldest such run is skipped. */
@@ -30,13 +30,13 @@ export function blockRun(
 export function withheldRun(
   applying: Applying,
   schedule: Schedule,
-  run: BlockedRun,
+  run: ReviewedRun,
 ): Schedule | null {
   const { kind, detail } = needsStatus(applying.state, schedule, run);
   if (kind === "ready") return null;
   if (kind === "skipped") return skipped(applying, schedule, { instant: run.at, detail });
   const blocked = schedule.blocked?.map((one) =>
-    one === run ? { ...run, reported: detail } : one,
+    one.at === run.at ? { ...one, reported: detail } : one,
   );
   return { ...schedule, blocked };
 }

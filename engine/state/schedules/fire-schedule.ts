@@ -1,13 +1,11 @@
 import {
   ACCESS_LEVEL,
   NEEDS_LEVEL,
-  PIPELINES_LEVEL,
   RUN_RECORDS_LEVEL,
   V1_LEVEL,
 } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
 import { isFull } from "../../model/limits.ts";
-import type { Overlap } from "../../model/schedule.ts";
 import type { RunCause } from "../../model/triggers/triggers.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { rejectFlowIds } from "../access/id-owners.ts";
@@ -28,6 +26,7 @@ import { recordDropped, recorded } from "../runs/record-firing.ts";
 import { blockedRun, blockRun, unblocked, withheldRun } from "./blocked-runs.ts";
 import { needsReview, needsStatus } from "./needs-status.ts";
 import { activeJobs, isLive } from "./overlap.ts";
+import { overlapPolicy } from "./overlap-policy.ts";
 import { scheduledToWire } from "./put-schedule.ts";
 import { type NeededTime, SCHEDULE, type Schedule, type ScheduledJob } from "./schedule.ts";
 import { startRun, withStartedRun } from "./start-run.ts";
@@ -53,7 +52,7 @@ export type FireSchedule = {
   readonly mayChangeAny: boolean;
   /** Replaces the schedule's jobs in a run that has its own parameter values. */
   readonly jobs?: readonly ScheduledJob[];
-  /** For a time that is due: the latest time of each schedule that it needs. */
+  /** For `due`: the latest time of each schedule that it needs. For `needs`: the substitutes. */
   readonly needs?: readonly NeededTime[];
 };
 
@@ -138,10 +137,12 @@ function reject(applying: Applying, schedule: Schedule, request: FireRequest): R
 }
 
 function mayContinue({ state }: Applying, schedule: Schedule, request: FireRequest): boolean {
-  const { cause, instant } = request.command;
+  const { cause, instant, needs: substitutes } = request.command;
   if (cause === "waiting") return instant === schedule.waiting[0] && request.running.length === 0;
   const run = blockedRun(schedule, instant);
-  return run !== undefined && needsReview(run, needsStatus(state, schedule, run));
+  return (
+    run !== undefined && needsReview(run, needsStatus(state, schedule, { ...run, substitutes }))
+  );
 }
 
 function rejectRun(
@@ -196,7 +197,7 @@ function applyNeeds(applying: Applying, schedule: Schedule, request: FireRequest
   if (cause === "due" && schedule.needs) return blockRun(applying, schedule, { at, needs });
   const run = cause === "needs" ? blockedRun(schedule, at) : undefined;
   if (run === undefined) return decide(applying, schedule, request);
-  const withheld = withheldRun(applying, schedule, run);
+  const withheld = withheldRun(applying, schedule, { ...run, substitutes: needs });
   return withheld ?? decide(applying, unblocked(schedule, at), request);
 }
 
@@ -207,7 +208,12 @@ function decide(applying: Applying, schedule: Schedule, request: FireRequest): S
   const { instant } = command;
   const backfilled = afterBackfill(applying, schedule, command);
   if (backfilled !== null) return backfilled;
-  const overlap = overlapFor(applying, schedule, request);
+  const overlap = overlapPolicy(applying.state, schedule, {
+    instant,
+    now: applying.at,
+    hasWaitedForNeeds: command.cause === "needs",
+    unfinished: running,
+  });
   const isBehindOthers = overlap === "queue" && command.cause !== "waiting" && waiting.length > 0;
   if (overlap === "allow" || (running.length === 0 && !isBehindOthers)) {
     return start(applying, schedule, command);
@@ -241,23 +247,6 @@ function afterBackfill(
   return counts(run)
     ? withFiring(schedule, { instant, outcome: "started", jobIds, detail: "" })
     : null;
-}
-
-/** `skip` and `replace` are about a run that is still busy when the next one becomes due. */
-function overlapFor({ state }: Applying, schedule: Schedule, request: FireRequest): Overlap {
-  const { overlap, running, waiting, catchUpMax } = schedule;
-  if (overlap === "allow" || state.featureLevel < PIPELINES_LEVEL) return overlap;
-  const isBehindBackfill = running.length === 0 && request.running.length > 0;
-  // A run with other parameter values cannot stand in for the one that would be skipped.
-  const isBehindOtherValues =
-    overlap === "skip" &&
-    running.length > 0 &&
-    running.every((jobId) => state.jobs.get(jobId)?.hasOwnValues);
-  if ((isBehindBackfill || isBehindOtherValues) && waiting.length === 0) return "queue";
-  const submittedAt = running[0] === undefined ? 0 : (state.jobs.get(running[0])?.submittedAt ?? 0);
-  const { cause, instant } = request.command;
-  const isCatchingUp = (catchUpMax > 1 || cause === "needs") && instant < submittedAt;
-  return isCatchingUp ? "queue" : overlap;
 }
 
 /** Cancels the previous run, but not the runs of a backfill. */

@@ -97,7 +97,7 @@ export function allHeirs(view: ClusterView, schedule: Named): readonly Schedule[
 const heirs = (view: ClusterView, schedule: Named): readonly Schedule[] =>
   dependents(view, schedule).filter((one) => one.inheritsTimes && one.needs?.[0] === schedule.id);
 
-const isSameTiming = (one: Timing, other: Timing): boolean =>
+export const isSameTiming = (one: Timing, other: Timing): boolean =>
   one.timezone === other.timezone &&
   one.startsAt === other.startsAt &&
   Object.values(one.when).join() === Object.values(other.when).join();

@@ -1,5 +1,5 @@
 import { utcTime } from "../../lib/local-time.ts";
-import { NEEDS_LEVEL } from "../../model/feature-level.ts";
+import { EDITS_LEVEL, NEEDS_LEVEL } from "../../model/feature-level.ts";
 import { pausedMillis } from "../cluster/pause.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { hasSucceeded } from "../runs/read-runs.ts";
@@ -18,17 +18,23 @@ type NeedsStatus = {
   readonly needed?: NeededTime;
 };
 
+/** A waiting run, with the result of `substitutesFor`. */
+export type ReviewedRun = BlockedRun & { readonly substitutes?: readonly NeededTime[] | undefined };
+
 const READY: NeedsStatus = { kind: "ready", detail: "" };
 
 /** The leader calls it to learn whether an entry is needed, and apply calls it again to decide. */
-export function needsStatus(view: ClusterView, schedule: Schedule, run: BlockedRun): NeedsStatus {
+export function needsStatus(view: ClusterView, schedule: Schedule, run: ReviewedRun): NeedsStatus {
   // A backfill has run this time in its place.
   if (hasSucceeded(view, schedule, run.at)) return READY;
+  const met = metBySubstitutes(view, schedule, run);
   const [status = READY] = run.needs
     .filter((needed) => schedule.needs?.includes(needed.schedule))
     // A backfill can add a run between the one that was found and the time of this one.
     .map((needed) => (view.featureLevel < NEEDS_LEVEL ? needed : neededRun(view, needed, run.at)))
     .map((needed): NeedsStatus => ({ ...neededStatus(view, schedule, needed), needed }))
+    .concat(addedNeeds(view, schedule, run))
+    .filter(({ needed }) => !met.includes(needed?.schedule ?? ""))
     .sort((a, b) => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind));
   const isOverdue = status.kind === "waiting" && schedule.lastAt > run.since;
   const wasPaused = isOverdue && pausedMillis(view, run.since, schedule.lastAt) > 0;
@@ -38,6 +44,25 @@ export function needsStatus(view: ClusterView, schedule: Schedule, run: BlockedR
 /** Whether a run with this status must be started, skipped or reported now. */
 export const needsReview = (run: BlockedRun, { kind, detail }: NeedsStatus): boolean =>
   kind === "stuck" ? detail !== run.reported : kind !== "waiting";
+
+/** A run that was due before a need was added has no time for it. Only a substitute meets it. */
+function addedNeeds(view: ClusterView, { needs = [] }: Schedule, run: BlockedRun): NeedsStatus[] {
+  if (view.featureLevel < EDITS_LEVEL) return [];
+  return needs
+    .filter((name) => !run.needs.some(({ schedule }) => schedule === name))
+    .map((name) => ({
+      kind: "stuck",
+      detail: `${name}, which was added to needs and has no success for that time`,
+      needed: { schedule: name, at: null, isExcepted: false },
+    }));
+}
+
+function metBySubstitutes(view: ClusterView, schedule: Schedule, run: ReviewedRun): string[] {
+  if (view.featureLevel < EDITS_LEVEL) return [];
+  return (run.substitutes ?? [])
+    .filter((time) => neededStatus(view, schedule, time).kind === "ready")
+    .map((time) => time.schedule);
+}
 
 function neededStatus(view: ClusterView, dependent: Schedule, time: NeededTime): NeedsStatus {
   const { schedule: name, at } = time;

@@ -1,4 +1,9 @@
-import { CLOCK_TIME_LEVEL, RUN_RECORDS_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import {
+  CLOCK_TIME_LEVEL,
+  EDITS_LEVEL,
+  RUN_RECORDS_LEVEL,
+  V1_LEVEL,
+} from "../../model/feature-level.ts";
 import type { Index, UnixMillis } from "../../model/ids.ts";
 import { isFull, LIMITS } from "../../model/limits.ts";
 import { type AlertRules, OVERLAPS, type ScheduleOptions } from "../../model/schedule.ts";
@@ -14,10 +19,21 @@ import { createdIndexBefore9 } from "../legacy/created-index.ts";
 import type { LogCommand, WireMessage } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
 import { openHistory } from "../runs/history-lifetime.ts";
+import { runAt } from "../runs/read-runs.ts";
+import { recorded } from "../runs/record-firing.ts";
 import { removedHistory } from "../runs/run-history.ts";
 import { type InProject, projectAfter } from "../stored-project.ts";
 import { putWithTimes, rejectNeeds } from "./needs-graph.ts";
 import { SCHEDULE, type ScheduledJob, type ScheduleSpec } from "./schedule.ts";
+
+/** Consecutive past times that an edit keeps from running. */
+export type DroppedTimes = {
+  readonly schedule: string;
+  readonly at: UnixMillis;
+  readonly until: UnixMillis;
+  readonly count: number;
+  readonly timezone: string;
+};
 
 export type PutSchedule = InProject & {
   readonly kind: "put-schedule";
@@ -37,6 +53,8 @@ export type PutSchedule = InProject & {
   readonly takeOver?: boolean;
   /** How far the time of the entry is ahead of the servers' clocks, which schedules follow. */
   readonly timeAheadMillis?: number;
+  /** Of this schedule, and of those that inherit its times. */
+  readonly dropped?: readonly DroppedTimes[];
 };
 
 export const PUT_SCHEDULE: LogCommand<PutSchedule, "putSchedule"> = {
@@ -100,8 +118,28 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
     updatedAt: at,
   });
   openHistory(applying, { id: name, createdIndex: before.createdIndex });
+  recordDroppedTimes(applying, command);
   noteScheduleChange(applying, name, known);
   return applying.done(known !== undefined);
+}
+
+/** `needs` follows the record, so no dependent run takes an earlier success for this time. */
+function recordDroppedTimes(applying: Applying, { dropped = [] }: PutSchedule): void {
+  if (applying.state.featureLevel < EDITS_LEVEL) return;
+  for (const times of dropped) recordMissed(applying, times);
+}
+
+function recordMissed(applying: Applying, times: DroppedTimes): void {
+  const { state } = applying;
+  const { at: instant, until, count, timezone } = times;
+  const schedule = state.records(SCHEDULE).get(times.schedule);
+  if (schedule === undefined) return;
+  // The leader may have decided the time since the command was planned.
+  if (runAt(state, schedule, instant) !== undefined && instant <= schedule.lastAt) return;
+  const missed = count > 1 ? { count, until } : undefined;
+  const detail = "the times of the schedule were changed";
+  recorded(applying, { ...schedule, timezone }, { instant, outcome: "missed", detail, missed });
+  if (until > schedule.lastAt) applying.put(SCHEDULE, { ...schedule, lastAt: until });
 }
 
 export const optionsOf = ({ order, alert, description }: PutSchedule): ScheduleOptions =>
@@ -154,6 +192,7 @@ function putToWire(command: PutSchedule): PutMessage {
     takeOver: command.takeOver ?? false,
     project: command.project,
     timeAheadMillis: command.timeAheadMillis || undefined,
+    dropped: [...(command.dropped ?? [])],
     paused: paused ?? undefined,
     nextAt: nextAt ?? undefined,
   };
@@ -171,6 +210,7 @@ function putFromWire(value: PutMessage): PutSchedule {
     ...(value.project && { project: value.project }),
     ...(value.timeAheadMillis && { timeAheadMillis: value.timeAheadMillis }),
     ...(value.takeOver && { takeOver: true }),
+    ...(value.dropped.length > 0 && { dropped: value.dropped as DroppedTimes[] }),
     order: {
       timezone,
       ...run,

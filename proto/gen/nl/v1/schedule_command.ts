@@ -37,6 +37,8 @@ export interface PutSchedule {
     | undefined;
   /** The caller may use every secret, and change the schedules of other users. */
   mayUseAll: boolean;
+  /** Past times of this schedule and its heirs that will not run. Since feature level 9. */
+  dropped: DroppedTimes[];
   /** The alert rules; 0 = off. Since feature level 5. */
   noSuccessForMillis: number;
   runningForMillis: number;
@@ -63,6 +65,15 @@ export interface PutSchedule {
     | undefined;
   /** How far the time of the entry is ahead of the servers' clocks. Since feature level 8. */
   timeAheadMillis?: number | undefined;
+}
+
+export interface DroppedTimes {
+  schedule: string;
+  /** The first and the last of consecutive times. */
+  at: number;
+  until: number;
+  count: number;
+  timezone: string;
 }
 
 export interface ScheduledSpec {
@@ -118,7 +129,10 @@ export interface FireSchedule {
   flowId: string;
   /** The jobs of a run with its own parameter values; empty = the jobs of the schedule. */
   jobs: ScheduledSpec[];
-  /** For a time that is due: the latest time of each schedule that it needs. */
+  /**
+   * For a time that is due: the latest time of each schedule that it needs.
+   * For "needs", since feature level 9: the times whose success also meets a need.
+   */
   needs: NeededTime[];
 }
 
@@ -208,6 +222,7 @@ function createBasePutSchedule(): PutSchedule {
     paused: undefined,
     nextAt: undefined,
     mayUseAll: false,
+    dropped: [],
     noSuccessForMillis: 0,
     runningForMillis: 0,
     alertFailing: false,
@@ -263,6 +278,9 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     }
     if (message.mayUseAll !== false) {
       writer.uint32(104).bool(message.mayUseAll);
+    }
+    for (const v of message.dropped) {
+      DroppedTimes.encode(v!, writer.uint32(114).fork()).join();
     }
     if (message.noSuccessForMillis !== 0) {
       writer.uint32(400).uint64(message.noSuccessForMillis);
@@ -420,6 +438,14 @@ export const PutSchedule: MessageFns<PutSchedule> = {
             message.mayUseAll = reader.bool();
             continue;
           }
+          case 14: {
+            if (tag !== 114) {
+              break;
+            }
+
+            message.dropped.push(DroppedTimes.decode(reader, reader.uint32()));
+            continue;
+          }
           case 50: {
             if (tag !== 400) {
               break;
@@ -546,6 +572,7 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     message.paused = object.paused ?? undefined;
     message.nextAt = object.nextAt ?? undefined;
     message.mayUseAll = object.mayUseAll ?? false;
+    message.dropped = object.dropped?.map((e) => DroppedTimes.fromPartial(e)) || [];
     message.noSuccessForMillis = object.noSuccessForMillis ?? 0;
     message.runningForMillis = object.runningForMillis ?? 0;
     message.alertFailing = object.alertFailing ?? false;
@@ -560,6 +587,109 @@ export const PutSchedule: MessageFns<PutSchedule> = {
       : undefined;
     message.project = object.project ?? undefined;
     message.timeAheadMillis = object.timeAheadMillis ?? undefined;
+    return message;
+  },
+};
+
+function createBaseDroppedTimes(): DroppedTimes {
+  return { schedule: "", at: 0, until: 0, count: 0, timezone: "" };
+}
+
+export const DroppedTimes: MessageFns<DroppedTimes> = {
+  encode(message: DroppedTimes, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.schedule !== "") {
+      writer.uint32(10).string(message.schedule);
+    }
+    if (message.at !== 0) {
+      writer.uint32(16).uint64(message.at);
+    }
+    if (message.until !== 0) {
+      writer.uint32(24).uint64(message.until);
+    }
+    if (message.count !== 0) {
+      writer.uint32(32).uint32(message.count);
+    }
+    if (message.timezone !== "") {
+      writer.uint32(42).string(message.timezone);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DroppedTimes {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDroppedTimes();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.schedule = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.at = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.until = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.count = reader.uint32();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.timezone = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<DroppedTimes>): DroppedTimes {
+    return DroppedTimes.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<DroppedTimes>): DroppedTimes {
+    const message = createBaseDroppedTimes();
+    message.schedule = object.schedule ?? "";
+    message.at = object.at ?? 0;
+    message.until = object.until ?? 0;
+    message.count = object.count ?? 0;
+    message.timezone = object.timezone ?? "";
     return message;
   },
 };

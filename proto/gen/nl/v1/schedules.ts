@@ -133,7 +133,28 @@ export interface PutScheduleResponse {
   /** Set if the owner changes, such as "user/alice". */
   previousOwner: string;
   /** For a dry run that finds a change: the schedule as it would be stored. */
-  preview?: Schedule | undefined;
+  preview?:
+    | Schedule
+    | undefined;
+  /** What the change does to runs; for a dry run, what it would do. */
+  effects: RunEffect[];
+}
+
+export interface RunEffect {
+  /** "dropped", "owed", "repeated", "released", "held", "stale", "running", "paused", "unplaceable" */
+  kind: string;
+  /** The schedule of the runs, which may be one that needs the changed one. */
+  schedule: string;
+  /** Their scheduled times. Of consecutive overdue times, only the first. */
+  instants: number[];
+  message: string;
+  /** For "unplaceable": the named resource that is lacking, if that is the reason. */
+  claim?: RunEffect_Claim | undefined;
+}
+
+export interface RunEffect_Claim {
+  name: string;
+  amount: number;
 }
 
 export interface ListSchedulesRequest {
@@ -155,6 +176,7 @@ export interface GetScheduleRequest {
    */
   historyLimit?: number | undefined;
   historyBefore?: number | undefined;
+  withRemovalEffects?: boolean | undefined;
 }
 
 export interface GetScheduleResponse {
@@ -164,7 +186,11 @@ export interface GetScheduleResponse {
   /** The runs that wait for their needs, oldest first. */
   waitingRuns: WaitingRun[];
   /** Runs up to this time may be missing from the history. */
-  incompleteUntil?: number | undefined;
+  incompleteUntil?:
+    | number
+    | undefined;
+  /** On request: what removing the schedule would do to runs. */
+  removalEffects: RunEffect[];
 }
 
 /** A scheduled time that has no jobs yet. */
@@ -394,7 +420,11 @@ export interface BackfillScheduleResponse {
   /** Only for a dry run. */
   times: BackfillTime[];
   /** Absent for a dry run. */
-  backfill?: Backfill | undefined;
+  backfill?:
+    | Backfill
+    | undefined;
+  /** The runs that wait for these dates, but that the backfill will not release. */
+  effects: RunEffect[];
 }
 
 export interface BackfillTime {
@@ -1135,7 +1165,7 @@ export const ScheduleNames: MessageFns<ScheduleNames> = {
 };
 
 function createBasePutScheduleResponse(): PutScheduleResponse {
-  return { index: 0, change: "", fields: [], nextAt: 0, previousOwner: "", preview: undefined };
+  return { index: 0, change: "", fields: [], nextAt: 0, previousOwner: "", preview: undefined, effects: [] };
 }
 
 export const PutScheduleResponse: MessageFns<PutScheduleResponse> = {
@@ -1157,6 +1187,9 @@ export const PutScheduleResponse: MessageFns<PutScheduleResponse> = {
     }
     if (message.preview !== undefined) {
       Schedule.encode(message.preview, writer.uint32(50).fork()).join();
+    }
+    for (const v of message.effects) {
+      RunEffect.encode(v!, writer.uint32(58).fork()).join();
     }
     return writer;
   },
@@ -1222,6 +1255,14 @@ export const PutScheduleResponse: MessageFns<PutScheduleResponse> = {
             message.preview = Schedule.decode(reader, reader.uint32());
             continue;
           }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.effects.push(RunEffect.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1247,6 +1288,193 @@ export const PutScheduleResponse: MessageFns<PutScheduleResponse> = {
     message.preview = (object.preview !== undefined && object.preview !== null)
       ? Schedule.fromPartial(object.preview)
       : undefined;
+    message.effects = object.effects?.map((e) => RunEffect.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseRunEffect(): RunEffect {
+  return { kind: "", schedule: "", instants: [], message: "", claim: undefined };
+}
+
+export const RunEffect: MessageFns<RunEffect> = {
+  encode(message: RunEffect, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.kind !== "") {
+      writer.uint32(10).string(message.kind);
+    }
+    if (message.schedule !== "") {
+      writer.uint32(18).string(message.schedule);
+    }
+    if (message.instants.length !== 0) {
+      writer.uint32(26).fork();
+      for (const v of message.instants) {
+        writer.uint64(v);
+      }
+      writer.join();
+    }
+    if (message.message !== "") {
+      writer.uint32(34).string(message.message);
+    }
+    if (message.claim !== undefined) {
+      RunEffect_Claim.encode(message.claim, writer.uint32(42).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RunEffect {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRunEffect();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.kind = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.schedule = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag === 24) {
+              message.instants.push(longToNumber(reader.uint64()));
+
+              continue;
+            }
+
+            if (tag === 26) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.instants.push(longToNumber(reader.uint64()));
+              }
+
+              continue;
+            }
+
+            break;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.message = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.claim = RunEffect_Claim.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<RunEffect>): RunEffect {
+    return RunEffect.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<RunEffect>): RunEffect {
+    const message = createBaseRunEffect();
+    message.kind = object.kind ?? "";
+    message.schedule = object.schedule ?? "";
+    message.instants = object.instants?.map((e) => e) || [];
+    message.message = object.message ?? "";
+    message.claim = (object.claim !== undefined && object.claim !== null)
+      ? RunEffect_Claim.fromPartial(object.claim)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseRunEffect_Claim(): RunEffect_Claim {
+  return { name: "", amount: 0 };
+}
+
+export const RunEffect_Claim: MessageFns<RunEffect_Claim> = {
+  encode(message: RunEffect_Claim, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.amount !== 0) {
+      writer.uint32(16).uint32(message.amount);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RunEffect_Claim {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRunEffect_Claim();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.amount = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<RunEffect_Claim>): RunEffect_Claim {
+    return RunEffect_Claim.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<RunEffect_Claim>): RunEffect_Claim {
+    const message = createBaseRunEffect_Claim();
+    message.name = object.name ?? "";
+    message.amount = object.amount ?? 0;
     return message;
   },
 };
@@ -1362,7 +1590,14 @@ export const ListSchedulesResponse: MessageFns<ListSchedulesResponse> = {
 };
 
 function createBaseGetScheduleRequest(): GetScheduleRequest {
-  return { name: "", nextCount: 0, after: 0, historyLimit: undefined, historyBefore: undefined };
+  return {
+    name: "",
+    nextCount: 0,
+    after: 0,
+    historyLimit: undefined,
+    historyBefore: undefined,
+    withRemovalEffects: undefined,
+  };
 }
 
 export const GetScheduleRequest: MessageFns<GetScheduleRequest> = {
@@ -1381,6 +1616,9 @@ export const GetScheduleRequest: MessageFns<GetScheduleRequest> = {
     }
     if (message.historyBefore !== undefined) {
       writer.uint32(40).uint64(message.historyBefore);
+    }
+    if (message.withRemovalEffects !== undefined) {
+      writer.uint32(48).bool(message.withRemovalEffects);
     }
     return writer;
   },
@@ -1438,6 +1676,14 @@ export const GetScheduleRequest: MessageFns<GetScheduleRequest> = {
             message.historyBefore = longToNumber(reader.uint64());
             continue;
           }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.withRemovalEffects = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1460,12 +1706,13 @@ export const GetScheduleRequest: MessageFns<GetScheduleRequest> = {
     message.after = object.after ?? 0;
     message.historyLimit = object.historyLimit ?? undefined;
     message.historyBefore = object.historyBefore ?? undefined;
+    message.withRemovalEffects = object.withRemovalEffects ?? undefined;
     return message;
   },
 };
 
 function createBaseGetScheduleResponse(): GetScheduleResponse {
-  return { schedule: undefined, next: [], index: 0, waitingRuns: [], incompleteUntil: undefined };
+  return { schedule: undefined, next: [], index: 0, waitingRuns: [], incompleteUntil: undefined, removalEffects: [] };
 }
 
 export const GetScheduleResponse: MessageFns<GetScheduleResponse> = {
@@ -1488,6 +1735,9 @@ export const GetScheduleResponse: MessageFns<GetScheduleResponse> = {
     }
     if (message.incompleteUntil !== undefined) {
       writer.uint32(40).uint64(message.incompleteUntil);
+    }
+    for (const v of message.removalEffects) {
+      RunEffect.encode(v!, writer.uint32(50).fork()).join();
     }
     return writer;
   },
@@ -1555,6 +1805,14 @@ export const GetScheduleResponse: MessageFns<GetScheduleResponse> = {
             message.incompleteUntil = longToNumber(reader.uint64());
             continue;
           }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.removalEffects.push(RunEffect.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1579,6 +1837,7 @@ export const GetScheduleResponse: MessageFns<GetScheduleResponse> = {
     message.index = object.index ?? 0;
     message.waitingRuns = object.waitingRuns?.map((e) => WaitingRun.fromPartial(e)) || [];
     message.incompleteUntil = object.incompleteUntil ?? undefined;
+    message.removalEffects = object.removalEffects?.map((e) => RunEffect.fromPartial(e)) || [];
     return message;
   },
 };
@@ -3380,7 +3639,7 @@ export const BackfillScheduleRequest: MessageFns<BackfillScheduleRequest> = {
 };
 
 function createBaseBackfillScheduleResponse(): BackfillScheduleResponse {
-  return { index: 0, timezone: "", times: [], backfill: undefined };
+  return { index: 0, timezone: "", times: [], backfill: undefined, effects: [] };
 }
 
 export const BackfillScheduleResponse: MessageFns<BackfillScheduleResponse> = {
@@ -3396,6 +3655,9 @@ export const BackfillScheduleResponse: MessageFns<BackfillScheduleResponse> = {
     }
     if (message.backfill !== undefined) {
       Backfill.encode(message.backfill, writer.uint32(34).fork()).join();
+    }
+    for (const v of message.effects) {
+      RunEffect.encode(v!, writer.uint32(42).fork()).join();
     }
     return writer;
   },
@@ -3445,6 +3707,14 @@ export const BackfillScheduleResponse: MessageFns<BackfillScheduleResponse> = {
             message.backfill = Backfill.decode(reader, reader.uint32());
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.effects.push(RunEffect.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3468,6 +3738,7 @@ export const BackfillScheduleResponse: MessageFns<BackfillScheduleResponse> = {
     message.backfill = (object.backfill !== undefined && object.backfill !== null)
       ? Backfill.fromPartial(object.backfill)
       : undefined;
+    message.effects = object.effects?.map((e) => RunEffect.fromPartial(e)) || [];
     return message;
   },
 };

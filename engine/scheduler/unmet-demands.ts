@@ -1,14 +1,14 @@
-import { capacitiesOf, demandOf } from "../../scheduler/capacity.ts";
-import { closedTo, permanentObstacle } from "../../scheduler/feasibility.ts";
-import { MissingUnits } from "../../scheduler/missing-units.ts";
-import { reasonFor } from "../../scheduler/why-waiting.ts";
-import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import type { Demand } from "../../state/store/demand.ts";
+import type { ClusterView } from "../state/cluster-state.ts";
+import type { Demand } from "../state/store/demand.ts";
+import { capacitiesOf } from "./capacity.ts";
+import { closedTo, permanentObstacle } from "./feasibility.ts";
+import { MissingUnits } from "./missing-units.ts";
+import { reasonFor } from "./why-waiting.ts";
 
 /** What the closest node lacks; empty if a node could run the job once it is idle and open. */
-export type UnmetRequest = (job: Job) => string;
+export type UnmetDemand = (demand: Demand) => string;
 
-export function unmetRequests(view: ClusterView): UnmetRequest {
+export function unmetDemands(view: ClusterView): UnmetDemand {
   const nodes = capacitiesOf({ view, suspects: new Set(), lowOnDisk: new Set(), inFlight: [] })
     .map((one) => ({ ...one, node: { ...one.node, liveness: "alive", drain: null } as const }))
     .filter((one) => closedTo(one) === null);
@@ -25,8 +25,7 @@ export function unmetRequests(view: ClusterView): UnmetRequest {
     return closest;
   };
   const known = new Map<string, string>();
-  return (job) => {
-    const demand = demandOf(job);
+  return (demand) => {
     const words = known.get(demand.key) ?? describe(demand);
     known.set(demand.key, words);
     return words;

@@ -1,0 +1,24 @@
+import { cleanLine } from "../../engine/lib/clean-text.ts";
+import type { RunEffect } from "../../engine/records/schedule-record.ts";
+import type { Step } from "./plan.ts";
+
+/** The fields that decide which run of another schedule a run follows. */
+const RELATING_FIELDS = new Set(["cron", "every", "at", "timezone", "needs", "owner"]);
+
+/** The cluster sees one step at a time. This leaves out the effects that another step undoes. */
+export function withNetEffects(steps: readonly Step[]): readonly Step[] {
+  const byName = new Map(steps.map((step) => [`${step.kind} ${step.name}`, step]));
+  const isUndone = ({ kind, schedule, claim }: RunEffect, own: Step): boolean => {
+    if (claim) return (byName.get(`resource ${claim.name}`)?.amountMax ?? 0) >= claim.amount;
+    const other = byName.get(`schedule ${schedule}`) ?? own;
+    if (other === own || (kind !== "stale" && kind !== "held")) return false;
+    return other.change === "removed" || other.fields.some((field) => RELATING_FIELDS.has(field));
+  };
+  return steps.map((step) => ({
+    ...step,
+    effects: step.effects?.filter((one) => !isUndone(one, step)),
+  }));
+}
+
+export const effectLines = (effects: readonly RunEffect[] = []): string =>
+  effects.map(({ message }) => `warning: ${cleanLine(message)}\n`).join("");

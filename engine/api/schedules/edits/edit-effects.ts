@@ -1,0 +1,105 @@
+import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
+import type { UnixMillis } from "../../../model/ids.ts";
+import { pickTriggers } from "../../../model/triggers/triggers.ts";
+import type { ClusterView } from "../../../state/cluster-state.ts";
+import { definitionVersion } from "../../../state/runs/definition-version.ts";
+import { allHeirs, isSameTiming } from "../../../state/schedules/needs-graph.ts";
+import type { PutSchedule } from "../../../state/schedules/put-schedule.ts";
+import { SCHEDULE, type Schedule } from "../../../state/schedules/schedule.ts";
+import { type Edit, effectOn } from "./run-effect.ts";
+import { type Effects, timeEffects } from "./time-effects.ts";
+import { unplaceableJobs } from "./unplaceable-jobs.ts";
+import { waitingEffects } from "./waiting-effects.ts";
+
+type Request = {
+  readonly body: PutSchedule;
+  /** The owner after the change. */
+  readonly principal: string;
+  readonly now: UnixMillis;
+  /** For a dry run: the schedules that are put or removed first. */
+  readonly planned: ReadonlySet<string>;
+};
+
+/** What a command does to runs. A dry run and the change itself both call it (ADR 83). */
+export function editEffects(view: ClusterView, request: Request): Required<Effects> {
+  const { body, principal, now, planned } = request;
+  const unplaceable = unplaceableJobs(view, body, principal);
+  const before = view.records(SCHEDULE).get(body.name);
+  if (before === undefined) return { dropped: [], effects: unplaceable };
+  const edit = { view, now, before, after: scheduleAfter(view, before, request) };
+  const times = timeEffects([edit, ...heirEdits(edit, planned)]);
+  return {
+    dropped: times.flatMap(({ dropped = [] }) => dropped),
+    effects: [
+      ...times.flatMap(({ effects }) => effects),
+      ...waitingEffects(edit),
+      ...leftRunning(edit),
+      ...(before.paused && body.paused === null ? [staysPaused(before)] : []),
+      ...unplaceable,
+    ],
+  };
+}
+
+export function removalEffects(view: ClusterView, of: Schedule): RunEffect[] {
+  const instants = [...of.waiting, ...(of.blocked ?? []).map(({ at }) => at)];
+  return [
+    ...effectOn({ of, instants }, "dropped", "will stop waiting, and be dropped"),
+    ...effectOn(
+      unfinishedRuns(view, of),
+      "running",
+      "will keep running, and can overlap runs under another name",
+    ),
+  ];
+}
+
+function scheduleAfter(view: ClusterView, before: Schedule, request: Request): Schedule {
+  const { body, principal, now } = request;
+  const { order, nextAt, source = "" } = body;
+  const paused = body.paused ?? before.paused;
+  const own = { ...before, ...order, ...pickTriggers(order), source, paused, principal };
+  const first = order.when.kind === "none" ? order.needs?.[0] : undefined;
+  if (first === undefined) return { ...own, nextAt, inheritsTimes: false };
+  // In a dry run that schedule may not exist yet. It is taken to be the old one, renamed.
+  const timing = view.records(SCHEDULE).get(first) ?? { ...before, startsAt: now };
+  return withTimesOf(own, timing);
+}
+
+const withTimesOf = (heir: Schedule, { when, timezone, startsAt }: Schedule): Schedule => ({
+  ...heir,
+  when,
+  timezone,
+  startsAt,
+  inheritsTimes: true,
+});
+
+function heirEdits(edit: Edit, planned: Request["planned"]): readonly Edit[] {
+  if (isSameTiming(edit.before, edit.after)) return [];
+  const sources = new Set([edit.after.id]);
+  return allHeirs(edit.view, edit.after).flatMap((before) => {
+    if (planned.has(before.id) || !sources.has(before.needs?.[0] ?? "")) return [];
+    sources.add(before.id);
+    return { ...edit, before, after: withTimesOf(before, edit.after) };
+  });
+}
+
+function leftRunning({ view, before, after }: Edit): readonly RunEffect[] {
+  const how = [
+    before.principal !== after.principal && "for the previous owner",
+    definitionVersion(before) !== definitionVersion(after) && "with the previous definition",
+    after.paused && !before.paused && "during the pause",
+  ].find(Boolean);
+  return how ? effectOn(unfinishedRuns(view, before), "running", `will keep running ${how}`) : [];
+}
+
+function unfinishedRuns(view: ClusterView, of: Schedule) {
+  const jobIds = [...view.scheduledJobs(of).unfinished];
+  const times = new Set(jobIds.flatMap((jobId) => view.jobs.get(jobId)?.scheduled?.at ?? []));
+  return { of, instants: [...times] };
+}
+
+const staysPaused = ({ id }: Schedule): RunEffect => ({
+  kind: "paused",
+  schedule: id,
+  instants: [],
+  message: `schedule ${id} stays paused; set paused: false, or run nl schedule resume ${id}`,
+});

@@ -1,0 +1,160 @@
+import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
+import { type CalendarChange, compareCalendars } from "../../../calendar/compare-calendars.ts";
+import {
+  countInstants,
+  isExcepted,
+  lastInstants,
+  nextInstant,
+  undecidedInstant,
+} from "../../../calendar/instants.ts";
+import { localDate, localTime } from "../../../lib/local-time.ts";
+import { EDITS_LEVEL } from "../../../model/feature-level.ts";
+import type { UnixMillis } from "../../../model/ids.ts";
+import { CATCH_UP_ALL } from "../../../model/schedule.ts";
+import { changedTriggers } from "../../../model/triggers/triggers.ts";
+import { hasSucceeded, runAt } from "../../../state/runs/read-runs.ts";
+import { dependents, isSameTiming } from "../../../state/schedules/needs-graph.ts";
+import type { DroppedTimes } from "../../../state/schedules/put-schedule.ts";
+import type { Schedule } from "../../../state/schedules/schedule.ts";
+import { type Edit, effectOn } from "./run-effect.ts";
+
+type Overdue = Pick<DroppedTimes, "at" | "until" | "count">;
+type Retiming = Edit & CalendarChange;
+
+/** What the command records, and what its caller is shown. */
+export type Effects = {
+  readonly dropped?: readonly DroppedTimes[];
+  readonly effects: readonly RunEffect[];
+};
+
+/** What becomes of the undecided times of a schedule and its heirs, which share their calendar. */
+export function timeEffects(edits: readonly Edit[]): readonly Effects[] {
+  const changes = new Map<string, CalendarChange>();
+  const overdues = new Map<string, Overdue | null>();
+  return edits.flatMap((edit) => {
+    const { before, after, now } = edit;
+    const hasOtherDates = changedTriggers(before, after).includes("except");
+    const isRetimed = !isSameTiming(before, after);
+    const key = `${before.except} ${after.except}`;
+    const overdue = () =>
+      overdues.getOrInsertComputed(`${key} ${undecidedInstant(before)}`, () =>
+        overdueTimes(before, now),
+      );
+    const restarts = isRetimed || (hasOtherDates && after.inheritsTimes);
+    const past = restarts ? dropOverdue(edit, overdue()) : { effects: catchUp(edit) };
+    if (before.when.kind === "at" || !(isRetimed || hasOtherDates)) return [past];
+    const change = changes.getOrInsertComputed(key, () => compareCalendars(edit));
+    return [
+      past,
+      dropNext({ ...edit, ...change }),
+      { effects: lastRunEffects({ ...edit, ...change }) },
+    ];
+  });
+}
+
+function overdueTimes(schedule: Schedule, now: UnixMillis): Overdue | null {
+  const at = undecidedInstant(schedule);
+  if (at === null || at > now) return null;
+  const [until = at] = lastInstants(schedule, now, 1);
+  return {
+    at,
+    until,
+    count: countInstants(schedule, at, until) + 1,
+  };
+}
+
+/** New times count from the present, so `catch_up` does not apply to the old ones. */
+function dropOverdue({ view, before }: Edit, overdue: Overdue | null): Effects {
+  if (overdue === null) return { effects: [] };
+  const runs = { of: before, instants: [overdue.at], count: overdue.count };
+  const remedy = backfillCommand(before.id, localDate(overdue.at, before.timezone), "today");
+  const skipped = dependents(view, before).flatMap((of) => {
+    const instants = (of.blocked ?? []).map(({ at }) => at).filter((at) => at >= overdue.at);
+    return effectOn(
+      { of, instants },
+      "dropped",
+      `will stop waiting for ${before.id}, and be skipped`,
+    );
+  });
+  const own = effectOn(runs, "dropped", `will be dropped, not caught up; instead: ${remedy}`);
+  return {
+    dropped: [{ ...overdue, schedule: before.id, timezone: before.timezone }],
+    effects: [...own, ...skipped],
+  };
+}
+
+function catchUp({ before, after, now }: Edit): readonly RunEffect[] {
+  const overdue = before.paused && !after.paused ? overdueTimes(after, now) : null;
+  if (overdue === null) return [];
+  const all = { of: after, instants: [overdue.at], count: overdue.count };
+  const late = "will start late (catch_up)";
+  if (after.catchUpMax === CATCH_UP_ALL) return effectOn(all, "owed", late);
+  const owedCount = Math.min(after.catchUpMax, overdue.count);
+  const instants = owedCount === 0 ? [] : lastInstants(after, now, owedCount);
+  const count = overdue.count - owedCount;
+  return [
+    ...(count > 0 ? effectOn({ ...all, count }, "dropped", "will stay missed (catch_up)") : []),
+    ...effectOn({ of: after, instants }, "owed", late),
+  ];
+}
+
+function dropNext(edit: Retiming): Effects {
+  const { view, before, after, oldNext } = edit;
+  if (oldNext === undefined) return { effects: [] };
+  const { at, unit, passedAt, isLost } = oldNext;
+  if (passedAt) return runAt(view, after, passedAt) ? { effects: [] } : dropMoved(edit, passedAt);
+  const runs = { of: before, instants: isLost ? [at] : [] };
+  const own = effectOn(runs, "dropped", `will be dropped: its ${unit} has no run`);
+  return { effects: [...own, ...(isExcepted(after, at) ? [] : staleRuns(edit, at))] };
+}
+
+function dropMoved(edit: Retiming, at: UnixMillis): Effects {
+  const { view, after } = edit;
+  const remedy = `to run it: ${backfillCommand(after.id, localTime(at, after.timezone))}`;
+  const own = effectOn(
+    { of: after, instants: [at] },
+    "dropped",
+    `will be missed, because that time has passed; ${remedy}`,
+  );
+  const skipped =
+    view.featureLevel < EDITS_LEVEL
+      ? staleRuns(edit, at)
+      : followers(edit, at).flatMap((runs) =>
+          effectOn(runs, "stale", `will be skipped, unless ${after.id} is backfilled first`),
+        );
+  return {
+    dropped: [{ schedule: after.id, timezone: after.timezone, at, until: at, count: 1 }],
+    effects: [...own, ...skipped],
+  };
+}
+
+function staleRuns(edit: Retiming, at: UnixMillis): readonly RunEffect[] {
+  const predicate = `will come before the next run of ${edit.after.id}, and follow an older one`;
+  return followers(edit, at).flatMap((runs) => effectOn(runs, "stale", predicate));
+}
+
+/** The first run of each dependent schedule from `at` on, if this one has no time in between. */
+function followers({ view, after, now, newNext }: Retiming, at: UnixMillis) {
+  const next = newNext ?? Number.POSITIVE_INFINITY;
+  return dependents(view, after)
+    .filter((one) => !one.inheritsTimes || one.needs?.[0] !== after.id)
+    .map((of) => {
+      const due = nextInstant(of, Math.max(now, at - 1) as UnixMillis);
+      return { of, instants: due !== null && due < next ? [due] : [] };
+    });
+}
+
+function lastRunEffects(edit: Retiming): readonly RunEffect[] {
+  const { view, after: of, newNext, repeated, unexcepted } = edit;
+  if (repeated && newNext && hasSucceeded(view, of, repeated.at)) {
+    const predicate = `will be the second one of its ${repeated.unit}`;
+    return effectOn({ of, instants: [newNext] }, "repeated", predicate);
+  }
+  if (unexcepted === undefined || runAt(view, of, unexcepted)) return [];
+  const remedy = backfillCommand(of.id, localDate(unexcepted, of.timezone));
+  const predicate = `is no longer excepted, but its time has passed; to run it: ${remedy}`;
+  return effectOn({ of, instants: [unexcepted] }, "owed", predicate);
+}
+
+const backfillCommand = (name: string, from: string, to = from): string =>
+  `nl schedule backfill ${name} --from ${from} --to ${to}`;

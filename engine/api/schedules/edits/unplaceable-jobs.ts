@@ -1,0 +1,47 @@
+import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
+import { unmetDemands } from "../../../scheduler/unmet-demands.ts";
+import type { ClusterView } from "../../../state/cluster-state.ts";
+import { type Claim, GPU } from "../../../state/resources/claims.ts";
+import type { PutSchedule } from "../../../state/schedules/put-schedule.ts";
+import { type Demand, readDemand } from "../../../state/store/demand.ts";
+
+/** The jobs that no present node could run even if it were idle, grouped by the reason. */
+export function unplaceableJobs(
+  view: ClusterView,
+  { name: schedule, order }: PutSchedule,
+  principal: string,
+): readonly RunEffect[] {
+  const unmet = unmetDemands(view);
+  const lacks = order.jobs.flatMap(({ name, spec }) =>
+    lacksOf(readDemand(spec, principal), unmet).map((lack) => ({ name, ...lack })),
+  );
+  return [...Map.groupBy(lacks, ({ reason }) => reason)].map(([reason, jobs]) => {
+    const steps = order.jobs.length === 1 ? "" : `${jobs.map(({ name }) => name).join(", ")} of `;
+    const message = `no node can run ${steps}schedule ${schedule}, so its runs will wait: ${reason}`;
+    const [claim] = jobs.flatMap((job) => job.claim ?? []).sort((a, b) => b.amount - a.amount);
+    return { kind: "unplaceable", schedule, instants: [], message, claim };
+  });
+}
+
+/** Each named resource is checked separately, because the caller may be about to set it. */
+function lacksOf(
+  demand: Demand,
+  unmet: (demand: Demand) => string,
+): readonly { readonly reason: string; readonly claim?: RunEffect["claim"] }[] {
+  const { key, requirements } = demand;
+  const unmetWith = (claims: readonly Claim[]): string =>
+    unmet({
+      ...demand,
+      key: key + JSON.stringify(claims),
+      requirements: { ...requirements, claims },
+    });
+  const gpus = requirements.claims.filter(({ name }) => name === GPU);
+  const reason = unmetWith(gpus);
+  if (reason !== "") return [{ reason }];
+  return requirements.claims
+    .map((claim) => ({
+      reason: unmetWith([...gpus, claim]),
+      claim: { ...claim, amount: Number(claim.amount) },
+    }))
+    .filter((lack) => lack.reason !== "");
+}

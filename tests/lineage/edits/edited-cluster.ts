@@ -1,0 +1,125 @@
+import { expect } from "bun:test";
+import { backfillSchedule } from "../../../engine/api/schedules/backfill-schedule.ts";
+import { putSchedule } from "../../../engine/api/schedules/put-schedule.ts";
+import { waitingRun } from "../../../engine/api/schedules/waiting-run.ts";
+import { parseSchedule } from "../../../engine/documents/schedules/schedule-document.ts";
+import { assert } from "../../../engine/lib/assert.ts";
+import type { Result } from "../../../engine/lib/result.ts";
+import { scheduleToMessage } from "../../../engine/model/wire/schedule-message.ts";
+import { currentPause } from "../../../engine/state/cluster/pause.ts";
+import { runsBefore } from "../../../engine/state/runs/read-runs.ts";
+import { SCHEDULE, type Schedule } from "../../../engine/state/schedules/schedule.ts";
+import { job, node, reportOf } from "../../../engine/state/testing/test-cluster.ts";
+import type { RunEffect } from "../../../proto/gen/nl/v1/schedules.ts";
+import { SimRandom } from "../../sim/world/sim-random.ts";
+import { ALICE, ApiCluster } from "../api-cluster.ts";
+import { Leader } from "../weeks/leader.ts";
+
+const HOUR_MILLIS = 3_600_000;
+
+/** Times are written as `04T18`: a day of March 2027 and an hour in UTC. The 1st is a Monday. */
+const short = (at: number): string => new Date(at).toISOString().slice(8, 13);
+
+const summary = (effects: readonly RunEffect[] = []): string[] =>
+  effects.map(({ kind, schedule, instants }) => [kind, schedule, ...instants.map(short)].join(" "));
+
+function value<T>(result: Result<T, { readonly message: string }>): T {
+  if (result.ok) return result.value;
+  throw new Error(result.error.message);
+}
+
+/** The real handlers and leader duties of schedules, with a worker that the test controls. */
+export class EditedCluster extends ApiCluster {
+  /** What the jobs of each schedule do. By default, they succeed at once. */
+  jobs: Readonly<Record<string, "fail" | "hang" | "stay pending">> = {};
+  readonly #leader = new Leader(this, new SimRandom(1, "leader"));
+  #lastId = 0;
+
+  constructor(featureLevel?: number) {
+    super(featureLevel);
+    this.wait(Date.parse("2027-03-01T00:30Z") - this.now);
+    this.onFacts = (facts) => this.#leader.onFacts(facts);
+  }
+
+  /** Returns the effects, which must be those of the dry run. */
+  async put(name: string, fields: object): Promise<string[]> {
+    const schedule = scheduleToMessage(value(parseSchedule(name, { run: "true", ...fields })));
+    const call = async (dryRun: boolean) =>
+      value(await putSchedule(this.context, ALICE, { schedule, dryRun, takeOver: false })).effects;
+    const preview = await call(true);
+    expect(await call(false)).toEqual(preview);
+    this.work();
+    return summary(preview);
+  }
+
+  async backfill(name: string, from: string, to = from): Promise<string[]> {
+    const options = {
+      backfillId: job(++this.#lastId),
+      maxParallel: 1,
+      rerun: false,
+      dryRun: false,
+    };
+    const started = await backfillSchedule(this.context, ALICE, { name, from, to, ...options });
+    this.work();
+    return summary(value(started).effects);
+  }
+
+  /** Runs the backfill that nl recommends for the oldest waiting run. */
+  followRemedy(name: string): Promise<string[]> {
+    const schedule = this.#schedule(name);
+    const { remedy } = waitingRun(this.state, schedule, schedule.blocked?.[0]?.at ?? this.now);
+    const [, target = remedy, from = ""] = /backfill (\S+) --from (\S+)/.exec(remedy) ?? [];
+    return this.backfill(target, from);
+  }
+
+  rerunFailed(): void {
+    const failed = [...this.state.jobs.values()].find(({ state }) => state === "failed");
+    assert(failed !== undefined, "a job has failed");
+    const rerun = { jobId: job(++this.#lastId), spec: failed.spec.bytes, rerunOf: failed.id };
+    this.apply({ kind: "submit-jobs", jobs: [rerun] });
+    this.work();
+  }
+
+  /** Until half past that hour. */
+  until(time: string): void {
+    const end = Date.parse(`2027-03-${time}:30Z`);
+    while (this.now < end) {
+      this.wait(Math.min(end - this.now, HOUR_MILLIS - (this.now % HOUR_MILLIS)));
+      this.work();
+    }
+  }
+
+  /** Oldest first, such as `01T02 failed`. */
+  runs(name: string): string[] {
+    const runs = [...runsBefore(this.state, this.#schedule(name))];
+    return runs.reverse().map(({ at, state }) => `${short(at)} ${state}`);
+  }
+
+  work(): void {
+    do Array.from(this.#leader.turns());
+    while (this.#runJobs());
+  }
+
+  #runJobs(): boolean {
+    const { state, now } = this;
+    const behaviour = (id: ReturnType<typeof job>) =>
+      this.jobs[state.jobs.get(id)?.scheduled?.schedule ?? ""];
+    const assignments = [...state.ready(now)]
+      .filter(({ id }) => behaviour(id) !== "stay pending" && !currentPause(state))
+      .map(({ id }) => ({ jobId: id, number: 1, nodeId: node(1), cause: "first" }) as const);
+    if (assignments.length > 0) this.apply({ kind: "assign-attempts", assignments });
+    const end = { end: "exited", startedAt: now, finishedAt: now } as const;
+    const reports = state
+      .liveAttempts(node(1))
+      .filter(({ jobId }) => behaviour(jobId) !== "hang")
+      .map((one) => reportOf(one, { ...end, exitCode: Number(behaviour(one.jobId) === "fail") }));
+    if (reports.length > 0) this.apply({ kind: "report-attempts", reports });
+    return reports.length > 0;
+  }
+
+  #schedule(name: string): Schedule {
+    const schedule = this.state.records(SCHEDULE).get(name);
+    assert(schedule !== undefined, "the schedule exists");
+    return schedule;
+  }
+}
