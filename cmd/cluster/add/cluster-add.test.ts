@@ -1,4 +1,7 @@
 import { expect, test } from "bun:test";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { readNodeBinary, requireSystem } from "./node-binary.ts";
 import { replacedSettings } from "./replaced-settings.ts";
 import { checkDestination } from "./ssh-session.ts";
@@ -40,6 +43,30 @@ test("a binary needs the C library of the host", async () => {
 
   expect(check("/lib/ld-other.so.1")).toThrow(/needs (glibc|musl) .*, which the host lacks/);
   expect(check(`/lib/ld-other.so.1 ${binary.loader}`)).not.toThrow();
+});
+
+test("the loader is read from its program header, and a truncated binary is rejected", async () => {
+  const loader = "/lib64/ld-linux-x86-64.so.2";
+  const elf = Buffer.alloc(8192, 1);
+  elf.write("\x7fELF");
+  elf.writeUInt16LE(62, 18);
+  elf.writeBigUInt64LE(64n, 32);
+  elf.writeUInt16LE(56, 54);
+  elf.writeUInt16LE(2, 56);
+  elf.writeUInt32LE(3, 120);
+  elf.writeBigUInt64LE(5000n, 128);
+  elf.write(`${loader}\0`, 5000);
+  const directory = mkdtempSync(join(tmpdir(), "nl-elf-"));
+  const read = (length: number) => {
+    writeFileSync(join(directory, `${length}`), elf.subarray(0, length));
+    return readNodeBinary(join(directory, `${length}`)).then((one) => one.loader, String);
+  };
+
+  const results = await Promise.all([8192, 5004, 100].map(read));
+  rmSync(directory, { recursive: true });
+
+  const rejected = expect.stringContaining("is not a Linux binary");
+  expect(results).toEqual([loader, rejected, rejected]);
 });
 
 test.each(["box:2222", "me@10.0.0.2:22", "me@[fd00::1]:22"])("suggests ssh:// for %s", (host) => {

@@ -1,3 +1,4 @@
+import { orNull } from "../../../engine/lib/result.ts";
 import { nlFailure } from "../../cli/nl-failure.ts";
 import { selfCommand } from "../../cli/process/self-command.ts";
 import { UsageError } from "../../cli/usage-error.ts";
@@ -15,8 +16,9 @@ export type NodeBinary = {
 
 const ELF_MAGIC = "\x7fELF";
 const ELF_MACHINE_OFFSET = 18;
-/** The name of the loader is near the start of the file. */
-const HEAD_BYTES = 4096;
+/** The offsets of `e_phoff`, `e_phentsize`, `e_phnum` and `p_offset` in a 64-bit file (elf(5)). */
+const OFFSETS = { table: 32, entryBytes: 54, entryCount: 56, segment: 8 } as const;
+const PT_INTERP = 3;
 const SYSTEMS: Readonly<Record<number, string>> = { 62: "Linux x86_64", 183: "Linux aarch64" };
 const BINARY_HINT = "specify a Linux binary of nl for the host: --binary FILE";
 
@@ -29,9 +31,10 @@ export async function readNodeBinary(file: string | null): Promise<NodeBinary> {
   const bytes = await Bun.file(path).bytes();
   const isElf = String.fromCharCode(...bytes.subarray(0, ELF_MAGIC.length)) === ELF_MAGIC;
   const system = isElf ? SYSTEMS[bytes[ELF_MACHINE_OFFSET] ?? 0] : undefined;
-  if (system === undefined) throw new UsageError(`${path} is not a Linux binary`, BINARY_HINT);
-  const head = Buffer.from(bytes.subarray(0, HEAD_BYTES)).toString("latin1");
-  const [, loader = ""] = /\0(\/lib\w*\/ld-[\w-]+\.so\.\d)\0/.exec(head) ?? [];
+  const loader = isElf ? orNull(() => readLoader(bytes)) : null;
+  if (system === undefined || loader === null) {
+    throw new UsageError(`${path} is not a Linux binary`, BINARY_HINT);
+  }
   return { bytes, system, loader, sha256: Bun.SHA256.hash(bytes, "hex") };
 }
 
@@ -41,6 +44,20 @@ export function requireSystem(
 ): void {
   requireArchitecture(system, host);
   requireLoader(loader, loaders);
+}
+
+/** Throws or returns null if the file is truncated. */
+function readLoader(bytes: Uint8Array): string | null {
+  const elf = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  const table = Number(elf.readBigUInt64LE(OFFSETS.table));
+  for (let number = 0; number < elf.readUInt16LE(OFFSETS.entryCount); number++) {
+    const entry = table + number * elf.readUInt16LE(OFFSETS.entryBytes);
+    if (elf.readUInt32LE(entry) !== PT_INTERP) continue;
+    const start = Number(elf.readBigUInt64LE(entry + OFFSETS.segment));
+    const end = elf.indexOf(0, start);
+    return end < 0 ? null : elf.toString("utf8", start, end);
+  }
+  return "";
 }
 
 function requireArchitecture(system: string, host: string): void {
