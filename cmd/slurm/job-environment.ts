@@ -1,3 +1,4 @@
+import { hasProxyCredential, isProxyVariable } from "../../engine/model/proxy-variables.ts";
 import { SLURM_PREFIX } from "../../engine/model/ids.ts";
 import { shellQuote } from "../../engine/model/script-file.ts";
 import { isShellName } from "../../engine/model/variable-name.ts";
@@ -77,6 +78,7 @@ function inheritedNames(option: string, own: World["env"]): readonly string[] {
 
 const isCredential = (name: string, value = ""): boolean =>
   (CREDENTIAL_NAME.test(name) && !TOKEN_COUNT.test(`${name}=${value}`)) ||
+  (isProxyVariable(name) && hasProxyCredential(value)) ||
   CREDENTIAL_VALUE.test(value);
 
 type Setup = {

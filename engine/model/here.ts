@@ -1,3 +1,4 @@
+import { isProxyVariable } from "./proxy-variables.ts";
 import { GPUS_NEED, HOST_LABEL, type Need, type NodeLabels } from "./constraints.ts";
 import { SPEC_DEFAULTS } from "./job-fields/spec-defaults.ts";
 import type { JobSpec, Resources } from "./job-spec.ts";
@@ -113,6 +114,8 @@ export function differsByCaller(before: JobSpec, after: JobSpec, name: string): 
   // Version 1.0.0 did not list them.
   const isUnlisted =
     before.here !== "" && listed(before) === undefined && listed(after) !== undefined;
+  // It passed no proxy either, so an unlisted one was written.
+  if (isProxyVariable(name)) return isUnwritten(before) && isUnwritten(after);
   const isInherited = name === "umask" || INHERITED_VARIABLE.test(name);
   return isInherited && isUnwritten(after) && (isUnwritten(before) || isUnlisted);
 }

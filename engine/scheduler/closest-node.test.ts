@@ -181,7 +181,7 @@ test.each<[string, readonly Agent[], object, string]>([
     "a machine without a node",
     [{ host: "box", ...BOB }],
     AT_DESK,
-    "/data/x of desk: add desk with nl cluster add, or if the directory is on shared storage",
+    "/data/x of desk: if desk was renamed, submit the job or its schedule again; otherwise add desk with nl cluster add, or if the directory is on shared storage",
   ],
   [
     "its drained machine",

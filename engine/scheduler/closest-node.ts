@@ -125,7 +125,7 @@ function stepsFor(closest: NodeGap, gaps: readonly NodeGap[]): string {
     gaps.every((gap) => gap.closed === null && commandFor(gap) === command);
   const reopen = reopenCommand(closest);
   return [
-    isAbsent ? `add ${machine} with nl cluster add, or ` : "",
+    isAbsent ? `if ${machine} was renamed, submit the job or its schedule again; otherwise add ${machine} with nl cluster add, or ` : "",
     ...needs.map(({ condition }) => (condition === undefined ? "" : `${condition}, `)),
     reopen === null ? "" : `${reopen}, and `,
     isForAnyNode ? command : `restart ${node.id} with ${command}`,

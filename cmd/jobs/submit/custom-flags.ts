@@ -32,8 +32,8 @@ export type Caller = Pick<World, "env" | "err">;
  * not among them: it needs the cluster, so `cmd/uploads` handles it.
  */
 export const customFlags = (invocation: Invocation, world: Caller): readonly SpecChange[] => [
-  hereFlag(invocation, world.env),
   envFlags(invocation, world),
+  hereFlag(invocation, world),
   sandboxFlags(invocation),
   relationFlags(invocation),
 ];

@@ -3,6 +3,7 @@ import { parseJobSpec } from "../../../engine/documents/jobs/parse-job-spec.ts";
 import { plainSpec } from "../../../engine/documents/jobs/plain-spec.ts";
 import { Invocation } from "../../cli/invocation.ts";
 import { hereFlag, withHere } from "./here.ts";
+import { specFlags } from "./spec-flags.ts";
 
 let original = 0;
 beforeEach(() => {
@@ -10,27 +11,32 @@ beforeEach(() => {
 });
 afterEach(() => void process.umask(original));
 
-const given = (flags: Readonly<Record<string, boolean>>): Invocation =>
+const given = (flags: Readonly<Record<string, boolean | string[]>>): Invocation =>
   new Invocation({ flags: new Map(Object.entries(flags)), positionals: [], command: [] });
 
+function callerWith(env: Readonly<Record<string, string>>) {
+  const printed: string[] = [];
+  return { env, printed, err: (text: unknown) => void printed.push(String(text)) };
+}
+
 const located = (document: unknown, flags = {}) =>
-  withHere(document, "/srv/job.yaml", { invocation: given(flags), world: { env: {} } });
+  withHere(document, "/srv/job.yaml", { invocation: given(flags), world: callerWith({}) });
 
 const JOB = plainSpec(["true"]);
 
 test("--here passes the caller's umask, unless the job has its own", () => {
-  const change = hereFlag(given({ here: true }), {});
+  const change = hereFlag(given({ here: true }), callerWith({}));
 
   expect(change(JOB).umask).toBe("027");
   expect(change({ ...JOB, here: "/srv" }).umask).toBe("027");
   expect(change({ ...JOB, here: "/srv", umask: "022" }).umask).toBe("022");
-  expect(hereFlag(given({}), {})(JOB).umask).toBe("");
+  expect(hereFlag(given({}), callerWith({}))(JOB).umask).toBe("");
 });
 
 test("the default umask is not stored", async () => {
   process.umask(0o022);
 
-  expect(hereFlag(given({ here: true }), {})(JOB).umask).toBe("");
+  expect(hereFlag(given({ here: true }), callerWith({}))(JOB).umask).toBe("");
   expect(await located({ run: "true", here: "." })).not.toHaveProperty("umask");
 });
 
@@ -65,7 +71,7 @@ test.each([{ umask: "77" }, { umask: "088" }, { umask: "u=rwx" }, { umask: 77 },
 
 test("a step lists the values that it took from the caller, and none that were written", async () => {
   const jobs = { a: { run: "true" }, b: { run: "true", umask: "002", env: { TZ: "UTC" } } };
-  const context = { invocation: given({}), world: { env: { PATH: "/bin", TZ: "CET" } } };
+  const context = { invocation: given({}), world: callerWith({ PATH: "/bin", TZ: "CET" }) };
 
   const flow = await withHere({ defaults: { here: "." }, jobs }, "/srv/flow.yaml", context);
 
@@ -75,4 +81,35 @@ test("a step lists the values that it took from the caller, and none that were w
       b: { labels: { "nl.from-caller": "PATH" } },
     },
   });
+});
+
+const PROXIES = { https_proxy: "http://proxy.test:3128", NO_PROXY: ".test" };
+
+test.each(["http://ann:hunter2@proxy.test", "ann:hunter2@proxy.test:3128"])(
+  "--here passes proxy variables, and names --secret once for %s",
+  async (ALL_PROXY) => {
+    const world = callerWith({ ...PROXIES, ALL_PROXY });
+    const invocation = given({ here: true });
+
+    const spec = specFlags(invocation, world)(JOB);
+    const job = await withHere({ run: "true" }, "/srv/job.yaml", { invocation, world });
+
+    for (const one of [spec, job]) expect(one).toHaveProperty("env", PROXIES);
+    expect(world.printed).toEqual([expect.stringContaining("--secret proxy:ALL_PROXY")]);
+    expect(world.printed.join()).not.toContain("hunter2");
+  },
+);
+
+test("a submission that sets a proxy itself takes none from the shell", async () => {
+  const world = callerWith({ ...PROXIES, ALL_PROXY: "ann:hunter2@proxy.test" });
+  const secrets = ["proxy:https_proxy"];
+  const invocation = given({ here: true, secret: secrets });
+  const flow = { defaults: { here: "." }, jobs: { a: { run: "true", secrets } } };
+
+  const spec = specFlags(invocation, world)(JOB);
+  const job = await withHere({ run: "true" }, "/job.yaml", { invocation, world });
+  const steps = await withHere(flow, "/flow.yaml", { invocation: given({}), world });
+
+  expect(JSON.stringify([spec, job, steps])).not.toMatch(/proxy\.test|NO_PROXY/);
+  expect(world.printed).toEqual([]);
 });

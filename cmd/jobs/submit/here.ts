@@ -1,3 +1,4 @@
+import { callerProxies, writtenVariables } from "./caller-proxies.ts";
 import { hostname } from "node:os";
 import { dirname, resolve } from "node:path";
 import { eachJob, STEP_PARTS } from "../../../engine/documents/flows/each-job.ts";
@@ -24,7 +25,7 @@ import { rejection, type SpecChange } from "./spec-values.ts";
 /** What the client adds to a job with `here`: its directory, machine, umask and some variables. */
 
 type Fields = Readonly<Record<string, unknown>>;
-type CommandContext = { readonly invocation: Invocation; readonly world: Pick<World, "env"> };
+type CommandContext = { readonly invocation: Invocation; readonly world: Pick<World, "env" | "err"> };
 
 function inheritedVariables(own: World["env"]): Readonly<Record<string, string>> {
   const names = Object.keys(own).filter(
@@ -32,6 +33,11 @@ function inheritedVariables(own: World["env"]): Readonly<Record<string, string>>
   );
   return Object.fromEntries(names.map((name) => [name, inheritedValue(name, own) ?? ""]));
 }
+
+const callerVariables = (context: CommandContext, written: readonly string[]) => ({
+  ...inheritedVariables(context.world.env),
+  ...callerProxies(context, written),
+});
 
 /** Empty for the default, so that most jobs and their printed definitions do without the field. */
 export function ownUmask(): string {
@@ -46,7 +52,7 @@ const LIMIT_FLAGS: Readonly<Record<Limit, string>> = {
   timeoutMillis: "timeout",
 };
 
-export function hereFlag(invocation: Invocation, own: World["env"]): SpecChange {
+export function hereFlag(invocation: Invocation, world: CommandContext["world"]): SpecChange {
   // A rendered template does not show which limits it specified, so all of them apply.
   const isGiven = (limit: Limit): boolean =>
     invocation.isGiven(LIMIT_FLAGS[limit]) || invocation.isGiven("type");
@@ -56,7 +62,8 @@ export function hereFlag(invocation: Invocation, own: World["env"]): SpecChange 
     if (invocation.text("network") === "none") throw rejection(HERE_HAS_NETWORK);
     const spec = isHere && before.umask === "" ? { ...before, umask: ownUmask() } : before;
     if (before.here !== "") return withGivenLimits(spec, isGiven);
-    const env = { ...inheritedVariables(own), ...before.env };
+    const written = [...Object.keys(spec.env), ...spec.secrets.map(({ variable }) => variable)];
+    const env = { ...callerVariables({ invocation, world }, written), ...before.env };
     return withGivenLimits({ ...spec, here: process.cwd(), machine: hostname(), env }, isGiven);
   };
 }
@@ -71,11 +78,19 @@ export async function withHere(
   context: CommandContext,
 ): Promise<unknown> {
   const isFlagged = context.invocation.isSet("here");
+  const names: string[] = [];
+  await eachJob(document, (job) => {
+    for (const name of writtenVariables(job)) names.push(name);
+    return job;
+  });
+  // Read on demand, because a file without `here` must cause no warning.
+  let known: Fields | undefined;
+  const variables = (): Fields => (known ??= callerVariables(context, names));
   const labelled = await eachJob(document, (job, path) => {
     const defaults = mappingAt(document, [...path.slice(0, -2), "defaults"]);
     const isHere = isFlagged || Boolean(job["here"] ?? defaults["here"]);
     const isStep = STEP_PARTS.includes(path.at(-2) ?? "");
-    return isHere && isStep ? withCallerLabel(job, defaults, context.world.env) : job;
+    return isHere && isStep ? withCallerLabel(job, defaults, variables) : job;
   });
   return eachJob(labelled, (job, path) => {
     const defaults = mappingAt(document, [...path.slice(0, -2), "defaults"]);
@@ -87,16 +102,16 @@ export async function withHere(
     // A placeholder is filled in later, and must then be an absolute path.
     const here = written.startsWith("$") ? written : resolve(dirname(file), written);
     if ("machine" in job || "machine" in defaults) return { ...job, here };
-    const own = fromCaller(defaults, context.world.env);
+    const own = fromCaller(defaults, variables());
     return { ...own, ...job, here, env: { ...own.env, ...env } };
   });
 }
 
 /** A rerun counts a changed value only if the user wrote it, so a step lists the others. */
-function withCallerLabel(step: Fields, defaults: Fields, own: World["env"]): Fields {
+function withCallerLabel(step: Fields, defaults: Fields, variables: () => Fields): Fields {
   const { labels = {} } = step;
   if ("machine" in step || "machine" in defaults || !isMapping(labels)) return step;
-  const { env, ...others } = fromCaller(defaults, own);
+  const { env, ...others } = fromCaller(defaults, variables());
   const names = Object.keys(env).filter((name) => !(name in mappingAt(step, ["env"])));
   if ("umask" in others && !("umask" in step)) names.push("umask");
   const listed = names.sort().join();
@@ -105,8 +120,8 @@ function withCallerLabel(step: Fields, defaults: Fields, own: World["env"]): Fie
 }
 
 /** What a job of a file takes from the caller, unless its flow has a default for it. */
-function fromCaller(defaults: Fields, own: World["env"]): Fields & { readonly env: Fields } {
-  const inherited = Object.entries(inheritedVariables(own)).filter(
+function fromCaller(defaults: Fields, variables: Fields): Fields & { readonly env: Fields } {
+  const inherited = Object.entries(variables).filter(
     ([name]) => !(name in mappingAt(defaults, ["env"])),
   );
   const umask = "umask" in defaults ? "" : ownUmask();

@@ -1,3 +1,4 @@
+import { callerProxies, writtenVariables } from "./caller-proxies.ts";
 import { open } from "node:fs/promises";
 import {
   describeDocumentError,
@@ -83,7 +84,10 @@ export function batchFields(
     );
   }
   if (isHere) {
-    const fields = batchScriptHere(script.value.fields, world.env, script.value.directory);
+    const own = script.value.fields;
+    const proxies = callerProxies({ invocation, world }, writtenVariables(own));
+    const env = Object.assign({}, proxies, own["env"]);
+    const fields = batchScriptHere({ ...own, env }, world.env, script.value.directory);
     return { fields, written: () => null, toFailure, isScript: true };
   }
   // A batch script expects the programs of the host.
