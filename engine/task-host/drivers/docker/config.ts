@@ -12,6 +12,8 @@ type DockerConfig = {
   >;
   readonly credHelpers?: Readonly<Record<string, string>>;
   readonly credsStore?: string;
+  /** By the address of a daemon, or `default`. */
+  readonly proxies?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
   readonly currentContext?: string;
 };
 

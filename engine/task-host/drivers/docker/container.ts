@@ -1,3 +1,4 @@
+import { configuredProxies } from "./proxies.ts";
 import type { ContainerCreateOptions, MountSettings } from "dockerode";
 import { parseAttemptId } from "../../../model/ids.ts";
 import type { JobSpec } from "../../../model/job-spec.ts";
@@ -58,6 +59,7 @@ export function containerOptions(plan: ContainerPlan): ContainerCreateOptions {
   const { spec } = launch;
   const hasInput = launch.stdin !== null;
   const env = withRenumberedGpus(launch.env, assignedGpus(spec));
+  const proxies = configuredProxies(launch, process.env);
   const home = image.env.some((line) => line.startsWith("HOME=")) ? {} : { HOME: "/tmp" };
   return {
     name: containerName(launch),
@@ -65,7 +67,7 @@ export function containerOptions(plan: ContainerPlan): ContainerCreateOptions {
     Cmd: [...spec.command],
     // A single empty string is how Docker clears the entrypoint.
     ...(spec.entrypoint.length === 0 ? {} : { Entrypoint: [...spec.entrypoint] }),
-    Env: Object.entries({ ...home, ...env }).map(([name, value]) => `${name}=${value}`),
+    Env: Object.entries({ ...home, ...proxies, ...env }).map(([name, value]) => `${name}=${value}`),
     User: chosenUser(launch, image.user),
     WorkingDir: spec.workdir || image.workdir || "/tmp",
     Labels: labelsOf(hostKey, launch),

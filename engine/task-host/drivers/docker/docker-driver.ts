@@ -1,6 +1,7 @@
+import { FailedPulls } from "./failed-pulls.ts";
 import type Dockerode from "dockerode";
 import { err, ok, type Result } from "../../../lib/result.ts";
-import type { AttemptId } from "../../../model/ids.ts";
+import { type AttemptId, parseAttemptId } from "../../../model/ids.ts";
 import { DEFAULT_IMAGE } from "../../../model/job-spec.ts";
 import type { HostSettings } from "../../server/host-settings.ts";
 import { UNSEEN_FILES } from "../driver-fallback.ts";
@@ -57,6 +58,7 @@ type JobTrial = { readonly imageId: string; readonly failure: Promise<string>; v
 export class DockerDriver implements TaskDriver {
   readonly name = "docker";
   readonly outlivesHost = true;
+  readonly #failedPulls = new FailedPulls();
   readonly #host: DockerHost;
   readonly #slots = new Slots(CONCURRENT_STARTS_MAX);
   /** The containers of tasks that have not been removed yet. */
@@ -236,12 +238,13 @@ export class DockerDriver implements TaskDriver {
   /** Does not use a start slot: a pull is slow but puts little load on the daemon. */
   async #prepareImage(
     docker: Dockerode,
-    { spec }: TaskLaunch,
+    { spec, attemptId }: TaskLaunch,
     { signal, onProgress = () => undefined }: StartGate,
   ): Promise<Result<ImageDefaults, StartFailure>> {
     const defaultImage = this.#defaultImage;
+    const pulls = { failedPulls: this.#failedPulls, jobId: parseAttemptId(attemptId).jobId };
     try {
-      return await prepareImage(docker, spec, { defaultImage, signal, onProgress });
+      return await prepareImage(docker, spec, { ...pulls, defaultImage, signal, onProgress });
     } catch (error) {
       return signal.aborted ? aborted() : err(startFailure(error, spec.image || defaultImage));
     }

@@ -1,3 +1,4 @@
+import type { FailedPulls } from "./failed-pulls.ts";
 import { Readable } from "node:stream";
 import type Dockerode from "dockerode";
 import { err, ok, type Result } from "../../../lib/result.ts";
@@ -12,6 +13,8 @@ import { PullProgress } from "./progress.ts";
 type Preparing = {
   /** The image for jobs that do not specify one. */
   readonly defaultImage: string;
+  readonly jobId: string;
+  readonly failedPulls: FailedPulls;
   readonly signal: AbortSignal;
   readonly onProgress: (detail: string) => void;
 };
@@ -55,7 +58,7 @@ async function pullImage(
   // A public image needs no credentials, so failing to get them matters only if the pull fails.
   const login = await registryLogin(registryOf(image), process.env);
   const source = { image, login: login.ok ? login.value : undefined };
-  const error = await pull(docker, source, preparing);
+  const error = await preparing.failedPulls.run(JSON.stringify(source), preparing.jobId, () => pull(docker, source, preparing));
   const pulled = error === null ? await findImage(docker, image, preparing.signal) : null;
   if (pulled !== null) return ok(pulled);
   const remedy = login.ok ? loginAdvice(image) : login.error;

@@ -28,6 +28,12 @@ test.each([
   });
 });
 
+test("a password is read as UTF-8", async () => {
+  const auths = { "registry.test:5000": { auth: Buffer.from("zoë:pä€").toBase64() } };
+
+  expect(await loginWith({ auths })).toMatchObject({ value: { username: "zoë", password: "pä€" } });
+});
+
 test("a helper without credentials for the registry is not an error", async () => {
   const helper = "echo credentials not found in native keychain; exit 1";
 
