@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, test } from "bun:test";
+import { afterEach, beforeEach, expect, spyOn, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -13,6 +13,7 @@ import { OutputRetention } from "../output/output-retention.ts";
 import { type SocketAddress, socketAddress } from "../socket-path.ts";
 import { Journal } from "../tasks/journal.ts";
 import { Tasks } from "../tasks/tasks.ts";
+import { SessionEvents } from "./session-events.ts";
 import { TaskHostServer } from "./task-host-server.ts";
 
 /** A disk that cannot be read when output is asked for. */
@@ -129,4 +130,24 @@ test("a waiting start is dropped when an agent connects, and when one leaves", a
   const afterLeaving = await waitsAfterNextChange();
 
   expect([afterConnecting, afterLeaving]).toEqual([false, false]);
+});
+
+test.each([
+  ["only its exit", false, ["exited"]],
+  ["every phase if it waits for input", true, ["preparing", "exited"]],
+])("a separate job reports at once %s", async (_, interactive, expected) => {
+  using added = spyOn(SessionEvents.prototype, "addStatus");
+  const limits = { termAfterMillis: 60_000, killAfterMillis: 60_000, servers: [] };
+  tasks.renew({ sentAtBootMillis: bootMillis(), ...limits });
+  const call = client.session().on("error", () => undefined);
+  await new Promise((resolve) => call.once("data", resolve));
+
+  await new Promise<void>((resolve) => {
+    tasks.listen(({ phase }) => phase === "exited" && resolve());
+    void tasks.start({ ...request, spec: { ...request.spec, interactive } });
+  });
+  call.cancel();
+
+  const urgent = added.mock.calls.flatMap(([{ phase }, isUrgent]) => (isUrgent ? [phase] : []));
+  expect<string[]>(urgent).toEqual([...expected]);
 });

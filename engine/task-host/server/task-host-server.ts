@@ -191,8 +191,9 @@ export class TaskHostServer {
     const { tasks } = this.#options;
     const events = new SessionEvents((batch, done) => call.write(batch, done));
     const cancel = tasks.listen((status) => {
-      const mayBeShort = tasks.hasWaitingStarts || tasks.isElement(status.attemptId);
-      events.addStatus(status, status.phase === "exited" || !mayBeShort);
+      // A client sends its input only to a task that is known to run.
+      const awaitsInput = tasks.input(status.attemptId) !== null;
+      events.addStatus(status, status.phase === "exited" || awaitsInput);
     });
     const onLeave = (): void => {
       cancel();

@@ -51,7 +51,12 @@ import { WaitingStarts } from "./waiting-starts.ts";
 const RETRY_MILLIS = 1000;
 /** Long enough for a record to share the sync of the next exit of a short task. */
 const NEXT_EXIT_MILLIS = 200;
-/** While starts are waiting, the exits of elements within this time share a sync and a report. */
+/**
+ * A short task's start shares the sync of its exit. Less than the delay of a `running` report,
+ * because `nl down` reads the running jobs from the journal.
+ */
+const STARTED_MILLIS = 80;
+/** While starts are waiting, the exits within this time share a sync and a report. */
 const EXIT_BATCH_MILLIS = 50;
 
 type Entry =
@@ -104,11 +109,6 @@ export class Tasks {
 
   get hasWaitingStarts(): boolean {
     return this.#waiting.size > 0;
-  }
-
-  /** Whether the attempt is a live element of an array. */
-  isElement(attemptId: AttemptId): boolean {
-    return Boolean(this.#liveTasks.get(attemptId)?.request.array);
   }
 
   list(): readonly TaskStatus[] {
@@ -357,9 +357,7 @@ export class Tasks {
         const record = { kind: "started", attemptId, driver, ...began } as const;
         // A task that dies with its host needs the record only for the report of that death.
         const isNeeded = ladder.driver(driver)?.outlivesHost ?? true;
-        if (isNeeded) return journal.append(record);
-        const millis = this.isElement(attemptId) ? NEXT_EXIT_MILLIS : undefined;
-        return journal.appendDeferred(record, millis);
+        return isNeeded ? journal.append(record) : journal.appendDeferred(record, STARTED_MILLIS);
       },
       onChange: () => this.#emit(task().status),
       mayInline: () => journal.mayInline,
@@ -393,7 +391,7 @@ export class Tasks {
     const record = { kind: "exit", status, files } as const;
     const recording = journal.appendDeferred(record, EXIT_BATCH_MILLIS);
     this.#waiting.releaseDue();
-    if (!(this.hasWaitingStarts && this.isElement(status.attemptId))) journal.expedite(recording);
+    if (!this.hasWaitingStarts) journal.expedite(recording);
     for (let isDurable = await recording; !isDurable; isDurable = await journal.append(record)) {
       await Bun.sleep(RETRY_MILLIS);
     }
