@@ -1,4 +1,4 @@
-# nl for a container that is not root: scripts/bun run build && docker build -t nl .
+# nl for a container that is not root: scripts/bun run build --linux && docker build -t nl .
 # BASE needs the GNU C library, a shell and util-linux.
 ARG BASE=debian:stable-slim
 FROM $BASE

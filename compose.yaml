@@ -1,4 +1,4 @@
-# Three nodes of nl, each with a volume of its own: scripts/bun run build && docker compose up -d --build
+# Three nodes of nl, each with a volume of its own: scripts/bun run build --linux && docker compose up -d --build
 # A job: docker compose exec n1 nl run -- echo hello
 x-node: &node
   build: .

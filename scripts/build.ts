@@ -1,3 +1,4 @@
+import { fetchRuntime } from "./release/fetch-runtime.ts";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import type { BunPlugin, CompileBuildOptions } from "bun";
@@ -8,7 +9,8 @@ import { parseWords } from "./command-line.ts";
 
 /**
  * Builds a self-contained binary at dist/nl, or at the given path. `--target` and `--runtime` build
- * for another platform. Never `strip` a binary: its code is appended to the executable.
+ * for another platform, and `--linux` for a container on this machine, which may be a Mac.
+ * Never `strip` a binary: its code is appended to the executable.
  */
 
 const root = join(import.meta.dir, "..");
@@ -78,9 +80,13 @@ const fixedCommit: BunPlugin = {
 };
 
 const { values, positionals } = parseWords({
-  options: { target: { type: "string" }, runtime: { type: "string" } },
+  options: { target: { type: "string" }, runtime: { type: "string" }, linux: { type: "boolean" } },
   allowPositionals: true,
 });
+if (values.linux) {
+  values.target = `bun-linux-${process.arch}`;
+  values.runtime = await fetchRuntime(`linux-${process.arch}`);
+}
 await build(positionals[0] ?? join(root, "dist", "nl"), {
   ...(values.target && { target: values.target as Bun.Build.CompileTarget }),
   ...(values.runtime && { executablePath: values.runtime }),

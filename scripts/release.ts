@@ -1,4 +1,5 @@
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { fetchRuntime } from "./release/fetch-runtime.ts";
+import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { $ } from "bun";
 import { parseWords, reject } from "./command-line.ts";
@@ -89,12 +90,4 @@ async function buildArtifacts(): Promise<void> {
   await $`cp scripts/install.sh LICENSE ${out}`.cwd(source);
   const sums = await $`sha256sum ${readdirSync(out).sort()}`.cwd(out).text();
   await Bun.write(join(out, "SHA256SUMS"), sums);
-}
-
-/** The Bun runtime for this platform's binary, downloaded once and verified. */
-async function fetchRuntime(platform: string): Promise<string> {
-  const name = platform.replace("arm64", "aarch64");
-  const file = join(root, ".bun", Bun.version, `bun-${name}`);
-  if (!existsSync(file)) await $`${import.meta.dir}/fetch-bun ${name} ${file}`;
-  return file;
 }

@@ -6,6 +6,7 @@ export function requireLinux(): void {
   throw nlFailure(
     "refused",
     "nl nodes run only on Linux",
-    "connect to a remote cluster with --addr, --ca-cert, --cert and --key (nl help environment)",
+    "start nodes in containers, from a clone: scripts/bun run build --linux && docker compose up " +
+ "-d --build; or connect to a remote cluster with --addr, --ca-cert, --cert and --key (nl help environment)",
   );
 }
