@@ -1,3 +1,4 @@
+import { rejectNodeElsewhere } from "../data-root/other-machine.ts";
 import { readdirSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { connect as connectTls } from "node:tls";
@@ -48,6 +49,7 @@ export function requireNodeData(directory: string): void {
 }
 
 export function requireStopped(directory: string): void {
+  rejectNodeElsewhere(directory);
   const pid = livingProcess(join(directory, "agent.json"));
   if (pid === null) return;
   throw nlFailure(

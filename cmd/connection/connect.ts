@@ -1,3 +1,5 @@
+import { hostname } from "node:os";
+import { otherOrigin } from "../data-root/process-file.ts";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Client } from "../../engine/client/client.ts";
@@ -12,7 +14,7 @@ import type { World } from "../cli/world.ts";
 import {
   advertisedAddresses,
   localRpcAddress,
-  readClusterFile,
+  agentFile, type LocalCluster, readClusterFile,
 } from "../data-root/cluster-file.ts";
 import { dataRoot } from "../data-root/data-root.ts";
 import { agentPid } from "../data-root/node-process.ts";
@@ -100,14 +102,18 @@ export function localAddresses(root: string, now: number): readonly string[] {
   const running = cluster.nodes.filter(({ id }) => agentPid(root, id) !== null);
   const advertised = cluster.nodes.map((node) => advertisedAddresses(cluster, node).rpcAddress);
   const joined = joinedMembers(root, [...cluster.nodes.map(localRpcAddress), ...advertised]);
-  if (running.length + joined.length === 0) {
-    throw nlFailure(
-      "no_cluster",
-      `cluster "${cluster.name}" is not running`,
-      "start it again: nl up",
-    );
-  }
+  if (running.length + joined.length === 0) throw notRunning(root, cluster);
   return [...running.map(localRpcAddress), ...joined];
+}
+
+function notRunning(root: string, { name, nodes }: LocalCluster): NlFailure {
+  const message = `cluster "${name}" is not running`;
+  const machine = nodes
+    .map(({ id }) => otherOrigin(agentFile(root, id)))
+    .find((origin) => origin && origin !== hostname());
+  if (!machine) return nlFailure("no_cluster", message, "start it again: nl up");
+  const hint = "run nl there; if it has stopped, start it here: nl up";
+  return nlFailure("no_cluster", `${message} here: it was last started on ${machine}`, hint);
 }
 
 const pathsIn = (directory: string): Credentials => ({

@@ -1,3 +1,4 @@
+import { hostname } from "node:os";
 import { linkSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tryParseJson } from "../../engine/lib/try-parse-json.ts";
 import { replaceFile } from "../../engine/storage/small-files/replace-file.ts";
@@ -12,6 +13,8 @@ export type ProcessRecord = {
   readonly startedTicks: string;
   /** A process that starts at boot may have the same pid and time after the next. Absent = unknown. */
   readonly bootId?: string;
+  /** The host name. Absent up to version 1.1.0. */
+  readonly machine?: string;
 };
 
 /**
@@ -19,7 +22,7 @@ export type ProcessRecord = {
  * disk it overwrites in place; the node then frees its reserved space at startup.
  */
 export function writeProcessFile(path: string, pid: number): void {
-  const record: ProcessRecord = { pid, startedTicks: startTicks(pid) ?? "", bootId: bootId() };
+  const record: ProcessRecord = { pid, startedTicks: startTicks(pid) ?? "", bootId: bootId(), machine: hostname() };
   const text = `${JSON.stringify(record)}\n`;
   const suffix = `new-${process.pid}`;
   try {
@@ -83,12 +86,24 @@ export function livingProcess(path: string): number | null {
   return ticks !== null && ticks === record.startedTicks ? record.pid : null;
 }
 
+/**
+ * The host name in a record of another boot or machine, whose process cannot be seen from here.
+ * Empty if the record has no name, and null for any other record.
+ */
+export function otherOrigin(path: string): string | null {
+  const record = readRecord(path);
+  if (!record?.bootId || livingProcess(path) !== null) return null;
+  const { machine = "" } = record;
+  const isOwn = record.bootId === bootId() && ["", hostname()].includes(machine);
+  return isOwn ? null : machine;
+}
+
 function readRecord(path: string): ProcessRecord | null {
   // A missing or partly written file records no process.
   const parsed = tryParseJson(tryReadFile(path) ?? "");
-  const { pid, startedTicks, bootId = "" } = Object(parsed) as Partial<ProcessRecord>;
+  const { pid, startedTicks, bootId = "", machine = "" } = Object(parsed) as Partial<ProcessRecord>;
   return typeof pid === "number" && typeof startedTicks === "string"
-    ? { pid, startedTicks, bootId }
+    ? { pid, startedTicks, bootId, machine }
     : null;
 }
 

@@ -1,3 +1,4 @@
+import { rejectClusterElsewhere } from "../data-root/other-machine.ts";
 import { SHUTDOWN_MILLIS_MAX } from "../../engine/model/node/shutdown.ts";
 import { command, switchFlag } from "../cli/command.ts";
 import { createWaitLimit } from "../cli/input/wait-timeout.ts";
@@ -46,6 +47,7 @@ async function runDown(invocation: Invocation, world: World): Promise<number> {
       "the shutdown continues in the background; to stop immediately: nl down --now",
     );
   if (!read.ok && stopped.nodes.length === 0) throw new NlFailure(read.error);
+  if (stopped.nodes.length === 0) rejectClusterElsewhere(root);
   reportStopped(stopped, cluster, world);
   return stopped.stuck.length === 0 ? 0 : EXIT_FAILED;
 }

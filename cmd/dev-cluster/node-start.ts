@@ -1,3 +1,4 @@
+import { rejectClusterElsewhere } from "../data-root/other-machine.ts";
 import { command } from "../cli/command.ts";
 import { ignoringClosedPipe } from "../cli/interrupted.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
@@ -21,6 +22,7 @@ export const nodeStart = command({
     if (agentPid(root, node.id) !== null) {
       throw nlFailure("wrong_state", `${node.id} is already running`, "see: nl status");
     }
+    rejectClusterElsewhere(root);
     const { cluster, id: only } = node;
     const steps = new Steps(world);
     await withRootLock(root, world, () =>

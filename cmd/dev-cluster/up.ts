@@ -1,3 +1,4 @@
+import { rejectClusterElsewhere } from "../data-root/other-machine.ts";
 import { DRIVERS } from "../../engine/model/job-spec.ts";
 import { counted } from "../../engine/ui/view/format.ts";
 import { gpuFlag } from "../agent/settings/gpu-flags.ts";
@@ -84,6 +85,7 @@ async function runUp(typed: Invocation, world: World): Promise<number> {
   const root = dataRoot(invocation.text("data"), world.env);
   const starting = ignoringClosedPipe(world);
   await withRootLock(root, starting, async () => {
+    rejectClusterElsewhere(root);
     const isFresh = invocation.isSet("fresh");
     // A fresh cluster takes the old one's setup.
     const isAtBoot = invocation.toggle("at-boot") ?? (isFresh && readBootFile(root) !== null);

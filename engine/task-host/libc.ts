@@ -12,6 +12,7 @@ type Libc = {
   socketpair(domain: number, type: number, protocol: number, ends: ReturnType<typeof ptr>): number;
   memfd_create(name: Uint8Array, flags: number): number;
   flock(fd: number, operation: number): number;
+  lockf(fd: number, command: number, length: number): number;
   fcntl(fd: number, command: number, value: number): number;
   ioctl(fd: number, request: number): number;
   strerror(errno: number): unknown;
@@ -23,6 +24,7 @@ const SYMBOLS = {
   socketpair: { args: [FFIType.i32, FFIType.i32, FFIType.i32, FFIType.ptr], returns: FFIType.i32 },
   memfd_create: { args: [FFIType.ptr, FFIType.u32], returns: FFIType.i32 },
   flock: { args: [FFIType.i32, FFIType.i32], returns: FFIType.i32 },
+  lockf: { args: [FFIType.i32, FFIType.i32, FFIType.i64], returns: FFIType.i32 },
   fcntl: { args: [FFIType.i32, FFIType.i32, FFIType.i32], returns: FFIType.i32 },
   ioctl: { args: [FFIType.i32, FFIType.u64], returns: FFIType.i32 },
   strerror: { args: [FFIType.i32], returns: FFIType.cstring },
@@ -39,6 +41,7 @@ const F_ADD_SEALS = 1033;
 const ALL_SEALS = 0xf;
 const MEMORY_FILE_NAME = Buffer.from("nl\0");
 const LOCK_EX_NB = 2 | 4;
+const F_TEST = 3;
 const F_SETPIPE_SZ = 1031;
 const NS_GET_PARENT = 0xb702;
 
@@ -95,6 +98,11 @@ function fill(fd: number, content: Uint8Array | string): number {
 /** Enlarges a pipe's buffer. Does nothing if the user's pipe buffer limit is reached. */
 export function widenPipe(fd: number, bytes: number): void {
   libc().fcntl(fd, F_SETPIPE_SZ, bytes);
+}
+
+/** Whether another process may hold a POSIX lock on the file, as SQLite does. Takes no lock. */
+export function hasRecordLock(fd: number): boolean {
+  return libc().lockf(fd, F_TEST, 0) !== 0;
 }
 
 /** Returns false if another process holds the lock. Closing the file or dying releases it. */

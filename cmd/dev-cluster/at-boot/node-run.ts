@@ -1,3 +1,4 @@
+import { rejectClusterElsewhere } from "../../data-root/other-machine.ts";
 import { nodeEnvironment } from "../../../engine/model/node/runtime-environment.ts";
 import { EXECUTABLE_PATH } from "../../../engine/task-host/executable.ts";
 import { command } from "../../cli/command.ts";
@@ -28,6 +29,7 @@ export const nodeRun = command({
       world.err(`${node.id} is already running (pid ${pid})\n`);
       return 0;
     }
+    rejectClusterElsewhere(root);
     writeProcessFile(agentFile(root, node.id), pid);
     const rejection = await rejectionOf({ root, cluster, isNew: false }, node.id);
     if (rejection !== null) throw new NlFailure(rejection);
