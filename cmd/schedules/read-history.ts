@@ -7,6 +7,13 @@ import { failedJobs } from "./run-failures.ts";
 /** At most `limit` runs, for the times from `from` to `to`. */
 type Range = { readonly limit?: number | null; readonly from?: number; readonly to?: number };
 
+type History = {
+  readonly runs: readonly ScheduleFiring[];
+  readonly timezone: string;
+  /** Runs up to this time may be missing. */
+  readonly incompleteUntil: number | undefined;
+};
+
 /** Each failed run takes a few calls, so only the latest are examined. */
 const EXAMINED_MAX = 20;
 
@@ -15,21 +22,23 @@ export async function readHistory(
   client: Client,
   name: string,
   { limit: given, from = 0, to = -1 }: Range,
-): Promise<{ readonly runs: readonly ScheduleFiring[]; readonly timezone: string }> {
+): Promise<History> {
   const wanted = given ?? Number.POSITIVE_INFINITY;
   const runs: ScheduleFiring[] = [];
   let timezone = "UTC";
+  let incompleteUntil: number | undefined;
   for (let hasMore = true; hasMore; ) {
     const limit = Math.min(wanted - runs.length, HISTORY_PAGE_MAX);
     const page = { limit, before: runs.at(-1)?.instant ?? to + 1 };
-    const { schedule } = orFail(await client.getScheduleHistory(name, page));
+    const { schedule, ...response } = orFail(await client.getScheduleHistory(name, page));
+    incompleteUntil = response.incompleteUntil;
     const history = (schedule?.history ?? []).filter(({ instant }) => instant >= from);
     timezone = schedule?.definition?.timezone ?? timezone;
     runs.push(...history.toReversed());
     hasMore = history.length === limit && runs.length < wanted;
   }
   // An older server ignores the limit.
-  return { runs: runs.slice(0, wanted), timezone };
+  return { runs: runs.slice(0, wanted), timezone, incompleteUntil };
 }
 
 export const hasFailed = (run: ScheduleFiring): boolean =>
@@ -42,7 +51,7 @@ export async function failuresByTime(
   newestFirst: readonly ScheduleFiring[],
 ): Promise<ReadonlyMap<number, { readonly date: string; readonly jobs: readonly Job[] }>> {
   const found = newestFirst
-    .filter(hasFailed)
+    .filter((run) => hasFailed(run) && !run.isExpired)
     .slice(0, EXAMINED_MAX)
     .map(async ({ instant }) => {
       const run = await client.getRun(name, new Date(instant).toISOString());

@@ -2,9 +2,10 @@ import type { Backfill, Client } from "../../engine/client/client.ts";
 import { mintJobId } from "../../engine/model/ids.ts";
 import { BACKFILL_PARALLEL_MAX } from "../../engine/model/schedule.ts";
 import { bunRandom } from "../../engine/node/bun-platform.ts";
-import { backfillRecord } from "../../engine/records/schedule-record.ts";
+import { backfillRecord, backfillTimeRecord } from "../../engine/records/schedule-record.ts";
+import type { BackfillTimeRecord } from "../../engine/records/schedule-schema.ts";
 import { runDate } from "../../engine/ui/view/runs/run-text.ts";
-import { backfillText } from "../../engine/ui/view/schedule-text.ts";
+import { backfillText, runNotes } from "../../engine/ui/view/schedule-text.ts";
 import { effectLines } from "../apply/run-effects.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
@@ -17,7 +18,7 @@ import { stepFlag } from "../flows/step-flag.ts";
 import { displayLine } from "../print/display-line.ts";
 import { type Printing, printRecord, printRows } from "../print/print.ts";
 import { zonedTime } from "../print/zoned-time.ts";
-import { noteSucceededDays } from "./note-succeeded-days.ts";
+import { noteBackfill } from "./note-backfill.ts";
 import { failuresByTime, hasFailed, readHistory } from "./read-history.ts";
 import { failureLine, printRepairHint } from "./run-failures.ts";
 
@@ -57,11 +58,11 @@ export const scheduleBackfill = command({
       if (invocation.toggle("cancel")) orFail(await client.cancelBackfill(name));
       if (options === null) return report(client, io, await fetchBackfill(client, name));
       const backfillId = mintJobId((n) => bunRandom().below(n));
-      await noteSucceededDays(client, { name, backfillId, ...options }, world);
+      await noteBackfill(client, { name, backfillId, ...options }, world);
       const answer = orFail(await client.backfillSchedule({ name, backfillId, ...options }));
       world.err(effectLines(answer.effects));
       if (options.dryRun) {
-        printRows(answer.times, printing(answer.timezone), io);
+        printRows(answer.times.map(backfillTimeRecord), printing(answer.timezone), io);
         return 0;
       }
       const progress = asTyped(`nl schedule backfill ${name}`, world.env);
@@ -150,11 +151,17 @@ async function follow(client: Client, { invocation, world }: CommandContext, fir
   throw nlFailure("expired", message, `nl schedule history ${name}`);
 }
 
-const printing = (timezone: string): Printing<{ readonly at: number; readonly skip: boolean }> => ({
+function actionText({ skip, beforeRecords, unknown, outOfDate }: BackfillTimeRecord): string {
+  if (skip) return ["skip: already succeeded", ...runNotes({ outOfDate })].join("; ");
+  if (beforeRecords) return "run: older than the records";
+  return unknown ? "run: result unknown" : "run";
+}
+
+const printing = (timezone: string): Printing<BackfillTimeRecord> => ({
   columns: [
-    { title: "TIME", value: ({ at }) => zonedTime(at, timezone) },
-    { title: "ACTION", value: ({ skip }) => (skip ? "skip: already succeeded" : "run") },
+    { title: "TIME", value: ({ at }) => zonedTime(Date.parse(at), timezone) },
+    { title: "ACTION", value: actionText },
   ],
-  data: ({ at, skip }) => ({ at: new Date(at).toISOString(), skip }),
-  name: ({ at }) => new Date(at).toISOString(),
+  data: (time) => time,
+  name: ({ at }) => at,
 });

@@ -30,7 +30,9 @@ export const scheduleGet = command({
       ["next", paused ? "paused" : nextAt === 0 ? "never" : zonedTime(nextAt, timezone)],
       [
         "last",
-        last === undefined ? "never" : `${zonedTime(last.instant, timezone)} ${firingText(last)}`,
+        last === undefined
+          ? "never"
+          : `${zonedTime(last.instant, last.timezone ?? timezone)} ${firingText(last)}`,
       ],
       ["last success", lastSuccessText(schedule)],
       ["missed runs", `${schedule.missedRuns}`],

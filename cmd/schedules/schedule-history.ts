@@ -2,7 +2,7 @@ import type { ScheduleFiring } from "../../engine/client/client.ts";
 import { firingRecord } from "../../engine/records/schedule-record.ts";
 import { jobDisplayName } from "../../engine/ui/view/job-rows.ts";
 import { runDuration } from "../../engine/ui/view/runs/run-text.ts";
-import { firingText } from "../../engine/ui/view/schedule-text.ts";
+import { firingText, runNotes } from "../../engine/ui/view/schedule-text.ts";
 import { command, valueFlag } from "../cli/command.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { isForPeople, numeric, outputFormat, type Printing, printRows } from "../print/print.ts";
@@ -21,16 +21,20 @@ export const scheduleHistory = command({
   run: usingClient(async (client, { invocation, world }) => {
     const name = invocation.first();
     const limit = invocation.integer("limit", 1, 1_000_000);
-    const { runs, timezone } = await readHistory(client, name, { limit });
+    const { runs, timezone, incompleteUntil } = await readHistory(client, name, { limit });
     const described = isForPeople(outputFormat(invocation)) ? runs : [];
     const failures = await failuresByTime(client, name, described);
     const what = (run: ScheduleFiring): string => {
       const names = failures.get(run.instant)?.jobs.map(jobDisplayName) ?? [];
       // The only job of a schedule has the schedule's name.
-      const steps = names.filter((one) => one !== name).join(", ");
-      return steps === "" ? firingText(run) : `${firingText(run)}: ${steps}`;
+      const steps = names.filter((one) => one !== name).join(", ") || run.failedStep;
+      const text = steps ? `${firingText(run)}: ${steps}` : firingText(run);
+      return [text, ...(run.outcome === "started" ? runNotes(run) : [])].join("; ");
     };
     printRows(runs, printing(timezone, world.now(), what), { invocation, world });
+    if (incompleteUntil !== undefined && described.length > 0 && runs.length !== limit) {
+      world.err(`note: the records are incomplete up to ${zonedTime(incompleteUntil, timezone)}\n`);
+    }
     return 0;
   }),
 });
@@ -43,12 +47,19 @@ const printing = (
   what: (run: ScheduleFiring) => string,
 ): Printing<ScheduleFiring> => ({
   columns: [
-    { title: "TIME", value: ({ instant }) => zonedTime(instant, timezone) },
+    { title: "TIME", value: (run) => zonedTime(run.instant, run.timezone ?? timezone) },
     { title: "ID", value: (firing) => firing.flowId ?? (jobIds(firing).join(" ") || "-") },
     numeric("TOOK", (firing) => runDuration(firing, now)),
     { title: "CAUSE", value: ({ cause }) => cause ?? "-" },
     { title: "WHAT", value: what },
     { title: "JOBS", value: (firing) => jobIds(firing).join(" ") || "-", isWide: true },
+    { title: "VERSION", value: ({ version }) => version ?? "-", isWide: true },
+    { title: "RERUN", value: ({ rerunId }) => rerunId ?? "-", isWide: true },
+    {
+      title: "REPLACED",
+      value: ({ replaced }) => replaced?.runs.map(({ id }) => id).join(" ") || "-",
+      isWide: true,
+    },
   ],
   data: firingRecord,
   name: (firing) => jobIds(firing).join(" "),

@@ -2,7 +2,16 @@ import { z } from "zod";
 import { CHANGE_KINDS } from "../model/notes/change-text.ts";
 import { flow } from "./flow-schema.ts";
 import { job } from "./job-schema.ts";
-import { boolean, number, oneOf, runCause, text, texts, time } from "./schema-parts.ts";
+import {
+  boolean,
+  number,
+  oneOf,
+  RUN_NOTES_SHAPE,
+  runCause,
+  text,
+  texts,
+  time,
+} from "./schema-parts.ts";
 
 const measured = number.nullable().describe("Null if unknown");
 const state = text.describe("A job state, or skipped");
@@ -161,6 +170,7 @@ const scheduleRun = z.strictObject({
   cause: runCause,
   detail: text,
   state: text.describe("Empty if the run did not start"),
+  ...RUN_NOTES_SHAPE,
   flow: text.nullable(),
   durationMillis: measured,
   steps: z.array(

@@ -1,16 +1,19 @@
 import type {
   Backfill,
+  BackfillTime,
   RunEffect,
   Schedule,
   ScheduleFiring,
   WaitingRun,
 } from "../../proto/gen/nl/v1/schedules.ts";
+import { localDate } from "../lib/local-time.ts";
 import { triggersToWire } from "../model/triggers/triggers.ts";
 import { knownTimes, timeOrNull } from "./job-record.ts";
 import { renderedDigest, scheduleDefinition } from "./schedule-definition.ts";
 import { optionsRecord } from "./schedule-options.ts";
 import type {
   BackfillRecord,
+  BackfillTimeRecord,
   FiringRecord,
   ScheduleRecord,
   SourceRecord,
@@ -81,6 +84,30 @@ export const firingRecord = (firing: ScheduleFiring): FiringRecord => ({
   ...(firing.flowId === undefined ? {} : { flow: firing.flowId }),
   ...(firing.idleMillis ? { idleMillis: firing.idleMillis } : {}),
   ...knownTimes({ startedAt: firing.startedAt, finishedAt: firing.finishedAt }),
+  ...(firing.state && { state: firing.state }),
+  ...(firing.timezone && {
+    timezone: firing.timezone,
+    date: localDate(firing.instant, firing.timezone),
+  }),
+  ...(firing.version && { version: firing.version }),
+  ...runNotes(firing),
+});
+
+const runNotes = (firing: ScheduleFiring): Partial<FiringRecord> => ({
+  ...(firing.failedStep && { failedStep: firing.failedStep }),
+  ...(firing.outOfDate && { outOfDate: firing.outOfDate }),
+  ...(firing.rerunId && { rerun: firing.rerunId }),
+  ...(firing.replaced && { replaced: firing.replaced.runs }),
+  ...(firing.missedAfter && { missedAfter: firing.missedAfter }),
+  ...(firing.isExpired && { expired: true }),
+});
+
+export const backfillTimeRecord = (time: BackfillTime): BackfillTimeRecord => ({
+  at: new Date(time.at).toISOString(),
+  skip: time.skip,
+  ...(time.isBeforeRecords && { beforeRecords: true }),
+  ...(time.isUnknown && { unknown: true }),
+  ...(time.outOfDate && { outOfDate: time.outOfDate }),
 });
 
 export const waitingRunRecord = ({ instant, ...run }: WaitingRun): WaitingRunRecord => ({

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { OPTION_ROWS, type OptionRow } from "../model/schedule-options.ts";
 import type { OptionsRecord } from "./schedule-options.ts";
-import { boolean, number, runCause, text, time } from "./schema-parts.ts";
+import { boolean, number, RUN_NOTES_SHAPE, runCause, text, time } from "./schema-parts.ts";
 import { spec } from "./spec-schema.ts";
 
 const firing = z.strictObject({
@@ -12,9 +12,21 @@ const firing = z.strictObject({
   jobs: z.array(z.strictObject({ id: text, state: text })),
   flowState: text.describe("The state of the run's flow, if it has one"),
   flow: text.describe("The run's newest flow").exactOptional(),
-  startedAt: time.describe("The first start of its jobs, while they are stored").exactOptional(),
+  startedAt: time.describe("The first start of its jobs").exactOptional(),
   finishedAt: time.describe("The last end of its jobs").exactOptional(),
   idleMillis: number.describe("The part of that time that passed until a rerun").exactOptional(),
+  state: text
+    .describe("If it started: running, completed, failed, cancelled or unknown")
+    .optional(),
+  date: text.describe("The NL_SCHEDULED_DATE of its jobs").optional(),
+  version: text.describe("A hash of the schedule's jobs when the run started").optional(),
+  rerun: text.describe("The latest rerun that counts: a job or a flow").optional(),
+  replaced: z
+    .array(z.strictObject({ id: text, state: text }))
+    .describe("The earlier runs of this time, oldest first")
+    .optional(),
+  expired: boolean.describe("Its jobs have been deleted").optional(),
+  ...RUN_NOTES_SHAPE,
 });
 
 const waitingRun = z.strictObject({
@@ -130,9 +142,21 @@ export const schedule = scheduleFields.meta({ id: "Schedule" });
 export const scheduleWithNextRuns = scheduleFields.extend({
   next: z.array(time),
   waitingRuns: z.array(waitingRun).describe("Runs that wait for their needs"),
+  incompleteUntil: time.describe("Runs up to this time may be missing from the history").optional(),
+});
+
+export const backfillTime = z.object({
+  at: time,
+  skip: boolean,
+  beforeRecords: boolean
+    .describe("It is older than the records, so it may have succeeded")
+    .optional(),
+  unknown: boolean.describe("It has run, but its result is unknown").optional(),
+  outOfDate: RUN_NOTES_SHAPE.outOfDate,
 });
 
 export type BackfillRecord = z.infer<typeof backfill>;
+export type BackfillTimeRecord = z.infer<typeof backfillTime>;
 export type FiringRecord = z.infer<typeof firing>;
 export type ScheduleSettings = z.infer<typeof scheduleSettings>;
 export type WaitingRunRecord = z.infer<typeof waitingRun>;

@@ -16,3 +16,11 @@ export type ShapeOf<Message> = Record<keyof Message, z.ZodType>;
 export const runCause = text
   .describe("Why the run of a schedule started, such as time, manual or backfill")
   .exactOptional();
+
+/** What the record of a scheduled run adds to its outcome. */
+export const RUN_NOTES_SHAPE = {
+  timezone: text.describe("The time zone that its jobs were given").optional(),
+  failedStep: text.optional(),
+  outOfDate: text.describe("The first steps that are out of date, separated by commas").optional(),
+  missedAfter: number.describe("How many of the following times were missed too").optional(),
+};

@@ -66,18 +66,18 @@ describe("after the upgrade", () => {
     expect(await cluster.wait(waitingJob)).toMatchObject({ state: "completed" });
   });
 
-  test.failing("every day has its outcome, as it had before the level rose", async () => {
+  test("every day has its outcome, as it had before the level rose", async () => {
     expect(mixedOutcomes).toEqual(OUTCOMES);
     expect(await outcomes()).toEqual(OUTCOMES);
   });
 
-  test.failing("a failed day resumes", async () => {
+  test("a failed day resumes", async () => {
     await repair(cluster.now, STORED.failed);
 
     expect(await outcomes()).toEqual({ ...OUTCOMES, [STORED.failed]: "completed" });
   });
 
-  test.failing("a backfill runs only the day that is still failed", async () => {
+  test("a backfill runs only the day that is still failed", async () => {
     provideSource(EVICTED.failed);
     const range = ["--from", EVICTED.repaired, "--to", STORED.failed];
 

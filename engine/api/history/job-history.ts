@@ -12,6 +12,7 @@ import { flowOutcome } from "../../state/lineage/flow-outcome.ts";
 import { originalFlow } from "../../state/lineage/latest-runs.ts";
 import { isArray, wasLeftOut } from "./job-times.ts";
 import type { Period } from "./period.ts";
+import { isRecorded, type NamedRun, recordedRuns } from "./recorded-runs.ts";
 import { jobHistory, RunGroup } from "./run-group.ts";
 import { filterInSlices, mapInSlices, type Sliced, scanJobs } from "./slices.ts";
 import { jobName } from "./spec-texts.ts";
@@ -48,7 +49,8 @@ class RunGroups {
 export function* history(view: ClusterView, request: Request): Sliced<GetHistoryResponse> {
   const { name, since, until } = request;
   const fits = patternTest(name || "*");
-  const flows = name === "" ? [] : yield* filterInSlices(allFlows(view), (flow) => isNamed(flow, fits));
+  const flows =
+    name === "" ? [] : yield* filterInSlices(allFlows(view), (flow) => isNamed(flow, fits));
   const flowIds = new Set(flows.map(({ id }) => id));
   const isOfNamedRun = (job: Job): boolean =>
     (flowIds.size > 0 && flowIds.has(originalFlow(view, job))) ||
@@ -63,6 +65,11 @@ export function* history(view: ClusterView, request: Request): Sliced<GetHistory
     }
     return true;
   });
+  const recorded =
+    name === ""
+      ? { flows: [], deletedJobs: [] }
+      : yield* recordedRuns(view, { fits, since, until, schedulesMax: HISTORY_LIMIT_MAX });
+  yield* addRuns(groups, recorded.deletedJobs);
   const totals = GetHistoryResponse.fromPartial({
     runs: groups.all.reduce((sum, { runs }) => sum + runs, 0),
     names: groups.all.length,
@@ -75,7 +82,7 @@ export function* history(view: ClusterView, request: Request): Sliced<GetHistory
   const inPeriod = flows.filter(({ submittedAt }) => submittedAt >= since && submittedAt < until);
   return {
     ...totals,
-    flows: (yield* flowHistories(view, inPeriod)).slice(0, limit),
+    flows: (yield* flowHistories(view, inPeriod, recorded.flows)).slice(0, limit),
     jobs: yield* histories(view, groups.all.slice(0, limit)),
   };
 }
@@ -114,22 +121,32 @@ function* histories(view: ClusterView, groups: readonly RunGroup[]): Sliced<JobH
 }
 
 /** A partial rerun is no run of its own: it decides the outcome of the run that it continues. */
-function* flowHistories(view: ClusterView, flows: readonly Flow[]): Sliced<JobHistory[]> {
-  const groups = new RunGroups();
-  const finished = new Map<RunGroup, PastRun[]>();
-  yield* mapInSlices(
-    flows.filter((flow) => !isPartialRerun(flow)),
+function* flowHistories(
+  view: ClusterView,
+  flows: readonly Flow[],
+  recorded: readonly NamedRun[],
+): Sliced<JobHistory[]> {
+  const others = yield* mapInSlices(
+    yield* filterInSlices(flows, (flow) => !isPartialRerun(flow) && !isRecorded(view, flow)),
     ({ jobs }) => jobs.length,
-    (flow) => {
-      const group = groups.of(flow.name, flow.principal);
-      if (group === null) return;
-      const run = pastRun(view, flow, lastFlow(view, flow));
-      group.add({ id: run.id, state: run.state, durationMillis: run.durationMillis });
-      if (!finished.has(group)) finished.set(group, []);
-      if (run.state !== "running") finished.get(group)?.push(run);
-    },
+    (flow) => ({
+      name: flow.name,
+      principal: flow.principal,
+      run: pastRun(view, flow, lastFlow(view, flow)),
+    }),
   );
-  return [...finished].slice(0, HISTORY_LIMIT_MAX).map(([group, runs]) => group.summary(runs));
+  const groups = new RunGroups();
+  yield* addRuns(groups, [...others, ...recorded]);
+  return groups.all.slice(0, HISTORY_LIMIT_MAX).map((group) => group.summary([]));
+}
+
+function* addRuns(groups: RunGroups, runs: readonly NamedRun[]): Sliced<void> {
+  const newestFirst = runs.toSorted((a, b) => b.run.submittedAt - a.run.submittedAt);
+  yield* mapInSlices(
+    newestFirst,
+    () => 1,
+    ({ name, principal, run }) => groups.of(name, principal)?.addRun(run),
+  );
 }
 
 function pastRun(view: ClusterView, flow: Flow, last: Flow): PastRun {

@@ -28,6 +28,8 @@ export class RunGroup {
   readonly principal: string;
   readonly counts = { completed: 0, failed: 0, cancelled: 0, unfinished: 0, retries: 0, flaky: 0 };
   readonly sample: Job[] = [];
+  /** The newest of the finished runs that have no job in `sample`. */
+  readonly #others: PastRun[] = [];
   readonly #completedMillis: number[] = [];
   readonly #otherMillis: number[] = [];
   #worst: Run | null = null;
@@ -46,7 +48,13 @@ export class RunGroup {
     return median(this.#completedMillis) ?? median(this.#otherMillis);
   }
 
-  add(run: Run): void {
+  /** Adds a flow, or a job of which only the record of its scheduled run is left. */
+  addRun(run: PastRun): void {
+    this.#count({ id: run.id, state: run.state, durationMillis: run.durationMillis });
+    if (run.state !== "running" && this.#others.length < RECENT_RUNS) this.#others.push(run);
+  }
+
+  #count(run: Run): void {
     const { state, durationMillis } = run;
     if (state !== "completed" && state !== "failed" && state !== "cancelled") {
       this.counts.unfinished += 1;
@@ -60,14 +68,14 @@ export class RunGroup {
   }
 
   addJob(view: ClusterView, job: Job): void {
-    this.add({ id: job.id, state: job.state, durationMillis: durationOf(job, 0) });
+    this.#count({ id: job.id, state: job.state, durationMillis: durationOf(job, 0) });
     if (!isJobFinished(job)) return;
     this.counts.retries += retriesOf(view, job);
     if (isFlaky(view, job)) this.counts.flaky += 1;
     if (this.sample.length < SAMPLE_RUNS) this.sample.push(job);
   }
 
-  /** `runs` are the newest ones, newest first. */
+  /** `runs` are those of `sample`, newest first. */
   summary(runs: readonly PastRun[]): JobHistory {
     const waits = runs.flatMap(({ waitMillis }) => waitMillis ?? []);
     return JobHistory.fromPartial({
@@ -80,7 +88,10 @@ export class RunGroup {
       usualMillis: this.usualMillis(),
       usualWaitMillis: median(waits),
       worstWaitMillis: waits.length === 0 ? undefined : Math.max(...waits),
-      recent: runs.slice(0, RECENT_RUNS).reverse(),
+      recent: [...runs, ...this.#others]
+        .sort((a, b) => b.submittedAt - a.submittedAt)
+        .slice(0, RECENT_RUNS)
+        .reverse(),
     });
   }
 }

@@ -53,6 +53,8 @@ function runMessage(
     state,
     timezone: firing.timezone,
     failedStep: firing.failedStep,
+    outOfDate: firing.outOfDate,
+    missedAfter: firing.missedAfter,
     flowId,
     durationMillis:
       startedAt === undefined

@@ -16,11 +16,17 @@ import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
 import { done } from "../../records/cluster-schema.ts";
 import {
   backfillRecord,
+  backfillTimeRecord,
   effectsField,
   scheduleRecord,
   waitingRunRecord,
 } from "../../records/schedule-record.ts";
-import { backfill, schedule, scheduleWithNextRuns } from "../../records/schedule-schema.ts";
+import {
+  backfill,
+  backfillTime,
+  schedule,
+  scheduleWithNextRuns,
+} from "../../records/schedule-schema.ts";
 import { time } from "../../records/schema-parts.ts";
 import { chosenId } from "../http/chosen-id.ts";
 import { count, flag, queryOf, readSpecDocument, validate } from "../http/input.ts";
@@ -149,10 +155,11 @@ export const SCHEDULE_OPERATIONS: readonly Operation[] = [
       historyBefore: query.before === undefined ? undefined : Math.max(1, Date.parse(query.before)),
     }),
     response: scheduleWithNextRuns,
-    toJson: ({ schedule: found, next, waitingRuns }) => ({
+    toJson: ({ schedule: found, next, waitingRuns, incompleteUntil }) => ({
       ...(found === undefined ? {} : scheduleRecord(found)),
       next: next.map((at) => new Date(at).toISOString()),
       waitingRuns: waitingRuns.map(waitingRunRecord),
+      ...(incompleteUntil && { incompleteUntil: new Date(incompleteUntil).toISOString() }),
     }),
   }),
   // An administrator may change the times of another user's schedule, but not its jobs.
@@ -195,14 +202,11 @@ export const SCHEDULE_OPERATIONS: readonly Operation[] = [
     }),
     request: ({ id, body, newId }) => ({ name: id, backfillId: newId, ...body }),
     level: ({ fromStep, onlyStep }) => (fromStep || onlyStep ? V1_LEVEL : 0),
-    response: backfillAnswer.extend({
-      effects: runEffects,
-      times: z.array(z.object({ at: time, skip: z.boolean() })),
-    }),
+    response: backfillAnswer.extend({ effects: runEffects, times: z.array(backfillTime) }),
     toJson: (response) => ({
       ...showBackfill(response),
       ...effectsField(response.effects),
-      times: response.times.map(({ at, skip }) => ({ at: new Date(at).toISOString(), skip })),
+      times: response.times.map(backfillTimeRecord),
     }),
   }),
   idempotentWrite(SchedulesService.cancelBackfill, cancelBackfill, {

@@ -258,7 +258,7 @@ function whySelected(model: Model, ui: UiState): string {
     const { alerts: [alert] = [], history = [] } = chosenSchedule(ui) ?? {};
     if (alert !== undefined) return alertText(alert);
     const last = history.at(-1);
-    return last === undefined || last.jobs.length > 0 ? "" : firingText(last);
+    return last === undefined || last.outcome === "started" ? "" : firingText(last);
   }
   const job = jobAtCursor(model, ui);
   return job === undefined ? "" : waitReason(job, model);

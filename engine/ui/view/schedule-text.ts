@@ -28,12 +28,15 @@ export function withTriggers(times: string, { needs = [], webhook }: Triggers = 
 type Started = {
   readonly jobs: readonly { readonly state: string }[];
   readonly flowState: string;
+  /** Absent from the response of an older server. */
+  readonly state?: string | undefined;
 };
 
-type Firing = Pick<ScheduleFiring, "outcome" | "detail"> & Started;
+type Firing = Pick<ScheduleFiring, "outcome" | "detail" | "missedAfter"> & Started;
 
-/** The state of the run's flow, or else of its most significant job. Empty if it has no jobs. */
-function runState({ jobs, flowState }: Started): string {
+/** The recorded result. Until then, the state of its flow or its most significant job, if any. */
+function runState({ jobs, flowState, state: recorded }: Started): string {
+  if (recorded && recorded !== "running") return recorded;
   const states = jobs.map(({ state }) => state);
   const state = SIGNIFICANT_FIRST.find((one) => states.includes(one));
   return flowState || state || (jobs.length === 0 ? "" : "deleted");
@@ -47,7 +50,7 @@ export const runText = (firing: Firing): string =>
 
 /** `started (completed)`, `skipped: 4yjcfsa39vcn was still active` */
 export function firingText(firing: Firing): string {
-  const { outcome, detail } = firing;
+  const { outcome, detail, missedAfter } = firing;
   switch (outcome) {
     case "started":
       return `started (${runState(firing)})`;
@@ -57,10 +60,36 @@ export function firingText(firing: Firing): string {
     case "waiting":
       return `waiting for ${detail}`;
     case "missed":
-      return "missed: paused, or too late to start";
+      return `missed${missedAfter ? ` (and ${missedAfter} more)` : ""}: ${detail || "paused, or too late to start"}`;
     default:
       return `${outcome}: ${detail}`;
   }
+}
+
+/** What the state of a run that started does not show: `out of date: publish`, `jobs deleted`. */
+export function runNotes(
+  run: Pick<ScheduleFiring, "outOfDate" | "missedAfter" | "isExpired">,
+): readonly string[] {
+  return [
+    run.outOfDate && `out of date: ${cleanLine(run.outOfDate)}`,
+    run.missedAfter && `missed ${run.missedAfter} after it`,
+    run.isExpired && "jobs deleted",
+  ].flatMap((note) => note || []);
+}
+
+type GridRun = Pick<ScheduleFiring, "failedStep" | "outOfDate" | "missedAfter"> & {
+  readonly state: string;
+  readonly steps: readonly { readonly name: string; readonly state: string }[];
+};
+
+/** The step that has failed or is running, after `prefix`, and the notes of the run. */
+export function runDetails(run: GridRun, prefix = ""): string {
+  const { state, steps, failedStep } = run;
+  const found = state === "completed" ? undefined : steps.find((step) => step.state === state);
+  const name = (state === "failed" && failedStep) || found?.name;
+  const step =
+    name === undefined || (steps.length === 1 && !failedStep) ? [] : [prefix + cleanLine(name)];
+  return [...step, ...runNotes({ ...run, isExpired: steps.length === 0 })].join("; ");
 }
 
 /** `running: 3 of 7 done (2 completed, 1 skipped), 2 running` */

@@ -42,9 +42,9 @@ export function originText(job: Job): string {
   return `${originName(job)} ${date.slice("YYYY-".length, "YYYY-MM-DD".length)}`;
 }
 
-/** A run that did not start, or whose jobs have expired, has a dash. */
+/** A run that did not start, or whose result is not known, has a dash. */
 export const runTone = ({ state }: { readonly state: string }): ReturnType<typeof stateTone> =>
-  stateTone({ state: state === "" || state === "expired" ? "skipped" : state });
+  stateTone({ state: ["", "expired", "unknown"].includes(state) ? "skipped" : state });
 
 /** What precedes the name of a job in a list without headings; empty if it adds nothing. */
 export const originPrefix = (job: Job): string =>

@@ -1,5 +1,4 @@
 import type { ScheduleRun } from "../../../client/client.ts";
-import { cleanLine } from "../../../lib/clean-text.ts";
 import { formatDuration } from "../../../lib/format-duration.ts";
 import { fit, fitRight, formatAge } from "../format.ts";
 import type { Scene } from "../frame.ts";
@@ -8,7 +7,7 @@ import { stateTone } from "../job-rows.ts";
 import { bold, type Line, plainLine, span } from "../line.ts";
 import { runDate, runTone } from "../runs/run-text.ts";
 import { chosenSchedule, listedRuns, selectedRun } from "../schedule-selection.ts";
-import { backfillText, firingText } from "../schedule-text.ts";
+import { backfillText, firingText, runDetails } from "../schedule-text.ts";
 import { timingText } from "./schedule-screen.ts";
 
 const [STATE, TOOK, AGE, CAUSE, ID] = [12, 7, 5, 9, 13];
@@ -39,7 +38,7 @@ export function runsScreen({ ui, size, now }: Scene, rows: number): readonly Lin
     const { glyph, tone } = runTone(run);
     const took = durationMillis === undefined ? "-" : formatDuration(durationMillis);
     return [
-      span(fit(runDate(scheduledAt, timezone), date)),
+      span(fit(runDate(scheduledAt, run.timezone ?? timezone), date)),
       span(fit(`${glyph} ${state || outcome}`, STATE), tone),
       span(`${fitRight(took, TOOK)}${fitRight(formatAge(now - scheduledAt), AGE)}  `, "muted"),
       ...(state === ""
@@ -56,11 +55,12 @@ export function runsScreen({ ui, size, now }: Scene, rows: number): readonly Lin
 }
 
 /** A glyph for each step, and the name of the one that failed or is running. */
-function stepMarks({ steps, state }: ScheduleRun): Line {
+function stepMarks(run: ScheduleRun): Line {
+  const { steps } = run;
   const marks = steps.length > STEP_MARKS_MAX ? [] : steps.map(stateTone);
-  const decisive = state === "completed" ? undefined : steps.find((step) => step.state === state);
+  const details = runDetails(run);
   return [
     ...marks.map(({ glyph, tone }) => span(glyph, tone)),
-    span(decisive === undefined || steps.length === 1 ? "" : ` ${cleanLine(decisive.name)}`),
+    span(details === "" || marks.length === 0 ? details : ` ${details}`),
   ];
 }

@@ -200,7 +200,7 @@ function Firing({
   const { jobs, at, flow } = firing;
   const [view, id] =
     flow === undefined ? (["job", jobs[0]?.id] as const) : (["flow", flow] as const);
-  const words = `${timeIn(timezone, at)}: ${runText(firing)}`;
+  const words = `${timeIn(firing.timezone ?? timezone, at)}: ${runText(firing)}`;
   const { glyph, tone } = firingMark(firing);
   const mark = (
     <>
@@ -210,7 +210,7 @@ function Firing({
   );
   return (
     <li title={words} className={`tone-${tone}`}>
-      {id === undefined ? mark : <Link to={{ view, id }}>{mark}</Link>}
+      {id === undefined || firing.expired ? mark : <Link to={{ view, id }}>{mark}</Link>}
     </li>
   );
 }

@@ -4,7 +4,7 @@ import { localTime } from "../../../lib/local-time.ts";
 import type { ScheduleRunsRecord } from "../../../records/history-schema.ts";
 import { stateTone } from "../../view/job-rows.ts";
 import { runDate, runTone } from "../../view/runs/run-text.ts";
-import { firingText } from "../../view/schedule-text.ts";
+import { firingText, runDetails } from "../../view/schedule-text.ts";
 import type { Route } from "../route.ts";
 import { relativeTime, timeIn } from "../times.ts";
 import { Link } from "./link.tsx";
@@ -50,7 +50,9 @@ export function RunGrid({ grid: { steps, runs }, timezone }: RunGridProps) {
             {runs.map((run) => (
               <td key={runKey(run)}>
                 <span>
-                  {localTime(Date.parse(run.scheduledAt), timezone).slice(5, 16).replace("T", " ")}
+                  {localTime(Date.parse(run.scheduledAt), run.timezone ?? timezone)
+                    .slice(5, 16)
+                    .replace("T", " ")}
                 </span>
               </td>
             ))}
@@ -89,13 +91,12 @@ export function RunList({ grid, timezone, now }: RunListProps) {
 }
 
 function RunLine({ run, timezone, now }: RunProps & { readonly now: number }) {
-  const { state, outcome, durationMillis, steps } = run;
+  const { state, outcome, durationMillis, timezone: ownZone = timezone } = run;
   const at = Date.parse(run.scheduledAt);
   const { glyph, tone } = runTone(run);
   const to = routeTo(run);
-  const date = runDate(at, timezone);
-  const step = state === "completed" ? undefined : steps.find((one) => one.state === state);
-  const details = step === undefined || steps.length === 1 ? "" : `at ${step.name}`;
+  const date = runDate(at, ownZone) + (ownZone === timezone ? "" : ` (${ownZone})`);
+  const details = runDetails(run, "at ");
   return (
     <tr>
       <th scope="row">{to === null ? date : <Link to={to}>{date}</Link>}</th>
@@ -119,15 +120,15 @@ const tookText = (millis: number | null): string =>
   millis === null ? "" : `, ${formatDuration(millis)}`;
 
 function routeTo({ flow, steps: [first] }: Run): Route | null {
-  if (flow !== null) return { view: "flow", id: flow };
-  return first === undefined ? null : { view: "job", id: first.id };
+  if (first === undefined) return null;
+  return flow === null ? { view: "job", id: first.id } : { view: "flow", id: flow };
 }
 
 type RunProps = { readonly run: Run; readonly timezone: string };
 
 function RunHeading({ run, longest, timezone }: RunProps & { readonly longest: number }) {
   const { scheduledAt, state, outcome, durationMillis } = run;
-  const words = `${timeIn(timezone, scheduledAt)}: ${state || outcome}${tookText(durationMillis)}`;
+  const words = `${timeIn(run.timezone ?? timezone, scheduledAt)}: ${state || outcome}${tookText(durationMillis)}`;
   const { glyph, tone } = runTone(run);
   const to = routeTo(run);
   const bar = (
@@ -150,7 +151,7 @@ function StepCell({ run, name, timezone }: RunProps & { readonly name: string })
   const { glyph, tone } = stateTone(step);
   const attempts = step.retries === 0 ? "" : `, ${step.retries + 1} attempts`;
   const result = `${step.state}${tookText(step.durationMillis)}${attempts}`;
-  const words = `${name}, ${timeIn(timezone, run.scheduledAt)}: ${result}`;
+  const words = `${name}, ${timeIn(run.timezone ?? timezone, run.scheduledAt)}: ${result}`;
   const to: Route =
     run.flow === null ? { view: "job", id: step.id } : { view: "flow", id: run.flow, step: name };
   return (

@@ -276,6 +276,8 @@ export interface ScheduleRun {
   cause?: string | undefined;
   timezone?: string | undefined;
   failedStep?: string | undefined;
+  outOfDate?: string | undefined;
+  missedAfter?: number | undefined;
 }
 
 export interface RunStep {
@@ -2450,6 +2452,8 @@ function createBaseScheduleRun(): ScheduleRun {
     cause: undefined,
     timezone: undefined,
     failedStep: undefined,
+    outOfDate: undefined,
+    missedAfter: undefined,
   };
 }
 
@@ -2484,6 +2488,12 @@ export const ScheduleRun: MessageFns<ScheduleRun> = {
     }
     if (message.failedStep !== undefined) {
       writer.uint32(82).string(message.failedStep);
+    }
+    if (message.outOfDate !== undefined) {
+      writer.uint32(90).string(message.outOfDate);
+    }
+    if (message.missedAfter !== undefined) {
+      writer.uint32(96).uint32(message.missedAfter);
     }
     return writer;
   },
@@ -2581,6 +2591,22 @@ export const ScheduleRun: MessageFns<ScheduleRun> = {
             message.failedStep = reader.string();
             continue;
           }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.outOfDate = reader.string();
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.missedAfter = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2608,6 +2634,8 @@ export const ScheduleRun: MessageFns<ScheduleRun> = {
     message.cause = object.cause ?? undefined;
     message.timezone = object.timezone ?? undefined;
     message.failedStep = object.failedStep ?? undefined;
+    message.outOfDate = object.outOfDate ?? undefined;
+    message.missedAfter = object.missedAfter ?? undefined;
     return message;
   },
 };

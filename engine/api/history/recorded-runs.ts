@@ -1,0 +1,89 @@
+import type { PastRun } from "../../../proto/gen/nl/v1/history.ts";
+import { RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import type { Flow } from "../../state/flows/flow.ts";
+import { runsBefore } from "../../state/runs/read-runs.ts";
+import {
+  historyKey,
+  presentSchedule,
+  RUN_HISTORY,
+  type RunHistory,
+} from "../../state/runs/run-history.ts";
+import { hasStarted, isFlowRun } from "../../state/runs/run-state.ts";
+import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
+import { TRIAL_RUN_INDEX } from "../../state/schedules/schedule-link.ts";
+import { scheduledSpecs } from "../../state/schedules/start-run.ts";
+import type { Period } from "./period.ts";
+import { filterInSlices, mapInSlices, type Sliced } from "./slices.ts";
+
+export type NamedRun = { readonly name: string; readonly principal: string; readonly run: PastRun };
+
+type RecordedRuns = {
+  readonly flows: NamedRun[];
+  /** The runs of a single job that has been deleted. A stored job describes itself. */
+  readonly deletedJobs: NamedRun[];
+};
+
+type Search = Period & { readonly fits: (name: string) => boolean; readonly schedulesMax: number };
+
+/** The runs of the matching schedules that were submitted in a period. */
+export function* recordedRuns(view: ClusterView, search: Search): Sliced<RecordedRuns> {
+  const { fits, since, until, schedulesMax } = search;
+  const found: RecordedRuns = { flows: [], deletedJobs: [] };
+  const histories = [...view.records(RUN_HISTORY).values()].filter(({ schedule }) =>
+    fits(schedule),
+  );
+  let schedules = 0;
+  for (const history of histories) {
+    const records = yield* filterInSlices(runsBefore(view, historyKey(history)), (run) => {
+      const at = run.submittedAt ?? run.at;
+      return hasStarted(run) && run.state !== "unknown" && at >= since && at < until;
+    });
+    yield* addRuns(view, found, { history, records });
+    if (records.length > 0 && ++schedules === schedulesMax) break;
+    yield;
+  }
+  return found;
+}
+
+/** Whether a record stands for this flow. A trial names a schedule too, but has none. */
+export function isRecorded(view: ClusterView, { schedule, jobs }: Flow): boolean {
+  if (schedule === "" || view.featureLevel < RUN_RECORDS_LEVEL) return false;
+  const job = jobs
+    .values()
+    .map(({ jobId }) => view.jobs.get(jobId))
+    .find(Boolean);
+  return job?.scheduled?.createdIndex !== TRIAL_RUN_INDEX;
+}
+
+function* addRuns(
+  view: ClusterView,
+  found: RecordedRuns,
+  { history, records }: { readonly history: RunHistory; readonly records: readonly ScheduledRun[] },
+): Sliced<void> {
+  const { schedule, principal } = history;
+  const key = historyKey(history);
+  const jobs = presentSchedule(view, key)?.jobs ?? [];
+  const spec = jobs.length === 1 ? scheduledSpecs(jobs)[0]?.spec : undefined;
+  yield* mapInSlices(
+    records,
+    () => 1,
+    (record) => {
+      const run = pastRun(record);
+      if (isFlowRun(record)) found.flows.push({ name: schedule, principal, run });
+      // The history of an array counts its elements, which the record does not have.
+      else if (!spec?.array && !view.scheduledJobs(key).byTime.has(record.at)) {
+        found.deletedJobs.push({ name: spec?.name || schedule, principal, run });
+      }
+    },
+  );
+}
+
+function pastRun(run: ScheduledRun): PastRun {
+  const { runId: id, state, at, submittedAt, startedAt, finishedAt, idleMillis = 0 } = run;
+  // As for other flows, the wait for the first start counts, but not that for a rerun.
+  const from = (isFlowRun(run) && run.rerunId === undefined ? submittedAt : null) ?? startedAt;
+  const durationMillis =
+    from === null || finishedAt === null ? undefined : Math.max(0, finishedAt - from - idleMillis);
+  return { id, state, submittedAt: submittedAt ?? at, durationMillis, retries: 0 };
+}
