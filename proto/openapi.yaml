@@ -7405,7 +7405,7 @@ components:
                 type: string
                 format: date-time
                 pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                description: "The first start of its jobs, while they are stored"
+                description: The first start of its jobs
               finishedAt:
                 type: string
                 format: date-time
@@ -7414,6 +7414,46 @@ components:
               idleMillis:
                 type: number
                 description: The part of that time that passed until a rerun
+              state:
+                type: string
+                description: "If it started: running, completed, failed, cancelled or unknown"
+              date:
+                type: string
+                description: The NL_SCHEDULED_DATE of its jobs
+              version:
+                type: string
+                description: "A hash of the schedule's jobs when the run started"
+              rerun:
+                type: string
+                description: "The latest rerun that counts: a job or a flow"
+              replaced:
+                type: array
+                items:
+                  type: object
+                  properties:
+                    id:
+                      type: string
+                    state:
+                      type: string
+                  required:
+                    - id
+                    - state
+                  additionalProperties: {}
+                description: "The earlier runs of this time, oldest first"
+              expired:
+                type: boolean
+                description: Its jobs have been deleted
+              timezone:
+                type: string
+                description: The time zone that its jobs were given
+              failedStep:
+                type: string
+              outOfDate:
+                type: string
+                description: "The first steps that are out of date, separated by commas"
+              missedAfter:
+                type: number
+                description: How many of the following times were missed too
             required:
               - at
               - outcome
@@ -7774,7 +7814,7 @@ components:
                 type: string
                 format: date-time
                 pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                description: "The first start of its jobs, while they are stored"
+                description: The first start of its jobs
               finishedAt:
                 type: string
                 format: date-time
@@ -7783,6 +7823,46 @@ components:
               idleMillis:
                 type: number
                 description: The part of that time that passed until a rerun
+              state:
+                type: string
+                description: "If it started: running, completed, failed, cancelled or unknown"
+              date:
+                type: string
+                description: The NL_SCHEDULED_DATE of its jobs
+              version:
+                type: string
+                description: "A hash of the schedule's jobs when the run started"
+              rerun:
+                type: string
+                description: "The latest rerun that counts: a job or a flow"
+              replaced:
+                type: array
+                items:
+                  type: object
+                  properties:
+                    id:
+                      type: string
+                    state:
+                      type: string
+                  required:
+                    - id
+                    - state
+                  additionalProperties: {}
+                description: "The earlier runs of this time, oldest first"
+              expired:
+                type: boolean
+                description: Its jobs have been deleted
+              timezone:
+                type: string
+                description: The time zone that its jobs were given
+              failedStep:
+                type: string
+              outOfDate:
+                type: string
+                description: "The first steps that are out of date, separated by commas"
+              missedAfter:
+                type: number
+                description: How many of the following times were missed too
             required:
               - at
               - outcome
@@ -7819,6 +7899,11 @@ components:
               - remedy
             additionalProperties: {}
           description: Runs that wait for their needs
+        incompleteUntil:
+          type: string
+          format: date-time
+          pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+          description: Runs up to this time may be missing from the history
       required:
         - name
         - description
@@ -8692,6 +8777,15 @@ components:
                 pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
               skip:
                 type: boolean
+              beforeRecords:
+                type: boolean
+                description: "It is older than the records, so it may have succeeded"
+              unknown:
+                type: boolean
+                description: "It has run, but its result is unknown"
+              outOfDate:
+                type: string
+                description: "The first steps that are out of date, separated by commas"
             required:
               - at
               - skip
@@ -9311,6 +9405,17 @@ components:
               state:
                 type: string
                 description: Empty if the run did not start
+              timezone:
+                type: string
+                description: The time zone that its jobs were given
+              failedStep:
+                type: string
+              outOfDate:
+                type: string
+                description: "The first steps that are out of date, separated by commas"
+              missedAfter:
+                type: number
+                description: How many of the following times were missed too
               flow:
                 type:
                   - string

@@ -1,4 +1,4 @@
-import type { Client, Schedule } from "../../engine/client/client.ts";
+import type { Client, Schedule, ScheduleFiring } from "../../engine/client/client.ts";
 import { scheduleRecord } from "../../engine/records/schedule-record.ts";
 import { backfillText, firingText } from "../../engine/ui/view/schedule-text.ts";
 import { command } from "../cli/command.ts";
@@ -28,12 +28,7 @@ export const scheduleGet = command({
       ...(except.length > 0 ? [["except", except.join(", ")] as const] : []),
       ...(await webhookFields(client, schedule)),
       ["next", paused ? "paused" : nextAt === 0 ? "never" : zonedTime(nextAt, timezone)],
-      [
-        "last",
-        last === undefined
-          ? "never"
-          : `${zonedTime(last.instant, last.timezone ?? timezone)} ${firingText(last)}`,
-      ],
+      ["last", lastRunText(last, timezone)],
       ["last success", lastSuccessText(schedule)],
       ["missed runs", `${schedule.missedRuns}`],
       ["alert rules", alertRulesText(schedule) || noRulesText(schedule)],
@@ -73,3 +68,8 @@ const noRulesText = ({ history }: Schedule): string =>
   history.at(-1)?.outcome === "skipped"
     ? "- (to be told of skipped runs, set alert: {no_success_for: DURATION})"
     : "-";
+
+const lastRunText = (last: ScheduleFiring | undefined, timezone: string): string =>
+  last === undefined
+    ? "never"
+    : `${zonedTime(last.instant, last.timezone ?? timezone)} ${firingText(last)}`;

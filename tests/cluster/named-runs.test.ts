@@ -358,4 +358,31 @@ describe.skipIf(isMissing("sandbox"))("the runs of schedules", () => {
     expect(await nl("map --attach sweep")).toMatchObject({ code: 0, stdout: "a,1\nb,1\nc,1\n" });
     expect((await nl("map --attach", repair)).stdout).toBe("b,1\n");
   });
+
+  test("outcomes, failed steps and out-of-date steps outlive the jobs", async () => {
+    const run = 'test "$NL_SCHEDULED_DATE" = 2020-01-01';
+    const jobs = {
+      fetch: { run: "true" },
+      check: { run, after: "fetch" },
+      publish: { run: "true", after: "check" },
+    };
+    await apply({ books: { ...TIMES, jobs }, single: { ...TIMES, run } });
+    const range = "--from 2020-01-01 --to 2020-01-02";
+    for (const name of ["books", "single"]) await nl(`schedule backfill ${name} ${range} --wait`);
+    const only = await nl(
+      "schedule backfill books --from 2020-01-01 --to 2020-01-01 --only check --wait",
+    );
+
+    await nl("rm -y", ...(await nl("ps --all -q")).stdout.trim().split("\n"));
+
+    expect(only.stderr).toContain("--from-step publish");
+    const { stdout } = await nl("schedule history books");
+    expect(stdout).toContain("started (completed); out of date: publish; jobs deleted");
+    expect(stdout).toContain("started (failed): check; jobs deleted");
+    expect((await nl(`schedule backfill books ${range} --dry-run`)).stderr).toContain(
+      "--from-step publish): 2020-01-01",
+    );
+    for (const name of ["books", "single"])
+      expect((await nl(`history ${name}`)).stdout).toContain("50%");
+  });
 });

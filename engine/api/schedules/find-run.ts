@@ -51,7 +51,7 @@ export function findRun(
   }
   const runs = selectedRuns(view, schedule, { text, period });
   const [run, other] = runs;
-  if (run === undefined) return err(noRun(view, schedule, { date: cleanLine(date), period }));
+  if (run === undefined) return err(noRun(view, schedule, { date: cleanLine(date), text }));
   if (other === undefined) return readable(view, schedule, run);
   const listed = runs.slice(-LISTED_MAX).map(({ at }) => dateOfRun(view, schedule, at));
   const more = runs.length > LISTED_MAX ? "…, " : "";
@@ -167,13 +167,17 @@ const hasDetails = (view: ClusterView, run: ScheduledRun): boolean =>
 function noRun(
   view: ClusterView,
   schedule: RunSource,
-  { date, period: [from] }: { readonly date: string; readonly period: Period },
+  { date, text }: { readonly date: string; readonly text: string },
 ): NlError {
+  const startIn = (zone: string): number =>
+    periodOf(text, zone || schedule.timezone)?.[0] ?? Number.POSITIVE_INFINITY;
   const message = `schedule ${schedule.id} has no stored run for ${date} (${schedule.timezone})`;
   const isRegular = (run: ScheduledRun): boolean =>
     run.missed !== undefined || run.cause === "time" || run.cause === "needs";
-  const before = runsBefore(view, schedule, from).take(COUNTED_MAX).find(isRegular);
-  if (before?.missed !== undefined && from <= before.missed.until) {
+  const before = runsBefore(view, schedule, startIn(schedule.timezone))
+    .take(COUNTED_MAX)
+    .find(isRegular);
+  if (before?.missed !== undefined && startIn(before.timezone) <= before.missed.until) {
     const since = localTime(before.at, before.timezone);
     return nlError(
       "not_found",
@@ -181,7 +185,10 @@ function noRun(
       historyHint(schedule),
     );
   }
-  const isOlder = from <= (historyOf(view, schedule)?.unknownUntil ?? 0);
+  const { unknownUntil = 0, expiredTimezones = [] } = historyOf(view, schedule) ?? {};
+  const isOlder = [schedule.timezone, ...expiredTimezones].some(
+    (zone) => startIn(zone) <= unknownUntil,
+  );
   return nlError(
     "not_found",
     isOlder ? `${message}: its records of that time have expired` : message,

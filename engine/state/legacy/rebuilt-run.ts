@@ -19,7 +19,7 @@ import {
   type ScheduledRun,
 } from "../runs/scheduled-run.ts";
 import { BACKFILL } from "../schedules/backfill.ts";
-import type { Firing } from "../schedules/schedule.ts";
+import type { Firing, Schedule } from "../schedules/schedule.ts";
 import type { ScheduleKey } from "../schedules/scheduled-jobs.ts";
 import { predatesRestore } from "../snapshot/restored-index.ts";
 import { SortedChunks } from "../store/sorted-chunks.ts";
@@ -157,6 +157,12 @@ function fromFiring(view: ClusterView, key: HistoryKey, at: UnixMillis): Schedul
   if (firing?.outcome === "started") run = fromTombstones(view, run, firing);
   else if (firing !== undefined) run = { ...run, state: firing.outcome, detail: firing.detail };
   if (hasCompleted) return { ...run, state: "completed", detail: undefined, failedStep: undefined };
+  if (wasBackfilled(view, run)) return blankRun(key, at);
+  return withManualCause(run, schedule);
+}
+
+function withManualCause(run: ScheduledRun, schedule: Schedule | undefined): ScheduledRun {
+  const { at } = run;
   if (schedule?.manualWaiting?.includes(at)) return { ...run, cause: "manual" };
   return schedule?.withOwnValues?.includes(at)
     ? { ...run, cause: "manual", hasOwnValues: true }
@@ -223,6 +229,16 @@ function mayBeReplaced(view: ClusterView, run: ScheduledRun): boolean {
     !isLatest &&
     (view.records(BACKFILL).has(run.schedule) || predatesRestore(view, run.createdIndex))
   );
+}
+
+/** Whether the latest backfill may have given this time another result, with jobs that are deleted. */
+function wasBackfilled(view: ClusterView, { schedule, at, state }: ScheduledRun): boolean {
+  const backfill = view.records(BACKFILL).get(schedule);
+  if (backfill === undefined) return false;
+  const { from, to, nextAt, rerun, failed } = backfill;
+  if (at < from || at >= (nextAt ?? to + 1)) return false;
+  if (state === "completed") return rerun && (failed > 0 || backfill.state === "cancelled");
+  return state === "skipped" || state === "missed" || state === "refused";
 }
 
 const succeededFor = (view: ClusterView, { id }: HistoryKey): UnixMillis | undefined =>

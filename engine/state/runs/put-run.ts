@@ -42,15 +42,17 @@ export function trimRuns(
     .flatMap((at) => state.records(SCHEDULED_RUN).get(runRecordId(key, at)) ?? []);
   if (candidates.length === 0) return;
   const held: UnixMillis[] = [];
+  const timezones = new Set(history.expiredTimezones);
   let { unknownUntil } = history;
   for (const run of candidates) {
     if (isHeld(state, run)) held.push(run.at);
     else {
       applying.remove(SCHEDULED_RUN, run.id);
+      timezones.add(run.timezone);
       unknownUntil = Math.max(unknownUntil, run.missed?.until ?? run.at);
     }
   }
-  applying.put(RUN_HISTORY, { ...history, held, unknownUntil });
+  applying.put(RUN_HISTORY, { ...history, held, unknownUntil, expiredTimezones: [...timezones] });
 }
 
 function isHeld(view: ClusterView, run: ScheduledRun): boolean {

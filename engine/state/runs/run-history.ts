@@ -16,6 +16,8 @@ export type RunHistory = {
   readonly removedAt: UnixMillis | null;
   /** Up to this time, a time without a record may have had a run. */
   readonly unknownUntil: number;
+  /** The time zones of the deleted records, which decide the dates that they may have had. */
+  readonly expiredTimezones: readonly string[];
   /** The upgrade has yet to build the records before this time. 0 when it has finished. */
   readonly importBefore: number;
   /** The records beyond the limit that are kept although they have no jobs. */
@@ -56,6 +58,7 @@ export const RUN_HISTORY = indexedKind(
       principal: word(),
       removedAt: optional(),
       unknownUntil: number(),
+      expiredTimezones: list(word()),
       importBefore: number(),
       held: list(number<UnixMillis>()),
     },
@@ -82,6 +85,7 @@ export const emptyHistory = (key: HistoryKey, principal: string): RunHistory => 
   principal,
   removedAt: null,
   unknownUntil: 0,
+  expiredTimezones: [],
   importBefore: 0,
   held: [],
 });

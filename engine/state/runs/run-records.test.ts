@@ -221,6 +221,17 @@ describe("the upgrade", () => {
     expect(cluster.schedule.history).toEqual([]);
   });
 
+  test("does not trust a success that a failed backfill has replaced", () => {
+    const cluster = new RecordedSchedule({}, LINEAGE_LEVEL);
+    cluster.pass(1);
+    cluster.backfill(1, 100, 1);
+    cluster.collect(100);
+
+    cluster.upgrade();
+
+    expect(cluster.states).toEqual({ 1: "unknown" });
+  });
+
   test("of many runs takes several entries, between which jobs can be rerun and deleted", () => {
     const cluster = new RecordedSchedule({}, LINEAGE_LEVEL);
     for (let number = 1; number <= 1_100; number++) {

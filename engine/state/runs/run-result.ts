@@ -55,18 +55,21 @@ export function jobResult(view: ClusterView, jobId: string, runId: string): RunR
 
 export function withResult(run: ScheduledRun, result: RunResult): ScheduledRun {
   const { state, flowId, failedStep, outOfDate, rerunId, jobs } = result;
-  const isTimed = state !== "running" && !jobs.includes(undefined);
-  const timed = isTimed ? jobs.flatMap((job) => job ?? []) : [];
-  const { startedAt = null, finishedAt = null } = runTimes(timed);
-  return {
-    ...run,
-    state,
-    flowId,
-    failedStep,
-    outOfDate,
-    rerunId,
-    startedAt,
-    finishedAt,
-    idleMillis: idleMillis(timed) || undefined,
-  };
+  const times = state === "running" ? {} : timesAfter(run, jobs);
+  return { ...run, state, flowId, failedStep, outOfDate, rerunId, ...times };
+}
+
+function timesAfter(run: ScheduledRun, jobs: RunResult["jobs"]): Partial<ScheduledRun> {
+  const stored = jobs.flatMap((job) => job ?? []);
+  if (stored.length === jobs.length) {
+    const { startedAt = null, finishedAt = null } = runTimes(stored);
+    return { startedAt, finishedAt, idleMillis: idleMillis(stored) || undefined };
+  }
+  // The times of deleted steps are only in the record, so the later work is added to it.
+  const { finishedAt: before, submittedAt } = run;
+  const later = stored.filter((job) => (job.run?.startedAt ?? 0) >= (before ?? 0));
+  const { startedAt, finishedAt } = runTimes(later);
+  if (startedAt === undefined || finishedAt === undefined) return {};
+  if (before === null) return run.state === "running" ? { startedAt: submittedAt, finishedAt } : {};
+  return { finishedAt, idleMillis: (run.idleMillis ?? 0) + startedAt - before + idleMillis(later) };
 }

@@ -43,7 +43,7 @@ export type ScheduledRun = {
   /** Its newest flow; empty for the run of a single job. */
   readonly flowId: string;
   readonly submittedAt: number | null;
-  /** The first start and the last end of the jobs that count, once all have finished. */
+  /** The first start and the last end of the jobs that count, as of its latest result. */
   readonly startedAt: number | null;
   readonly finishedAt: number | null;
 } & Partial<RareFields>;

@@ -1,5 +1,6 @@
 import type { FlowDetail, FlowRecord } from "../../../records/flow-schema.ts";
-import type { ScheduleRecord } from "../../../records/schedule-schema.ts";
+import type { BackfillTimeRecord, ScheduleRecord } from "../../../records/schedule-schema.ts";
+import { backfillNotes } from "../../view/runs/backfill-notes.ts";
 import { runChangeFacts } from "../actions.ts";
 import { quoted } from "../job-draft.ts";
 import { problemMessage, request } from "../request.ts";
@@ -89,9 +90,16 @@ export function Backfill({ schedule: { name, timezone, jobs }, onClose }: Backfi
     const rerun = "Successful runs" in values;
     const body = { from: values["From"], to: values["To"], maxParallel, rerun, fromStep, onlyStep };
     const path = `/v1/schedules/${encodeURIComponent(name)}/backfill`;
+    const planned = await request<{ readonly times: readonly BackfillTimeRecord[] }>("POST", path, {
+      body: { ...body, dryRun: true },
+    });
     const answer = await request("POST", path, { body, key });
     if (!answer.ok) return problemMessage(answer.error);
-    toasts.show(`Backfill of ${name} started`, "ok");
+    const notes = backfillNotes(planned.ok ? planned.value.times : [], timezone);
+    toasts.show(
+      [`Backfill of ${name} started`, ...notes].join("; "),
+      notes.length > 0 ? "warn" : "ok",
+    );
     return "";
   };
   const form = { parameters, command, onClose };
