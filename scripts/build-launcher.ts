@@ -27,6 +27,7 @@ if (text !== (await Bun.file(OUTPUT).text())) {
   process.exit(1);
 }
 console.log(`the launcher's builds match launcher.c (zig ${ZIG_VERSION})`);
+if (process.argv.includes("--check")) console.log("1 passed, 0 failed");
 
 /** Returns the command that runs it. */
 async function installCompiler(): Promise<readonly string[]> {

@@ -11,6 +11,7 @@ const hasScenarios = existsSync(SCENARIOS);
 
 const PARTS = [
   ...(hasScenarios ? ['scripts/bun scripts/scenarios.ts "$NL_ETCD_SCENARIOS"'] : []),
+  "scripts/bun scripts/build-launcher.ts --check",
   // The tests use other seeds.
   "scripts/bun scripts/sim.ts --layer all --seeds 5000 --from 10000 --shrink",
   "scripts/bun scripts/sim.ts --layer sqlite --seeds 40 --from 10000 --shrink",

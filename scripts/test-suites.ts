@@ -130,6 +130,9 @@ export const SUITES: readonly Suite[] = [
     isOptional: true,
     programs: {
       "qemu-system-x86_64": "qemu-system-x86",
+      "qemu-system-aarch64": "qemu-system-arm",
+      cpio: "cpio",
+      mmdebstrap: "mmdebstrap",
       debootstrap: "debootstrap",
       "mkfs.ext4": "e2fsprogs",
       ssh: "openssh-client",
