@@ -69,7 +69,7 @@ function releaseCommand(
   const needed = view.records(SCHEDULE).get(name);
   if (needed?.principal !== dependent.principal) return `remove ${name} from needs`;
   const isOwnFirst =
-    own !== null && (blockedRun(needed, own) || isResumable(view, runAt(view, needed, own)));
+    own !== null && (blockedRun(needed, own) || jobToResume(view, runAt(view, needed, own)));
   const at = isOwnFirst ? own : (substitute ?? own);
   const repair = at === null ? null : repairCommand(view, needed, at);
   // A backfill cannot repeat a manual run, but it can run the dependent without its needs.
