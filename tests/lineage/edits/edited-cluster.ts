@@ -64,10 +64,14 @@ export class EditedCluster extends ApiCluster {
     return summary(value(started).effects);
   }
 
-  /** Runs the backfill that nl recommends for the oldest waiting run. */
-  followRemedy(name: string): Promise<string[]> {
+  /** What nl recommends for the oldest waiting run. */
+  remedy(name: string): string {
     const schedule = this.#schedule(name);
-    const { remedy } = waitingRun(this.state, schedule, schedule.blocked?.[0]?.at ?? this.now);
+    return waitingRun(this.state, schedule, schedule.blocked?.[0]?.at ?? this.now).remedy;
+  }
+
+  followRemedy(name: string): Promise<string[]> {
+    const remedy = this.remedy(name);
     const [, target = remedy, from = ""] = /backfill (\S+) --from (\S+)/.exec(remedy) ?? [];
     return this.backfill(target, from);
   }

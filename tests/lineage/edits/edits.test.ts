@@ -114,7 +114,13 @@ test("resuming names the runs that catch up", async () => {
 
   const effects = await nl.put("load", { ...daily(18), paused: false });
 
-  expect(effects).toEqual(["dropped load 01T18", "owed load 02T18"]);
+  expect(effects).toEqual([
+    "dropped load 01T18",
+    "dropped report 01T20",
+    "dropped index 01T18",
+    "owed load 02T18",
+  ]);
+  expect(nl.runs("report")).toEqual(["01T20 skipped", "02T20 completed"]);
   expect(nl.runs("load")).toEqual(["01T18 missed", "02T18 completed"]);
 });
 
@@ -199,8 +205,10 @@ describe("a waiting run", () => {
     await nl.put("load", daily("3,9"));
 
     const effects = await nl.backfill("load", "2027-03-01");
+    const remedy = nl.remedy("report");
     nl.rerunFailed();
 
+    expect(remedy).toContain("nl flow rerun load --date 2027-03-01T18:00:00Z --failed");
     expect(effects).toEqual(["held report 01T20", "held index 01T18"]);
     expect(nl.runs("report")).toEqual(["01T20 completed"]);
   });

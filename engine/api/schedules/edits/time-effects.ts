@@ -64,18 +64,12 @@ function overdueTimes(schedule: Schedule, now: UnixMillis): Overdue | null {
 }
 
 /** New times count from the present, so `catch_up` does not apply to the old ones. */
-function dropOverdue({ view, before }: Edit, overdue: Overdue | null): Effects {
+function dropOverdue(edit: Edit, overdue: Overdue | null): Effects {
+  const { before } = edit;
   if (overdue === null) return { effects: [] };
   const runs = { of: before, instants: [overdue.at], count: overdue.count };
   const remedy = backfillCommand(before.id, localDate(overdue.at, before.timezone), "today");
-  const skipped = dependents(view, before).flatMap((of) => {
-    const instants = (of.blocked ?? []).map(({ at }) => at).filter((at) => at >= overdue.at);
-    return effectOn(
-      { of, instants },
-      "dropped",
-      `will stop waiting for ${before.id}, and be skipped`,
-    );
-  });
+  const skipped = skippedDependents(edit, overdue.at, Number.POSITIVE_INFINITY);
   const own = effectOn(runs, "dropped", `will be dropped, not caught up; instead: ${remedy}`);
   return {
     dropped: [{ ...overdue, schedule: before.id, timezone: before.timezone }],
@@ -83,7 +77,17 @@ function dropOverdue({ view, before }: Edit, overdue: Overdue | null): Effects {
   };
 }
 
-function catchUp({ before, after, now }: Edit): readonly RunEffect[] {
+/** The runs that wait for the missed times from `from` up to, but not including, `end`. */
+function skippedDependents({ view, before }: Edit, from: number, end: number): RunEffect[] {
+  const predicate = `will stop waiting for ${before.id}, and be skipped`;
+  return dependents(view, before).flatMap((of) => {
+    const instants = (of.blocked ?? []).map(({ at }) => at).filter((at) => at >= from && at < end);
+    return effectOn({ of, instants }, "dropped", predicate);
+  });
+}
+
+function catchUp(edit: Edit): readonly RunEffect[] {
+  const { before, after, now } = edit;
   const overdue = before.paused && !after.paused ? overdueTimes(after, now) : null;
   if (overdue === null) return [];
   const all = { of: after, instants: [overdue.at], count: overdue.count };
@@ -94,6 +98,7 @@ function catchUp({ before, after, now }: Edit): readonly RunEffect[] {
   const count = overdue.count - owedCount;
   return [
     ...(count > 0 ? effectOn({ ...all, count }, "dropped", "will stay missed (catch_up)") : []),
+    ...skippedDependents(edit, overdue.at, Math.min(...instants)),
     ...effectOn({ of: after, instants }, "owed", late),
   ];
 }
