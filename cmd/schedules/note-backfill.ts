@@ -2,8 +2,8 @@ import type { Client, Schedule } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { localDate } from "../../engine/lib/local-time.ts";
 import { HISTORY_PAGE_MAX } from "../../engine/model/schedule.ts";
+import { backfillNotes } from "../../engine/records/backfill-notes.ts";
 import { backfillTimeRecord } from "../../engine/records/schedule-record.ts";
-import { backfillNotes } from "../../engine/ui/view/runs/backfill-notes.ts";
 import { runText } from "../../engine/ui/view/schedule-text.ts";
 import type { World } from "../cli/world.ts";
 

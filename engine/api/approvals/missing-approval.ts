@@ -1,7 +1,7 @@
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Dependency } from "../../model/job-spec.ts";
-import { hasStarted } from "../../state/approvals/is-gated.ts";
+import { hasJobStarted } from "../../state/approvals/is-gated.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { wasNotNeeded } from "../../state/flows/not-needed.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
@@ -39,7 +39,7 @@ export function rejectMissingApproval(
     const rejection = job ? rejectUncovered(job) : rejectDeleted(view, latest.id, mayHaveBlocked);
     if (rejection !== null) return rejection;
     if (job === undefined || job.state === "completed" || isCovered(job)) continue;
-    for (const before of requiredJobs(view, job)) ids.set(before, !hasStarted(job));
+    for (const before of requiredJobs(view, job)) ids.set(before, !hasJobStarted(job));
   }
   return null;
 }

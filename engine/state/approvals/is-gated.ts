@@ -7,7 +7,7 @@ import { specOf } from "../jobs/spec-of.ts";
 /** Bounds the work of one removal. A longer chain of jobs that never started counts as gated. */
 const VISITS_MAX = 200;
 
-export const hasStarted = ({ run }: Job): boolean => (run?.startedAt ?? null) !== null;
+export const hasJobStarted = ({ run }: Job): boolean => (run?.startedAt ?? null) !== null;
 
 /**
  * What the tombstone of this job records: whether it has `approve`, or never started after a job
@@ -15,7 +15,7 @@ export const hasStarted = ({ run }: Job): boolean => (run?.startedAt ?? null) !=
  */
 export function isGated(view: ClusterView, job: Job): boolean {
   if (view.featureLevel < V1_LEVEL) return false;
-  if (hasStarted(job) || job.links?.array) return specOf(job.spec).approve !== "";
+  if (hasJobStarted(job) || job.links?.array) return specOf(job.spec).approve !== "";
   const ids = new Set<string>([job.id]);
   for (const id of ids) {
     if (isGate(view, id as JobId) || ids.size > VISITS_MAX) return true;
@@ -30,4 +30,4 @@ function isGate(view: ClusterView, id: JobId): boolean {
 }
 
 const possibleBlockers = (job: Job | undefined): readonly Dependency[] =>
-  job === undefined || hasStarted(job) ? [] : specOf(job.spec).after;
+  job === undefined || hasJobStarted(job) ? [] : specOf(job.spec).after;

@@ -1,6 +1,6 @@
+import { backfillNotes } from "../../../records/backfill-notes.ts";
 import type { FlowDetail, FlowRecord } from "../../../records/flow-schema.ts";
 import type { BackfillTimeRecord, ScheduleRecord } from "../../../records/schedule-schema.ts";
-import { backfillNotes } from "../../view/runs/backfill-notes.ts";
 import { runChangeFacts } from "../actions.ts";
 import { quoted } from "../job-draft.ts";
 import { problemMessage, request } from "../request.ts";

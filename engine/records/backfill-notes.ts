@@ -1,6 +1,6 @@
-import { cleanLine } from "../../../lib/clean-text.ts";
-import { localDate } from "../../../lib/local-time.ts";
-import type { BackfillTimeRecord } from "../../../records/schedule-schema.ts";
+import { cleanLine } from "../lib/clean-text.ts";
+import { localDate } from "../lib/local-time.ts";
+import type { BackfillTimeRecord } from "./schedule-schema.ts";
 
 const LISTED_MAX = 7;
 
