@@ -2,6 +2,7 @@ import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Client } from "../../engine/client/client.ts";
 import { pause } from "../../engine/client/pause.ts";
+import { drainRequest } from "../../engine/model/node/drain-request.ts";
 import type { NodeConfig } from "../../engine/model/node/node-config.ts";
 import type { NodeLogger } from "../../engine/node/bun-platform.ts";
 import { isWorkerOnly, KnownServers } from "../../engine/node/known-servers.ts";
@@ -106,13 +107,16 @@ const withRetries = (client: Draining, over: AbortSignal): Pick<Client, "listNod
 
 async function startDrain(client: Draining, node: OwnNode, millis: number): Promise<void> {
   const { nodeId, directory } = node;
-  const { drain, drainDeadlineAt } = findNode(orFail(await client.listNodes()).nodes, nodeId);
+  const own = findNode(orFail(await client.listNodes()).nodes, nodeId);
+  const { drain, drainDeadlineAt } = own;
   const deadlineMillis = jobDeadlineMillis(millis);
   if (drain === undefined) writeFileSync(markerPath(directory), "", { mode: 0o600 });
   else if (drainDeadlineAt > 0 && drainDeadlineAt <= Date.now() + deadlineMillis) return;
   // Another user's drain keeps its message, so the next start does not undo it.
-  const message = drain?.message ?? EXIT_MESSAGE;
-  orFail(await client.drainNode({ nodeId, deadlineMillis, message }));
+  const message = drain === undefined ? EXIT_MESSAGE : null;
+  orFail(
+    await client.drainNode(drainRequest(own, { deadline: deadlineMillis, message }, Date.now())),
+  );
 }
 
 /** Undoes the drain of the previous exit, and no other, as soon as there is a leader. */

@@ -1,4 +1,5 @@
 import type { Client, ListMembersResponse } from "../../engine/client/client.ts";
+import { leaveMillis } from "../../engine/model/node/drain-request.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { givenDuration } from "../cli/input/duration-flag.ts";
 import { answered, TIMEOUT_ARG, waitLimit } from "../cli/input/wait-timeout.ts";
@@ -19,7 +20,7 @@ type Leaving = CommandContext & {
 
 export const DEADLINE_ARG = valueFlag(
   "TIME",
-  "Time allowed for running jobs to finish (default 1h)",
+  "Time allowed for running jobs to finish (default 1h, or unchanged)",
 );
 
 export const clusterLeave = command({
@@ -56,13 +57,18 @@ export const clusterLeave = command({
   },
 });
 
-export function leaveDeadline(invocation: Invocation): number {
-  return givenDuration("deadline", invocation.text("deadline") ?? "1h");
+export function leaveDeadline(invocation: Invocation): number | null {
+  const text = invocation.text("deadline");
+  return text === null ? null : givenDuration("deadline", text);
 }
 
 /** Starts the drain that ends with the node's removal. */
-export async function startLeave(leaving: Leaving, deadlineMillis: number): Promise<void> {
+export async function startLeave(leaving: Leaving, deadline: number | null): Promise<void> {
   const { client, nodeId, limit, world } = leaving;
+  const { nodes } = await answered(client.listNodes(), { limit, world });
+  // The cluster explains an unknown name.
+  const node = nodes.find(({ id }) => id === nodeId) ?? { id: nodeId, drainDeadlineAt: 0 };
+  const deadlineMillis = leaveMillis(node, deadline, world.now());
   await answered(client.removeMember({ nodeId, deadlineMillis }), { limit, world });
   await limit.within(reportRunningJobs(client, { nodeId, deadlineMillis }, world));
 }

@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
 import type { Node } from "../../engine/client/client.ts";
 import { ok } from "../../engine/lib/result.ts";
-import { quorumWarning } from "../../engine/ui/view/drains/drain-request.ts";
-import type { WaitLimit } from "../cli/input/wait-timeout.ts";
+import { leaveMillis, quorumWarning } from "../../engine/model/node/drain-request.ts";
+import { createWaitLimit, type WaitLimit } from "../cli/input/wait-timeout.ts";
 import { becomesDrained, findNode } from "./drain.ts";
 
 test.each([
@@ -42,4 +42,27 @@ test("a host name names its node, unless it has several", () => {
 
   expect(findNode(nodes, "one").id).toBe("n1");
   expect(() => findNode(nodes, "two")).toThrow("host two has several nodes");
+});
+
+test("no call is sent after the wait has ended", async () => {
+  const node = { id: "n1", eligibility: "draining", running: 1, assigned: 0 } as Node;
+  const timeout = new AbortController();
+  let calls = 0;
+  const listNodes = async () => ok({ nodes: [node], index: ++calls });
+  const onLeft = (): void => queueMicrotask(() => timeout.abort());
+  const limit = createWaitLimit(timeout.signal);
+
+  await becomesDrained({ listNodes }, { nodeId: "n1", limit, onLeft, onUncopied: () => {} });
+
+  expect(calls).toBe(1);
+});
+
+test("a leaving node keeps the deadline of an earlier drain, unless another is given", () => {
+  const node = { id: "n1", drainDeadlineAt: 0 };
+  const drain = { message: "" };
+
+  expect(leaveMillis(node, null, 1_000)).toBe(3_600_000);
+  expect(leaveMillis({ ...node, drain, drainDeadlineAt: 9_000 }, null, 1_000)).toBe(8_000);
+  expect(leaveMillis({ ...node, drain }, null, 1_000)).toBe(30 * 86_400_000);
+  expect(leaveMillis({ ...node, drain }, 5, 1_000)).toBe(5);
 });

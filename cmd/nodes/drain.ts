@@ -1,14 +1,14 @@
 import type { Client, Node } from "../../engine/client/client.ts";
+import { parseDeadline } from "../../engine/documents/durations.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import {
   allowedMillis,
   type DrainChange,
   deadlineText,
   drainRequest,
-  namedNode,
-  parseDeadline,
   quorumWarning,
-} from "../../engine/ui/view/drains/drain-request.ts";
+} from "../../engine/model/node/drain-request.ts";
+import { namedNode } from "../../engine/model/node/named-node.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { answered, TIMEOUT_ARG, type WaitLimit, waitLimit } from "../cli/input/wait-timeout.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
@@ -49,20 +49,20 @@ export const drain = command({
       const named = new Set(invocation.positionals.map((name) => findNode(nodes, name)));
       for (const node of named) await startDrain(client, node, { change, world, limit });
       const ids = [...named].map(({ id }) => id);
-      const warning = await limit.within(checkQuorum(client, ids));
+      const warning = await checkQuorum(client, ids, limit);
       if (warning) world.err(`warning: ${warning}\n`);
       if (invocation.isSet("detach")) return 0;
       let exitCode = 0;
       for (const nodeId of ids) exitCode ||= await watchDrain(client, { nodeId, world, limit });
       // A server may have failed during the wait.
-      const latest = await limit.within(checkQuorum(client, ids));
+      const latest = await checkQuorum(client, ids, limit);
       if (latest && latest !== warning) world.err(`warning: ${latest}\n`);
       return exitCode;
     });
   },
 });
 
-function deadlineFlag(text: string | null): DrainChange["deadline"] {
+export function deadlineFlag(text: string | null): DrainChange["deadline"] {
   const parsed = text === null ? null : parseDeadline(text);
   if (parsed === null || parsed.ok) return parsed?.value ?? null;
   throw new UsageError(
@@ -87,8 +87,13 @@ async function startDrain(
 }
 
 /** Only the leader knows at once which voters respond. The drain does not depend on the answer. */
-async function checkQuorum(client: Client, ids: readonly string[]): Promise<string> {
-  const listed = await client.listMembers();
+async function checkQuorum(
+  client: Client,
+  ids: readonly string[],
+  limit: WaitLimit,
+): Promise<string> {
+  const listed = limit.signal.aborted ? null : await limit.within(client.listMembers());
+  if (listed === null) return "";
   if (!listed.ok) return "cannot check whether the cluster would keep its quorum";
   const voters = listed.value.members
     .filter(({ role }) => role === "leader" || role === "voter")
@@ -129,7 +134,7 @@ export async function becomesDrained(
   { nodeId, limit, onLeft, onUncopied }: Emptying,
 ): Promise<boolean> {
   let reported = "";
-  for (;;) {
+  while (!limit.signal.aborted) {
     const listed = await limit.within(client.listNodes());
     if (listed !== null) {
       const node = findNode(orFail(listed).nodes, nodeId);
@@ -138,9 +143,9 @@ export async function becomesDrained(
       if (left !== reported) onLeft(left);
       reported = left;
     }
-    if (limit.signal.aborted) return false;
     await limit.within(Bun.sleep(POLL_MILLIS));
   }
+  return false;
 }
 
 const remainingWork = ({ running, assigned }: Node): string =>

@@ -42,3 +42,10 @@ function whole(millis: number): Result<number, string> {
     ? ok(rounded)
     : err("must be a duration of zero or more");
 }
+
+/** The deadline of a drain. A request's 0 means one hour, so a zero duration becomes the shortest one. */
+export function parseDeadline(text: string): Result<number | "none", string> {
+  if (text === "none") return ok(text);
+  const parsed = parseDuration(text);
+  return parsed.ok ? ok(Math.max(1, parsed.value)) : parsed;
+}

@@ -2,6 +2,7 @@ import type { FormerMember, Member } from "../../../proto/gen/nl/v1/cluster.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { NOBODY, type NodeId, type PeerId } from "../../model/ids.ts";
+import { LEAVE_DEADLINE_MILLIS_MAX } from "../../model/node/drain-request.ts";
 import { answersNow } from "../../replica/answers.ts";
 import type { ConfState } from "../../replica/replica.ts";
 import { dataOnlyOn } from "../../state/blobs/uncopied-data.ts";
@@ -17,7 +18,6 @@ import { statusMessage } from "./status.ts";
 
 /** As for a drain: the time allowed for running jobs to finish. */
 const LEAVE_DEADLINE_MILLIS = 3_600_000;
-const LEAVE_DEADLINE_MILLIS_MAX = 30 * 24 * 3_600_000;
 const FORMER_LISTED_MAX = 100;
 /** A new leader has had no contact with its peers yet: they have this long to respond. */
 const CONTACT_MILLIS = 1_000;
@@ -107,7 +107,7 @@ const ANOTHER_LEAVES = nlError(
   100,
 );
 
-function findNode(context: ApiContext, name: string): Result<NodeRecord, NlError> {
+export function findNode(context: ApiContext, name: string): Result<NodeRecord, NlError> {
   const { view } = context.replica;
   const node = view.nodes.get(name as NodeId);
   if (node !== undefined) return ok(node);

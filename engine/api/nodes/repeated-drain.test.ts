@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import type { GrpcClient } from "../../client/grpc-client.ts";
-import { type DrainChange, drainRequest } from "../../ui/view/drains/drain-request.ts";
+import { type DrainChange, drainRequest } from "../../model/node/drain-request.ts";
 import { LiveCluster, value } from "../testing/live-cluster.ts";
 
 const HOUR = 3_600_000;

@@ -6,7 +6,7 @@ import type {
   Schedule,
   ScheduleRun,
 } from "../../client/client.ts";
-import type { DrainRequest } from "./drains/drain-request.ts";
+import type { DrainRequest } from "../../model/node/drain-request.ts";
 import { EVERYTHING, type JobFilter } from "./filter.ts";
 import { ATTENTION_FIRST, type JobSort } from "./job-order.ts";
 import type { Size } from "./line.ts";

@@ -1,12 +1,20 @@
-import type { Client, Node } from "../../../client/client.ts";
-import { parseDuration } from "../../../documents/durations.ts";
-import { cleanLine } from "../../../lib/clean-text.ts";
-import { formatDuration } from "../../../lib/format-duration.ts";
-import { err, ok, type Result } from "../../../lib/result.ts";
-import { HOST_LABEL } from "../../../model/constraints.ts";
-import { type NlError, nlError } from "../../../model/error-code.ts";
+import { formatDuration } from "../../lib/format-duration.ts";
 
-export type DrainRequest = Parameters<Client["drainNode"]>[0];
+/** The fields of the API's `Node` that describe its drain. */
+type Node = {
+  readonly id: string;
+  readonly drainDeadlineAt: number;
+  readonly drain?: { readonly message: string } | undefined;
+};
+
+export type DrainRequest = {
+  readonly nodeId: string;
+  readonly deadlineMillis: number;
+  readonly message: string;
+  readonly keepDeadline: boolean;
+  readonly keepMessage: boolean;
+  readonly noDeadline: boolean;
+};
 
 /** What the user has specified. Null keeps the value of an earlier drain. */
 export type DrainChange = {
@@ -16,26 +24,8 @@ export type DrainChange = {
 
 const DEADLINE_MILLIS = 3_600_000;
 
-/** A request's 0 means one hour, so a zero duration becomes the shortest one. */
-export function parseDeadline(text: string): Result<number | "none", string> {
-  if (text === "none") return ok(text);
-  const parsed = parseDuration(text);
-  return parsed.ok ? ok(Math.max(1, parsed.value)) : parsed;
-}
-
-/** The node with this id, or the only one with this host name. */
-export function namedNode(nodes: readonly Node[], name: string): Result<Node, NlError> {
-  const byId = nodes.filter(({ id }) => id === name);
-  const found = byId.length > 0 ? byId : nodes.filter(({ labels }) => labels[HOST_LABEL] === name);
-  const [node, other] = found;
-  if (node !== undefined && other === undefined) return ok(node);
-  const ids = (node ? found : nodes).map(({ id }) => id).join(", ");
-  return err(
-    node === undefined
-      ? nlError("not_found", `no node "${cleanLine(name)}"`, `available nodes: ${ids}`)
-      : nlError("ambiguous_id", `host ${cleanLine(name)} has several nodes`, `name them: ${ids}`),
-  );
-}
+/** The drain of a node that leaves the cluster always has a deadline. */
+export const LEAVE_DEADLINE_MILLIS_MAX = 30 * 24 * 3_600_000;
 
 /** It also carries the values to keep, because a cluster below feature level 8 cannot keep them. */
 export function drainRequest(node: Node, change: DrainChange, now: number): DrainRequest {
@@ -55,6 +45,12 @@ export function drainRequest(node: Node, change: DrainChange, now: number): Drai
 export function allowedMillis(node: Node, request: DrainRequest): number | null {
   const keepsNone = request.keepDeadline && node.drain !== undefined && node.drainDeadlineAt === 0;
   return request.noDeadline || keepsNone ? null : request.deadlineMillis;
+}
+
+/** The time that the jobs of a leaving node get. Null keeps the deadline of an earlier drain. */
+export function leaveMillis(node: Node, deadline: number | null, now: number): number {
+  const kept = allowedMillis(node, drainRequest(node, { deadline, message: null }, now));
+  return deadline ?? Math.min(kept ?? Number.POSITIVE_INFINITY, LEAVE_DEADLINE_MILLIS_MAX);
 }
 
 export const deadlineText = (millis: number | null): string =>

@@ -1,0 +1,23 @@
+import { cleanLine } from "../../lib/clean-text.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { HOST_LABEL } from "../constraints.ts";
+import { type NlError, nlError } from "../error-code.ts";
+
+type Named = { readonly id: string; readonly labels: Readonly<Record<string, string>> };
+
+/** The node with this id, or the only one with this host name. */
+export function namedNode<Node extends Named>(
+  nodes: readonly Node[],
+  name: string,
+): Result<Node, NlError> {
+  const byId = nodes.filter(({ id }) => id === name);
+  const found = byId.length > 0 ? byId : nodes.filter(({ labels }) => labels[HOST_LABEL] === name);
+  const [node, other] = found;
+  if (node !== undefined && other === undefined) return ok(node);
+  const ids = (node ? found : nodes).map(({ id }) => id).join(", ");
+  return err(
+    node === undefined
+      ? nlError("not_found", `no node "${cleanLine(name)}"`, `available nodes: ${ids}`)
+      : nlError("ambiguous_id", `host ${cleanLine(name)} has several nodes`, `name them: ${ids}`),
+  );
+}
