@@ -87,6 +87,9 @@ export const RECEIVED_INPUT_LEVEL = 8;
 /** From this level on, each scheduled time has a record of its run, which outlives the jobs. */
 export const RUN_RECORDS_LEVEL = 9;
 
+/** From this level on, the cluster records the SSH destinations of its nodes. */
+export const NODE_HOSTS_LEVEL = 9;
+
 /** The highest feature level that this version supports. */
 export const FEATURE_LEVEL = 9;
 

@@ -7,6 +7,7 @@ import { EVACUATION } from "./blobs/evacuation.ts";
 import { STORE_SHORTAGE } from "./blobs/store-shortage.ts";
 import { FORMER_NODE } from "./cluster/former-node.ts";
 import { JOIN_TOKEN } from "./cluster/join-token.ts";
+import { NODE_HOST } from "./cluster/node-host.ts";
 import { isCountedName } from "./cluster/worker-names.ts";
 import type { Attempt, JoinToken, NodeRecord } from "./cluster-state.ts";
 import type { Outcome } from "./command.ts";
@@ -149,6 +150,7 @@ export class Applying {
     this.state.removeNode(id);
     this.remove(EVACUATION, id);
     this.remove(STORE_SHORTAGE, id);
+    this.remove(NODE_HOST, id);
     const { at: removedAt, principal } = this;
     if (!node.isTemporary || !isCountedName(this.state, id)) {
       this.state.table(FORMER_NODE).put({ id, peerId, removedAt, principal });

@@ -20,6 +20,7 @@ import { PAUSE_CLUSTER, RESUME_CLUSTER } from "./cluster/pause-cluster.ts";
 import { RAISE_FEATURE_LEVEL } from "./cluster/raise-feature-level.ts";
 import { REDEEM_JOIN_TOKEN } from "./cluster/redeem-join-token.ts";
 import { REVOKE_JOIN_TOKEN } from "./cluster/revoke-join-token.ts";
+import { SET_NODE_HOST } from "./cluster/set-node-host.ts";
 import { SET_RAFT_ROLE } from "./cluster/set-raft-role.ts";
 import type { CommandBody } from "./command.ts";
 import { SET_JOB_DEFAULTS } from "./defaults/job-defaults.ts";
@@ -140,6 +141,7 @@ export const COMMANDS = {
   leaveNode: LEAVE_NODE,
   forgetNode: FORGET_NODE,
   noteMembers: NOTE_MEMBERS,
+  setNodeHost: SET_NODE_HOST,
 } as const satisfies { readonly [Case in WireCase]: { readonly wireCase: Case } };
 
 export type AnyLogCommand = Omit<LogCommand<CommandBody, WireCase>, "encode" | "decode"> & {

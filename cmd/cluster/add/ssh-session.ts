@@ -2,12 +2,12 @@ import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import { tryParseJson } from "../../../engine/lib/try-parse-json.ts";
+import { isSshDestination } from "../../../engine/model/node/ssh-destination.ts";
 import { nlFailure } from "../../cli/nl-failure.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { World } from "../../cli/world.ts";
 import { MESSAGE_PREFIX, type Replies, type Requests } from "./messages.ts";
 
-const DESTINATION = /^(?:ssh:\/\/)?(?:\w[\w.@+-]*@)?(?:[\w:][\w.:%-]*|\[[\da-f:]+\](?::\d+)?)$/i;
 const ERROR_CHARACTERS_MAX = 2_000;
 const EXIT_WAIT_MILLIS = 5_000;
 /** The exit code with which ssh reports its own errors. */
@@ -24,13 +24,12 @@ const OPTIONS = [
   "ServerAliveCountMax=3",
 ].flatMap((option) => ["-o", option]);
 
-/** ssh passes parts of a destination to a shell (ProxyCommand), so only plain names are accepted. */
 export function checkDestination(text: string): void {
   // ssh would take HOST:PORT for a name. An IPv6 address has more than one colon.
   if (/^(?:[\w.@+-]+|(?:[\w.@+-]+@)?\[[\da-f:]+\]):\d+$/i.test(text)) {
     throw new UsageError(`"${text}" is not a host`, `to specify a port, use ssh://${text}`);
   }
-  if (DESTINATION.test(text)) return;
+  if (isSshDestination(text)) return;
   throw new UsageError(
     `"${text}" is not a host`,
     "use [USER@]HOST, ssh://[USER@]HOST:PORT, or a name from your SSH configuration",

@@ -14,6 +14,7 @@ import { ADMINS, OPERATORS, SERVERS, USERS, USERS_AND_NODES } from "../operation
 import { createJoinToken, join, revokeJoinToken, USES_MAX } from "./joining.ts";
 import { listLog } from "./list-log.ts";
 import { listMembers, promoteMember, removeMember } from "./members.ts";
+import { listNodeHosts, setNodeHost } from "./node-hosts.ts";
 import { pauseCluster, resumeCluster } from "./pause.ts";
 import { snapshotRoute } from "./snapshot-route.ts";
 import { getDigest, getStatus } from "./status.ts";
@@ -106,6 +107,8 @@ export const CLUSTER_OPERATIONS: readonly Operation[] = [
     request: ({ id, body }) => ({ nodeId: id, deadlineMillis: body.deadline }),
     response: done,
   }),
+  idempotentWrite(ClusterService.setNodeHost, setNodeHost, { roles: ADMINS }),
+  read(ClusterService.listNodeHosts, listNodeHosts, { roles: ADMINS }),
   // Log entries and snapshots contain every job spec.
   read(ClusterService.listLog, listLog, {
     roles: ADMINS,

@@ -8,6 +8,7 @@ import { OBJECT_STORE_STATE } from "../blobs/object-store.ts";
 import { STORE_SHORTAGE } from "../blobs/store-shortage.ts";
 import { FORMER_NODE } from "../cluster/former-node.ts";
 import { JOIN_TOKEN } from "../cluster/join-token.ts";
+import { NODE_HOST } from "../cluster/node-host.ts";
 import { PAUSES } from "../cluster/pause.ts";
 import { WORKER_NAMES } from "../cluster/worker-names.ts";
 import { JOB_DEFAULTS } from "../defaults/job-defaults.ts";
@@ -69,4 +70,5 @@ export const RECORD_KINDS: readonly RecordKind[] = [
   SLURM_RESERVATION,
   RUN_HISTORY,
   SCHEDULED_RUN,
+  NODE_HOST,
 ];

@@ -27,6 +27,25 @@ export const protobufPackage = "nl.v1";
 
 export const protobufFileName = "nl/v1/cluster.proto";
 
+export interface NodeHost {
+  nodeId: string;
+  /** As ssh takes it: [USER@]HOST or ssh://[USER@]HOST:PORT. */
+  destination: string;
+  /** The absolute path of the node's data directory. */
+  directory: string;
+}
+
+export interface SetNodeHostResponse {
+  index: number;
+}
+
+export interface ListNodeHostsRequest {
+}
+
+export interface ListNodeHostsResponse {
+  hosts: NodeHost[];
+}
+
 export interface ListMembersRequest {
   /** A node that has left, whose uncopied data is wanted. This examines every blob. */
   formerNodeId?: string | undefined;
@@ -416,6 +435,238 @@ export interface SavedSnapshot {
   bytes: number;
   sha256: string;
 }
+
+function createBaseNodeHost(): NodeHost {
+  return { nodeId: "", destination: "", directory: "" };
+}
+
+export const NodeHost: MessageFns<NodeHost> = {
+  encode(message: NodeHost, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.nodeId !== "") {
+      writer.uint32(10).string(message.nodeId);
+    }
+    if (message.destination !== "") {
+      writer.uint32(18).string(message.destination);
+    }
+    if (message.directory !== "") {
+      writer.uint32(26).string(message.directory);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): NodeHost {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseNodeHost();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.nodeId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.destination = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.directory = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<NodeHost>): NodeHost {
+    return NodeHost.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<NodeHost>): NodeHost {
+    const message = createBaseNodeHost();
+    message.nodeId = object.nodeId ?? "";
+    message.destination = object.destination ?? "";
+    message.directory = object.directory ?? "";
+    return message;
+  },
+};
+
+function createBaseSetNodeHostResponse(): SetNodeHostResponse {
+  return { index: 0 };
+}
+
+export const SetNodeHostResponse: MessageFns<SetNodeHostResponse> = {
+  encode(message: SetNodeHostResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.index !== 0) {
+      writer.uint32(8).uint64(message.index);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SetNodeHostResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSetNodeHostResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.index = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SetNodeHostResponse>): SetNodeHostResponse {
+    return SetNodeHostResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SetNodeHostResponse>): SetNodeHostResponse {
+    const message = createBaseSetNodeHostResponse();
+    message.index = object.index ?? 0;
+    return message;
+  },
+};
+
+function createBaseListNodeHostsRequest(): ListNodeHostsRequest {
+  return {};
+}
+
+export const ListNodeHostsRequest: MessageFns<ListNodeHostsRequest> = {
+  encode(_: ListNodeHostsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListNodeHostsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListNodeHostsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ListNodeHostsRequest>): ListNodeHostsRequest {
+    return ListNodeHostsRequest.fromPartial(base ?? {});
+  },
+  fromPartial(_: DeepPartial<ListNodeHostsRequest>): ListNodeHostsRequest {
+    const message = createBaseListNodeHostsRequest();
+    return message;
+  },
+};
+
+function createBaseListNodeHostsResponse(): ListNodeHostsResponse {
+  return { hosts: [] };
+}
+
+export const ListNodeHostsResponse: MessageFns<ListNodeHostsResponse> = {
+  encode(message: ListNodeHostsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.hosts) {
+      NodeHost.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListNodeHostsResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListNodeHostsResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.hosts.push(NodeHost.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ListNodeHostsResponse>): ListNodeHostsResponse {
+    return ListNodeHostsResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ListNodeHostsResponse>): ListNodeHostsResponse {
+    const message = createBaseListNodeHostsResponse();
+    message.hosts = object.hosts?.map((e) => NodeHost.fromPartial(e)) || [];
+    return message;
+  },
+};
 
 function createBaseListMembersRequest(): ListMembersRequest {
   return { formerNodeId: undefined };
@@ -4632,6 +4883,26 @@ export const ClusterService = {
       Buffer.from(RemoveMemberResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): RemoveMemberResponse => RemoveMemberResponse.decode(value),
   },
+  /** Records how administrators reach a node's machine. Requires feature level 9. */
+  setNodeHost: {
+    path: "/nl.v1.Cluster/SetNodeHost" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: NodeHost): Buffer => Buffer.from(NodeHost.encode(value).finish()),
+    requestDeserialize: (value: Buffer): NodeHost => NodeHost.decode(value),
+    responseSerialize: (value: SetNodeHostResponse): Buffer => Buffer.from(SetNodeHostResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): SetNodeHostResponse => SetNodeHostResponse.decode(value),
+  },
+  listNodeHosts: {
+    path: "/nl.v1.Cluster/ListNodeHosts" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ListNodeHostsRequest): Buffer => Buffer.from(ListNodeHostsRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ListNodeHostsRequest => ListNodeHostsRequest.decode(value),
+    responseSerialize: (value: ListNodeHostsResponse): Buffer =>
+      Buffer.from(ListNodeHostsResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ListNodeHostsResponse => ListNodeHostsResponse.decode(value),
+  },
 } as const;
 
 export interface ClusterServer extends UntypedServiceImplementation {
@@ -4659,6 +4930,9 @@ export interface ClusterServer extends UntypedServiceImplementation {
   promoteMember: handleUnaryCall<PromoteMemberRequest, PromoteMemberResponse>;
   /** Drains the node, removes it from the Raft group, and deletes its record. */
   removeMember: handleUnaryCall<RemoveMemberRequest, RemoveMemberResponse>;
+  /** Records how administrators reach a node's machine. Requires feature level 9. */
+  setNodeHost: handleUnaryCall<NodeHost, SetNodeHostResponse>;
+  listNodeHosts: handleUnaryCall<ListNodeHostsRequest, ListNodeHostsResponse>;
 }
 
 export interface ClusterClient extends Client {
@@ -4860,6 +5134,37 @@ export interface ClusterClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: RemoveMemberResponse) => void,
+  ): ClientUnaryCall;
+  /** Records how administrators reach a node's machine. Requires feature level 9. */
+  setNodeHost(
+    request: NodeHost,
+    callback: (error: ServiceError | null, response: SetNodeHostResponse) => void,
+  ): ClientUnaryCall;
+  setNodeHost(
+    request: NodeHost,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: SetNodeHostResponse) => void,
+  ): ClientUnaryCall;
+  setNodeHost(
+    request: NodeHost,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: SetNodeHostResponse) => void,
+  ): ClientUnaryCall;
+  listNodeHosts(
+    request: ListNodeHostsRequest,
+    callback: (error: ServiceError | null, response: ListNodeHostsResponse) => void,
+  ): ClientUnaryCall;
+  listNodeHosts(
+    request: ListNodeHostsRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: ListNodeHostsResponse) => void,
+  ): ClientUnaryCall;
+  listNodeHosts(
+    request: ListNodeHostsRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: ListNodeHostsResponse) => void,
   ): ClientUnaryCall;
 }
 

@@ -65,6 +65,7 @@ export interface Command {
     | { $case: "leaveNode"; value: LeaveNode }
     | { $case: "forgetNode"; value: ForgetNode }
     | { $case: "noteMembers"; value: NoteMembers }
+    | { $case: "setNodeHost"; value: SetNodeHost }
     | { $case: "setSecret"; value: SetSecret }
     | { $case: "removeSecret"; value: RemoveSecret }
     | { $case: "collectJobs"; value: CollectJobs }
@@ -440,6 +441,12 @@ export interface PauseCluster {
 export interface ResumeCluster {
 }
 
+export interface SetNodeHost {
+  nodeId: string;
+  destination: string;
+  directory: string;
+}
+
 export interface DrainNode {
   nodeId: string;
   deadlineMillis: number;
@@ -660,6 +667,9 @@ export const Command: MessageFns<Command> = {
         break;
       case "noteMembers":
         NoteMembers.encode(message.kind.value, writer.uint32(154).fork()).join();
+        break;
+      case "setNodeHost":
+        SetNodeHost.encode(message.kind.value, writer.uint32(2482).fork()).join();
         break;
       case "setSecret":
         SetSecret.encode(message.kind.value, writer.uint32(162).fork()).join();
@@ -998,6 +1008,14 @@ export const Command: MessageFns<Command> = {
             }
 
             message.kind = { $case: "noteMembers", value: NoteMembers.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 310: {
+            if (tag !== 2482) {
+              break;
+            }
+
+            message.kind = { $case: "setNodeHost", value: SetNodeHost.decode(reader, reader.uint32()) };
             continue;
           }
           case 20: {
@@ -1506,6 +1524,12 @@ export const Command: MessageFns<Command> = {
       case "noteMembers": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "noteMembers", value: NoteMembers.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "setNodeHost": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "setNodeHost", value: SetNodeHost.fromPartial(object.kind.value) };
         }
         break;
       }
@@ -5208,6 +5232,85 @@ export const ResumeCluster: MessageFns<ResumeCluster> = {
   },
   fromPartial(_: DeepPartial<ResumeCluster>): ResumeCluster {
     const message = createBaseResumeCluster();
+    return message;
+  },
+};
+
+function createBaseSetNodeHost(): SetNodeHost {
+  return { nodeId: "", destination: "", directory: "" };
+}
+
+export const SetNodeHost: MessageFns<SetNodeHost> = {
+  encode(message: SetNodeHost, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.nodeId !== "") {
+      writer.uint32(10).string(message.nodeId);
+    }
+    if (message.destination !== "") {
+      writer.uint32(18).string(message.destination);
+    }
+    if (message.directory !== "") {
+      writer.uint32(26).string(message.directory);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SetNodeHost {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSetNodeHost();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.nodeId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.destination = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.directory = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SetNodeHost>): SetNodeHost {
+    return SetNodeHost.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SetNodeHost>): SetNodeHost {
+    const message = createBaseSetNodeHost();
+    message.nodeId = object.nodeId ?? "";
+    message.destination = object.destination ?? "";
+    message.directory = object.directory ?? "";
     return message;
   },
 };
