@@ -26,18 +26,30 @@ export type Suite = {
 /** The suites of `scripts/test quick`. */
 export const QUICK_SUITES: readonly string[] = ["units", "scenarios", "io"];
 
-/** Tests of rare faults and operations, and of the browser, which would exceed ten minutes in all. */
+/** Tests of rare faults and operations, and of the browser, which take too long for every run. */
 const LONG_CLUSTER_TESTS = [
   ...["backup", "broken-invariant", "dashboard", "state-divergence", "failing-disk", "failover"],
   ...["corrupted-node", "install", "joining", "leader-kills", "low-disk", "members", "overload"],
   ...["recover", "recovered-by-mistake", "rolling-restart", "saved-snapshot", "snapshots"],
   ...["late-address", "nat", "node-status", "runbook", "slow-links"],
   ...["temporary-workers", "up-and-down", "upgrade", "upgrade-aged"],
+  ...["job-data", "limits", "monitoring", "replaced-binary"],
 ].map((name) => `tests/cluster/${name}.test.ts`);
 
 const ONLY_LONG = [
   "tests/sim/temporary/temporary-workers.test.ts",
   ...LONG_CLUSTER_TESTS,
+  "tests/contracts/corrupted-files.test.ts",
+  "tests/contracts/corrupted-host.test.ts",
+  "tests/contracts/frozen-host.test.ts",
+  "tests/integrations/gnu-parallel.test.ts",
+  "tests/integrations/lintian.test.ts",
+  "tests/integrations/nginx.test.ts",
+  "tests/integrations/object-storage.test.ts",
+  "tests/integrations/python-client.test.ts",
+  "tests/integrations/recipes.test.ts",
+  "tests/integrations/schemathesis.test.ts",
+  "tests/integrations/typescript-client.test.ts",
   "tests/integrations/docker-users.test.ts",
   "tests/integrations/openssh.test.ts",
   "tests/integrations/real-programs.test.ts",

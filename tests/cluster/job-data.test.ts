@@ -11,6 +11,7 @@ import {
 import { storedPacks } from "../../engine/storage/testing/stored-packs.ts";
 import { AnyServer } from "../../engine/transport/grpc/any-server.ts";
 import { BlobsService, ReadBlobsRequest } from "../../proto/gen/nl/v1/blobs.ts";
+import { processDriver } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { HUB_ADDRESS, isIsolated, type Machine, Network } from "./harness/network.ts";
@@ -203,7 +204,7 @@ function startWorker(name: string, { token, port, machine }: Joining): Bun.Subpr
   const listen = `${machine?.address ?? cluster.host}:${port}`;
   const joining = ["--roles", "worker", "--join", token, "--addr", member];
   const own = ["--name", name, "--dir", lab.path(name), "--listen", listen];
-  const command = program("agent", ...joining, ...own, "--driver", "process");
+  const command = program("agent", ...joining, ...own, "--driver", processDriver());
   return Bun.spawn(machine?.namespace.command(...command) ?? [...command], {
     env: lab.env,
     stdout: "ignore",

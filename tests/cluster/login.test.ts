@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type LoopbackIssuer, startIssuer } from "../contracts/loopback-issuer.ts";
+import { processDriver } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 
@@ -14,9 +15,12 @@ beforeAll(async () => {
   issuer = await startIssuer();
   cluster = await LocalCluster.allocate(lab, "cluster");
   const env = { NL_OIDC_ISSUER: issuer.url, NL_OIDC_AUDIENCE: "nl", NL_OIDC_REQUIRE: "aud=nl" };
-  const up = await cluster.nl(["up", "--driver", "process", "--port-base", `${cluster.portBase}`], {
-    env,
-  });
+  const up = await cluster.nl(
+    ["up", "--driver", processDriver(), "--port-base", `${cluster.portBase}`],
+    {
+      env,
+    },
+  );
   expect(up.code).toBe(0);
 }, 120_000);
 afterAll(async () => {

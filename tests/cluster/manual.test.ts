@@ -5,6 +5,7 @@ import { run } from "../../cmd/jobs/run.ts";
 import { submit } from "../../cmd/jobs/submit.ts";
 import { map } from "../../cmd/map/map.ts";
 import { isLongRun } from "../support/long-run.ts";
+import { isMissing } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { MANUAL, runPage, shellEnv } from "./harness/manual-page.ts";
@@ -35,7 +36,7 @@ const NEEDS_MORE = /make test|flac|generate-jobs|--secret|--attach|--type|sleep/
 
 let env: Readonly<Record<string, string>>;
 
-describe("the manual", () => {
+describe.skipIf(isMissing("sandbox"))("the manual", () => {
   beforeAll(async () => {
     env = shellEnv(lab, cluster);
     // A container costs far more CPU time than a process sandbox.

@@ -35,8 +35,10 @@ let w2: Worker;
 afterAll(() => lab.close());
 
 if (isIsolated) describe("two workers, each behind its own NAT", twoWorkers);
-else if (!isMissing("root", "ip", "nft")) {
-  test.each(["workers.test.ts", "job-data.test.ts", "nat.test.ts"])(
+else {
+  test
+    .skipIf(isMissing("root", "ip", "nft"))
+    .each(["workers.test.ts", "job-data.test.ts", "nat.test.ts"])(
     "%s passes behind NAT",
     async (file) => {
       const { code, output } = await runIsolated(lab, join(import.meta.dir, file));

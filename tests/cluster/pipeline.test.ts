@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isLongRun } from "../support/long-run.ts";
-import { isMissing } from "../support/requirements.ts";
+import { isMissing, processDriver } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { until } from "./harness/until.ts";
@@ -65,7 +65,10 @@ describe.skipIf(isMissing("docker"))("the pipeline of the manual", () => {
 
   test.each([
     ["in the image", `image: ${IMAGE}`],
-    ["in an upload", `${isLongRun ? "image: alpine:latest" : "driver: process"}, upload: .`],
+    [
+      "in an upload",
+      `${isLongRun ? "image: alpine:latest" : `driver: ${processDriver()}`}, upload: .`,
+    ],
   ])(
     "runs with its scripts %s",
     async (_, defaults) => {

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from "bun:test";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { processDriver } from "../support/requirements.ts";
 import { Lab, TEST_MILLIS } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import type { Outcome } from "./harness/run-nl.ts";
@@ -14,7 +15,7 @@ const nl = (line: string): Promise<Outcome> => cluster.nl(line.split(" "));
 
 beforeAll(async () => {
   mkdirSync(lab.path("failing"));
-  await cluster.up("--nodes", "1", "--driver", "process");
+  await cluster.up("--nodes", "1", "--driver", processDriver());
 });
 afterAll(() => lab.close());
 

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { mkdirSync, writeFileSync } from "node:fs";
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
+import { processDriver } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { HUB_ADDRESS, isIsolated, type Machine, Network } from "./harness/network.ts";
@@ -203,7 +204,7 @@ test("it may drain and leave, and both name the data that no server could take",
 });
 
 function startWorker(): Bun.Subprocess {
-  const what = ["--driver", "process", "--label", "disk=ssd", "--drain-on-exit", "10m"];
+  const what = ["--driver", processDriver(), "--label", "disk=ssd", "--drain-on-exit", "10m"];
   const command = program("agent", "--dir", lab.path("w1"), ...what, ...joining);
   return Bun.spawn(machine?.namespace.command(...command) ?? [...command], {
     env: lab.env,

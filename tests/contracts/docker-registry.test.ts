@@ -67,81 +67,80 @@ function docker(...words: readonly string[]): void {
 }
 
 const [port = 0] = await freePorts(1);
-if (!isMissing("docker", "registry"))
-  describe("images of a private registry", () => {
-    const lab = new DriverLab((directory) => new DockerDriver({ hostKey, directory }));
-    const registry = new Registry(port);
-    const { DOCKER_CONFIG: configBefore, PATH: pathBefore } = process.env;
-    const image = `${registry.address}/team/tool:1`;
-    const auth = btoa(`${USER}:${PASSWORD}`);
-    const known = login(join(registry.directory, "known"), {
-      auths: { [registry.address]: { auth } },
-    });
-    const outsider = login(join(registry.directory, "stranger"), {});
-
-    beforeAll(async () => {
-      await registry.ready();
-      docker("tag", "alpine:latest", image);
-      docker("--config", known, "push", "--quiet", image);
-      docker("rmi", image);
-    });
-    afterAll(async () => {
-      if (configBefore === undefined) Reflect.deleteProperty(process.env, "DOCKER_CONFIG");
-      else process.env["DOCKER_CONFIG"] = configBefore;
-      process.env["PATH"] = pathBefore;
-      Bun.spawnSync(["docker", "rmi", image]);
-      lab.remove();
-      await registry.stop();
-    });
-
-    test("need credentials, and a job that may not pull fails immediately", async () => {
-      process.env["DOCKER_CONFIG"] = outsider;
-
-      const rejected = await lab.run(["true"], { image }).then(String, String);
-      const never = await lab.run(["true"], { image, pull: "never" }).then(String, String);
-
-      expect(rejected).toContain(`no-image: cannot pull image ${image} (Head "http:`);
-      expect(rejected).toContain(`docker login ${registry.address}`);
-      expect(never).toContain(`no-image: image ${image} not found`);
-    });
-
-    test("are pulled with the credentials of `docker login`, with progress", async () => {
-      process.env["DOCKER_CONFIG"] = known;
-      const reported: string[] = [];
-      const launch = lab.launch(["echo", "hi"], { image });
-
-      const started = await lab.driver.start(launch, {
-        mayStart: () => true,
-        signal: new AbortController().signal,
-        onProgress: (detail) => void reported.push(detail),
-      });
-
-      expect(started.ok).toBe(true);
-      expect(reported).toEqual([`pulling ${image}`]);
-      if (started.ok) await started.value.exited;
-      await lab.driver.remove(launch.attemptId);
-    });
-
-    test("are pulled with a credential helper, and again with `always`", async () => {
-      const helper = join(registry.directory, "docker-credential-nltest");
-      const answer = JSON.stringify({ Username: USER, Secret: PASSWORD });
-      writeFileSync(helper, `#!/bin/sh\n[ "$(cat)" = ${registry.address} ] && echo '${answer}'\n`);
-      chmodSync(helper, 0o755);
-      process.env["PATH"] = `${registry.directory}:${pathBefore}`;
-      process.env["DOCKER_CONFIG"] = login(join(registry.directory, "helped"), {
-        credsStore: "nltest",
-      });
-
-      const { stdout } = await lab.run(["echo", "hi"], { image, pull: "always" });
-
-      writeFileSync(helper, "#!/bin/sh\necho the session has expired; exit 1\n");
-      const expired = await lab.run(["true"], { image, pull: "always" }).then(String, String);
-      process.env["DOCKER_CONFIG"] = outsider;
-      const always = await lab.run(["true"], { image, pull: "always" }).then(String, String);
-      const missing = await lab.run(["echo", "there"], { image });
-      expect(stdout).toBe("hi\n");
-      expect(expired).toEndWith("docker-credential-nltest failed: the session has expired");
-      expect(always).toContain("cannot pull image");
-      expect(missing.stdout).toBe("there\n");
-    });
+describe.skipIf(isMissing("docker", "registry"))("images of a private registry", () => {
+  const lab = new DriverLab((directory) => new DockerDriver({ hostKey, directory }));
+  const registry = new Registry(port);
+  const { DOCKER_CONFIG: configBefore, PATH: pathBefore } = process.env;
+  const image = `${registry.address}/team/tool:1`;
+  const auth = btoa(`${USER}:${PASSWORD}`);
+  const known = login(join(registry.directory, "known"), {
+    auths: { [registry.address]: { auth } },
   });
+  const outsider = login(join(registry.directory, "stranger"), {});
+
+  beforeAll(async () => {
+    await registry.ready();
+    docker("tag", "alpine:latest", image);
+    docker("--config", known, "push", "--quiet", image);
+    docker("rmi", image);
+  });
+  afterAll(async () => {
+    if (configBefore === undefined) Reflect.deleteProperty(process.env, "DOCKER_CONFIG");
+    else process.env["DOCKER_CONFIG"] = configBefore;
+    process.env["PATH"] = pathBefore;
+    Bun.spawnSync(["docker", "rmi", image]);
+    lab.remove();
+    await registry.stop();
+  });
+
+  test("need credentials, and a job that may not pull fails immediately", async () => {
+    process.env["DOCKER_CONFIG"] = outsider;
+
+    const rejected = await lab.run(["true"], { image }).then(String, String);
+    const never = await lab.run(["true"], { image, pull: "never" }).then(String, String);
+
+    expect(rejected).toContain(`no-image: cannot pull image ${image} (Head "http:`);
+    expect(rejected).toContain(`docker login ${registry.address}`);
+    expect(never).toContain(`no-image: image ${image} not found`);
+  });
+
+  test("are pulled with the credentials of `docker login`, with progress", async () => {
+    process.env["DOCKER_CONFIG"] = known;
+    const reported: string[] = [];
+    const launch = lab.launch(["echo", "hi"], { image });
+
+    const started = await lab.driver.start(launch, {
+      mayStart: () => true,
+      signal: new AbortController().signal,
+      onProgress: (detail) => void reported.push(detail),
+    });
+
+    expect(started.ok).toBe(true);
+    expect(reported).toEqual([`pulling ${image}`]);
+    if (started.ok) await started.value.exited;
+    await lab.driver.remove(launch.attemptId);
+  });
+
+  test("are pulled with a credential helper, and again with `always`", async () => {
+    const helper = join(registry.directory, "docker-credential-nltest");
+    const answer = JSON.stringify({ Username: USER, Secret: PASSWORD });
+    writeFileSync(helper, `#!/bin/sh\n[ "$(cat)" = ${registry.address} ] && echo '${answer}'\n`);
+    chmodSync(helper, 0o755);
+    process.env["PATH"] = `${registry.directory}:${pathBefore}`;
+    process.env["DOCKER_CONFIG"] = login(join(registry.directory, "helped"), {
+      credsStore: "nltest",
+    });
+
+    const { stdout } = await lab.run(["echo", "hi"], { image, pull: "always" });
+
+    writeFileSync(helper, "#!/bin/sh\necho the session has expired; exit 1\n");
+    const expired = await lab.run(["true"], { image, pull: "always" }).then(String, String);
+    process.env["DOCKER_CONFIG"] = outsider;
+    const always = await lab.run(["true"], { image, pull: "always" }).then(String, String);
+    const missing = await lab.run(["echo", "there"], { image });
+    expect(stdout).toBe("hi\n");
+    expect(expired).toEndWith("docker-credential-nltest failed: the session has expired");
+    expect(always).toContain("cannot pull image");
+    expect(missing.stdout).toBe("there\n");
+  });
+});

@@ -3,6 +3,7 @@ import { SPEC_DEFAULTS } from "../../engine/model/job-fields/spec-defaults.ts";
 import { NO_PERMISSIONS } from "../../engine/model/permissions.ts";
 import { TaskHostClient } from "../../engine/task-host/client/task-host-client.ts";
 import { bootMillis } from "../../engine/task-host/lease/boot-clock.ts";
+import { processDriver } from "../support/requirements.ts";
 
 /**
  * An agent in its own process, to be killed: `DIR ATTEMPT SCRIPT`. It starts a task host and one
@@ -12,7 +13,7 @@ const [directory = "", attemptId = "", script = ""] = process.argv.slice(2);
 const hostScript = `${import.meta.dir}/task-host-process.ts`;
 const client = new TaskHostClient({
   directory,
-  command: [process.execPath, hostScript, directory, "process"],
+  command: [process.execPath, hostScript, directory, processDriver()],
   permissions: NO_PERMISSIONS,
   logger: { log: () => undefined },
 });

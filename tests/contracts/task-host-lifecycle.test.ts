@@ -6,7 +6,7 @@ import type { DriverChoice } from "../../engine/model/job-spec.ts";
 import type { OutputChunk, OutputReader } from "../../engine/platform/output-reader.ts";
 import type { DriverStatus } from "../../engine/platform/task-host.ts";
 import { descendantsOf } from "../../engine/task-host/drivers/process/process-table.ts";
-import { isMissing } from "../support/requirements.ts";
+import { isMissing, processDriver } from "../support/requirements.ts";
 import { commandLines } from "./process-list.ts";
 import { Agent, taskRequest } from "./task-host.ts";
 import { HostLab, isProcessRunning } from "./task-host-lab.ts";
@@ -22,7 +22,7 @@ afterEach(async () => {
   for (const lab of labs.splice(0)) await lab.tearDown();
 });
 
-async function world(driver: DriverChoice = "process", options = {}) {
+async function world(driver: DriverChoice = processDriver(), options = {}) {
   const lab = new HostLab(driver, options);
   labs.push(lab);
   const client = lab.connect();
@@ -86,7 +86,7 @@ const holdsLease = (lab: HostLab, termAfterMillis: number): boolean =>
 
 describe("an agent that is killed", () => {
   test("tasks keep running, and their output is complete", async () => {
-    const lab = new HostLab("process");
+    const lab = new HostLab(processDriver());
     labs.push(lab);
     const id = "agentkilled0.1" as AttemptId;
     const script = "for i in 1 2 3 4 5 6 7 8; do echo line $i; sleep 0.1; done; exit 6";
@@ -213,7 +213,7 @@ describe("a host that is killed", () => {
     expect(isRunning(sleep)).toBe(false);
   });
 
-  test.each(["process", "plain"] as const)(
+  test.each([...new Set([processDriver(), "plain"] as const)])(
     "its starters and their elements die (%s)",
     async (driver) => {
       const { lab, agent, client } = await world(driver);
@@ -266,58 +266,56 @@ describe("a host that is killed", () => {
   });
 });
 
-if (!isMissing("docker")) {
-  describe("a host that is killed while containers run", () => {
-    test("the next host adopts them and their output", async () => {
-      const { lab, agent } = await world("docker");
-      const request = taskRequest(sh("echo one; sleep 1.5; echo two >&2; sleep 0.5; exit 5"));
-      await agent.start(request);
-      await agent.phase(request.attemptId, "running");
-      agent.disconnect();
+describe.skipIf(isMissing("docker"))("a host that is killed while containers run", () => {
+  test("the next host adopts them and their output", async () => {
+    const { lab, agent } = await world("docker");
+    const request = taskRequest(sh("echo one; sleep 1.5; echo two >&2; sleep 0.5; exit 5"));
+    await agent.start(request);
+    await agent.phase(request.attemptId, "running");
+    agent.disconnect();
 
-      await lab.killHost();
-      const next = await again(lab);
-      next.agent.renew();
+    await lab.killHost();
+    const next = await again(lab);
+    next.agent.renew();
 
-      const status = await next.agent.phase(request.attemptId, "exited");
-      expect(status).toMatchObject({ end: "exited", exitCode: 5, outputAtLeast: true });
-      expect(text(await readAll(next.client, request.attemptId))).toBe("one\ntwo\n");
-    });
-
-    test("a lease that expired meanwhile ends them", async () => {
-      const { lab, agent } = await world("docker");
-      const request = taskRequest(["sleep", "600"]);
-      await agent.start(request);
-      await agent.phase(request.attemptId, "running");
-      // Long enough for a busy machine: it must be the next host that ends them.
-      const lease = { termAfterMillis: 2_000, killAfterMillis: 2_200 };
-      const sentAtBootMillis = lab.bootMillis() + 1;
-      agent.renew({ ...lease, sentAtBootMillis });
-      await lab.until(() => holdsLease(lab, lease.termAfterMillis));
-      agent.disconnect();
-
-      await lab.killHost();
-      await lab.until(() => lab.bootMillis() > sentAtBootMillis + lease.killAfterMillis);
-      const next = await again(lab);
-
-      expect((await next.agent.phase(request.attemptId, "exited")).end).toBe("lease-lost");
-    });
-
-    test("a missing image ends the attempt with a hint to pull it", async () => {
-      const { agent } = await world("docker");
-      const request = taskRequest(["true"], {
-        image: "nl-test/no-such-image:1",
-        pull: "never",
-      });
-      await agent.start(request);
-
-      const { end, detail } = await agent.phase(request.attemptId, "exited");
-
-      expect(end).toBe("no-image");
-      expect(detail).toContain("docker pull nl-test/no-such-image:1");
-    });
+    const status = await next.agent.phase(request.attemptId, "exited");
+    expect(status).toMatchObject({ end: "exited", exitCode: 5, outputAtLeast: true });
+    expect(text(await readAll(next.client, request.attemptId))).toBe("one\ntwo\n");
   });
-}
+
+  test("a lease that expired meanwhile ends them", async () => {
+    const { lab, agent } = await world("docker");
+    const request = taskRequest(["sleep", "600"]);
+    await agent.start(request);
+    await agent.phase(request.attemptId, "running");
+    // Long enough for a busy machine: it must be the next host that ends them.
+    const lease = { termAfterMillis: 2_000, killAfterMillis: 2_200 };
+    const sentAtBootMillis = lab.bootMillis() + 1;
+    agent.renew({ ...lease, sentAtBootMillis });
+    await lab.until(() => holdsLease(lab, lease.termAfterMillis));
+    agent.disconnect();
+
+    await lab.killHost();
+    await lab.until(() => lab.bootMillis() > sentAtBootMillis + lease.killAfterMillis);
+    const next = await again(lab);
+
+    expect((await next.agent.phase(request.attemptId, "exited")).end).toBe("lease-lost");
+  });
+
+  test("a missing image ends the attempt with a hint to pull it", async () => {
+    const { agent } = await world("docker");
+    const request = taskRequest(["true"], {
+      image: "nl-test/no-such-image:1",
+      pull: "never",
+    });
+    await agent.start(request);
+
+    const { end, detail } = await agent.phase(request.attemptId, "exited");
+
+    expect(end).toBe("no-image");
+    expect(detail).toContain("docker pull nl-test/no-such-image:1");
+  });
+});
 
 describe("a task host", () => {
   test("stops a task that times out, with KILL if necessary", async () => {
@@ -337,7 +335,7 @@ describe("a task host", () => {
   });
 
   test("never falls back for a job that names an image", async () => {
-    const { agent } = await world("process");
+    const { agent } = await world(processDriver());
     const request = taskRequest(["true"], { image: "alpine:latest" });
     await agent.start(request);
 
@@ -391,7 +389,7 @@ describe("a task host", () => {
   });
 
   test("serves a directory whose path is longer than a socket's may be", async () => {
-    const { lab, agent } = await world("process", { directoryName: "long-".repeat(30) });
+    const { lab, agent } = await world(processDriver(), { directoryName: "long-".repeat(30) });
     const request = taskRequest(lab.exits(0));
 
     await agent.start(request);
@@ -421,7 +419,7 @@ describe("a task host", () => {
   });
 
   test("exits without tasks and without an agent", async () => {
-    const { lab, agent } = await world("process", { idleMillis: 1500 });
+    const { lab, agent } = await world(processDriver(), { idleMillis: 1500 });
 
     agent.disconnect();
 
@@ -429,7 +427,7 @@ describe("a task host", () => {
   });
 
   test("does not exit while a task runs", async () => {
-    const { lab, agent } = await world("process", { idleMillis: 1500 });
+    const { lab, agent } = await world(processDriver(), { idleMillis: 1500 });
     const request = taskRequest(sh("sleep 3; echo done"));
     await agent.start(request);
     await agent.phase(request.attemptId, "running");

@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { SCOPE_STOP_SIGNAL } from "../../engine/task-host/drivers/process/host-scope.ts";
 import { descendantsOf, sendSignal } from "../../engine/task-host/drivers/process/process-table.ts";
+import { processDriver } from "../support/requirements.ts";
 import { commandLines } from "./process-list.ts";
 import { Agent, taskRequest } from "./task-host.ts";
 import { HostLab } from "./task-host-lab.ts";
@@ -9,7 +10,7 @@ import { HostLab } from "./task-host-lab.ts";
 test.each([SCOPE_STOP_SIGNAL, "SIGTERM"] as const)(
   "a sandboxed task has its grace period and is interrupted when all processes get %s",
   async (signal) => {
-    const lab = new HostLab("process");
+    const lab = new HostLab(processDriver());
     try {
       const client = lab.connect();
       const agent = new Agent({

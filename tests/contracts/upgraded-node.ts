@@ -4,19 +4,20 @@ import { hostDirectory, nextHostDirectory } from "../../engine/model/node/host-d
 import { NO_PERMISSIONS } from "../../engine/model/permissions.ts";
 import { TaskHosts } from "../../engine/task-host/client/task-hosts.ts";
 import type { HostChecks } from "../../engine/task-host/client/watch-host.ts";
+import { processDriver } from "../support/requirements.ts";
 import { Agent, type TaskHostWorld } from "./task-host.ts";
 import { HostLab } from "./task-host-lab.ts";
 
 /** A node on which an older nl has run: its host still serves the first directory. */
 export class UpgradedNode implements TaskHostWorld {
-  readonly older = new HostLab("process", { directoryName: hostDirectory(1) });
+  readonly older = new HostLab(processDriver(), { directoryName: hostDirectory(1) });
   readonly runsOn = this.older.runsOn;
   readonly #directory = dirname(this.older.directory);
-  readonly own = new HostLab("process", {
+  readonly own = new HostLab(processDriver(), {
     parent: this.#directory,
     directoryName: hostDirectory(),
   });
-  readonly successor = new HostLab("process", {
+  readonly successor = new HostLab(processDriver(), {
     parent: this.#directory,
     directoryName: nextHostDirectory(hostDirectory()) ?? "",
   });

@@ -7,7 +7,7 @@ import { Lab } from "../cluster/harness/lab.ts";
 import { LocalCluster } from "../cluster/harness/local-cluster.ts";
 import { installBinary } from "../cluster/harness/program.ts";
 import { until } from "../cluster/harness/until.ts";
-import { ENVIRONMENTS, isMissing } from "../support/requirements.ts";
+import { ENVIRONMENTS, isMissing, processDriver } from "../support/requirements.ts";
 
 /** The recipes of `nl help integrations`, taken from the page and run with the real programs. */
 
@@ -57,7 +57,7 @@ const read = (directory: string, file: string): string =>
 
 beforeAll(async () => {
   await installBinary(lab.path("bin", "nl"));
-  expect(await cluster.up("--driver", "process")).toMatchObject({ code: 0 });
+  expect(await cluster.up("--driver", processDriver())).toMatchObject({ code: 0 });
 });
 
 describe.skipIf(isMissing("make"))("make", () => {
@@ -188,7 +188,7 @@ rule slow:
     const leader = await cluster.leader();
     await cluster.kill(leader);
     const duringElection = await cluster.nl(["status", broken?.id ?? ""]);
-    cluster.startAgent(leader, "--driver", "process");
+    cluster.startAgent(leader, "--driver", processDriver());
     writeFileSync(join(polled, "proceed"), "");
     const { code, stderr } = await polling.outcome;
 

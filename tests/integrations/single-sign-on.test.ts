@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { Lab } from "../cluster/harness/lab.ts";
 import { LocalCluster } from "../cluster/harness/local-cluster.ts";
 import { program } from "../cluster/harness/program.ts";
+import { processDriver } from "../support/requirements.ts";
 import { completeLogin, type OpenIdProvider, startProvider } from "./openid-provider.ts";
 
 /** `nl login` against two certified OpenID providers, on a cluster whose followers forward calls. */
@@ -32,9 +33,12 @@ beforeAll(async () => {
   ];
   cluster = await LocalCluster.allocate(lab, "cluster");
   const env = { NL_OIDC_ISSUERS: JSON.stringify(issuers) };
-  const up = await cluster.nl(["up", "--driver", "process", "--port-base", `${cluster.portBase}`], {
-    env,
-  });
+  const up = await cluster.nl(
+    ["up", "--driver", processDriver(), "--port-base", `${cluster.portBase}`],
+    {
+      env,
+    },
+  );
   expect(up).toMatchObject({ code: 0 });
   ({ fingerprint } = JSON.parse((await cluster.nl(["certs", "show", "-o", "json"])).stdout));
 }, 120_000);

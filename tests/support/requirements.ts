@@ -106,6 +106,10 @@ export function isMissing(...needed: readonly Requirement[]): boolean {
   );
 }
 
+/** For a test that needs no isolation: the process sandbox if it works on this machine. */
+export const processDriver = (): "process" | "plain" =>
+  isMissing("sandbox") ? "plain" : "process";
+
 /** Probes the machine, prints each missing requirement with its reason, and returns their names. */
 export function reportMissing(): string[] {
   const probe = Bun.spawnSync([process.execPath, join(import.meta.dir, "find-missing.ts")]);
