@@ -18,6 +18,7 @@ const settings: Page = async () => (await import("./config.ts")).settingsTable()
 /** The pages of `nl help PAGE`, in reading order. */
 export const TOPICS: ReadonlyMap<string, Page> = new Map([
   ["getting-started", page(() => import("./getting-started.md", { with: { type: "text" } }))],
+  ["requirements", page(() => import("./requirements.md", { with: { type: "text" } }))],
   ["concepts", page(() => import("./concepts.md", { with: { type: "text" } }))],
   ["tutorial", page(() => import("./tutorial.md", { with: { type: "text" } }))],
   ["jobs", page(() => import("./jobs.md", { with: { type: "text" } }), jobFields)],
