@@ -59,7 +59,7 @@ function driverFinding(status: DriverStatus, drivers: Drivers, machine: Machine)
     return fine(name, detail || `works, limits ${limits.join(", ") || "none"}`);
   if (name === "docker") return warning(name, detail, dockerFix(status, machine));
   if (!isSandbox(status)) return warning(name, detail);
-  if (hasSandbox(drivers)) return warning(name, `${detail}; not needed, as the other sandbox works`);
+  if (hasSandbox(drivers)) return fine(name, `not needed, as the other sandbox works (${detail})`);
   // One fix serves both.
   return warning(name, detail, status === drivers.find(isSandbox) ? sandboxFix(machine) : "");
 }

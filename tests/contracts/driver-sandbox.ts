@@ -170,7 +170,7 @@ export function namesEverything(lab: DriverLab): void {
     const ids = { uid: 4321, gid: 4322 };
 
     const { stdout } = await lab.run(
-      sh("id -u; id -g; id -un; grep -cw `hostname` /etc/hosts"),
+      sh("id -u; id -g; id -un; grep -cw `uname -n` /etc/hosts"),
       {},
       ids,
     );

@@ -75,7 +75,7 @@ function useSystem(system: System, account: AccountName, options: readonly strin
   let running: RunningSystem;
   const sh: Shell = async (script, timeoutMillis = COMMAND_MILLIS) => {
     const { exitCode, output } = await running.run(account, script, timeoutMillis);
-    expect(exitCode, output).toBe(0);
+    expect(exitCode, output.replaceAll(/^\((pass|skip)\).*\n/gm, "")).toBe(0);
     return output;
   };
   beforeAll(async () => {
@@ -111,7 +111,7 @@ function usesItsDrivers(sh: Shell, drivers: readonly string[]): void {
     const output = await sh("nl doctor -o json");
 
     const { findings }: { findings: readonly Finding[] } = JSON.parse(output);
-    const passed = findings.filter(({ state }) => state === "ok").map(({ check }) => check);
+    const passed = findings.filter(({ state, detail }) => state === "ok" && !detail.startsWith("not needed")).map(({ check }) => check);
     const working: readonly string[] = DRIVERS.filter((name) => passed.includes(name));
     expect(working.toSorted(), output).toEqual(drivers.toSorted());
   });
@@ -144,7 +144,8 @@ function passesContracts(sh: Shell, system: System, account: AccountName): void 
 
     const output = await sh(`cd /srv/source; ${run}`, CONTRACTS_MILLIS);
 
-    for (const name of drivers) expect(output).toContain(`(pass) the ${name} driver`);
+    const tested = output.match(/(?<=^\(pass\) .*the )\w+(?= driver > is usable)/gm) ?? [];
+    expect(tested.toSorted()).toEqual(drivers.toSorted());
   });
 }
 

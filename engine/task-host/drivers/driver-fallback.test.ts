@@ -73,3 +73,7 @@ test("a Docker daemon without cgroups is not blamed on nl's account", () => {
 
   expect(driverFallback([docker], "auto", false)).toContain("the daemon has no cgroups");
 });
+
+test("does not warn if only bubblewrap may create namespaces", () => {
+  expect(driverFallback([driver("unshare", "denied"), driver("bubblewrap")], "process")).toBe("");
+});

@@ -32,6 +32,8 @@ export function driverFallback(
   const why = [
     ...allowed
       .slice(0, first < 0 ? allowed.length : first)
+      // The two process sandboxes isolate alike.
+      .filter(({ name }) => chosen !== "bubblewrap" || name !== "unshare")
       .map(({ name, detail }) => `${name}: ${detail}`),
     ...(allowed[first]?.limits.includes("memory") === false
       ? [`${chosen}: ${unlimited(chosen, isRoot)}`]
