@@ -1,4 +1,5 @@
 import { expect, spyOn, test } from "bun:test";
+import * as table from "./process-table.ts";
 import { ProcessTree } from "./process-tree.ts";
 
 test("every process gets one TERM, even if it is in both the tree and the group", async () => {
@@ -19,4 +20,17 @@ test("every process gets one TERM, even if it is in both the tree and the group"
 
   expect(wasAlive).toBe(true);
   expect(signals.map(([pid]) => pid).sort()).toEqual([rootPid, child].sort());
+});
+
+test("finds a main process whose namespace becomes readable during the search", async () => {
+  const main = Bun.spawn(["sleep", "60"]);
+  const options = { mainPid: main.pid, isNamespace: true, marks: [], cgroup: null };
+  const namespace = spyOn(table, "pidNamespace").mockReturnValueOnce(null);
+
+  const found = new ProcessTree({ ...options, rootPid: process.pid }).mainPid();
+  namespace.mockRestore();
+  main.kill();
+  await main.exited;
+
+  expect(found).toBe(main.pid);
 });

@@ -118,7 +118,9 @@ export class ProcessTree {
     const main = pids.find((pid) => innermostPid(pid) === mainPid);
     if (main === undefined) return [];
     const namespace = pidNamespace(main);
-    return pids.filter((pid) => pidNamespace(pid) === namespace && innermostPid(pid) !== 1);
+    // A starter's child hides its namespace until it runs the command, so two reads can differ.
+    const isInside = (pid: number): boolean => pid === main || pidNamespace(pid) === namespace;
+    return pids.filter((pid) => isInside(pid) && innermostPid(pid) !== 1);
   }
 
   /** The host pid of the command's main process, or null if it has exited. */
