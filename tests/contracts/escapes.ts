@@ -17,7 +17,7 @@ const ESCAPES = [
   ["read a file of the host", "cat /etc/shadow || ls /root /home"],
   ["change the list of users", ": >>/etc/passwd"],
   ["write to /dev", "echo x >/dev/x"],
-  ["change a network setting", "test -w /proc/sys/net/ipv4/ip_forward"],
+  ["change a network setting", ": >>/proc/sys/net/ipv4/ip_forward"],
   ["raise its CPU limit", "cd /sys/fs/cgroup && { (: >>cpu.max) || : >>cpu/cpu.cfs_quota_us; }"],
   ["unmount", "umount /dev/shm"],
   ["make a mount namespace", "unshare -m true"],
