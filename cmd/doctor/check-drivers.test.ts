@@ -3,9 +3,9 @@ import type { DriverStatus } from "../../engine/platform/task-host.ts";
 import { SOCKET_DENIED } from "../../engine/task-host/drivers/docker/access/socket-access.ts";
 import { missingImage } from "../../engine/task-host/drivers/docker/failure.ts";
 import { UNSEEN_FILES } from "../../engine/task-host/drivers/driver-fallback.ts";
+import { findDrivers } from "./check-drivers.ts";
 import { findNetwork } from "./check-machine.ts";
 import type { Machine } from "./machine.ts";
-import { findDrivers } from "./check-drivers.ts";
 
 const LIMITS = ["memory", "cpu", "pids"];
 

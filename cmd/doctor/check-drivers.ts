@@ -1,6 +1,9 @@
 import type { DriverStatus } from "../../engine/platform/task-host.ts";
 import { SOCKET_DENIED } from "../../engine/task-host/drivers/docker/access/socket-access.ts";
-import { runsOnlyWithoutFiles, runsUnnamed } from "../../engine/task-host/drivers/driver-fallback.ts";
+import {
+  runsOnlyWithoutFiles,
+  runsUnnamed,
+} from "../../engine/task-host/drivers/driver-fallback.ts";
 import { dockerFix } from "./docker-fix.ts";
 import { type Finding, failure, fine, warning } from "./finding.ts";
 import { type Machine, THIS_MACHINE } from "./machine.ts";
@@ -14,14 +17,20 @@ type Drivers = readonly DriverStatus[];
  * Reports each driver, whether any of them works, and which limits it enforces. The limits are those
  * of the weakest of the `hosts`, because a task host has other cgroups than this process.
  */
-export function findDrivers(probed: Drivers, hosts: readonly Drivers[] = [], machine = THIS_MACHINE): readonly Finding[] {
+export function findDrivers(
+  probed: Drivers,
+  hosts: readonly Drivers[] = [],
+  machine = THIS_MACHINE,
+): readonly Finding[] {
   const drivers = probed.map((driver) => {
     const real = hosts.flat().filter(({ name, usable }) => usable && name === driver.name);
     return weakest(real) ?? driver;
   });
   const used = weakest(hosts.flatMap((host) => host.find(runsUnnamed) ?? []));
   const first = used ?? drivers.find(runsUnnamed);
-  const findings = drivers.map((driver) => staleGroups(driver, hosts) ?? driverFinding(driver, drivers, machine));
+  const findings = drivers.map(
+    (driver) => staleGroups(driver, hosts) ?? driverFinding(driver, drivers, machine),
+  );
   const useDocker = findings.find(({ check }) => check === "docker")?.fix ?? "";
   // With a working sandbox, plain jobs are the operator's choice.
   const isolate = hasSandbox(drivers) ? "" : sandboxFix(machine) || useDocker;

@@ -111,7 +111,9 @@ function usesItsDrivers(sh: Shell, drivers: readonly string[]): void {
     const output = await sh("nl doctor -o json");
 
     const { findings }: { findings: readonly Finding[] } = JSON.parse(output);
-    const passed = findings.filter(({ state, detail }) => state === "ok" && !detail.startsWith("not needed")).map(({ check }) => check);
+    const passed = findings
+      .filter(({ state, detail }) => state === "ok" && !detail.startsWith("not needed"))
+      .map(({ check }) => check);
     const working: readonly string[] = DRIVERS.filter((name) => passed.includes(name));
     expect(working.toSorted(), output).toEqual(drivers.toSorted());
   });

@@ -40,12 +40,17 @@ export function driverFallback(
       : []),
   ].join("; ");
   if (chosen === undefined || chosen === "plain") {
-    const all = chosen === "plain" ? "jobs" : "jobs without an image";
-    const jobs = allowed.some(runsOnlyWithoutFiles) ? "jobs with files" : all;
-    const how = chosen === "plain" ? "run as plain processes, without isolation" : "cannot run here";
-    return `${jobs} ${how}${why === "" ? "" : ` (${why}): see nl doctor`}`;
+    const effect = effectWithoutSandbox(allowed, chosen === "plain");
+    return why === "" ? effect : `${effect} (${why}): see nl doctor`;
   }
   return why === "" ? "" : `${SANDBOX_HINT} ${chosen} (${why})`;
+}
+
+function effectWithoutSandbox(drivers: readonly DriverStatus[], hasPlain: boolean): string {
+  const [jobs, effect] = hasPlain
+    ? ["jobs", "run as plain processes, without isolation"]
+    : ["jobs without an image", "cannot run here"];
+  return `${drivers.some(runsOnlyWithoutFiles) ? "jobs with files" : jobs} ${effect}`;
 }
 
 /** A usable Docker driver with a detail runs images, but did not pass the probe job. */

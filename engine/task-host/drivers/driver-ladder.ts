@@ -5,6 +5,7 @@ import { mayRunPlain, type PlainAccess } from "../../model/node/plain-access.ts"
 import { RUNTIME_PATH } from "../../model/node/runtime-path.ts";
 import { privilegedPrincipal } from "../../model/restricted.ts";
 import type { DriverStatus, TaskRequest } from "../../platform/task-host.ts";
+import { sandboxRemedy } from "../files/needs-sandbox.ts";
 import type { DriverProbe, StartFailure, TaskDriver } from "./task-driver.ts";
 
 type DriverName = DriverStatus["name"];
@@ -197,8 +198,7 @@ export class DriverLadder {
     const { plainFor } = this.#policy;
     if (mayRunPlain(plainFor, privilegedPrincipal(spec, principal))) return null;
     const subject = plainFor === "admins" ? "users" : `its owner, ${plainFor},`;
-    const remedy = spec.driver === "plain" ? "remove --driver plain" : "run nl doctor on the node";
-    return `this node runs jobs without a sandbox only for ${subject} with the admin role: ${remedy}`;
+    return `this node runs jobs without a sandbox only for ${subject} with the admin role: ${sandboxRemedy(spec)}`;
   }
 
   /** Whether Docker is allowed and used to work, but was unavailable for the last job. */

@@ -7,8 +7,10 @@ import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import { storedInput } from "./standard-input.ts";
 import {
   EMPTY_SANDBOX,
+  type OutputStream,
   type RunningTask,
   type StartFailure,
+  type TaskExit,
   type TaskLaunch,
 } from "./task-driver.ts";
 import { unlessAborted } from "./unless-aborted.ts";
@@ -48,6 +50,7 @@ export async function runProbeJob(
   }
 }
 
+type Output = Record<OutputStream, string>;
 type ProbeLaunch = Omit<TaskLaunch, "onOutput">;
 
 /** The file contains the attempt's ID. A job without mounts saves it from its standard input. */
@@ -91,8 +94,12 @@ async function run(
     await started.value.kill();
     return late;
   }
+  return outcomeOf(exit, output, launch.attemptId);
+}
+
+function outcomeOf(exit: TaskExit, output: Output, fileText: string): ProbeOutcome {
   if (exit.lostDetail !== "") return { kind: "interrupted", detail: exit.lostDetail };
-  const hasRead = output.stdout === launch.attemptId;
+  const hasRead = output.stdout === fileText;
   if (hasRead && exit.exitCode === EXIT_CODE) return { kind: "passed" };
   const ending = exit.signal || `exit code ${exit.exitCode}`;
   const detail = hasRead

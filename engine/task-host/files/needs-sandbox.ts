@@ -12,12 +12,14 @@ export function needsSandbox(spec: JobSpec): string | null {
   const found = mountObstacle(spec) ?? (usesWork(spec) ? workObstacle(spec) : null);
   if (found === null) return null;
   const [field, why, remedy] = found;
-  const sandbox =
-    spec.driver === "plain"
-      ? "use --driver process or docker"
-      : "run nl doctor on the node to see why it has no sandbox";
-  return `${field}: a job without a sandbox ${why}: ${remedy}, or ${sandbox}`;
+  return `${field}: a job without a sandbox ${why}: ${remedy}, or ${sandboxRemedy(spec)}`;
 }
+
+/** Names no driver, because the node may not have it. */
+export const sandboxRemedy = ({ driver }: JobSpec): string =>
+  driver === "plain"
+    ? "remove --driver plain"
+    : "run nl doctor on the node to see why it has no sandbox";
 
 type Obstacle = readonly [field: string, why: string, remedy: string];
 

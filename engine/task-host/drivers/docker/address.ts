@@ -96,9 +96,7 @@ export function defaultSocket(
   const runtime = env["XDG_RUNTIME_DIR"] ?? "";
   const rootless = runtime === "" ? [] : [join(runtime, "docker.sock")];
   const socketPath = [systemSocket, ...rootless].find(existsSync);
-  return socketPath === undefined
-    ? err(`no Docker daemon at ${systemSocket}`)
-    : ok({ socketPath });
+  return socketPath === undefined ? err(`no Docker daemon at ${systemSocket}`) : ok({ socketPath });
 }
 
 function remote(url: URL, named: Named): Result<DockerAddress, string> {

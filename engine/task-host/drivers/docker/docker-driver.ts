@@ -1,4 +1,3 @@
-import { FailedPulls } from "./failed-pulls.ts";
 import type Dockerode from "dockerode";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import { type AttemptId, parseAttemptId } from "../../../model/ids.ts";
@@ -23,6 +22,7 @@ import { adoptContainer } from "./adoption.ts";
 import { type DaemonCapabilities, dockerCapabilities } from "./capabilities.ts";
 import { containerName, type ImageDefaults } from "./container.ts";
 import { discard, discardQuietly } from "./create.ts";
+import { FailedPulls } from "./failed-pulls.ts";
 import { CONFLICT, httpStatus, missingImage, noAnswer, startFailure } from "./failure.ts";
 import { findImage, prepareImage } from "./image.ts";
 import { probeDaemon } from "./probe.ts";
@@ -95,8 +95,7 @@ export class DockerDriver implements TaskDriver {
       if (!capabilities.ok) return unusable(capabilities.error);
       const signal = AbortSignal.timeout(PROBE_MILLIS);
       const image = await findImage(docker, this.#defaultImage, signal);
-      const failure =
-        image === null ? this.#unseenFiles() : await this.#tryImage(image.id);
+      const failure = image === null ? this.#unseenFiles() : await this.#tryImage(image.id);
       const lack = image === null ? missingImage(this.#defaultImage) : "";
       const detail = [failure, lack].filter(Boolean).join(", and ");
       return {

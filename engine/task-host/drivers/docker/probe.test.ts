@@ -34,7 +34,10 @@ beforeEach(async () => {
     "/version": () => [200, { Components: [{ Name: engine }] }],
     "/info": () => [200, { SecurityOptions: securityOptions }],
     "/images/json": () => [200, images.map((Id) => ({ Id }))],
-    "/images/alpine:latest/json": () => [hasDefaultImage ? 200 : 404, { Id: "sha256:1", Config: {} }],
+    "/images/alpine:latest/json": () => [
+      hasDefaultImage ? 200 : 404,
+      { Id: "sha256:1", Config: {} },
+    ],
     "/containers/create": (body) => {
       made = JSON.parse(body);
       const message = rejection(made);

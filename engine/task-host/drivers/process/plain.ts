@@ -6,6 +6,7 @@ import {
   REJECTED_STEP_FILE,
   withPrivateDirectory,
 } from "../../../model/script-file.ts";
+import { sandboxRemedy } from "../../files/needs-sandbox.ts";
 import { becomeUser } from "../launcher/privileges.ts";
 import { closeLauncherFiles, dieWithParent } from "../launcher/processes.ts";
 import type { TaskLaunch } from "../task-driver.ts";
@@ -55,7 +56,7 @@ export function plainSandbox(mayBeRoot: () => boolean = () => false, hostKey = "
     enter(requested) {
       const launch = withDirectory(requested, directories);
       const error = launch.account === undefined ? plainError(launch) : null;
-      if (error !== null) return err(`${error}: use --driver process or docker`);
+      if (error !== null) return err(`${error}: ${sandboxRemedy(launch.spec)}`);
       prepare(requested);
       return ok(entryAsOwner(launch));
     },
