@@ -1,5 +1,6 @@
+import { wholeRun } from "./retention/whole-run.ts";
 import { RETENTION_LEVEL } from "../model/feature-level.ts";
-import type { Index } from "../model/ids.ts";
+import type { Index, JobId } from "../model/ids.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
 import type { CollectJobs as Deletion } from "../state/jobs/collect-jobs.ts";
 import { canImport } from "../state/legacy/import-runs.ts";
@@ -53,7 +54,7 @@ export class CollectJobs {
       return;
     }
     const body = this.#nextExpired() ?? this.#nextExcess(replica.view);
-    const isMore = this.#pass !== null || body?.jobIds.length === JOBS_PER_ENTRY_MAX;
+    const isMore = this.#pass !== null || (body?.jobIds.length ?? 0) >= JOBS_PER_ENTRY_MAX;
     const restMillis = isMore ? collectAgainMillis : collectMillis;
     if (body === null) {
       this.#scheduleIn(restMillis);
@@ -93,13 +94,15 @@ export class CollectJobs {
     const groups = view.finishedJobs.groups().map((group) => ({ ...group, items: () => view.finishedJobs.of(group.source) }));
     // Others do not pay for jobs that are still too new, unless submissions would be rejected.
     const isUrgent = view.jobs.size > settings.jobsMax || view.specBytes > SPEC_BYTES_MAX;
-    const jobIds = evictionOrder<Job>(view, { groups, sizeOf: () => 1, jobOf: (job) => job })
-      .take(isUrgent ? Infinity : excess)
-      .filter(({ updatedIndex }) => updatedIndex <= this.#endedBy)
-      .take(Math.min(excess, JOBS_PER_ENTRY_MAX))
-      .map(({ id }) => id)
-      .toArray();
-    return jobIds.length === 0 ? null : { kind: "collect-jobs", jobIds, rule: "room" };
+    const order = evictionOrder<Job>(view, { groups, sizeOf: () => 1, jobOf: (job) => job });
+    const isOld = ({ updatedIndex }: Job): boolean => updatedIndex <= this.#endedBy;
+    const ids = new Set<JobId>();
+    for (const job of order.take(isUrgent ? Infinity : excess)) {
+      if (!isOld(job) || ids.has(job.id)) continue;
+      for (const { id } of wholeRun(view, job, JOBS_PER_ENTRY_MAX).filter(isOld)) ids.add(id);
+      if (ids.size >= Math.min(excess, JOBS_PER_ENTRY_MAX)) break;
+    }
+    return ids.size === 0 ? null : { kind: "collect-jobs", jobIds: [...ids], rule: "room" };
   }
 }
 

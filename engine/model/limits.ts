@@ -33,7 +33,7 @@ export const LIMIT_ROWS = {
   tombstones: {
     value: 1_000_000,
     counts: "Results of deleted jobs",
-    atLimit: "The oldest id becomes unknown",
+    atLimit: "The oldest id that no stored run refers to becomes unknown",
   },
   flows: { value: 2_000, counts: "Flows, below feature level 9", atLimit: EVICTS },
   deadLetters: { value: 10_000, counts: "Dead letters", atLimit: EVICTS_FAIRLY },

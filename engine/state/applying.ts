@@ -1,3 +1,4 @@
+import { enforceTombstoneLimit } from "./lineage/evict-tombstones.ts";
 import { assert } from "../lib/assert.ts";
 import { ACCESS_LEVEL, LINEAGE_LEVEL } from "../model/feature-level.ts";
 import type { AttemptId, Index, PeerId, UnixMillis } from "../model/ids.ts";
@@ -117,6 +118,7 @@ export class Applying {
           : job.spec.low,
       ordinal: ordinalOf(job.queueKey),
     });
+    enforceTombstoneLimit(this.state);
     this.facts.push({ ...this.#position(), kind: "job-removed", jobId: id, attempts: attempt });
   }
 

@@ -54,6 +54,27 @@ describe("a flow", () => {
     expect(counts).toEqual([2, 2, 2, 0]);
   });
 
+  test("keeps the tombstones of its steps beyond their limit, until it is deleted", () => {
+    using _ = overrideLimits({ tombstones: 2 });
+    const { cluster, flow, remove } = failedFlow();
+    const [fetch, load] = [flow.idOf("fetch"), flow.idOf("load")];
+    const flood = (first: number): void => {
+      for (let number = first; number < first + 5; number++) {
+        cluster.submit(number);
+        cluster.cancel(number);
+        cluster.collect(number);
+      }
+    };
+
+    remove(load);
+    flood(10);
+    expect(cluster.state.expired(load)?.state).toBe("failed");
+    remove(fetch);
+    flood(20);
+
+    expect([...cluster.state.allExpired()].map(({ id }) => id)).toEqual([job(23), job(24)]);
+  });
+
   test("is not kept by its full rerun", () => {
     const { cluster, flow, stored } = failedFlow();
     cluster.rerun({});

@@ -1,7 +1,7 @@
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { timeBefore } from "../../state/runs/read-runs.ts";
 import type { JobSource } from "../../state/schedules/job-source.ts";
-import { lastRunsTest } from "./last-runs.ts";
+import { lastRunsTest, unfinishedTimes } from "./last-runs.ts";
 
 /** Jobs or their data, grouped by source. All sizes have the same unit. */
 type Evictable<T> = {
@@ -49,16 +49,17 @@ export function byFrequency<G extends { readonly source: JobSource }>(view: Clus
     .map(({ group }) => group);
 }
 
-/** No schedule loses its last runs, or the inputs of unfinished jobs, while another has more. */
+/** No schedule loses its last or unfinished runs, or the inputs of unfinished jobs, while another has more. */
 function* scheduledOrder<T>(view: ClusterView, { groups, jobOf }: Evictable<T>): Generator<T> {
   const schedules = byFrequency(view, groups.filter(({ source }) => source !== null));
   const spared: T[] = [];
   const needed: T[] = [];
   for (const { source, items } of schedules) {
     const isOfLastRuns = lastRunsTest(view, source);
+    const unfinished = unfinishedTimes(view, source);
     for (const item of items()) {
       const job = jobOf(item);
-      if (job !== undefined && isOfLastRuns(job)) spared.push(item);
+      if (job?.scheduled && (isOfLastRuns(job) || unfinished.has(job.scheduled.at))) spared.push(item);
       else if (isNeeded(view, job)) needed.push(item);
       else yield item;
     }

@@ -38,7 +38,7 @@ export function startOfLastRuns(view: ClusterView, schedule: Schedule, count: nu
   return start;
 }
 
-export function unfinishedTimes(view: ClusterView, schedule: Schedule): ReadonlySet<UnixMillis> {
-  const ids = [...view.scheduledJobs(schedule).unfinished];
+export function unfinishedTimes(view: ClusterView, source: JobSource): ReadonlySet<UnixMillis> {
+  const ids = source === null ? [] : [...view.scheduledJobs(source).unfinished];
   return new Set(ids.flatMap((id) => view.jobs.get(id)?.scheduled?.at ?? []));
 }

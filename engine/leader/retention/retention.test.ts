@@ -194,3 +194,12 @@ test("a flow that lost its jobs at level 8 is deleted after the retention period
 
   expect([...runs.state.records(FLOW).keys()]).toEqual([job(2)]);
 });
+
+test("at the limit on jobs, a finished flow is deleted as a whole", () => {
+  const runs = new Runs();
+  const flows = [1, 2, 3].map((number) => submitSteps(runs, job(number), { a: {}, b: {} }));
+  for (const step of ["a", "b"]) for (const flow of flows) flow.finish(step, 0);
+
+  expect(runs.kept({ finishedMax: 3 })).toHaveLength(2);
+  expect([...runs.state.records(FLOW).keys()]).toEqual([job(3)]);
+});

@@ -1,3 +1,4 @@
+import { evictTombstones } from "../lineage/evict-tombstones.ts";
 import { deleteEmptyFlows, flowsKeptBy } from "../lineage/flow-lifetime.ts";
 import { LINEAGE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
@@ -55,5 +56,6 @@ function applyCollectJobs(applying: Applying, command: CollectJobs): Outcome {
     if (job && (decidesFirst || mayDelete(jobId))) applying.removeJob(job, command.rule);
   }
   deleteEmptyFlows(applying, [...flowIds, ...(command.flowIds ?? [])]);
+ evictTombstones(state);
   return applying.done();
 }

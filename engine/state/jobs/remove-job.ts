@@ -1,3 +1,4 @@
+import { evictTombstones } from "../lineage/evict-tombstones.ts";
 import { deleteEmptyFlows, flowsKeptBy } from "../lineage/flow-lifetime.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
@@ -32,5 +33,6 @@ function applyRemoveJob(applying: Applying, { jobId }: RemoveJob): Outcome {
   const flowIds = flowsKeptBy(state, [job]);
   applying.removeJob(job, "request");
   deleteEmptyFlows(applying, flowIds);
+ evictTombstones(state);
   return applying.done();
 }

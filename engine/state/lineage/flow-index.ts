@@ -8,13 +8,15 @@ export type FlowPosition = { readonly id: string; readonly submittedAt: number }
 type Key = { readonly submittedAt: number; readonly sequence: number };
 type Entry = Key & { flow: Flow };
 
-/** The flows of one table by time, and by the flow that they continue. Mutable; owned by the store. */
+/** The flows of one table by time, by step, and by the flow that they continue. Mutable; owned by the store. */
 export class FlowIndex {
   readonly #entries = new Map<string, Entry>();
   readonly #byTime = new SortedChunks<Entry, Key>(
     (a, b) => a.submittedAt - b.submittedAt || a.sequence - b.sequence,
   );
   readonly #partialReruns = new Map<string, Set<Entry>>();
+  /** The number of flows that list each job. */
+  readonly #steps = new Map<string, number>();
   #nextSequence = 0;
 
   note(before: Flow | null, after: Flow | null): void {
@@ -23,6 +25,10 @@ export class FlowIndex {
     else if (entry !== undefined) this.#remove(entry);
     else if (after !== null) this.#add(after);
   }
+
+  hasStep(jobId: string): boolean {
+ return this.#steps.has(jobId);
+ }
 
   /** In the order of the table. */
   partialReruns(id: string): readonly Flow[] {
@@ -43,15 +49,25 @@ export class FlowIndex {
     const entry = { submittedAt: flow.submittedAt, sequence: this.#nextSequence++, flow };
     this.#entries.set(flow.id, entry);
     this.#byTime.insert(entry);
+ this.#countSteps(flow, 1);
     const earlier = flow.progress?.rerunOf;
     if (!earlier) return;
     const reruns = this.#partialReruns.get(earlier) ?? new Set();
     this.#partialReruns.set(earlier, reruns.add(entry));
   }
 
+  #countSteps({ jobs }: Flow, by: 1 | -1): void {
+    for (const { jobId } of jobs) {
+      const count = (this.#steps.get(jobId) ?? 0) + by;
+      if (count === 0) this.#steps.delete(jobId);
+      else this.#steps.set(jobId, count);
+    }
+  }
+
   #remove(entry: Entry): void {
     this.#entries.delete(entry.flow.id);
     this.#byTime.remove(entry);
+ this.#countSteps(entry.flow, -1);
     const earlier = entry.flow.progress?.rerunOf ?? "";
     const reruns = this.#partialReruns.get(earlier);
     if (reruns?.delete(entry) && reruns.size === 0) this.#partialReruns.delete(earlier);

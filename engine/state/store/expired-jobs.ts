@@ -46,6 +46,8 @@ const CHUNK_SIZE = 2 ** CHUNK_BITS;
 const CHUNK_MASK = CHUNK_SIZE - 1;
 /** Records are numbered sequentially, and their slots wrap around. */
 const SLOTS = 2 ** 21;
+/** Beyond this number, even a tombstone that a stored run refers to is evicted. */
+export const TOMBSTONES_MAX = SLOTS - 2 * CHUNK_SIZE;
 
 type Chunk = {
   /** An id is 60 bits: two halves. */

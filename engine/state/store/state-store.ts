@@ -2,7 +2,6 @@ import { assert } from "../../lib/assert.ts";
 import { FEATURE_LEVEL_FIRST } from "../../model/feature-level.ts";
 import type { AttemptId, Index, JobId, NodeId, PeerId, UnixMillis } from "../../model/ids.ts";
 import { attemptId, following } from "../../model/ids.ts";
-import { isFull } from "../../model/limits.ts";
 import { BLOB } from "../blobs/blob.ts";
 import { BlobIndex } from "../blobs/blob-index.ts";
 import { FORMER_NODE } from "../cluster/former-node.ts";
@@ -447,12 +446,19 @@ export class StateStore implements ClusterView {
     this.blobs.noteJob(job, null);
   }
 
-  /** Adds a tombstone for a deleted job, evicting the oldest above the limit. */
+  /** Adds a tombstone for a deleted job. See `lineage/evict-tombstones.ts` for the limit. */
   rememberExpired(job: ExpiredJob): void {
     this.#hash.add(hashExpired(job));
     this.#expired.add(job);
     this.relations.reruns.noteTombstone(job.link?.earlier, this.#jobs);
-    if (!isFull("tombstones", this.#expired.size - 1)) return;
+  }
+
+  get expiredCount(): number {
+    return this.#expired.size;
+  }
+
+  forgetOldestExpired(): void {
+    this.relations.reruns.noteTombstone(undefined, this.#jobs);
     this.#hash.subtract(hashExpired(this.#expired.removeOldest()));
   }
 

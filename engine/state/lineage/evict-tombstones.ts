@@ -1,0 +1,51 @@
+import { FLOW_LIFETIME_LEVEL } from "../../model/feature-level.ts";
+import type { JobId } from "../../model/ids.ts";
+import { isFull, LIMITS } from "../../model/limits.ts";
+import type { ClusterView } from "../cluster-state.ts";
+import type { ClusterState } from "../create-state.ts";
+import { FLOW, RUNNING_FLOW } from "../flows/flow.ts";
+import { perState } from "../per-state.ts";
+import { type ExpiredJob, TOMBSTONES_MAX } from "../store/expired-jobs.ts";
+import type { Family } from "./family.ts";
+import { familyOf } from "./find-lineage.ts";
+
+/** Bounds the work of one entry, and exceeds what one deletes. The next deletion continues. */
+const VISITS_MAX = 4_000;
+
+const storedFamilies = perState(() => new Map<Family, boolean>());
+
+/** Call it after each new tombstone. It evicts the oldest, whatever refers to it. */
+export function enforceTombstoneLimit(state: ClusterState): void {
+  const { featureLevel, expiredCount } = state;
+  const isExceeded = featureLevel < FLOW_LIFETIME_LEVEL ? isFull("tombstones", expiredCount - 1) : expiredCount > TOMBSTONES_MAX;
+  if (isExceeded) state.forgetOldestExpired();
+}
+
+/**
+ * Call it after the deletions of an entry. It evicts the oldest tombstones above the limit. One that
+ * a stored run refers to becomes the newest instead, because the run's outcome depends on it.
+ */
+export function evictTombstones(state: ClusterState): void {
+  const { featureLevel, expiredCount } = state;
+  if (featureLevel < FLOW_LIFETIME_LEVEL || !isFull("tombstones", expiredCount - 1)) return;
+  // Deciding first reads each lineage once.
+  const renewed: ExpiredJob[] = [];
+  let visits = 0;
+  for (const tombstone of state.allExpired().take(VISITS_MAX)) {
+    if (isOfStoredRun(state, tombstone)) renewed.push(tombstone);
+    visits += 1;
+    if (expiredCount - visits + renewed.length === LIMITS.tombstones) break;
+  }
+  for (; visits > 0; visits--) state.forgetOldestExpired();
+  for (const tombstone of renewed) state.rememberExpired(tombstone);
+}
+
+function isOfStoredRun(view: ClusterView, { id, link }: ExpiredJob): boolean {
+  const isStored = (one: JobId): boolean =>
+    view.jobs.has(one) || view.index(FLOW).hasStep(one) || view.index(RUNNING_FLOW).hasStep(one);
+  if (link === undefined && view.rerunIds(id).length === 0) return isStored(id);
+  const family = familyOf(view, id);
+  const isKept = storedFamilies(view).get(family) ?? family.members.keys().some(isStored);
+  storedFamilies(view).set(family, isKept);
+  return isKept;
+}
