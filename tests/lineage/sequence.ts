@@ -7,7 +7,7 @@ import { SMALL_LIMITS } from "./small-limits.ts";
 import { World } from "./world.ts";
 
 /** The model expects every dead letter. */
-const LIMITS_OF_ODD_SEEDS = { ...SMALL_LIMITS, deadLetters: 1_000, tombstones: 1_000 };
+const LIMITS_OF_ODD_SEEDS = { ...SMALL_LIMITS, deadLetters: 1_000 };
 const OPERATIONS_MAX = 8;
 const CHOICES = OPERATIONS.flatMap(([weight, operation]) =>
   Array.from({ length: weight }, () => operation),

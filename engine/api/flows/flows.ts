@@ -5,7 +5,7 @@ import { failWith, type NlError } from "../../model/error-code.ts";
 import { isJobId, type JobId } from "../../model/ids.ts";
 import { elementId } from "../../state/arrays/element-id.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { allFlows, type Flow, type FlowMember, flowById } from "../../state/flows/flow.ts";
+import { flowsWhere, type Flow, type FlowMember, flowById } from "../../state/flows/flow.ts";
 import { type Step, stepDependencies } from "../../state/flows/flow-progress.ts";
 import { failsFlow, positionsOf } from "../../state/flows/flow-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
@@ -134,17 +134,13 @@ export function findFlow(view: ClusterView, caller: Caller, text: string): Resul
   const known = flowById(view, text);
   if (known !== undefined) return ok(known);
   const rank = (flow: Flow): number => (isOwner(caller, flow) ? 0 : 2) + (flow.isStepTrial ? 1 : 0);
-  const isPrefix = PREFIX.test(text);
-  const found: Flow[] = [];
   let named: Flow | undefined;
-  for (const flow of allFlows(view)) {
-    if (isPrefix && flow.id.startsWith(text)) found.push(flow);
-    if (flow.name !== text) continue;
-    if (named === undefined || rank(flow) < rank(named)) named = flow;
-    if (rank(named) === 0) break;
+  for (const flow of flowsWhere(view, ({ name }) => name === text)) {
+    const order = named === undefined ? 0 : rank(flow) - rank(named) || named.submittedAt - flow.submittedAt;
+    if (order <= 0) named = flow;
   }
   if (named !== undefined) return ok(named);
-  const [first, second] = found;
+  const [first, second] = PREFIX.test(text) ? flowsWhere(view, ({ id }) => id.startsWith(text)) : [];
   if (first === undefined) return missingFlow(view, text);
   return second === undefined
     ? ok(first)

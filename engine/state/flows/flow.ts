@@ -84,6 +84,15 @@ export const flowById = (view: Pick<ClusterView, "records">, id: string): Flow |
 export const partialReruns = (view: ClusterView, id: string): readonly Flow[] =>
   [FLOW, RUNNING_FLOW].flatMap((kind) => view.index(kind).partialReruns(id));
 
+/** In the order of the tables. Unlike `allFlows`, it is fast enough to read them all in one turn. */
+export function flowsWhere(view: ClusterView, test: (flow: Pick<Flow, "id" | "name">) => boolean): readonly Flow[] {
+  const [stored, current] = [view.records(FLOW), view.records(RUNNING_FLOW)];
+  const found: Flow[] = [];
+  for (const flow of stored.values()) if (test(flow)) found.push(current.get(flow.id) ?? flow);
+  for (const flow of current.values()) if (test(flow) && !stored.has(flow.id)) found.push(flow);
+  return found;
+}
+
 /** Newest first. The state may change during the iteration. */
 export function* allFlows(view: ClusterView, olderThan?: FlowPosition): Generator<Flow, undefined> {
   const [stored, current] = [view.records(FLOW), view.records(RUNNING_FLOW)];
