@@ -1,5 +1,5 @@
 import type { JobId, UnixMillis } from "../../model/ids.ts";
-import { newestWithin } from "../../model/limits.ts";
+import { isFull, newestWithin } from "../../model/limits.ts";
 import { SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
 import { elementId } from "../arrays/element-id.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
@@ -49,7 +49,11 @@ export function rebuiltTimeBefore(
 /** Runs before the recent firings were forgotten together with their jobs. */
 export function unknownUntilBefore9(view: ClusterView, key: HistoryKey): number {
   const { history = [], lastAt = view.appliedAt } = presentSchedule(view, key) ?? {};
-  return Math.min(lastAt, ...history.map(({ instant }) => Math.max(0, instant - 1)));
+  const times = history.map(({ instant }) => Math.max(0, instant - 1));
+  // Firings are in the order of their decisions, so a run that waited can have displaced later times.
+  return isFull("recentFirings", times.length)
+    ? Math.max(lastAt, ...times)
+    : Math.min(lastAt, ...times);
 }
 
 /** A job of the latest time, which is all that shows the owner and zone of a removed schedule. */

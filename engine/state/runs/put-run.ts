@@ -2,7 +2,7 @@ import type { UnixMillis } from "../../model/ids.ts";
 import { isFull, LIMITS } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView } from "../cluster-state.ts";
-import { BACKFILL } from "../schedules/backfill.ts";
+import { BACKFILL, type Backfill } from "../schedules/backfill.ts";
 import { dependents } from "../schedules/needs-graph.ts";
 import type { BlockedRun } from "../schedules/schedule.ts";
 import { historyKey, historyOf, presentSchedule, RUN_HISTORY } from "./run-history.ts";
@@ -62,9 +62,20 @@ function isHeld(view: ClusterView, run: ScheduledRun): boolean {
   const schedule = presentSchedule(view, historyKey(run));
   if (schedule === undefined) return false;
   const { id, waiting, blocked = [] } = schedule;
-  const uncounted = view.records(BACKFILL).get(id)?.running ?? [];
+  const backfill = view.records(BACKFILL).get(id);
+  if (backfill !== undefined && willSkip(backfill, run)) return true;
+  const uncounted = backfill?.running ?? [];
   if (waiting.includes(at) || [...blocked, ...uncounted].some((one) => one.at === at)) return true;
   const mayFollow = (one: BlockedRun): boolean =>
     at <= one.at && one.needs.some((needed) => needed.schedule === id && (needed.at ?? 0) <= at);
   return dependents(view, schedule).some((dependent) => dependent.blocked?.some(mayFollow));
 }
+
+/** Without the record, the backfill would repeat a time that its preview listed as skipped. */
+const willSkip = ({ state, rerun, nextAt, to }: Backfill, run: ScheduledRun): boolean =>
+  state === "running" &&
+  !rerun &&
+  run.state === "completed" &&
+  nextAt !== null &&
+  nextAt <= run.at &&
+  run.at <= to;

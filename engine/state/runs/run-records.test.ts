@@ -5,6 +5,7 @@ import { LIMITS, overrideLimits } from "../../model/limits.ts";
 import { NO_ALERT_RULES } from "../../model/schedule.ts";
 import { healthOf } from "../alerts/schedule-health.ts";
 import { DEAD_LETTER } from "../jobs/dead-letter.ts";
+import { WHOLE_RUNS } from "../schedules/backfill.ts";
 import { SCHEDULE } from "../schedules/schedule.ts";
 import { restoreState } from "../snapshot/restore-state.ts";
 import { StateLoader } from "../snapshot/state-loader.ts";
@@ -263,4 +264,29 @@ describe("the upgrade", () => {
       { state: "completed" },
     ]);
   });
+});
+
+test("a success keeps its record until a running backfill has skipped it", () => {
+  using _ = overrideLimits({ runRecords: 1 });
+  const cluster = new RecordedSchedule();
+  cluster.pass(1);
+  const { id: name, when, timezone, startsAt, revision } = cluster.schedule;
+  const range = { from: minute(1), to: minute(1), total: 1, maxParallel: 1, rerun: false };
+  const plan = { when, timezone, startsAt, backfillId: job(100), ...range, ...WHOLE_RUNS };
+  cluster.run({ kind: "start-backfill", name, revision, plan });
+
+  cluster.pass(2);
+
+  expect(cluster.states).toEqual({ 1: "completed", 2: "completed" });
+});
+
+test("after the upgrade, a time that an earlier one displaced from the firings may have run", () => {
+  using _ = overrideLimits({ recentFirings: 1 });
+  const cluster = new RecordedSchedule({}, LINEAGE_LEVEL);
+  cluster.pass(2);
+  cluster.fire(1, "asked");
+
+  cluster.upgrade();
+
+  expect(isBeforeRecords(cluster.state, cluster.schedule, minute(1.5))).toBe(true);
 });
