@@ -46,7 +46,7 @@ export async function benchRecords(): Promise<void> {
   };
   const count = () => nl.state.records(SCHEDULED_RUN).size;
   await measure("store the runs, before the upgrade", storeRuns(nl));
-  const leader = new Leader(nl, bunRandom(), { jobsKeptMillis: LIMITS.jobsKeptMillis });
+  const leader = new Leader(nl, bunRandom());
   nl.onFacts = (facts) => leader.onFacts(facts);
   await phase("upgrade", upgrade(nl, leader));
   await phase("store the flows", storeFlows(nl));
@@ -74,7 +74,7 @@ export async function benchRecords(): Promise<void> {
   nl.wait(2 * LIMITS.jobsKeptMillis);
   await phase(
     "expire the jobs",
-    lead(nl, leader, () => nl.state.jobs.size === 0),
+    lead(nl, leader, () => nl.state.jobs.size <= 3 * SCHEDULES),
   );
   const [records, withRecords] = [count(), heapMegabytes()];
   await phase("remove the schedules and records", removeAll(nl, leader));

@@ -24,7 +24,7 @@ export const ALICE: Caller = {
 /** The API's handlers on a bare state machine, which applies each proposal at once. */
 export class ApiCluster {
   readonly context: ApiContext;
-  onFacts: (facts: readonly Fact[]) => void = () => {};
+  onFacts: (facts: readonly Fact[], body: CommandBody) => void = () => {};
   #cluster: TestCluster;
 
   constructor(featureLevel = FEATURE_LEVEL) {
@@ -73,7 +73,7 @@ export class ApiCluster {
     this.wait(1);
     const change = this.#cluster.change(body, { principal });
     this.#cluster.entries.length = 0;
-    this.onFacts(change.facts);
+    this.onFacts(change.facts, body);
     return change;
   }
 

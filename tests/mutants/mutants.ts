@@ -2,6 +2,7 @@ import { AHEAD_MUTANTS } from "./ahead-mutants.ts";
 import { BUCKET_MUTANTS } from "./bucket-mutants.ts";
 import { COPY_MUTANTS } from "./copy-mutants.ts";
 import { DATA_MUTANTS } from "./data-mutants.ts";
+import { HISTORY_MUTANTS } from "./history-mutants.ts";
 import { LEASE_MUTANTS } from "./lease-mutants.ts";
 import { MEMORY_MUTANTS } from "./memory-mutants.ts";
 import type { Mutant } from "./mutant.ts";
@@ -35,4 +36,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...LEASE_MUTANTS,
   ...TRIGGER_MUTANTS,
   ...RERUN_MUTANTS,
+  ...HISTORY_MUTANTS,
 ];

@@ -41,6 +41,15 @@ const randomFields = (random: SimRandom) => ({
   steps: random.pick([["load"], DAILY.steps]),
   version: random.below(3),
   overlap: random.pick(["skip", "skip", "queue", "replace", "allow"]),
+  keep: random.pick([
+    {},
+    {},
+    {},
+    { keepRuns: 1 },
+    { keepRuns: 4 },
+    { keepMillis: DAY },
+    { keepMillis: 9 * DAY },
+  ]),
   catchUpMax: random.pick([0, 1, 1, 2, 100]),
 });
 
@@ -51,7 +60,7 @@ async function putAll(world: World, definitions: readonly Definition[]): Promise
 }
 
 const apply = (...definitions: readonly Definition[]): Action => ({
-  text: `apply ${definitions.map((one) => Object.values(one).join(" ")).join("; ")}`,
+  text: `apply ${definitions.map((one) => JSON.stringify(Object.values(one))).join("; ")}`,
   run: (world) => putAll(world, definitions),
 });
 
@@ -76,6 +85,9 @@ const edit: Choice = (random, _, { definition }) => {
   const field = random.pick(["hour", "zone", ...Object.keys(fields)]) as keyof typeof fields;
   return apply({ ...definition, [field]: fields[field] });
 };
+
+const editNeeds: Choice = (random, { live }, { definition }) =>
+  apply({ ...definition, needs: definition.needs === null ? random.pick(live).name : null });
 
 const takeOver: Choice = (_, { live }, { definition }) => {
   const owner = definition.owner === "alice" ? "bob" : "alice";
@@ -203,7 +215,7 @@ const repair: Choice = (random, _, { sortedRuns, name }) => {
 };
 
 const backfill: Choice = (random, { nl }, { name, definition: { zone, owner } }) => {
-  const start = nl.now - random.below(6) * DAY;
+  const start = nl.now - random.pick([0, 1, 1, 2, 2, 3, 5]) * DAY;
   const range = {
     name,
     from: dateIn(start, zone),
@@ -222,6 +234,28 @@ const backfill: Choice = (random, { nl }, { name, definition: { zone, owner } })
       if (!rerun && plan.ok && plan.value.times.some(({ isBeforeRecords }) => isBeforeRecords))
         world.hasActedOnExpired = true;
       return codeOf(await backfillSchedule(world.nl.context, callerNamed(owner), request));
+    },
+  };
+};
+
+const backfillTwice: Choice = (_, __, { name, sortedRuns, definition }) => {
+  const date = sortedRuns.at(-1)?.date;
+  if (date === undefined) return null;
+  return {
+    text: `backfill ${name} ${date} --rerun, twice`,
+    run: async (world) => {
+      for (const backfillId of [world.newId(), world.newId()]) {
+        const request = BackfillScheduleRequest.fromPartial({
+          name,
+          from: date,
+          to: date,
+          rerun: true,
+          backfillId,
+        });
+        await backfillSchedule(world.nl.context, callerNamed(definition.owner), request);
+        world.work();
+      }
+      return "ok";
     },
   };
 };
@@ -314,8 +348,10 @@ export const UPGRADE: Action = { text: "upgrade", run: ({ nl }) => nl.upgrade() 
 export const CHOICES: readonly (readonly [number, Choice])[] = [
   [12, passTime],
   [9, repair],
-  [5, backfill],
+  [4, backfill],
+  [1, backfillTwice],
   [7, edit],
+  [2, editNeeds],
   [1, takeOver],
   [2, rename],
   [1, removeOne],

@@ -23,6 +23,7 @@ export type Definition = {
   readonly version: number;
   readonly overlap: string;
   readonly catchUpMax: number;
+  readonly keep: { readonly keepRuns?: number; readonly keepMillis?: number };
   readonly needs: string | null;
 };
 
@@ -36,6 +37,7 @@ export const DAILY: Definition = {
   version: 0,
   overlap: "skip",
   catchUpMax: 1,
+  keep: {},
   needs: null,
 };
 
@@ -73,6 +75,7 @@ export function definitionMessage(definition: Definition): ScheduleDefinition {
       catchUpMax,
       cron: `0 ${hour} ${CRON_DAYS[period]}`,
       timezone: zone,
+      ...definition.keep,
       alertFailing: true,
       triggers: needs === null ? undefined : { needs: [needs] },
     }),

@@ -1,11 +1,13 @@
 import type { JobId } from "../../../engine/model/ids.ts";
-import type { Definition } from "./definition.ts";
+import type { Definition, Zone } from "./definition.ts";
 
 export type SeenJob = {
   readonly id: JobId;
   readonly step: string;
   readonly run: SeenRun;
   end: string | null;
+  /** Its submission, if it never started. */
+  endedAt: number;
 };
 
 /** One submission for a scheduled time, with its reruns. */
@@ -20,11 +22,15 @@ export type SeenRun = {
   readonly jobs: SeenJob[];
   /** A part of it was deleted before the cluster kept records. */
   mayBeUnknown: boolean;
+  /** Its record does not return if a failed rerun makes it the last success again. */
+  hasLostRecord?: boolean;
 };
 
 /** Everything that has happened to one schedule. Unlike nl, it forgets nothing. */
 export class Ledger {
   definition: Definition;
+  /** Every zone that it has had. */
+  readonly zones = new Set<Zone>();
   isPaused = false;
   /** Of its latest creation. */
   createdAt = 0;
@@ -35,6 +41,9 @@ export class Ledger {
   readonly runs = new Map<number, SeenRun>();
   /** The times that came under the definition of their day, each with what it needed then. */
   readonly due = new Map<number, Ledger | undefined>();
+
+  /** The times that came while nothing justified skipping them. */
+  readonly owed = new Set<number>();
 
   constructor(definition: Definition) {
     this.definition = definition;

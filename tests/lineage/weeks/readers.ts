@@ -61,6 +61,8 @@ function compareEntry(world: World, ledger: Ledger, entry: ScheduleFiring): void
   const run = ledger.runs.get(instant);
   const expect: Expect = (kind, found, expected) =>
     world.expect(`${kind} (${ledger.name} ${instant})`, found, expected);
+  if (ledger.owed.delete(instant))
+    expect("a time runs or waits", ["started", "waiting"].includes(outcome), true);
   if (run === undefined) {
     expect("a time has started", outcome === "started", false);
     if (outcome === "skipped") expect("a skipped time has a reason", entry.detail !== "", true);
@@ -72,7 +74,9 @@ function compareEntry(world: World, ledger: Ledger, entry: ScheduleFiring): void
   const written = `${run.definition.steps} ${run.definition.version}`;
   if (entry.version)
     expect("the version", world.versions.getOrInsert(entry.version, written), written);
-  expect("the jobs are deleted", entry.isExpired ?? false, !run.jobs.some(world.isStored));
+  const isWhole = run.jobs.every(world.isStored);
+  if (isWhole === run.jobs.some(world.isStored))
+    expect("the jobs are stored", !entry.isExpired, isWhole);
   compareDetails(expect, entry, run);
 }
 
@@ -95,8 +99,9 @@ function compareKept(world: World, ledger: Ledger, { history, incompleteUntil = 
   const { lastSuccess, name } = ledger;
   for (const run of ledger.runs.values().filter(({ at }) => !listed.has(at))) {
     const { at, jobs, mayBeUnknown } = run;
-    const isKept = !mayBeUnknown && (at > oldestKept || run === lastSuccess);
+    const isKept = !mayBeUnknown && !run.hasLostRecord && (at > oldestKept || run === lastSuccess);
     world.expect("a record is lost", isKept || jobs.some(world.isStored) ? [name, at] : [], []);
+    run.hasLostRecord = true;
     world.expect("a record is missing without a note", at > incompleteUntil ? [name, at] : [], []);
   }
 }
@@ -160,23 +165,20 @@ function compareDeadLetters(world: World): void {
 /** `--date`, and what a backfill of that date would skip. */
 export async function compareDate(world: World, run: SeenRun): Promise<void> {
   const {
-    ledger: { name, runs },
+    ledger: { name },
     date,
     at,
   } = run;
   const { context } = world.nl;
   if (run.mayBeUnknown) return;
   await compareBackfill(world, run);
-  const times = [...runs.keys(), ...run.ledger.due.keys()];
-  const isShared = times.some(
-    (one) =>
-      one !== at && (runs.get(one)?.date ?? dateIn(one, run.ledger.definition.zone)) === date,
-  );
+  const isShared = sharesDate(run);
+  if (isShared && run.hasLostRecord) return;
   const found = await getRun(context, ALICE, GetRunRequest.fromPartial({ name, date }));
   if (!found.ok && found.error.code === "ambiguous_id" && isShared) return;
   if (found.ok && (found.value.waiting || (isShared && !run.jobs.some(world.isStored)))) return;
   const answer = found.ok
-    ? [found.value.flow?.scheduledAt, found.value.flow?.state]
+    ? [found.value.flow?.scheduledAt ?? at, found.value.flow?.state]
     : codeOf(found);
   if (answer === "expired" && !run.jobs.every(world.isStored)) return;
   world.expect(`the run of ${name} for ${date}`, answer, [at, outcomeOf(run)]);
@@ -195,3 +197,12 @@ async function compareBackfill(world: World, { ledger, date }: SeenRun): Promise
     );
   }
 }
+
+const sharesDate = ({ ledger, at, date }: SeenRun): boolean =>
+  ledger.runs.values().some((one) => one.at !== at && one.date === date) ||
+  ledger.due
+    .keys()
+    .some(
+      (one) =>
+        !ledger.runs.has(one) && ledger.zones.values().some((zone) => dateIn(one, zone) === date),
+    );

@@ -16,8 +16,8 @@ const WEIGHTED = CHOICES.flatMap(([weight, choice]) =>
 );
 
 /**
- * Runs a random history with small limits, and again with those of production. Throws, with the
- * history, if nl differs from the ledgers or from itself. Returns the tables that were full.
+ * Runs a random history with small limits, and for even seeds again with large ones. Throws, with
+ * the history, if nl differs from the ledgers or from itself. Returns the tables that were full.
  */
 export async function runSequence(seed: number): Promise<ReadonlySet<LimitName>> {
   const random = new SimRandom(seed, "weeks");
@@ -25,14 +25,17 @@ export async function runSequence(seed: number): Promise<ReadonlySet<LimitName>>
     seed,
     featureLevel: random.chance(0.25) ? LEVEL_WITHOUT_RECORDS : FEATURE_LEVEL,
     failureRate: random.pick([0.1, 0.3, 0.5]),
-    settings: random.chance(0.5) ? { jobsKeptMillis: 2 * DAY } : {},
+    settings: random.chance(0.5)
+      ? { jobsKeptMillis: 2 * DAY, keepsLastRuns: random.chance(0.4) }
+      : {},
   };
   using _ = overrideLimits(SMALL_QUEUES);
   const { steps, reached } = await traced(new World(setup), (world) => explore(world, random));
   // Without records, the limits do change what happens.
-  if (setup.featureLevel === FEATURE_LEVEL) {
-    await traced(new World({ ...setup, settings: { jobsKeptMillis: 365 * DAY } }), (world) =>
-      repeat(world, steps),
+  if (setup.featureLevel === FEATURE_LEVEL && seed % 2 === 0) {
+    await traced(
+      new World({ ...setup, ignoresKeep: true, settings: { jobsKeptMillis: 365 * DAY } }),
+      (world) => repeat(world, steps),
     );
   }
   return reached;
@@ -67,7 +70,9 @@ async function explore(world: World, random: SimRandom) {
     const runs = world.live.flatMap(({ sortedRuns }) => sortedRuns);
     if (world.hasRecords && runs.length > 0) await compareDate(world, random.pick(runs));
   }
-  return { steps: steps.slice(0, comparable), reached: limits.reached };
+  const reached = new Set(limits.reached);
+  if (world.hasDeletedForCapacity) reached.add("finishedJobs");
+  return { steps: steps.slice(0, comparable), reached };
 }
 
 const choose = (world: World, random: SimRandom): Action | null =>

@@ -8,8 +8,7 @@ const USUAL_SEQUENCES = 120;
 const FIRST_SEED = Number(process.env["NL_LINEAGE_FROM"] ?? 1);
 const SEQUENCES = Number(process.env["NL_LINEAGE_SEQUENCES"] ?? USUAL_SEQUENCES);
 
-// Fails as long as renaming a needed schedule starts the runs that wait for it.
-test.failing(
+test(
   "time, unrelated work and edits never change what happened, and every table is filled",
   async () => {
     const neverFull = new Set(

@@ -8,6 +8,7 @@ import { RUN_RECORDS_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { JobId } from "../../../engine/model/ids.ts";
 import { LIMITS } from "../../../engine/model/limits.ts";
 import type { Job } from "../../../engine/state/cluster-state.ts";
+import type { CommandBody } from "../../../engine/state/command.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
 import { flowById } from "../../../engine/state/flows/flow.ts";
 import { isJobFinished } from "../../../engine/state/jobs/attempts/attempt-lifecycle.ts";
@@ -21,12 +22,14 @@ import { ALICE, ApiCluster } from "../api-cluster.ts";
 import { Mismatch } from "../world.ts";
 import { type Definition, definitionMessage, nextTime } from "./definition.ts";
 import { Leader } from "./leader.ts";
-import { hasCompleted, Ledger, type SeenJob, type SeenRun } from "./ledger.ts";
+import { Ledger, type SeenJob, type SeenRun } from "./ledger.ts";
+import { hasData, isRegularAndBusy, mayExpire } from "./rules.ts";
 
 export type Setup = {
   readonly seed: number;
   readonly featureLevel: number;
   readonly failureRate: number;
+  readonly ignoresKeep?: boolean;
   readonly settings: Partial<LeaderSettings>;
 };
 
@@ -58,6 +61,7 @@ export class World {
   isWorkerDown = false;
   /** nl has reported that a record has expired, and has done something else for that reason. */
   hasActedOnExpired = false;
+  hasDeletedForCapacity = false;
   /** The last time at which the cluster kept no records. */
   recordsSince = 0;
   removals = 0;
@@ -71,7 +75,7 @@ export class World {
     this.nl.wait(FIRST_DAY - this.nl.now);
     this.#random = new SimRandom(setup.seed, "leader");
     this.#leader = new Leader(this.nl, this.#random, setup.settings);
-    this.nl.onFacts = (facts) => this.#onFacts(facts);
+    this.nl.onFacts = (facts, body) => this.#onFacts(facts, body);
   }
 
   newId = (): JobId => job(++this.#lastId);
@@ -94,15 +98,28 @@ export class World {
   }
 
   /** Returns the error code, or `ok`. */
-  async put(definition: Definition): Promise<string> {
+  async put(written: Definition): Promise<string> {
+    const definition =
+      this.hasRecords && !this.setup.ignoresKeep ? written : { ...written, keep: {} };
     const { name, owner } = definition;
     const request = {
       ...PutScheduleRequest.fromPartial({ takeOver: true }),
       schedule: definitionMessage(definition),
     };
+    const preview =
+      this.setup.seed % 4 === 1 &&
+      (await putSchedule(this.nl.context, callerNamed(owner), { ...request, dryRun: true }));
     const put = await putSchedule(this.nl.context, callerNamed(owner), request);
     if (!put.ok) return put.error.code;
-    (this.ledger(name) ?? this.#create(definition)).definition = definition;
+    if (preview)
+      this.expect(
+        "the effects in the preview",
+        preview.ok && preview.value.effects,
+        put.value.effects,
+      );
+    const ledger = this.ledger(name) ?? this.#create(definition);
+    ledger.definition = definition;
+    ledger.zones.add(definition.zone);
     return "ok";
   }
 
@@ -141,11 +158,20 @@ export class World {
       const times = live.map(({ definition }) => nextTime(definition, nl.now));
       const at = Math.min(end, ...times);
       for (const ledger of live.filter((_, i) => times[i] === at)) {
-        ledger.due.set(at, this.ledger(ledger.definition.needs));
+        this.#noteDue(ledger, at, isOutage);
       }
       nl.wait(at - nl.now);
       if (!isOutage || at === end) this.work();
     }
+  }
+
+  #noteDue(ledger: Ledger, at: number, isOutage: boolean): void {
+    const { needs, overlap } = ledger.definition;
+    ledger.due.set(at, this.ledger(needs));
+    if (isOutage || this.isPaused || ledger.isPaused || !this.hasRecords) return;
+    const isQueued = this.nl.state.records(SCHEDULE).get(ledger.name)?.waiting.length;
+    if (needs !== null || overlap === "replace" || isQueued) return;
+    if (!ledger.runs.values().some(isRegularAndBusy)) ledger.owed.add(at);
   }
 
   /** Until the leader and the worker are idle. */
@@ -182,11 +208,11 @@ export class World {
     return new SimRandom(this.setup.seed, key).chance(this.setup.failureRate);
   }
 
-  #onFacts(facts: readonly Fact[]): void {
+  #onFacts(facts: readonly Fact[], body: CommandBody): void {
     for (const fact of facts) {
       const changed = fact.kind === "job-changed" && this.nl.state.jobs.get(fact.jobId);
       if (changed) this.#noteJob(changed);
-      if (fact.kind === "job-removed") this.#noteDeletion(fact.jobId);
+      if (fact.kind === "job-removed") this.#noteDeletion(fact.jobId, body);
     }
     if (!this.hasRecords) this.#noteEvictedFlows();
     this.#leader.onFacts(facts);
@@ -202,22 +228,26 @@ export class World {
     }
   }
 
-  #noteDeletion(id: JobId): void {
-    const run = this.jobs.get(id)?.run;
-    if (run === undefined) return;
-    this.trace.push(`    ${id} deleted`);
-    run.mayBeUnknown ||= !this.hasRecords;
+  #noteDeletion(id: JobId, body: CommandBody): void {
+    const seen = this.jobs.get(id);
+    if (seen === undefined) return;
+    const rule = body.kind === "collect-jobs" ? body.rule : "request";
+    this.trace.push(`    ${id} deleted (${rule})`);
+    this.hasDeletedForCapacity ||= rule === "room";
+    if (!this.hasRecords) seen.run.mayBeUnknown = true;
+    else if (rule === "age") this.expect("a job expires", true, mayExpire(this, seen));
   }
 
   #noteJob(job: Job): void {
     const { id, scheduled, spec } = job;
     const run = scheduled && (this.runs.get(scheduled.runId) ?? this.#noteRun(job, scheduled));
     if (!run) return;
-    const seen = this.jobs.get(id) ?? { id, step: specOf(spec).name, run, end: null };
+    const seen = this.jobs.get(id) ?? { id, step: specOf(spec).name, run, end: null, endedAt: 0 };
     if (!this.jobs.has(id)) run.jobs.push(seen);
     this.jobs.set(id, seen);
     if (seen.end !== null || !isJobFinished(job)) return;
     seen.end = job.state;
+    seen.endedAt = job.run?.finishedAt ?? job.submittedAt;
     this.trace.push(`    ${id} ${run.ledger.name} ${run.date} ${seen.step} ${job.state}`);
   }
 
@@ -236,11 +266,11 @@ export class World {
       mayBeUnknown: false,
     };
     this.trace.push(`  ${schedule} starts ${new Date(at).toISOString()} (${run.cause})`);
-    if (this.hasRecords && run.cause === "needs") {
+    if (this.hasRecords && run.cause === "needs" && definition.needs !== null) {
       const needed = [ledger.due.get(at), this.ledger(definition.needs)];
       this.expect(
         "a dependent run has its data",
-        needed.some((one) => hasCompleted(one?.runs.get(one.neededTime(at)))),
+        needed.some((one) => hasData(one, at)),
         true,
       );
     }

@@ -151,6 +151,7 @@ export class EditedSchedules {
       timezone: random.pick(["UTC", "Asia/Tokyo"]),
       overlap: random.pick(["skip", "queue", "allow"]),
       jobs: steps.map((step) => ({ name: step, spec: encodeSpec(this.#spec(step)), secrets: [] })),
+      ...(this.#hadRecords && random.pick([{}, { keepRuns: 2 }, { keepMillis: 2_000 }])),
       ...(name === "report" && { needs: [random.pick(["etl", "renamed"])] }),
     });
     const nextAt =
