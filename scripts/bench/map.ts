@@ -3,11 +3,14 @@ import { usageOf } from "./idle.ts";
 import { CpuMeter, processCpuMillis } from "./lab/cpu-meter.ts";
 import type { Lab } from "./lab/lab.ts";
 import {
+  baselineOf,
+  CHAIN,
   JOBS,
   type MapCase,
   mapCases,
   OUTPUT_MAP,
   type Runner,
+  SEPARATE_JOBS,
   SILENT_MAP,
   SLOTS,
 } from "./lab/map-cases.ts";
@@ -23,11 +26,25 @@ type Sample = { readonly perSecond: number; readonly cpuPerJob: Cpu };
 type Row = MapCase & Runner & { readonly samples: Sample[] };
 
 /** The least ratio of one row's rate to another's. */
-const TARGETS = [
+type Target = {
+  readonly name: string;
+  readonly reference: string;
+  readonly least: number;
+  readonly isAim?: true;
+};
+
+const TARGETS: readonly Target[] = [
   { name: OUTPUT_MAP, reference: SILENT_MAP, least: 0.8 },
   { name: OUTPUT_MAP, reference: gnuParallel("output").name, least: 1.1 },
-  { name: OUTPUT_MAP, reference: hyperQueue("output").name, least: null },
-] as const;
+  { name: OUTPUT_MAP, reference: hyperQueue("output").name, least: 1, isAim: true },
+  { name: SEPARATE_JOBS, reference: gnuParallel("silent").name, least: 0.8, isAim: true },
+  { name: CHAIN, reference: hyperQueue("silent", "chain").name, least: 2.5, isAim: true },
+  ...[OUTPUT_MAP, SEPARATE_JOBS, CHAIN].map((name) => ({
+    name,
+    reference: baselineOf(name),
+    least: 1,
+  })),
+];
 
 /** Many short jobs on three nodes and with other tools, in interleaved rounds. */
 export async function benchMap(lab: Lab, options: BenchOptions): Promise<void> {
@@ -112,14 +129,14 @@ function rateTable(rows: readonly Row[]): string {
 }
 
 function checkTargets(rows: readonly Row[]): readonly TargetResult[] {
-  return TARGETS.flatMap(({ name, reference, least }) => {
+  return TARGETS.flatMap(({ name, reference, least, isAim }) => {
     const ratios = roundRatios(rows, name, reference);
     if (ratios.length === 0) return [];
     return {
       name: `${name} / ${reference}`,
       value: `${ratio(median(ratios))} (${ratios.map(ratio).join(", ")})`,
-      target: least === null ? "aim: ≥ 1" : `≥ ${least}`,
-      holds: median(ratios) >= (least ?? 1),
+      target: `${isAim ? "aim: " : ""}≥ ${least}`,
+      holds: median(ratios) >= least,
     };
   });
 }

@@ -2,9 +2,9 @@ import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { AttemptId } from "../../../engine/model/ids.ts";
 import { DockerDriver } from "../../../engine/task-host/drivers/docker/docker-driver.ts";
-import { bubblewrapSandbox } from "../../../engine/task-host/drivers/process/bubblewrap.ts";
 import { Cgroups } from "../../../engine/task-host/drivers/process/cgroups.ts";
 import { ProcessDriver } from "../../../engine/task-host/drivers/process/process-driver.ts";
+import { unshareSandbox } from "../../../engine/task-host/drivers/process/unshare.ts";
 import { EMPTY_SANDBOX, type TaskDriver } from "../../../engine/task-host/drivers/task-driver.ts";
 import { benchSpec, freshId } from "./payload.ts";
 import { need } from "./running-cluster.ts";
@@ -23,7 +23,7 @@ export async function openBareDriver(
     name === "docker"
       ? new DockerDriver({ hostKey: HOST_KEY, directory })
       : new ProcessDriver({
-          sandbox: bubblewrapSandbox(),
+          sandbox: unshareSandbox(),
           cgroups: Cgroups.open(HOST_KEY),
           hostDirectory: directory,
         });

@@ -46,6 +46,11 @@ const POLL_MILLIS = 50;
 
 export const SILENT_MAP = "nl map, silent";
 export const OUTPUT_MAP = "nl map, output";
+export const SEPARATE_JOBS = "nl submit --jsonl";
+export const CHAIN = "nl flow run, a chain";
+
+/** The name of the same row with the build of `--baseline`. */
+export const baselineOf = (name: string): string => `${name} (baseline)`;
 
 export const SHORT_JOB_ROWS: readonly TimedRow[] = [
   { name: "map of 1,000 with output", time: (nl) => echoMap(nl, 1_000) },
@@ -61,14 +66,19 @@ export const SHORT_JOB_ROWS: readonly TimedRow[] = [
 ];
 
 /** The rows of `bench map`, in the order in which a round runs them. */
-export function mapCases(lab: Lab, { binary }: BenchOptions): readonly MapCase[] {
+export function mapCases(lab: Lab, { binary, baseline }: BenchOptions): readonly MapCase[] {
   const sandbox = lazyCluster(lab, { name: "sandbox", binary, driver: "process" });
   const docker = lazyCluster(lab, { name: "docker", binary, driver: "docker" });
   const silent = { workload: "silent", jobs: JOBS } as const;
   const output = { workload: "output", jobs: JOBS } as const;
   const sleep = `sleep ${SLEEP_MILLIS / 1000}`;
+  const earlier = lazyCluster(lab, { name: "baseline", binary: baseline, driver: "process" });
+  const compared = (row: Omit<MapCase, "open">, time: TimeJobs): readonly MapCase[] => [
+    { ...row, open: sandbox(time) },
+    ...(baseline === null ? [] : [{ ...row, name: baselineOf(row.name), open: earlier(time) }]),
+  ];
   return [
-    { name: OUTPUT_MAP, ...output, open: sandbox(echoMap) },
+    ...compared({ name: OUTPUT_MAP, ...output }, echoMap),
     { name: SILENT_MAP, ...silent, open: sandbox(trueMap) },
     peerCase(gnuParallel("output"), JOBS),
     peerCase(gnuParallel("silent"), JOBS),
@@ -77,8 +87,9 @@ export function mapCases(lab: Lab, { binary }: BenchOptions): readonly MapCase[]
     peerCase(BARE_BUBBLEWRAP, FEW_JOBS),
     { name: "nl map --here", ...silent, open: sandbox(silentMap(`--here -- ${PROGRAMS.silent}`)) },
     { name: "nl map, artifact", ...silent, jobs: FEW_JOBS, open: sandbox(artifactMap) },
-    { name: "nl submit --jsonl", ...silent, jobs: FEW_JOBS, open: sandbox(separateJobs) },
-    { name: "nl flow run, a chain", ...silent, jobs: CHAIN_STEPS, open: sandbox(chain) },
+    ...compared({ name: SEPARATE_JOBS, ...silent, jobs: FEW_JOBS }, separateJobs),
+    ...compared({ name: CHAIN, ...silent, jobs: CHAIN_STEPS }, chain),
+    peerCase(hyperQueue("silent", "chain"), CHAIN_STEPS),
     {
       name: `nl map, ${sleep}`,
       ...silent,

@@ -33,7 +33,7 @@ const HYPERQUEUE = `
 import pathlib, sys, tempfile, time
 from hyperqueue import Job, LocalCluster
 from hyperqueue.cluster import WorkerConfig
-jobs, slots, program, workload = sys.argv[1:]
+jobs, slots, program, workload, order = sys.argv[1:]
 with tempfile.TemporaryDirectory() as directory:
     with LocalCluster(directory, WorkerConfig(cores=int(slots))) as cluster:
         client = cluster.client()
@@ -41,9 +41,11 @@ with tempfile.TemporaryDirectory() as directory:
             start = time.monotonic()
             job = Job()
             paths = [f"{directory}/{item}.out" for item in range(count)]
+            deps = []
             for item, path in enumerate(paths):
                 stdout = path if workload == "output" else None
-                job.program([program, str(item)], stdout=stdout, stderr=None)
+                task = job.program([program, str(item)], stdout=stdout, stderr=None, deps=deps)
+                deps = [task] if order == "chain" else []
             client.wait_for_jobs([client.submit(job)])
             if workload == "output":
                 for item, path in enumerate(paths):
@@ -59,12 +61,12 @@ export const gnuParallel = (workload: Workload): Peer => ({
     `seq ${jobs} | parallel --will-cite -j ${slots} ${PROGRAMS[workload]} >/dev/null`,
 });
 
-export const hyperQueue = (workload: Workload): Peer => ({
-  name: `HyperQueue, ${workload}`,
+export const hyperQueue = (workload: Workload, order: "any" | "chain" = "any"): Peer => ({
+  name: `HyperQueue, ${order === "chain" ? "a chain" : workload}`,
   workload,
   probe: `${PYTHON} -c 'import hyperqueue'`,
   script: (jobs, slots) =>
-    `${PYTHON} -c '${HYPERQUEUE}' ${jobs} ${slots} ${PROGRAMS[workload]} ${workload} 2>/dev/null`,
+    `${PYTHON} -c '${HYPERQUEUE}' ${jobs} ${slots} ${PROGRAMS[workload]} ${workload} ${order} 2>/dev/null`,
 });
 
 export const BARE_BUBBLEWRAP: Peer = {
