@@ -81,7 +81,7 @@ export function openSealedProgram(program: Uint8Array): number {
 }
 
 /** The C library's description of an error number. */
-export const errorText = (errno: number): string => String(libc().strerror(errno));
+export const errnoText = (errno: number): string => String(libc().strerror(errno));
 
 function fill(fd: number, content: Uint8Array | string): number {
   if (fd < 0) throw new Error("cannot create an in-memory file");

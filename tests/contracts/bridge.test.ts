@@ -7,14 +7,16 @@ setDefaultTimeout(60_000);
 const UNREACHABLE = "RTNETLINK answers: Network is unreachable\n";
 
 /** The host's own network is not touched: see `bridge-lab.ts`. */
-test.skipIf(isMissing("root", "pasta", "unshare", "bubblewrap")).each([
+const CASES = [
   ["root", "bubblewrap", "10.77.0.1"],
   ["root", "unshare", "169.254.20.10"],
   ["user", "bubblewrap", "10.77.0.2"],
   ["user", "unshare", "127.0.0.11"],
-])(
-  "for %s a bridge of %s with DNS at %s reaches other hosts by address and name, but not the host or link-local",
-  async (user, sandbox, resolver) => {
+] as const;
+
+for (const [user, sandbox, resolver] of CASES) {
+  const title = `for ${user} a bridge of ${sandbox} with DNS at ${resolver} reaches other hosts by address and name, but not the host or link-local`;
+  test.skipIf(isMissing("root", "pasta", sandbox))(title, async () => {
     const own = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"];
     const lab = [process.execPath, join(import.meta.dir, "bridge-lab.ts"), user, sandbox, resolver];
 
@@ -27,5 +29,5 @@ test.skipIf(isMissing("root", "pasta", "unshare", "bubblewrap")).each([
       left: 0,
       execResult: { code: 0, stdout: "by-address\n", stderr: "" },
     });
-  },
-);
+  });
+}

@@ -14,6 +14,7 @@ import { launchProcess } from "../../engine/task-host/drivers/process/launch-pro
 import { plainSandbox } from "../../engine/task-host/drivers/process/plain.ts";
 import { prepareSandbox } from "../../engine/task-host/files/prepare-sandbox.ts";
 import { SecretFiles } from "../../engine/task-host/files/secret-files.ts";
+import { isMissing } from "../support/requirements.ts";
 
 const directory = realpathSync(mkdtempSync(join(tmpdir(), "nl-here-")));
 chmodSync(directory, 0o755);
@@ -94,5 +95,33 @@ test.each([{ user: "0" }, { image: "alpine" }, { artifacts: ["a"] }, { network: 
     const parsed = parseJobSpec({ run: "true", here: "/srv", ...field });
 
     expect(parsed).toMatchObject({ error: { field: Object.keys(field)[0] } });
+  },
+);
+
+test.skipIf(isMissing("root"))(
+  "the account's groups are looked up by its name and id",
+  async () => {
+    const program = `
+    const { DriverLab } = await import("./driver-lab.ts");
+    const { plainSandbox } = await import("../../engine/task-host/drivers/process/plain.ts");
+    const { ProcessDriver } = await import("../../engine/task-host/drivers/process/process-driver.ts");
+    const lab = new DriverLab((hostDirectory) =>
+      new ProcessDriver({ sandbox: plainSandbox(), cgroups: null, hostDirectory }));
+    for (const account of ${JSON.stringify([account, { ...account, uid: 4321 }])}) {
+      const ran = lab.run(["id", "-G"], { here: "/" }, { account });
+      console.log(await ran.then(({ stdout }) => stdout, String));
+    }
+    lab.remove();`;
+    const groups = join(directory, "group");
+    await Bun.write(groups, "team:x:4444:nobody\n");
+    const script = 'mount --bind "$0" /etc/group && exec "$@"';
+
+    const output =
+      await Bun.$`unshare --mount sh -c ${script} ${groups} ${process.execPath} -e ${program}`
+        .cwd(import.meta.dir)
+        .text();
+
+    expect(output).toStartWith(`${account.gid} 4444\n`);
+    expect(output).toContain("no account nobody with id 4321");
   },
 );

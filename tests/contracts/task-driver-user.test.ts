@@ -20,7 +20,7 @@ import { DriverLab, type Ran } from "./driver-lab.ts";
 import { ESCAPE_SCRIPT, FORBIDDEN_CALLS_PROGRAM } from "./escapes.ts";
 import { expectKnownLoad, KNOWN_LOAD } from "./known-load.ts";
 import { commandLines } from "./process-list.ts";
-import { SANDBOXES } from "./sandboxes.ts";
+import { SANDBOX_VIEW, SANDBOXES } from "./sandboxes.ts";
 import { ownWorkContract, warmSandboxContract } from "./warm-sandbox.ts";
 
 setDefaultTimeout(60_000);
@@ -42,6 +42,60 @@ for (const [sandbox] of SANDBOXES) {
     describe.skipIf(isMissing("perl"))(`a warm sandbox of ${sandbox}`, () => reuses(sandbox));
   });
 }
+
+describe.skipIf(isMissing("root", "unshare"))("the launcher of an ordinary user", () => {
+  const MEMFD_SETTING = "/proc/sys/vm/memfd_noexec";
+  const TAMPER = ["echo x >>/proc/1/exe || echo kept; chmod 0 /proc/1/exe", "echo next"];
+  /** The mounts and that setting belong to the new namespaces. */
+  const after = (setup: string): readonly string[] => [
+    ...["unshare", "--pid", "--fork", "--mount-proc", "sh", "-ec", `${setup}; "$@"`, "sh"],
+  ];
+
+  test("is not changed for the next job through /proc/1/exe", async () => {
+    const { results } = await asUser("unshare", TAMPER);
+
+    expect(results.map(({ stdout }) => stdout)).toEqual(["kept\n", "next\n"]);
+  });
+
+  test.if(existsSync(MEMFD_SETTING))(
+    "runs where memory, /dev/shm and TMPDIR allow no programs",
+    async () => {
+      const setup = `echo 2 >${MEMFD_SETTING}
+      for path in /dev/shm "$TMPDIR"; do mount -t tmpfs -o noexec none "$path"; done`;
+
+      const { results } = await asUser("unshare", TAMPER, after(setup));
+
+      expect(results.map(({ stdout }) => stdout)).toEqual(["kept\n", "next\n"]);
+    },
+  );
+
+  test.skipIf(isMissing("strace"))("isolates where pivot_root is impossible", async () => {
+    const failing = ["strace", "-fqqo/dev/null", "-etrace=pivot_root", "-einject=pivot_root:error=EINVAL"];
+
+    const { results, execResult } = await asUser("unshare", [ESCAPE_SCRIPT, "ls /../../home"], failing);
+
+    expect(results).toMatchObject([{ stdout: "tried\n" }, { exit: { exitCode: 2 } }]);
+    expect(execResult.stdout).toBe("mine\n65534\n");
+  });
+
+  test("restricts the mounts inside a volume, and keeps their own restrictions", async () => {
+    const setup = `export VOLUME=$PWD/volume; mkdir -p "volume/a b"
+      mount -t tmpfs -o noexec,noatime none "volume/a b"`;
+
+    const { results } = await asUser("unshare", ["grep /volume/ /proc/mounts"], after(setup));
+
+    expect(results[0]?.stdout).toContain(" ro,nosuid,nodev,noexec,noatime");
+  });
+
+  test.skipIf(isMissing("bubblewrap"))("builds the same sandbox as bubblewrap", async () => {
+    const view = async (name: string) => (await asUser(name, [SANDBOX_VIEW])).results[0]?.stdout;
+
+    const own = await view("unshare");
+
+    expect(own).toContain("/proc/1/mem ro");
+    expect(own).toBe(await view("bubblewrap"));
+  });
+});
 
 function runsTasks(name: string): void {
   test("runs commands, keeps streams apart and reports exit codes", async () => {

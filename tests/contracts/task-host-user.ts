@@ -9,6 +9,7 @@ import { DriverLab, firstOutput } from "./driver-lab.ts";
  * Runs shell scripts as tasks, for tests that need an ordinary user: `SANDBOX PIDS SCRIPT…`.
  * With `warm` after the sandbox's name, all scripts are elements of one array. With
  * `warm-work`, each also has its own /work.
+ * The directory $VOLUME is mounted read-only at /volume.
  * Prints the probe and the outcomes of each script and of an exec command.
  */
 const [wanted = "", pids = "", ...scripts] = process.argv.slice(2);
@@ -20,12 +21,15 @@ const lab = new DriverLab((hostDirectory) => {
   return new ProcessDriver({ sandbox, cgroups, hostDirectory });
 }, array);
 const resources = { cpuMillis: 500, memoryBytes: 64 * 1024 * 1024, pids: Number(pids) };
+const source = process.env["VOLUME"];
+const mounts = source === undefined ? [] : [{ source, target: "/volume", readOnly: true }];
 
 const { status } = await lab.driver.probe();
 const results = [];
 for (const script of scripts) {
   const command = ["sh", "-c", script];
-  const ran = array === "warm-work" ? lab.runInWork(command) : lab.run(command, { resources });
+  const ran =
+    array === "warm-work" ? lab.runInWork(command) : lab.run(command, { resources }, { mounts });
   results.push(await ran);
 }
 const runsOn = ["sh", "-c", "echo mine >place; echo up; sleep 1000"];

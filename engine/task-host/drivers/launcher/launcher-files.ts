@@ -5,7 +5,7 @@ import { orNull } from "../../../lib/result.ts";
 import { openContent, openSealedProgram } from "../../libc.ts";
 import { encodePlan } from "./encode-plan.ts";
 import { LAUNCHER_BUILDS } from "./launcher-builds.ts";
-import { MACHINE } from "./linux.ts";
+import { AT_FDCWD, ERRNO, MACHINE, O } from "./linux.ts";
 import { LAUNCHER_FD, Plan } from "./plan.ts";
 
 export const LAUNCHER_PATH = `/proc/self/fd/${LAUNCHER_FD}`;
@@ -15,6 +15,8 @@ const PROGRAM = Buffer.from(LAUNCHER_BUILDS[MACHINE], "base64");
 
 /** Opens a new copy of the launcher. */
 type Source = () => number;
+
+const inMemory: Source = () => openSealedProgram(PROGRAM);
 
 let working: Source | null = null;
 
@@ -50,7 +52,7 @@ function findSource(): Source {
   const directories = [...new Set(["/dev/shm", runtime, tmpdir(), "/var/tmp", ...own])];
   const onDisk = directories.map((directory) => () => openUnlinked(directory));
   const errors: unknown[] = [];
-  for (const source of [() => openSealedProgram(PROGRAM), ...onDisk]) {
+  for (const source of [inMemory, ...onDisk]) {
     try {
       runOnce(source);
       return source;
@@ -66,6 +68,11 @@ function findSource(): Source {
 
 function runOnce(source: Source): void {
   const plan = new Plan();
+  // The process outside a sandbox runs the same copy. Some builds of Linux 6.11 and 6.12 let the
+  // owner of a running program write to it.
+  if (source !== inMemory && process.getuid?.() !== 0) {
+    plan.expectError(ERRNO.ETXTBSY, "openat", AT_FDCWD, LAUNCHER_PATH, O.WRONLY);
+  }
   plan.call("exit", 0);
   const { success, exitCode, signalCode } = withFiles(source, encodePlan(plan), (fds) =>
     Bun.spawnSync([LAUNCHER_PATH], {
@@ -83,7 +90,7 @@ function openUnlinked(directory: string): number {
   try {
     unlinkSync(path);
     writeFileSync(fd, PROGRAM);
-    fchmodSync(fd, 0o500);
+    fchmodSync(fd, 0o700);
     // The kernel does not execute a file that is open for writing.
     return openSync(`/proc/self/fd/${fd}`, "r");
   } finally {

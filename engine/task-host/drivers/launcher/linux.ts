@@ -31,6 +31,7 @@ export const ERRNO = {
   EEXIST: 17,
   EINVAL: 22,
   ENOTTY: 25,
+  ETXTBSY: 26,
   ENOSYS: 38,
 } as const;
 

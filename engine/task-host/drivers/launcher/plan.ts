@@ -1,5 +1,5 @@
 import { closeSync } from "node:fs";
-import { errorText } from "../../libc.ts";
+import { errnoText } from "../../libc.ts";
 import { AT_FDCWD, O, SIG } from "./linux.ts";
 
 /** The launcher reports to the task host on this descriptor. */
@@ -131,7 +131,7 @@ export class Plan {
     const failed = this.#steps[step];
     if (failed === undefined) return "the launcher failed";
     const { message, call } = failed;
-    return errno === 0 ? message : `${message} (${call[0]}: ${errorText(errno)})`;
+    return errno === 0 ? message : `${message} (${call[0]}: ${errnoText(errno)})`;
   }
 
   #skip(index: number, count: number): void {

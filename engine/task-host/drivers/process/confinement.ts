@@ -33,7 +33,8 @@ export function becomeTaskUser(plan: Plan, launch: TaskLaunch): void {
 
 export function runInSandbox(plan: Plan, launch: TaskLaunch): void {
   // Root's sandboxes have no user namespace, so their processes would be counted together.
-  if (!isRoot()) limitProcesses(plan, launch.spec.resources.pids);
+  // With a cgroup this limit would come first, and nothing would count the rejected forks.
+  if (!isRoot() && launch.cgroup === undefined) limitProcesses(plan, launch.spec.resources.pids);
   handleStopSignals(plan, "default");
   runMainProgram(plan, launch, SANDBOX_HOME);
 }

@@ -22,8 +22,9 @@ export async function execInTask(
   const spec = { ...launch.spec, command, entrypoint: [] };
   const env = terminal === null ? launch.env : { TERM: "xterm", ...launch.env };
   const joined = { pid: mainPid, hasTerminal: terminal !== null };
+  const paths = cgroup?.metered?.paths;
   const started = await launchProcess({
-    sandbox: { ...sandbox, enter: (again) => ok(sandbox.join(again, joined)) },
+    sandbox: { ...sandbox, enter: (again) => ok(sandbox.join({ ...again, cgroup: paths }, joined)) },
     launch: { ...launch, ...streams, spec, env },
     cgroup: joining(cgroup),
     signal: new AbortController().signal,

@@ -30,7 +30,7 @@ export function joinSandbox(plan: Plan, launch: TaskLaunch, { pid, hasTerminal }
   enterNamespaces(plan, pid);
   dieWithParent(plan, process.pid);
   emptyBoundingSet(plan);
-  // The signal at a parent's death needs the same permission as any other.
+  // The signal at a parent's death is sent only if the parent may signal the child.
   confine(plan, launch, ["KILL"]);
   // Shells fail on a terminal that belongs to a process outside their pid namespace.
   plan.onFailure("cannot release the terminal");

@@ -38,8 +38,8 @@ export function setLimits(plan: Plan, { launch, joinFiles, isNamespace }: Limite
 }
 
 /** Earlier kernels count all threads of the account against a limit, not those of one sandbox. */
-export const countsProcessesPerSandbox = (kernel = release()): boolean =>
-  kernel.localeCompare("5.14", "en", { numeric: true }) >= 0;
+export const countsProcessesPerSandbox = (): boolean =>
+  release().localeCompare("5.14", "en", { numeric: true }) >= 0;
 
 /**
  * The process limit in a user namespace, for machines without cgroups. Where the job's own limit
