@@ -1,5 +1,5 @@
 # nl for a container that is not root: scripts/bun run build --linux && docker build -t nl .
-# BASE needs the GNU C library, a shell and util-linux.
+# BASE needs the GNU C library and a shell.
 ARG BASE=debian:stable-slim
 FROM $BASE
 COPY dist/nl /usr/local/bin/nl

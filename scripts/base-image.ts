@@ -12,10 +12,10 @@ import { dirname, join } from "node:path";
 
 /**
  * Builds a replacement for the Debian base of nl's image, for machines that cannot pull. It is
- * `FROM scratch` with this machine's busybox and the sandbox tools. The default name is `nl-base`.
+ * `FROM scratch` with this machine's busybox and shell. The default name is `nl-base`.
  */
 const [IMAGE = "nl-base"] = process.argv.slice(2);
-const PROGRAMS = ["sh", "env", "setpriv", "unshare", "mount", "bwrap", "cat", "mkfifo"];
+const PROGRAMS = ["sh", "env", "cat"];
 
 const context = mkdtempSync(join(tmpdir(), "nl-base-"));
 try {

@@ -8,7 +8,7 @@ import { terminalSvg } from "./screenshots/terminal-svg.ts";
 
 /**
  * Regenerates the README's recording of `nl top` and picture of the dashboard from a temporary cluster.
- * Requires `tmux` and `chromium` on PATH, and `bwrap` for the process driver.
+ * Requires `tmux` and `chromium` on PATH, and a working process sandbox.
  */
 
 const DIRECTORY = join(import.meta.dir, "screenshots");
