@@ -1,5 +1,6 @@
 import type { NodeId, UnixMillis } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { withEarlierRuns } from "../../state/lineage/find-lineage.ts";
 import type { Demand } from "../../state/store/demand.ts";
 import { type Capacity, demandOf } from "../capacity.ts";
 import { permanentObstacle } from "../feasibility.ts";
@@ -53,6 +54,7 @@ export class AvoidedNodes {
   readonly #units: MissingUnits;
   readonly #byScope: ReadonlyMap<string, readonly Avoidance[]>;
   readonly #suitable = new Map<Demand, readonly NodeId[]>();
+  readonly #byArray = new Map<string, readonly Avoidance[]>();
 
   constructor(input: AvoidInput, capacities: readonly Capacity[], heldBack: HeldBackJobs) {
     this.#input = input;
@@ -139,7 +141,19 @@ export class AvoidedNodes {
 
   #avoidances(job: Job): readonly Avoidance[] {
     if (this.#byScope.size === 0) return NONE;
-    return [startScope(job), programScope(job)].flatMap((scope) => this.#byScope.get(scope) ?? []);
+    return [...(this.#byScope.get(startScope(job)) ?? NONE), ...this.#ofArray(programScope(job))];
+  }
+
+  /**
+   * A rerun avoids the nodes that failed its earlier runs. It has its own counts and is no trial for
+   * theirs, because it may have a corrected program, or only the items that fail everywhere.
+   */
+  #ofArray(array: string): readonly Avoidance[] {
+    return this.#byArray.getOrInsertComputed(array, () =>
+      [...withEarlierRuns(this.#input.view, [array])]
+        .flatMap((scope) => this.#byScope.get(scope) ?? NONE)
+        .map((one) => (one.scope === array ? one : { ...one, trialAt: one.endsAt })),
+    );
   }
 
   /** The nodes that could run the job if they were idle. */

@@ -11,9 +11,19 @@ const startNeeds = new SpecCache<string>();
 export function startScope({ spec, principal }: Job): string {
   let needs = startNeeds.get(spec);
   if (needs === undefined) {
-    const { driver, image, here, user, network, volumes, devices, secrets } = specOf(spec);
+    const { driver, image, here, workdir, user, network, volumes, devices, secrets } = specOf(spec);
     const sources = volumes.map(({ source }) => source).sort();
-    needs = JSON.stringify([driver, image, here, user, network, sources, devices, secrets]);
+    needs = JSON.stringify([
+      driver,
+      image,
+      here,
+      workdir,
+      user,
+      network,
+      sources,
+      devices,
+      secrets,
+    ]);
     startNeeds.add(spec, needs);
   }
   return `${principal} ${needs}`;

@@ -64,6 +64,13 @@ class World {
     this.#apply({ kind: "submit-jobs", jobs }, principal);
   }
 
+  /** Repeats the last submission. */
+  rerun(change: Partial<JobSpec>): void {
+    const [rerunOf, jobId] = [job(this.#submitted), job(++this.#submitted)];
+    const spec = encodeSpec(specWith(change));
+    this.#apply({ kind: "submit-jobs", jobs: [{ jobId, spec, rerunOf }] });
+  }
+
   count(isCounted: (job: Job) => boolean): number {
     const jobs = [...this.cluster.state.jobs.values()];
     return jobs.filter((one) => !one.links?.elements && isCounted(one)).length;
@@ -136,6 +143,21 @@ describe("an array on three nodes, of which one fails every element at once", ()
     expect(world.count(({ state }) => state === "completed")).toBeGreaterThanOrEqual(200 - lostMax);
     expect(world.report?.isFailing).toBe(true);
     expect(world.report?.evidence).toMatch(/^\d+ elements of test failed in a row .*exit 1/);
+  });
+
+  test("keeps its reruns off that node", () => {
+    const world = new World(3, onN1(FAILS));
+    world.submit(1, array(60));
+    world.run();
+    const { failed } = world;
+
+    for (let times = 0; times < 2; times++) {
+      world.rerun(array(60));
+      world.run();
+    }
+
+    expect(world.failed).toBe(failed);
+    expect(world.count(({ state }) => state === "completed")).toBe(180 - failed);
   });
 
   test("uses the node again after a trial has completed", () => {
@@ -215,7 +237,7 @@ describe("a node that cannot start jobs", () => {
     world.run(10_000);
 
     expect(world.failed).toBe(4 + 2);
-    expect(world.report?.isFailing).toBe(true);
+    expect(world.report?.evidence).toStartWith("6 jobs of alice did not start");
   });
 
   test("does not show other users what a failure quotes", () => {
@@ -250,6 +272,18 @@ describe("failures that are not a node's", () => {
 
     expect(avoiding.run()).toBeLessThanOrEqual(plain.run() * 1.05);
     expect(avoiding.failures.reports(avoiding.cluster.now).size).toBe(0);
+  });
+
+  test("do not make a node failing for a typo, while the user's other jobs start elsewhere", () => {
+    const world = new World(3, (_, { id }) => (Number(id) % 2 === 1 ? NO_VOLUME : WORKS));
+
+    for (let times = 0; times < 6; times++) {
+      world.submit(1, { workdir: "/typo" });
+      world.submit(1, { require: ["node=n3"] });
+      world.run();
+      world.cluster.wait(4_000);
+      expect(world.report?.isFailing).not.toBe(true);
+    }
   });
 
   test("do not make a node failing because it got the same mistake a few times", () => {

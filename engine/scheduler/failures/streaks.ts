@@ -110,7 +110,8 @@ export class Streaks {
       .filter(([, { count }]) => (failures / outcomes) ** count * outcomes < CHANCE_MAX)
       .map(([nodeId, streak]) => {
         const isStrict = this.#witnesses.size > 0 || (streak.isOfNode && all.length === 1);
-        const isProven = hasSuccess || (isStrict && streak.failedTrials > 0);
+        // A job that no other node has started may be one that no node can start.
+        const isProven = hasSuccess || (this.#witnesses.size > 0 && streak.failedTrials > 0);
         return { nodeId, streak, isStrict, isProven };
       });
   }
