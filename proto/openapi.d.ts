@@ -249,6 +249,20 @@ export type JobWithAttempts = {
     /** It ran before they had completed, and must run again */
     readonly wasForced: boolean;
   };
+  /** What has happened to a scheduled run since it started; not in lists */
+  readonly runChanges?: {
+    readonly schedule: string;
+    /** Selects the scheduled time with --date */
+    readonly date: string;
+    /** The steps that the schedule now defines differently */
+    readonly changedSteps: ReadonlyArray<string>;
+    /** A backfill has started another run for this time */
+    readonly isReplaced: boolean;
+    /** Empty for a run without a flow */
+    readonly flowId: string;
+    /** For a job of a flow, its step */
+    readonly step: string;
+  };
   /** In an overview, and in events with latestRuns */
   readonly origin?: {
     /** The flow that the job's run began with, if any */
@@ -876,6 +890,20 @@ export type Flow = {
   readonly isStepTrial?: boolean;
   /** The number of steps that are out of date */
   readonly outOfDateSteps?: number;
+  /** What has happened to a scheduled run since it started; not in lists */
+  readonly runChanges?: {
+    readonly schedule: string;
+    /** Selects the scheduled time with --date */
+    readonly date: string;
+    /** The steps that the schedule now defines differently */
+    readonly changedSteps: ReadonlyArray<string>;
+    /** A backfill has started another run for this time */
+    readonly isReplaced: boolean;
+    /** Empty for a run without a flow */
+    readonly flowId: string;
+    /** For a job of a flow, its step */
+    readonly step: string;
+  };
   readonly by: string;
   readonly submittedAt: string;
   /** The time that a scheduled run stands for */
@@ -927,6 +955,20 @@ export type Job = {
     readonly becauseOf: ReadonlyArray<string>;
     /** It ran before they had completed, and must run again */
     readonly wasForced: boolean;
+  };
+  /** What has happened to a scheduled run since it started; not in lists */
+  readonly runChanges?: {
+    readonly schedule: string;
+    /** Selects the scheduled time with --date */
+    readonly date: string;
+    /** The steps that the schedule now defines differently */
+    readonly changedSteps: ReadonlyArray<string>;
+    /** A backfill has started another run for this time */
+    readonly isReplaced: boolean;
+    /** Empty for a run without a flow */
+    readonly flowId: string;
+    /** For a job of a flow, its step */
+    readonly step: string;
   };
   /** In an overview, and in events with latestRuns */
   readonly origin?: {

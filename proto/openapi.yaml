@@ -9553,6 +9553,11 @@ components:
                 type:
                   - number
                   - "null"
+              diskFreeBytes:
+                description: Null if it was not measured
+                type:
+                  - number
+                  - "null"
             required:
               - nodeId
               - cpuMillis
@@ -9561,6 +9566,7 @@ components:
               - memoryReservedBytes
               - cpuUsedMillis
               - memoryUsedBytes
+              - diskFreeBytes
             additionalProperties: {}
         jobs:
           type: array

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import type { ReadLocalUsage, TaskUsageReader } from "../model/usage/local-usage.ts";
+import { measureFreeBytes } from "../storage/disk/disk-watch.ts";
 import { memoryUsedBytes } from "./machine-memory.ts";
 
 type CpuTicks = { readonly busy: number; readonly all: number; readonly atMillis: number };
@@ -9,8 +10,8 @@ type CpuTicks = { readonly busy: number; readonly all: number; readonly atMillis
 const WINDOW_MILLIS_MIN = 200;
 const WINDOW_MILLIS_MAX = 30_000;
 
-/** Measures this machine on demand. */
-export function localUsageReader(host: TaskUsageReader): ReadLocalUsage {
+/** Measures this machine on demand, and the disk of `directory` if one is given. */
+export function localUsageReader(host: TaskUsageReader, directory?: string): ReadLocalUsage {
   let previous: CpuTicks | null = null;
   const cpuUsedMillis = async (): Promise<number | undefined> => {
     if (previous === null || ageMillis(previous) > WINDOW_MILLIS_MAX) previous = cpuTicks();
@@ -25,7 +26,8 @@ export function localUsageReader(host: TaskUsageReader): ReadLocalUsage {
   };
   return async () => {
     const [cpu, tasks] = await Promise.all([cpuUsedMillis(), host.readUsage()]);
-    return { cpuUsedMillis: cpu, memoryUsedBytes: memoryUsedBytes(), tasks };
+    const diskFreeBytes = directory ? (measureFreeBytes(directory) ?? undefined) : undefined;
+    return { cpuUsedMillis: cpu, memoryUsedBytes: memoryUsedBytes(), diskFreeBytes, tasks };
   };
 }
 

@@ -282,8 +282,8 @@ function dutiesOf(
       lostMillis,
       leaseMillis,
       get keepsLastRuns() {
- return config.given["keep-jobs"] === undefined;
- },
+        return config.given["keep-jobs"] === undefined;
+      },
       get jobsKeptMillis() {
         return config.keepJobsMillis;
       },
@@ -343,7 +343,7 @@ function serve({ parts, platform, replica, links, server, listeners, metrics, au
     describeUnreachable: (node) => links.unreachableWorkers.describe(node),
     outputReader: store.outputReader,
     tasks: working,
-    readLocalUsage: localUsageReader(working),
+    readLocalUsage: localUsageReader(working, parts.directory),
     data: store.data,
     uploads: store.uploads,
     platform: { ...platform, logger },

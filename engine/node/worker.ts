@@ -194,7 +194,7 @@ type Serving = Pick<WorkerApiOptions, "platform" | "stopping" | "certificates" |
 };
 
 const workerApi = (
-  { identity, worker, reload, config }: WorkerParts,
+  { identity, worker, reload, config, directory }: WorkerParts,
   { servers, executor, store, ...serving }: Serving,
 ): Api =>
   createWorkerApi({
@@ -202,7 +202,7 @@ const workerApi = (
     outputReader: store.outputReader,
     tasks: worker,
     ...serving,
-    readLocalUsage: localUsageReader(worker),
+    readLocalUsage: localUsageReader(worker, directory),
     reloadSettings: reload,
     givenSettings: () => config.given,
     data: store.data,

@@ -11,6 +11,7 @@ export const nodeUsageRecord = (node: NodeUsage): LiveUsageRecord["nodes"][numbe
   ...node,
   cpuUsedMillis: node.cpuUsedMillis ?? null,
   memoryUsedBytes: node.memoryUsedBytes ?? null,
+  diskFreeBytes: node.diskFreeBytes ?? null,
 });
 
 export const jobUsageRecord = (job: JobUsage): LiveUsageRecord["jobs"][number] => ({

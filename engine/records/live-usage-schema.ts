@@ -14,6 +14,7 @@ const node = z.strictObject({
   cpuMillis: number,
   memoryBytes: number,
   ...reservedAndUsed,
+  diskFreeBytes: measured,
 } satisfies ShapeOf<NodeUsage>);
 
 export const jobUsage = z.strictObject({

@@ -110,6 +110,7 @@ function nodeUsage(view: ClusterView, node: NodeRecord, local: ReadUsageResponse
     memoryReservedBytes: held.memoryBytes,
     cpuUsedMillis: local.cpuUsedMillis,
     memoryUsedBytes: local.memoryUsedBytes,
+    diskFreeBytes: local.diskFreeBytes,
   };
 }
 

@@ -14,7 +14,10 @@ export type TaskUsage = CurrentUse & {
   readonly throttledMillis?: number | undefined;
 };
 
-export type LocalUsage = CurrentUse & { readonly tasks: readonly TaskUsage[] };
+export type LocalUsage = CurrentUse & {
+  readonly diskFreeBytes?: number | undefined;
+  readonly tasks: readonly TaskUsage[];
+};
 
 /** Measures this machine and its running tasks. Never fails: what cannot be read is left out. */
 export type ReadLocalUsage = () => Promise<LocalUsage>;

@@ -136,7 +136,7 @@ export function releaseBallastWhenFull(directory: string): void {
 }
 
 /** Synchronous, because waking the thread pool costs more than the call. */
-function measureFreeBytes(directory: string): number | null {
+export function measureFreeBytes(directory: string): number | null {
   const disk = attempt("measuring the free space", () => statfsSync(directory));
   return disk.ok ? disk.value.bavail * disk.value.bsize : null;
 }

@@ -33,7 +33,11 @@ export interface NodeUsage {
   memoryReservedBytes: number;
   /** Used by the whole machine, including programs other than nl. */
   cpuUsedMillis?: number | undefined;
-  memoryUsedBytes?: number | undefined;
+  memoryUsedBytes?:
+    | number
+    | undefined;
+  /** Of the file system that has the node's directory. */
+  diskFreeBytes?: number | undefined;
 }
 
 export interface JobUsage {
@@ -61,6 +65,7 @@ export interface ReadUsageResponse {
   /** Of the machine; absent in the response of a task host. */
   cpuUsedMillis?: number | undefined;
   memoryUsedBytes?: number | undefined;
+  diskFreeBytes?: number | undefined;
 }
 
 export interface TaskUsage {
@@ -203,6 +208,7 @@ function createBaseNodeUsage(): NodeUsage {
     memoryReservedBytes: 0,
     cpuUsedMillis: undefined,
     memoryUsedBytes: undefined,
+    diskFreeBytes: undefined,
   };
 }
 
@@ -228,6 +234,9 @@ export const NodeUsage: MessageFns<NodeUsage> = {
     }
     if (message.memoryUsedBytes !== undefined) {
       writer.uint32(56).uint64(message.memoryUsedBytes);
+    }
+    if (message.diskFreeBytes !== undefined) {
+      writer.uint32(64).uint64(message.diskFreeBytes);
     }
     return writer;
   },
@@ -301,6 +310,14 @@ export const NodeUsage: MessageFns<NodeUsage> = {
             message.memoryUsedBytes = longToNumber(reader.uint64());
             continue;
           }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.diskFreeBytes = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -325,6 +342,7 @@ export const NodeUsage: MessageFns<NodeUsage> = {
     message.memoryReservedBytes = object.memoryReservedBytes ?? 0;
     message.cpuUsedMillis = object.cpuUsedMillis ?? undefined;
     message.memoryUsedBytes = object.memoryUsedBytes ?? undefined;
+    message.diskFreeBytes = object.diskFreeBytes ?? undefined;
     return message;
   },
 };
@@ -547,7 +565,7 @@ export const ReadUsageRequest: MessageFns<ReadUsageRequest> = {
 };
 
 function createBaseReadUsageResponse(): ReadUsageResponse {
-  return { tasks: [], cpuUsedMillis: undefined, memoryUsedBytes: undefined };
+  return { tasks: [], cpuUsedMillis: undefined, memoryUsedBytes: undefined, diskFreeBytes: undefined };
 }
 
 export const ReadUsageResponse: MessageFns<ReadUsageResponse> = {
@@ -560,6 +578,9 @@ export const ReadUsageResponse: MessageFns<ReadUsageResponse> = {
     }
     if (message.memoryUsedBytes !== undefined) {
       writer.uint32(24).uint64(message.memoryUsedBytes);
+    }
+    if (message.diskFreeBytes !== undefined) {
+      writer.uint32(32).uint64(message.diskFreeBytes);
     }
     return writer;
   },
@@ -601,6 +622,14 @@ export const ReadUsageResponse: MessageFns<ReadUsageResponse> = {
             message.memoryUsedBytes = longToNumber(reader.uint64());
             continue;
           }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.diskFreeBytes = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -621,6 +650,7 @@ export const ReadUsageResponse: MessageFns<ReadUsageResponse> = {
     message.tasks = object.tasks?.map((e) => TaskUsage.fromPartial(e)) || [];
     message.cpuUsedMillis = object.cpuUsedMillis ?? undefined;
     message.memoryUsedBytes = object.memoryUsedBytes ?? undefined;
+    message.diskFreeBytes = object.diskFreeBytes ?? undefined;
     return message;
   },
 };
