@@ -1,4 +1,5 @@
 import type { Client, ListMembersResponse } from "../../engine/client/client.ts";
+import { ok } from "../../engine/lib/result.ts";
 import { leaveMillis } from "../../engine/model/node/drain-request.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { givenDuration } from "../cli/input/duration-flag.ts";
@@ -9,6 +10,7 @@ import type { CommandContext } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 import { forgetLocalNode } from "../dev-cluster/forget-local-node.ts";
 import { reportRunningJobs } from "../nodes/report-running-jobs.ts";
+import { resolveNodeId } from "../nodes/resolve-node-id.ts";
 import { awaitMembers } from "./await-members.ts";
 import { describeTolerance } from "./cluster-members.ts";
 
@@ -39,10 +41,11 @@ export const clusterLeave = command({
   },
   positionals: { name: "NODE", min: 1, max: 1 },
   async run(invocation, world) {
-    const nodeId = invocation.first();
+    const name = invocation.first();
     const deadlineMillis = leaveDeadline(invocation);
     const limit = waitLimit(invocation, world);
     return withClient({ invocation, world }, async (client) => {
+      const nodeId = await answered(resolveNodeId(client, name).then(ok), { limit, world });
       const leaving = { client, nodeId, limit, invocation, world };
       await startLeave(leaving, deadlineMillis);
       if (invocation.isSet("detach")) {

@@ -1,5 +1,6 @@
-import type { Client } from "../../engine/client/client.ts";
-import { counted } from "../../engine/ui/view/format.ts";
+import type { Client, Job } from "../../engine/client/client.ts";
+import { counted, fit } from "../../engine/ui/view/format.ts";
+import { jobDisplayName } from "../../engine/ui/view/job-rows.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { answered, TIMEOUT_ARG, type WaitLimit, waitLimit } from "../cli/input/wait-timeout.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
@@ -8,8 +9,11 @@ import { EXIT_INTERRUPTED, EXIT_NOT_MET } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { usingClient, withClient } from "../connection/with-client.ts";
+import { jobPages } from "../jobs/select/job-pages.ts";
 
 const POLL_MILLIS = 500;
+const NAMED_JOBS_MAX = 5;
+const NAME_CELLS_MAX = 40;
 
 export const clusterPause = command({
   name: "pause",
@@ -57,12 +61,29 @@ async function waitUntilIdle(client: Client, limit: WaitLimit, world: World): Pr
       world.err("nothing is running\n");
       return 0;
     }
-    if (count !== null && count !== reported) world.err(`waiting for ${counted(count, "job")}\n`);
+    if (count !== null && count !== reported) {
+      const names = (await limit.within(activeJobNames(client))) ?? [];
+      const list = [...names, ...(names.length < count ? ["…"] : [])].join(", ");
+      world.err(`waiting for ${counted(count, "job")}: ${list}\n`);
+    }
     reported = count ?? reported;
     await limit.within(Bun.sleep(POLL_MILLIS));
   }
   world.err("jobs may still be running; the cluster stays paused\n");
   return world.interrupted.aborted ? EXIT_INTERRUPTED : EXIT_NOT_MET;
+}
+
+/** An older server lists only the array of a running element. */
+async function activeJobNames(client: Client): Promise<readonly string[]> {
+  const active: Job[] = [];
+  const selection = { states: ["assigned", "running"], withElements: true };
+  for await (const { jobs, withElements } of jobPages(client, selection)) {
+    active.push(...jobs.filter(({ elements }) => elements === undefined || !withElements));
+    if (active.length >= NAMED_JOBS_MAX) break;
+  }
+  return active
+    .slice(0, NAMED_JOBS_MAX)
+    .map((job) => `${job.id} (${fit(jobDisplayName(job), NAME_CELLS_MAX).trimEnd()})`);
 }
 
 async function countTasks(client: Client): Promise<number> {

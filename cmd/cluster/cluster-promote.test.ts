@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { FakeServers } from "../../engine/client/testing/fake-server.ts";
 import { ListMembersResponse } from "../../proto/gen/nl/v1/cluster.ts";
+import { ListNodesResponse } from "../../proto/gen/nl/v1/nodes.ts";
 import { dispatch } from "../cli/dispatch.ts";
 import type { World } from "../cli/world.ts";
 import { tree } from "../tree.ts";
@@ -22,10 +23,12 @@ async function promote(lists: Parameters<typeof ListMembersResponse.fromPartial>
   const files = { "ca.pem": ca, "client.pem": cert, "client-key.pem": key };
   for (const [name, pem] of Object.entries(files))
     writeFileSync(join(directory, "client", name), pem);
+  // The first call lists the nodes.
+  let calls = 0;
   const server = await servers.start({
     unary: (request) =>
-      Object.hasOwn(request as object, "nodeId")
-        ? { value: { index: 7 } }
+      Object.hasOwn(request as object, "nodeId") || calls++ === 0
+        ? { value: ListNodesResponse.fromPartial({ index: 7 }) }
         : { value: ListMembersResponse.fromPartial(lists.shift() ?? {}) },
   });
   const world = {

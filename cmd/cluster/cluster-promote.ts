@@ -1,8 +1,10 @@
 import type { ListMembersResponse } from "../../engine/client/client.ts";
+import { ok } from "../../engine/lib/result.ts";
 import { command } from "../cli/command.ts";
 import { answered, TIMEOUT_ARG, waitLimit } from "../cli/input/wait-timeout.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { withClient } from "../connection/with-client.ts";
+import { resolveNodeId } from "../nodes/resolve-node-id.ts";
 import { awaitMembers } from "./await-members.ts";
 
 export const clusterPromote = command({
@@ -15,9 +17,10 @@ export const clusterPromote = command({
   },
   positionals: { name: "NODE", min: 1, max: 1 },
   async run(invocation, world) {
-    const nodeId = invocation.first();
+    const name = invocation.first();
     const limit = waitLimit(invocation, world);
     return withClient({ invocation, world }, async (client) => {
+      const nodeId = await answered(resolveNodeId(client, name).then(ok), { limit, world });
       await answered(client.promoteMember(nodeId), { limit, world });
       await awaitMembers({ client, world, limit }, (listed) => keptFrom(listed, nodeId));
       world.err(`${nodeId} is now a voter\n`);

@@ -49,6 +49,7 @@ async function nl(...words: readonly string[]) {
       printed.stderr += text;
     },
     env: {},
+    now: Date.now,
     outIsTerminal: false,
     errIsTerminal: false,
     interrupted: new AbortController().signal,

@@ -2,6 +2,7 @@ import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { command, valueFlag } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
+import { resolveNodeId } from "../nodes/resolve-node-id.ts";
 
 export const transferLeader = command({
   name: "transfer-leader",
@@ -12,7 +13,8 @@ export const transferLeader = command({
     to: valueFlag("NODE", "Target node (default: the most up-to-date one)"),
   },
   run: usingClient(async (client, { invocation, world }) => {
-    const { leaderId, term } = orFail(await client.transferLeader(invocation.text("to") ?? ""));
+    const target = await resolveNodeId(client, invocation.text("to") ?? "");
+    const { leaderId, term } = orFail(await client.transferLeader(target));
     world.err(`${cleanLine(leaderId)} is the leader, term ${term}\n`);
     return 0;
   }),

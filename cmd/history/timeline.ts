@@ -7,6 +7,7 @@ import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { withClient } from "../connection/with-client.ts";
+import { selectedNodeId } from "../jobs/select/resolve-selection.ts";
 import { isForPeople, outputFormat } from "../print/print.ts";
 import { printData } from "../print/print-data.ts";
 import { printLines } from "../print/print-lines.ts";
@@ -50,7 +51,8 @@ export const timeline = command({
       buckets: isChart ? chartWidth(world.columns) : 0,
     };
     return withClient({ invocation, world }, async (client) => {
-      const answer = orFail(await client.getTimeline(request));
+      const nodeId = await selectedNodeId(client, { nodeId: request.nodeId });
+      const answer = orFail(await client.getTimeline({ ...request, nodeId }));
       if (!isChart) {
         const ids = answer.rows.map(({ jobId }) => jobId);
         printData(versioned(timelineRecord(answer)), ids, { invocation, world });

@@ -10,6 +10,7 @@ import { CURRENT_ARGS, newId } from "./rerun.ts";
 import { changeCommand, changeJobs, selectingCommand } from "./select/change-jobs.ts";
 import { jobPages } from "./select/job-pages.ts";
 import { FINISHED_STATES } from "./select/job-states.ts";
+import { resolveSelection } from "./select/resolve-selection.ts";
 import { SELECT_ARGS, SELECT_REPEAT, selectionOf } from "./select/selection.ts";
 import { SubmittedReruns } from "./submitted-reruns.ts";
 
@@ -21,8 +22,9 @@ export const dlqLs = command({
   args: SELECT_ARGS,
   repeat: SELECT_REPEAT,
   run: usingClient(async (client, { invocation, world }) => {
-    const selection = { ...selectionOf(invocation, world, []), deadLetters: true };
     const format = outputFormat(invocation);
+    const given = { ...selectionOf(invocation, world, []), withElements: isForPeople(format) };
+    const selection = await resolveSelection(client, { ...given, deadLetters: true }, world);
     const list = new PrintedList<Job>(jobPrinting(world.now()), format, world);
     for await (const { jobs } of jobPages(client, selection)) {
       list.add(isForPeople(format) ? await withFailedItems(client, jobs) : jobs);
@@ -47,7 +49,7 @@ const RETRY = {
   operation: "Jobs.RerunJob",
   examples: ["nl dlq retry 01j9xk5a", "nl dlq retry --name 'train-*'"],
   args: CURRENT_ARGS,
-  selects: () => ({ deadLetters: true }),
+  selects: () => ({ deadLetters: true, withElements: true }),
   states: FINISHED_STATES,
   inOrder: true,
   record: ({ jobId: id }: { readonly jobId: string }) => ({ id }),

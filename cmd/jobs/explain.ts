@@ -45,6 +45,7 @@ const explainEach = (client: Client, context: CommandContext): Promise<number> =
   changeJobs(client, context, {
     name: "explain",
     states: ["pending", "assigned"],
+    selects: () => ({ withElements: true }),
     call: (_, id) => client.explainJob(id),
     record: (explained) => explained,
     word: ({ state, waitingFor }) => (waitingFor === "" ? state : `${state}: ${waitingFor}`),

@@ -17,6 +17,7 @@ import { jobPrinting, pastJobPrinting } from "./print-jobs.ts";
 import { type JobPage, jobPages } from "./select/job-pages.ts";
 import { LIVE_STATES } from "./select/job-states.ts";
 import { Missing, namedJobPages } from "./select/named-job-pages.ts";
+import { resolveSelection } from "./select/resolve-selection.ts";
 import { jobsOfRun, selectRun } from "./select/run-selection.ts";
 import { SELECT_ARGS, SELECT_REPEAT, SOME_JOBS, selectionOf } from "./select/selection.ts";
 import { readSortOrder } from "./select/sort-jobs.ts";
@@ -63,7 +64,7 @@ export const ps = command({
 
 type Lister = Pick<
   Client,
-  "listJobs" | "getFlow" | "getJob" | "getLiveUsage" | "getRun" | "getSchedule"
+  "listJobs" | "listNodes" | "getFlow" | "getJob" | "getLiveUsage" | "getRun" | "getSchedule"
 >;
 
 const WATCH_MILLIS = 2_000;
@@ -111,7 +112,7 @@ export async function listJobs(
     invocation.positionals.length === 0
       ? jobPages(
           client,
-          { ...selected(invocation, world), activeAt },
+          await resolveSelection(client, { ...selected(invocation, world), activeAt }, world),
           order === null ? limit : Infinity,
         )
       : namedJobPages(client, { ...context, jobs: null }, missing.add);
@@ -139,6 +140,8 @@ const selected = (invocation: Invocation, world: World): JobSelection => ({
     invocation.isSet("all") || invocation.isGiven("at") ? [] : LIVE_STATES,
   ),
   stale: invocation.isSet("stale"),
+  // Programs pass this list on to commands that destroy jobs.
+  withElements: isForPeople(outputFormat(invocation)),
 });
 
 function pastTimeOf(invocation: Invocation, world: World): number | undefined {

@@ -65,7 +65,10 @@ const RERUN = {
     "--": "to change the command: nl rerun ID --set run='CMD'; for several ids, omit --",
   },
   selecting: ["failed"],
-  selects: (invocation: Invocation) => (invocation.isSet("failed") ? { deadLetters: true } : {}),
+  selects: (invocation: Invocation) => ({
+    deadLetters: invocation.isSet("failed"),
+    withElements: true,
+  }),
   states: FINISHED_STATES,
   inOrder: true,
   record: ({ jobId: id }: Rerun) => ({ id }),

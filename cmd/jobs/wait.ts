@@ -56,7 +56,7 @@ export const wait = command({
 });
 
 type Waiter = ElementReader &
-  Pick<Client, "waitJob" | "waitJobs" | "getJob" | "listJobs" | "getFlow">;
+  Pick<Client, "waitJob" | "waitJobs" | "getJob" | "listJobs" | "listNodes" | "getFlow">;
 type Waiting = CommandContext & {
   readonly limit: WaitLimit;
 };

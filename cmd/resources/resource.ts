@@ -5,6 +5,7 @@ import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { usingClient, withClient } from "../connection/with-client.ts";
+import { resolveNodeId } from "../nodes/resolve-node-id.ts";
 import { numeric, type Printing, printRows } from "../print/print.ts";
 
 export const resourceLs = command({
@@ -34,8 +35,9 @@ export const resourceSet = command({
       const hint = `for example db=10; the amount is a whole number up to ${RESOURCE_AMOUNT_MAX}`;
       throw new UsageError(`"${invocation.first()}" is not NAME=AMOUNT`, hint);
     }
-    const node = readNodeFlag(invocation);
+    const given = readNodeFlag(invocation);
     return withClient({ invocation, world }, async (client) => {
+      const node = await resolveNodeId(client, given);
       const changes = [{ node, amount }];
       orFail(await client.setResource({ name, changes, replace: false, dryRun: false }));
       world.err(`${name}: ${amount} ${describeScope(node)}\n`);
@@ -54,10 +56,11 @@ export const resourceRm = command({
   },
   positionals: { name: "NAME", min: 1, max: 1 },
   run: (invocation, world) => {
-    const [name, node] = [invocation.first(), readNodeFlag(invocation)];
-    const isWhole = node === "";
-    const what = isWhole ? `resource ${name}` : `amount of ${name} ${describeScope(node)}`;
+    const [name, given] = [invocation.first(), readNodeFlag(invocation)];
+    const isWhole = given === "";
     return withClient({ invocation, world }, async (client) => {
+      const node = await resolveNodeId(client, given);
+      const what = isWhole ? `resource ${name}` : `amount of ${name} ${describeScope(node)}`;
       const { resources } = orFail(await client.listResources());
       const amounts = resources.find((one) => one.name === name)?.amounts ?? [];
       if (!amounts.some((one) => isWhole || one.node === node)) {

@@ -175,7 +175,7 @@ const EXAMPLES: readonly (readonly [CommandBody, string])[] = [
   [{ kind: "mark-node", nodeId: node(1), liveness: "lost" }, "mark n1 lost"],
   [
     { kind: "drain-node", nodeId: node(1), deadlineMillis: 3_600_000, message: "disk" },
-    "drain n1 within 3600 s",
+    "drain n1 within 3600 s: disk",
   ],
   [{ kind: "undrain-node", nodeId: node(1) }, "undrain n1"],
   [{ kind: "raise-feature-level", featureLevel: 2 }, "raise the feature level to 2"],

@@ -9,6 +9,7 @@ import type { World } from "../../cli/world.ts";
 import { credentialPaths, readPem } from "../../connection/connect.ts";
 import { withClient } from "../../connection/with-client.ts";
 import { dataRoot } from "../../data-root/data-root.ts";
+import { resolveNodeId } from "../../nodes/resolve-node-id.ts";
 import { type Printing, printRows } from "../../print/print.ts";
 
 export const certsRotate = command({
@@ -39,7 +40,8 @@ export const certsRotate = command({
       throw new UsageError("--authority applies to all nodes and cannot be used with --node");
     return withClient({ invocation, world }, async (client) => {
       const rows = isForAll ? [await rotateAuthority(client, { finish, world })] : [];
-      for (const id of nodes) {
+      for (const name of nodes) {
+        const id = await resolveNodeId(client, name);
         const { nodeId, serial, expiresAt } = orFail(await client.renewNode(id));
         rows.push({ holder: `node/${nodeId}`, id: serial, expiresAt });
       }

@@ -4,12 +4,16 @@ import { nlFailure, orFail } from "../../cli/nl-failure.ts";
 import type { CommandContext } from "../../cli/world.ts";
 import { noteLastRun } from "../../schedules/named-run.ts";
 import { jobPages } from "../select/job-pages.ts";
+import { resolveSelection } from "../select/resolve-selection.ts";
 import { checkStepName } from "../select/resolve-step.ts";
 import { selectRun } from "../select/run-selection.ts";
 import { isSelection, selectionOf } from "../select/selection.ts";
 import { resolveLatestRun } from "../submit/resolve-job-id.ts";
 
-type Finder = Pick<Client, "listJobs" | "getFlow" | "getJob" | "getRun" | "getSchedule">;
+type Finder = Pick<
+  Client,
+  "listJobs" | "listNodes" | "getFlow" | "getJob" | "getRun" | "getSchedule"
+>;
 
 /** A selection is decided among this many of its newest jobs. */
 const CANDIDATES_MAX = 1_000;
@@ -34,7 +38,8 @@ async function targetId(client: Finder, context: CommandContext): Promise<string
 }
 
 async function selectedJob(client: Finder, { invocation, world }: CommandContext): Promise<Job> {
-  const jobs = await newestJobs(client, selectionOf(invocation, world, []));
+  const selection = await resolveSelection(client, selectionOf(invocation, world, []), world);
+  const jobs = await newestJobs(client, selection);
   if (jobs.length === 0) await checkStepName(client, invocation);
   return chooseJob(jobs);
 }

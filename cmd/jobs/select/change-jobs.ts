@@ -38,7 +38,7 @@ type ChangeOptions<T> = {
   readonly foreign?: Readonly<Record<string, string>>;
   /** The states that the command applies to; the default filter when --state is not given. */
   readonly states: readonly string[];
-  /** An additional server-side filter for selections. */
+  /** An additional server-side filter for selections. `--node` selects elements only if it says so. */
   readonly selects?: (invocation: Invocation) => JobSelection;
   /** Flags of `args` that count as a selection on their own. */
   readonly selecting?: readonly string[];
@@ -146,7 +146,7 @@ async function jobsToChange<T>(
 ): Promise<readonly Selected[]> {
   if (jobs) return jobs;
   const found: Selected[] = [];
-  const selection = { states, selects: selects?.(context.invocation) ?? {} };
+  const selection = { states, selects: { withElements: false, ...selects?.(context.invocation) } };
   for await (const page of selectedJobs(client, context, selection)) {
     found.push(...page.filter(({ job }) => job === null || takes(job)));
   }

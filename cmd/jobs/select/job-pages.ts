@@ -13,6 +13,8 @@ export type JobPage = {
   readonly ageMillis: number;
   /** Empty on the last page. */
   readonly nextCursor: string;
+  /** Absent if the server has ignored that option. */
+  readonly withElements?: boolean | undefined;
 };
 
 /**

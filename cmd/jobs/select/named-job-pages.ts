@@ -35,7 +35,7 @@ export class Missing {
  * for those not found. `jobs` are those of a schedule's run, if the command line names one.
  */
 export async function* namedJobPages(
-  client: Pick<Client, "getJob" | "listJobs" | "getFlow">,
+  client: Pick<Client, "getJob" | "listJobs" | "listNodes" | "getFlow">,
   context: CommandContext & { readonly jobs: readonly Selected[] | null },
   onMissing: (error: NlError) => void,
 ): AsyncGenerator<JobPage> {

@@ -17,9 +17,13 @@ import {
 } from "../../schedules/named-run.ts";
 import { resolveJobId, resolveLatestRun } from "../submit/resolve-job-id.ts";
 import { jobPages } from "./job-pages.ts";
+import { resolveSelection } from "./resolve-selection.ts";
 import { SELECT_ARGS, type Selected, selectionOf } from "./selection.ts";
 
-type Finder = Pick<Client, "listJobs" | "getFlow" | "getJob" | "getRun" | "getSchedule">;
+type Finder = Pick<
+  Client,
+  "listJobs" | "listNodes" | "getFlow" | "getJob" | "getRun" | "getSchedule"
+>;
 
 /** The command line with a schedule's run replaced by its flow, or else the run's selected job. */
 export type RunSelection = {
@@ -51,7 +55,8 @@ export async function jobsOfRun(
   { world, states = [] }: { readonly world: World; readonly states?: readonly string[] },
 ): Promise<readonly Selected[]> {
   if (jobs !== undefined) return jobs;
-  const pages = jobPages(client, { ...selectionOf(invocation, world, states), latestRuns: true });
+  const given = { ...selectionOf(invocation, world, states), latestRuns: true };
+  const pages = jobPages(client, await resolveSelection(client, given, world));
   return (await Array.fromAsync(pages)).flatMap((page) =>
     page.jobs.map((job) => ({ id: job.id, job })),
   );

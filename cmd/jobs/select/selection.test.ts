@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import type { Client, FlowInfo, Job, JobSelection } from "../../../engine/client/client.ts";
 import { err, ok } from "../../../engine/lib/result.ts";
 import { nlError } from "../../../engine/model/error-code.ts";
+import { ListNodesResponse } from "../../../proto/gen/nl/v1/nodes.ts";
 import { Invocation } from "../../cli/invocation.ts";
 import { NlFailure } from "../../cli/nl-failure.ts";
 import { UsageError } from "../../cli/usage-error.ts";
@@ -22,7 +23,9 @@ const JOBS = [
 /** A fake cluster that filters by id, state and name, and records the other filters. */
 function cluster() {
   const requests: JobSelection[] = [];
-  const client: Pick<Client, "getJob" | "listJobs" | "getFlow"> = {
+  const client: Pick<Client, "getJob" | "listJobs" | "listNodes" | "getFlow"> = {
+    listNodes: async () =>
+      ok(ListNodesResponse.fromPartial({ nodes: [{ id: "n1" }, { id: "n2" }] })),
     getJob: async (id) => {
       const found = JOBS.filter((job) => job.id.startsWith(id));
       if (found.length !== 1) return err(nlError("not_found", "no job"));
@@ -39,7 +42,15 @@ function cluster() {
         (job) =>
           (states.length === 0 || states.includes(job.state)) && (name === "" || name === job.name),
       ) as unknown as Job[];
-      return ok({ jobs, nextCursor: "", total: 0, index: 1, ageMillis: 0, filtered: true });
+      return ok({
+        jobs,
+        nextCursor: "",
+        total: 0,
+        index: 1,
+        ageMillis: 0,
+        filtered: true,
+        withElements: true,
+      });
     },
   };
   return { client, requests };
@@ -109,7 +120,7 @@ test("filter flags are sent to the cluster, with the command's default states", 
   });
 
   expect(ids).toEqual(["aaaaaaaaaaa2", "testaaaaaaaa", "aaaaaaaaaaa6"]);
-  expect(requests).toMatchObject([
+  expect(requests.slice(-1)).toMatchObject([
     {
       states: ["pending", "running"],
       nodeId: "n1",

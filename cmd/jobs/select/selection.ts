@@ -9,6 +9,7 @@ import { UsageError } from "../../cli/usage-error.ts";
 import type { CommandContext, World } from "../../cli/world.ts";
 import { resolveJobId, resolveLatestRun } from "../submit/resolve-job-id.ts";
 import { jobPages } from "./job-pages.ts";
+import { resolveSelection } from "./resolve-selection.ts";
 
 /** The flags that select jobs, shared by every command that takes a set of jobs. */
 export const SELECT_ARGS = {
@@ -47,7 +48,7 @@ export type Selected = {
   readonly isByName?: boolean;
 };
 
-type Finder = Pick<Client, "listJobs" | "getFlow" | "getJob">;
+type Finder = Pick<Client, "listJobs" | "listNodes" | "getFlow" | "getJob">;
 
 /**
  * The jobs that a command line specifies, a page at a time. `states` are those that the command
@@ -60,7 +61,8 @@ export async function* selectedJobs(
 ): AsyncGenerator<readonly Selected[]> {
   const { invocation, world } = context;
   if (isSelection(invocation)) {
-    const pages = jobPages(client, { ...selectionOf(invocation, world, states), ...selects });
+    const given = { ...selectionOf(invocation, world, states), ...selects };
+    const pages = jobPages(client, await resolveSelection(client, given, world));
     for await (const { jobs } of pages) yield jobs.map((job) => ({ id: job.id, job }));
     return;
   }

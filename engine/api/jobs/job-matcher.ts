@@ -1,14 +1,20 @@
 import type { ListJobsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { JobSpec_LabelsEntry as LabelMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { patternTest } from "../../lib/text-pattern.ts";
+import { type Filterable, type JobFilter, matches } from "../../model/job-filter.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
+import { isElement } from "../../state/flows/job-relations.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { DEAD_LETTER } from "../../state/jobs/dead-letter.ts";
 import { SPEC_FIELD, wireFields } from "../../state/jobs/spec-wire-fields.ts";
-import { stepRuns } from "../../state/lineage/latest-runs.ts";
+import { newerRun, ownRuns, stepRuns } from "../../state/lineage/latest-runs.ts";
+import { isRerun } from "../../state/lineage/run.ts";
 import { stateAt } from "../history/job-times.ts";
 import { jobName } from "../history/spec-texts.ts";
+import { jobOrigin, mergedProgress } from "../reruns/latest-row.ts";
 import { latestRunFilter } from "../reruns/latest-run-filter.ts";
+import { jobSummaryMessage } from "./job-message.ts";
 
 type Test = (job: Job) => boolean;
 
@@ -17,14 +23,10 @@ type Test = (job: Job) => boolean;
  * avoids decoding whole specs, which would stall the node.
  */
 export function jobMatcher(view: ClusterView, request: ListJobsRequest): Test {
-  const { name, labels, flow, array, submittedBefore, command, activeAt } = request;
+  const { name, labels, submittedBefore, command, activeAt } = request;
   const isLatest = request.latestRuns === true && activeAt === undefined;
   const tests = stateTests(view, isLatest ? { ...request, states: [] } : request);
-  if (!isLatest) {
-    if (flow !== "") tests.push(flowTest(view, request));
-    // An array is listed instead of its elements, of which there may be 100,000.
-    tests.push(({ links }) => (links?.array ?? "") === array);
-  }
+  if (!isLatest) tests.push(...parentTests(view, request));
   if (request.owner !== undefined) {
     // A job's JSON has the user with this prefix.
     const owner = `user/${request.owner.replace(/^user\//, "")}`;
@@ -35,7 +37,16 @@ export function jobMatcher(view: ClusterView, request: ListJobsRequest): Test {
   if (command !== "") tests.push(({ spec }) => commandLine(spec.bytes).includes(command));
   for (const label of labels) tests.push(labelTest(label));
   if (isLatest) tests.push(latestRunFilter(view, request));
+  if (request.deadLetters && request.withElements) tests.push((job) => awaitsRerun(view, job));
   return (job) => tests.every((holds) => holds(job));
+}
+
+function parentTests(view: ClusterView, request: ListJobsRequest): Test[] {
+  const { flow, array, withElements } = request;
+  const tests = flow === "" ? [] : [flowTest(view, request)];
+  // An array is listed instead of its elements, of which there may be 100,000.
+  if (array !== "" || !withElements) tests.push(({ links }) => (links?.array ?? "") === array);
+  return tests;
 }
 
 /** The state and the node, now or at `activeAt`. */
@@ -69,6 +80,52 @@ function flowTest(view: ClusterView, { flow, deadLetters, withReruns }: ListJobs
     for (const { id } of deadLetters || withReruns ? stepRuns(view, jobId).runs : []) steps.add(id);
   }
   return ({ id, links }) => links !== null && (links.flow === flow || steps.has(links.array || id));
+}
+
+/** The dead-letter queue has an array instead of its elements, and only once it has finished. */
+function awaitsRerun(view: ClusterView, job: Job): boolean {
+  const letters = view.records(DEAD_LETTER);
+  if (!isElement(job)) return letters.has(job.id);
+  if (job.state !== "failed" || newerRun(view, job) !== undefined) return false;
+  return ownRuns(view, job).jobs.some((run) => letters.has(run.id) || !isJobFinished(run));
+}
+
+/** Matches what `nl top` shows of a job. */
+export function searchTest(view: ClusterView, filter: JobFilter | null): Test {
+  if (filter === null) return () => true;
+  const hasLabels = [filter, ...filter.excluded].some(({ labels }) => labels.length > 0);
+  return (job) => {
+    const { id, principal, spec, run } = job;
+    const fields = hasLabels ? wireFields(spec.bytes, SPEC_FIELD.labels) : [];
+    const entries = fields.map((bytes) => LabelMessage.decode(bytes));
+    const labels = Object.fromEntries(entries.map(({ key, value }) => [key, value]));
+    return matches(filter, {
+      id,
+      principal,
+      labels,
+      nodeId: run?.nodeId ?? "",
+      ...rowFacts(view, job),
+    });
+  };
+}
+
+function rowFacts(
+  view: ClusterView,
+  job: Job,
+): Pick<Filterable, "name" | "origin" | "state" | "hasFailedElements"> {
+  const name = jobName(job) || commandLine(job.spec.bytes);
+  if (isElement(job)) {
+    const { arrayIndex, arrayItem = "", schedule = "", state } = jobSummaryMessage(job, view);
+    return { name: `${name}/${arrayIndex} ${arrayItem}`, origin: schedule, state };
+  }
+  const merged = isRerun(job) ? mergedProgress(ownRuns(view, job), job) : {};
+  const { state = job.state, elements = job.links?.elements } = merged;
+  return {
+    name,
+    origin: jobOrigin(view, job)?.name ?? "",
+    state,
+    hasFailedElements: Boolean(elements?.failed),
+  };
 }
 
 function nameTest(name: string): Test {

@@ -2,6 +2,7 @@ import type { ListJobsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { Index, JobId } from "../../model/ids.ts";
+import { type JobFilter, parseFilter } from "../../model/job-filter.ts";
 import { JOB_STATES } from "../../model/run-facts.ts";
 import type { ClusterView, Job, JobState, Submission } from "../../state/cluster-state.ts";
 import { DEAD_LETTER } from "../../state/jobs/dead-letter.ts";
@@ -10,9 +11,10 @@ import { stateAt } from "../history/job-times.ts";
 import type { Handler } from "../operations/handler.ts";
 import { readView } from "../pipeline/read.ts";
 import { jobStanding } from "../reruns/job-standing.ts";
+import { latestRow } from "../reruns/latest-row.ts";
 import { usedBy } from "../usage/used-by.ts";
-import { jobMatcher } from "./job-matcher.ts";
-import { jobListMessage } from "./job-message.ts";
+import { jobMatcher, searchTest } from "./job-matcher.ts";
+import { jobListMessage, jobSummaryMessage } from "./job-message.ts";
 import { redactJob } from "./redact-job.ts";
 import { whyWaiting } from "./why-waiting.ts";
 
@@ -23,6 +25,8 @@ const PAGE_BYTES_MAX = 1024 * 1024;
 const ROW_BYTES = 256;
 /** Rows looked at in one call: a filter that matches little may give a short page and a cursor. */
 const SCAN_MAX = 20_000;
+/** Each term is compared with each row. */
+const SEARCH_LENGTH_MAX = 256;
 
 const STATES: ReadonlySet<string> = new Set(JOB_STATES);
 
@@ -32,14 +36,20 @@ export const listJobs: Handler<"listJobs"> = async (context, caller, request) =>
   if (unknown !== undefined) return err(unknownState());
   const cursor = parseCursor(request.cursor);
   if (!cursor.ok) return cursor;
+  const search = parseSearch(request.search ?? "");
+  if (!search.ok) return search;
   const reading = await readView(context, caller, request.stale);
   if (!reading.ok) return reading;
   const { view, ageMillis } = reading.value;
-  const page = collect(view, chosen(view, request, cursor.value), request);
+  const [isSelected, isFound] = [jobMatcher(view, request), searchTest(view, search.value)];
+  const matches = (job: Job): boolean => isSelected(job) && isFound(job);
+  const page = collect(chosen(view, request, cursor.value), matches, request);
   const isAll = cursor.value === null && page.nextCursor === "";
   const why = whyWaiting(context);
   const { activeAt } = request;
   const row = (job: Job) => {
+    if (request.search !== undefined)
+      return { ...jobSummaryMessage(job, view), ...latestRow(view, job) };
     const message = {
       ...jobListMessage(job),
       waitingFor: why.inWords(job.id),
@@ -58,6 +68,7 @@ export const listJobs: Handler<"listJobs"> = async (context, caller, request) =>
     ageMillis,
     filtered: true,
     owner: request.owner,
+    withElements: request.withElements,
     activeAt,
   });
 };
@@ -65,10 +76,10 @@ export const listJobs: Handler<"listJobs"> = async (context, caller, request) =>
 /** Dead letters have their own index; other jobs are scanned. */
 function* chosen(
   view: ClusterView,
-  { deadLetters }: ListJobsRequest,
+  { deadLetters, withElements }: ListJobsRequest,
   cursor: Submission | null,
 ): Iterable<Job> {
-  if (!deadLetters) {
+  if (!deadLetters || withElements) {
     yield* view.newestFirst(cursor ?? undefined);
     return;
   }
@@ -78,12 +89,11 @@ function* chosen(
 }
 
 function collect(
-  view: ClusterView,
   candidates: Iterable<Job>,
+  matches: (job: Job) => boolean,
   request: ListJobsRequest,
 ): { readonly jobs: readonly Job[]; readonly nextCursor: string } {
   const limit = Math.min(request.limit || PAGE_DEFAULT, PAGE_MAX);
-  const matches = jobMatcher(view, request);
   const jobs: Job[] = [];
   let bytes = 0;
   let scanned = 0;
@@ -108,7 +118,14 @@ function countOf(view: ClusterView, request: ListJobsRequest): number {
   const { nodeId, name, labels, flow, array, command, deadLetters } = request;
   if (nodeId + name + flow + array + command !== "" || labels.length > 0) return 0;
   if (request.submittedSince > 0 || request.submittedBefore > 0) return 0;
-  if (request.activeAt !== undefined || request.latestRuns || request.owner) return 0;
+  if (
+    request.activeAt !== undefined ||
+    request.latestRuns ||
+    request.owner ||
+    request.withElements ||
+    request.search
+  )
+    return 0;
   if (deadLetters) return request.states.length === 0 ? view.records(DEAD_LETTER).size : 0;
   let total = 0;
   // An array counts as one job, as in the list.
@@ -123,6 +140,15 @@ export const formatCursor = (job: {
   readonly submittedIndex: number;
   readonly id: string;
 }): string => `${job.submittedIndex}.${job.id}`;
+
+function parseSearch(text: string): Result<JobFilter | null, NlError> {
+  if (text === "") return ok(null);
+  const isLong = text.length > SEARCH_LENGTH_MAX;
+  const parsed = isLong
+    ? err(`the filter exceeds ${SEARCH_LENGTH_MAX} characters`)
+    : parseFilter(text);
+  return parsed.ok ? parsed : err(nlError("invalid_argument", parsed.error, "nl help terminal-ui"));
+}
 
 function parseCursor(text: string): Result<Submission | null, NlError> {
   if (text === "") return ok(null);

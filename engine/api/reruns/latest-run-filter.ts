@@ -9,24 +9,27 @@ import type { Generation } from "../../state/lineage/generation.ts";
 import { latestAlike, stepRuns } from "../../state/lineage/latest-runs.ts";
 import { jobName } from "../history/spec-texts.ts";
 
-type Selection = Pick<ListJobsRequest, "flow" | "array" | "states">;
+type Selection = Pick<ListJobsRequest, "flow" | "array" | "states" | "withElements">;
 
 /** The flow, array and state filters of a request with `latest_runs`. */
 export function latestRunFilter(view: ClusterView, selection: Selection): (job: Job) => boolean {
   const states = new Set(selection.states);
   const find = runFinder(view, selection.flow);
-  if (selection.array === "") {
-    return (job) => {
-      const runs = isElement(job) ? undefined : find(job);
-      return runs?.job?.id === job.id && (states.size === 0 || hasState(runs, states));
-    };
-  }
-  const array = view.jobs.get(selection.array as JobId);
-  const runs = array && find(array);
-  return ({ links, state }) =>
-    links !== null &&
-    links.array === runs?.runWith(links.index).id &&
-    (states.size === 0 || states.has(state));
+  const byArray = new Map<string, Generation | undefined>();
+  const isLatestElement = ({ links, state }: Job): boolean => {
+    if (links === null || (states.size > 0 && !states.has(state))) return false;
+    const runs = byArray.getOrInsertComputed(selection.array || links.array, (id) => {
+      const array = view.jobs.get(id as JobId);
+      return array && find(array);
+    });
+    return links.array === runs?.runWith(links.index).id;
+  };
+  if (selection.array !== "") return isLatestElement;
+  return (job) => {
+    if (isElement(job)) return selection.withElements === true && isLatestElement(job);
+    const runs = find(job);
+    return runs?.job?.id === job.id && (states.size === 0 || hasState(runs, states));
+  };
 }
 
 function runFinder(view: ClusterView, flowId: string): (job: Job) => Generation | undefined {

@@ -14,6 +14,7 @@ import {
   type SubmitStreamRequest,
   type SubmitStreamResponse,
 } from "../../../proto/gen/nl/v1/jobs.ts";
+import { NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
 import {
   type WatchFrame,
   type WatchRequest,
@@ -85,6 +86,7 @@ export class FakeServers {
       ClusterService,
       Object.fromEntries(Object.keys(ClusterService).map((name) => [name, answer])),
     );
+    server.server.addService(NodesService, { listNodes: answer });
     server.server.addService(WatchService, { watch: handler(behaviour.watch ?? reject) });
     const port = must(await server.listen({ host: "127.0.0.1", port: 0 }));
     const kill = () => server.stop(0);

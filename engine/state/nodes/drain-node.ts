@@ -56,9 +56,10 @@ function applyDrainNode(applying: Applying, command: DrainNode): Outcome {
 
 function describeDrain(command: DrainNode): string {
   const { nodeId, deadlineMillis, keepDeadline, noDeadline } = command;
-  if (keepDeadline) return `drain ${nodeId}`;
+  const reason = command.message ? `: ${command.message}` : "";
+  if (keepDeadline) return `drain ${nodeId}${reason}`;
   const deadline = noDeadline
     ? "without a deadline"
     : `within ${Math.round(deadlineMillis / 1000)} s`;
-  return `drain ${nodeId} ${deadline}`;
+  return `drain ${nodeId} ${deadline}${reason}`;
 }

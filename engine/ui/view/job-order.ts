@@ -1,7 +1,7 @@
 import type { Job } from "../../client/client.ts";
+import { EVERYTHING, type JobFilter, matches } from "../../model/job-filter.ts";
 import { compareNaturally } from "../../model/node/compare-naturally.ts";
 import { cachedAttention } from "./attention.ts";
-import { EVERYTHING, type JobFilter, matches } from "./filter.ts";
 import { jobDisplayName } from "./job-rows.ts";
 import type { Model } from "./model.ts";
 import { replacedTest } from "./runs/latest-jobs.ts";
@@ -98,13 +98,13 @@ const NO_LABELS = {};
 function passes(job: Job, filter: JobFilter): boolean {
   if (filter === EVERYTHING) return true;
   const { id, nodeId, spec, origin, schedule = "", elements } = job;
-  const hasFailures = (elements?.failed ?? 0) > 0 && filter.states.includes("failed");
   return matches(filter, {
     principal: job.principal,
     id,
     name: jobDisplayName(job),
     origin: origin?.name ?? schedule,
-    state: hasFailures ? "failed" : job.state,
+    state: job.state,
+    hasFailedElements: (elements?.failed ?? 0) > 0,
     nodeId,
     labels: spec?.labels ?? NO_LABELS,
   });

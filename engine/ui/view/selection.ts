@@ -1,6 +1,6 @@
 import type { FlowInfo, Job } from "../../client/client.ts";
+import { EVERYTHING } from "../../model/job-filter.ts";
 import { cachedAttention } from "./attention.ts";
-import { EVERYTHING } from "./filter.ts";
 import {
   ATTENTION_FIRST,
   isGroupedByRun,

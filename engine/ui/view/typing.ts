@@ -1,4 +1,4 @@
-import { EVERYTHING, parseFilter } from "./filter.ts";
+import { EVERYTHING, parseFilter } from "../../model/job-filter.ts";
 import { search } from "./logs/log-search.ts";
 import type { UiState } from "./ui-state.ts";
 

@@ -6,8 +6,8 @@ import type {
   Schedule,
   ScheduleRun,
 } from "../../client/client.ts";
+import { EVERYTHING, type JobFilter } from "../../model/job-filter.ts";
 import type { DrainRequest } from "../../model/node/drain-request.ts";
-import { EVERYTHING, type JobFilter } from "./filter.ts";
 import { ATTENTION_FIRST, type JobSort } from "./job-order.ts";
 import type { Size } from "./line.ts";
 

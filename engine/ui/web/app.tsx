@@ -1,7 +1,7 @@
 import { useCallback, useEffect, useState, useSyncExternalStore } from "react";
 import type { Job } from "../../client/client.ts";
+import { EVERYTHING, parseFilter } from "../../model/job-filter.ts";
 import type { Viewer } from "../../model/users/may-offer.ts";
-import { EVERYTHING, parseFilter } from "../view/filter.ts";
 import {
   isGroupedByRun,
   type JobSort,

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { GetOverviewResponse, ScheduleRun } from "../../../../proto/gen/nl/v1/history.ts";
 import { JobSpec } from "../../../../proto/gen/nl/v1/spec.ts";
 import type { Job } from "../../../client/client.ts";
-import { EVERYTHING } from "../filter.ts";
+import { EVERYTHING } from "../../../model/job-filter.ts";
 import { cellWidth } from "../format.ts";
 import { frame } from "../frame.ts";
 import { jobRows, NEWEST_FIRST } from "../job-order.ts";

@@ -405,7 +405,15 @@ export interface ListJobsRequest {
     | boolean
     | undefined;
   /** Only the jobs of the user with this name. */
-  owner?: string | undefined;
+  owner?:
+    | string
+    | undefined;
+  /** Also list the elements of arrays. With `dead_letters`: the failed ones that await a rerun. */
+  withElements?:
+    | boolean
+    | undefined;
+  /** A filter of `nl top`. If present, jobs are abridged as in a watch. Older servers ignore it. */
+  search?: string | undefined;
 }
 
 export interface ListJobsResponse {
@@ -426,6 +434,7 @@ export interface ListJobsResponse {
     | undefined;
   /** Repeated in the same way. */
   owner?: string | undefined;
+  withElements?: boolean | undefined;
 }
 
 export interface CancelJobRequest {
@@ -3522,6 +3531,8 @@ function createBaseListJobsRequest(): ListJobsRequest {
     withStanding: undefined,
     withReruns: undefined,
     owner: undefined,
+    withElements: undefined,
+    search: undefined,
   };
 }
 
@@ -3580,6 +3591,12 @@ export const ListJobsRequest: MessageFns<ListJobsRequest> = {
     }
     if (message.owner !== undefined) {
       writer.uint32(2186).string(message.owner);
+    }
+    if (message.withElements !== undefined) {
+      writer.uint32(2192).bool(message.withElements);
+    }
+    if (message.search !== undefined) {
+      writer.uint32(2202).string(message.search);
     }
     return writer;
   },
@@ -3741,6 +3758,22 @@ export const ListJobsRequest: MessageFns<ListJobsRequest> = {
             message.owner = reader.string();
             continue;
           }
+          case 274: {
+            if (tag !== 2192) {
+              break;
+            }
+
+            message.withElements = reader.bool();
+            continue;
+          }
+          case 275: {
+            if (tag !== 2202) {
+              break;
+            }
+
+            message.search = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3776,6 +3809,8 @@ export const ListJobsRequest: MessageFns<ListJobsRequest> = {
     message.withStanding = object.withStanding ?? undefined;
     message.withReruns = object.withReruns ?? undefined;
     message.owner = object.owner ?? undefined;
+    message.withElements = object.withElements ?? undefined;
+    message.search = object.search ?? undefined;
     return message;
   },
 };
@@ -3790,6 +3825,7 @@ function createBaseListJobsResponse(): ListJobsResponse {
     filtered: false,
     activeAt: undefined,
     owner: undefined,
+    withElements: undefined,
   };
 }
 
@@ -3818,6 +3854,9 @@ export const ListJobsResponse: MessageFns<ListJobsResponse> = {
     }
     if (message.owner !== undefined) {
       writer.uint32(2186).string(message.owner);
+    }
+    if (message.withElements !== undefined) {
+      writer.uint32(2192).bool(message.withElements);
     }
     return writer;
   },
@@ -3899,6 +3938,14 @@ export const ListJobsResponse: MessageFns<ListJobsResponse> = {
             message.owner = reader.string();
             continue;
           }
+          case 274: {
+            if (tag !== 2192) {
+              break;
+            }
+
+            message.withElements = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3924,6 +3971,7 @@ export const ListJobsResponse: MessageFns<ListJobsResponse> = {
     message.filtered = object.filtered ?? false;
     message.activeAt = object.activeAt ?? undefined;
     message.owner = object.owner ?? undefined;
+    message.withElements = object.withElements ?? undefined;
     return message;
   },
 };

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { matches, parseFilter } from "./filter.ts";
+import { matches, parseFilter } from "./job-filter.ts";
 
 const job = {
   id: "01j9xk5ab2c3",

@@ -1,6 +1,6 @@
-import { nearest } from "../../lib/nearest.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
-import { JOB_STATES } from "../../model/run-facts.ts";
+import { nearest } from "../lib/nearest.ts";
+import { err, ok, type Result } from "../lib/result.ts";
+import { JOB_STATES } from "./run-facts.ts";
 
 /**
  * The filter grammar shared by all interfaces: space-separated terms that must all match, such as
@@ -25,6 +25,8 @@ export type Filterable = {
   /** The name of the flow or schedule. */
   readonly origin?: string;
   readonly state: string;
+  /** Such an array matches `state:failed` in any state. */
+  readonly hasFailedElements?: boolean;
   readonly nodeId: string;
   readonly principal: string;
   readonly labels: Readonly<Record<string, string>>;
@@ -98,14 +100,15 @@ function parseTerms(terms: readonly string[]): Result<JobFilter, string> {
 export function matches(filter: JobFilter, job: Filterable): boolean {
   const name = job.name.toLowerCase();
   const origin = job.origin?.toLowerCase() ?? "";
+  const isFailed = job.hasFailedElements === true && filter.states.includes("failed");
   return (
-    isAny(filter.states, (state) => job.state === state) &&
+    (isFailed || isAny(filter.states, (state) => job.state === state)) &&
     isAny(filter.nodes, (node) => job.nodeId === node) &&
     isAny(filter.names, (part) => name.includes(part)) &&
     isAny(filter.ids, (prefix) => job.id.startsWith(prefix)) &&
     isAny(filter.labels, (label) => hasLabel(job, label)) &&
     isAny(filter.owners, (owner) => job.principal.toLowerCase() === `user/${owner}`) &&
-    !filter.excluded.some((term) => matches(term, job)) &&
+    !filter.excluded.some((term) => matches(term, { ...job, hasFailedElements: false })) &&
     filter.words.every((word) => [name, job.id, origin].some((text) => text.includes(word)))
   );
 }

@@ -1,0 +1,73 @@
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import { hostname } from "node:os";
+import { Lab } from "./harness/lab.ts";
+import { LocalCluster } from "./harness/local-cluster.ts";
+import { until } from "./harness/until.ts";
+
+/** One node, on which the array `broken` has failed and the array `busy` runs. */
+
+const lab = new Lab();
+const cluster = await LocalCluster.allocate(lab, "dev");
+const nl = (line: string) => cluster.nl(line.split(" "));
+const rows = async (line: string): Promise<readonly string[]> =>
+  (await nl(line)).stdout.split("\n").filter(Boolean);
+
+beforeAll(async () => {
+  await cluster.up("--nodes", "1", "--driver", "plain");
+  await nl("submit --name broken --array 1-3 --wait -- ls /absent");
+  const [id] = await rows("submit --name busy --array 1-1 -- sleep 600");
+  await until("it runs", async () => (await rows(`ps -q -s running --array ${id}`)).length === 1);
+});
+
+afterAll(() => lab.close());
+
+test.each([
+  ["ps --node n1", /busy\/0 1/],
+  [`ps --node ${hostname()}`, /busy\/0 1/],
+  ["ps --array broken --state failed", /broken\/2 3/],
+  ["dlq ls --node n1", /broken\/2 3/],
+  ["logs --name broken --node n1", /absent/],
+  [`timeline --node ${hostname()}`, /busy/],
+  [`resource set db=1 --node ${hostname()}`, /on n1/],
+  [`transfer-leader --to ${hostname()}`, /n1 is/],
+])("nl %s finds what it names", async (line, expected) => {
+  const { stdout, stderr } = await nl(line);
+
+  expect(stdout + stderr).toMatch(expected);
+});
+
+test.each(["ps --node typo", "cancel --array typo", "timeline --node typo"])(
+  "nl %s reports the unknown name",
+  async (line) => {
+    expect((await nl(line)).stderr).toMatch(/no (node|job) .*typo/);
+  },
+);
+
+test.each(["ps -q", "ps -o jsonl", "cancel --yes", "rm --yes", "signal"])(
+  "nl %s --node leaves elements out, and names their array",
+  async (line) => {
+    const { stdout, stderr } = await nl(`${line} --node n1`);
+
+    expect(stdout).toBe("");
+    expect(stderr).toMatch(/leaves out array elements on n1.*--array \w{12}/);
+  },
+);
+
+test("the audit table has the reason of a drain", async () => {
+  await nl("drain n1 --detach --message bad-memory");
+  await nl("undrain n1");
+  await until("both are audited", async () => /undrain/.test((await nl("audit tail")).stdout));
+
+  expect((await nl("audit tail")).stdout).toContain("bad-memory");
+});
+
+test("a pause names the jobs that it waits for", async () => {
+  const { stderr } = await nl("cluster pause --wait --timeout 5s");
+
+  expect(stderr).toMatch(/waiting for 1 job: \w{12} \(busy\/0 1\)/);
+});
+
+test("each element that failed on a node is rerun once", async () => {
+  expect(await rows("rerun --failed --node n1")).toHaveLength(3);
+  expect(await rows("rerun --failed --node n1")).toEqual([]);
+});
