@@ -26,6 +26,7 @@ type Read = GetScheduleResponse & { readonly history: readonly ScheduleFiring[] 
 /** Compares the history of each schedule with its ledger. */
 export async function compareHistories(world: World): Promise<Answers> {
   const answers: Answers = new Map();
+  const reads = new Map<Ledger, Read>();
   for (const ledger of world.live) {
     const { name } = ledger;
     const request = GetScheduleRequest.fromPartial({ name, historyLimit: 1_000 });
@@ -47,10 +48,11 @@ export async function compareHistories(world: World): Promise<Answers> {
     }
     compareKept(world, ledger, read);
     compareDue(world, ledger, read);
-    compareWaiting(world, ledger, read);
+    reads.set(ledger, read);
     answers.set(`alerts of ${name}`, [missedRuns, ...alerts.map(({ kind }) => kind).sort()]);
     answers.set(`runs of ${name}`, ledger.runs.size);
   }
+  for (const [ledger, read] of reads) compareWaiting(world, ledger, read);
   compareFlows(world);
   compareDeadLetters(world);
   return answers;
@@ -129,7 +131,11 @@ function compareWaiting(world: World, ledger: Ledger, { waitingRuns, schedule }:
   if (needed?.definition.owner !== ledger.definition.owner) return;
   for (const { instant, detail } of waitingRuns) {
     const run = needed.runs.get(needed.neededTime(instant));
-    const isReady = hasCompleted(run) && !run?.mayBeUnknown && ledger.due.get(instant) === needed;
+    const isReady =
+      hasCompleted(run) &&
+      !run?.mayBeUnknown &&
+      !run?.hasLostRecord &&
+      ledger.due.get(instant) === needed;
     if (/no success on record|unknown|older than/.test(detail)) world.hasActedOnExpired = true;
     world.expect("a run waits although it has its data", isReady ? [instant, detail] : [], []);
   }
@@ -164,24 +170,30 @@ function compareDeadLetters(world: World): void {
 
 /** `--date`, and what a backfill of that date would skip. */
 export async function compareDate(world: World, run: SeenRun): Promise<void> {
-  const {
-    ledger: { name },
-    date,
-    at,
-  } = run;
-  const { context } = world.nl;
+  const { ledger, date, at, jobs } = run;
   if (run.mayBeUnknown) return;
   await compareBackfill(world, run);
-  const isShared = sharesDate(run);
-  if (isShared && run.hasLostRecord) return;
-  const found = await getRun(context, ALICE, GetRunRequest.fromPartial({ name, date }));
-  if (!found.ok && found.error.code === "ambiguous_id" && isShared) return;
-  if (found.ok && (found.value.waiting || (isShared && !run.jobs.some(world.isStored)))) return;
+  const request = GetRunRequest.fromPartial({ name: ledger.name, date });
+  const found = await getRun(world.nl.context, ALICE, request);
+  if (isAboutOtherTime(world, run, found)) return;
   const answer = found.ok
     ? [found.value.flow?.scheduledAt ?? at, found.value.flow?.state]
     : codeOf(found);
-  if (answer === "expired" && !run.jobs.every(world.isStored)) return;
-  world.expect(`the run of ${name} for ${date}`, answer, [at, outcomeOf(run)]);
+  if (answer === "expired" && !jobs.every(world.isStored)) return;
+  world.expect(`the run of ${ledger.name} for ${date}`, answer, [at, outcomeOf(run)]);
+}
+
+/** A date can have several times: manual runs, and those of the definitions around an edit. */
+function isAboutOtherTime(
+  world: World,
+  run: SeenRun,
+  found: Awaited<ReturnType<typeof getRun>>,
+): boolean {
+  if (found.ok)
+    return found.value.waiting !== undefined || (sharesDate(run) && !run.jobs.some(world.isStored));
+  const { code, message } = found.error;
+  if (run.hasLostRecord) return sharesDate(run) || message.includes("did not start");
+  return code === "ambiguous_id" && sharesDate(run);
 }
 
 async function compareBackfill(world: World, { ledger, date }: SeenRun): Promise<void> {

@@ -15,13 +15,29 @@ test(
       Object.keys(LIMITS).filter((name) => !name.endsWith("Millis") && !(name in OTHER_TABLES)),
     );
 
+    const failed: number[] = [];
+
     for (let count = 1; count <= SEQUENCES; count++) {
-      for (const name of await runSequence(FIRST_SEED + count - 1)) neverFull.delete(name);
-      if (count % 1_000 === 0 || count === SEQUENCES) console.log(`${count} sequences passed`);
+      for (const name of await runOrReport(FIRST_SEED + count - 1, failed)) neverFull.delete(name);
+      if (count % 1_000 === 0 || count === SEQUENCES)
+        console.log(`${count - failed.length} of ${count} sequences passed`);
     }
 
+    expect(failed).toEqual([]);
     // A sequence that is replayed alone need not fill them.
     if (SEQUENCES >= USUAL_SEQUENCES) expect([...neverFull]).toEqual([]);
   },
   CPU_BOUND_MILLIS * Math.ceil(SEQUENCES / 1_000),
 );
+
+/** A long run continues after a failure, so that it finds all of them. */
+async function runOrReport(seed: number, failed: number[]): Promise<Iterable<string>> {
+  try {
+    return await runSequence(seed);
+  } catch (error) {
+    if (SEQUENCES <= USUAL_SEQUENCES) throw error;
+    console.error(String(error));
+    failed.push(seed);
+    return [];
+  }
+}

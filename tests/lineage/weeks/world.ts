@@ -139,7 +139,11 @@ export class World {
   }
 
   #mayHaveExpired({ removedAt, sortedRuns }: Ledger): boolean {
-    if (sortedRuns.length === 0 || (removedAt ?? 0) <= this.recordsSince) return true;
+    if (
+      sortedRuns.every(({ mayBeUnknown }) => mayBeUnknown) ||
+      (removedAt ?? 0) <= this.recordsSince
+    )
+      return true;
     if (sortedRuns.some(({ jobs }) => jobs.some(this.isStored))) return false;
     return (
       this.removals > LIMITS.removedSchedules ||
