@@ -27,6 +27,7 @@ const client: Parameters<typeof listJobs>[0] = {
   getLiveUsage: async () => err(nlError("not_found", "no usage")),
   getJob: async () => err(nlError("not_found", "no job")),
   getFlow: async () => err(nlError("not_found", "no flow")),
+  listNodes: async () => err(nlError("not_found", "no node")),
   listJobs: async ({ cursor = "", limit = 0 }) => {
     const end = Number(cursor) + Math.min(limit, PAGE_MAX);
     const jobs = JOBS.slice(Number(cursor), end);

@@ -34,6 +34,7 @@ const client: Waiter = {
   getJob: async () => err(nlError("not_found", "no job")),
   listJobs: silence,
   getFlow: silence,
+  listNodes: silence,
   async *waitJobs(ids) {
     for (const id of ids.toReversed()) {
       yield id.startsWith("z")

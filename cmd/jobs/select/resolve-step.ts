@@ -38,7 +38,7 @@ type Wanted = {
  * it can be a schedule's name.
  */
 export async function resolveStep(
-  client: Finder & Pick<Client, "getRun" | "getSchedule">,
+  client: Finder & Pick<Client, "listNodes" | "getRun" | "getSchedule">,
   wanted: Wanted,
   context: CommandContext,
 ): Promise<ResolvedJob> {
