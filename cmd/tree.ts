@@ -144,6 +144,7 @@ export const tree: NlGroup = group(
             meta: { name: "node", description: "List nodes; kill or start local ones" },
             subCommands: {
               ls: async () => (await import("./nodes/node-ls.ts")).nodeLs,
+              logs: async () => (await import("./nodes/node-logs.ts")).nodeLogs,
               kill: async () => (await import("./dev-cluster/node-kill.ts")).nodeKill,
               start: async () => (await import("./dev-cluster/node-start.ts")).nodeStart,
               run: async () => (await import("./dev-cluster/at-boot/node-run.ts")).nodeRun,
@@ -193,8 +194,9 @@ export const tree: NlGroup = group(
         ls: async () => (await import("./secrets/secret-ls.ts")).secretLs,
         rm: async () => (await import("./secrets/secret-rm.ts")).secretRm,
       }),
-      notify: subGroup("notify", "Check notification webhooks", {
+      notify: subGroup("notify", "Check webhooks, and set the receiver of node alerts", {
         test: async () => (await import("./notifications/notify-test.ts")).notifyTest,
+        nodes: async () => (await import("./notifications/notify-nodes.ts")).notifyNodes,
       }),
       template: subGroup("template", "Manage job templates (nl submit --type)", {
         ls: async () => (await import("./templates/template-ls.ts")).templateLs,

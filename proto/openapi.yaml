@@ -2823,6 +2823,142 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+  /v1/notifications/nodes:
+    post:
+      operationId: setNodeReceiver
+      tags:
+        - notifications
+      summary: "Set the receiver of alerts about nodes; an empty `to` removes it"
+      parameters: []
+      requestBody:
+        required: false
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/SetNodeReceiverRequest"
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/SetNodeReceiverResponse"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+    get:
+      operationId: getNodeReceiver
+      tags:
+        - notifications
+      summary: Get the receiver of alerts about nodes
+      parameters: []
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/GetNodeReceiverResponse"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/events:
+    get:
+      operationId: listEvents
+      tags:
+        - events
+      summary: "List the latest leader changes, node statuses and pauses, oldest first"
+      parameters:
+        - name: limit
+          in: query
+          required: false
+          schema:
+            type: integer
+            minimum: 0
+            maximum: 1000
+        - name: node
+          in: query
+          required: false
+          description: the id of a node
+          schema:
+            default: ""
+            type: string
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ListEventsResponse"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  "/v1/nodes/{id}/log":
+    get:
+      operationId: readNodeLog
+      tags:
+        - nodes
+      summary: "Get the end of a node's log"
+      parameters:
+        - name: id
+          in: path
+          required: true
+          schema:
+            type: string
+        - name: lines
+          in: query
+          required: false
+          schema:
+            type: integer
+            minimum: 0
+            maximum: 10000
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ReadNodeLogResponse"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  "/v1/nodes/{id}/check":
+    post:
+      operationId: checkNode
+      tags:
+        - nodes
+      summary: Run the checks of nl doctor on a node
+      parameters:
+        - name: id
+          in: path
+          required: true
+          schema:
+            type: string
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/CheckNodeResponse"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
 components:
   securitySchemes:
     token:
@@ -11107,4 +11243,116 @@ components:
       required:
         - index
         - existed
+      additionalProperties: {}
+    SetNodeReceiverRequest:
+      type: object
+      properties:
+        to:
+          default: ""
+          description: "a URL, or command"
+          type: string
+        format:
+          type: string
+          enum:
+            - json
+            - slack
+            - mattermost
+            - discord
+            - teams
+            - google-chat
+        secret:
+          default: ""
+          description: the name of the secret that signs the request
+          type: string
+      additionalProperties: false
+    SetNodeReceiverResponse:
+      type: object
+      properties:
+        index:
+          type: number
+      required:
+        - index
+      additionalProperties: {}
+    GetNodeReceiverResponse:
+      type: object
+      properties:
+        host:
+          type: string
+        format:
+          type: string
+        secret:
+          type: string
+        principal:
+          type: string
+      required:
+        - host
+        - format
+        - secret
+        - principal
+      additionalProperties: {}
+    ListEventsResponse:
+      type: object
+      properties:
+        events:
+          type: array
+          items:
+            type: object
+            properties:
+              at:
+                type: number
+              kind:
+                type: string
+              nodeId:
+                type: string
+              state:
+                type: string
+              text:
+                type: string
+            required:
+              - at
+              - kind
+              - nodeId
+              - state
+              - text
+            additionalProperties: {}
+      required:
+        - events
+      additionalProperties: {}
+    ReadNodeLogResponse:
+      type: object
+      properties:
+        lines:
+          type: array
+          items:
+            type: string
+        note:
+          type: string
+      required:
+        - lines
+        - note
+      additionalProperties: {}
+    CheckNodeResponse:
+      type: object
+      properties:
+        findings:
+          type: array
+          items:
+            type: object
+            properties:
+              check:
+                type: string
+              state:
+                type: string
+              detail:
+                type: string
+              fix:
+                type: string
+            required:
+              - check
+              - state
+              - detail
+              - fix
+            additionalProperties: {}
+      required:
+        - findings
       additionalProperties: {}

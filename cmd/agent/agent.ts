@@ -4,6 +4,7 @@ import type { NodeConfig } from "../../engine/model/node/node-config.ts";
 import { isNodeEnvironment, nodeEnvironment } from "../../engine/model/node/runtime-environment.ts";
 import { bunLogger, type NodeLogger } from "../../engine/node/bun-platform.ts";
 import { isWorkerOnly } from "../../engine/node/known-servers.ts";
+import { LogCopy } from "../../engine/node/node-log.ts";
 import type { RunningNode } from "../../engine/node/server.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
@@ -22,6 +23,7 @@ import { ephemeralDirectory } from "./ephemeral-directory.ts";
 import { joinedDirectory } from "./join-defaults.ts";
 import { hideJoinSecret, JOIN_ARGS, joinOrMove } from "./join-or-move.ts";
 import { awaitSavedAddress } from "./own-address.ts";
+import { runDoctor } from "./run-doctor.ts";
 import { nodeSettings } from "./settings/node-settings.ts";
 import { withSealed } from "./settings/permission-flags.ts";
 import { type ReloadSettings, runningSettings } from "./settings/running-settings.ts";
@@ -71,9 +73,13 @@ async function runAgent(typed: Invocation, world: World): Promise<number> {
       "for a local cluster: nl up; for an in-memory node: nl agent --ephemeral",
     );
   }
+  const logCopy = new LogCopy();
   const logger = bunLogger({
     level: () => config.logLevel,
-    write: writeLog,
+    write: (line) => {
+      writeLog(line);
+      logCopy.write(line);
+    },
     fields: {},
     isTerminal: world.errIsTerminal,
   });
@@ -85,7 +91,7 @@ async function runAgent(typed: Invocation, world: World): Promise<number> {
   const ephemeral = given === null ? await ephemeralDirectory(world) : null;
   const directory = given ?? ephemeral?.nodeDirectory ?? "";
   try {
-    return await serve({ directory, isEphemeral, config, reload, logger, world });
+    return await serve({ directory, isEphemeral, config, reload, logger, logCopy, world });
   } finally {
     await ephemeral?.remove();
   }
@@ -116,6 +122,7 @@ type Serving = {
   readonly config: NodeConfig;
   readonly reload: ReloadSettings;
   readonly logger: NodeLogger;
+  readonly logCopy: LogCopy;
   readonly world: World;
 };
 
@@ -131,6 +138,7 @@ async function serve(options: Serving): Promise<number> {
   if (!isWorker && !(await awaitSavedAddress(directory, waiting))) return 0;
   const start = isWorker ? startWorking : startServing;
   const { node, opened, temporary } = await start({ ...options, reload });
+  options.logCopy.start(directory);
   writeProcessFile(join(directory, "agent.json"), process.pid);
   logger.log("info", "serving", { node: opened.identity.nodeId, address: opened.rpcAddress });
   if (temporary !== undefined) {
@@ -187,7 +195,8 @@ async function startServing(options: Serving) {
   const minFreeBytes = () => config.minFreeBytes;
   const disk = diskOf({ directory: isEphemeral ? null : directory, minFreeBytes, logger });
   const parts = { ...opened, disk, worker, config, reload, version: VERSION, logger };
-  return { opened, node: orFail(await startNode(parts)), temporary: undefined };
+  const node = orFail(await startNode({ ...parts, runDoctor: () => runDoctor(directory) }));
+  return { opened, node, temporary: undefined };
 }
 
 /**
@@ -208,7 +217,7 @@ async function startWorking(options: Serving) {
   const worker = await createTaskHosts(options, opened.identity.nodeId);
   const disk = diskOf({ directory, minFreeBytes: () => config.minFreeBytes, logger });
   const parts = { ...opened, disk, worker, config, reload, version: VERSION, logger };
-  const node = await startWorker(parts);
+  const node = await startWorker({ ...parts, runDoctor: () => runDoctor(directory) });
   setInterval(() => Bun.gc(true), WORKER_GC_INTERVAL_MILLIS).unref();
   return { opened, node, temporary: node.temporary };
 }

@@ -42,9 +42,9 @@ export type OwnNode = {
 export const connectAsNode =
   (
     { directory, rpcAddress }: { readonly directory: string; readonly rpcAddress: string },
-    config: NodeConfig,
-  ): OwnNode["connect"] =>
-  (timeout) => {
+    config: Pick<NodeConfig, "bindHost">,
+  ) =>
+  (timeout: number): Promise<Client> => {
     const addresses = isWorkerOnly(directory)
       ? new KnownServers(directory).list.map(({ address }) => address)
       : [addressOfEndpoint(listeningEndpoint(rpcAddress, config))];

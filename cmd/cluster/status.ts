@@ -1,11 +1,12 @@
-import type { Client, ClusterStatus, Node } from "../../engine/client/client.ts";
+import type { ClusterStatus, Node } from "../../engine/client/client.ts";
 import { formatDuration } from "../../engine/lib/format-duration.ts";
+import { statusOf, takesJobs } from "../../engine/model/node/node-status.ts";
 import { withoutHints } from "../../engine/model/node/node-warnings.ts";
 import { pauseText } from "../../engine/model/notes/pause-text.ts";
 import { approvalsText } from "../../engine/ui/view/attention.ts";
 import { type JobCounts, totalJobCount, wholeJobs } from "../../engine/ui/view/job-counts.ts";
 import { NODE_NOTES_MAX, nodeNotes } from "../../engine/ui/view/node-notes.ts";
-import { nodeNames } from "../../engine/ui/view/node-order.ts";
+import { nodeNames, statusCounts } from "../../engine/ui/view/node-order.ts";
 import { quorumOf } from "../../engine/ui/view/peer-rows.ts";
 import { alertText } from "../../engine/ui/view/schedule-text.ts";
 import { command } from "../cli/command.ts";
@@ -33,12 +34,15 @@ export const status = command({
   run: usingClient(async (client, { invocation, world }) => {
     if (invocation.positionals.length > 0) return printStatusWord(client, { invocation, world });
     const format = outputFormat(invocation);
-    const [answer, nodes] = await Promise.all([client.getStatus(), listNodes(client)]);
+    const [answer, listed] = await Promise.all([client.getStatus(), client.probeNodes()]);
     const found = orFail(answer);
+    const nodes = listed.ok ? listed.value.nodes : [];
+    const isProbed = listed.ok && listed.value.probed === true;
+    const here = localNodeIds(invocation, world);
     const isLocal = !addressesNamed(invocation, world);
     const root = dataRoot(invocation.text("data"), world.env);
     const ended = isLocal ? endedNodes(root) : [];
-    const { up, down } = nodesUp({ found, nodes, ended, isLocal });
+    const { up, down } = nodesUp({ found, nodes, ended, here, isProbed });
     const isHealthy = found.leaderId !== "" && down.length === 0;
     const where = isLocal ? ([["data", forPeople(root, world.env)]] as const) : [];
     printRecord(
@@ -58,17 +62,18 @@ export const status = command({
     if (format === "table" || format === "wide") {
       // A node that is down gets the command that starts it instead.
       const others = nodes.filter(({ id }) => !down.includes(id));
-      const notes = nodeNotes(others, world.now());
-      printNotes({ found, down, notes, here: localNodeIds(invocation, world), world });
+      const notes = [...capacityNotes(nodes, down), ...nodeNotes(others, world.now())];
+      printNotes({ found, down, notes, here, world });
     }
     return isHealthy ? 0 : EXIT_FAILED;
   }),
 });
 
-/** Works without a leader too, using the contacted node's view. */
-async function listNodes(client: Client): Promise<readonly Node[]> {
-  const listed = await client.listNodes({ stale: true });
-  return listed.ok ? listed.value.nodes : [];
+/** Empty if some node accepts jobs, or if the nodes are unknown. */
+function capacityNotes(nodes: readonly Node[], down: readonly string[]): readonly string[] {
+  const statuses = nodes.map((node) => (down.includes(node.id) ? "down" : statusOf(node).status));
+  if (statuses.length === 0 || statuses.some(takesJobs)) return [];
+  return [`no node can run a job: ${statusCounts(statuses)}`];
 }
 
 /** Local nodes' processes can be checked directly; the leader detects an exit slightly later. */

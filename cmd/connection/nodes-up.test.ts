@@ -12,7 +12,7 @@ test("a node that is lost, suspect or stopped is not up", () => {
     sampleNode("w2", { roles: ["worker"], liveness: "lost" }),
   ];
 
-  const known = { found, nodes, ended: ["n3"], isLocal: true };
+  const known = { found, nodes, ended: ["n3"], here: ["n1", "n2", "n3"], isProbed: false };
 
   expect(nodesUp(known)).toEqual({
     up: "2 of 5 up: 1 disk full",
@@ -23,7 +23,13 @@ test("a node that is lost, suspect or stopped is not up", () => {
 test("a suspect node is down only if it is a server that is known to have stopped", () => {
   const nodes = ["n1", "n3"].map((id) => sampleNode(id, { roles: server, liveness: "suspect" }));
 
-  const known = { found: sampleStatus(), nodes, ended: ["n3"], isLocal: true };
+  const known = {
+    found: sampleStatus(),
+    nodes,
+    ended: ["n3"],
+    here: ["n1", "n2", "n3"],
+    isProbed: false,
+  };
 
   expect(nodesUp(known)).toEqual({ up: "1 of 3 up", down: ["n3"] });
 });
@@ -32,16 +38,28 @@ test("a worker that was drained before it disappeared is not down", () => {
   const departed = { roles: ["worker"], liveness: "lost", eligibility: "drained" };
   const nodes = [sampleNode("w1", departed), sampleNode("w2", { ...departed, liveness: "alive" })];
 
-  const known = { found: sampleStatus(), nodes, ended: [], isLocal: true };
+  const known = {
+    found: sampleStatus(),
+    nodes,
+    ended: [],
+    here: ["n1", "n2", "n3"],
+    isProbed: false,
+  };
 
-  expect(nodesUp(known)).toEqual({ up: "4 of 4 up: 1 drained", down: [] });
+  expect(nodesUp(known)).toEqual({ up: "4 of 4 up, 1 retired: 1 drained", down: [] });
 });
 
-test("servers of a remote cluster in an unknown state are counted as unknown", () => {
-  const { peers } = sampleStatus();
-  const found = sampleStatus({ peers: peers.map((peer) => ({ ...peer, role: "unknown" })) });
+test("without a leader, a node on another machine is unknown unless the server has called it", () => {
+  const peers = sampleStatus().peers.map((peer) => ({ ...peer, role: "unknown" }));
+  const found = sampleStatus({ nodeId: "n1", leaderId: "", peers });
 
-  const known = { found, nodes: [], ended: [], isLocal: false };
+  const known = {
+    found,
+    nodes: [sampleNode("w1", { roles: ["worker"] })],
+    ended: [],
+    here: ["n2"],
+  };
 
-  expect(nodesUp(known)).toEqual({ up: "0 of 3 up, 3 unknown", down: [] });
+  expect(nodesUp({ ...known, isProbed: false }).up).toBe("2 of 4 up, 2 unknown");
+  expect(nodesUp({ ...known, isProbed: true }).up).toBe("4 of 4 up");
 });

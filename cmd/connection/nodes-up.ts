@@ -8,12 +8,14 @@ type Known = {
   readonly nodes: readonly Node[];
   /** Nodes whose process is known to have exited; the leader notices slightly later. */
   readonly ended: readonly string[];
-  /** For a remote cluster without a leader, the state of a server cannot be determined. */
-  readonly isLocal: boolean;
+  /** The nodes whose process was checked. */
+  readonly here: readonly string[];
+  /** The server has called every node. Otherwise, only a leader knows which are up. */
+  readonly isProbed: boolean;
 };
 
 /** A summary of how many servers and workers are up, and the names of those that are down. */
-export function nodesUp({ found, nodes, ended, isLocal }: Known): {
+export function nodesUp({ found, nodes, ended, here, isProbed }: Known): {
   readonly up: string;
   readonly down: readonly string[];
 } {
@@ -30,12 +32,21 @@ export function nodesUp({ found, nodes, ended, isLocal }: Known): {
   // A suspect node is neither up nor down.
   const silent = listed.filter(({ status }) => !isUp(status)).map(({ id }) => id);
   const notUp = new Set([...down, ...silent]);
-  const unknown = isLocal
-    ? 0
-    : peers.filter(({ role, nodeId }) => role === "unknown" && !notUp.has(nodeId)).length;
+  const hasLeader = found.leaderId !== "";
+  const unreported = [
+    ...peers.filter(({ role }) => role === "unknown" || !hasLeader).map(({ nodeId }) => nodeId),
+    ...(hasLeader ? [] : workers.map(({ id }) => id)),
+  ];
+  const isKnown = (id: string) =>
+    isProbed || id === found.nodeId || here.includes(id) || notUp.has(id);
+  const unknown = new Set(unreported.filter((id) => !isKnown(id)));
   const all = peers.length + workers.length;
-  const others = unknown === 0 ? "" : `, ${unknown} unknown`;
-  const statuses = listed.filter(({ id }) => !notUp.has(id)).map(({ status }) => status);
+  const others = Object.entries({ unknown: unknown.size, retired: nodes.length - listed.length })
+    .map(([word, count]) => (count === 0 ? "" : `, ${count} ${word}`))
+    .join("");
+  const statuses = listed
+    .filter(({ id }) => !notUp.has(id) && !unknown.has(id))
+    .map(({ status }) => status);
   const counts = statuses.every((one) => one === "ready") ? "" : `: ${statusCounts(statuses)}`;
-  return { up: `${all - notUp.size - unknown} of ${all} up${others}${counts}`, down };
+  return { up: `${all - notUp.size - unknown.size} of ${all} up${others}${counts}`, down };
 }

@@ -23,6 +23,17 @@ export function processesUnder(root: string): readonly NodeProcess[] {
   });
 }
 
+/** The directories of the agents that run with this home directory, or as services without one. */
+export function agentDirectories(home: string | undefined): readonly string[] {
+  return processIds().flatMap((pid) => {
+    const served = servedDirectory(commandLineOf(pid), workingDirectoryOf(pid));
+    if (served?.kind !== "agent" || isContained(pid)) return [];
+    const variables = tryReadFile(`/proc/${pid}/environ`)?.split("\0");
+    const isOwn = variables?.every((one) => !one.startsWith("HOME=") || one === `HOME=${home}`);
+    return isOwn ? [served.directory] : [];
+  });
+}
+
 const KINDS = new Map<string, NodeProcess["kind"]>([
   ["agent", "agent"],
   ["server", "agent"],
@@ -38,16 +49,26 @@ export function servedBy(
   root: string,
   from = "/",
 ): Omit<NodeProcess, "pid"> | null {
+  const served = servedDirectory(words, from);
+  if (served === null) return null;
+  const { kind, directory } = served;
+  const path = relative(root, directory);
+  const nodeId = kind === "agent" ? path : dirname(path);
+  // Deeper directories belong to another cluster.
+  const isNode = !["", ".", ".."].includes(nodeId) && !nodeId.includes("/");
+  return isNode && (kind === "agent" || isHostDirectory(basename(path))) ? { kind, nodeId } : null;
+}
+
+function servedDirectory(
+  words: readonly string[],
+  from: string,
+): { readonly kind: NodeProcess["kind"]; readonly directory: string } | null {
   const at = words.findIndex((word, index) => KINDS.has(word) && isProgram(words, index - 1));
   const kind = KINDS.get(words[at] ?? "");
   const flag = words.indexOf("--dir", at);
   const directory = flag < 0 ? undefined : words[flag + 1];
   if (kind === undefined || directory === undefined) return null;
-  const path = relative(root, withoutLinks(resolve(from, directory)));
-  const nodeId = kind === "agent" ? path : dirname(path);
-  // Deeper directories belong to another cluster.
-  const isNode = !["", ".", ".."].includes(nodeId) && !nodeId.includes("/");
-  return isNode && (kind === "agent" || isHostDirectory(basename(path))) ? { kind, nodeId } : null;
+  return { kind, directory: withoutLinks(resolve(from, directory)) };
 }
 
 const isProgram = (words: readonly string[], index: number): boolean =>

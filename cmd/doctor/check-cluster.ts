@@ -1,34 +1,12 @@
-import type { ClusterStatus } from "../../engine/client/client.ts";
-import { err, type Result } from "../../engine/lib/result.ts";
+import type { Result } from "../../engine/lib/result.ts";
 import type { NlError } from "../../engine/model/error-code.ts";
 import { pauseText } from "../../engine/model/notes/pause-text.ts";
 import { counted } from "../../engine/ui/view/format.ts";
-import type { Invocation } from "../cli/invocation.ts";
-import { NlFailure } from "../cli/nl-failure.ts";
-import { asTyped } from "../cli/program-name.ts";
-import type { CommandContext, World } from "../cli/world.ts";
-import { openClient } from "../connection/connect.ts";
+import type { CommandContext } from "../cli/world.ts";
 import { atBootCommand, localBootState } from "../dev-cluster/at-boot/boot-state.ts";
 import { restartHint } from "../dev-cluster/restart-hint.ts";
 import { type Finding, fine, warning } from "./finding.ts";
-
-/** Returns the status of the selected cluster, or the reason it is unavailable. */
-export async function queryCluster(
-  invocation: Invocation,
-  world: World,
-): Promise<Result<ClusterStatus, NlError>> {
-  try {
-    const client = await openClient(invocation, world);
-    try {
-      return await client.getStatus();
-    } finally {
-      client.close();
-    }
-  } catch (error) {
-    if (!(error instanceof NlFailure)) throw error;
-    return err({ ...error.error, hint: asTyped(error.error.hint, world.env) });
-  }
-}
+import type { ReachedCluster } from "./reach-cluster.ts";
 
 /** Whether the local cluster returns after a reboot. */
 export function findBoot(context: CommandContext): readonly Finding[] {
@@ -41,7 +19,7 @@ export function findBoot(context: CommandContext): readonly Finding[] {
 
 /** A missing cluster is not a problem of the machine. `here`: nodes that can be started locally. */
 export function findCluster(
-  answer: Result<ClusterStatus, NlError>,
+  answer: Result<ReachedCluster, NlError>,
   here: readonly string[],
 ): readonly Finding[] {
   if (!answer.ok) {
@@ -49,7 +27,7 @@ export function findCluster(
     if (code === "no_cluster") return [fine("cluster", `${message} (${hint})`)];
     return [warning("cluster", message, "")];
   }
-  const { clusterName, leaderId, nodeId, peers, warnings, pause } = answer.value;
+  const { clusterName, leaderId, nodeId, peers, warnings, pause } = answer.value.status;
   const down = peers.filter(({ role }) => role === "down");
   const leader =
     leaderId === ""

@@ -1,62 +1,107 @@
+import { existsSync } from "node:fs";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { namedNode } from "../../engine/model/node/named-node.ts";
 import { tryDrivers } from "../../engine/task-host/server/run-task-host.ts";
 import { command, valueFlag } from "../cli/command.ts";
+import { orFail } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { EXIT_FAILED } from "../cli/report-error.ts";
+import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext } from "../cli/world.ts";
-import { readClusterFile } from "../data-root/cluster-file.ts";
+import { withClient } from "../connection/with-client.ts";
+import { clusterFile } from "../data-root/cluster-file.ts";
 import { dataRoot, nearestExisting } from "../data-root/data-root.ts";
 import { localNodeIds } from "../dev-cluster/restart-hint.ts";
 import { isForPeople, outputFormat, printRecord } from "../print/print.ts";
-import { findBoot, findCluster, queryCluster } from "./check-cluster.ts";
+import { ProgressLine } from "../print/progress-line.ts";
+import { findBoot, findCluster } from "./check-cluster.ts";
 import { findDrivers, hasSandbox } from "./check-drivers.ts";
 import { findMachine, findNetwork } from "./check-machine.ts";
+import { findAgent, findRemotely, findStatus } from "./check-node.ts";
 import { type Finding, failure } from "./finding.ts";
+import { type MachineNode, machineNodes } from "./machine-nodes.ts";
+import { reachCluster } from "./reach-cluster.ts";
 import { realDrivers } from "./real-drivers.ts";
 import { writeBundle } from "./write-bundle.ts";
 
 export const doctor = command({
   name: "doctor",
-  summary: "Check this machine's setup and suggest fixes",
+  summary: "Check the setup of this machine or of a node, and suggest fixes",
   operation: "local",
-  examples: ["nl doctor", "nl doctor -o json", "nl doctor --bundle nl-report.txt"],
+  examples: [
+    "nl doctor",
+    "nl doctor -o json",
+    "nl doctor --node n2",
+    "nl doctor --bundle nl-report.txt",
+  ],
   args: {
-    bundle: valueFlag("FILE", "Also write a support bundle, without secrets, to this file"),
+    node: valueFlag("NODE", "Run the checks on this node of the cluster (administrators only)"),
+    bundle: valueFlag("FILE", "Also write a support bundle of the cluster, without secrets"),
   },
-  async run(invocation, world) {
-    const root = dataRoot(invocation.text("data"), world.env);
-    const answer = await queryCluster(invocation, world);
-    const cluster = readClusterFile(root);
-    const findings = [
-      ...(await findHere(root, cluster.ok && cluster.value !== null)),
-      ...findCluster(answer, localNodeIds(invocation, world)),
-      ...findBoot({ invocation, world }),
-    ];
-    const canRunJobs = findings.every(({ state }) => state !== "failure");
-    print({ canRunJobs, findings }, { invocation, world });
-    const file = invocation.text("bundle");
-    if (file !== null) {
-      writeBundle(file, {
-        root,
-        findings,
-        status: answer.ok ? answer.value : null,
-        env: world.env,
-      });
-      world.err(`wrote ${file}: review it before sharing, it contains host names and paths\n`);
+  run(invocation, world) {
+    const name = invocation.text("node");
+    if (name === null) return checkMachine({ invocation, world });
+    if (invocation.isGiven("bundle")) {
+      throw new UsageError("--node cannot be used with --bundle", "a bundle covers every node");
     }
-    return canRunJobs ? 0 : EXIT_FAILED;
+    return checkNode(name, { invocation, world });
   },
 });
 
-async function findHere(root: string, hasCluster: boolean): Promise<readonly Finding[]> {
+const checkNode = (name: string, context: CommandContext): Promise<number> =>
+  withClient(context, async (client) => {
+    const { nodes } = orFail(await client.listNodes({ stale: true }));
+    const node = orFail(namedNode(nodes, name));
+    const progress = new ProgressLine(context.world);
+    progress.show(null, `checking ${node.id}`);
+    const findings = await findRemotely(client, node);
+    progress.clear();
+    return report([findStatus(node), ...orFail(findings)], context);
+  });
+
+async function checkMachine(context: CommandContext): Promise<number> {
+  const { invocation, world } = context;
+  const root = dataRoot(invocation.text("data"), world.env);
+  const here = machineNodes(context);
+  const hasCluster = existsSync(clusterFile(root));
+  const own = hasCluster ? undefined : (here.find(({ isRunning }) => isRunning) ?? here[0]);
+  const cluster = await reachCluster(context, own);
+  try {
+    const findings = [
+      ...(await findHere(own?.directory ?? root, here)),
+      ...here.filter(({ isJoined }) => isJoined).map(findAgent),
+      ...findCluster(cluster, localNodeIds(invocation, world)),
+      ...findBoot(context),
+    ];
+    const code = report(findings, context);
+    const file = invocation.text("bundle");
+    if (file !== null) await writeBundle(file, { root, findings, cluster, here }, world);
+    return code;
+  } finally {
+    if (cluster.ok) cluster.value.client.close();
+  }
+}
+
+async function findHere(root: string, nodes: readonly MachineNode[]): Promise<readonly Finding[]> {
   if (process.platform !== "linux") {
     return [
       failure("jobs", "run on Linux only: on this system nl works as a client of remote clusters"),
     ];
   }
   const probed = await tryDrivers(nearestExisting(root));
-  const drivers = findDrivers(probed, await realDrivers(root));
-  return [...drivers, findNetwork(hasSandbox(probed)), ...(await findMachine(root, hasCluster))];
+  const drivers = findDrivers(probed, await realDrivers(nodes));
+  return [
+    ...drivers,
+    findNetwork(hasSandbox(probed)),
+    ...(await findMachine(root, nodes.length > 0)),
+  ];
+}
+
+/** Prints the findings, and returns the exit code. */
+function report(findings: readonly Finding[], context: CommandContext): number {
+  const canRunJobs = findings.every(({ state }) => state !== "failure");
+  print({ canRunJobs, findings }, context);
+  return canRunJobs ? 0 : EXIT_FAILED;
 }
 
 type Report = { readonly canRunJobs: boolean; readonly findings: readonly Finding[] };
@@ -71,7 +116,7 @@ function print(report: Report, { invocation, world }: CommandContext): void {
   }
   const width = Math.max(...report.findings.map(({ check }) => check.length));
   for (const { state, check, detail, fix } of report.findings) {
-    world.out(`${MARKS[state]} ${check.padEnd(width)}  ${cleanLine(detail)}\n`);
+    world.out(`${MARKS[state]} ${cleanLine(check).padEnd(width)}  ${cleanLine(detail)}\n`);
     if (fix !== "") world.out(`${" ".repeat(width + 4)}→ ${asTyped(fix, world.env)}\n`);
   }
 }

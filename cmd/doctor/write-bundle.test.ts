@@ -2,6 +2,8 @@ import { afterAll, expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { failWith } from "../../engine/model/error-code.ts";
+import type { World } from "../cli/world.ts";
 import { warning } from "./finding.ts";
 import { writeBundle } from "./write-bundle.ts";
 
@@ -21,7 +23,7 @@ const LOG = [
   `{"message":"cut in the middle","detail":"${PLANTED}`,
 ];
 
-test("the bundle contains versions, findings and the log, but no secrets", () => {
+test("the bundle contains versions, findings and the log, but no secrets", async () => {
   const cluster = {
     format: 1,
     name: "dev",
@@ -35,7 +37,18 @@ test("the bundle contains versions, findings and the log, but no secrets", () =>
   const file = join(root, "report.txt");
 
   const env = { NL_TOKEN: PLANTED, NL_ADDR: "", HOME: PLANTED };
-  writeBundle(file, { root, findings: [warning("docker", "is away")], status: null, env });
+  const here = [
+    {
+      directory: join(root, "n1"),
+      nodeId: "n1",
+      clusterId: "c",
+      isRunning: false,
+      isJoined: false,
+    },
+  ];
+  const findings = [warning("docker", `tcp://me:${PLANTED}@host is away`)];
+  const world = { env, err: () => {} } as unknown as World;
+  await writeBundle(file, { root, findings, here, cluster: failWith("no_cluster", "none") }, world);
 
   const text = readFileSync(file, "utf8");
   expect(text).not.toContain(PLANTED);

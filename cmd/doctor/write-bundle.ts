@@ -1,41 +1,88 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism, release, totalmem } from "node:os";
-import type { ClusterStatus } from "../../engine/client/client.ts";
+import type { ClusterStatus, Node } from "../../engine/client/client.ts";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
+import type { Result } from "../../engine/lib/result.ts";
+import type { NlError } from "../../engine/model/error-code.ts";
+import { compareNaturally } from "../../engine/model/node/compare-naturally.ts";
 import { VERSION } from "../cli/version.ts";
 import type { World } from "../cli/world.ts";
-import { type LocalCluster, nodeLog, readClusterFile } from "../data-root/cluster-file.ts";
+import { type LocalCluster, readClusterFile } from "../data-root/cluster-file.ts";
+import { ProgressLine } from "../print/progress-line.ts";
+import { collectNodes, type NodeReport } from "./collect-nodes.ts";
 import type { Finding } from "./finding.ts";
+import type { MachineNode } from "./machine-nodes.ts";
+import type { ReachedCluster } from "./reach-cluster.ts";
 import { safeLogLine } from "./safe-log-line.ts";
 
 type Report = {
   readonly root: string;
   readonly findings: readonly Finding[];
-  /** Null if no cluster responded. */
-  readonly status: ClusterStatus | null;
-  readonly env: World["env"];
+  readonly cluster: Result<ReachedCluster, NlError>;
+  readonly here: readonly MachineNode[];
 };
-
-const LOG_LINES = 200;
 
 /**
  * Writes what a maintainer needs first, as one text file that the sender can review. It is built
  * only from data without secrets, not copied and then redacted.
  */
-export function writeBundle(file: string, { root, findings, status, env }: Report): void {
-  const cluster = readClusterFile(root);
-  const nodes = cluster.ok ? (cluster.value?.nodes ?? []) : [];
+export async function writeBundle(file: string, report: Report, world: World): Promise<void> {
+  const cluster = report.cluster.ok ? report.cluster.value : null;
+  const listed = await cluster?.client.probeNodes();
+  const events = await cluster?.client.listEvents({ limit: 0, nodeId: "" });
+  const members = listed?.ok ? listed.value.nodes : [];
+  const progress = new ProgressLine(world);
+  const onProgress = (done: number, all: number) =>
+    progress.show(done / all, `collected ${done} of ${all} nodes`);
+  const collected = await collectNodes({ cluster, members, here: report.here, onProgress });
+  progress.clear();
+  const nodes = collected.toSorted((a, b) => compareNaturally(a.name, b.name));
+  const incomplete = [
+    ...Object.entries({ cluster: report.cluster, nodes: listed, events }).flatMap(
+      ([name, answer]) => (answer?.ok === false ? `${name}: ${answer.error.message}` : []),
+    ),
+    ...nodes.flatMap(({ name, problem }) => (problem === "" ? [] : `${name}: ${problem}`)),
+  ];
+  const local = readClusterFile(report.root);
   const sections = [
     section("versions", [versions()]),
-    section("doctor", findings),
-    section("status", status === null ? [] : [status]),
+    section("incomplete", incomplete),
+    section("doctor", report.findings),
+    section("status", cluster === null ? [] : [withoutEventTexts(cluster.status)]),
     section("configuration", [
-      cluster.ok ? clusterLayout(cluster.value) : cluster.error,
-      settings(env),
+      local.ok ? clusterLayout(local.value) : local.error,
+      settings(world.env),
     ]),
-    ...nodes.map(({ id }) => `== log of ${id}\n${lastLines(nodeLog(root, id))}`),
+    section("nodes", members.map(nodeFacts)),
+    section("events", events?.ok ? events.value.events.map(withoutText) : []),
+    ...nodes.flatMap(nodeSections),
   ];
-  writeFileSync(file, sections.join("\n"), { mode: 0o600 });
+  writeFileSync(file, sections.join("\n").replaceAll(URL_CREDENTIALS, "://…@"), { mode: 0o600 });
+  for (const line of incomplete) world.err(`! incomplete: ${cleanLine(line)}\n`);
+  world.err(`wrote ${file}: review it before sharing, it contains host names and paths\n`);
 }
+
+/** An error may quote the address of a proxy, a daemon or an object store. */
+const URL_CREDENTIALS = /:\/\/[^\s/"]*@/g;
+
+/** The text of an event may quote the error of a job, or the reason of a drain. */
+const withoutText = <Event extends { readonly text: string }>({ text: _, ...event }: Event) =>
+  event;
+
+const withoutEventTexts = ({ recent, ...status }: ClusterStatus) => ({
+  ...status,
+  recent: recent && { events: recent.events.map(withoutText) },
+});
+
+function nodeFacts(node: Node): object {
+  const { id, status, roles, version, rpcAddress, drivers, slots, running, lastHeardMillis } = node;
+  return { id, status, roles, version, rpcAddress, drivers, slots, running, lastHeardMillis };
+}
+
+const nodeSections = ({ name, findings, log }: NodeReport): readonly string[] => [
+  ...(findings.length === 0 ? [] : [section(`doctor of ${name}`, findings)]),
+  ...(log.length === 0 ? [] : [`== log of ${name}\n${log.map(safeLogLine).join("\n")}\n`]),
+];
 
 const section = (title: string, rows: readonly unknown[]): string =>
   `== ${title}\n${rows.map((row) => `${JSON.stringify(row)}\n`).join("")}`;
@@ -66,13 +113,5 @@ const settings = (env: World["env"]) => ({
     .filter((name) => /^(NL|OTEL|DOCKER)_/.test(name))
     .sort(),
 });
-
-const lastLines = (path: string): string =>
-  readText(path)
-    .trimEnd()
-    .split("\n")
-    .slice(-LOG_LINES)
-    .map((line) => `${safeLogLine(line)}\n`)
-    .join("");
 
 const readText = (path: string): string => (existsSync(path) ? readFileSync(path, "utf8") : "");

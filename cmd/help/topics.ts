@@ -57,6 +57,7 @@ export const TOPICS: ReadonlyMap<string, Page> = new Map([
   ["nodes", page(() => import("./nodes.md", { with: { type: "text" } }))],
   ["systemd", page(() => import("./systemd.md", { with: { type: "text" } }))],
   ["node-status", page(() => import("./node-status.md", { with: { type: "text" } }))],
+  ["diagnosis", page(() => import("./diagnosis.md", { with: { type: "text" } }))],
   ["maintenance", page(() => import("./maintenance.md", { with: { type: "text" } }))],
   ["runbook", page(() => import("./runbook.md", { with: { type: "text" } }))],
   ["temporary-workers", page(() => import("./temporary-workers.md", { with: { type: "text" } }))],

@@ -4,7 +4,7 @@ import { hostNameOf } from "../../engine/model/node/node-labels.ts";
 import { statusOf } from "../../engine/model/node/node-status.ts";
 import { nodeNotes } from "../../engine/ui/view/node-notes.ts";
 import { problemsFirst } from "../../engine/ui/view/node-order.ts";
-import { command } from "../cli/command.ts";
+import { command, switchFlag } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { isForPeople, numeric, outputFormat, type Printing, printRows } from "../print/print.ts";
@@ -14,8 +14,12 @@ export const nodeLs = command({
   summary: "List nodes and their capacity, those with problems first",
   operation: "Nodes.ListNodes",
   examples: ["nl node ls", "nl node ls -o wide"],
+  args: {
+    stale: switchFlag("Read from the contacted node without a quorum; results may be stale"),
+  },
   run: usingClient(async (client, { invocation, world }) => {
-    const { nodes } = orFail(await client.listNodes());
+    const listing = invocation.isSet("stale") ? client.probeNodes() : client.listNodes();
+    const { nodes } = orFail(await listing);
     const isTable = isForPeople(outputFormat(invocation));
     // Programs get an order that does not change with the nodes' health.
     const sorted = isTable

@@ -4,6 +4,14 @@ import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { type Printing, printRows } from "../print/print.ts";
 
+export const TARGET_ARGS = {
+  format: valueFlag(
+    "NAME",
+    `Message format: ${NOTIFICATION_FORMATS.join(", ")}; by default it follows from the URL`,
+  ),
+  secret: valueFlag("NAME", "Secret to sign the request with"),
+};
+
 export const notifyTest = command({
   name: "test",
   summary: 'Send a test message to a webhook, or with "command" to the notification command',
@@ -12,13 +20,7 @@ export const notifyTest = command({
     "nl notify test https://hooks.example.com/x",
     "nl notify test https://chat.example.com/hooks/x --format mattermost",
   ],
-  args: {
-    format: valueFlag(
-      "NAME",
-      `Message format: ${NOTIFICATION_FORMATS.join(", ")}; by default it follows from the URL`,
-    ),
-    secret: valueFlag("NAME", "Secret to sign the request with"),
-  },
+  args: TARGET_ARGS,
   positionals: { name: "URL", min: 1, max: 1 },
   run: usingClient(async (client, { invocation, world }) => {
     const request = {

@@ -4,6 +4,7 @@ import { orNull } from "../lib/result.ts";
 import { type ErrorCode, fromFailure, type NlError, nlError } from "../model/error-code.ts";
 
 const FAILURE_TRAILER = "nl-failure-bin";
+const SERVERS_TRAILER = "nl-servers-bin";
 
 /**
  * Why a call failed. `told` is true if the server reported the error in the trailer. Otherwise the
@@ -19,9 +20,9 @@ export function callError(failure: ServiceError, address: string): CallError {
   const serverError = Buffer.isBuffer(trailer)
     ? orNull(() => fromFailure(Failure.decode(trailer)))
     : null;
-  return serverError === null
-    ? { error: bareError(failure, address), told: false }
-    : { error: serverError, told: true };
+  if (serverError === null) return { error: bareError(failure, address), told: false };
+  const servers = failure.metadata.get(SERVERS_TRAILER)[0]?.toString().split(" ");
+  return { error: { ...serverError, ...(servers && { servers }) }, told: true };
 }
 
 /** Converts the per-job failure in a batch or stream response. */

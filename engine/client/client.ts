@@ -18,6 +18,7 @@ import type { Rpc } from "../model/wire/rpc.ts";
 import type { AccessCalls } from "./calls/access.ts";
 import type { ClusterCalls } from "./calls/cluster.ts";
 import type { DefaultsCalls } from "./calls/defaults.ts";
+import type { DiagnosisCalls } from "./calls/diagnosis.ts";
 import type { FlowCalls } from "./calls/flows.ts";
 import type { HistoryCalls } from "./calls/history.ts";
 import type { JobCalls } from "./calls/jobs.ts";
@@ -112,6 +113,7 @@ export interface Client
     MaintenanceCalls,
     MemberCalls,
     NotificationCalls,
+    DiagnosisCalls,
     QuotaCalls,
     ResourceCalls,
     DefaultsCalls,

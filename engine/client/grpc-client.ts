@@ -3,6 +3,7 @@ import type { Job, ReadOutputRequest } from "../../proto/gen/nl/v1/jobs.ts";
 import { accessCalls } from "./calls/access.ts";
 import { clusterCalls } from "./calls/cluster.ts";
 import { defaultsCalls } from "./calls/defaults.ts";
+import { diagnosisCalls } from "./calls/diagnosis.ts";
 import { flowCalls } from "./calls/flows.ts";
 import { historyCalls } from "./calls/history.ts";
 import { jobCalls } from "./calls/jobs.ts";
@@ -59,6 +60,7 @@ export function connect(options: ConnectOptions): GrpcClient {
     ...scheduleCalls(calls),
     ...secretCalls(calls),
     ...notificationCalls(calls),
+    ...diagnosisCalls(calls),
     ...historyCalls(calls),
     ...slurmCalls(calls),
     ...quotaCalls(calls),

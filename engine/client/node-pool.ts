@@ -56,6 +56,7 @@ export class NodePool {
   readonly #addresses: string[];
   readonly #clients = new Map<string, Client>();
   readonly #failedAt = new Map<string, number>();
+  readonly #workers = new Set<string>();
   readonly #events: PoolEvents;
   #isDelayReported = false;
   #current = 0;
@@ -149,6 +150,22 @@ export class NodePool {
 
   answered(): void {
     this.#isDelayReported = false;
+  }
+
+  /** Replaces the address of a worker node with its servers. False if `error` names no other. */
+  redirect(worker: string, error: NlError): boolean {
+    const servers = error.servers?.filter((one) => one !== worker && !this.#workers.has(one)) ?? [];
+    if (servers.length === 0 || this.#workers.size >= ADDRESSES_MAX) return false;
+    this.#workers.add(worker);
+    const at = this.#addresses.indexOf(worker);
+    if (at === -1) return true;
+    this.#addresses.splice(at, 1);
+    // If no server can be reached, calls fail as quickly as with the servers' own addresses.
+    if (this.#addresses.length === 0) this.#hasConnected = false;
+    this.learn(servers);
+    this.#current = at % this.#addresses.length;
+    this.#known = null;
+    return true;
   }
 
   /** Adds the addresses of discovered members. */

@@ -123,6 +123,7 @@ export class UnaryCalls {
         this.#refreshMembers();
         return answer;
       }
+      if (this.#pool.redirect(address, answer.error)) continue;
       count(state, answer.error, performance.now() - triedAt);
       const final = await this.#prepareNext(answer, address, state);
       if (final === null) continue;

@@ -127,6 +127,7 @@ export class RunningWatch implements Watching {
 
   #endOf(failure: ServiceError): Ended {
     const { error, told: isFromServer } = callError(failure, this.#address);
+    if (this.#pool.redirect(this.#address, error)) return { kind: "interrupted" };
     if (isFromServer && FINAL.has(error.code)) {
       return { kind: "refused", event: { kind: "refused", error } };
     }

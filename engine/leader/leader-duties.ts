@@ -16,6 +16,7 @@ import { AssignJobs } from "./assign-jobs.ts";
 import { AwaitInputs } from "./blobs/await-inputs.ts";
 import { ManageBlobs } from "./blobs/manage-blobs.ts";
 import { CollectJobs } from "./collect-jobs.ts";
+import { ObserveNodes } from "./events/observe-nodes.ts";
 import { HandOver } from "./hand-over.ts";
 import { Heartbeats, noLeader } from "./heartbeats.ts";
 import { type LeaderDutiesOptions, Leadership } from "./leadership.ts";
@@ -77,6 +78,7 @@ type Duties = {
   readonly handOver: HandOver;
   readonly members: ReconcileMembers;
   readonly level: RaiseLevel;
+  readonly events: ObserveNodes;
   readonly notifying: NotifyDuty;
   readonly schedules: FireSchedules;
   readonly backfills: RunBackfills;
@@ -223,12 +225,17 @@ class RunningDuties implements LeaderDuties {
     inputs.start();
     blobs.start();
     const notifying = new NotifyDuty(leadership);
+    const events = new ObserveNodes(leadership, {
+      contacts: () => this.contacts(),
+      hasFreeSpace: (id) => (id === nodeId ? !isDiskLow() : disks.hasFreeSpace(id)),
+    });
     const workerSessions = new WorkerSessions(leadership, heartbeats, reports);
     const watching = { nodes, temporary, disks, lowOnDisk, heartbeats, reports, workerSessions };
-    const others = { handOver, members, level, notifying, backfills, schedules };
+    const others = { handOver, members, level, events, notifying, backfills, schedules };
     this.#duties = { leadership, ...watching, placing, fanOut, feed, inputs, blobs, ...others };
     schedules.start();
     backfills.start();
+    events.start();
     watchSchedules(leadership);
     maintainRunRecords(leadership);
   }
@@ -264,6 +271,7 @@ class RunningDuties implements LeaderDuties {
     duties.workerSessions.onFacts(facts);
     duties.members.onFacts(facts);
     duties.level.onFacts(facts);
+    duties.events.onFacts(facts);
     duties.notifying.onFacts(facts);
     duties.schedules.onFacts(facts);
     duties.backfills.onFacts(facts);

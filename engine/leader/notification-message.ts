@@ -22,6 +22,7 @@ const ITEM_LENGTH_MAX = 200;
 const EVENTS = {
   job: "jobs.ended",
   alert: "schedules.alerted",
+  node: "nodes.alerted",
   approval: "approvals.requested",
 } as const;
 
@@ -33,6 +34,7 @@ export function buildMessage(view: ClusterView, contents: Contents): Result<Mess
   const secret = secretOf(view, contents[0]);
   if (!secret.ok) return secret;
   const subjects = contents.map((content) => content.subject);
+  const nodes = subjects.flatMap((one) => (one.kind === "node" ? one.alert : []));
   const budget = { lookups: LOOKUPS_MAX };
   return ok({
     ...target,
@@ -41,6 +43,7 @@ export function buildMessage(view: ClusterView, contents: Contents): Result<Mess
     cluster: view.clusterName,
     jobs: subjects.flatMap(({ job }) => (job === undefined ? [] : reported(view, job, budget))),
     alerts: subjects.flatMap((one) => (one.kind === "alert" ? one.alert : [])),
+    ...(nodes.length > 0 && { nodes }),
   });
 }
 

@@ -18,6 +18,8 @@ export type LeaderSettings = {
   readonly leaseMillis: number;
   /** Interval between checks for silent nodes. */
   readonly watchMillis: number;
+  /** How long a node's problem must last to begin an alert, and be absent to resolve it. */
+  readonly nodeAlertMillis: number;
   /** A check that runs this late means that the leader itself was stalled. */
   readonly ownStallMillis: number;
   /** Reports that arrive within this time of the last batch share the next one. */
@@ -54,6 +56,7 @@ export const LEADER_DEFAULTS: LeaderSettings = {
   temporaryKeptMillis: LIMITS.temporaryWorkerMillis,
   leaseMillis: 15_000,
   watchMillis: 1_000,
+  nodeAlertMillis: 15_000,
   ownStallMillis: 1_000,
   reportBatchMillis: 5,
   turnoverMillis: 1_000,

@@ -81,6 +81,9 @@ export const FLOW_LIFETIME_LEVEL = 9;
 /** From this level on, every server knows `current` in the rerun of a job. */
 export const CURRENT_JOB_LEVEL = 9;
 
+/** From this level on, cluster events are stored, and every node can be diagnosed remotely. */
+export const EVENTS_LEVEL = 9;
+
 /** From this level on, an attempt records a checksum of its streamed input. */
 export const RECEIVED_INPUT_LEVEL = 8;
 

@@ -29,7 +29,11 @@ export const LIMIT_ROWS = {
   templateVersions: { value: 2_000, counts: "Versions of all templates", atLimit: REJECTS },
 
   // Tables that evict.
-  finishedJobs: { value: 500_000, counts: "Finished jobs", atLimit: "The most frequent schedule, or the unscheduled jobs, lose the oldest" },
+  finishedJobs: {
+    value: 500_000,
+    counts: "Finished jobs",
+    atLimit: "The most frequent schedule, or the unscheduled jobs, lose the oldest",
+  },
   tombstones: {
     value: 1_000_000,
     counts: "Results of deleted jobs",
@@ -63,6 +67,7 @@ export const LIMIT_ROWS = {
     counts: "Pauses of the cluster",
     atLimit: "The oldest counts toward timeouts again",
   },
+  clusterEvents: { value: 1_000, counts: "Cluster events", atLimit: EVICTS },
   formerTemplateVersions: { value: 9, counts: "Previous versions of a template", atLimit: EVICTS },
   secretUpdates: { value: 16, counts: "Times of a secret's earlier updates", atLimit: EVICTS },
 

@@ -53,6 +53,7 @@ import { memoryBytes, memoryLabels } from "./machine-memory.ts";
 import { listeningEndpoint, ownerEndpoints } from "./node-addresses.ts";
 import { type NodeAudit, startAudit } from "./node-audit.ts";
 import { createNodeData, type NodeData } from "./node-data.ts";
+import { createDiagnosis, type DiagnosisParts } from "./node-diagnosis.ts";
 import { listenError, type NodeFailure } from "./node-failure.ts";
 import { holdCertificates, type Links, linksOf, serverFor } from "./node-links.ts";
 import { createNotifier } from "./node-notifier.ts";
@@ -64,7 +65,7 @@ import { storageStartError } from "./storage-error.ts";
 
 /** Wires the modules of a server node together. It has no logic of its own. */
 
-export type NodeParts = {
+export type NodeParts = DiagnosisParts & {
   readonly identity: {
     readonly clusterId: string;
     readonly nodeId: NodeId;
@@ -363,6 +364,7 @@ function serve({ parts, platform, replica, links, server, listeners, metrics, au
     notifier,
     callsPerSecond: () => config.callsPerSecond,
     reloadSettings: parts.reload,
+    diagnosis: createDiagnosis(parts),
     givenSettings: () => config.given,
     onRateLimited: metrics.calls.onLimited,
     onDenied: (denial) => {

@@ -31,6 +31,7 @@ import { localUsageReader } from "./local-usage.ts";
 import { memoryBytes, memoryLabels } from "./machine-memory.ts";
 import { listeningEndpoint, splitAddress } from "./node-addresses.ts";
 import { createNodeData, type NodeData } from "./node-data.ts";
+import { createDiagnosis } from "./node-diagnosis.ts";
 import { listenError } from "./node-failure.ts";
 import { channelOf, holdCertificates } from "./node-links.ts";
 import type { NodeParts, RunningNode } from "./server.ts";
@@ -194,7 +195,7 @@ type Serving = Pick<WorkerApiOptions, "platform" | "stopping" | "certificates" |
 };
 
 const workerApi = (
-  { identity, worker, reload, config, directory }: WorkerParts,
+  { identity, worker, reload, config, ...parts }: WorkerParts,
   { servers, executor, store, ...serving }: Serving,
 ): Api =>
   createWorkerApi({
@@ -202,8 +203,10 @@ const workerApi = (
     outputReader: store.outputReader,
     tasks: worker,
     ...serving,
-    readLocalUsage: localUsageReader(worker, directory),
+    readLocalUsage: localUsageReader(worker, parts.directory),
     reloadSettings: reload,
+    diagnosis: createDiagnosis(parts),
+    serverAddresses: () => servers.list.map(({ address }) => address),
     givenSettings: () => config.given,
     data: store.data,
     runningAttempt: (jobId) => executor.runningAttempt(jobId),

@@ -55,6 +55,7 @@ function plainJson(summary: Summary, report: Report): object {
     url: summary.url,
     jobs: jobs.map((job) => jobJson(job, report)),
     alerts: alerts.map((alert) => ({ ...alert, since: isoTime(alert.since) })),
+    nodes: report.nodes?.map((alert) => ({ ...alert, since: isoTime(alert.since) })),
     ...(format === undefined && POWER_AUTOMATE.test(to) && adaptiveCard(summary)),
   };
 }

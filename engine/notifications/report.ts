@@ -25,15 +25,18 @@ export type Summary = {
 const SUBJECTS_MAX = 10;
 
 export function summaryOf(report: Report): Summary {
-  const { cluster, alerts, stderrByJob } = report;
+  const { cluster, stderrByJob } = report;
+  const alerts = [...report.alerts, ...(report.nodes ?? [])];
   const url = `${report.dashboard}${pathOf(report)}`;
   if (report.event === "test") {
     return { lines: [`${cluster}: this is a test notification from nl`], stderr: "", url };
   }
   const jobs = failedFirst(report.jobs).slice(0, SUBJECTS_MAX);
-  const lines = alerts.slice(0, SUBJECTS_MAX).map(({ schedule, state, kind, detail }) => {
+  const lines = alerts.slice(0, SUBJECTS_MAX).map((alert) => {
+    const { state, kind, detail } = alert;
+    const subject = "node" in alert ? `node ${alert.node}` : `schedule ${alert.schedule}`;
     const what = state === "firing" ? "alert" : "resolved";
-    return `${cluster}: schedule ${schedule}: ${what} (${kind}): ${detail}`;
+    return `${cluster}: ${subject}: ${what} (${kind}): ${detail}`;
   });
   for (const steps of Map.groupBy(jobs, ({ id, flow }) => flow?.id ?? id).values()) {
     lines.push(...steps.flatMap((job) => jobLines(report, job)), ...contextLines(steps));

@@ -1,15 +1,26 @@
 import type { Notify } from "../model/job-spec.ts";
 import type { RunChanges } from "../model/notes/run-changes.ts";
-import type { EndedJob, ScheduleAlert } from "../model/notifications/notification-subject.ts";
+import type {
+  EndedJob,
+  NodeAlert,
+  ScheduleAlert,
+} from "../model/notifications/notification-subject.ts";
 
 /** One request to a receiver. */
 export type Message = Pick<Notify, "to" | "format" | "stderr"> & {
-  readonly event: "jobs.ended" | "schedules.alerted" | "approvals.requested" | "test";
+  readonly event:
+    | "jobs.ended"
+    | "schedules.alerted"
+    | "approvals.requested"
+    | "nodes.alerted"
+    | "test";
   /** The signing secret, as the cluster stores it; null = the target has none. */
   readonly secret: SealedSecret | null;
   readonly cluster: string;
   readonly jobs: readonly ReportedJob[];
   readonly alerts: readonly ScheduleAlert[];
+  /** Only for `nodes.alerted`. */
+  readonly nodes?: readonly NodeAlert[];
 };
 
 export type SealedSecret = {

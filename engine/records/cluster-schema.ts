@@ -66,6 +66,14 @@ export const resourcePool = z.strictObject({
   holders: z.array(z.strictObject({ jobId: text, ids: texts })),
 } satisfies ShapeOf<ResourcePool>);
 
+export const clusterEvent = z.strictObject({
+  at: number,
+  kind: text,
+  nodeId: text,
+  state: text,
+  text,
+});
+
 export const node = z.strictObject({
   id: text,
   peerId: number,
@@ -139,7 +147,7 @@ export const status = z.strictObject({
   pause: z.strictObject({ startedAt: number, principal: text, message: text }).optional(),
   recent: z
     .strictObject({
-      events: z.array(z.strictObject({ at: number, kind: text, nodeId: text, state: text, text })),
+      events: z.array(clusterEvent),
     })
     .optional(),
 } satisfies ShapeOf<ClusterStatus>);

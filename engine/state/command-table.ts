@@ -24,6 +24,8 @@ import { SET_NODE_HOST } from "./cluster/set-node-host.ts";
 import { SET_RAFT_ROLE } from "./cluster/set-raft-role.ts";
 import type { CommandBody } from "./command.ts";
 import { SET_JOB_DEFAULTS } from "./defaults/job-defaults.ts";
+import { RECORD_EVENTS } from "./events/record-events.ts";
+import { SET_NODE_RECEIVER } from "./events/set-node-receiver.ts";
 import { SUBMIT_FLOW } from "./flows/submit-flow.ts";
 import { TIME_OUT_FLOW } from "./flows/time-out-flow.ts";
 import { ASSIGN_ATTEMPTS } from "./jobs/attempts/assign-attempts.ts";
@@ -131,6 +133,8 @@ export const COMMANDS = {
   drainNode: DRAIN_NODE,
   undrainNode: UNDRAIN_NODE,
 
+  recordEvents: RECORD_EVENTS,
+  setNodeReceiver: SET_NODE_RECEIVER,
   pauseCluster: PAUSE_CLUSTER,
   resumeCluster: RESUME_CLUSTER,
   raiseFeatureLevel: RAISE_FEATURE_LEVEL,

@@ -83,6 +83,14 @@ test("the servers report its live usage, and what its jobs have used", async () 
   expect(used.cpuTimeMillis).toBeDefined();
 });
 
+test("its checks and its log are available through a server", async () => {
+  const checked = await cluster.nl(["doctor", "--node", "w1"]);
+  const log = await cluster.nl(["node", "logs", "w1"]);
+
+  expect(checked).toMatchObject({ code: 0, stdout: expect.stringMatching(/space .* in w1: /) });
+  expect(log.stdout).toContain("serving node=w1");
+});
+
 test("its jobs get the artifacts of their dependencies", async () => {
   const make = ["--name", "make", "--artifact", "made", "--", "sh", "-c", "echo made >made"];
   const id = (await cluster.nl(["submit", ...make])).stdout.trim();

@@ -6,6 +6,7 @@ import { FORMER_NODE } from "../../engine/state/cluster/former-node.ts";
 import { JOIN_TOKEN } from "../../engine/state/cluster/join-token.ts";
 import type { ClusterView } from "../../engine/state/cluster-state.ts";
 import type { CommandBody, Outcome } from "../../engine/state/command.ts";
+import { CLUSTER_EVENT } from "../../engine/state/events/cluster-event.ts";
 import { FAILING_RECEIVER } from "../../engine/state/notifications/failing-receiver.ts";
 import { NOTIFICATION } from "../../engine/state/notifications/notification.ts";
 import { QUOTA } from "../../engine/state/quotas/quota.ts";
@@ -71,6 +72,7 @@ export const OTHER_TABLES = {
   })),
   templateVersions: table(TEMPLATE, (name) => ({ kind: "put-template", name, definition: "a" })),
   slurmReservations: table(SLURM_RESERVATION, () => ({ kind: "reserve-slurm-ids", count: 1 })),
+  clusterEvents: table(CLUSTER_EVENT, () => ({ kind: "record-events", term: 1, nodes: [] })),
   failingReceivers: table(FAILING_RECEIVER, (receiver) => ({
     kind: "record-delivery",
     receiver,

@@ -35,6 +35,7 @@ export type Coverage = Record<Fault | StoreCounter | BucketCounter | LeaseCounte
   retriedElsewhere: number;
   spared: number;
   recalledByPause: number;
+  nodeAlerts: number;
   recordsWithoutJobs: number;
   drainedInQueue: number;
   cancelledInQueue: number;
@@ -122,6 +123,7 @@ export const noCoverage = (): Coverage => ({
   retriedElsewhere: 0,
   spared: 0,
   recalledByPause: 0,
+  nodeAlerts: 0,
   recordsWithoutJobs: 0,
   drainedInQueue: 0,
   cancelledInQueue: 0,

@@ -1,5 +1,6 @@
 import { brokenProfile } from "./broken/broken-profile.ts";
 import { CoreSimulation } from "./core/core-simulation.ts";
+import { eventsProfile } from "./events/node-events.ts";
 import { leaseProfile } from "./lease/lease-profile.ts";
 import { bucketProfile, storeProfile } from "./node/node-profile.ts";
 import { NodeSimulation } from "./node/node-simulation.ts";
@@ -19,6 +20,7 @@ const LAYERS: Readonly<Record<string, CreateWorld>> = {
   bucket: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, bucketProfile),
   lease: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, leaseProfile),
   pauses: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, pauseProfile),
+  events: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, eventsProfile),
   broken: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, brokenProfile),
   triggers: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, triggerProfile),
   records: createRecordsWorld,

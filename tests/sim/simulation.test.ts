@@ -65,6 +65,13 @@ describe("whole nodes", () => {
     expect(recalled).toBeGreaterThan(5);
   });
 
+  test("report each change of a node once, and resolve every alert", async () => {
+    const { reports, failures } = await runInParallel({ layer: "events", from: 0, count: 8 });
+
+    expect(failures).toEqual([]);
+    expect(reports.some(({ coverage }) => coverage.nodeAlerts > 0)).toBe(true);
+  });
+
   test("keep most jobs off a broken node, and run every job that has a healthy one", async () => {
     const { reports, failures } = await runInParallel({ layer: "broken", from: 0, count: 6 });
 

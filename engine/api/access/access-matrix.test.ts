@@ -3,6 +3,7 @@ import { Client, credentials, type ServiceError } from "@grpc/grpc-js";
 import { AccessService, RevokeCredentialRequest } from "../../../proto/gen/nl/v1/access.ts";
 import { CallsService } from "../../../proto/gen/nl/v1/calls.ts";
 import { ClusterService, TransferLeaderRequest } from "../../../proto/gen/nl/v1/cluster.ts";
+import { DiagnosisService } from "../../../proto/gen/nl/v1/diagnosis.ts";
 import { FlowsService, RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";
 import { ForwardService } from "../../../proto/gen/nl/v1/forward.ts";
 import { HistoryService } from "../../../proto/gen/nl/v1/history.ts";
@@ -165,8 +166,8 @@ describe("access matches the role table", () => {
         ...[SchedulesService, SecretsService, SharesService, TemplatesService, UpkeepService],
         ...[HistoryService, NotificationsService, ProgramsService, WatchService, WorkerService],
       ];
-      const methods = [...services, CallsService, SlurmService].flatMap((service) =>
-        Object.values<Rpc>({ ...service }),
+      const methods = [...services, CallsService, DiagnosisService, SlurmService].flatMap(
+        (service) => Object.values<Rpc>({ ...service }),
       );
       await keepThings();
       for (const caller of CALLERS) {

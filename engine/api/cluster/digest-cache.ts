@@ -9,10 +9,10 @@ import { orNull } from "../../lib/result.ts";
 import type { Index, NodeId } from "../../model/ids.ts";
 import type { NodeContact } from "../../platform/leader-calls.ts";
 import { formatPrincipal } from "../../security/identity.ts";
+import { RecentEvents } from "../legacy/recent-events.ts";
 import type { ApiDeps } from "../pipeline/context.ts";
 import type { Leadership } from "../pipeline/leadership.ts";
 import { latencyMessage } from "./latency.ts";
-import { RecentEvents } from "./recent-events.ts";
 
 const POLL_MILLIS = 1_000;
 /** After this long without a read, the digest is fetched less often. */

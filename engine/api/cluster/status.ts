@@ -7,7 +7,9 @@ import type { ReplicaStatus } from "../../replica/replica.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 import { objectStoreMessage, objectStoreWarnings } from "../blobs/object-store-status.ts";
 import { shortageWarnings } from "../blobs/shortage-warnings.ts";
+import { clusterEvents } from "../diagnosis/cluster-events.ts";
 import { deliveryWarnings } from "../notifications/delivery-warnings.ts";
+import { nodeReceiverWarnings } from "../notifications/node-receiver.ts";
 import type { Handler } from "../operations/handler.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { noLeader } from "../pipeline/errors.ts";
@@ -17,6 +19,7 @@ import { pauseMessage } from "./pause.ts";
 
 /** Time within which all nodes have registered their feature level after a cluster restart. */
 const REGISTERED_MILLIS = 10_000;
+const RECENT_EVENTS = 20;
 
 /** Returns this node's local view immediately, even without a leader or with a damaged log. */
 export const getStatus: Handler<"getStatus"> = (context) => {
@@ -86,7 +89,7 @@ export function statusMessage(context: ApiContext): ClusterStatus {
     awaitingApproval: view.waits.forApproval.size || undefined,
     objectStore: objectStoreMessage(view),
     pause: pauseMessage(view),
-    recent: { events: context.digests.events.list() },
+    recent: { events: clusterEvents(context, { limit: RECENT_EVENTS, nodeId: "" }) },
     webAddress: context.webAddress(),
     ...ownLog(context, status),
   };
@@ -134,6 +137,7 @@ function warnings(
   found.push(...objectStoreWarnings(context.replica.view));
   found.push(...shortageWarnings(context.replica.view, context.platform.clock.now()));
   found.push(...deliveryWarnings(context.replica.view, context.platform.clock.now()));
+  found.push(...nodeReceiverWarnings(context.replica.view));
   for (const { nodeId, clockAheadMillis: ahead } of peers) {
     if (ahead === 0) continue;
     const offsetText = `${formatDuration(Math.abs(ahead))} ${ahead > 0 ? "ahead of" : "behind"}`;

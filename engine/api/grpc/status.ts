@@ -4,6 +4,7 @@ import { ERROR_CODES, type NlError, nlError } from "../../model/error-code.ts";
 
 /** The trailer that carries the full error. The gRPC status gives only its category. */
 const FAILURE_TRAILER = "nl-failure-bin";
+const SERVERS_TRAILER = "nl-servers-bin";
 
 /**
  * An error message may echo the caller's input. It is sent in headers, and oversized headers close
@@ -16,6 +17,7 @@ export function toGrpcStatus(error: NlError): StatusObject {
   const failure = { ...error, message, hint: short(error.hint) };
   const metadata = new Metadata();
   metadata.set(FAILURE_TRAILER, Buffer.from(Failure.encode(failure).finish()));
+  if (error.servers?.length) metadata.set(SERVERS_TRAILER, Buffer.from(error.servers.join(" ")));
   return { code: ERROR_CODES[error.code].grpc, details: message, metadata };
 }
 

@@ -1,12 +1,9 @@
 import type { Node as NodeMessage } from "../../../proto/gen/nl/v1/nodes.ts";
-import { nodeStatus } from "../../model/node/node-status.ts";
 import type { NodeContact } from "../../platform/leader-calls.ts";
-import { reasonFor } from "../../scheduler/why-waiting.ts";
-import { isEvacuated } from "../../state/blobs/evacuation.ts";
+import { eligibilityOf, livenessOf, observedStatus } from "../../scheduler/observed-status.ts";
 import { uncopiedData } from "../../state/blobs/uncopied-data.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 import { NO_DEADLINE } from "../../state/nodes/drain-node.ts";
-import { awaitsExemptionEnd } from "../../state/nodes/lease-exemption.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 
 /** A node as clients see it. `contact` is the leader's contact state; undefined if unknown. */
@@ -23,8 +20,8 @@ export function nodeMessage(
     roles: [...node.roles],
     rpcAddress: node.rpcAddress,
     httpAddress: node.httpAddress,
-    liveness: node.liveness === "alive" && contact?.suspect === true ? "suspect" : node.liveness,
-    eligibility: eligibility(view, node, live.length),
+    liveness: livenessOf(node, contact),
+    eligibility: eligibilityOf(view, node),
     drainDeadlineAt: node.drain?.deadlineAt === NO_DEADLINE ? 0 : (node.drain?.deadlineAt ?? 0),
     cpuMillis: node.cpuMillis,
     memoryBytes: node.memoryBytes,
@@ -43,7 +40,7 @@ export function nodeMessage(
     endsAt: node.endsAt || undefined,
     lastHeardMillis: Math.max(0, Math.round(contact?.lastHeardMillis ?? 0)),
   };
-  const { status, cause } = nodeStatus({ ...fields, ...contact, joining: joining(view, node) });
+  const { status, cause } = observedStatus(view, node, contact);
   return { ...fields, status, statusCause: cause };
 }
 
@@ -51,14 +48,4 @@ export function nodeMessage(
 export function nodeMessages({ replica: { view }, digests }: ApiContext): readonly NodeMessage[] {
   const contacts = digests.contacts();
   return [...view.nodes.values()].map((node) => nodeMessage(node, view, contacts.get(node.id)));
-}
-
-function joining(view: ClusterView, node: NodeRecord): string {
-  if (!node.registered) return `it ${reasonFor({ kind: "unregistered" })}`;
-  return awaitsExemptionEnd(view, node.id) ? `it ${reasonFor({ kind: "joining" })}` : "";
-}
-
-function eligibility(view: ClusterView, node: NodeRecord, liveAttempts: number): string {
-  if (node.drain === null) return "ready";
-  return liveAttempts === 0 && isEvacuated(view, node) ? "drained" : "draining";
 }

@@ -6,6 +6,7 @@ import type { NodeId } from "../../model/ids.ts";
 import { isName } from "../../security/identity.ts";
 import { Ledger } from "../../state/resources/ledger.ts";
 import { needsLevel } from "../access/errors.ts";
+import { probeNodes } from "../diagnosis/probe-node.ts";
 import type { Handler } from "../operations/handler.ts";
 import { rejectNode } from "../pipeline/caller.ts";
 import { proposeOne } from "../pipeline/propose.ts";
@@ -22,16 +23,18 @@ export const listNodes: Handler<"listNodes"> = async (context, caller, request) 
   const reading = await readView(context, caller, request.stale);
   if (!reading.ok) return reading;
   const { view } = reading.value;
+  const probed = (request.probe && !context.leadership.leaderNode()) || undefined;
+  const probes = probed && (await probeNodes(context, caller));
   const contacts = context.digests.contacts();
   const ledger = new Ledger(view);
   const nodes = [...view.nodes.values()]
     .sort((a, b) => (a.id < b.id ? -1 : 1))
     .map((node) => ({
-      ...nodeMessage(node, view, contacts.get(node.id)),
+      ...(probes?.get(node.id) ?? nodeMessage(node, view, contacts.get(node.id))),
       resources: nodePools(view, ledger, node),
       unreachable: context.describeUnreachable(node),
     }));
-  return ok({ nodes, index: view.appliedIndex });
+  return ok({ nodes, index: view.appliedIndex, probed });
 };
 
 export const drainNode: Handler<"drainNode"> = async (context, caller, request) => {

@@ -2,6 +2,7 @@ import type { AccessService } from "../../../proto/gen/nl/v1/access.ts";
 import type { BlobsService } from "../../../proto/gen/nl/v1/blobs.ts";
 import type { CallsService } from "../../../proto/gen/nl/v1/calls.ts";
 import type { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
+import type { DiagnosisService } from "../../../proto/gen/nl/v1/diagnosis.ts";
 import type { FlowsService } from "../../../proto/gen/nl/v1/flows.ts";
 import type { HostsService } from "../../../proto/gen/nl/v1/hosts.ts";
 import type { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
@@ -28,6 +29,7 @@ type Rpcs = AccessService &
   BlobsService &
   CallsService &
   ClusterService &
+  DiagnosisService &
   FlowsService &
   HostsService &
   JobsService &

@@ -8,6 +8,7 @@ import { APPROVAL_OPERATIONS } from "../approvals/operations.ts";
 import { BLOB_OPERATIONS } from "../blobs/operations.ts";
 import { CLUSTER_OPERATIONS } from "../cluster/operations.ts";
 import { DEFAULTS_OPERATIONS } from "../defaults/operations.ts";
+import { DIAGNOSIS_OPERATIONS } from "../diagnosis/operations.ts";
 import { FLOW_OPERATIONS } from "../flows/operations.ts";
 import { HISTORY_OPERATIONS } from "../history/operations.ts";
 import { HOOK_OPERATIONS } from "../hooks/operations.ts";
@@ -47,6 +48,7 @@ const FEATURE_OPERATIONS: readonly Operation[] = [
   ...DEFAULTS_OPERATIONS,
   ...SLURM_OPERATIONS,
   ...NODE_OPERATIONS,
+  ...DIAGNOSIS_OPERATIONS,
   ...CLUSTER_OPERATIONS,
   ...WATCH_OPERATIONS,
   ...ACCESS_OPERATIONS,

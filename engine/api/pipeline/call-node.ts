@@ -69,7 +69,7 @@ export async function callRunningNode<Req, Res>(
 }
 
 /** `no_leader` here means no response: the link is mostly used to reach the leader. */
-function callNode<Req, Res>(
+export function callNode<Req, Res>(
   context: ApiContext,
   caller: Caller,
   nodeCall: NodeCall<Req, Res> & { readonly node: NodeRecord; readonly timeoutMillis: number },

@@ -8,6 +8,7 @@ import type { Clock } from "../../platform/clock.ts";
 import type { LeaderCalls } from "../../platform/leader-calls.ts";
 import type { LeaderLink } from "../../platform/leader-link.ts";
 import type { Logger } from "../../platform/logger.ts";
+import type { NodeDiagnosis } from "../../platform/node-diagnosis.ts";
 import type { Notifier } from "../../platform/notifier.ts";
 import type { OutputLink } from "../../platform/output-link.ts";
 import type { OutputReader } from "../../platform/output-reader.ts";
@@ -78,6 +79,7 @@ export type ApiDeps = {
   /** Reads this node's settings again. */
   readonly reloadSettings: ReloadSettings;
   readonly givenSettings: () => GivenSettings;
+  readonly diagnosis: NodeDiagnosis;
   /** Called for every rate-limited call. */
   readonly onRateLimited: () => void;
   /** Called for every call that fails authentication or authorization. */

@@ -1,4 +1,5 @@
 import { BlobsService } from "../../../proto/gen/nl/v1/blobs.ts";
+import { DiagnosisService } from "../../../proto/gen/nl/v1/diagnosis.ts";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
 import { ProgramsService } from "../../../proto/gen/nl/v1/programs.ts";
@@ -9,6 +10,7 @@ import type { AttemptId } from "../../model/ids.ts";
 import type { ReadLocalUsage } from "../../model/usage/local-usage.ts";
 import type { GivenSettings } from "../../model/wire/backup-manifest.ts";
 import type { ServedRpc } from "../../model/wire/rpc.ts";
+import type { NodeDiagnosis } from "../../platform/node-diagnosis.ts";
 import type { ReloadSettings } from "../../platform/reload-settings.ts";
 import type { HeldCertificates } from "../../security/certificates/held-certificates.ts";
 import { readWorkerBlobs, type WorkerBlobs } from "../blobs/worker-blobs.ts";
@@ -29,8 +31,10 @@ export type WorkerApiOptions = HeldHere &
     readonly readLocalUsage: ReadLocalUsage;
     readonly reloadSettings: ReloadSettings;
     readonly givenSettings: () => GivenSettings;
+    readonly diagnosis: NodeDiagnosis;
     /** Null: no attempt of that job runs here. */
     readonly runningAttempt: (jobId: string) => AttemptId | null;
+    readonly serverAddresses: () => readonly string[];
     readonly certificates: HeldCertificates;
   };
 
@@ -43,29 +47,29 @@ type Answering = (request: Buffer) => Promise<Result<Uint8Array, NlError>>;
  */
 export function createWorkerApi(options: WorkerApiOptions): Api {
   const { nodeId, isServer } = options;
-  const elsewhere = nlError(
-    "refused",
-    `${nodeId} is a worker and does not serve this call`,
-    "use a server: nl node ls lists them",
-  );
+  const elsewhere = (): NlError => {
+    const servers = options.serverAddresses();
+    const message = `${nodeId} is a worker and does not serve this call`;
+    return { ...nlError("refused", message, `use a server: --addr ${servers.join(",")}`), servers };
+  };
   const reject = ({ principal }: Caller): NlError | null =>
-    principal.kind === "node" && isServer(principal.nodeId) ? null : elsewhere;
+    principal.kind === "node" && isServer(principal.nodeId) ? null : elsewhere();
   const none = async function* (): AsyncGenerator<Result<never, NlError>> {
-    yield err(elsewhere);
+    yield err(elsewhere());
   };
   const answers = answersOf(options);
   const answer: Api["call"] = async (path, _caller, bytes) =>
-    (await answers.get(path)?.(bytes)) ?? err(elsewhere);
+    (await answers.get(path)?.(bytes)) ?? err(elsewhere());
   return {
     start: () => {},
     stop: () => {},
     call: async (path, caller, request) =>
       path === BlobsService.readBlobs.path
         ? readWorkerBlobs(options, caller, request)
-        : err(elsewhere),
+        : err(elsewhere()),
     leaderAddress: () => "",
     nodes: () => [],
-    reject: async () => elsewhere,
+    reject: async () => elsewhere(),
     forwarded: async (hop, request) => {
       const rejection = reject(hop);
       return rejection === null ? answerForwarded(answer, hop, request) : err(rejection);
@@ -80,13 +84,13 @@ export function createWorkerApi(options: WorkerApiOptions): Api {
     saveTimedBackup: none,
     saveSnapshot: none,
     noteOversizedDelivery: async () => {},
-    watch: async () => err(elsewhere),
-    readResult: async () => err(elsewhere.message),
-    readBlob: async () => err(elsewhere.message),
+    watch: async () => err(elsewhere()),
+    readResult: async () => err(elsewhere().message),
+    readBlob: async () => err(elsewhere().message),
     openSecrets: async () => [],
     readStderr: () => Promise.resolve(""),
     readChanges: () => Promise.resolve(new Map()),
-    submitStream: () => err(elsewhere),
+    submitStream: () => err(elsewhere()),
   };
 }
 
@@ -105,6 +109,8 @@ function answersOf(options: WorkerApiOptions): ReadonlyMap<string, Answering> {
       signalHere(options, runningAttempt(request.jobId), request),
     ),
     answering(NodesService.readLocalUsage, () => readLocalUsage(options)),
+    answering(DiagnosisService.readNodeLog, ({ lines }) => options.diagnosis.readLog(lines)),
+    answering(DiagnosisService.checkNode, () => options.diagnosis.check()),
     answering(UpkeepService.readSettings, () => readSettings(options)),
     answering(UpkeepService.reloadSettings, () => reloadHere(options)),
     answering(UpkeepService.renewNode, (request) => renewHere(nodeId, certificates, request)),

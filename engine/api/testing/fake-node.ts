@@ -110,6 +110,10 @@ export class FakeNode {
       warnings: () => [],
       describeUnreachable: () => undefined,
       callsPerSecond: () => 100_000,
+      diagnosis: {
+        readLog: async () => ok({ lines: [], note: "" }),
+        check: async () => ok({ findings: [] }),
+      },
       givenSettings: () => ({}),
       reloadSettings: async () => ok({ changed: [], waiting: [] }),
       onDenied: () => {},

@@ -1,8 +1,12 @@
 import {
   NotificationsService,
+  type SetNodeReceiverRequest,
   type TestNotificationRequest,
 } from "../../../proto/gen/nl/v1/notifications.ts";
+import { err } from "../../lib/result.ts";
+import { EVENTS_LEVEL } from "../../model/feature-level.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
+import { requireLevel } from "./require-level.ts";
 
 export type NotificationCalls = ReturnType<typeof notificationCalls>;
 
@@ -10,4 +14,9 @@ export const notificationCalls = (calls: UnaryCalls) => ({
   /** Fails if the receiver does not accept the message. */
   testNotification: (request: TestNotificationRequest) =>
     calls.call(NotificationsService.testNotification, request),
+  async setNodeReceiver(request: SetNodeReceiverRequest) {
+    const error = await requireLevel(calls, EVENTS_LEVEL);
+    return error ? err(error) : calls.call(NotificationsService.setNodeReceiver, request);
+  },
+  getNodeReceiver: () => calls.call(NotificationsService.getNodeReceiver, {}),
 });

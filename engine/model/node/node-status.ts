@@ -78,8 +78,7 @@ export function statusOf(
 }
 
 /** Whether the node's agent responds. */
-export const isUp = (status: NodeStatus): boolean =>
-  !["down", "suspect", "retired"].includes(status);
+export const isUp = (status: string): boolean => !["down", "suspect", "retired"].includes(status);
 
 /** A failing node still starts other jobs, so released fields and series count it as ready. */
 export const takesJobs = (status: string | undefined): boolean =>

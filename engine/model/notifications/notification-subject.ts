@@ -6,7 +6,8 @@ export type Subject =
   /** `job` has not started: it waits for approval. */
   | { readonly kind: "approval"; readonly job: EndedJob }
   /** `job` is the failed job that began the alert `failing`. */
-  | { readonly kind: "alert"; readonly alert: ScheduleAlert; readonly job?: EndedJob };
+  | { readonly kind: "alert"; readonly alert: ScheduleAlert; readonly job?: EndedJob }
+  | { readonly kind: "node"; readonly alert: NodeAlert; readonly job?: undefined };
 
 export type EndedJob = {
   readonly id: string;
@@ -48,3 +49,6 @@ export type ScheduleAlert = {
   /** When the alert began. */
   readonly since: UnixMillis;
 };
+
+/** An alert of a node that has begun or ended. `kind` is `down`, `failing` or `low_disk`. */
+export type NodeAlert = Omit<ScheduleAlert, "schedule"> & { readonly node: string };

@@ -2,6 +2,7 @@ import { MAINTENANCE_LEVEL } from "../../model/feature-level.ts";
 import { newestWithin } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
+import { addEvent, pauseEvent } from "../events/cluster-event.ts";
 import type { LogCommand } from "../log-command.ts";
 import { CLUSTER, currentPause, PAUSES, type Pause, pausesOf } from "./pause.ts";
 
@@ -37,6 +38,7 @@ function applyPauseCluster(applying: Applying, { message }: PauseCluster): Outco
   }
   const pauses = [...pausesOf(state), { startedAt, endedAt: null, principal, message }];
   applying.put(PAUSES, { id: CLUSTER, pauses: newestWithin("pauses", pauses) });
+  addEvent(applying, pauseEvent({ principal, message }));
   // Sorted, because the order of a node's live attempts differs after a snapshot is loaded.
   const unstarted = [...state.nodes.keys()]
     .flatMap((nodeId) => state.liveAttempts(nodeId))
@@ -48,8 +50,10 @@ function applyPauseCluster(applying: Applying, { message }: PauseCluster): Outco
 
 function applyResumeCluster(applying: Applying): Outcome {
   const current = currentPause(applying.state);
-  if (current !== undefined) replaceLast(applying, { ...current, endedAt: applying.at });
-  return applying.done(current === undefined);
+  if (current === undefined) return applying.done(true);
+  replaceLast(applying, { ...current, endedAt: applying.at });
+  addEvent(applying, pauseEvent(undefined));
+  return applying.done();
 }
 
 function replaceLast(applying: Applying, pause: Pause): void {

@@ -2,9 +2,10 @@ import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId } from "../../model/ids.ts";
 import type { Notify } from "../../model/job-spec.ts";
 import { isFull } from "../../model/limits.ts";
-import type { ScheduleAlert } from "../../model/notifications/notification-subject.ts";
+import type { NodeAlert, ScheduleAlert } from "../../model/notifications/notification-subject.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
+import { nodeReceiver } from "../events/node-receiver.ts";
 import { flowById } from "../flows/flow.ts";
 import { decodeSpec } from "../jobs/spec-codec.ts";
 import { specOf } from "../jobs/spec-of.ts";
@@ -94,6 +95,24 @@ export function addApprovalNotifications(applying: Applying, job: Job): void {
     const content = JSON.stringify({ ...contentOfJob(state, job, target), subject });
     add(applying, { id: `${job.id}/approval/${i}`, jobId: job.id, endedAt, content });
   }
+}
+
+export function addNodeNotification(applying: Applying, alert: NodeAlert): void {
+  const receiver = nodeReceiver(applying.state);
+  if (receiver === undefined) return;
+  const { to, format, secret, principal, setIndex } = receiver;
+  const content: NotificationContent = {
+    principal,
+    submittedIndex: setIndex,
+    target: { to, when: "any", secret, format: format || undefined },
+    subject: { kind: "node", alert },
+  };
+  add(applying, {
+    id: `${alert.node}/${applying.index}/${alert.kind}-${alert.state}`,
+    jobId: "" as JobId,
+    endedAt: applying.at,
+    content: JSON.stringify(content),
+  });
 }
 
 /** A receiver of another step gets neither the job's parameters nor its output. */

@@ -7,7 +7,7 @@ import { recordKind } from "../store/record-kind.ts";
 
 /** A notification that has not been delivered yet. */
 export type Notification = {
-  /** `JOB/N`, `JOB/approval/N` or `SCHEDULE/INDEX/ALERT/N`, where N counts the receivers. */
+  /** `JOB/N`, `JOB/approval/N`, `SCHEDULE/INDEX/ALERT/N` or `NODE/INDEX/ALERT`; N counts receivers. */
   readonly id: string;
   /** Empty for an alert. */
   readonly jobId: JobId;
@@ -45,7 +45,7 @@ const parsed = new WeakMap<Notification, NotificationContent>();
 /** Null for a notification that was created below `PIPELINES_LEVEL`. */
 export function storedContent(notification: Notification): NotificationContent | null {
   if (notification.content === "") return null;
-  // The cast is safe: only `add-notifications.ts` writes this field.
+  // The cast is safe: only apply writes this field.
   const content =
     parsed.get(notification) ?? (JSON.parse(notification.content) as NotificationContent);
   parsed.set(notification, content);

@@ -12,6 +12,9 @@ import { NODE_HOST } from "../cluster/node-host.ts";
 import { PAUSES } from "../cluster/pause.ts";
 import { WORKER_NAMES } from "../cluster/worker-names.ts";
 import { JOB_DEFAULTS } from "../defaults/job-defaults.ts";
+import { CLUSTER_EVENT } from "../events/cluster-event.ts";
+import { NODE_HEALTH } from "../events/node-health.ts";
+import { NODE_RECEIVER } from "../events/node-receiver.ts";
 import { FLOW, RUNNING_FLOW } from "../flows/flow.ts";
 import { DEAD_LETTER } from "../jobs/dead-letter.ts";
 import { UNSTARTED_RUN } from "../legacy/unstarted-run.ts";
@@ -71,4 +74,7 @@ export const RECORD_KINDS: readonly RecordKind[] = [
   RUN_HISTORY,
   SCHEDULED_RUN,
   NODE_HOST,
+  CLUSTER_EVENT,
+  NODE_HEALTH,
+  NODE_RECEIVER,
 ];

@@ -244,7 +244,7 @@ export interface ClusterStatus {
   recent?: RecentEvents | undefined;
 }
 
-/** What leaders have observed. It is kept in memory, so it is lost when all servers stop. */
+/** What leaders have observed. `Diagnosis.ListEvents` returns more of them. */
 export interface RecentEvents {
   /** At most 20, oldest first. */
   events: RecentEvent[];

@@ -75,6 +75,8 @@ export interface Command {
     | { $case: "addCredential"; value: AddCredential }
     | { $case: "revokeCredential"; value: RevokeCredential }
     | { $case: "setQuota"; value: SetQuota }
+    | { $case: "recordEvents"; value: RecordEvents }
+    | { $case: "setNodeReceiver"; value: SetNodeReceiver }
     | { $case: "reserveSlurmIds"; value: ReserveSlurmIds }
     | { $case: "setResource"; value: SetResource }
     | { $case: "setJobDefaults"; value: SetJobDefaults }
@@ -441,6 +443,32 @@ export interface PauseCluster {
 export interface ResumeCluster {
 }
 
+export interface RecordEvents {
+  /** The term in which the proposer became the leader; 0 if that is already recorded. */
+  term: number;
+  nodes: NodeObservation[];
+}
+
+export interface NodeObservation {
+  nodeId: string;
+  /** As in Node, or "removed". */
+  status: string;
+  cause: string;
+  alerts: ObservedAlert[];
+}
+
+export interface ObservedAlert {
+  kind: string;
+  detail: string;
+}
+
+export interface SetNodeReceiver {
+  /** Empty removes the receiver. */
+  to: string;
+  format: string;
+  secret: string;
+}
+
 export interface SetNodeHost {
   nodeId: string;
   destination: string;
@@ -697,6 +725,12 @@ export const Command: MessageFns<Command> = {
         break;
       case "setQuota":
         SetQuota.encode(message.kind.value, writer.uint32(274).fork()).join();
+        break;
+      case "recordEvents":
+        RecordEvents.encode(message.kind.value, writer.uint32(2562).fork()).join();
+        break;
+      case "setNodeReceiver":
+        SetNodeReceiver.encode(message.kind.value, writer.uint32(2570).fork()).join();
         break;
       case "reserveSlurmIds":
         ReserveSlurmIds.encode(message.kind.value, writer.uint32(2002).fork()).join();
@@ -1088,6 +1122,22 @@ export const Command: MessageFns<Command> = {
             }
 
             message.kind = { $case: "setQuota", value: SetQuota.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 320: {
+            if (tag !== 2562) {
+              break;
+            }
+
+            message.kind = { $case: "recordEvents", value: RecordEvents.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 321: {
+            if (tag !== 2570) {
+              break;
+            }
+
+            message.kind = { $case: "setNodeReceiver", value: SetNodeReceiver.decode(reader, reader.uint32()) };
             continue;
           }
           case 250: {
@@ -1584,6 +1634,18 @@ export const Command: MessageFns<Command> = {
       case "setQuota": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "setQuota", value: SetQuota.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "recordEvents": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "recordEvents", value: RecordEvents.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "setNodeReceiver": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "setNodeReceiver", value: SetNodeReceiver.fromPartial(object.kind.value) };
         }
         break;
       }
@@ -5232,6 +5294,310 @@ export const ResumeCluster: MessageFns<ResumeCluster> = {
   },
   fromPartial(_: DeepPartial<ResumeCluster>): ResumeCluster {
     const message = createBaseResumeCluster();
+    return message;
+  },
+};
+
+function createBaseRecordEvents(): RecordEvents {
+  return { term: 0, nodes: [] };
+}
+
+export const RecordEvents: MessageFns<RecordEvents> = {
+  encode(message: RecordEvents, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.term !== 0) {
+      writer.uint32(8).uint64(message.term);
+    }
+    for (const v of message.nodes) {
+      NodeObservation.encode(v!, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RecordEvents {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRecordEvents();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.term = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.nodes.push(NodeObservation.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<RecordEvents>): RecordEvents {
+    return RecordEvents.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<RecordEvents>): RecordEvents {
+    const message = createBaseRecordEvents();
+    message.term = object.term ?? 0;
+    message.nodes = object.nodes?.map((e) => NodeObservation.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseNodeObservation(): NodeObservation {
+  return { nodeId: "", status: "", cause: "", alerts: [] };
+}
+
+export const NodeObservation: MessageFns<NodeObservation> = {
+  encode(message: NodeObservation, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.nodeId !== "") {
+      writer.uint32(10).string(message.nodeId);
+    }
+    if (message.status !== "") {
+      writer.uint32(18).string(message.status);
+    }
+    if (message.cause !== "") {
+      writer.uint32(26).string(message.cause);
+    }
+    for (const v of message.alerts) {
+      ObservedAlert.encode(v!, writer.uint32(34).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): NodeObservation {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseNodeObservation();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.nodeId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.status = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.cause = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.alerts.push(ObservedAlert.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<NodeObservation>): NodeObservation {
+    return NodeObservation.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<NodeObservation>): NodeObservation {
+    const message = createBaseNodeObservation();
+    message.nodeId = object.nodeId ?? "";
+    message.status = object.status ?? "";
+    message.cause = object.cause ?? "";
+    message.alerts = object.alerts?.map((e) => ObservedAlert.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseObservedAlert(): ObservedAlert {
+  return { kind: "", detail: "" };
+}
+
+export const ObservedAlert: MessageFns<ObservedAlert> = {
+  encode(message: ObservedAlert, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.kind !== "") {
+      writer.uint32(10).string(message.kind);
+    }
+    if (message.detail !== "") {
+      writer.uint32(18).string(message.detail);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ObservedAlert {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseObservedAlert();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.kind = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.detail = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ObservedAlert>): ObservedAlert {
+    return ObservedAlert.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ObservedAlert>): ObservedAlert {
+    const message = createBaseObservedAlert();
+    message.kind = object.kind ?? "";
+    message.detail = object.detail ?? "";
+    return message;
+  },
+};
+
+function createBaseSetNodeReceiver(): SetNodeReceiver {
+  return { to: "", format: "", secret: "" };
+}
+
+export const SetNodeReceiver: MessageFns<SetNodeReceiver> = {
+  encode(message: SetNodeReceiver, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.to !== "") {
+      writer.uint32(10).string(message.to);
+    }
+    if (message.format !== "") {
+      writer.uint32(18).string(message.format);
+    }
+    if (message.secret !== "") {
+      writer.uint32(26).string(message.secret);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SetNodeReceiver {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSetNodeReceiver();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.to = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.format = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.secret = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SetNodeReceiver>): SetNodeReceiver {
+    return SetNodeReceiver.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SetNodeReceiver>): SetNodeReceiver {
+    const message = createBaseSetNodeReceiver();
+    message.to = object.to ?? "";
+    message.format = object.format ?? "";
+    message.secret = object.secret ?? "";
     return message;
   },
 };

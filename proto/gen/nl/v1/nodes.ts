@@ -27,11 +27,15 @@ export const protobufFileName = "nl/v1/nodes.proto";
 
 export interface ListNodesRequest {
   stale: boolean;
+  /** With `stale`: a server that knows no leader calls every node, to find those that are up. */
+  probe?: boolean | undefined;
 }
 
 export interface ListNodesResponse {
   nodes: Node[];
   index: number;
+  /** Set if the server has called the nodes. */
+  probed?: boolean | undefined;
 }
 
 export interface Node {
@@ -133,13 +137,16 @@ export interface UndrainNodeResponse {
 }
 
 function createBaseListNodesRequest(): ListNodesRequest {
-  return { stale: false };
+  return { stale: false, probe: undefined };
 }
 
 export const ListNodesRequest: MessageFns<ListNodesRequest> = {
   encode(message: ListNodesRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.stale !== false) {
       writer.uint32(8).bool(message.stale);
+    }
+    if (message.probe !== undefined) {
+      writer.uint32(160).bool(message.probe);
     }
     return writer;
   },
@@ -165,6 +172,14 @@ export const ListNodesRequest: MessageFns<ListNodesRequest> = {
             message.stale = reader.bool();
             continue;
           }
+          case 20: {
+            if (tag !== 160) {
+              break;
+            }
+
+            message.probe = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -183,12 +198,13 @@ export const ListNodesRequest: MessageFns<ListNodesRequest> = {
   fromPartial(object: DeepPartial<ListNodesRequest>): ListNodesRequest {
     const message = createBaseListNodesRequest();
     message.stale = object.stale ?? false;
+    message.probe = object.probe ?? undefined;
     return message;
   },
 };
 
 function createBaseListNodesResponse(): ListNodesResponse {
-  return { nodes: [], index: 0 };
+  return { nodes: [], index: 0, probed: undefined };
 }
 
 export const ListNodesResponse: MessageFns<ListNodesResponse> = {
@@ -198,6 +214,9 @@ export const ListNodesResponse: MessageFns<ListNodesResponse> = {
     }
     if (message.index !== 0) {
       writer.uint32(16).uint64(message.index);
+    }
+    if (message.probed !== undefined) {
+      writer.uint32(160).bool(message.probed);
     }
     return writer;
   },
@@ -231,6 +250,14 @@ export const ListNodesResponse: MessageFns<ListNodesResponse> = {
             message.index = longToNumber(reader.uint64());
             continue;
           }
+          case 20: {
+            if (tag !== 160) {
+              break;
+            }
+
+            message.probed = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -250,6 +277,7 @@ export const ListNodesResponse: MessageFns<ListNodesResponse> = {
     const message = createBaseListNodesResponse();
     message.nodes = object.nodes?.map((e) => Node.fromPartial(e)) || [];
     message.index = object.index ?? 0;
+    message.probed = object.probed ?? undefined;
     return message;
   },
 };

@@ -37,6 +37,29 @@ export interface TestNotificationResponse {
   nodeId: string;
 }
 
+export interface SetNodeReceiverRequest {
+  /** As in Notify. An empty `to` removes the receiver. */
+  to: string;
+  format: string;
+  secret: string;
+}
+
+export interface SetNodeReceiverResponse {
+  index: number;
+}
+
+export interface GetNodeReceiverRequest {
+}
+
+export interface GetNodeReceiverResponse {
+  /** "command", or only the host of the URL, which may contain a token. Empty without a receiver. */
+  host: string;
+  format: string;
+  secret: string;
+  /** The user that set it. */
+  principal: string;
+}
+
 function createBaseTestNotificationRequest(): TestNotificationRequest {
   return { to: "", format: "", secret: "" };
 }
@@ -183,6 +206,274 @@ export const TestNotificationResponse: MessageFns<TestNotificationResponse> = {
   },
 };
 
+function createBaseSetNodeReceiverRequest(): SetNodeReceiverRequest {
+  return { to: "", format: "", secret: "" };
+}
+
+export const SetNodeReceiverRequest: MessageFns<SetNodeReceiverRequest> = {
+  encode(message: SetNodeReceiverRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.to !== "") {
+      writer.uint32(10).string(message.to);
+    }
+    if (message.format !== "") {
+      writer.uint32(18).string(message.format);
+    }
+    if (message.secret !== "") {
+      writer.uint32(26).string(message.secret);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SetNodeReceiverRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSetNodeReceiverRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.to = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.format = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.secret = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SetNodeReceiverRequest>): SetNodeReceiverRequest {
+    return SetNodeReceiverRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SetNodeReceiverRequest>): SetNodeReceiverRequest {
+    const message = createBaseSetNodeReceiverRequest();
+    message.to = object.to ?? "";
+    message.format = object.format ?? "";
+    message.secret = object.secret ?? "";
+    return message;
+  },
+};
+
+function createBaseSetNodeReceiverResponse(): SetNodeReceiverResponse {
+  return { index: 0 };
+}
+
+export const SetNodeReceiverResponse: MessageFns<SetNodeReceiverResponse> = {
+  encode(message: SetNodeReceiverResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.index !== 0) {
+      writer.uint32(8).uint64(message.index);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SetNodeReceiverResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSetNodeReceiverResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.index = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SetNodeReceiverResponse>): SetNodeReceiverResponse {
+    return SetNodeReceiverResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SetNodeReceiverResponse>): SetNodeReceiverResponse {
+    const message = createBaseSetNodeReceiverResponse();
+    message.index = object.index ?? 0;
+    return message;
+  },
+};
+
+function createBaseGetNodeReceiverRequest(): GetNodeReceiverRequest {
+  return {};
+}
+
+export const GetNodeReceiverRequest: MessageFns<GetNodeReceiverRequest> = {
+  encode(_: GetNodeReceiverRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetNodeReceiverRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetNodeReceiverRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<GetNodeReceiverRequest>): GetNodeReceiverRequest {
+    return GetNodeReceiverRequest.fromPartial(base ?? {});
+  },
+  fromPartial(_: DeepPartial<GetNodeReceiverRequest>): GetNodeReceiverRequest {
+    const message = createBaseGetNodeReceiverRequest();
+    return message;
+  },
+};
+
+function createBaseGetNodeReceiverResponse(): GetNodeReceiverResponse {
+  return { host: "", format: "", secret: "", principal: "" };
+}
+
+export const GetNodeReceiverResponse: MessageFns<GetNodeReceiverResponse> = {
+  encode(message: GetNodeReceiverResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.host !== "") {
+      writer.uint32(10).string(message.host);
+    }
+    if (message.format !== "") {
+      writer.uint32(18).string(message.format);
+    }
+    if (message.secret !== "") {
+      writer.uint32(26).string(message.secret);
+    }
+    if (message.principal !== "") {
+      writer.uint32(34).string(message.principal);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetNodeReceiverResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetNodeReceiverResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.host = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.format = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.secret = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.principal = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<GetNodeReceiverResponse>): GetNodeReceiverResponse {
+    return GetNodeReceiverResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<GetNodeReceiverResponse>): GetNodeReceiverResponse {
+    const message = createBaseGetNodeReceiverResponse();
+    message.host = object.host ?? "";
+    message.format = object.format ?? "";
+    message.secret = object.secret ?? "";
+    message.principal = object.principal ?? "";
+    return message;
+  },
+};
+
 export type NotificationsService = typeof NotificationsService;
 export const NotificationsService = {
   /** Makes the leader send one test message. The call fails if the receiver does not accept it. */
@@ -197,11 +488,37 @@ export const NotificationsService = {
       Buffer.from(TestNotificationResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): TestNotificationResponse => TestNotificationResponse.decode(value),
   },
+  /** The receiver of alerts about nodes. Requires feature level 9. */
+  setNodeReceiver: {
+    path: "/nl.v1.Notifications/SetNodeReceiver" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: SetNodeReceiverRequest): Buffer =>
+      Buffer.from(SetNodeReceiverRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): SetNodeReceiverRequest => SetNodeReceiverRequest.decode(value),
+    responseSerialize: (value: SetNodeReceiverResponse): Buffer =>
+      Buffer.from(SetNodeReceiverResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): SetNodeReceiverResponse => SetNodeReceiverResponse.decode(value),
+  },
+  getNodeReceiver: {
+    path: "/nl.v1.Notifications/GetNodeReceiver" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: GetNodeReceiverRequest): Buffer =>
+      Buffer.from(GetNodeReceiverRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): GetNodeReceiverRequest => GetNodeReceiverRequest.decode(value),
+    responseSerialize: (value: GetNodeReceiverResponse): Buffer =>
+      Buffer.from(GetNodeReceiverResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): GetNodeReceiverResponse => GetNodeReceiverResponse.decode(value),
+  },
 } as const;
 
 export interface NotificationsServer extends UntypedServiceImplementation {
   /** Makes the leader send one test message. The call fails if the receiver does not accept it. */
   testNotification: handleUnaryCall<TestNotificationRequest, TestNotificationResponse>;
+  /** The receiver of alerts about nodes. Requires feature level 9. */
+  setNodeReceiver: handleUnaryCall<SetNodeReceiverRequest, SetNodeReceiverResponse>;
+  getNodeReceiver: handleUnaryCall<GetNodeReceiverRequest, GetNodeReceiverResponse>;
 }
 
 export interface NotificationsClient extends Client {
@@ -220,6 +537,37 @@ export interface NotificationsClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: TestNotificationResponse) => void,
+  ): ClientUnaryCall;
+  /** The receiver of alerts about nodes. Requires feature level 9. */
+  setNodeReceiver(
+    request: SetNodeReceiverRequest,
+    callback: (error: ServiceError | null, response: SetNodeReceiverResponse) => void,
+  ): ClientUnaryCall;
+  setNodeReceiver(
+    request: SetNodeReceiverRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: SetNodeReceiverResponse) => void,
+  ): ClientUnaryCall;
+  setNodeReceiver(
+    request: SetNodeReceiverRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: SetNodeReceiverResponse) => void,
+  ): ClientUnaryCall;
+  getNodeReceiver(
+    request: GetNodeReceiverRequest,
+    callback: (error: ServiceError | null, response: GetNodeReceiverResponse) => void,
+  ): ClientUnaryCall;
+  getNodeReceiver(
+    request: GetNodeReceiverRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: GetNodeReceiverResponse) => void,
+  ): ClientUnaryCall;
+  getNodeReceiver(
+    request: GetNodeReceiverRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: GetNodeReceiverResponse) => void,
   ): ClientUnaryCall;
 }
 
@@ -240,6 +588,17 @@ export type DeepPartial<T> = T extends Builtin ? T
   : T extends { $case: string; value: unknown } ? { $case: T["$case"]; value?: DeepPartial<T["value"]> }
   : T extends {} ? { [K in keyof T]?: DeepPartial<T[K]> }
   : Partial<T>;
+
+function longToNumber(int64: { toString(): string }): number {
+  const num = globalThis.Number(int64.toString());
+  if (num > globalThis.Number.MAX_SAFE_INTEGER) {
+    throw new globalThis.Error("Value is larger than Number.MAX_SAFE_INTEGER");
+  }
+  if (num < globalThis.Number.MIN_SAFE_INTEGER) {
+    throw new globalThis.Error("Value is smaller than Number.MIN_SAFE_INTEGER");
+  }
+  return num;
+}
 
 export interface MessageFns<T> {
   encode(message: T, writer?: BinaryWriter): BinaryWriter;

@@ -1,21 +1,26 @@
 import type { RecentEvent } from "../../../proto/gen/nl/v1/cluster.ts";
-import { cleanLine } from "../../lib/clean-text.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { statusOf } from "../../model/node/node-status.ts";
 import type { NodeContact } from "../../platform/leader-calls.ts";
 import { changesPause, currentPause } from "../../state/cluster/pause.ts";
 import type { NodeRecord } from "../../state/cluster-state.ts";
+import {
+  CLUSTER_EVENT,
+  type EventContent,
+  leaderEvent,
+  nodeEvent,
+  pauseEvent,
+  REMOVED,
+} from "../../state/events/cluster-event.ts";
 import type { Fact } from "../../state/fact.ts";
 import { nodeMessage } from "../nodes/node-message.ts";
 import type { ApiDeps } from "../pipeline/context.ts";
 
 const EVENTS_MAX = 20;
-/** Every status carries the events, so a long reason is cut. */
-const TEXT_LENGTH_MAX = 200;
 const USUAL_STATUSES: readonly string[] = ["ready", "server only"];
 
 /**
- * The latest leader changes, node statuses and pauses. The leader finds them by comparing what it
+ * The events of a cluster that cannot store them yet. The leader finds them by comparing what it
  * sees with what it saw. Other servers copy its list, and continue it when they lead.
  */
 export class RecentEvents {
@@ -47,6 +52,7 @@ export class RecentEvents {
   /** Call it only on the leader. */
   observe(): void {
     const { replica, duties } = this.#deps;
+    if (replica.view.featureLevel >= CLUSTER_EVENT.level) return;
     const { term } = replica.status().raft;
     const isFirst = term !== this.#term;
     if (isFirst) this.#beginTerm(term);
@@ -56,8 +62,8 @@ export class RecentEvents {
     for (const [nodeId, status] of this.#statuses) {
       if (nodes.has(nodeId as NodeId)) continue;
       this.#statuses.delete(nodeId);
-      if (status === "removed") continue;
-      this.#add({ kind: "node", nodeId, state: "removed", text: `${nodeId} left the cluster` });
+      if (status === REMOVED) continue;
+      this.#add(nodeEvent(nodeId, REMOVED, ""));
     }
     this.#observePause();
   }
@@ -68,8 +74,7 @@ export class RecentEvents {
     this.#term = term;
     this.#statuses = new Map(ofKind("node").map((event) => [event.nodeId, event.state]));
     this.#pauseState = ofKind("pause").at(-1)?.state ?? "resumed";
-    const text = `${nodeId} became the leader, term ${term}`;
-    this.#add({ kind: "leader", nodeId, state: String(term), text });
+    this.#add(leaderEvent(nodeId, term));
   }
 
   #observeNode(node: NodeRecord, contact: NodeContact | undefined, isFirst: boolean): void {
@@ -81,8 +86,7 @@ export class RecentEvents {
     const isKnown =
       isFirst && before === undefined && (mayBeOld || USUAL_STATUSES.includes(status));
     if (isKnown || status === before) return;
-    const text = `${node.id} ${status}${cause && `: ${cause}`}`;
-    this.#add({ kind: "node", nodeId: node.id, state: status, text });
+    this.#add(nodeEvent(node.id, status, cause));
   }
 
   #observePause(): void {
@@ -90,14 +94,11 @@ export class RecentEvents {
     const state = pause === undefined ? "resumed" : "paused";
     if (state === this.#pauseState) return;
     this.#pauseState = state;
-    const by = pause && ` by ${pause.principal.replace(/^user\//, "")}`;
-    const text = `cluster ${state}${by ?? ""}${pause?.message ? `: ${pause.message}` : ""}`;
-    this.#add({ kind: "pause", nodeId: "", state, text }, pause?.startedAt);
+    this.#add(pauseEvent(pause), pause?.startedAt);
   }
 
-  #add(event: Omit<RecentEvent, "at">, at: number = this.#deps.replica.time()): void {
-    const text = cleanLine(event.text).slice(0, TEXT_LENGTH_MAX).toWellFormed();
-    const events = [...this.#events, { ...event, text, at: Math.round(at) }];
+  #add(event: EventContent, at: number = this.#deps.replica.time()): void {
+    const events = [...this.#events, { ...event, at: Math.round(at) }];
     this.#events = events.sort((a, b) => a.at - b.at).slice(-EVENTS_MAX);
   }
 }

@@ -1,0 +1,19 @@
+import type { RecentEvent } from "../../../proto/gen/nl/v1/cluster.ts";
+import type { ListEventsRequest } from "../../../proto/gen/nl/v1/diagnosis.ts";
+import { CLUSTER_EVENT } from "../../state/events/cluster-event.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+
+/** From this server's own state, because events matter most when there is no leader. */
+export function clusterEvents(
+  { replica: { view }, digests }: ApiContext,
+  request: ListEventsRequest,
+): RecentEvent[] {
+  const isStored = view.featureLevel >= CLUSTER_EVENT.level;
+  const all: RecentEvent[] = isStored
+    ? [...view.records(CLUSTER_EVENT).values()]
+    : digests.events.list();
+  return all
+    .filter(({ nodeId }) => request.nodeId === "" || nodeId === request.nodeId)
+    .slice(-request.limit)
+    .map(({ at, kind, nodeId, state, text }) => ({ at, kind, nodeId, state, text }));
+}

@@ -1,0 +1,36 @@
+import { err, ok } from "../../lib/result.ts";
+import { TO_COMMAND } from "../../model/notifications/notification-settings.ts";
+import { ownerRights } from "../../state/access/owner-rights.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import { nodeReceiver } from "../../state/events/node-receiver.ts";
+import { SET_NODE_RECEIVER } from "../../state/events/set-node-receiver.ts";
+import { needsLevel } from "../access/errors.ts";
+import { type Handler, withView } from "../operations/handler.ts";
+import { proposeOne } from "../pipeline/propose.ts";
+import { admitTarget } from "./admit-target.ts";
+
+export const setNodeReceiver: Handler<"setNodeReceiver"> = async (context, caller, request) => {
+  const tooOld = needsLevel(context.replica.view, "a receiver of node alerts", SET_NODE_RECEIVER);
+  if (tooOld !== null) return err(tooOld);
+  const admitted = request.to === "" ? null : admitTarget(context, caller, request);
+  if (admitted?.ok === false) return admitted;
+  return proposeOne(context, caller, {
+    body: { kind: "set-node-receiver", ...request },
+    subject: "setting the receiver of node alerts",
+  });
+};
+
+export const getNodeReceiver = withView<"getNodeReceiver">(({ view }) => {
+  const { to = "", format = "", secret = "", principal = "" } = nodeReceiver(view) ?? {};
+  const host = to === "" || to === TO_COMMAND ? to : new URL(to).host;
+  return ok({ host, format, secret, principal });
+});
+
+/** The leader drops such notifications, which would otherwise go unnoticed. */
+export function nodeReceiverWarnings(view: ClusterView): readonly string[] {
+  const principal = nodeReceiver(view)?.principal;
+  if (principal === undefined || ownerRights(view, principal).maySubmit) return [];
+  return [
+    `node alerts are not sent, because ${principal} has lost access; run nl notify nodes URL`,
+  ];
+}

@@ -1,0 +1,20 @@
+import { isUp, type StatusWithCause } from "../../model/node/node-status.ts";
+import type { NodeContact } from "../../platform/leader-calls.ts";
+
+export const ALERT_KINDS = ["down", "failing", "low_disk"] as const;
+
+/** For each kind of alert: the problem in words, empty if there is none, or absent if unknown. */
+export type NodeProblems = Partial<Record<(typeof ALERT_KINDS)[number], string>>;
+
+/** A status names only the worst problem, which must not resolve the alerts of the others. */
+export function nodeProblems(
+  { status, cause }: StatusWithCause,
+  { lowOnDisk, failures }: NodeContact,
+): NodeProblems {
+  if (status === "retired") return {};
+  if (!isUp(status)) return { down: cause };
+  const known = { down: "", low_disk: lowOnDisk ? "its disk is almost full" : "" };
+  if (status === "no driver") return { ...known, failing: "no driver works, so no job can start" };
+  if (failures?.isFailing) return { ...known, failing: failures.evidence };
+  return status === "ready" || status === "server only" ? { ...known, failing: "" } : known;
+}

@@ -1,0 +1,127 @@
+import type { NodeId } from "../../model/ids.ts";
+import { isUp, type NodeStatus } from "../../model/node/node-status.ts";
+import type { Heartbeat } from "../../platform/control-link.ts";
+import type { NodeContact } from "../../platform/leader-calls.ts";
+import { observedStatus } from "../../scheduler/observed-status.ts";
+import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
+import { REMOVED } from "../../state/events/cluster-event.ts";
+import { NODE_HEALTH } from "../../state/events/node-health.ts";
+import { type NodeObservation, RECORD_EVENTS } from "../../state/events/record-events.ts";
+import type { Fact } from "../../state/fact.ts";
+import type { Leadership } from "../leadership.ts";
+import { ALERT_KINDS, type NodeProblems, nodeProblems } from "./node-problems.ts";
+
+type Contact = NodeContact & { readonly beat: Heartbeat | null };
+
+type Sources = {
+  readonly contacts: () => ReadonlyMap<NodeId, Contact>;
+  /** False until the node has reported free space to this leader. */
+  readonly hasFreeSpace: (nodeId: NodeId) => boolean;
+};
+
+/** Nodes in proposals that are in flight. The others wait for a later poll. */
+const PROPOSED_MAX = 256;
+/** To a new leader, every server is down until its first reply. */
+const FIRST_REPLY_POLLS = 2;
+
+/** Records this leader's election, and each change of a node's status or alerts (ADR-0086). */
+export class ObserveNodes {
+  readonly #leadership: Leadership;
+  readonly #sources: Sources;
+  readonly #proposed = new Set<NodeId>();
+  /** By `NODE KIND`: the poll since which a problem has differed from its recorded alert. */
+  readonly #differsSince = new Map<string, number>();
+  /** Time is counted in polls, so that a stall of the leader does not count. */
+  #polls = 0;
+  #isTermProposed = false;
+
+  constructor(leadership: Leadership, sources: Sources) {
+    this.#leadership = leadership;
+    this.#sources = sources;
+  }
+
+  get #view(): ClusterView {
+    return this.#leadership.options.replica.view;
+  }
+
+  start(): void {
+    this.#leadership.poll(this.#leadership.options.settings.watchMillis, () => {
+      this.#polls += 1;
+      this.start();
+    });
+    this.#record(new Set([...this.#view.nodes.keys(), ...this.#view.records(NODE_HEALTH).keys()]));
+  }
+
+  /** A drain may be undone before the next poll. */
+  onFacts(facts: readonly Fact[]): void {
+    const drained = new Set<NodeId>();
+    for (const fact of facts) {
+      if (fact.kind === "node-changed" && this.#view.nodes.get(fact.nodeId)?.drain)
+        drained.add(fact.nodeId);
+    }
+    if (drained.size > 0) this.#record(drained);
+  }
+
+  #record(nodeIds: ReadonlySet<NodeId>): void {
+    if (this.#view.featureLevel < RECORD_EVENTS.level) return;
+    const contacts = this.#sources.contacts();
+    const nodes = [...nodeIds]
+      .flatMap((id) => (this.#proposed.has(id) ? [] : (this.#change(id, contacts.get(id)) ?? [])))
+      .slice(0, PROPOSED_MAX - this.#proposed.size);
+    const term = this.#isTermProposed ? 0 : this.#leadership.term;
+    if (term === 0 && nodes.length === 0) return;
+    this.#isTermProposed = true;
+    for (const { nodeId } of nodes) this.#proposed.add(nodeId);
+    this.#leadership.propose({ kind: "record-events", term, nodes }, (proposed) => {
+      for (const { nodeId } of nodes) this.#proposed.delete(nodeId);
+      const isDropped = !proposed.ok && proposed.error.kind !== "indefinite";
+      if (isDropped && term !== 0) this.#isTermProposed = false;
+    });
+  }
+
+  /** Null if the node is as recorded. Temporary workers would displace all other events. */
+  #change(nodeId: NodeId, contact: Contact | undefined): NodeObservation | null {
+    const node = this.#view.nodes.get(nodeId);
+    if (node === undefined) {
+      for (const kind of ALERT_KINDS) this.#differsSince.delete(`${nodeId} ${kind}`);
+      return { nodeId, status: REMOVED, cause: "", alerts: [] };
+    }
+    if (node.isTemporary || contact === undefined) return null;
+    const recorded = this.#view.records(NODE_HEALTH).get(nodeId);
+    const observed = observedStatus(this.#view, node, contact);
+    if (this.#isPremature(node, observed.status, contact)) return null;
+    const before = recorded?.alerts ?? [];
+    const alerts = this.#alerts(nodeId, before, nodeProblems(observed, contact));
+    const isSame = alerts === before && observed.status === recorded?.status;
+    return isSame ? null : { nodeId, ...observed, alerts };
+  }
+
+  /** Whether the status is only what a new leader assumes before it has heard from the node. */
+  #isPremature({ id }: NodeRecord, status: NodeStatus, contact: Contact): boolean {
+    if (!isUp(status)) return this.#polls < FIRST_REPLY_POLLS;
+    const recorded = this.#view.records(NODE_HEALTH).get(id)?.status;
+    if (recorded === "disk full") return !contact.lowOnDisk && !this.#sources.hasFreeSpace(id);
+    return recorded !== undefined && !isUp(recorded) && contact.beat === null;
+  }
+
+  /** Returns `before` itself unless a problem has lasted, or been absent, for long enough. */
+  #alerts(
+    nodeId: NodeId,
+    before: NodeObservation["alerts"],
+    problems: NodeProblems,
+  ): NodeObservation["alerts"] {
+    const { nodeAlertMillis, watchMillis } = this.#leadership.options.settings;
+    let alerts = before;
+    for (const kind of ALERT_KINDS) {
+      const [key, detail] = [`${nodeId} ${kind}`, problems[kind]];
+      const isFiring = before.some((alert) => alert.kind === kind);
+      const since = this.#differsSince.get(key) ?? this.#polls;
+      this.#differsSince.delete(key);
+      if (detail === undefined || isFiring === (detail !== "")) continue;
+      if ((this.#polls - since) * watchMillis < nodeAlertMillis) this.#differsSince.set(key, since);
+      else if (isFiring) alerts = alerts.filter((alert) => alert.kind !== kind);
+      else alerts = [...alerts, { kind, detail }];
+    }
+    return alerts;
+  }
+}
