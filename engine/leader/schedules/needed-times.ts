@@ -4,6 +4,7 @@ import { EDITS_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { followedTime } from "../../state/runs/read-runs.ts";
+import { historyOf } from "../../state/runs/run-history.ts";
 import { type NeededTime, SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 
 /** The latest time of each needed schedule at or before `instant`. */
@@ -28,7 +29,10 @@ function neededTime(
   const at = latestTime({ ...needed, except: undefined }, instant);
   if (at === undefined) return undefined;
   const isOwn = needed.when.kind === "every" ? at > needed.startsAt : at >= needed.startsAt;
-  return isOwn || isGap(view, needed, at) ? at : undefined;
+  if (isOwn || isGap(view, needed, at)) return at;
+  // Only records show the times of earlier definitions. An evicted one is unknown, and not absent.
+  const { unknownUntil = 0, expiredTimezones = [] } = historyOf(view, needed) ?? {};
+  return expiredTimezones.length > 0 ? (Math.min(at, unknownUntil) as UnixMillis) : undefined;
 }
 
 /**
