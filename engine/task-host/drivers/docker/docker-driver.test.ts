@@ -319,16 +319,19 @@ describe("a container that exited while its daemon was down has no result", () =
 
   test("when the daemon is stopping and still responds on open connections", async () => {
     let lastCaller: ServerResponse["socket"] = null;
+    let hasExited = false;
+    const running = JSON.stringify({ Config: { User }, HostConfig, State: { Running: true } });
 
     const exit = await exitOf({
       "/containers/one/json": (response) => {
         const isTooLate = lastCaller !== null && response.socket !== lastCaller;
         lastCaller = null;
         if (isTooLate) response.destroy();
-        else response.end(container);
+        else response.end(hasExited ? container : running);
       },
       "/containers/one/attach": (response) => response.end(),
       "/containers/one/wait": (response) => {
+        hasExited = true;
         lastCaller = response.socket;
         response.end("{}");
       },
@@ -371,7 +374,7 @@ describe("a container that exited while its daemon was down has no result", () =
       "/containers/one/stats": () => measured.resolve(),
       "/containers/one/json": (response) => {
         if (isAway) response.destroy();
-        else response.end(container);
+        else response.end(hasExited ? container : running);
         isAway = false;
       },
       "/containers/one/attach": (response) => {
