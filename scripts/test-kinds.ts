@@ -49,6 +49,8 @@ export function createClassifier(root: string): (path: string) => TestKind {
 }
 
 function readModule(root: string, path: string): Module {
+  // Generated messages import gRPC only to declare clients, which need its credentials to connect.
+  if (path.startsWith("proto/gen/")) return { isTimed: false, imports: [] };
   const source = readFileSync(join(root, path), "utf8");
   const loader = path.endsWith(".tsx") ? "tsx" : "ts";
   const imports = new Bun.Transpiler({ loader }).scanImports(source);
