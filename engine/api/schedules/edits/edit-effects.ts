@@ -6,6 +6,7 @@ import { definitionVersion } from "../../../state/runs/definition-version.ts";
 import { allHeirs, isSameTiming } from "../../../state/schedules/needs-graph.ts";
 import type { PutSchedule } from "../../../state/schedules/put-schedule.ts";
 import { SCHEDULE, type Schedule } from "../../../state/schedules/schedule.ts";
+import { keepEffects } from "./keep-effects.ts";
 import { type Edit, effectOn } from "./run-effect.ts";
 import { type Effects, timeEffects } from "./time-effects.ts";
 import { unplaceableJobs } from "./unplaceable-jobs.ts";
@@ -34,6 +35,7 @@ export function editEffects(view: ClusterView, request: Request): Required<Effec
       ...times.flatMap(({ effects }) => effects),
       ...waitingEffects(edit),
       ...leftRunning(edit),
+      ...keepEffects(view, before, { keep: body.order, now }),
       ...(before.paused && body.paused === null ? [staysPaused(before)] : []),
       ...unplaceable,
     ],
@@ -49,6 +51,7 @@ export function removalEffects(view: ClusterView, of: Schedule): RunEffect[] {
       "running",
       "will keep running, and can overlap runs under another name",
     ),
+    ...keepEffects(view, of, { keep: {}, now: view.appliedAt }),
   ];
 }
 

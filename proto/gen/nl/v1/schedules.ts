@@ -141,7 +141,10 @@ export interface PutScheduleResponse {
 }
 
 export interface RunEffect {
-  /** "dropped", "owed", "repeated", "released", "held", "stale", "running", "paused", "unplaceable" */
+  /**
+   * "dropped", "owed", "repeated", "released", "held", "stale", "running", "paused", "unplaceable",
+   * "expiring"
+   */
   kind: string;
   /** The schedule of the runs, which may be one that needs the changed one. */
   schedule: string;

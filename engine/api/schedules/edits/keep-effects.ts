@@ -1,0 +1,37 @@
+import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
+import type { UnixMillis } from "../../../model/ids.ts";
+import type { ClusterView } from "../../../state/cluster-state.ts";
+import { runAt } from "../../../state/runs/read-runs.ts";
+import type { Schedule } from "../../../state/schedules/schedule.ts";
+import { effectOn } from "./run-effect.ts";
+
+type Keep = Pick<Schedule, "keepRuns" | "keepMillis">;
+
+const LISTED_MAX = 100;
+
+/** The stored runs that a new `keep`, or its removal, exposes to deletion. */
+export function keepEffects(
+  view: ClusterView,
+  of: Schedule,
+  { keep, now }: { readonly keep: Keep; readonly now: UnixMillis },
+): RunEffect[] {
+  if (keep.keepRuns === of.keepRuns && keep.keepMillis === of.keepMillis) return [];
+  const finished = [...view.scheduledJobs(of).byTime.keys()]
+    .sort((a, b) => b - a)
+    .flatMap((at) => runAt(view, of, at) ?? [])
+    .filter(({ state }) => state !== "running");
+  const exposed = finished.filter(({ at, finishedAt }, newer) => {
+    const isWithin = ({ keepRuns = 0, keepMillis }: Keep): boolean =>
+      keepMillis === undefined ? newer < keepRuns : now - (finishedAt ?? at) < keepMillis;
+    return (!isSet(of) || isWithin(of)) && !isWithin(keep);
+  });
+  return effectOn(
+    { of, instants: exposed.slice(-LISTED_MAX).map(({ at }) => at), count: exposed.length },
+    "expiring",
+    isSet(keep)
+      ? "will be beyond keep; jobs and output can be deleted within minutes"
+      : "will no longer have keep; jobs and output older than the cluster's period can be deleted within minutes",
+  );
+}
+
+const isSet = ({ keepRuns, keepMillis }: Keep): boolean => (keepRuns ?? keepMillis) !== undefined;
