@@ -40,6 +40,7 @@ export const LIMIT_ROWS = {
     atLimit: "The oldest id that no stored run refers to becomes unknown",
   },
   flows: { value: 2_000, counts: "Flows, below feature level 9", atLimit: EVICTS },
+  deletedFlows: { value: 2_000, counts: "Results of deleted flows", atLimit: EVICTS },
   deadLetters: { value: 10_000, counts: "Dead letters", atLimit: EVICTS_FAIRLY },
   notifications: { value: 10_000, counts: "Undelivered notifications", atLimit: EVICTS_FAIRLY },
   failingReceivers: {

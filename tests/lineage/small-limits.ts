@@ -5,6 +5,7 @@ export const SMALL_LIMITS = {
   finishedJobs: 10,
   tombstones: 4,
   flows: 2,
+  deletedFlows: 2,
   deadLetters: 3,
   usageDays: 2,
   runRecords: 3,

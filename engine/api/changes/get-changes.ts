@@ -61,7 +61,8 @@ function requestedJobs(
   }
   if (name !== "") {
     const flow = findFlow(view, caller, name);
-    if (!flow.ok) return flow;
+    // A deleted flow can still be shown, but has no job to compare.
+    if (!flow.ok) return flow.error.code === "expired" ? ok([]) : flow;
     return ok(flow.value.jobs.flatMap(({ jobId }) => stepRuns(view, jobId).job ?? []));
   }
   const jobs: Job[] = [];

@@ -3,6 +3,7 @@ import { Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import { isJobId, type JobId } from "../../model/ids.ts";
+import { DELETED_FLOW, type DeletedFlow } from "../../state/flows/flow.ts";
 import { elementId } from "../../state/arrays/element-id.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { flowsWhere, type Flow, type FlowMember, flowById } from "../../state/flows/flow.ts";
@@ -30,9 +31,10 @@ export const getFlow: Handler<"getFlow"> = async (context, caller, request) => {
   const reading = await readView(context, caller, request.stale);
   if (!reading.ok) return reading;
   const { view } = reading.value;
-  const found = findFlow(view, caller, request.flow);
+  const found = findFlowOrTombstone(view, caller, request.flow);
   if (!found.ok) return found;
   const flow = found.value;
+  if (isDeleted(flow)) return ok({ ...deletedFlowMessages(view, flow), index: view.appliedIndex });
   const steps = stepMessages(context, caller, flow);
   const runChanges = changesOfFlow(view, flow);
   return ok({ flow: { ...infoOf(view, flow), runChanges }, steps, index: view.appliedIndex });
@@ -51,9 +53,7 @@ function stepMessages(context: ApiContext, caller: Caller, flow: Flow): FlowStep
     const own = view.jobs.get(jobId);
     const runs = stepRuns(view, jobId);
     const job = own !== undefined && !isJobFinished(own) ? own : runs.job;
-    const inside = stepDependencies(step)
-      .toSorted((a, b) => a - b)
-      .map((before) => flow.jobs[before]?.name ?? "");
+    const inside = dependencyNames(flow, step);
     if (job === undefined) {
       const deleted = JobMessage.fromPartial({
         id: runs.latest.id,
@@ -91,6 +91,34 @@ export function infoOf(view: ClusterView, flow: Flow): FlowInfo {
     const word = step.rerun?.state ?? (reason === "skipped" ? reason : state);
     counts[word] = (counts[word] ?? 0) + 1;
   }
+  return {
+    ...storedInfo(flow, outcome),
+    ...flowTimes(view, flow),
+    newerRun: last.id === flow.id ? undefined : last.id,
+    counts,
+    failedStep: steps.find((step) => failsFlow(step) && !step.rerun)?.name ?? "",
+    outOfDateSteps: steps.filter((step) => outOfDateOf(step, steps)).length || undefined,
+  };
+}
+
+function deletedFlowMessages(view: ClusterView, flow: DeletedFlow): { flow: FlowInfo; steps: FlowStep[] } {
+  const { jobs, progress, state } = flow;
+  const counts: Record<string, number> = {};
+  const steps = jobs.flatMap(({ name, jobId }, position) => {
+    const step = progress?.steps[position];
+    if (step === undefined) return [];
+    const outcome = deletedStepOutcome(view, jobId, step);
+    const word = outcome.reason || outcome.state;
+    counts[word] = (counts[word] ?? 0) + 1;
+    const job = JobMessage.fromPartial({ id: jobId, detail: "deleted", ...outcome });
+    const { isFinally, allowFailure } = step;
+    return { name, job, after: dependencyNames(flow, step), isFinally, allowFailure };
+  });
+  const failedStep = jobs[progress?.steps.findIndex(failsFlow) ?? -1]?.name ?? "";
+  return { flow: { ...storedInfo(flow, state), counts, failedStep }, steps };
+}
+
+function storedInfo(flow: Flow, state: string): Omit<FlowInfo, "counts" | "failedStep"> {
   const { id, name, submittedAt, principal, schedule, progress } = flow;
   return {
     id,
@@ -99,17 +127,15 @@ export function infoOf(view: ClusterView, flow: Flow): FlowInfo {
     submittedAt,
     principal,
     schedule,
-    state: outcome,
-    ...flowTimes(view, flow),
-    newerRun: last.id === flow.id ? undefined : last.id,
-    counts,
-    failedStep: steps.find((step) => failsFlow(step) && !step.rerun)?.name ?? "",
-    timedOut: progress?.timedOut === true && outcome !== "completed",
-    outOfDateSteps: steps.filter((step) => outOfDateOf(step, steps)).length || undefined,
+    state,
+    timedOut: progress?.timedOut === true && state !== "completed",
     rerunOf: progress?.rerunOf ?? "",
     isStepTrial: flow.isStepTrial || undefined,
   };
 }
+
+const dependencyNames = ({ jobs }: Flow, step: Step): string[] =>
+  stepDependencies(step).toSorted((a, b) => a - b).map((before) => jobs[before]?.name ?? "");
 
 /** The flow remembers how a step finished after its job has been deleted. */
 export function deletedStepOutcome(
@@ -126,20 +152,17 @@ export function deletedStepOutcome(
 
 const PREFIX = /^[0-9a-hjkmnp-tv-z]{4,12}$/;
 
-/**
- * Finds a flow by id, id prefix or name. A name selects the newest flow, preferably the caller's
- * own, and a run rather than a later trial of one of its steps.
- */
+const isDeleted = (flow: Flow): flow is DeletedFlow => "state" in flow;
+
+/** Finds a stored flow by id, id prefix or name. */
 export function findFlow(view: ClusterView, caller: Caller, text: string): Result<Flow, NlError> {
-  const known = flowById(view, text);
+  const found = findFlowOrTombstone(view, caller, text);
+  return found.ok && isDeleted(found.value) ? expiredFlow(found.value.id) : found;
+}
+
+function findFlowOrTombstone(view: ClusterView, caller: Caller, text: string): Result<Flow, NlError> {
+  const known = flowById(view, text) ?? view.records(DELETED_FLOW).get(text) ?? namedFlow(view, caller, text);
   if (known !== undefined) return ok(known);
-  const rank = (flow: Flow): number => (isOwner(caller, flow) ? 0 : 2) + (flow.isStepTrial ? 1 : 0);
-  let named: Flow | undefined;
-  for (const flow of flowsWhere(view, ({ name }) => name === text)) {
-    const order = named === undefined ? 0 : rank(flow) - rank(named) || named.submittedAt - flow.submittedAt;
-    if (order <= 0) named = flow;
-  }
-  if (named !== undefined) return ok(named);
   const [first, second] = PREFIX.test(text) ? flowsWhere(view, ({ id }) => id.startsWith(text)) : [];
   if (first === undefined) return missingFlow(view, text);
   return second === undefined
@@ -147,10 +170,25 @@ export function findFlow(view: ClusterView, caller: Caller, text: string): Resul
     : failWith("ambiguous_id", `more than one flow id starts with ${text}`, "use a longer prefix");
 }
 
+/** The newest flow, preferably the caller's own, and a run rather than a later trial of a step. */
+function namedFlow(view: ClusterView, caller: Caller, text: string): Flow | undefined {
+  const isNamed = ({ name }: Pick<Flow, "name">): boolean => name === text;
+  const rank = (flow: Flow): number => (isOwner(caller, flow) ? 0 : 2) + (flow.isStepTrial ? 1 : 0);
+  let named: Flow | undefined;
+  for (const flow of [...view.records(DELETED_FLOW).values().filter(isNamed), ...flowsWhere(view, isNamed)]) {
+    const order = named === undefined ? 0 : rank(flow) - rank(named) || named.submittedAt - flow.submittedAt;
+    if (order <= 0) named = flow;
+  }
+  return named;
+}
+
+const expiredFlow = (id: string): Result<never, NlError> =>
+  failWith("expired", `flow ${id} has expired with its jobs`, "nl help retention");
+
 function missingFlow(view: ClusterView, text: string): Result<never, NlError> {
   // The ids of an array's elements are derived in the same way as those of steps.
   const mayBeFlow = isJobId(text) && (view.jobs.get(text) ?? view.expired(text)) === undefined;
   return mayBeFlow && view.expired(elementId(text, 0)) !== undefined
-    ? failWith("expired", `flow ${text} has expired with its jobs`, "nl help retention")
+    ? expiredFlow(text)
     : failWith("not_found", `flow ${text} not found`, "list flows with nl flow ls");
 }

@@ -73,6 +73,19 @@ export const RUNNING_FLOW = indexedKind(recordKind<Flow>({
   fields,
 }), () => new FlowIndex());
 
+/** The tombstone of a flow. Its state and those of its steps include their reruns. */
+export type DeletedFlow = Flow & { readonly state: string };
+
+/** Keeps a repeated submission's result, and keeps a name from selecting an earlier flow. */
+export const DELETED_FLOW = recordKind<DeletedFlow>({
+  name: "deleted-flow",
+  number: 92,
+  level: FLOW_LIFETIME_LEVEL,
+  deletion: { newestKept: "deletedFlows" },
+  isRestored: true,
+  fields: { state: word(), ...fields },
+});
+
 /** Records below `V1_LEVEL` have no description. */
 export const storedDescription = ({ featureLevel }: ClusterView, description = ""): string =>
   featureLevel >= V1_LEVEL ? description : "";

@@ -1,9 +1,10 @@
 import { FLOW_LIFETIME_LEVEL } from "../../model/feature-level.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
-import { FLOW, flowById, partialReruns } from "../flows/flow.ts";
+import { DELETED_FLOW, type DeletedFlow, FLOW, type Flow, flowById, partialReruns } from "../flows/flow.ts";
 import { lineageOf } from "./find-lineage.ts";
 import { firstFlowId } from "./flow-chain.ts";
+import { flowOutcome } from "./flow-outcome.ts";
 import { originalFlow } from "./latest-runs.ts";
 
 /** The flows that these jobs keep stored. Call it before they are deleted. */
@@ -19,9 +20,20 @@ export function deleteEmptyFlows(applying: Applying, flowIds: readonly string[])
   if (state.featureLevel < FLOW_LIFETIME_LEVEL) return;
   const firstIds = new Set(flowIds.map((id) => firstFlowId(state, id)));
   const empty = [...firstIds].filter((id) => !hasStoredJob(state, id));
-  for (const id of empty.flatMap((first) => [...flowsOfRun(state, first)])) {
-    applying.remove(FLOW, id);
+  const tombstones = empty
+    .flatMap((first) => [...flowsOfRun(state, first)])
+    .flatMap((id) => flowById(state, id) ?? [])
+    .map((flow) => tombstoneOf(state, flow));
+  for (const tombstone of tombstones) {
+    applying.remove(FLOW, tombstone.id);
+    applying.put(DELETED_FLOW, tombstone);
   }
+}
+
+function tombstoneOf(view: ClusterView, flow: Flow): DeletedFlow {
+  const outcome = flowOutcome(view, flow);
+  const steps = outcome.steps.map(({ status, allowFailure, isFinally, after }) => ({ status, allowFailure, isFinally, after }));
+  return { ...flow, state: outcome.state, progress: flow.progress && { ...flow.progress, steps } };
 }
 
 /** Whether the run of a flow has a stored step, element or rerun. */

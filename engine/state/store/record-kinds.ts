@@ -15,7 +15,7 @@ import { JOB_DEFAULTS } from "../defaults/job-defaults.ts";
 import { CLUSTER_EVENT } from "../events/cluster-event.ts";
 import { NODE_HEALTH } from "../events/node-health.ts";
 import { NODE_RECEIVER } from "../events/node-receiver.ts";
-import { FLOW, RUNNING_FLOW } from "../flows/flow.ts";
+import { DELETED_FLOW, FLOW, RUNNING_FLOW } from "../flows/flow.ts";
 import { DEAD_LETTER } from "../jobs/dead-letter.ts";
 import { UNSTARTED_RUN } from "../legacy/unstarted-run.ts";
 import { LEASE_EXEMPTION } from "../nodes/lease-exemption.ts";
@@ -71,6 +71,7 @@ export const RECORD_KINDS: readonly RecordKind[] = [
   SLURM_IDS,
   PAUSES,
   SLURM_RESERVATION,
+  DELETED_FLOW,
   RUN_HISTORY,
   SCHEDULED_RUN,
   NODE_HOST,

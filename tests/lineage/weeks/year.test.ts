@@ -19,7 +19,7 @@ const SHORT = {
   days: 48,
   schedules: 4,
   everyMillis: 2 * HOUR,
-  limits: { tombstones: 100, runRecords: 10, usageDays: 10 },
+  limits: { tombstones: 100, deletedFlows: 10, runRecords: 10, usageDays: 10 },
 };
 const IS_YEAR = process.env["NL_LINEAGE_YEAR"] === "1";
 const { days, schedules, everyMillis, limits } = IS_YEAR ? YEAR : SHORT;
