@@ -32,7 +32,7 @@ export async function withPaths(
   { uploads, world }: { readonly uploads: Uploads; readonly world: World },
 ): Promise<FileDocument> {
   checkParameters(document, inputName(file), world);
-  return { file, document: await uploads.packDocument(document, file, APPLY_PARTS) };
+  return { file, document: await uploads.packDocument(document, file, { parts: APPLY_PARTS }) };
 }
 
 export const templatesOf = ({ document }: FileDocument): Readonly<Record<string, unknown>> =>

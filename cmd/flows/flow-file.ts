@@ -88,6 +88,6 @@ async function fileSource(file: string, context: CommandContext, flow: string): 
   checkParameters(one, where, context.world);
   // As for `nl apply`, so that an unchanged directory has the hash that the schedule has.
   const uploads = new Uploads(context, "fixed-times");
-  const document = await uploads.packDocument(one, file, ["templates", ...JOB_PARTS]);
+  const document = await uploads.packDocument(one, file, { parts: ["templates", ...JOB_PARTS] });
   return { document, where, uploads, whole: read.value };
 }

@@ -85,7 +85,8 @@ async function submitMany(invocation: Invocation, world: World): Promise<number>
     const withTypes = typesOfLines(client);
     const uploads = new Uploads({ invocation, world });
     const complete = {
-      document: async (line: SpecDocument) => uploads.packDocument(await withTypes(line), file),
+      document: async (line: SpecDocument, hasId: boolean) =>
+        uploads.packDocument(await withTypes(line), file, { hasId }),
       validated: (spec: JobSpec) => uploads.send(client, spec),
     };
     return submitLines(client, { source, flags, complete, world, format });

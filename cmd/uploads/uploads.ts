@@ -26,6 +26,8 @@ type Fields = Readonly<Record<string, unknown>>;
 /** The modification times of packed files. `unread` packs nothing, for a check without a cluster. */
 type Mode = "own-times" | "fixed-times" | "unread";
 
+type DocumentOptions = { readonly parts?: readonly string[]; readonly hasId?: boolean };
+
 export type StoredItems = Pick<ArraySpec, "count" | "items" | "itemsHash">;
 
 /** A longer list becomes a blob, because every reader of an element receives its whole spec. */
@@ -111,7 +113,7 @@ export class Uploads {
   async packDocument(
     document: SpecDocument,
     file: string,
-    parts: readonly string[] = JOB_PARTS,
+    { parts = JOB_PARTS, hasId = false }: DocumentOptions = {},
   ): Promise<SpecDocument> {
     const base = dirname(file);
     const locate = (path: readonly string[]): string => locationOf(document, path, inputName(file));
@@ -131,7 +133,7 @@ export class Uploads {
     const home = this.#context.world.env["HOME"];
     const expanded = { ...document, value: await withHomePaths(document, { file, parts, home }) };
     const withItems = await withItemLists(expanded, { file, parts, uploads: this });
-    const located = await withHere(withItems, file, this.#context);
+    const located = await withHere(withItems, file, { ...this.#context, hasId });
     const value = await eachJob(located, withHash, { parts });
     const review = (job: Fields, path: readonly string[]): void => {
       for (const { field, sentence } of this.#review(value, job, path)) {

@@ -1,4 +1,3 @@
-import { callerProxies, writtenVariables } from "./caller-proxies.ts";
 import { hostname } from "node:os";
 import { dirname, resolve } from "node:path";
 import { eachJob, STEP_PARTS } from "../../../engine/documents/flows/each-job.ts";
@@ -20,12 +19,12 @@ import {
 import { inheritedValue } from "../../cli/input/invalid-utf8.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import type { World } from "../../cli/world.ts";
+import { type CallerContext, callerProxies, writtenVariables } from "./caller-proxies.ts";
 import { rejection, type SpecChange } from "./spec-values.ts";
 
 /** What the client adds to a job with `here`: its directory, machine, umask and some variables. */
 
 type Fields = Readonly<Record<string, unknown>>;
-type CommandContext = { readonly invocation: Invocation; readonly world: Pick<World, "env" | "err"> };
 
 function inheritedVariables(own: World["env"]): Readonly<Record<string, string>> {
   const names = Object.keys(own).filter(
@@ -34,7 +33,7 @@ function inheritedVariables(own: World["env"]): Readonly<Record<string, string>>
   return Object.fromEntries(names.map((name) => [name, inheritedValue(name, own) ?? ""]));
 }
 
-const callerVariables = (context: CommandContext, written: readonly string[]) => ({
+const callerVariables = (context: CallerContext, written: readonly string[]) => ({
   ...inheritedVariables(context.world.env),
   ...callerProxies(context, written),
 });
@@ -52,7 +51,7 @@ const LIMIT_FLAGS: Readonly<Record<Limit, string>> = {
   timeoutMillis: "timeout",
 };
 
-export function hereFlag(invocation: Invocation, world: CommandContext["world"]): SpecChange {
+export function hereFlag(invocation: Invocation, world: CallerContext["world"]): SpecChange {
   // A rendered template does not show which limits it specified, so all of them apply.
   const isGiven = (limit: Limit): boolean =>
     invocation.isGiven(LIMIT_FLAGS[limit]) || invocation.isGiven("type");
@@ -75,7 +74,7 @@ export function hereFlag(invocation: Invocation, world: CommandContext["world"])
 export async function withHere(
   document: unknown,
   file: string,
-  context: CommandContext,
+  context: CallerContext,
 ): Promise<unknown> {
   const isFlagged = context.invocation.isSet("here");
   const names: string[] = [];

@@ -60,7 +60,7 @@ const cannotRead = (file: string, why: string): NlFailure =>
 
 /** Resolves a spec's references: the fields of its template and the hash of its upload. */
 export type Completion = {
-  readonly document: (document: SpecDocument) => Promise<SpecDocument>;
+  readonly document: (document: SpecDocument, hasId: boolean) => Promise<SpecDocument>;
   /** Runs only for a line that is valid. */
   readonly validated: (spec: JobSpec) => Promise<void>;
 };
@@ -88,7 +88,7 @@ export async function parseLine(
     const { canonicalDocument } = await import("../../../engine/documents/canonical-document.ts");
     // The caller knows the line.
     const line = canonicalDocument({ ...document.value, value: fields, lineOf: () => 0 });
-    const { value, written } = (await complete?.document(line)) ?? line;
+    const { value, written } = (await complete?.document(line, id !== undefined)) ?? line;
     const spec = flags(await parseSpec(value, written));
     await complete?.validated(spec);
     return ok({ jobId: id ?? mintJobId((n) => bunRandom().below(n)), spec });

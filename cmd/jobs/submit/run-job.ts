@@ -27,7 +27,7 @@ import { noteDeletedDependencies } from "./note-deleted-dependencies.ts";
 import { reportWaiting } from "./report-waiting.ts";
 import { RunOutput } from "./run-output.ts";
 import { sendInput } from "./send-input.ts";
-import { orReject } from "./spec-values.ts";
+import { isIdGiven, orReject } from "./spec-values.ts";
 
 export type RunJob = CommandContext & {
   readonly detach: boolean;
@@ -187,9 +187,6 @@ type Following = {
   readonly output: RunOutput;
   readonly invocation: Invocation;
 };
-
-const isIdGiven = (invocation: Invocation): boolean =>
-  invocation.isGiven("id") || invocation.isGiven("idempotency-key");
 
 /** A job that has already finished is compared first, so that no wrong output is printed. */
 async function followWithInput(following: Following, existed: boolean): Promise<Job> {

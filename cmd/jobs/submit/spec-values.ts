@@ -2,6 +2,7 @@ import { notOneOf, type SpecError } from "../../../engine/documents/jobs/spec-er
 import type { Result } from "../../../engine/lib/result.ts";
 import { nlError } from "../../../engine/model/error-code.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
+import type { Invocation } from "../../cli/invocation.ts";
 import { NlFailure } from "../../cli/nl-failure.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 
@@ -33,3 +34,6 @@ export function pairs(flag: string, texts: readonly string[]): Readonly<Record<s
   });
   return Object.fromEntries(table);
 }
+
+export const isIdGiven = (invocation: Invocation): boolean =>
+  invocation.isGiven("id") || invocation.isGiven("idempotency-key");
