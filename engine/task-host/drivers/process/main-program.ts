@@ -1,5 +1,6 @@
 import { constants } from "node:fs";
 import { DEFAULT_UMASK } from "../../../model/here.ts";
+import { plainPath } from "../../../model/plain-path.ts";
 import { AT_FDCWD } from "../launcher/linux.ts";
 import { type Plan, STATUS_FD } from "../launcher/plan.ts";
 import { variablesOf } from "../launcher/processes.ts";
@@ -59,7 +60,7 @@ export function elementRequest(launch: TaskLaunch, home: string, start = home): 
   const directory = workdir || start;
   return {
     directory,
-    env: { PWD: directory, PATH: SYSTEM_PATH, HOME: home, ...launch.env },
+    env: { PWD: plainPath(directory), PATH: SYSTEM_PATH, HOME: home, ...launch.env },
     command: [...entrypoint.filter((word) => word !== ""), ...command],
   };
 }
