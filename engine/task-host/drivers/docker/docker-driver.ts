@@ -220,7 +220,10 @@ export class DockerDriver implements TaskDriver {
       return this.start(launch, { mayStart: () => true, signal });
     };
     const driver = { hasMounts: true, start, remove: (id: AttemptId) => this.remove(id) };
-    const outcome = await runProbeJob(driver, this.#host.directory, signal);
+    const run = () => runProbeJob(driver, this.#host.directory, signal);
+    const first = await run();
+    // A busy daemon fails some starts, and a failure moves jobs to a driver with other programs.
+    const outcome = first.kind === "failed" ? await run() : first;
     if (outcome.kind === "interrupted") throw new Error(outcome.detail);
     if (outcome.kind === "passed") return "";
     // An image needs no shell, and its container did start with the mount.

@@ -1,12 +1,13 @@
-import { afterEach, beforeEach, expect, test } from "bun:test";
+import { afterEach, beforeEach, expect, spyOn, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { createServer, type Server } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { ContainerCreateOptions } from "dockerode";
 import { plainSpec } from "../../../documents/jobs/plain-spec.ts";
+import { err, ok } from "../../../lib/result.ts";
 import type { AttemptId } from "../../../model/ids.ts";
-import { EMPTY_SANDBOX, type Mount } from "../task-driver.ts";
+import { EMPTY_SANDBOX, type Mount, type RunningTask } from "../task-driver.ts";
 import { DockerDriver } from "./docker-driver.ts";
 
 const NAME_IN_USE = "the container name is already in use";
@@ -99,6 +100,19 @@ test("a daemon that cannot see nl's files is usable, but reports that", async ()
 
   expect(probe).toMatchObject({ isImpaired: true, status: { usable: true } });
   expect(probe.status.detail).toContain("cannot see nl's files");
+});
+
+test("one failed probe job does not move jobs to another driver", async () => {
+  hasDefaultImage = true;
+  const driver = new DockerDriver({ hostKey: "test", directory });
+  spyOn(driver, "start")
+    .mockImplementation(async ({ attemptId, onOutput }) => {
+      await onOutput("stdout", Buffer.from(attemptId));
+      return ok({ exited: Promise.resolve({ exitCode: 42, lostDetail: "" }) } as RunningTask);
+    })
+    .mockResolvedValueOnce(err({ kind: "not-started", detail: "context deadline exceeded" }));
+
+  expect(await driver.probe()).toMatchObject({ isImpaired: false, status: { detail: "" } });
 });
 
 test("a daemon without cgroups is not taken for one that cannot see files", async () => {

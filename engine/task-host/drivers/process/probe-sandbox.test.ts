@@ -1,4 +1,4 @@
-import { afterAll, expect, test } from "bun:test";
+import { afterAll, expect, spyOn, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -28,6 +28,16 @@ test.each([
   const outcome = await probeSandbox(after(script), directory);
 
   expect(outcome).toMatchObject({ detail: expect.stringContaining(cause) });
+});
+
+test("a launcher that cannot start fails the probe, which would else repeat forever", async () => {
+  using _spawn = spyOn(Bun, "spawn").mockImplementation(() => {
+    throw new Error("EACCES");
+  });
+
+  const outcome = await probeSandbox(plain, directory);
+
+  expect(outcome).toEqual({ kind: "failed", detail: expect.stringContaining("EACCES") });
 });
 
 test("the cleanup of one probe does not kill another", async () => {

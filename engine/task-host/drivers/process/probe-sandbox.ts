@@ -17,7 +17,10 @@ export async function probeSandbox(sandbox: Sandbox, hostDirectory: string): Pro
     remove: async (attemptId) => sandbox.remove?.(attemptId),
   };
   try {
-    return await runProbeJob(driver, hostDirectory, signal);
+    const outcome = await runProbeJob(driver, hostDirectory, signal);
+    // An interrupted probe is repeated at once, and a launcher that cannot start may never do so.
+    const hasFailed = outcome.kind === "interrupted" && !signal.aborted;
+    return hasFailed ? { ...outcome, kind: "failed" } : outcome;
   } catch (error) {
     // A full disk, for example. The error is temporary, and the next probe may succeed.
     return { kind: "failed", detail: `cannot test the sandbox: ${String(error)}` };
