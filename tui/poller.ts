@@ -3,13 +3,20 @@ export type Poll = {
   /** The pause between the end of one request and the next. */
   readonly pauseMillis: number;
   readonly isWanted: () => boolean;
+  /** What is requested. When it changes, the pause ends. */
+  readonly key?: () => string;
   readonly read: () => Promise<void>;
 };
+
+/** A slow search pauses this many times as long as it took, so that it cannot occupy a server. */
+const PAUSE_FACTOR = 5;
+const SLOW_PAUSE_MILLIS_MAX = 15_000;
 
 /** Repeats a request while its data is on screen, one at a time. */
 export class Poller {
   readonly #poll: Poll;
   #dueAt = 0;
+  #key: string | undefined;
   #isReading = false;
   #isClosed = false;
 
@@ -19,12 +26,16 @@ export class Poller {
 
   /** Called after every change of the store, and with its clock. */
   sync(): void {
-    if (this.#isClosed || this.#isReading || performance.now() < this.#dueAt) return;
-    if (!this.#poll.isWanted()) return;
+    if (this.#isClosed || this.#isReading || !this.#poll.isWanted()) return;
+    const [key, began] = [this.#poll.key?.(), performance.now()];
+    if (key === this.#key && began < this.#dueAt) return;
+    this.#key = key;
     this.#isReading = true;
     void this.#poll.read().finally(() => {
       this.#isReading = false;
-      this.#dueAt = performance.now() + this.#poll.pauseMillis;
+      const now = performance.now();
+      const slow = key ? Math.min(SLOW_PAUSE_MILLIS_MAX, (now - began) * PAUSE_FACTOR) : 0;
+      this.#dueAt = now + Math.max(this.#poll.pauseMillis, slow);
     });
   }
 

@@ -18,7 +18,7 @@ test("an older server leaves usage unknown without an error", async () => {
     listQueue: rejected,
     whoAmI: rejected,
   };
-  const polls = createPolls(client as Client, store);
+  const polls = createPolls(client as Client, store, () => "");
 
   for (const poll of [...polls, ...polls]) if (poll.isWanted()) await poll.read();
   store.stop();

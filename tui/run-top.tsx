@@ -7,6 +7,7 @@ import { changeJobs } from "./change-jobs.ts";
 import { changeSchedule } from "./change-schedule.ts";
 import { checkRun } from "./check-run.ts";
 import { guardTerminal } from "./crash-guard.ts";
+import type { SpecText } from "./detail-polls.ts";
 import { followElements } from "./follow-elements.ts";
 import { FlowFollower } from "./follow-flow.ts";
 import { followJob } from "./follow-job.ts";
@@ -19,6 +20,8 @@ import { TopStore } from "./store.ts";
 
 type TopOptions = {
   readonly useColor: boolean;
+  readonly isReadOnly: boolean;
+  readonly specText: SpecText;
   readonly newId: () => JobId;
   /** Opens a shell in a job. It owns the terminal until the promise settles. */
   readonly openShell: (jobId: string) => CallResult<number>;
@@ -27,19 +30,20 @@ type TopOptions = {
 /** Runs `nl top` until the user quits, and returns the exit code. stdin and stdout must be terminals. */
 export async function runTop(
   client: Client,
-  { useColor, newId, openShell }: TopOptions,
+  { useColor, isReadOnly, specText, newId, openShell }: TopOptions,
 ): Promise<number> {
   Bun.plugin(nativeWidth);
   const { openDisplay } = await import("./display.tsx");
   const host: Host = { client, newId, watching: null, quit: () => {}, shell: () => {} };
   const store = new TopStore((effect, target) => perform(host, effect, target));
+  store.ui = { ...store.ui, isReadOnly };
   const followers = [
     followOutput(client, store),
     followJob(client, store),
     followElements(client, store),
     new FlowFollower(client, store),
     new SelectionFollower(store),
-    ...createPolls(client, store).map((poll) => new Poller(poll)),
+    ...createPolls(client, store, specText).map((poll) => new Poller(poll)),
   ];
   const display = openDisplay(store, { stdin: process.stdin, stdout: process.stdout, useColor });
   const unguard = guardTerminal(display.close);
@@ -101,14 +105,13 @@ function perform(host: Host, effect: Effect, store: TopStore): void {
       host.watching?.reconnect();
       return;
     case "drain":
-      report(
-        store,
-        `draining ${effect.requests.map(({ nodeId }) => nodeId).join(", ")}`,
-        async () => {
-          const answers = await Promise.all(effect.requests.map((one) => client.drainNode(one)));
-          return answers.find((answer) => !answer.ok) ?? ok(null);
-        },
-      );
+      drainAll(client, effect, store);
+      return;
+    case "pause-cluster":
+      report(store, "the cluster is paused; P resumes it", () => client.pauseCluster(""));
+      return;
+    case "resume-cluster":
+      report(store, "the cluster starts jobs again", () => client.resumeCluster());
       return;
     case "undrain":
       report(store, `${effect.nodeId} is accepting jobs again`, () =>
@@ -158,6 +161,17 @@ function perform(host: Host, effect: Effect, store: TopStore): void {
     default:
       effect satisfies never;
   }
+}
+
+function drainAll(
+  client: Client,
+  { requests }: Extract<Effect, { kind: "drain" }>,
+  store: TopStore,
+): void {
+  report(store, `draining ${requests.map(({ nodeId }) => nodeId).join(", ")}`, async () => {
+    const answers = await Promise.all(requests.map((one) => client.drainNode(one)));
+    return answers.find((answer) => !answer.ok) ?? ok(null);
+  });
 }
 
 function resumeFlow(

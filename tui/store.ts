@@ -60,7 +60,7 @@ export class TopStore {
   }
 
   paste(text: string): void {
-    this.#change(paste(this.ui, text));
+    this.#change(paste(this.ui, text, this.model));
   }
 
   resize(size: Size): void {
@@ -98,7 +98,22 @@ export class TopStore {
     this.#notifySoon();
   }
 
-  setLists(lists: Partial<Pick<UiState, "flows" | "runs" | "queue" | "deadLetters">>): void {
+  setLists(
+    lists: Partial<
+      Pick<
+        UiState,
+        | "flows"
+        | "runs"
+        | "queue"
+        | "deadLetters"
+        | "found"
+        | "events"
+        | "spec"
+        | "nodeLog"
+        | "nodeLoad"
+      >
+    >,
+  ): void {
     this.ui = { ...this.ui, ...lists };
     this.#notifySoon();
   }

@@ -1,4 +1,6 @@
-import { command } from "../cli/command.ts";
+import type { Job } from "../../engine/client/client.ts";
+import { definitionOf } from "../../engine/records/definition.ts";
+import { command, switchFlag } from "../cli/command.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { openClient } from "../connection/connect.ts";
 import { runExecSession, SHELL } from "../jobs/exec-session.ts";
@@ -9,6 +11,7 @@ export const top = command({
   summary: "Monitor and manage jobs and nodes in a live terminal view",
   operation: "Watch.Watch",
   examples: ["nl top", "nl top --addr 127.0.0.1:7172"],
+  args: { "read-only": switchFlag("Disable the keys that change the cluster or open a shell") },
   async run(invocation, world) {
     if (!(world.outIsTerminal && world.inIsTerminal)) {
       throw new UsageError("nl top needs a terminal", "use: nl status, or nl ps -o jsonl");
@@ -23,7 +26,12 @@ export const top = command({
       const useColor = invocation.toggle("color") ?? world.useColor;
       const wanted = { command: SHELL, reads: true, wantsTerminal: true };
       const openShell = (jobId: string) => runExecSession(client, world, { jobId, ...wanted });
-      return await runTop(client, { useColor, newId, openShell });
+      // Unlike Bun's printer, this one keeps the lines of a script.
+      const { stringify } = await import("yaml");
+      const specText = ({ spec }: Job): string =>
+        spec ? stringify(definitionOf(spec), { lineWidth: 0 }) : "";
+      const isReadOnly = invocation.isSet("read-only");
+      return await runTop(client, { useColor, isReadOnly, specText, newId, openShell });
     } finally {
       client.close();
     }

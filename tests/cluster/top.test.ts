@@ -87,6 +87,31 @@ describe.skipIf(isMissing("tmux"))("nl top at 80×24", () => {
     expect(after).not.toContain("draining");
   });
 
+  test("shows a node's elements, disk, load and log, and an element's spec", async () => {
+    await cluster.nl("submit --name part --array 1 --require node=n1 --wait -- true".split(" "));
+    await terminal.untilShows(/> n1 /);
+
+    await terminal.press("Enter");
+    await terminal.untilShows(/disk +[\d.]+ .iB free\n last hour .*peak[\s\S]* part\/0/);
+    await terminal.type("/part");
+    await terminal.press("Enter");
+    await terminal.untilShows(/filter part[\s\S]*> \w{12} part\/0/);
+    await terminal.type("i");
+    await terminal.untilShows(/^ name: part/m);
+    await terminal.type("qL");
+
+    expect(await terminal.untilShows(/log of n1[\s\S]*info/i)).not.toContain('"level"');
+  });
+
+  test("pauses and resumes the cluster, and lists both as events", async () => {
+    await terminal.type("7Py");
+    await terminal.untilShows(/── .*paused[\s\S]*EVENT.*\n.*paused/i);
+    await terminal.type("Py");
+
+    expect(await terminal.untilShows(/EVENT.*\n.*resumed/)).toContain("leader");
+    await terminal.type("1");
+  });
+
   test("reconnects through another node when the connected one is killed", async () => {
     const attached = /live via (n\d)/.exec(await terminal.screen())?.[1] ?? "";
 

@@ -1,8 +1,10 @@
-import type { FlowInfo, Job } from "../../client/client.ts";
+import type { FlowInfo, Job, Schedule } from "../../client/client.ts";
 import { awaitsApproval } from "../../model/approval.ts";
+import { pauseText } from "../../model/notes/pause-text.ts";
 import { formatCount } from "./format.ts";
 import { approvalText, jobDisplayName } from "./job-rows.ts";
 import type { Model } from "./model.ts";
+import { isUp } from "./peer-rows.ts";
 import type { Dialog, Effect, OpenFlow } from "./ui-state.ts";
 
 /** Number of job IDs that fit in a dialog's command line. */
@@ -125,9 +127,40 @@ function ofMany(jobs: readonly Job[]): readonly string[] {
   ];
 }
 
-export function transferDialog(nodeId: string, model: Model): Dialog {
+export function runDialog(schedule: Schedule | undefined): Dialog | null {
+  const name = schedule?.definition?.name;
+  if (name === undefined) return null;
+  return confirmDialog(`Run ${name} now?`, `nl schedule run ${name}`, { kind: "run", name }, [
+    "one extra run; its scheduled times do not change",
+  ]);
+}
+
+/** Pauses the cluster, or resumes it if it is paused. */
+export function pauseDialog({ status, updatedAt }: Model): Dialog {
+  return status?.pause === undefined
+    ? confirmDialog("Pause the cluster?", "nl cluster pause", { kind: "pause-cluster" }, [
+        "running tasks finish",
+        "nothing starts until it is resumed",
+      ])
+    : confirmDialog("Resume the cluster?", "nl cluster resume", { kind: "resume-cluster" }, [
+        pauseText(status.pause, updatedAt),
+        "pending jobs start again",
+      ]);
+}
+
+function whyCannotLead(nodeId: string, { nodes, status }: Model): string | null {
+  const peer = status?.peers.find((one) => one.nodeId === nodeId);
+  if (peer === undefined || peer.role === "learner") return "it is not a voting server";
+  if (!isUp(peer)) return "it does not respond";
+  const eligibility = nodes.get(nodeId)?.eligibility ?? "ready";
+  return eligibility === "ready" ? null : `it is ${eligibility}; u undrains it`;
+}
+
+export function transferDialog(nodeId: string, model: Model): Dialog | string {
   const leader = model.status?.leaderId ?? "";
   const isLeader = leader === nodeId;
+  const obstacle = isLeader ? null : whyCannotLead(nodeId, model);
+  if (obstacle !== null) return `${nodeId} cannot lead: ${obstacle}`;
   return confirmDialog(
     isLeader ? `Transfer leadership from ${leader}?` : `Transfer leadership to ${nodeId}?`,
     isLeader ? "nl transfer-leader" : `nl transfer-leader --to ${nodeId}`,

@@ -93,7 +93,7 @@ test("schedules match their golden frame, and keys run, pause and open them", as
 
   await expectGolden("schedules", draw(model, keys("3", "down").ui));
 
-  expect(keys("3", "r").effects).toEqual([{ kind: "run", name: "backup" }]);
+  expect(keys("3", "r", "y").effects).toEqual([{ kind: "run", name: "backup" }]);
   expect(keys("3", "down", "p").effects).toEqual([
     { kind: "pause", name: "report", paused: false },
   ]);

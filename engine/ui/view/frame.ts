@@ -3,11 +3,10 @@ import { cleanLine } from "../../lib/clean-text.ts";
 import { awaitsApproval } from "../../model/approval.ts";
 import { withoutHints } from "../../model/node/node-warnings.ts";
 import { pauseText } from "../../model/notes/pause-text.ts";
-import type { OperationName } from "../../model/operations.ts";
 import { mayOffer } from "../../model/users/may-offer.ts";
 import { fit, formatCount } from "./format.ts";
 import { wholeJobs } from "./job-counts.ts";
-import { type Action, BINDINGS, keyName } from "./keymap.ts";
+import { BINDINGS, type Binding, keyName, OPERATIONS } from "./keymap.ts";
 import {
   bold,
   cutLine,
@@ -38,8 +37,9 @@ import { queueScreen } from "./screens/queue-screen.ts";
 import { runsScreen } from "./screens/runs-screen.ts";
 import { scheduleScreen } from "./screens/schedule-screen.ts";
 import { withPane } from "./screens/side-pane.ts";
+import { textScreen } from "./screens/text-screen.ts";
 import { findJob, selectedJob } from "./selection.ts";
-import { activeTab, CHROME_ROWS, TABS, type Tab, type UiState } from "./ui-state.ts";
+import { activeTab, CHROME_ROWS, TABS, type Tab, TEXT_VIEWS, type UiState } from "./ui-state.ts";
 import { jobUsageText } from "./usage/usage-lines.ts";
 import { waitReason } from "./wait-reasons.ts";
 
@@ -80,10 +80,10 @@ const printable = (part: Span): Span => ({
 });
 
 function screenBody(scene: Scene, rows: number): readonly Line[] {
-  if (scene.ui.help) return helpScreen(scene.ui.view);
+  if (scene.ui.help) return helpScreen(scene.ui);
   if (scene.ui.dialog !== null) return dialogScreen(scene.ui.dialog, scene.size.columns, rows);
   const list = (screen: (scene: Scene, rows: number) => readonly Line[]) =>
-    withPane(scene, rows, (narrowed) => screen(narrowed, rows));
+    withPane(scene, rows, screen);
   switch (scene.ui.view) {
     case "cluster":
     case "activity":
@@ -108,17 +108,21 @@ function screenBody(scene: Scene, rows: number): readonly Line[] {
       return scheduleScreen(scene, rows);
     case "runs":
       return runsScreen(scene, rows);
+    case "events":
+    case "spec":
+    case "node-log":
+      return textScreen(scene, rows);
     default:
       return scene.ui.view satisfies never;
   }
 }
 
-function header({ model, size, now }: Scene): Line {
+function header({ model, ui, size, now }: Scene): Line {
   const { status } = model;
   const name = model.clusterName === "" ? "…" : model.clusterName;
   const left: Line = [
     bold(` nl ${name}`),
-    span("   "),
+    span(ui.isReadOnly ? " read-only   " : "   ", "muted"),
     ...(status === null ? [] : leaderSpans(status.leaderId)),
     span(
       status && hasPeers(status)
@@ -181,14 +185,24 @@ const TAB_TITLES: Readonly<Record<Tab, string>> = {
   flows: "Flows",
   queue: "Queue",
   "dead-letters": "Dead letters",
+  events: "Events",
 };
+const SHORT_TITLES: typeof TAB_TITLES = {
+  ...TAB_TITLES,
+  schedules: "Sched",
+  "dead-letters": "DLQ",
+};
+const FULL_TITLES_FROM = 77;
 
 function tabs({ ui, size }: Scene): Line {
+  const [names, gap] = size.columns < FULL_TITLES_FROM ? [SHORT_TITLES, ""] : [TAB_TITLES, " "];
   const titles = TABS.map((tab, at) => {
-    const title = tab === "dead-letters" && size.columns < 70 ? "DLQ" : TAB_TITLES[tab];
-    return tab === activeTab(ui) ? bold(`[${at + 1} ${title}]`) : span(` ${at + 1} ${title} `);
+    const title = names[tab];
+    return tab === activeTab(ui)
+      ? bold(`${gap === "" ? " " : ""}[${at + 1} ${title}]`)
+      : span(` ${at + 1} ${title}${gap}`);
   });
-  return [span(" "), ...titles];
+  return [span(gap), ...titles];
 }
 
 const RULE_MARGIN = 12;
@@ -196,7 +210,7 @@ const PAUSE_WIDTH_MIN = 16;
 
 function summaryRule({ model, ui, size, now }: Scene): Line {
   const filter = ui.filterText === "" ? [] : [span(`filter ${ui.filterText}`, "accent")];
-  const load = model.status === null ? "" : loadWords(model.status);
+  const load = model.status === null ? "" : loadWords(model.status, model);
   const pause = model.status?.pause;
   if (pause !== undefined) {
     const width = size.columns - RULE_MARGIN - load.length - (filter[0]?.text.length ?? 0);
@@ -206,14 +220,18 @@ function summaryRule({ model, ui, size, now }: Scene): Line {
   return rule(size.columns, filter, load === "" ? [] : [span(load)]);
 }
 
-/** An array counts as one job; its running elements are counted separately. */
-function loadWords(status: ClusterStatus): string {
+/** An array counts as one job; its running elements are counted separately. Without any, it waits. */
+function loadWords(status: ClusterStatus, model: Model): string {
   const jobs = wholeJobs(status);
   if (jobs === null) return "";
   const running = (status.elements?.running ?? 0) + (status.elements?.assigned ?? 0);
   const elements = running === 0 ? "" : ` (+${formatCount(running)} array)`;
-  const queue = formatCount(jobs.pending + jobs.assigned);
-  return `running ${formatCount(jobs.running)}${elements}  queued ${queue}`;
+  const isActiveArray = (job: Job): boolean =>
+    job.state === "running" && job.elements !== undefined;
+  const idle =
+    running > 0 ? 0 : Math.min(jobs.running, [...model.jobs.values()].filter(isActiveArray).length);
+  const queue = formatCount(jobs.pending + jobs.assigned + idle);
+  return `running ${formatCount(jobs.running - idle)}${elements}  queued ${queue}`;
 }
 
 function messageLine({ model, ui }: Scene): Line {
@@ -248,7 +266,8 @@ function noteLine(model: Model, ui: UiState): Line {
 }
 
 function jobAtCursor(model: Model, ui: UiState): Job | undefined {
-  if (["cluster", "job", "flows", "schedules", "runs"].includes(ui.view)) return undefined;
+  if (["cluster", "job", "flows", "schedules", "runs", ...TEXT_VIEWS].includes(ui.view))
+    return undefined;
   return findJob(ui, model, selectedJob(ui, model) ?? "");
 }
 
@@ -270,24 +289,7 @@ function filterHint(ui: UiState): Line {
   return [span("   state: node: name: owner: label: text !text; ↵ apply", "muted")];
 }
 
-/** The calls behind the footer's keys, so that it omits those that the user may not make. */
-const OPERATIONS: Partial<Readonly<Record<Action, OperationName>>> = {
-  drain: "Nodes.DrainNode",
-  undrain: "Nodes.UndrainNode",
-  transfer: "Cluster.TransferLeader",
-  "cancel-job": "Jobs.CancelJob",
-  rerun: "Jobs.RerunJob",
-  drop: "Jobs.DropDeadLetters",
-  hold: "Jobs.HoldJob",
-  release: "Jobs.HoldJob",
-  approve: "Jobs.ApproveJob",
-  reject: "Jobs.ApproveJob",
-  shell: "Programs.Exchange",
-  "run-schedule": "Schedules.RunSchedule",
-  "pause-schedule": "Schedules.PauseSchedule",
-};
-
-/** The view's shortcuts, dropped from the right on narrow screens. Help and quit always remain. */
+/** The view's shortcuts, dropped from the right on narrow screens. Help and the way out always remain. */
 function footer({ ui, size, model }: Scene): Line {
   if (ui.dialog?.fields !== undefined) {
     const isTyping = ui.dialog.focus !== "no" && ui.dialog.focus !== "yes";
@@ -305,13 +307,20 @@ function footer({ ui, size, model }: Scene): Line {
     ...own.filter((one) => one.footer),
   ].filter(({ action }) => {
     const operation = OPERATIONS[action];
-    return operation === undefined || mayOffer(model.polled.viewer ?? null, operation, owner);
+    if (operation === undefined) return true;
+    return !ui.isReadOnly && mayOffer(model.polled.viewer ?? null, operation, owner);
   });
-  const word = ({ keys, label }: (typeof visible)[number]) => `${keyName(keys[0] ?? "")} ${label}`;
-  const last = visible.filter(({ action }) => action === "help" || action === "quit").map(word);
-  const first = visible.filter(({ action }) => action !== "help" && action !== "quit").map(word);
-  const left: Line = [span(` ${first.join("  ")}`, "muted")];
-  return spread(left, [span(`  ${last.join("  ")} `, "muted")], size.columns);
+  return shortcutLine(visible, size.columns);
+}
+
+function shortcutLine(bindings: readonly Binding[], columns: number): Line {
+  const text = (some: readonly Binding[]): string =>
+    some.map(({ keys, label }) => `${keyName(keys[0] ?? "")} ${label}`).join("  ");
+  const stays = ({ action }: Binding): boolean => ["back", "help", "quit"].includes(action);
+  const right = `  ${text(bindings.filter(stays))} `;
+  const others = bindings.filter((one) => !stays(one));
+  while (others.length > 0 && text(others).length + right.length >= columns) others.pop();
+  return spread(plainLine(` ${text(others)}`, "muted"), plainLine(right, "muted"), columns);
 }
 
 function tooSmall({ columns, rows }: Size): readonly Line[] {

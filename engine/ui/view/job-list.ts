@@ -1,8 +1,8 @@
 import { cachedAttention } from "./attention.ts";
 import type { Scene } from "./frame.ts";
 import { headingLine, jobHeader, jobLine } from "./job-columns.ts";
-import { EMPTY_LINE, inverted, type Line, plainLine, span } from "./line.ts";
-import type { Model } from "./model.ts";
+import { EMPTY_LINE, inverted, type Line, plainLine, rule, span } from "./line.ts";
+import { searchNote } from "./lists/job-search.ts";
 import { type ListRow, withHeadings, withoutHeadings } from "./runs/run-groups.ts";
 import { activeSort, isGrouped, listedJobs, selectedJob } from "./selection.ts";
 
@@ -22,8 +22,7 @@ export function jobWindow(scene: Scene, rows: number): JobWindow {
   const jobs = listedJobs(ui, model);
   const header = jobHeader(scene.size.columns - GUTTER, activeSort(ui));
   if (jobs.length === 0) {
-    const none = ui.view === "array" ? EMPTY_LINE : noJobs(model);
-    return { lines: [header, EMPTY_LINE, none], from: 0, to: 0 };
+    return { lines: [header, EMPTY_LINE, noJobs(scene)], from: 0, to: 0 };
   }
   const chosen = ui.view === "cluster" ? null : selectedJob(ui, model);
   const urgent = cachedAttention(model).jobs;
@@ -82,9 +81,19 @@ export function selectableLines<T>(
     );
 }
 
+/** The rule above a list, which says if the list is incomplete. An empty list says so itself. */
+export function searchRule({ ui, model, size }: Scene): Line {
+  const note = listedJobs(ui, model).length === 0 ? "" : searchNote(ui);
+  return rule(size.columns, [], note === "" ? [] : plainLine(note, "muted"));
+}
+
 /** The empty state. Blank until the jobs have loaded. */
-function noJobs({ jobs, connection }: Model): Line {
-  if (jobs.size > 0) return plainLine("   No jobs match the filter", "muted");
+function noJobs({ ui, model: { connection } }: Scene): Line {
+  const note = searchNote(ui);
+  if (note !== "") return plainLine(`   ${note}`, "muted");
+  if (ui.filterText !== "") return plainLine("   No jobs match the filter", "muted");
+  if (ui.view === "array") return EMPTY_LINE;
+  if (ui.view === "node") return plainLine("   No stored job has run here", "muted");
   const isKnown = connection.kind === "attached" || connection.kind === "reconnecting";
   return isKnown ? plainLine("   No jobs yet. Try: nl run -- echo hello", "muted") : EMPTY_LINE;
 }

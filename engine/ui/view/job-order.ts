@@ -52,11 +52,17 @@ export type Wanted = {
   readonly sort: JobSort;
   /** Keeps the jobs of a run together. */
   readonly byRun?: boolean;
+  /** Jobs from a search. The model's copy of a job is newer. */
+  readonly found?: readonly Job[] | undefined;
+  /** Only the jobs of this node. */
+  readonly nodeId?: string;
 };
 
 type Kept = {
   readonly version: number;
   readonly sort: JobSort;
+  readonly found: Wanted["found"];
+  readonly nodeId: string | undefined;
   readonly all: readonly Job[];
   filter: JobFilter | null;
   byRun: boolean;
@@ -70,17 +76,23 @@ const kept = new WeakMap<Model, Kept>();
  * been rerun is listed only if the filter names its ID. Both the key handler and the next frame call
  * this, so the sorted list is cached and only filtered again.
  */
-export function jobRows(model: Model, { filter, sort, byRun = false }: Wanted): readonly Job[] {
+export function jobRows(model: Model, wanted: Wanted): readonly Job[] {
+  const { filter, sort, byRun = false, found, nodeId } = wanted;
   let known = kept.get(model);
-  if (known?.version !== model.version || known.sort !== sort) {
-    const all = inOrder(model, sort);
-    known = { version: model.version, sort, all, filter: null, byRun, rows: all };
+  if (
+    known?.version !== model.version ||
+    known.sort !== sort ||
+    known.found !== found ||
+    known.nodeId !== nodeId
+  ) {
+    const all = inOrder(model, wanted);
+    known = { version: model.version, sort, found, nodeId, all, filter: null, byRun, rows: all };
     kept.set(model, known);
   }
   if (known.filter !== filter || known.byRun !== byRun) {
     const isReplaced = replacedTest(model.jobs);
     const rows = known.all.filter(
-      (job) => (!isReplaced(job) || namesId(filter, job)) && passes(job, filter),
+      (job) => (!isReplaced(job) || namesId(filter, job)) && jobMatches(job, filter),
     );
     Object.assign(known, { filter, byRun, rows: byRun ? groupedByRun(rows) : rows });
   }
@@ -95,7 +107,7 @@ const namesId = ({ ids, words }: JobFilter, { id }: Job): boolean =>
 
 const NO_LABELS = {};
 
-function passes(job: Job, filter: JobFilter): boolean {
+export function jobMatches(job: Job, filter: JobFilter): boolean {
   if (filter === EVERYTHING) return true;
   const { id, nodeId, spec, origin, schedule = "", elements } = job;
   return matches(filter, {
@@ -110,13 +122,15 @@ function passes(job: Job, filter: JobFilter): boolean {
   });
 }
 
-function inOrder(model: Model, { by, isReversed }: JobSort): readonly Job[] {
+function inOrder(model: Model, { sort, found = [], nodeId }: Wanted): readonly Job[] {
+  const { by, isReversed } = sort;
   const first = by === "attention" ? cachedAttention(model).jobs : new Map<string, Job>();
-  const others = [...model.jobs.values()].filter(({ id }) => !first.has(id));
+  const older = found.filter(({ id }) => !model.jobs.has(id));
+  const others = [...model.jobs.values(), ...older].filter(({ id }) => !first.has(id));
   const rows = [
     ...Array.from(first.values(), (job, at) => ({ job, key: at })),
     ...others.map((job) => ({ job, key: sortValue(job, by, model) })),
-  ];
+  ].filter(({ job }) => nodeId === undefined || job.nodeId === nodeId);
   const sign = isReversed ? -1 : 1;
   rows.sort((a, b) => {
     if (a.key === b.key) return sign * bySubmission(a.job, b.job);

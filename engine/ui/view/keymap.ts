@@ -1,15 +1,14 @@
+import type { OperationName } from "../../model/operations.ts";
 import { TABS, type View } from "./ui-state.ts";
 
 /**
  * One table drives the footer, the help and key dispatch. Bindings never conflict within a view.
  */
 export type Action =
-  | "view-cluster"
-  | "view-jobs"
-  | "view-schedules"
-  | "view-flows"
-  | "view-queue"
-  | "view-dead-letters"
+  | "page"
+  | "spec"
+  | "node-log"
+  | "pause-cluster"
   | "pane"
   | "drop"
   | "next-view"
@@ -68,7 +67,7 @@ const JOB_VIEWS: readonly View[] = [...JOB_LISTS, "job"];
 const except = (views: readonly View[], ...others: readonly View[]): readonly View[] =>
   views.filter((view) => !others.includes(view));
 const ACTIVE_JOB_VIEWS = except(JOB_VIEWS, "dead-letters");
-const PAGES: readonly View[] = ["node", "job", "array", "flow", "runs"];
+const PAGES: readonly View[] = ["node", "job", "array", "flow", "runs", "spec", "node-log"];
 const ALL: readonly View[] = [...TABLES, ...PAGES];
 
 export const BINDINGS: readonly Binding[] = [
@@ -77,7 +76,11 @@ export const BINDINGS: readonly Binding[] = [
   bind("pause-schedule", ["p"], ["schedules", "runs"], "pause/resume", true),
   bind("drain", ["d"], ["cluster", "node"], "drain", true),
   bind("undrain", ["u"], ["cluster", "node"], "undrain", true),
-  bind("transfer", ["t"], ["cluster", "node"], "transfer leader", true),
+  bind("transfer", ["t"], ["cluster"], "transfer leader", true),
+  bind("transfer", ["t"], ["node"], "transfer leader", false),
+  bind("node-log", ["L"], ["node"], "node log", true),
+  bind("node-log", ["L"], ["cluster"], "node log", false),
+  bind("pause-cluster", ["P"], TABLES, "pause/resume cluster", false),
   bind("cancel-job", ["x"], ACTIVE_JOB_VIEWS, "cancel", true),
   bind("rerun", ["r"], except(ACTIVE_JOB_VIEWS, "queue"), "rerun", true),
   bind("rerun", ["r"], ["dead-letters"], "retry", true),
@@ -89,6 +92,8 @@ export const BINDINGS: readonly Binding[] = [
   bind("flow", ["f"], ["job"], "show flow", false),
   bind("log", ["l"], ["job"], "logs", true),
   bind("log", ["l"], JOB_LISTS, "show logs", false),
+  bind("spec", ["i"], ["job", "queue"], "spec", true),
+  bind("spec", ["i"], except(JOB_LISTS, "queue"), "spec, why it waits", false),
   bind("hold", ["h"], except(ACTIVE_JOB_VIEWS, "queue"), "hold pending job", false),
   bind("release", ["H"], except(ACTIVE_JOB_VIEWS, "queue"), "release", false),
   bind("hold", ["h"], ["queue"], "hold", true),
@@ -99,18 +104,19 @@ export const BINDINGS: readonly Binding[] = [
   bind("mark-all", ["A"], JOB_TABLES, "mark/unmark all", false),
   bind("sort", ["o"], SORTABLE, "sort", true),
   bind("reverse", ["O"], SORTABLE, "reverse sort", false),
-  bind("filter", ["/"], ["cluster", "activity", "jobs"], "filter", true),
+  bind("filter", ["/"], except(ALL, "job", "spec"), "filter", true),
   bind("search", ["/"], ["job"], "search", true),
   bind("wrap", ["w"], ["job"], "toggle line wrap", false),
   bind("older-match", ["n"], ["job"], "older match", false),
   bind("newer-match", ["N"], ["job"], "newer match", false),
-  bind("view-cluster", ["1"], ALL, "cluster", false),
-  bind("view-jobs", ["2"], ALL, "jobs", false),
-  bind("view-schedules", ["3"], ALL, "schedules", false),
-  bind("view-flows", ["4"], ALL, "flows", false),
-  bind("view-queue", ["5"], ALL, "queue", false),
-  bind("view-dead-letters", ["6"], ALL, "dead letters", false),
-  bind("pane", ["p"], ["cluster", ...JOB_LISTS], "toggle side pane", false),
+  bind(
+    "page",
+    TABS.map((_, at) => String(at + 1)),
+    ALL,
+    "go to page",
+    false,
+  ),
+  bind("pane", ["p"], ["cluster", ...JOB_LISTS], "toggle preview", false),
   bind("next-view", ["tab"], ALL, "next view", false),
   bind("up", ["up", "k"], ALL, "up", false),
   bind("down", ["down", "j"], ALL, "down", false),
@@ -120,14 +126,31 @@ export const BINDINGS: readonly Binding[] = [
   bind("last", ["G", "end"], ALL, "last", false),
   bind("copy", ["y"], JOB_VIEWS, "copy ID", false),
   bind("reconnect", ["R"], ALL, "reconnect now", false),
-  bind("back", ["escape"], ["cluster", "jobs"], "clear marks/filter", false),
-  bind("back", ["escape"], ["dead-letters"], "clear marks", false),
+  bind("back", ["escape"], TABS, "clear marks/filter", false),
   bind("back", ["escape"], ["activity"], "nodes", true),
   bind("back", ["escape", "q"], PAGES, "back", true),
   bind("help", ["?"], ALL, "help", true),
   bind("quit", ["q", "ctrl-c"], TABLES, "quit", true),
-  bind("quit", ["ctrl-c"], PAGES, "quit", true),
+  bind("quit", ["ctrl-c"], PAGES, "quit", false),
 ];
+
+/** The call behind each action that changes something. A role or `--read-only` can forbid it. */
+export const OPERATIONS: Partial<Readonly<Record<Action, OperationName>>> = {
+  drain: "Nodes.DrainNode",
+  undrain: "Nodes.UndrainNode",
+  transfer: "Cluster.TransferLeader",
+  "cancel-job": "Jobs.CancelJob",
+  rerun: "Jobs.RerunJob",
+  drop: "Jobs.DropDeadLetters",
+  hold: "Jobs.HoldJob",
+  release: "Jobs.HoldJob",
+  approve: "Jobs.ApproveJob",
+  reject: "Jobs.ApproveJob",
+  shell: "Programs.Exchange",
+  "run-schedule": "Schedules.RunSchedule",
+  "pause-schedule": "Schedules.PauseSchedule",
+  "pause-cluster": "Cluster.PauseCluster",
+};
 
 export function actionForKey(key: string, view: View): Action | null {
   const binding = BINDINGS.find(({ keys, views }) => keys.includes(key) && views.includes(view));

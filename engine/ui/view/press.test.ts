@@ -268,8 +268,8 @@ test("copies the IDs of the marked jobs, or else of the selected job", () => {
 test("pasted text is added to the filter or ignored", () => {
   const typing = run(sampleModel(), "/").ui;
 
-  expect(paste(typing, "node:n1\nq").draft).toBe("node:n1 q");
-  expect(paste(INITIAL_UI, "qqq")).toBe(INITIAL_UI);
+  expect(paste(typing, "node:n1\nq", sampleModel()).draft).toBe("node:n1 q");
+  expect(paste(INITIAL_UI, "qqq", sampleModel())).toBe(INITIAL_UI);
 });
 
 test("the selection follows the job when rows move", () => {

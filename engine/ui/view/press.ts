@@ -2,20 +2,23 @@ import {
   approvalDialog,
   cancelDialog,
   dropDialog,
+  pauseDialog,
   rerunDialog,
   resumeFlowDialog,
   resumeStepDialog,
+  runDialog,
   transferDialog,
 } from "./dialogs.ts";
-import { drainDialog, editDrainDialog } from "./drains/drain-dialog.ts";
+import { drainDialog, editDrainDialog, pasteInDialog } from "./drains/drain-dialog.ts";
 import { type JobSort, SORT_KEYS } from "./job-order.ts";
-import { type Action, actionForKey } from "./keymap.ts";
+import { type Action, actionForKey, OPERATIONS } from "./keymap.ts";
 import { scrollLog } from "./logs/log-scroll.ts";
 import { show } from "./logs/log-search.ts";
 import { type Model, whyActionsWait } from "./model.ts";
 import { whileChecking } from "./runs/rerun-versions.ts";
-import { scheduleEffects } from "./schedule-selection.ts";
-import { PANE_COLUMNS_MIN } from "./screens/side-pane.ts";
+import { chosenSchedule, pauseEffects } from "./schedule-selection.ts";
+import { PANE_NEEDS, panePosition } from "./screens/pane-layout.ts";
+import { scrollText } from "./screens/text-screen.ts";
 import {
   actedOn,
   activeSort,
@@ -24,12 +27,22 @@ import {
   markAll,
   move,
   open,
+  openNodeLog,
   openSelectedFlow,
+  openSpec,
   selectedFlow,
   selectedNode,
 } from "./selection.ts";
 import { pressWhileTyping, typed } from "./typing.ts";
-import { activeTab, type Dialog, type Effect, TABS, type Tab, type UiState } from "./ui-state.ts";
+import {
+  activeTab,
+  type Dialog,
+  type Effect,
+  TABS,
+  type Tab,
+  TEXT_VIEWS,
+  type UiState,
+} from "./ui-state.ts";
 
 export type Pressed = { readonly ui: UiState; readonly effects: readonly Effect[] };
 
@@ -43,12 +56,15 @@ export function press(ui: UiState, key: string, model: Model): Pressed {
   if (ui.draft !== null) return only(pressWhileTyping(ui, ui.draft, key));
   if (ui.help) return only({ ...ui, help: false });
   const action = actionForKey(key, ui.view);
+  if (action === "page") return only(elsewhere(ui, TABS[Number(key) - 1] ?? "cluster"));
   return action === null ? only(ui) : perform({ ...ui, message: null }, action, model);
 }
 
 /** Pasted text never triggers shortcuts: it goes into the active input or is ignored. */
-export function paste(ui: UiState, text: string): UiState {
-  return ui.draft === null ? ui : typed(ui, ui.draft + text.replace(/\s+/g, " "));
+export function paste(ui: UiState, text: string, model: Model): UiState {
+  const line = text.replace(/\s+/g, " ");
+  if (ui.dialog !== null) return { ...ui, dialog: pasteInDialog(ui.dialog, line, model) };
+  return ui.draft === null ? ui : typed(ui, ui.draft + line);
 }
 
 function perform(ui: UiState, action: Action, model: Model): Pressed {
@@ -59,22 +75,8 @@ function perform(ui: UiState, action: Action, model: Model): Pressed {
       return { ui, effects: [{ kind: "quit" }] };
     case "copy":
       return copyIds(ui, model);
-    case "drain":
-    case "undrain":
-    case "transfer":
-    case "cancel-job":
-    case "rerun":
-    case "drop":
-    case "hold":
-    case "release":
-    case "approve":
-    case "reject":
-    case "shell":
-    case "run-schedule":
-    case "pause-schedule":
-      return act(ui, action, model);
     default:
-      return only(navigate(ui, action, model));
+      return action in OPERATIONS ? act(ui, action, model) : only(navigate(ui, action, model));
   }
 }
 
@@ -88,23 +90,15 @@ function copyIds(ui: UiState, model: Model): Pressed {
 /** Actions that only change what is displayed. */
 function navigate(ui: UiState, action: Action, model: Model): UiState {
   switch (action) {
-    case "view-cluster":
-      return elsewhere(ui, "cluster");
-    case "view-jobs":
-      return elsewhere(ui, "jobs");
-    case "view-schedules":
-      return elsewhere(ui, "schedules");
-    case "view-flows":
-      return elsewhere(ui, "flows");
-    case "view-queue":
-      return elsewhere(ui, "queue");
-    case "view-dead-letters":
-      return elsewhere(ui, "dead-letters");
+    case "spec":
+      return openSpec(ui, model);
+    case "node-log":
+      return openNodeLog(ui, model);
     case "next-view":
       return elsewhere(ui, TABS[TABS.indexOf(activeTab(ui)) + 1] ?? "cluster");
     case "pane":
-      return ui.size.columns < PANE_COLUMNS_MIN
-        ? warned(ui, `the side pane needs ${PANE_COLUMNS_MIN} columns`)
+      return panePosition(ui, ui.size) === null
+        ? warned(ui, PANE_NEEDS)
         : { ...ui, hasPane: !ui.hasPane };
     case "open":
       return open(ui, model);
@@ -113,7 +107,11 @@ function navigate(ui: UiState, action: Action, model: Model): UiState {
     case "back":
       return back(ui);
     case "filter":
-      return { ...ui, view: "jobs", draft: ui.filterText };
+      return {
+        ...ui,
+        view: ["cluster", "activity"].includes(ui.view) ? "jobs" : ui.view,
+        draft: ui.filterText,
+      };
     case "search":
       return { ...ui, draft: "" };
     case "log":
@@ -135,6 +133,7 @@ function navigate(ui: UiState, action: Action, model: Model): UiState {
     case "help":
       return { ...ui, help: true };
     default:
+      if (TEXT_VIEWS.includes(ui.view)) return scrollText(ui, action, model);
       return ui.view === "job" ? scrollLog(ui, action, model) : move(ui, action, model);
   }
 }
@@ -149,6 +148,10 @@ function showLog(ui: UiState, model: Model): UiState {
 const elsewhere = (ui: UiState, view: Tab): UiState => ({
   ...ui,
   view,
+  filter: (ui.trail[0] ?? ui).filter,
+  filterText: (ui.trail[0] ?? ui).filterText,
+  message: null,
+  textScroll: 0,
   trail: [],
   marked: new Set(),
   arrayId: "",
@@ -171,6 +174,8 @@ const JOB_DIALOGS: Partial<Record<Action, typeof cancelDialog>> = {
 };
 
 function act(ui: UiState, action: Action, model: Model): Pressed {
+  if (ui.isReadOnly)
+    return only(warned(ui, "read-only: start nl top without --read-only to make changes"));
   const text = whyActionsWait(model);
   if (text !== "") return only({ ...ui, message: { text, tone: "warn", isOfWaiting: true } });
   if (action === "rerun") return repair(ui, model);
@@ -178,8 +183,13 @@ function act(ui: UiState, action: Action, model: Model): Pressed {
   if (jobDialog !== undefined) return only(withDialog(ui, jobDialog(actedOn(ui, model))));
   if (action === "hold" || action === "release") return keep(ui, action, model);
   if (action === "shell") return openShell(ui, model);
-  if (action === "run-schedule") return { ui, effects: scheduleEffects(ui, "run") };
-  if (action === "pause-schedule") return { ui, effects: scheduleEffects(ui, "pause") };
+  if (action === "run-schedule") return only(withDialog(ui, runDialog(chosenSchedule(ui))));
+  if (action === "pause-schedule") return { ui, effects: pauseEffects(ui) };
+  if (action === "pause-cluster") return only(withDialog(ui, pauseDialog(model)));
+  return actOnNode(ui, action, model);
+}
+
+function actOnNode(ui: UiState, action: Action, model: Model): Pressed {
   const nodeId = selectedNode(ui, model);
   if (nodeId === null) return only(ui);
   // The action moves the node in the list, and the cursor follows it.
@@ -189,7 +199,7 @@ function act(ui: UiState, action: Action, model: Model): Pressed {
     action === "drain"
       ? drainDialog({ nodes: nodeId, deadline: "", reason: "" }, model)
       : transferDialog(nodeId, model);
-  return only({ ...ui, nodeId, dialog });
+  return only(withDialog({ ...ui, nodeId }, dialog));
 }
 
 function repair(ui: UiState, model: Model): Pressed {

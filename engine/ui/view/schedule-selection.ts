@@ -1,27 +1,37 @@
 import type { Schedule, ScheduleRun } from "../../client/client.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
+import { runMatches, scheduleMatches } from "./lists/row-filters.ts";
 import type { Effect, UiState } from "./ui-state.ts";
 
 export const nameOfSchedule = ({ definition }: Schedule): string =>
   cleanLine(definition?.name ?? "");
 
-export const chosenSchedule = ({ schedules, scheduleName, view }: UiState): Schedule | undefined =>
-  schedules?.find((schedule) => nameOfSchedule(schedule) === scheduleName) ??
-  (view === "runs" ? undefined : schedules?.[0]);
+export const listedSchedules = ({ schedules, filter }: UiState): readonly Schedule[] =>
+  schedules?.filter((schedule) => scheduleMatches(filter, schedule)) ?? [];
+
+export function chosenSchedule(ui: UiState): Schedule | undefined {
+  const isChosen = (schedule: Schedule): boolean => nameOfSchedule(schedule) === ui.scheduleName;
+  if (ui.view === "runs") return ui.schedules?.find(isChosen);
+  const listed = listedSchedules(ui);
+  return listed.find(isChosen) ?? listed[0];
+}
 
 /** The runs of the open schedule, latest first. Null until loaded. */
-export const listedRuns = ({ runs, scheduleName }: UiState): readonly ScheduleRun[] | null =>
-  runs?.scheduleName === scheduleName ? runs.rows : null;
+export function listedRuns(ui: UiState): readonly ScheduleRun[] | null {
+  if (ui.runs?.scheduleName !== ui.scheduleName) return null;
+  const timezone = chosenSchedule(ui)?.definition?.timezone ?? "";
+  return ui.runs.rows.filter((run) => runMatches(ui.filter, run, timezone));
+}
 
 export const runKey = ({ scheduledAt }: ScheduleRun): string => String(scheduledAt);
 
 export const selectedRun = (ui: UiState): ScheduleRun | undefined =>
   listedRuns(ui)?.find((run) => runKey(run) === ui.selectedRunKey) ?? listedRuns(ui)?.[0];
 
-/** Run and pause can be cancelled or undone immediately, so they need no confirmation. */
-export function scheduleEffects(ui: UiState, kind: "run" | "pause"): readonly Effect[] {
+/** A pause can be undone immediately, so it needs no confirmation. */
+export function pauseEffects(ui: UiState): readonly Effect[] {
   const { definition } = chosenSchedule(ui) ?? {};
   if (definition === undefined) return [];
   const { name, paused = false } = definition;
-  return [kind === "run" ? { kind, name } : { kind, name, paused: !paused }];
+  return [{ kind: "pause", name, paused: !paused }];
 }

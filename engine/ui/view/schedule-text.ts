@@ -35,7 +35,7 @@ type Started = {
 type Firing = Pick<ScheduleFiring, "outcome" | "detail" | "missedAfter"> & Started;
 
 /** The recorded result. Until then, the state of its flow or its most significant job, if any. */
-function runState({ jobs, flowState, state: recorded }: Started): string {
+export function runState({ jobs, flowState, state: recorded }: Started): string {
   if (recorded && recorded !== "running") return recorded;
   const states = jobs.map(({ state }) => state);
   const state = SIGNIFICANT_FIRST.find((one) => states.includes(one));

@@ -1,24 +1,29 @@
-import type { FlowInfo, Job } from "../../client/client.ts";
+import type { FlowInfo, Job, QueuedJob } from "../../client/client.ts";
 import { EVERYTHING } from "../../model/job-filter.ts";
 import { cachedAttention } from "./attention.ts";
 import {
   ATTENTION_FIRST,
   isGroupedByRun,
   type JobSort,
+  jobMatches,
   jobRows,
   NEWEST_FIRST,
 } from "./job-order.ts";
-import type { Action } from "./keymap.ts";
+import { type Action, actionForKey } from "./keymap.ts";
+import { searchResult } from "./lists/job-search.ts";
+import { flowMatches, queuedMatches } from "./lists/row-filters.ts";
 import type { Model } from "./model.ts";
 import { peerRows } from "./peer-rows.ts";
 import {
   chosenSchedule,
   listedRuns,
+  listedSchedules,
   nameOfSchedule,
   runKey,
   selectedRun,
 } from "./schedule-selection.ts";
-import { CHROME_ROWS, type OpenFlow, type Stop, type UiState } from "./ui-state.ts";
+import { paneRowsBelow } from "./screens/pane-layout.ts";
+import { CHROME_ROWS, followedJob, type OpenFlow, type UiState, type View } from "./ui-state.ts";
 
 /** Rows excluded from a page step: the header, the footer and one row of overlap. */
 const AROUND_ROWS = 3;
@@ -26,19 +31,26 @@ const AROUND_ROWS = 3;
 /** The view's jobs, in display order. */
 export function listedJobs(ui: UiState, model: Model): readonly Job[] {
   const sort = activeSort(ui);
+  const { filter } = ui;
+  const wanted = { filter, sort, found: searchResult(ui)?.rows };
   switch (ui.view) {
     case "flow":
-      return openFlow(ui)?.steps.flatMap(({ job }) => job ?? []) ?? [];
+      return (
+        openFlow(ui)?.steps.flatMap(({ job }) => (job && jobMatches(job, filter) ? job : [])) ?? []
+      );
     case "dead-letters":
-      return ui.deadLetters?.rows ?? [];
+      return ui.deadLetters?.rows.filter((job) => jobMatches(job, filter)) ?? [];
     case "array":
-      return model.elements === null ? [] : jobRows(model.elements, { filter: EVERYTHING, sort });
+      return model.elements === null ? [] : jobRows(model.elements, wanted);
     case "node":
-      return jobRows(model, { filter: ui.nodeFilter, sort });
+      return jobRows(model, { ...wanted, nodeId: ui.nodeId });
     default:
-      return jobRows(model, { filter: ui.filter, sort, byRun: isGrouped(ui) });
+      return jobRows(model, { ...wanted, byRun: isGrouped(ui) });
   }
 }
+
+export const listedQueue = ({ queue, filter }: UiState, model: Model): readonly QueuedJob[] =>
+  queue?.rows.filter((row) => queuedMatches(filter, row, model)) ?? [];
 
 /** Other lists are too short for headings, and name the run in each row. */
 export const isGrouped = ({ view, sort }: UiState): boolean =>
@@ -52,16 +64,17 @@ export function activeSort({ view, sort, elementSort }: UiState): JobSort {
 
 /** The rows that the job cursor moves over. */
 export const jobChoices = (ui: UiState, model: Model): readonly { readonly id: string }[] =>
-  ui.view === "queue" ? (ui.queue?.rows ?? []) : listedJobs(ui, model);
+  ui.view === "queue" ? listedQueue(ui, model) : listedJobs(ui, model);
 
 /** Running flows first; the server lists the newest first. */
-export const listedFlows = ({ flows }: UiState): readonly FlowInfo[] => [
-  ...(flows ?? []).filter(({ state }) => state === "running"),
-  ...(flows ?? []).filter(({ state }) => state !== "running"),
-];
+export const listedFlows = ({ flows, filter }: UiState): readonly FlowInfo[] =>
+  [
+    ...(flows ?? []).filter(({ state }) => state === "running"),
+    ...(flows ?? []).filter(({ state }) => state !== "running"),
+  ].filter((flow) => flowMatches(filter, flow));
 
 export const selectedFlow = (ui: UiState): FlowInfo | undefined =>
-  ui.flows?.find(({ id }) => id === ui.selectedFlowId) ?? listedFlows(ui)[0];
+  listedFlows(ui).find(({ id }) => id === ui.selectedFlowId) ?? listedFlows(ui)[0];
 
 const openFlow = ({ flow, flowId }: UiState): OpenFlow | null =>
   flow?.info.id === flowId ? flow : null;
@@ -73,10 +86,14 @@ export const findJob = (ui: UiState, model: Model, id: string): Job | undefined 
   openFlow(ui)?.steps.find(({ job }) => job?.id === id)?.job ??
   ui.deadLetters?.rows.find((job) => job.id === id) ??
   cachedAttention(model).jobs.get(id) ??
+  (ui.detail?.id === id && id === followedJob(ui) ? ui.detail : undefined) ??
+  [searchResult(ui), ...Object.values(ui.found)]
+    .flatMap((one) => one?.rows ?? [])
+    .find((job) => job.id === id) ??
   (ui.detail?.id === id ? ui.detail : undefined);
 
 export function selectedJob(ui: UiState, model: Model): string | null {
-  if (ui.view === "job") return ui.jobId;
+  if (ui.view === "job" || ui.view === "spec") return ui.jobId;
   const rows = jobChoices(ui, model);
   if (ui.view === "cluster") return rows[0]?.id ?? null;
   const chosen = rows.find(({ id }) => id === ui.jobId) ?? rows[0];
@@ -101,7 +118,7 @@ export function move(ui: UiState, action: Action, model: Model): UiState {
     const jobId = selectedJob(ui, model);
     return jobId === null ? ui : { ...ui, view: "activity", jobId };
   }
-  const page = ui.size.rows - CHROME_ROWS - AROUND_ROWS;
+  const page = ui.size.rows - CHROME_ROWS - AROUND_ROWS - paneRowsBelow(ui, ui.size);
   const to = ids[positionAfter(at, action, { length: ids.length, page })];
   return to === undefined ? ui : { ...ui, [field]: to };
 }
@@ -117,7 +134,7 @@ function currentChoice(ui: UiState, model: Model): Choice {
     case "cluster":
       return { ids: peerRows(model).map(({ id }) => id), field: "nodeId" };
     case "schedules":
-      return { ids: (ui.schedules ?? []).map(nameOfSchedule), field: "scheduleName" };
+      return { ids: listedSchedules(ui).map(nameOfSchedule), field: "scheduleName" };
     case "runs":
       return { ids: (listedRuns(ui) ?? []).map(runKey), field: "selectedRunKey" };
     case "flows":
@@ -171,12 +188,12 @@ export function open(ui: UiState, model: Model): UiState {
   if (ui.view === "cluster") {
     const nodeId = selectedNode(ui, model);
     if (nodeId === null) return ui;
-    return { ...ui, view: "node", nodeId, nodeFilter: { ...EVERYTHING, nodes: [nodeId] } };
+    return { ...enter(ui, "node"), nodeId };
   }
   if (ui.view === "flows") {
     const flowId = selectedFlow(ui)?.id;
     if (flowId === undefined) return ui;
-    return { ...ui, view: "flow", flowId, selectedFlowId: flowId, trail: [stopAt(ui, ui.jobId)] };
+    return { ...enter(ui, "flow"), flowId, selectedFlowId: flowId };
   }
   if (ui.view === "schedules") return openSchedule(ui);
   if (ui.view === "runs") return openRun(ui, model);
@@ -185,18 +202,17 @@ export function open(ui: UiState, model: Model): UiState {
 }
 
 function openJob(ui: UiState, model: Model, jobId: string): UiState {
-  const trail = [...ui.trail, stopAt(ui, jobId)];
   if (findJob(ui, model, jobId)?.elements !== undefined) {
-    return { ...ui, view: "array", arrayId: jobId, jobId: "", trail, marked: new Set() };
+    return { ...enter(ui, "array", jobId), arrayId: jobId, jobId: "", marked: new Set() };
   }
-  return { ...ui, view: "job", jobId, trail, logScroll: 0, search: null, isLogAlone: false };
+  return { ...enter(ui, "job", jobId), logScroll: 0, search: null, isLogAlone: false };
 }
 
 function openSchedule(ui: UiState): UiState {
   const schedule = chosenSchedule(ui);
   if (schedule === undefined) return ui;
   const scheduleName = nameOfSchedule(schedule);
-  return { ...ui, view: "runs", scheduleName, selectedRunKey: "", trail: [stopAt(ui, ui.jobId)] };
+  return { ...enter(ui, "runs"), scheduleName, selectedRunKey: "" };
 }
 
 /** Opens the run's flow, on its failed step, or its only job. */
@@ -208,8 +224,7 @@ function openRun(before: UiState, model: Model): UiState {
   }
   const ui = { ...before, selectedRunKey: runKey(run) };
   if (run.flowId === "") return openJob(ui, model, step.jobId);
-  const trail = [...ui.trail, stopAt(ui, ui.jobId)];
-  return { ...ui, view: "flow", flowId: run.flowId, jobId: step.jobId, trail };
+  return { ...enter(ui, "flow"), flowId: run.flowId, jobId: step.jobId };
 }
 
 /** Opens the flow that the selected job belongs to. */
@@ -220,25 +235,34 @@ export function openSelectedFlow(ui: UiState, model: Model): UiState {
   if (flowId === "") {
     return { ...ui, message: { text: "this job is not part of a flow", tone: "warn" } };
   }
-  const trail = [...ui.trail, stopAt(ui, jobId)];
-  return { ...ui, view: "flow", flowId, jobId, trail, marked: new Set() };
+  return { ...enter(ui, "flow", jobId), flowId, marked: new Set() };
 }
 
-const stopAt = ({ view, arrayId, flowId }: UiState, jobId: string): Stop => ({
-  view,
-  jobId,
-  arrayId,
-  flowId,
-});
+export function openSpec(ui: UiState, model: Model): UiState {
+  const jobId = selectedJob(ui, model);
+  return jobId === null ? ui : enter(ui, "spec", jobId);
+}
 
-/** Closes the view, or else clears the marks, or else the filter. Never quits. */
+export function openNodeLog(ui: UiState, model: Model): UiState {
+  const nodeId = selectedNode(ui, model);
+  return nodeId === null ? ui : { ...enter(ui, "node-log"), nodeId };
+}
+
+const UNFILTERED = { filter: EVERYTHING, filterText: "", textScroll: 0 } as const;
+
+/** Opens a page without the filter that found it. Going back restores that, with the cursor on `jobId`. */
+function enter(ui: UiState, page: View, jobId = ui.jobId): UiState {
+  const { view, arrayId, flowId, filter, filterText } = ui;
+  const trail = [...ui.trail, { view, jobId, arrayId, flowId, filter, filterText }];
+  return { ...ui, ...UNFILTERED, view: page, jobId, trail };
+}
+
+/** Clears the marks, or else the filter, or else closes the view. Never quits. */
 export function back(ui: UiState): UiState {
-  if (ui.marked.size > 0 && ui.view !== "job") return { ...ui, marked: new Set() };
+  const showsMarks = actionForKey(" ", ui.view) === "mark";
+  if (ui.marked.size > 0 && showsMarks) return { ...ui, marked: new Set() };
+  if (ui.view === "activity") return { ...ui, view: "cluster" };
   const stop = ui.trail.at(-1);
-  if (stop !== undefined) {
-    return { ...ui, ...stop, trail: ui.trail.slice(0, -1), logScroll: 0, search: null };
-  }
-  if (ui.view === "node" || ui.view === "activity") return { ...ui, view: "cluster" };
-  if (ui.view === "dead-letters") return ui;
-  return { ...ui, filter: EVERYTHING, filterText: "" };
+  if (stop === undefined || ui.filterText !== "") return { ...ui, ...UNFILTERED };
+  return { ...ui, ...stop, trail: ui.trail.slice(0, -1), logScroll: 0, search: null };
 }

@@ -26,7 +26,13 @@ export function edited(text: string, key: string): string {
 export function typed(ui: UiState, draft: string): UiState {
   if (ui.view === "job") return { ...ui, draft };
   const parsed = parseFilter(draft);
-  return { ...ui, draft, message: null, filter: parsed.ok ? parsed.value : ui.filter };
+  return {
+    ...ui,
+    draft,
+    message: null,
+    textScroll: 0,
+    filter: parsed.ok ? parsed.value : ui.filter,
+  };
 }
 
 function keepFilter(ui: UiState, draft: string): UiState {
@@ -36,7 +42,7 @@ function keepFilter(ui: UiState, draft: string): UiState {
 }
 
 /** The filter from before the user started typing. */
-function keptFilter({ filterText }: UiState): UiState["filter"] {
+export function keptFilter({ filterText }: UiState): UiState["filter"] {
   const parsed = parseFilter(filterText);
   return parsed.ok ? parsed.value : EVERYTHING;
 }

@@ -1,4 +1,5 @@
 import type {
+  ClusterStatus,
   FlowInfo,
   FlowStep,
   Job,
@@ -15,11 +16,52 @@ import type { Size } from "./line.ts";
 export const CHROME_ROWS = 5;
 
 /** The numbered pages, in order. */
-export const TABS = ["cluster", "jobs", "schedules", "flows", "queue", "dead-letters"] as const;
+export const TABS = [
+  "cluster",
+  "jobs",
+  "schedules",
+  "flows",
+  "queue",
+  "dead-letters",
+  "events",
+] as const;
 export type Tab = (typeof TABS)[number];
 
 /** `activity` is the first page with the cursor on a job; `cluster` has it on a node. */
-export type View = Tab | "activity" | "node" | "job" | "array" | "flow" | "runs";
+export type View =
+  | Tab
+  | "activity"
+  | "node"
+  | "job"
+  | "array"
+  | "flow"
+  | "runs"
+  | "spec"
+  | "node-log";
+
+/** Pages that scroll and have no cursor. */
+export const TEXT_VIEWS: readonly View[] = ["events", "spec", "node-log"];
+
+/** The lists that the cluster is searched for, because the watch has only recent jobs. */
+export type SearchedList = "jobs" | "node" | "array";
+
+export type Found = {
+  /** The node or array that was searched, and the filter. */
+  readonly scope: string;
+  readonly filterText: string;
+  readonly rows: readonly Job[];
+  /** Why jobs may be missing; empty if none is. */
+  readonly note: string;
+};
+
+/** The text of a job's spec or a node's log, below its notes. */
+export type PageText = {
+  readonly id: string;
+  readonly notes: readonly string[];
+  readonly lines: readonly string[];
+};
+
+export type ClusterEvents = NonNullable<ClusterStatus["recent"]>["events"];
 
 /** The start of a list that may be longer. */
 export type Listing<T> = { readonly rows: readonly T[]; readonly total: number };
@@ -63,6 +105,7 @@ export type Effect =
   | { readonly kind: "approve" | "reject"; readonly jobIds: readonly string[] }
   | { readonly kind: "run"; readonly name: string }
   | { readonly kind: "pause"; readonly name: string; readonly paused: boolean }
+  | { readonly kind: "pause-cluster" | "resume-cluster" }
   | { readonly kind: "shell"; readonly jobId: string }
   /** Copies text to the clipboard. */
   | { readonly kind: "copy"; readonly text: string }
@@ -92,7 +135,7 @@ export type Search = { readonly text: string; readonly line: number };
 export type OpenFlow = { readonly info: FlowInfo; readonly steps: readonly FlowStep[] };
 
 /** A navigation history entry: the view to return to. */
-export type Stop = Pick<UiState, "view" | "jobId" | "arrayId" | "flowId">;
+export type Stop = Pick<UiState, "view" | "jobId" | "arrayId" | "flowId" | "filter" | "filterText">;
 
 /** The user's selections and inputs, independent of cluster data. */
 export type UiState = {
@@ -108,8 +151,7 @@ export type UiState = {
   readonly sort: JobSort;
   /** IDs of the jobs that the next action applies to, instead of the selected job. */
   readonly marked: ReadonlySet<string>;
-  /** Selects the jobs listed on the node screen. */
-  readonly nodeFilter: JobFilter;
+  readonly found: Readonly<Partial<Record<SearchedList, Found>>>;
   /** The array and flow that are open, or from which the job was opened. Empty if none. */
   readonly arrayId: string;
   readonly flowId: string;
@@ -144,7 +186,17 @@ export type UiState = {
   readonly queue: Listing<QueuedJob> | null;
   readonly deadLetters: Listing<Job> | null;
   readonly selectedFlowId: string;
-  /** Whether a wide terminal shows the side pane. */
+  /** Oldest first. Null until loaded, and from an older server. */
+  readonly events: ClusterEvents | null;
+  readonly spec: PageText | null;
+  readonly nodeLog: PageText | null;
+  /** The average number of jobs that ran on a node, for each interval of the last hour. */
+  readonly nodeLoad: { readonly nodeId: string; readonly running: readonly number[] } | null;
+  /** Rows scrolled on a page of text: from its top, or from the end of a log. */
+  readonly textScroll: number;
+  /** No key changes the cluster or opens a shell. */
+  readonly isReadOnly: boolean;
+  /** Whether a wide or tall terminal shows the preview. */
   readonly hasPane: boolean;
   /** The selected job whose details and output are loaded. Follows the cursor with a delay. */
   readonly previewId: string;
@@ -159,7 +211,7 @@ export const INITIAL_UI: UiState = {
   filterText: "",
   sort: ATTENTION_FIRST,
   marked: new Set(),
-  nodeFilter: EVERYTHING,
+  found: {},
   arrayId: "",
   flowId: "",
   trail: [],
@@ -183,6 +235,12 @@ export const INITIAL_UI: UiState = {
   queue: null,
   deadLetters: null,
   selectedFlowId: "",
+  events: null,
+  spec: null,
+  nodeLog: null,
+  nodeLoad: null,
+  textScroll: 0,
+  isReadOnly: false,
   hasPane: true,
   previewId: "",
 };

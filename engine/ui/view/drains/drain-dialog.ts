@@ -94,3 +94,10 @@ export function editDrainDialog(dialog: Dialog, key: string, model: Model): Dial
   if (key === "return") return { ...dialog, focus: "yes" };
   return drainDialog({ ...fields, [field]: edited(fields[field], key) }, model, field);
 }
+
+/** Appends text to the field that has the focus, if one does. */
+export function pasteInDialog(dialog: Dialog, text: string, model: Model): Dialog {
+  const { fields, focus } = dialog;
+  if (fields === undefined || focus === "no" || focus === "yes") return dialog;
+  return drainDialog({ ...fields, [focus]: fields[focus] + text }, model, focus);
+}

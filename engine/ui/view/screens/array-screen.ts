@@ -2,7 +2,7 @@ import type { Job } from "../../../client/client.ts";
 import { cleanLine } from "../../../lib/clean-text.ts";
 import { formatCount } from "../format.ts";
 import type { Scene } from "../frame.ts";
-import { jobWindow } from "../job-list.ts";
+import { jobWindow, searchRule } from "../job-list.ts";
 import { jobDisplayName, jobTimeText, stateText, stateTone } from "../job-rows.ts";
 import { bold, EMPTY_LINE, type Line, plainLine, span } from "../line.ts";
 import { findJob } from "../selection.ts";
@@ -10,12 +10,12 @@ import { newerRunLines } from "./job-screen.ts";
 
 /** The array screen: progress, then the elements with failed ones first. */
 export function arrayScreen(scene: Scene, rows: number): readonly Line[] {
-  const { model, ui, size, now } = scene;
+  const { model, ui, now } = scene;
   const job = findJob(ui, model, ui.arrayId);
   if (job === undefined) {
     return [EMPTY_LINE, plainLine(`   ${ui.arrayId} no longer exists`, "warn")];
   }
-  const top = [...facts(job, now), plainLine("─".repeat(size.columns), "muted")];
+  const top = [...facts(job, now), searchRule(scene)];
   return [...top, ...jobWindow(scene, rows - top.length).lines];
 }
 

@@ -2,7 +2,9 @@ import { cleanLine } from "../../../lib/clean-text.ts";
 import { flowCounts, type StepRow, stepRows, stepTexts } from "../flow-steps.ts";
 import type { Scene } from "../frame.ts";
 import { windowAround } from "../job-list.ts";
+import { jobMatches } from "../job-order.ts";
 import { bold, EMPTY_LINE, inverted, type Line, plainLine, span } from "../line.ts";
+import { NO_MATCH, rowMatches } from "../lists/row-filters.ts";
 import { runDate, runDuration } from "../runs/run-text.ts";
 import { selectedJob } from "../selection.ts";
 import type { OpenFlow } from "../ui-state.ts";
@@ -13,7 +15,10 @@ export function flowScreen(scene: Scene, rows: number): readonly Line[] {
   const { ui, model, size, now } = scene;
   if (ui.flow?.info.id !== ui.flowId) return [EMPTY_LINE, plainLine("   …", "muted")];
   const top = [...facts(ui.flow, now), plainLine("─".repeat(size.columns), "muted")];
-  const steps = stepRows(ui.flow.steps, now);
+  const steps = stepRows(ui.flow.steps, now).filter(({ job, name }) =>
+    job ? jobMatches(job, ui.filter) : rowMatches(ui.filter, { name }),
+  );
+  if (steps.length === 0) return [...top, NO_MATCH];
   const texts = stepTexts(steps);
   const chosen = selectedJob(ui, model);
   const at = steps.findIndex(({ job }) => job?.id === chosen);

@@ -5,6 +5,7 @@ import { fit, fitRight, formatAge } from "../format.ts";
 import type { Scene } from "../frame.ts";
 import { selectableLines } from "../job-list.ts";
 import { type Line, plainLine, span } from "../line.ts";
+import { NO_MATCH } from "../lists/row-filters.ts";
 import { runDate, runDuration } from "../runs/run-text.ts";
 import { listedFlows, selectedFlow } from "../selection.ts";
 
@@ -17,6 +18,7 @@ export function flowsScreen(scene: Scene, rows: number): readonly Line[] {
   const { ui, size, now } = scene;
   if (ui.flows === null) return [plainLine("   …", "muted")];
   const chosen = selectedFlow(ui);
+  if (chosen === undefined && (ui.draft || ui.filterText)) return [NO_MATCH];
   if (chosen === undefined) return [plainLine("   No flows yet. See: nl help flows", "muted")];
   const name = Math.min(40, Math.floor(size.columns / 7));
   const origin = size.columns < ORIGIN_FROM ? 0 : ORIGIN;

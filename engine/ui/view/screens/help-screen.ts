@@ -1,13 +1,13 @@
 import { fit } from "../format.ts";
-import { BINDINGS, keyName } from "../keymap.ts";
+import { BINDINGS, keyName, OPERATIONS } from "../keymap.ts";
 import { bold, type Line, plainLine, span } from "../line.ts";
-import type { View } from "../ui-state.ts";
+import type { UiState } from "../ui-state.ts";
 
 /** Lists a view's key bindings in two columns. */
-export function helpScreen(view: View): readonly Line[] {
-  const words = BINDINGS.filter(({ views }) => views.includes(view)).map(
-    ({ keys, label }) => `${fit(keys.map(keyName).join(" "), 14)}${fit(label, 20)}`,
-  );
+export function helpScreen({ view, isReadOnly }: UiState): readonly Line[] {
+  const words = BINDINGS.filter(
+    ({ views, action }) => views.includes(view) && !(isReadOnly && action in OPERATIONS),
+  ).map(({ keys, label }) => `${fit(keys.map(keyName).join(" "), 14)}${fit(label, 20)}`);
   const half = Math.ceil(words.length / 2);
   const rows = words
     .slice(0, half)

@@ -3,6 +3,7 @@ import type { Scene } from "../frame.ts";
 import { jobWindow } from "../job-list.ts";
 import { sortText } from "../job-order.ts";
 import { EMPTY_LINE, type Line, plainLine } from "../line.ts";
+import { searchNote } from "../lists/job-search.ts";
 import { listedJobs } from "../selection.ts";
 
 /** The job table, followed by a line with the visible range and totals. */
@@ -14,6 +15,10 @@ export function jobsScreen(scene: Scene, rows: number): readonly Line[] {
   const [all, total] = [listedJobs(ui, model).length, Math.max(model.totalJobs, model.jobs.size)];
   const marked = ui.marked.size === 0 ? "" : `, ${formatCount(ui.marked.size)} marked`;
   const rangeText = `${formatCount(from + 1)}–${formatCount(to)} of ${formatCount(all)} shown`;
-  const count = `   ${rangeText}, ${formatCount(total)} in the cluster, ${sortText(ui.sort)}${marked}`;
+  // A filter can also find elements, which the total does not count.
+  const stored =
+    ui.filterText === "" ? `${formatCount(total)} in the cluster` : "all jobs searched";
+  const note = searchNote(ui) || `${stored}, ${sortText(ui.sort)}`;
+  const count = `   ${rangeText}, ${note}${marked}`;
   return [...lines, ...blank, plainLine(count, "muted")];
 }

@@ -5,7 +5,8 @@ import type { Scene } from "../frame.ts";
 import { nameCell } from "../job-columns.ts";
 import { selectableLines } from "../job-list.ts";
 import { type Line, plainLine, span } from "../line.ts";
-import { selectedJob } from "../selection.ts";
+import { NO_MATCH } from "../lists/row-filters.ts";
+import { listedQueue, selectedJob } from "../selection.ts";
 
 const [POSITION, ID, PRIORITY, AGE] = [3, 13, 4, 5];
 
@@ -13,7 +14,9 @@ const [POSITION, ID, PRIORITY, AGE] = [3, 13, 4, 5];
 export function queueScreen({ ui, model, size, now }: Scene, rows: number): readonly Line[] {
   const { queue } = ui;
   if (queue === null) return [plainLine("   …", "muted")];
-  if (queue.rows.length === 0) return [plainLine("   The queue is empty", "muted")];
+  if (queue.total === 0) return [plainLine("   The queue is empty", "muted")];
+  const listed = listedQueue(ui, model);
+  if (listed.length === 0) return [NO_MATCH];
   const name = Math.min(40, Math.floor(size.columns / 4));
   const header =
     `   ${fitRight("#", POSITION)} ${fit("ID", ID)}${fit("NAME", name)} ` +
@@ -30,11 +33,11 @@ export function queueScreen({ ui, model, size, now }: Scene, rows: number): read
     ];
   };
   const chosen = selectedJob(ui, model);
-  const window = { at: queue.rows.findIndex(({ id }) => id === chosen), maxRows: rows - 2 };
-  const count = `   ${formatCount(queue.rows.length)} of ${formatCount(queue.total)} pending jobs`;
+  const window = { at: listed.findIndex(({ id }) => id === chosen), maxRows: rows - 2 };
+  const count = `   ${formatCount(listed.length)} of ${formatCount(queue.total)} pending jobs`;
   return [
     plainLine(header, "muted"),
-    ...selectableLines(queue.rows, window, lineOf),
+    ...selectableLines(listed, window, lineOf),
     plainLine(`${count}, in start order`, "muted"),
   ];
 }

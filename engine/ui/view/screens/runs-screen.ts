@@ -5,6 +5,7 @@ import type { Scene } from "../frame.ts";
 import { selectableLines } from "../job-list.ts";
 import { stateTone } from "../job-rows.ts";
 import { bold, type Line, plainLine, span } from "../line.ts";
+import { NO_MATCH } from "../lists/row-filters.ts";
 import { runDate, runTone } from "../runs/run-text.ts";
 import { chosenSchedule, listedRuns, selectedRun } from "../schedule-selection.ts";
 import { backfillText, firingText, runDetails } from "../schedule-text.ts";
@@ -27,6 +28,7 @@ export function runsScreen({ ui, size, now }: Scene, rows: number): readonly Lin
     plainLine("─".repeat(size.columns), "muted"),
   ];
   const chosen = selectedRun(ui);
+  if (chosen === undefined && (ui.draft || ui.filterText)) return [...top, NO_MATCH];
   if (chosen === undefined) return [...top, plainLine("   No runs yet", "muted")];
   const hasSeconds = runs.some(({ scheduledAt }) => scheduledAt % 60_000 >= 1_000);
   const date = hasSeconds ? 21 : 18;

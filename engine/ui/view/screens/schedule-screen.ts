@@ -4,7 +4,8 @@ import { fit, formatClock, type Tone } from "../format.ts";
 import type { Scene } from "../frame.ts";
 import { selectableLines } from "../job-list.ts";
 import { type Line, plainLine, span } from "../line.ts";
-import { chosenSchedule, nameOfSchedule } from "../schedule-selection.ts";
+import { NO_MATCH } from "../lists/row-filters.ts";
+import { chosenSchedule, listedSchedules, nameOfSchedule } from "../schedule-selection.ts";
 import {
   alertKinds,
   backfillText,
@@ -24,11 +25,12 @@ function textCells(columns: number): readonly [number, number] {
 /** The schedules screen: each schedule's next run and recent results. */
 export function scheduleScreen(scene: Scene, rows: number): readonly Line[] {
   const { ui, size } = scene;
-  const { schedules } = ui;
+  const schedules = listedSchedules(ui);
   const [name, when] = textCells(size.columns);
   const titles = `   ${fit("NAME", name)}${fit("SCHEDULE", when)}${fit("NEXT", NEXT)}RECENT RUNS`;
-  if (schedules === null) return [plainLine("   …", "muted")];
+  if (ui.schedules === null) return [plainLine("   …", "muted")];
   const chosen = chosenSchedule(ui);
+  if (chosen === undefined && (ui.draft || ui.filterText)) return [NO_MATCH];
   if (chosen === undefined) {
     return [plainLine("   No schedules yet. See: nl help schedules", "muted")];
   }

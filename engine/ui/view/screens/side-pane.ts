@@ -3,27 +3,21 @@ import { cleanLine } from "../../../lib/clean-text.ts";
 import type { Scene } from "../frame.ts";
 import { commandText, formatLabels } from "../job-columns.ts";
 import { jobDisplayName, runtimeText } from "../job-rows.ts";
-import { bold, EMPTY_LINE, type Line, plainLine, span, spread } from "../line.ts";
+import { bold, EMPTY_LINE, type Line, plainLine, rule, span, spread } from "../line.ts";
 import { logLines } from "../logs/log-lines.ts";
 import { wrapped } from "../logs/log-text.ts";
 import type { Model } from "../model.ts";
 import { originText } from "../runs/run-text.ts";
 import { findJob, selectedJob } from "../selection.ts";
-import type { UiState, View } from "../ui-state.ts";
+import type { UiState } from "../ui-state.ts";
 import { jobUsageLines } from "../usage/usage-lines.ts";
 import { waitReason } from "../wait-reasons.ts";
 import { elementSummary } from "./array-screen.ts";
 import { detailedJob, stateLine } from "./job-screen.ts";
+import { PANE_SHARE, paneRowsBelow, showsPane } from "./pane-layout.ts";
 
-/** The list keeps every column that it has on a narrower screen without the pane. */
-export const PANE_COLUMNS_MIN = 180;
 const LIST_COLUMNS_MIN = 130;
-const PANE_SHARE = 0.33;
 const WRAPPED_ROWS_MAX = 3;
-const WITHOUT_PANE: readonly View[] = ["job", "schedules", "flows"];
-
-const showsPane = ({ hasPane, view }: UiState, columns: number): boolean =>
-  hasPane && columns >= PANE_COLUMNS_MIN && !WITHOUT_PANE.includes(view);
 
 /**
  * The selected job whose details must be loaded; empty if none. The queue needs them even without
@@ -31,27 +25,33 @@ const showsPane = ({ hasPane, view }: UiState, columns: number): boolean =>
  */
 export function previewedJob(ui: UiState, model: Model): string {
   if (ui.view === "job") return ui.jobId;
-  if (!showsPane(ui, ui.size.columns) && ui.view !== "queue") return "";
+  if (!showsPane(ui, ui.size) && ui.view !== "queue") return "";
   const id = selectedJob(ui, model) ?? "";
   return findJob(ui, model, id)?.elements === undefined ? id : "";
 }
 
-/** Draws a list and, on a wide terminal, the selected job's details and output next to it. */
+/** Draws a list and, on a wide terminal, the selected job's details and output next to it. A tall one has the output below. */
 export function withPane(
   scene: Scene,
   rows: number,
-  list: (narrowed: Scene) => readonly Line[],
+  list: (narrowed: Scene, rows: number) => readonly Line[],
 ): readonly Line[] {
   const { ui, model, size } = scene;
-  const id = showsPane(ui, size.columns) ? selectedJob(ui, model) : null;
-  if (id === null) return list(scene);
+  const id = showsPane(ui, size) ? selectedJob(ui, model) : null;
+  if (id === null) return list(scene, rows);
+  const job = detailedJob(ui, model, id);
+  const below = paneRowsBelow(ui, size);
+  if (below > 0) {
+    const lines = list(scene, rows - below);
+    const above = Array.from({ length: rows - below }, (_, at) => lines[at] ?? EMPTY_LINE);
+    return [...above, ...(job ? outputLines(scene, job, below) : [])];
+  }
   const paneColumns = Math.min(
     Math.floor(size.columns * PANE_SHARE),
     size.columns - LIST_COLUMNS_MIN - 1,
   );
   const columns = size.columns - paneColumns - 1;
-  const left = list({ ...scene, size: { ...size, columns } });
-  const job = detailedJob(ui, model, id);
+  const left = list({ ...scene, size: { ...size, columns } }, rows);
   const right = job ? pane({ ...scene, size: { columns: paneColumns, rows } }, job) : [];
   return Array.from({ length: rows }, (_, at) => [
     ...spread(left[at] ?? EMPTY_LINE, [span("│", "muted")], columns + 1),
@@ -60,7 +60,7 @@ export function withPane(
 }
 
 function pane(scene: Scene, job: Job): readonly Line[] {
-  const { ui, model, size } = scene;
+  const { model, size } = scene;
   const paragraph = (text: string, tone: "muted" | "warn"): readonly Line[] =>
     text === ""
       ? []
@@ -76,9 +76,16 @@ function pane(scene: Scene, job: Job): readonly Line[] {
     ...jobUsageLines(job, model.polled.usage),
   ];
   if (job.elements !== undefined) return [...top, ...paragraph(elementSummary(job), "muted")];
+  return [...top, ...outputLines(scene, job, size.rows - top.length)];
+}
+
+function outputLines(scene: Scene, job: Job, rows: number): readonly Line[] {
+  const { ui, size } = scene;
+  if (job.elements !== undefined)
+    return [rule(size.columns, plainLine(elementSummary(job), "muted"))];
   const log = ui.log?.jobId === job.id ? ui.log : null;
   const tail = { ...scene, ui: { ...ui, log, logScroll: 0, search: null } };
-  return [...top, ...logLines(tail, job, size.rows - top.length)];
+  return logLines(tail, job, rows);
 }
 
 function factsText(job: Job): string {

@@ -1,0 +1,95 @@
+import type { Client, Job } from "../engine/client/client.ts";
+import { logLineText } from "../engine/ui/view/log-line-text.ts";
+import type { UiState } from "../engine/ui/view/ui-state.ts";
+import type { Poll } from "./poller.ts";
+import type { TopStore } from "./store.ts";
+
+/** A job's spec as the text of a job file. */
+export type SpecText = (job: Job) => string;
+
+const PAUSE_MILLIS = 1_500;
+/** The server reads every job for a node's load. */
+const LOAD_PAUSE_MILLIS = 30_000;
+const [LOAD_MILLIS, LOAD_BUCKETS] = [3_600_000, 30];
+const LOG_LINES = 1_000;
+
+/** New events would move the rows of a user who has scrolled. */
+export const eventsPoll = (client: Client, store: TopStore): Poll => ({
+  pauseMillis: PAUSE_MILLIS,
+  isWanted: () => store.ui.view === "events" && store.ui.textScroll === 0,
+  async read() {
+    const answer = await client.listEvents({ limit: 0, nodeId: "" });
+    store.setLists({ events: answer.ok ? answer.value.events : null });
+    if (answer.ok || store.ui.view !== "events") return;
+    store.showMessage({ text: `latest events only: ${answer.error.message}`, tone: "warn" });
+  },
+});
+
+/** A denied call is not repeated while the page is open, because each is audited. */
+export function nodeLogPoll(client: Client, store: TopStore): Poll {
+  let deniedAt: UiState["trail"] | null = null;
+  return {
+    pauseMillis: PAUSE_MILLIS,
+    isWanted: () =>
+      store.ui.view === "node-log" && store.ui.textScroll === 0 && store.ui.trail !== deniedAt,
+    key: () => store.ui.nodeId,
+    async read() {
+      const { nodeId: id, trail } = store.ui;
+      const answer = await client.readNodeLog({
+        nodeId: id,
+        lines: LOG_LINES,
+      });
+      if (!answer.ok && answer.error.code === "forbidden") deniedAt = trail;
+      const { lines, note } = answer.ok ? answer.value : { lines: [], note: answer.error.message };
+      store.setLists({
+        nodeLog: {
+          id,
+          notes: note === "" ? [] : [note],
+          lines: lines.map((line) => logLineText(line)),
+        },
+      });
+    },
+  };
+}
+
+export const nodeLoadPoll = (client: Client, store: TopStore): Poll => ({
+  pauseMillis: LOAD_PAUSE_MILLIS,
+  isWanted: () => store.ui.view === "node",
+  key: () => store.ui.nodeId,
+  async read() {
+    const { nodeId } = store.ui;
+    const since = Date.now() - LOAD_MILLIS;
+    const answer = await client.getTimeline({ nodeId, since, buckets: LOAD_BUCKETS, limit: 1 });
+    store.setLists({
+      nodeLoad: answer.ok ? { nodeId, running: answer.value.nodes[0]?.running ?? [] } : null,
+    });
+  },
+});
+
+/** The spec is read once; the reasons for waiting change. */
+export const specPoll = (client: Client, store: TopStore, specText: SpecText): Poll => ({
+  pauseMillis: PAUSE_MILLIS,
+  isWanted: () => store.ui.view === "spec",
+  key: () => store.ui.jobId,
+  async read() {
+    const { jobId: id, spec } = store.ui;
+    let lines = spec?.id === id ? spec.lines : [];
+    if (lines.length === 0) {
+      const found = await client.getJob(id);
+      if (!found.ok) return store.setLists({ spec: { id, notes: [found.error.message], lines } });
+      lines = found.value.job ? specText(found.value.job).trimEnd().split("\n") : [];
+    }
+    store.setLists({ spec: { id, notes: await waitNotes(client, id), lines } });
+  },
+});
+
+async function waitNotes(client: Client, jobId: string): Promise<readonly string[]> {
+  const answer = await client.explainJob(jobId);
+  if (!answer.ok) return [answer.error.message];
+  const { waitingFor, nodes } = answer.value;
+  const byReason = [...Map.groupBy(nodes, ({ reason }) => reason)];
+  const obstacles = byReason.map(
+    ([reason, same]) => `  ${same.map(({ nodeId }) => nodeId).join(", ")}: ${reason}`,
+  );
+  return waitingFor === "" ? [] : [waitingFor, ...obstacles];
+}
