@@ -285,6 +285,7 @@ function requestFor(method: string, target: Target): Uint8Array {
         parameters: {},
       }).finish();
     case JobsService.debugJob.path:
+    case JobsService.writeInput.path:
     case ProgramsService.exchange.path:
       return GetJobRequest.encode({ jobId: longLived[target], stale: false }).finish();
     default:
@@ -312,7 +313,7 @@ function questionFor({ verb, path }: Route, target: Target): readonly [string, R
   if (verb !== "post") return [where, { method }];
   const body = JSON.stringify(bodyFor(path, target));
   return [
-    path.endsWith("/exec") ? path.replace("{id}", longLived[target]) : where,
+    /\/(exec|input)$/.test(path) ? path.replace("{id}", longLived[target]) : where,
     { method, body },
   ];
 }
