@@ -70,12 +70,36 @@ describe.skipIf(isMissing("root", "unshare"))("the launcher of an ordinary user"
   );
 
   test.skipIf(isMissing("strace"))("isolates where pivot_root is impossible", async () => {
-    const failing = ["strace", "-fqqo/dev/null", "-etrace=pivot_root", "-einject=pivot_root:error=EINVAL"];
+    const failing = [
+      "strace",
+      "-fqqo/dev/null",
+      "-etrace=pivot_root",
+      "-einject=pivot_root:error=EINVAL",
+    ];
 
-    const { results, execResult } = await asUser("unshare", [ESCAPE_SCRIPT, "ls /../../home"], failing);
+    const { results, execResult } = await asUser(
+      "unshare",
+      [ESCAPE_SCRIPT, "ls /../../home"],
+      failing,
+    );
 
     expect(results).toMatchObject([{ stdout: "tried\n" }, { exit: { exitCode: 2 } }]);
     expect(execResult.stdout).toBe("mine\n65534\n");
+  });
+
+  test.skipIf(isMissing("perl"))("isolates on a kernel without filters, and says so", async () => {
+    const prctl = process.arch === "arm64" ? 167 : 157;
+    // This filter answers PR_SET_SECCOMP with EINVAL, as such a kernel does.
+    const script = `$filter = pack "(SCCL)*", 0x20,0,0,0, 0x15,0,3,${prctl}, 0x20,0,0,16,
+        0x15,0,1,22, 6,0,0,0x50016, 6,0,0,0x7fff0000;
+      $program = pack "Sx6P", 6, $filter;
+      syscall(${prctl}, 22, 2, $program) == 0 or die $!; exec @ARGV`;
+    const job = "test ! -e /home && grep NoNewPrivs /proc/self/status";
+
+    const { status, results } = await asUser("unshare warm", [job], ["perl", "-e", script]);
+
+    expect(status.detail).toContain("no system call filter");
+    expect(results[0]?.stdout).toBe("NoNewPrivs:\t1\n");
   });
 
   test("restricts the mounts inside a volume, and keeps their own restrictions", async () => {

@@ -62,7 +62,7 @@ function findSource(): Source {
   }
   throw new Error(
     `nl's launcher runs neither from memory (${errors[0]}) nor from ${directories.join(", ")}: ` +
-      "set TMPDIR to a writable directory that allows programs",
+      "set the sysctl vm.memfd_noexec to 1, or see nl help requirements",
   );
 }
 
@@ -74,15 +74,20 @@ function runOnce(source: Source): void {
     plan.expectError(ERRNO.ETXTBSY, "openat", AT_FDCWD, LAUNCHER_PATH, O.WRONLY);
   }
   plan.call("exit", 0);
-  const { success, exitCode, signalCode } = withFiles(source, encodePlan(plan), (fds) =>
-    Bun.spawnSync([LAUNCHER_PATH], {
-      cwd: "/",
-      env: {},
-      stdio: ["ignore", "ignore", "ignore", "ignore", ...fds],
-    }),
-  );
+  const { success, exitCode, signalCode } = withFiles(source, encodePlan(plan), spawnAndWait);
   if (!success) throw new Error(`it ended with ${signalCode ?? exitCode}`);
 }
+
+/** Blocks, so it is only for a plan of a few calls that tests the machine. */
+export const planSucceeds = (plan: Plan): boolean =>
+  withLauncherFiles(encodePlan(plan), spawnAndWait).success;
+
+const spawnAndWait = (fds: readonly number[]): Bun.SyncSubprocess =>
+  Bun.spawnSync([LAUNCHER_PATH], {
+    cwd: "/",
+    env: {},
+    stdio: ["ignore", "ignore", "ignore", "ignore", ...fds],
+  });
 
 function openUnlinked(directory: string): number {
   const path = join(directory, `.${LAUNCHER_NAME}-${crypto.randomUUID()}`);

@@ -1,5 +1,6 @@
+import { planSucceeds } from "./launcher-files.ts";
 import { CAP, ERRNO, PR } from "./linux.ts";
-import type { Plan } from "./plan.ts";
+import { Plan } from "./plan.ts";
 
 export type Capability = keyof typeof CAP;
 
@@ -52,9 +53,24 @@ export function passCapabilities(plan: Plan, kept: readonly Capability[]): void 
   for (const name of kept) plan.call("prctl", PR.CAP_AMBIENT, AMBIENT_RAISE, CAP[name]);
 }
 
+let lacksFilters: boolean | null = null;
+
+/** True unless the kernel says otherwise, so that no other failure removes a job's filter. */
+export function kernelHasFilters(): boolean {
+  if (lacksFilters === null) {
+    const plan = new Plan();
+    // A kernel with filters answers the null pointer with EFAULT.
+    plan.expectError(ERRNO.EINVAL, "prctl", PR.SET_SECCOMP, SECCOMP_MODE_FILTER, 0);
+    plan.call("exit", 0);
+    lacksFilters = planSucceeds(plan);
+  }
+  return !lacksFilters;
+}
+
 export function setFilter(plan: Plan, filter: Uint8Array): void {
   plan.onFailure("cannot set the system call filter");
   plan.call("prctl", PR.SET_NO_NEW_PRIVS, 1);
+  if (!kernelHasFilters()) return;
   const program = [filter.length / FILTER_INSTRUCTION_BYTES, filter];
   plan.call("prctl", PR.SET_SECCOMP, SECCOMP_MODE_FILTER, program);
 }

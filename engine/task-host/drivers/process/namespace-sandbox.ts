@@ -3,7 +3,7 @@ import { err, ok } from "../../../lib/result.ts";
 import { WORK_DIRECTORY } from "../../../model/artifact-paths.ts";
 import { sharedMountRules } from "../allowed-ids.ts";
 import type { Plan } from "../launcher/plan.ts";
-import type { Capability } from "../launcher/privileges.ts";
+import { type Capability, kernelHasFilters } from "../launcher/privileges.ts";
 import { continueBelowInit, dieWithParent, handleStopSignals } from "../launcher/processes.ts";
 import type { Mount, TaskLaunch } from "../task-driver.ts";
 import { becomeTaskUser, confine, runInSandbox, SANDBOX_HOME } from "./confinement.ts";
@@ -52,7 +52,9 @@ export function namespaceSandbox(
   return {
     name,
     programs,
-    caveat: "",
+    get caveat() {
+      return kernelHasFilters() ? "" : "no system call filter, because the kernel lacks seccomp";
+    },
     isNamespace: true,
     ownLimits: !isRoot() && countsProcessesPerSandbox() ? ["pids"] : [],
     enter(launch) {
@@ -73,7 +75,7 @@ function warmPlan(launch: TaskLaunch, enter: WarmPlan["enter"]): WarmPlan | null
   const hasOwnMounts = mounts.some(
     (one) => one !== work && (isOwn(one) || replaced.some((path) => isWithin(one.target, path))),
   );
-  if (hasOwnMounts || mounts.some(mayReplaceStarter)) return null;
+  if (hasOwnMounts || mounts.some(mayReplaceStarter) || !kernelHasFilters()) return null;
   if (spec.network === "bridge" || unsupportedOption(launch) !== null) return null;
   return {
     enter,
