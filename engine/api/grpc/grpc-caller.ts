@@ -27,7 +27,11 @@ export type IdentifyingNode = {
 /** The caller's identity, from the certificate that TLS verified, and the call's deadline. */
 export function callerOf(call: AnyCall, node: IdentifyingNode): Result<Caller, NlError> {
   const identified = identityOf(call, node);
-  if (!identified.ok) return denyCall(call, node, identified.error);
+  if (!identified.ok) {
+    // TLS admits no client without a certificate, so that one has closed its connection since.
+    const hasLeft = call.getAuthContext().sslPeerCertificate === undefined;
+    return hasLeft ? identified : denyCall(call, node, identified.error);
+  }
   const traceId = sentTraceId(call);
   const deadlineMillis = node.clock.monotonicMillis() + timeoutOf(call, node.clock);
   return ok({ ...identified.value, deadlineMillis, signal: null, forwarded: false, traceId });
