@@ -53,6 +53,7 @@ const ONLY_LONG = [
   "tests/integrations/docker-users.test.ts",
   "tests/integrations/openssh.test.ts",
   "tests/integrations/real-programs.test.ts",
+  "tests/integrations/rolling-changes.test.ts",
   "tests/integrations/slurm-comparison.test.ts",
   "tests/integrations/slurm-programs.test.ts",
 ];

@@ -86,18 +86,23 @@ function takeFlag(words: string[], spellings: Spellings, leaf: NlCommand): Given
   const flag = spellings.get(written);
   if (flag === undefined) throw unknownFlag(written, spellings, leaf, words.includes("--"));
   const { name, sets } = flag;
-  if (sets !== null) {
-    if (inline !== undefined) throw new UsageError(`${written} takes no value`);
-    return { name, value: sets };
-  }
+  if (sets !== null && inline === undefined) return { name, value: sets };
+  if (sets !== null) return removedSwitch(word, name, leaf);
   const value = inline ?? (words[0] === "--" ? undefined : words.shift());
-  if (!isValue(name, value)) throw missingValue(written, name, leaf.strict.foreign[written]);
+  if (!isValue(name, value, leaf)) throw missingValue(written, name, leaf.strict.foreign[written]);
   return { name, value };
 }
 
-/** An empty value usually comes from an unset shell variable, so only `--entrypoint` accepts it. */
-const isValue = (name: string, value: string | undefined): value is string =>
-  value !== undefined && (value !== "" || name === "entrypoint");
+/** The only value that a switch can take is the empty one that removes it. */
+function removedSwitch(word: string, name: string, { strict }: NlCommand): Given {
+  if (word === `--${name}=` && strict.removable.includes(name)) return { name, value: false };
+  throw new UsageError(`${word.split("=")[0]} takes no value`);
+}
+
+/** An empty value usually comes from an unset shell variable, so few flags accept it. */
+const isValue = (name: string, value: string | undefined, leaf: NlCommand): value is string =>
+  value !== undefined &&
+  (value !== "" || name === "entrypoint" || leaf.strict.removable.includes(name));
 
 function record(
   occurrences: Map<string, string[]>,

@@ -34,6 +34,8 @@ export type CommandOptions = {
   readonly args?: ArgsDef;
   /** Flags of `args` that may be given more than once. */
   readonly repeat?: readonly string[];
+  /** Flags whose empty value removes a saved one. */
+  readonly removable?: readonly string[];
   readonly positionals?: Positionals;
   /** Short flags that mean a boolean flag unless an address follows: `-a` is `--all` in `nl ps`. */
   readonly alone?: Readonly<Record<string, string>>;
@@ -51,7 +53,7 @@ export type CommandOptions = {
 export type Strictness = Required<
   Pick<
     CommandOptions,
-    "examples" | "repeat" | "alone" | "foreign" | "takesCommand" | "ignoresContext"
+    "examples" | "repeat" | "removable" | "alone" | "foreign" | "takesCommand" | "ignoresContext"
   >
 > & {
   readonly positionals: Positionals;
@@ -99,6 +101,7 @@ export function command(options: CommandOptions): NlCommand {
   const strict: Strictness = {
     examples: options.examples,
     repeat: options.repeat ?? [],
+    removable: options.removable ?? [],
     alone: options.alone ?? {},
     foreign: options.foreign ?? {},
     positionals: options.positionals ?? NO_POSITIONALS,

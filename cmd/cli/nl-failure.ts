@@ -19,3 +19,9 @@ export function orFail<T>(result: Result<T, NlError>): T {
   if (!result.ok) throw new NlFailure(result.error);
   return result.value;
 }
+
+/** For `catch`: returns an expected failure, and throws anything else again. */
+export function asFailure(cause: unknown): NlFailure {
+  if (cause instanceof NlFailure) return cause;
+  throw cause;
+}

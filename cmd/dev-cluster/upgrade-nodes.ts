@@ -6,23 +6,25 @@ import {
   tryStat,
 } from "../../engine/task-host/executable.ts";
 import { Interrupted } from "../cli/interrupted.ts";
-import { nlFailure } from "../cli/nl-failure.ts";
-import { selfCommand } from "../cli/process/self-command.ts";
+import { NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
-import { agentPid, stopAgent } from "../data-root/node-process.ts";
-import { readBootFile, writeBootFile } from "./at-boot/boot-file.ts";
-import { installedService } from "./at-boot/boot-state.ts";
-import { setCronLine } from "./at-boot/cron-line.ts";
-import { NodeUnits } from "./at-boot/node-units.ts";
-import { type BringUp, bringUp, type Up } from "./bring-up.ts";
+import { HostProgress } from "../cluster/add/host-progress.ts";
+import { ConnectedCluster } from "../cluster/rolling/connected-cluster.ts";
+import { roll } from "../cluster/rolling/roll.ts";
+import { RollingLock } from "../cluster/rolling/rolling-lock.ts";
+import { connectTo } from "../connection/connect.ts";
+import { clientDirectory, localRpcAddress } from "../data-root/cluster-file.ts";
+import { agentPid } from "../data-root/node-process.ts";
+import type { BringUp, Up } from "./bring-up.ts";
+import { LocalHost } from "./local-host.ts";
 
 type Agent = { readonly id: string; readonly pid: number };
 
-const STOP_LIMIT_MILLIS = 8_000;
+const TIMEOUT_MILLIS = 120_000;
 
 /** Warns of running nodes that have another build than this command. */
 export function reportOtherBuilds(options: BringUp, up: Up, command: string): void {
-  const agents = outdatedAgents(options).filter(({ pid }) => !isCopy(pid));
+  const agents = otherBuilds(options);
   if (agents.length === 0) return;
   const { steps, world } = options;
   const running = `the nl that runs on ${agents.map(({ id }) => id).join(" ")}`;
@@ -38,33 +40,49 @@ export function reportOtherBuilds(options: BringUp, up: Up, command: string): vo
   steps.warn(`this nl ${relation} ${running}; ${hint}`);
 }
 
-/**
- * Restarts each agent that runs another file than this command, and waits until it is in sync before
- * the next. The leader is last, which saves an election. Task hosts and their tasks keep running.
- */
+/** Restarts each agent that runs another file than this command. Tasks keep running. */
 export async function upgradeNodes(options: BringUp, before: Up): Promise<Up> {
-  const { root, steps, world } = options;
-  const position = ({ id }: Agent): number => Number(id === before.leaderId);
-  const agents = outdatedAgents(options).toSorted((a, b) => position(a) - position(b));
-  if (agents.length === 0) {
+  const { root, cluster, steps, world } = options;
+  const ids = outdatedAgents(options).map(({ id }) => id);
+  if (ids.length === 0) {
     steps.line("  ✓ nothing to upgrade: the running nodes have this build");
-    return before;
+    // An earlier upgrade may still hold the level.
+    if (before.featureLevel >= FEATURE_LEVEL) return before;
   }
-  checkUpgrade(options, agents, before);
-  updateCronLine(options);
-  let { leaderId } = before;
-  for (const { id } of agents) {
-    if (world.interrupted.aborted) throw new Interrupted("to continue: nl up --upgrade");
-    await steps.step(
-      `stopping the agent of ${id}`,
-      () => stopNodeAgent(root, id),
-      () => `stopped the agent of ${id}; its jobs keep running`,
+  rejectDowngrade(before.featureLevel);
+  const outdated = cluster.nodes.filter(({ id }) => ids.includes(id));
+  const hosts = outdated.map((node) => new LocalHost(node, options, true));
+  const addresses = cluster.nodes.map(localRpcAddress);
+  const client = await connectTo(addresses, clientDirectory(root), TIMEOUT_MILLIS);
+  const progress = new HostProgress(world, steps);
+  const connection = { client, world, progress, timeoutMillis: TIMEOUT_MILLIS };
+  const rolling = { goal: "upgraded", progress, interrupted: world.interrupted } as const;
+  try {
+    const results = await RollingLock.during(client, (lock) =>
+      roll(hosts, { ...rolling, cluster: new ConnectedCluster(connection, lock) }),
     );
-    ({ leaderId } = await bringUp({ ...options, only: id, requiresHost: true }));
+    if (world.interrupted.aborted) throw new Interrupted("to continue: nl up --upgrade");
+    const [error] = results.flatMap((result) => result.error ?? []);
+    if (error !== undefined) throw new NlFailure(error);
+    if (ids.length > 0) steps.line(`  ✓ upgraded ${results.map(({ node }) => node).join(" ")}`);
+    const status = await client.getStatus();
+    return status.ok ? { ...before, leaderId: status.value.leaderId } : before;
+  } finally {
+    client.close();
   }
-  steps.line(`  ✓ upgraded ${agents.map(({ id }) => id).join(" ")}`);
-  return { ...before, leaderId };
 }
+
+export function rejectDowngrade(featureLevel: number): void {
+  if (featureLevel <= FEATURE_LEVEL) return;
+  throw nlFailure(
+    "wrong_state",
+    `this nl supports feature level ${FEATURE_LEVEL}, but the cluster is at ${featureLevel}`,
+    "install a newer nl; a cluster cannot be downgraded (nl help upgrades)",
+  );
+}
+
+export const otherBuilds = (options: BringUp): readonly Agent[] =>
+  outdatedAgents(options).filter(({ pid }) => !isCopy(pid));
 
 const outdatedAgents = ({ root, cluster }: BringUp): readonly Agent[] =>
   cluster.nodes.flatMap(({ id }) => {
@@ -85,42 +103,3 @@ function isCopy(pid: number): boolean {
 }
 
 const modifiedAt = (pid: number): number => tryStat(runningExecutable(pid))?.mtimeMs ?? 0;
-
-function checkUpgrade({ root, world }: BringUp, agents: readonly Agent[], up: Up): void {
-  if (up.featureLevel > FEATURE_LEVEL) {
-    throw nlFailure(
-      "wrong_state",
-      `this nl supports feature level ${FEATURE_LEVEL}, but the cluster is at ${up.featureLevel}`,
-      "install a newer nl; a cluster cannot be downgraded (nl help upgrades)",
-    );
-  }
-  if (up.missing.length > 0 && agents.length > 1) {
-    throw nlFailure(
-      "wrong_state",
-      `cannot upgrade without ${up.missing.join(" ")}: restarting another node risks the quorum`,
-      "fix the errors above, or remove the node: nl cluster leave NODE",
-    );
-  }
-  for (const { id } of agents) {
-    const path = installedService(new NodeUnits(root, world.env), id);
-    if (path === null) continue;
-    const hint = "replace the binary that this unit starts, then restart it with systemctl";
-    throw nlFailure("wrong_state", `${id} is run by the service ${path}`, hint);
-  }
-}
-
-/** Otherwise the next boot would start the old build. Units are rewritten when they start. */
-function updateCronLine({ root, steps, world }: BringUp): void {
-  const file = readBootFile(root);
-  const [program = ""] = selfCommand();
-  if (file?.method !== "cron" || file.program === program) return;
-  const changed = setCronLine(root, true, world.env);
-  if (changed.ok) writeBootFile(root, { ...file, program });
-  else steps.warn(`your crontab still starts ${file.program} at boot: ${changed.error}`);
-}
-
-async function stopNodeAgent(root: string, id: string): Promise<void> {
-  const pid = agentPid(root, id);
-  if (pid === null || (await stopAgent(pid, STOP_LIMIT_MILLIS))) return;
-  throw nlFailure("refused", `the agent of ${id} (pid ${pid}) did not exit`, "see: nl status");
-}

@@ -17,9 +17,13 @@ export class ProgressLine {
 
   /** Redraws at most ten times a second. `fraction` is 0 to 1, or null if the total is unknown. */
   show(fraction: number | null, text: string): void {
-    const now = performance.now();
-    if (!this.#world.errIsTerminal || now - this.#drawnAt < REDRAW_MILLIS) return;
-    this.#drawnAt = now;
+    if (performance.now() - this.#drawnAt >= REDRAW_MILLIS) this.draw(fraction, text);
+  }
+
+  /** Like `show`, for a text that no later one may replace for a long time. */
+  draw(fraction: number | null, text: string): void {
+    if (!this.#world.errIsTerminal) return;
+    this.#drawnAt = performance.now();
     this.#isVisible = true;
     const line = fraction === null ? text : `${bar(fraction)} ${text}`;
     this.#world.err(afterControl(CLEAR_LINE, cut(line, this.#world.errColumns - 1)));

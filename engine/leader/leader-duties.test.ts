@@ -2,10 +2,11 @@ import { describe, expect, test } from "bun:test";
 import type { Result } from "../lib/result.ts";
 import type { NlError } from "../model/error-code.ts";
 import { FEATURE_LEVEL } from "../model/feature-level.ts";
-import type { AttemptId, Index, NodeId } from "../model/ids.ts";
+import type { AttemptId, Index, NodeId, UnixMillis } from "../model/ids.ts";
 import { NOTHING_RAN } from "../model/run-facts.ts";
+import { LEVEL_HOLD_USER } from "../model/users/rolling-users.ts";
 import type { Heartbeat, HeartbeatAnswer } from "../platform/control-link.ts";
-import type { AttemptReport } from "../state/command.ts";
+import type { AttemptReport, CommandBody } from "../state/command.ts";
 import type { LeaderDuties } from "./leader-duties.ts";
 import { type Led, LedCluster, registration } from "./testing/led-cluster.ts";
 
@@ -328,4 +329,22 @@ test("the feature level rises when the last node supports it, and not before", (
   levels.push(view.featureLevel);
 
   expect(levels).toEqual([1, 1, 1, 1, FEATURE_LEVEL]);
+});
+
+test("an unfinished upgrade holds the feature level", () => {
+  const cluster = new LedCluster(3);
+  const { replica } = cluster.leading().node;
+  const commit = (body: CommandBody): void => {
+    replica.propose({ principal: "user/admin", body }, () => {});
+    cluster.world.advance(500);
+  };
+  const hold = { credentialId: "token/hold", expiresAt: 8e15 as UnixMillis };
+  for (const id of ["n1", "n2", "n3"]) cluster.register(id, FEATURE_LEVEL - 1);
+  commit({ kind: "add-credential", ...hold, user: LEVEL_HOLD_USER, role: "viewer", note: "" });
+
+  for (const id of ["n1", "n2", "n3"]) cluster.register(id, FEATURE_LEVEL);
+  const held = replica.view.featureLevel;
+  commit({ kind: "revoke-credential", ...hold });
+
+  expect([held, replica.view.featureLevel]).toEqual([FEATURE_LEVEL - 1, FEATURE_LEVEL]);
 });

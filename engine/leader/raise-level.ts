@@ -1,10 +1,11 @@
 import { FEATURE_LEVEL } from "../model/feature-level.ts";
+import { isLevelHeld } from "../state/cluster/level-hold.ts";
 import type { Fact } from "../state/fact.ts";
 import type { Leadership } from "./leadership.ts";
 
 /**
  * Raises the cluster's feature level to the highest that every node supports. A node with an older
- * nl holds it back, as does one started with `nl agent --hold-level`.
+ * nl holds it back, as do a server with `--hold-level` and an unfinished rolling upgrade.
  */
 export class RaiseLevel {
   readonly #leadership: Leadership;
@@ -22,22 +23,29 @@ export class RaiseLevel {
   }
 
   #consider(): void {
-    const { replica, logger } = this.#leadership.options;
+    const { replica, logger, clock } = this.#leadership.options;
     const { view } = replica;
     const levels = [...view.nodes.values()].map(({ featureLevel }) => featureLevel);
     const featureLevel = Math.min(FEATURE_LEVEL, ...levels);
     if (this.#isUnderWay || featureLevel <= view.featureLevel) return;
     this.#isUnderWay = true;
+    if (isLevelHeld(view, clock.now())) {
+      this.#pollLater();
+      return;
+    }
     logger.log("info", "raising the feature level: every node supports it", { featureLevel });
     this.#leadership.propose({ kind: "raise-feature-level", featureLevel }, (proposed) => {
-      this.#isUnderWay = false;
-      if (!proposed.ok) this.#pollLater();
+      if (proposed.ok) this.#isUnderWay = false;
+      else this.#pollLater();
     });
   }
 
   #pollLater(): void {
     if (this.#leadership.hasEnded) return;
     const { membersRetryMillis } = this.#leadership.options.settings;
-    this.#leadership.after(membersRetryMillis, () => this.#consider());
+    this.#leadership.after(membersRetryMillis, () => {
+      this.#isUnderWay = false;
+      this.#consider();
+    });
   }
 }

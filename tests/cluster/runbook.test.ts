@@ -22,7 +22,7 @@ test(
     const flags = `--dir ${lab.path("new")} --listen ${address} --driver process`;
     Bun.spawn(["sh", "-c", `exec ${join} ${flags}`], { env, stdout: "ignore", stderr: "ignore" });
 
-    expect(output.match(/^n\d accepts jobs again$/gm)).toHaveLength(4);
+    expect(output.match(/^local +n\d +restarted$/gm)).toHaveLength(3);
     const client = cluster.client([cluster.addressOf("n1"), cluster.addressOf("n2")]);
     await until("the new server votes", async () => {
       const listed = await client.listMembers();

@@ -6,7 +6,7 @@ const VERBS = new Set(
   `Add Approve Back Cancel Check Convert Copy Create Delete Disable Drain Enable Explain Hold Install Issue
   Kill List Log Manage Monitor Name Pause Print Promote Read Recover Reject Release Reload Remove Rerun
   Restore Resume Retry Revoke Rotate Run Save Send Set Show Start Stop Submit Transfer Undo Validate
-  Verify Wait`.split(/\s+/),
+  Restart Upgrade Verify Wait`.split(/\s+/),
 );
 
 /** Retired wording, with the term to use instead. */

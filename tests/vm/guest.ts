@@ -14,11 +14,20 @@ const POLL_MILLIS = 3_000;
 export class Guest {
   readonly #directory = mkdtempSync(join(tmpdir(), "nl-guest-"));
   readonly #base: BaseDisk;
+  readonly #enter: readonly string[];
   readonly #port = freePort();
   #qemu: Bun.Subprocess | null = null;
 
-  constructor(base: BaseDisk) {
+  /** `enter` runs a command in a network namespace, which the guest can then reach. */
+  constructor(base: BaseDisk, enter: readonly string[] = []) {
     this.#base = base;
+    this.#enter = enter;
+  }
+
+  /** The guest's section of an SSH configuration. */
+  get sshConfig(): string {
+    return `Host guest\nHostName 127.0.0.1\nPort ${this.#port}\nIdentityFile ${this.#base.key}
+      KexAlgorithms curve25519-sha256\nConnectTimeout 30`;
   }
 
   /** Boots with these files in /opt. They arrive on a second disk, which is faster than SSH. */
@@ -26,7 +35,9 @@ export class Guest {
     const { disk, kernel, initrd } = this.#base;
     const archive = join(this.#directory, "files.tar");
     await $`tar -cf ${archive} ${files.flatMap((path) => ["-C", dirname(path), basename(path)])}`;
+    const restrict = this.#enter.length === 0 ? "on" : "off";
     this.#qemu = Bun.spawn([
+      ...this.#enter,
       ...["setpriv", "--pdeathsig=KILL", "qemu-system-x86_64", "-nodefaults", "-display", "none"],
       ...["-accel", "tcg", "-cpu", "max", "-smp", "2", "-m", "4G", "-device", "virtio-rng-pci"],
       ...["-kernel", kernel, "-initrd", initrd, "-append", "root=/dev/vda rw mitigations=off"],
@@ -34,7 +45,7 @@ export class Guest {
       ...[
         "-snapshot",
         "-nic",
-        `user,model=virtio,restrict=on,hostfwd=tcp:127.0.0.1:${this.#port}-:22`,
+        `user,model=virtio,restrict=${restrict},hostfwd=tcp:127.0.0.1:${this.#port}-:22`,
       ],
     ]);
     await this.until("root", "true");
@@ -80,6 +91,7 @@ export class Guest {
       ...["ConnectTimeout=30", "ServerAliveInterval=30", "KexAlgorithms=curve25519-sha256"],
     ].flatMap((option) => ["-o", option]);
     const ssh = [
+      ...this.#enter,
       "ssh",
       "-q",
       "-F",

@@ -1,28 +1,32 @@
+import { nlError } from "../../../engine/model/error-code.ts";
 import { SETTING_ARGS, SETTINGS_REPEAT } from "../../agent/settings/settings.ts";
 import { command, switchFlag, valueFlag } from "../../cli/command.ts";
 import { givenDuration } from "../../cli/input/duration-flag.ts";
 import type { Invocation } from "../../cli/invocation.ts";
-import { orFail } from "../../cli/nl-failure.ts";
+import { asFailure, orFail } from "../../cli/nl-failure.ts";
 import { asTyped } from "../../cli/program-name.ts";
-import { EXIT_FAILED, EXIT_INTERRUPTED, reportError } from "../../cli/report-error.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { World } from "../../cli/world.ts";
 import { expireMembers } from "../../connection/known-members.ts";
 import { withClient } from "../../connection/with-client.ts";
 import { dataRoot } from "../../data-root/data-root.ts";
 import { targetedCluster } from "../../jobs/submit/remedy-hint.ts";
-import { outputFormat, type Printing, printRows } from "../../print/print.ts";
+import { outputFormat } from "../../print/print.ts";
 import { describeTolerance } from "../cluster-members.ts";
-import { type AddPlan, type AddResult, HostAddition } from "./host-addition.ts";
+import { ConnectedCluster } from "../rolling/connected-cluster.ts";
+import { recordHosts } from "../rolling/node-hosts.ts";
+import { listServers } from "../rolling/open-node.ts";
+import { RemoteHost } from "../rolling/remote-host.ts";
+import { reportResults } from "../rolling/report-results.ts";
+import { type HostResult, roll, stepError } from "../rolling/roll.ts";
+import { RollingLock } from "../rolling/rolling-lock.ts";
+import { type AddPlan, HostAddition } from "./host-addition.ts";
 import { HostProgress } from "./host-progress.ts";
 import type { NodeFlags } from "./messages.ts";
 import { readNodeBinary } from "./node-binary.ts";
-import { requireSsh } from "./open-host.ts";
+import { HOSTS_MAX, PARALLEL_HOSTS, requireSsh } from "./open-host.ts";
 import { checkDestination } from "./ssh-session.ts";
 import { Turns } from "./turns.ts";
-
-const HOSTS_MAX = 1_000;
-const PARALLEL_HOSTS = 8;
 
 /** Passed to the host, which validates them. */
 const NODE_ARGS = {
@@ -32,13 +36,17 @@ const NODE_ARGS = {
   ...SETTING_ARGS,
 } as const;
 
+/** A node cannot do without these. */
+const FIXED = ["dir", "roles"];
+
 export const clusterAdd = command({
   name: "add",
-  summary: "Add machines to the cluster over SSH, or upgrade their nodes",
+  summary: "Add machines to the cluster over SSH, or change their settings",
   operation: "Cluster.CreateJoinToken",
   examples: [
     "nl cluster add me@box",
     "nl cluster add --label gpu=a100 --allow gpus gpu1 gpu2",
+    "nl cluster add --slots 8 --label= me@box",
     "nl cluster add --server root@two root@three",
     "nl cluster add --binary nl-linux-arm64 pi@raspberry",
   ],
@@ -49,6 +57,7 @@ export const clusterAdd = command({
     ...NODE_ARGS,
   },
   repeat: SETTINGS_REPEAT,
+  removable: ["config", ...Object.keys(SETTING_ARGS)].filter((name) => !FIXED.includes(name)),
   positionals: { name: "HOST", min: 1, max: HOSTS_MAX },
   run: runAdd,
 });
@@ -56,13 +65,13 @@ export const clusterAdd = command({
 async function runAdd(invocation: Invocation, world: World): Promise<number> {
   const hosts = [...new Set(invocation.positionals)];
   checkArguments(invocation, hosts);
-  const format = outputFormat(invocation);
+  outputFormat(invocation);
   const timeoutMillis = givenDuration("timeout", invocation.text("timeout") ?? "2m");
   requireSsh(world, "nl cluster join");
   const binary = await readNodeBinary(invocation.text("binary"));
   return withClient({ invocation, world }, async (client) => {
     // Fail before any host is contacted if the cluster is down.
-    orFail(await client.listMembers());
+    const servers = await listServers(client);
     const plan: AddPlan = {
       client,
       world,
@@ -72,27 +81,78 @@ async function runAdd(invocation: Invocation, world: World): Promise<number> {
       isServer: invocation.isSet("server"),
       progress: new HostProgress(world),
       logins: new Turns(world.errIsTerminal ? 1 : PARALLEL_HOSTS),
-      serverRestarts: new Turns(1),
+      servers,
+      clusterId: orFail(await client.getStatus()).clusterId,
+      isReboot: false,
       claimed: new Set(),
     };
-    const turns = new Turns(PARALLEL_HOSTS);
-    const results = await Promise.all(
-      hosts.map((host) => turns.take(() => new HostAddition(host, plan).run())),
-    );
-    printRows(results, PRINTING, { invocation, world });
-    const errors = results.flatMap(({ error }) => error ?? []);
-    for (const error of errors) reportError(error, world, format);
+    const exitCode = reportResults(await addHosts(hosts, plan), { invocation, world });
     if (plan.isServer) await reportServers(plan, invocation);
-    if (errors.length === 0) return 0;
-    return world.interrupted.aborted ? EXIT_INTERRUPTED : EXIT_FAILED;
+    return exitCode;
   });
 }
+
+/** New nodes join in parallel. Existing ones are then changed one by one. */
+async function addHosts(hosts: readonly string[], plan: AddPlan): Promise<readonly HostResult[]> {
+  const turns = new Turns(PARALLEL_HOSTS);
+  const additions = new Map(hosts.map((host) => [host, new HostAddition(host, plan)]));
+  const found = await Promise.all(
+    [...additions.values()].map((one) => turns.take(() => one.run())),
+  );
+  const results = found.flatMap((one) => (one instanceof RemoteHost ? [] : one));
+  for (const changed of await changeHosts(
+    found.filter((one) => one instanceof RemoteHost),
+    plan,
+  )) {
+    results.push((await additions.get(changed.host)?.finish(changed)) ?? changed);
+  }
+  const working = results.filter(({ result }) => result !== "failed");
+  await recordHosts(
+    working.flatMap(({ host }) => additions.get(host)?.record ?? []),
+    plan,
+  );
+  return results.sort((a, b) => hosts.indexOf(a.host) - hosts.indexOf(b.host));
+}
+
+async function changeHosts(
+  hosts: readonly RemoteHost[],
+  plan: AddPlan,
+): Promise<readonly HostResult[]> {
+  if (hosts.length === 0) return [];
+  const { client, progress, world } = plan;
+  const rolling = { goal: "upgraded", progress, interrupted: world.interrupted } as const;
+  try {
+    const results = await RollingLock.during(client, (lock) =>
+      roll(hosts, { ...rolling, cluster: new ConnectedCluster(plan, lock) }),
+    );
+    // Programs know only one result for a host that lacks the change.
+    return results.map((one) => (one.result === "skipped" ? notChanged(one) : one));
+  } catch (cause) {
+    const { error } = asFailure(cause);
+    return hosts.map(({ name, nodeId }) => notChanged({ host: name, node: nodeId }, error));
+  }
+}
+
+const notChanged = (
+  row: Omit<HostResult, "result">,
+  cause = nlError("refused", "the change stopped at an earlier host"),
+): HostResult => ({
+  error: stepError(row.host, "change the node", cause),
+  ...row,
+  result: "failed",
+});
 
 function checkArguments(invocation: Invocation, hosts: readonly string[]): void {
   for (const host of hosts) checkDestination(host);
   const single = ["name", "listen"].find((flag) => invocation.isGiven(flag));
   if (single !== undefined && hosts.length > 1) {
     throw new UsageError(`--${single} applies to one host`, "add the hosts one by one");
+  }
+  const mixed = SETTINGS_REPEAT.find(
+    (flag) => invocation.list(flag).length > 1 && invocation.list(flag).includes(""),
+  );
+  if (mixed !== undefined) {
+    throw new UsageError(`--${mixed} has both an empty value, which removes it, and another`);
   }
   const roles = invocation.text("roles");
   if (roles !== null && (roles === "worker") === invocation.isSet("server")) {
@@ -108,7 +168,9 @@ const nodeFlags = (invocation: Invocation): NodeFlags =>
       .filter((name) => invocation.isGiven(name))
       .map((name) => [
         name,
-        invocation.toggle(name) ?? invocation.text(name) ?? invocation.list(name),
+        invocation.toggle(name) === false
+          ? ""
+          : (invocation.toggle(name) ?? invocation.text(name) ?? invocation.list(name)),
       ]),
   );
 
@@ -122,18 +184,3 @@ async function reportServers({ client, world }: AddPlan, invocation: Invocation)
   const voters = members.filter(({ role }) => role === "voter" || role === "leader");
   world.err(`${asTyped(describeTolerance(voters.length), world.env)}\n`);
 }
-
-const PRINTING: Printing<AddResult> = {
-  columns: [
-    { title: "HOST", value: ({ host }) => host },
-    { title: "NODE", value: ({ node }) => node ?? "-" },
-    { title: "RESULT", value: ({ result }) => result },
-  ],
-  data: ({ host, node, result, error }) => ({
-    host,
-    node,
-    result,
-    failedStep: error?.step ?? null,
-  }),
-  name: ({ node }) => node ?? "",
-};

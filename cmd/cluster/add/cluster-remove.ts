@@ -8,13 +8,11 @@ import type { CommandContext } from "../../cli/world.ts";
 import { withClient } from "../../connection/with-client.ts";
 import { awaitLeave, DEADLINE_ARG, leaveDeadline, startLeave } from "../cluster-leave.ts";
 import { HostProgress } from "./host-progress.ts";
-import type { FoundNode, Replies } from "./messages.ts";
+import { type FoundNode, KEEPALIVE_MILLIS, type Replies } from "./messages.ts";
 import { readNodeBinary, requireSystem } from "./node-binary.ts";
 import { greetHost, requireSsh, sendBinary } from "./open-host.ts";
 import { checkDestination, SshSession } from "./ssh-session.ts";
 
-/** The host gives up on a session that is silent for five minutes, and a drain can take longer. */
-const KEEPALIVE_MILLIS = 60_000;
 const LEAVE_HINT = "to remove a node that was installed in another way: nl cluster leave NODE";
 
 export const clusterRemove = command({

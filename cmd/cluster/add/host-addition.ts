@@ -1,56 +1,40 @@
 import type { Client, Member } from "../../../engine/client/client.ts";
-import type { NlError } from "../../../engine/model/error-code.ts";
-import type { JobId, NodeId } from "../../../engine/model/ids.ts";
+import type { JobId } from "../../../engine/model/ids.ts";
 import { isLoopback } from "../../../engine/model/node/is-loopback.ts";
 import { createWaitLimit } from "../../cli/input/wait-timeout.ts";
-import { NlFailure, nlFailure, orFail } from "../../cli/nl-failure.ts";
-import type { World } from "../../cli/world.ts";
+import { asFailure, NlFailure, nlFailure, orFail } from "../../cli/nl-failure.ts";
 import { listenHint } from "../../dev-cluster/listen-host.ts";
 import { awaitMembers } from "../await-members.ts";
 import { joinAddresses, LOOPBACK_ONLY } from "../join-addresses.ts";
-import type { HostProgress } from "./host-progress.ts";
-import type { NodeFlags, Replies } from "./messages.ts";
+import { listServers, openNode } from "../rolling/open-node.ts";
+import { type RemoteChange, RemoteHost } from "../rolling/remote-host.ts";
+import { type HostResult, stepError } from "../rolling/roll.ts";
+import type { Replies } from "./messages.ts";
 import { type NodeBinary, requireSystem } from "./node-binary.ts";
 import { greetHost, sendBinary } from "./open-host.ts";
 import { awaitTestJob, submitTestJob } from "./run-test-job.ts";
 import { SshSession } from "./ssh-session.ts";
-import type { Turns } from "./turns.ts";
 
 /** What all hosts of one command share. */
-export type AddPlan = {
+export type AddPlan = RemoteChange & {
   readonly client: Client;
-  readonly world: World;
   readonly binary: NodeBinary;
-  readonly flags: NodeFlags;
   readonly isServer: boolean;
-  /** The limit of each wait for the cluster. */
-  readonly timeoutMillis: number;
-  readonly progress: HostProgress;
-  /** ssh may prompt for a password or about a host key. */
-  readonly logins: Turns;
-  /** Servers restart one by one, to keep the quorum. */
-  readonly serverRestarts: Turns;
   /** The nodes that hosts have reported as theirs. */
   readonly claimed: Set<string>;
-};
-
-export type AddResult = {
-  readonly host: string;
-  readonly node: string | null;
-  readonly result: "added" | "upgraded" | "unchanged" | "failed";
-  readonly error?: NlError & { readonly step: string };
 };
 
 const TOKEN_MILLIS = 10 * 60_000;
 const REMOVAL_MILLIS = 60_000;
 
-/** Adds or upgrades the node of one host. */
+/** Adds a node to one host, or finds that it has one. */
 export class HostAddition {
   readonly #host: string;
   readonly #plan: AddPlan;
   #step = "connect";
   #session: SshSession | null = null;
   #nodeId: string | null = null;
+  #directory = "";
   #jobId: JobId | null = null;
   #canDiagnose = false;
   /** Set while a failure must be undone: from the creation of the token until the job has run. */
@@ -61,22 +45,24 @@ export class HostAddition {
     this.#plan = plan;
   }
 
-  async run(): Promise<AddResult> {
+  /** What the cluster should record about the host. */
+  get record(): Pick<RemoteHost, "name" | "nodeId" | "directory"> | null {
+    if (this.#nodeId === null) return null;
+    return { name: this.#host, nodeId: this.#nodeId, directory: this.#directory };
+  }
+
+  /** An existing node is returned unchanged. */
+  async run(): Promise<HostResult | RemoteHost> {
     const host = this.#host;
     const { world, client, progress } = this.#plan;
     // A join is undone over the same session.
     const disconnect = (): void => void (this.#joining === null && this.#session?.close());
     world.interrupted.addEventListener("abort", disconnect);
     try {
-      const result = await this.#add();
-      return { host, node: this.#nodeId, result };
+      return await this.#add();
     } catch (cause) {
-      const step = this.#step;
       await this.#undo();
-      if (!(cause instanceof NlFailure)) throw cause;
-      const reason = world.interrupted.aborted ? "interrupted" : cause.error.message;
-      const error = { ...cause.error, step, message: `${host}: cannot ${step}: ${reason}` };
-      return { host, node: this.#nodeId, result: "failed", error };
+      return this.#failed(cause);
     } finally {
       world.interrupted.removeEventListener("abort", disconnect);
       if (this.#jobId !== null) await client.cancelJob(this.#jobId);
@@ -85,27 +71,70 @@ export class HostAddition {
     }
   }
 
-  async #add(): Promise<AddResult["result"]> {
-    const { client, flags, isServer, logins, progress, serverRestarts } = this.#plan;
+  /** Promotes an existing server after its change, because an earlier command may not have. */
+  async finish(changed: HostResult): Promise<HostResult> {
+    if (!this.#plan.isServer || changed.node === null || changed.error) return changed;
+    try {
+      await this.#promote(changed.node);
+      return changed;
+    } catch (cause) {
+      return this.#failed(cause);
+    } finally {
+      this.#plan.progress.end(this.#host);
+    }
+  }
+
+  #failed(cause: unknown): HostResult {
+    const { error } = asFailure(cause);
+    const message = this.#plan.world.interrupted.aborted ? "interrupted" : error.message;
+    const failure = stepError(this.#host, this.#step, { ...error, message });
+    return { host: this.#host, node: this.#nodeId, result: "failed", error: failure };
+  }
+
+  async #add(): Promise<HostResult | RemoteHost> {
+    const { binary, client, flags, isServer, logins, servers } = this.#plan;
     const { session, host } = await logins.take(() => this.#connect());
     this.#begin("check the host");
-    requireSystem(this.#plan.binary, host);
+    requireSystem(binary, host);
     requireRoute(orFail(await client.listMembers()).members, host.connection);
+    const hasOtherBinary = host.sha256 !== "" && host.sha256 !== binary.sha256;
+    const outdated = hasOtherBinary ? await this.#findOutdated() : null;
+    if (outdated !== null) return outdated;
     await this.#copy(session, host.sha256);
     this.#begin("check the host");
-    await session.send("inspect", { flags });
+    await session.send("inspect", { flags, servers });
     const inspected = await session.receive("inspected");
-    const member = await this.#existingMember(inspected);
-    for (const change of inspected.replaced ?? []) progress.warn(this.#host, `this ${change}`);
-    const nodeId = member?.nodeId ?? (await this.#join(session));
+    const existing = await this.#existingHost(inspected);
+    if (existing !== null) return existing;
+    for (const change of inspected.replaced ?? [])
+      this.#plan.progress.warn(this.#host, `this ${change}`);
+    const nodeId = await this.#join(session);
     this.#nodeId = nodeId;
-    const isChanged = await (member?.seat === "voter"
-      ? serverRestarts.take(() => this.#restartVoter(session, nodeId))
-      : this.#start(session, nodeId));
+    await this.#start(session, nodeId);
     this.#joining = null;
     if (isServer) await this.#promote(nodeId);
-    if (member === null) return "added";
-    return isChanged ? "upgraded" : "unchanged";
+    return { host: this.#host, node: nodeId, result: "added" };
+  }
+
+  /** Queries the installed binary, so that the new one is copied only when the host has its turn. */
+  async #findOutdated(): Promise<RemoteHost | null> {
+    const { dir } = this.#plan.flags;
+    const request = { flags: dir === undefined ? {} : { dir } };
+    const opening = { ...this.#plan, binary: null, request, signal: this.#plan.world.interrupted };
+    const open = await openNode(this.#host, opening).catch(asFailure);
+    if (open instanceof NlFailure) return null;
+    await open.session.close();
+    return this.#existingHost({ ...open, isCurrent: false });
+  }
+
+  async #existingHost(inspected: Replies["inspected"]): Promise<RemoteHost | null> {
+    const { directory, isCurrent = false } = inspected;
+    this.#directory = directory;
+    const member = await this.#existingMember(inspected);
+    if (member === null) return null;
+    const { nodeId } = member;
+    this.#nodeId = nodeId;
+    return new RemoteHost({ name: this.#host, nodeId, directory, isCurrent }, this.#plan);
   }
 
   async #connect(): Promise<{ readonly session: SshSession; readonly host: Replies["host"] }> {
@@ -133,7 +162,7 @@ export class HostAddition {
     const { nodeId, clusterId } = node;
     const reject = (problem: string, hint: string): NlFailure =>
       nlFailure("wrong_state", `${directory} contains node ${nodeId}, ${problem}`, hint);
-    if (clusterId !== orFail(await client.getStatus()).clusterId) {
+    if (clusterId !== this.#plan.clusterId) {
       throw reject(`of another cluster (${clusterId})`, "use another directory: --dir DIR");
     }
     const member = orFail(await client.listMembers()).members.find((one) => one.nodeId === nodeId);
@@ -182,42 +211,29 @@ export class HostAddition {
     return nodeId;
   }
 
-  /** Returns whether the binary or the settings have changed. */
-  async #start(session: SshSession, nodeId: string): Promise<boolean> {
+  async #start(session: SshSession, nodeId: string): Promise<void> {
     const { client, progress } = this.#plan;
     this.#begin("start the node");
-    // A new node gets its job before waiting ones can fill it. An old agent must not run it.
-    if (this.#joining !== null) this.#jobId = await submitTestJob(client, nodeId);
-    const servers = orFail(await client.listMembers())
-      .members.filter(({ peerId }) => peerId !== 0)
-      .map((member) => ({ nodeId: member.nodeId as NodeId, address: member.rpcAddress }));
-    await session.send("start", { servers });
-    const { how, warning, isChanged } = await session.receive("started");
+    // The node gets its job before waiting ones can fill it.
+    const jobId = await submitTestJob(client, nodeId);
+    this.#jobId = jobId;
+    await session.send("start", { servers: await listServers(client) });
+    const { how, warning } = await session.receive("started");
     this.#done(`running as a ${how}`);
     if (warning !== "") progress.warn(this.#host, warning);
     this.#begin("run a job");
-    this.#jobId ??= await submitTestJob(client, nodeId);
     const outcome = await awaitTestJob(client, {
-      jobId: this.#jobId,
+      jobId,
       nodeId,
       signal: this.#limit(),
-      isNew: this.#joining !== null,
+      isNew: true,
       readDrivers: async () => {
-        if (!this.#canDiagnose) return [];
+        if (!this.#canDiagnose) return null;
         await session.send("diagnose", {});
         return (await session.receive("diagnosed")).drivers;
       },
     });
     this.#done(`${nodeId} ${outcome}`);
-    return isChanged;
-  }
-
-  /** A drained server runs no job, so that alone does not show that it is back. */
-  async #restartVoter(session: SshSession, nodeId: string): Promise<boolean> {
-    const isChanged = await this.#start(session, nodeId);
-    this.#begin("reach the server");
-    await this.#awaitMember(nodeId, this.#limit(), (member) => member?.active === true);
-    return isChanged;
   }
 
   async #promote(nodeId: string): Promise<void> {

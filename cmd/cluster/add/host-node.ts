@@ -1,12 +1,4 @@
-import {
-  existsSync,
-  linkSync,
-  readdirSync,
-  renameSync,
-  rmdirSync,
-  rmSync,
-  statfsSync,
-} from "node:fs";
+import { existsSync, readdirSync, renameSync, rmdirSync, rmSync, statfsSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { orNull } from "../../../engine/lib/result.ts";
 import { tryParseJson } from "../../../engine/lib/try-parse-json.ts";
@@ -15,7 +7,6 @@ import { directoryOwner } from "../../../engine/node/open-node.ts";
 import type { DriverStatus } from "../../../engine/platform/task-host.ts";
 import { replaceFile } from "../../../engine/storage/small-files/replace-file.ts";
 import { tryReadFile } from "../../../engine/storage/small-files/try-read-file.ts";
-import { hostDrivers } from "../../../engine/task-host/client/host-drivers.ts";
 import { joinedDirectory, ownAddresses, requireServer } from "../../agent/join-defaults.ts";
 import { joinOrMove } from "../../agent/join-or-move.ts";
 import { machineName } from "../../agent/service-unit.ts";
@@ -25,9 +16,11 @@ import { Invocation } from "../../cli/invocation.ts";
 import { nlFailure, orFail } from "../../cli/nl-failure.ts";
 import type { World } from "../../cli/world.ts";
 import { nearestExisting, withoutLinks } from "../../data-root/data-root.ts";
-import { currentTaskHost } from "../../data-root/node-process.ts";
+import { ownDrivers } from "../../data-root/own-drivers.ts";
 import type { FoundNode, NodeFlags, Replies, Requests } from "./messages.ts";
-import { NodeService } from "./node-service.ts";
+import { NodeService, UNSUPERVISED } from "./node-service.ts";
+import { PreviousBinary } from "./previous-binary.ts";
+import { rebootMachine } from "./reboot-machine.ts";
 import { replacedSettings } from "./replaced-settings.ts";
 
 /** `added.json` in the directory of a node that `nl cluster add` installed. */
@@ -48,6 +41,9 @@ export class HostNode {
   readonly #identity: NodeFlags;
   readonly #given: NodeFlags;
   readonly #hadProgram: boolean;
+  readonly #previous: PreviousBinary;
+  /** What `replace` has started, and `keep` saves. */
+  #trial: Installation | null = null;
 
   /** `program` is where the running binary is to be installed. */
   constructor(program: string, flags: NodeFlags, world: World) {
@@ -59,6 +55,7 @@ export class HostNode {
     this.#identity = withoutEmpty({ name, listen });
     this.#given = given;
     this.#hadProgram = existsSync(program);
+    this.#previous = new PreviousBinary(program, this.directory);
   }
 
   /** Changes nothing. Throws if no node can be installed here. */
@@ -88,10 +85,20 @@ export class HostNode {
     return replacedSettings(this.#installation()?.flags ?? {}, this.#flags());
   }
 
-  /** As the task host that gets new jobs reports them. */
-  async drivers(): Promise<readonly DriverStatus[]> {
-    const current = currentTaskHost(dirname(this.directory), basename(this.directory));
-    return (current === null ? null : await hostDrivers(current)) ?? [];
+  isCurrent(servers?: Requests["start"]["servers"]): boolean {
+    const installed = this.#installation();
+    return (
+      installed !== null &&
+      !this.#previous.exists &&
+      this.#service.runs(process.execPath) &&
+      Bun.deepEquals(this.#flags(), installed.flags) &&
+      !this.#service.canImprove(installed) &&
+      (servers === undefined || !this.#hasLost(servers))
+    );
+  }
+
+  drivers(): Promise<readonly DriverStatus[]> {
+    return ownDrivers(dirname(this.directory), basename(this.directory));
   }
 
   /** A server joins as a learner, so that a failure cannot cost the cluster its quorum. */
@@ -124,30 +131,54 @@ export class HostNode {
   }
 
   /** Starts the node with this binary. If an upgraded node does not start, the old one returns. */
-  async start({ servers }: Requests["start"]): Promise<Replies["started"]> {
+  async start(request: Requests["start"]): Promise<Replies["started"]> {
     const before = this.#installation();
-    const flags = this.#flags();
-    const isChanged =
-      this.#learnServers(servers) ||
-      !this.#service.runs(process.execPath) ||
-      !Bun.deepEquals(flags, before?.flags);
-    // After a warning, the host may have been given a service manager.
-    if (!isChanged && before?.warning === "") return { how: before.how, warning: "", isChanged };
-    const previous = `${this.#program}.previous`;
-    rmSync(previous, { force: true });
-    if (this.#hadProgram) linkSync(this.#program, previous);
-    renameSync(process.execPath, this.#program);
-    try {
-      const started = await this.#service.start(flags);
-      this.#save({ machine: machineName(), flags, ...started });
-      return { ...started, isChanged };
-    } catch (error) {
-      if (this.#hadProgram) renameSync(previous, this.#program);
-      if (before !== null && before.how !== "") await this.#service.start(before.flags);
-      throw error;
-    } finally {
-      rmSync(previous, { force: true });
+    if (before !== null && this.isCurrent(request.servers)) {
+      return { how: before.how, warning: before.warning, isChanged: false };
     }
+    try {
+      const started = await this.replace(request);
+      this.keep();
+      return started;
+    } catch (error) {
+      await this.restore();
+      throw error;
+    }
+  }
+
+  /** Restarts the node with this binary and the given flags, until `keep` or `restore`. */
+  async replace({ servers }: Requests["start"]): Promise<Replies["started"]> {
+    const flags = this.#flags();
+    if (this.#hasLost(servers)) new KnownServers(this.directory).learn(servers);
+    this.#previous.save(this.#service.runningBinary);
+    renameSync(process.execPath, this.#program);
+    const started = await this.#service.start(flags);
+    this.#trial = { machine: machineName(), flags, ...started };
+    return { ...started, isChanged: true };
+  }
+
+  keep(): void {
+    if (this.#trial === null) return;
+    this.#save(this.#trial);
+    this.#previous.remove();
+  }
+
+  /** Does nothing unless a change is unfinished. */
+  async restore(): Promise<void> {
+    if (!this.#previous.exists) return;
+    const before = this.#installation();
+    this.#trial = null;
+    this.#previous.reinstall();
+    if (before !== null && before.how !== "") await this.#service.start(before.flags);
+    this.#previous.remove();
+  }
+
+  reboot(request: Requests["reboot"]): void {
+    if (this.#installation()?.how === UNSUPERVISED) {
+      const hint = "install systemd or cron, then repeat nl cluster add";
+      throw nlFailure("wrong_state", "nothing would start the node after a reboot", hint);
+    }
+    rebootMachine(request);
   }
 
   /** Deletes the node that `join` created. */
@@ -160,20 +191,20 @@ export class HostNode {
   /** The reverse of `start`. The directory stays, because it may have the only copy of job data. */
   async uninstall(): Promise<Replies["uninstalled"]> {
     await this.#service.remove();
+    this.#previous.remove();
     if (this.#service.mayShareProgram()) return { keptProgram: this.#program };
     rmSync(this.#program, { force: true });
     orNull(() => rmdirSync(dirname(this.#program)));
     return { keptProgram: "" };
   }
 
-  /** Returns whether the node had lost all servers. Otherwise it learns the others by itself. */
-  #learnServers(servers: Requests["start"]["servers"]): boolean {
+  /** A worker that knows one of the servers learns the others by itself. */
+  #hasLost(servers: Requests["start"]["servers"]): boolean {
     if (!isWorkerOnly(this.directory)) return false;
-    const known = new KnownServers(this.directory);
     const addresses = servers.map(({ address }) => address);
-    if (known.list.some(({ address }) => addresses.includes(address))) return false;
-    known.learn(servers);
-    return true;
+    return !new KnownServers(this.directory).list.some(({ address }) =>
+      addresses.includes(address),
+    );
   }
 
   /** A flag replaces its saved value, and an empty value removes that. */

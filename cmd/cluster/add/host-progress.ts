@@ -12,15 +12,15 @@ export class HostProgress {
   readonly #current = new Map<string, string>();
   #pauses = 0;
 
-  constructor(world: World) {
+  constructor(world: World, steps = new Steps(world)) {
     this.#world = world;
-    this.#steps = new Steps(world);
+    this.#steps = steps;
     this.#line = new ProgressLine(world);
   }
 
   show(host: string, step: string): void {
     this.#current.set(host, `${host}: ${step}`);
-    if (this.#pauses === 0) this.#line.show(null, [...this.#current.values()].join(" · "));
+    if (this.#pauses === 0) this.#line.draw(null, [...this.#current.values()].join(" · "));
   }
 
   done(host: string, text: string): void {

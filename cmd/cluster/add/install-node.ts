@@ -1,11 +1,14 @@
 import { writeSync } from "node:fs";
+import { basename, dirname } from "node:path";
 import { tryParseJson } from "../../../engine/lib/try-parse-json.ts";
 import { command } from "../../cli/command.ts";
 import { createWaitLimit } from "../../cli/input/wait-timeout.ts";
 import { EXIT_FAILED } from "../../cli/report-error.ts";
 import { withRootLock } from "../../data-root/root-lock.ts";
+import { bootId } from "../rolling/boot-id.ts";
+import { testBinary } from "../rolling/test-binary.ts";
 import { HostNode } from "./host-node.ts";
-import { MESSAGE_PREFIX, type Replies, type Requests } from "./messages.ts";
+import { MESSAGE_PREFIX, type Replies, type Requests, ROLLING_PROTOCOL } from "./messages.ts";
 
 /** A connection can vanish without being closed, and must not hold the node's lock for ever. */
 const SILENCE_MILLIS = 300_000;
@@ -28,7 +31,7 @@ export const installNode = command({
       const request = line?.done === false ? Object(tryParseJson(line.value)) : null;
       return request?.kind === "wait" ? next() : request;
     };
-    reply("ready", { protocol: 2 });
+    reply("ready", { protocol: ROLLING_PROTOCOL, bootId: bootId() });
     const first = await next();
     if (first?.kind !== "inspect" && first?.kind !== "find") return EXIT_FAILED;
     const node = new HostNode(invocation.first(), first.flags, world);
@@ -36,7 +39,7 @@ export const installNode = command({
       await withRootLock(node.directory, world, () => uninstall(node, next));
       return 0;
     }
-    const isNew = await withRootLock(node.directory, world, () => install(node, next));
+    const isNew = await withRootLock(node.directory, world, () => install(node, first, next));
     let request = await next();
     for (; request?.kind === "diagnose"; request = await next()) {
       reply("diagnosed", { drivers: await node.drivers() });
@@ -53,13 +56,18 @@ async function uninstall(node: HostNode, next: NextRequest): Promise<void> {
 }
 
 /** Returns whether a new node is running. One that was not reported as started is deleted. */
-async function install(node: HostNode, next: NextRequest): Promise<boolean> {
+async function install(
+  node: HostNode,
+  { servers }: Requests["inspect"],
+  next: NextRequest,
+): Promise<boolean> {
   reply("inspected", {
     node: await node.inspect(),
     directory: node.directory,
     replaced: node.replacedSettings(),
+    isCurrent: node.isCurrent(servers),
   });
-  const request = await next();
+  const request = await serveRolling(node, next);
   if (request?.kind === "start") reply("started", await node.start(request));
   if (request?.kind !== "join") return false;
   const nodeId = await node.join(request, (rpcAddress) => reply("joining", { rpcAddress }));
@@ -70,6 +78,44 @@ async function install(node: HostNode, next: NextRequest): Promise<boolean> {
     return isStarted;
   } finally {
     if (!isStarted) await node.remove();
+  }
+}
+
+/** Returns the first request that is no part of a rolling change. */
+async function serveRolling(node: HostNode, next: NextRequest): Promise<Request | null> {
+  let isReplaced = false;
+  try {
+    for (;;) {
+      const request = await next();
+      switch (request?.kind) {
+        case "replace":
+          isReplaced = true;
+          reply("started", await node.replace(request));
+          continue;
+        case "diagnose":
+          reply("diagnosed", { drivers: await node.drivers() });
+          continue;
+        case "test":
+          await testBinary(dirname(node.directory), basename(node.directory));
+          break;
+        case "keep":
+          node.keep();
+          reply("kept", {});
+          continue;
+        case "restore":
+          await node.restore();
+          break;
+        case "reboot":
+          node.reboot(request);
+          break;
+        default:
+          return request;
+      }
+      reply("done", {});
+    }
+  } finally {
+    // The command may have been killed, or lost its connection.
+    if (isReplaced) await node.restore();
   }
 }
 

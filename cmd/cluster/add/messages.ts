@@ -7,11 +7,17 @@ import type { FlagValue } from "../../cli/invocation.ts";
 /** Marks a host's messages, because its login scripts may print other text. */
 export const MESSAGE_PREFIX = "nl-message ";
 
+/** From this protocol on, a host knows `test`, `replace`, `keep`, `restore` and `reboot`. */
+export const ROLLING_PROTOCOL = 3;
+
+/** The host gives up on a session that is silent for five minutes, and a drain can take longer. */
+export const KEEPALIVE_MILLIS = 60_000;
+
 /** Flags of `nl agent` by name. Their paths and accounts are those of the host. */
 export type NodeFlags = Readonly<Record<string, FlagValue>>;
 
 export type Requests = {
-  readonly inspect: { readonly flags: NodeFlags };
+  readonly inspect: { readonly flags: NodeFlags; readonly servers?: Requests["start"]["servers"] };
   /** Like `inspect`, for a node that is to be uninstalled. */
   readonly find: { readonly flags: NodeFlags };
   /** Keeps the session alive. It has no reply. */
@@ -30,6 +36,14 @@ export type Requests = {
   readonly start: {
     readonly servers: readonly { readonly nodeId: NodeId; readonly address: string }[];
   };
+  /** Fails if the binary cannot run a job. The node keeps running. */
+  readonly test: object;
+  /** Like `start`, but the host restores the node if the session ends before `keep`. */
+  readonly replace: Requests["start"];
+  readonly keep: object;
+  readonly restore: object;
+  /** With `isCheck`, only fails if the machine cannot reboot, or would not start its node. */
+  readonly reboot: { readonly isCheck: boolean };
   /** Requests the state of the started node's drivers. */
   readonly diagnose: object;
   /** Deletes the node that `join` created. The cluster has removed it. */
@@ -51,12 +65,16 @@ export type Replies = {
   /** From the shell: the binary is complete. */
   readonly copied: object;
   /** The binary runs. That of 1.0.0 has no `protocol`, and knows neither `find` nor `diagnose`. */
-  readonly ready: { readonly protocol?: 2 };
+  readonly ready: { readonly protocol?: number; readonly bootId?: string };
+  readonly kept: object;
+  readonly done: object;
   readonly inspected: {
     readonly node: FoundNode | null;
     readonly directory: string;
     /** What the given flags do to the saved ones, as sentences. */
     readonly replaced?: readonly string[];
+    /** The agent runs this binary with these flags. */
+    readonly isCurrent?: boolean;
   };
   readonly diagnosed: { readonly drivers: readonly DriverStatus[] };
   /** `keptProgram` is the path of the binary, or empty if it was deleted. */

@@ -12,6 +12,7 @@ import {
 import { basename, dirname, join } from "node:path";
 import { orNull, type Result } from "../../../engine/lib/result.ts";
 import { tryReadFile } from "../../../engine/storage/small-files/try-read-file.ts";
+import { runningExecutable } from "../../../engine/task-host/executable.ts";
 import { joinedDirectory } from "../../agent/join-defaults.ts";
 import { type Manager, machineName, quoted, unitDirectory } from "../../agent/service-unit.ts";
 import { nlFailure } from "../../cli/nl-failure.ts";
@@ -29,6 +30,9 @@ const START_LIMIT_MILLIS = 60_000;
 const STOP_LIMIT_MILLIS = 30_000;
 const POLL_MILLIS = 100;
 const UNIT = "nl.service";
+
+/** How a node runs that nothing starts at boot. */
+export const UNSUPERVISED = "background process";
 
 type Started = Pick<Replies["started"], "how" | "warning">;
 
@@ -62,6 +66,20 @@ export class NodeService {
   runs(binary: string): boolean {
     const running = statSync(`/proc/${this.#agentPid}/exe`, { throwIfNoEntry: false });
     return running?.ino === statSync(binary).ino;
+  }
+
+  /** Null if the agent is stopped. */
+  get runningBinary(): string | null {
+    const pid = this.#agentPid;
+    return pid === null ? null : runningExecutable(pid);
+  }
+
+  /** Whether the host has been given a service manager or cron since the node was started. */
+  canImprove({ how, warning }: Started): boolean {
+    if (warning === "") return false;
+    const mayUseSystemd = this.#manager === "system" || isLingering(process.env);
+    if (mayUseSystemd && this.#hasSystemd()) return true;
+    return how === UNSUPERVISED && readCronLines(process.env).ok;
   }
 
   /** A machine has one unit of this name, which must not be taken from another node. */
@@ -181,7 +199,7 @@ export class NodeService {
           warning: `${cause}, so nothing restarts the node after a crash`,
         }
       : {
-          how: "background process",
+          how: UNSUPERVISED,
           warning: `${cause} and there is no crontab, so run nl cluster add again after a crash or reboot`,
         };
   }

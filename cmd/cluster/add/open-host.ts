@@ -9,6 +9,9 @@ import type { SshSession } from "./ssh-session.ts";
 
 type Opening = { readonly host: string; readonly progress: HostProgress };
 
+export const HOSTS_MAX = 1_000;
+export const PARALLEL_HOSTS = 8;
+
 const CHUNK_BYTES = 2 ** 20;
 
 export function requireSsh({ env }: Pick<World, "env">, alternative: string): void {

@@ -10,13 +10,15 @@ type TestJob = {
   readonly nodeId: string;
   readonly signal: AbortSignal;
   readonly isNew: boolean;
-  /** Queries the host. Empty if its task host does not respond. */
-  readonly readDrivers: () => Promise<readonly DriverStatus[]>;
+  /** Queries the host. Empty if its task host does not respond, null if that cannot be known. */
+  readonly readDrivers: () => Promise<readonly DriverStatus[] | null>;
 };
 
 const POLL_MILLIS = 250;
 /** A node that runs other jobs for this long, and has no free slot for the test job, evidently works. */
 const BUSY_MILLIS = 10_000;
+/** The age up to which a follower passes on what the leader knows about a node. */
+const REPORT_AGE_MILLIS = 1_500;
 const PRIORITY_MAX = 100;
 
 /** Submits a job that only this node can run. It goes before the jobs that already wait. */
@@ -44,7 +46,8 @@ export async function awaitTestJob(client: Client, test: TestJob): Promise<strin
     if (job === undefined || job.finishedAt > 0) {
       throw nlFailure("refused", describeJob(jobId, job), `see: nl inspect ${jobId}`);
     }
-    const reason = harmlessReason(job, node, performance.now() - startedAt);
+    const waitedMillis = performance.now() - startedAt;
+    const reason = await excuse(client, { job, node, waitedMillis }, test);
     if (reason !== null) return reason;
     await requireAbleNode({ job, node, remedy }, test);
     if (signal.aborted) throw timedOut(job, node, remedy);
@@ -67,7 +70,7 @@ async function requireAbleNode(
 async function requireDriver(job: Job, node: Node, { readDrivers }: TestJob): Promise<void> {
   const fits = (name: string): boolean => driverFits(name, job.spec?.driver ?? "");
   if (node.drivers.some(fits)) return;
-  const drivers = (await readDrivers()).filter(({ name }) => fits(name));
+  const drivers = ((await readDrivers()) ?? []).filter(({ name }) => fits(name));
   if (drivers.length === 0 || drivers.some(({ usable }) => usable)) return;
   const causes = drivers.filter(({ name }) => name !== "plain");
   throw nlFailure(
@@ -78,7 +81,7 @@ async function requireDriver(job: Job, node: Node, { readDrivers }: TestJob): Pr
 }
 
 /** `choice` is the job's driver, which the cluster's defaults may have set. */
-function driverFits(name: string, choice: string): boolean {
+export function driverFits(name: string, choice: string): boolean {
   if (choice === "process") return name === "bubblewrap" || name === "unshare";
   return choice === name || (choice !== "docker" && choice !== "plain");
 }
@@ -86,10 +89,29 @@ function driverFits(name: string, choice: string): boolean {
 const flagHint = (remedy: string): string =>
   remedy.replace(/^(?:restart \S+ with )?nl agent --/, "repeat the command with --");
 
-function harmlessReason(job: Job, node: Node | undefined, waitedMillis: number): string | null {
+/** Where the job cannot start, the probe job that a task host runs for each driver replaces it. */
+async function excuse(
+  client: Client,
+  { job, node, waitedMillis }: { job: Job; node: Node | undefined; waitedMillis: number },
+  { isNew, readDrivers }: TestJob,
+): Promise<string | null> {
   if (job.state !== "pending" || node === undefined || !isConnected(node)) return null;
+  // The last contact may have been with the previous agent.
+  if (!isNew && node.lastHeardMillis + REPORT_AGE_MILLIS > waitedMillis) return null;
   if (node.slots === 0) return "ran no job: it is only a server";
+  const isPaused = orFail(await client.getStatus()).pause !== undefined;
+  const reason = isPaused
+    ? "ran no job: the cluster is paused"
+    : harmlessReason(node, waitedMillis);
+  if (reason === null) return null;
+  const drivers = await readDrivers();
+  const works = drivers?.some(({ name, usable }) => usable && node.drivers.includes(name));
+  return (works ?? node.drivers.length > 0) ? reason : null;
+}
+
+function harmlessReason(node: Node, waitedMillis: number): string | null {
   if (node.eligibility !== "ready") return "ran no job: it is drained";
+  if (node.lowDisk) return "ran no job: its disk is almost full";
   return node.running > 0 && waitedMillis > BUSY_MILLIS ? "runs other jobs" : null;
 }
 

@@ -4,7 +4,8 @@ import { err, ok } from "../../lib/result.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { NOBODY, type PeerId } from "../../model/ids.ts";
 import type { ReplicaStatus } from "../../replica/replica.ts";
-import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
+import { isLevelHeld } from "../../state/cluster/level-hold.ts";
+import type { NodeRecord } from "../../state/cluster-state.ts";
 import { objectStoreMessage, objectStoreWarnings } from "../blobs/object-store-status.ts";
 import { shortageWarnings } from "../blobs/shortage-warnings.ts";
 import { clusterEvents } from "../diagnosis/cluster-events.ts";
@@ -132,7 +133,7 @@ function warnings(
   const found = [...context.warnings()];
   if (status.stopped !== "") found.push(status.stopped);
   const uptimeMillis = context.platform.clock.monotonicMillis() - context.startedAtMillis;
-  const older = uptimeMillis < REGISTERED_MILLIS ? "" : heldBackBy(context.replica.view);
+  const older = uptimeMillis < REGISTERED_MILLIS ? "" : heldBackBy(context);
   if (older !== "") found.push(older);
   found.push(...objectStoreWarnings(context.replica.view));
   found.push(...shortageWarnings(context.replica.view, context.platform.clock.now()));
@@ -158,13 +159,18 @@ function warnings(
 }
 
 /** The nodes that hold back the feature level. Such a node may be permanently down. */
-function heldBackBy({ featureLevel, nodes }: ClusterView): string {
+function heldBackBy({ replica: { view }, platform }: ApiContext): string {
+  const { featureLevel, nodes } = view;
   if (featureLevel >= FEATURE_LEVEL) return "";
   // Level 0 is a bootstrap node that has not registered its feature level yet.
   const older = [...nodes.values()].filter(
     (node) => node.featureLevel > 0 && node.featureLevel < FEATURE_LEVEL,
   );
-  if (older.length === 0) return "";
+  if (older.length === 0) {
+    return isLevelHeld(view, platform.clock.now())
+      ? `feature level ${featureLevel}; an unfinished upgrade holds it back (nl help upgrades)`
+      : "";
+  }
   const names = older.map(({ id }) => id).join(", ");
   const what = older.length === 1 ? "runs an older nl or holds" : "run an older nl or hold";
   return `feature level ${featureLevel}; ${names} ${what} it back`;

@@ -1,6 +1,7 @@
 import {
   ClusterService,
   type ListMembersRequest,
+  type NodeHost,
   type RemoveMemberRequest,
 } from "../../../proto/gen/nl/v1/cluster.ts";
 import { ok } from "../../lib/result.ts";
@@ -25,6 +26,8 @@ export function memberCalls(calls: UnaryCalls, pool: NodePool) {
   };
   return {
     listMembers,
+    listNodeHosts: () => calls.call(ClusterService.listNodeHosts, {}),
+    setNodeHost: (host: NodeHost) => calls.call(ClusterService.setNodeHost, host),
     removeMember: async (request: RemoveMemberRequest): CallResult<{ readonly index: number }> => {
       const listed = await listMembers();
       if (!listed.ok) return listed;

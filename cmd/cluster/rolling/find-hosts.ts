@@ -1,0 +1,118 @@
+import type { Client, Node } from "../../../engine/client/client.ts";
+import { type NlError, nlError } from "../../../engine/model/error-code.ts";
+import { asFailure, nlFailure } from "../../cli/nl-failure.ts";
+import type { BringUp } from "../../dev-cluster/bring-up.ts";
+import { LocalHost } from "../../dev-cluster/local-host.ts";
+import { otherBuilds } from "../../dev-cluster/upgrade-nodes.ts";
+import { ROLLING_PROTOCOL } from "../add/messages.ts";
+import { PARALLEL_HOSTS } from "../add/open-host.ts";
+import { Turns } from "../add/turns.ts";
+import { recordedHosts } from "./node-hosts.ts";
+import { openNode } from "./open-node.ts";
+import type { RollingHost } from "./ports.ts";
+import { type RemoteChange, RemoteHost } from "./remote-host.ts";
+import { type HostResult, stepError } from "./roll.ts";
+
+/** A host from the command line has no node id, and may have the default directory. */
+export type HostAddress = {
+  readonly destination: string;
+  readonly directory: string | null;
+  readonly nodeId: string | null;
+};
+
+type Search = RemoteChange & {
+  readonly client: Client;
+  readonly nodes: readonly Node[];
+  /** These replace the records of their nodes. */
+  readonly given: readonly HostAddress[];
+  /** The nodes of `nl up`, if they belong to this cluster. */
+  readonly local: BringUp | null;
+};
+
+type Found = RollingHost | HostResult;
+
+/** Finds a way to each node, and tries it. Changes nothing. */
+export async function findHosts(search: Search) {
+  const turns = new Turns(PARALLEL_HOSTS);
+  const visit = (address: HostAddress) => turns.take(() => findRemote(address, search));
+  const given = await Promise.all(search.given.map(visit));
+  const covered = new Set(given.filter(isHost).map(({ nodeId }) => nodeId));
+  const records = new Map((await recordedHosts(search.client)).map((one) => [one.nodeId, one]));
+  const others = await Promise.all(
+    search.nodes
+      .filter(({ id }) => !covered.has(id))
+      .map(({ id }) => {
+        const record = records.get(id);
+        return record === undefined ? findLocal(id, search) : visit(record);
+      }),
+  );
+  const all = [...given, ...others];
+  return { hosts: all.filter(isHost), unreached: all.flatMap((one) => (isHost(one) ? [] : one)) };
+}
+
+const isHost = (found: Found): found is RollingHost => !("result" in found);
+
+async function findRemote(address: HostAddress, search: Search): Promise<Found> {
+  const { destination, nodeId } = address;
+  search.progress.show(destination, "connect");
+  try {
+    return await inspectRemote(address, search);
+  } catch (cause) {
+    return unreached(destination, nodeId, asFailure(cause).error);
+  } finally {
+    search.progress.end(destination);
+  }
+}
+
+async function inspectRemote(address: HostAddress, search: Search): Promise<RemoteHost> {
+  const { binary, clusterId, nodes, servers, world } = search;
+  const { destination: name, directory: dir } = address;
+  const request = { flags: dir === null ? {} : { dir }, servers };
+  const open = await openNode(name, {
+    ...search,
+    binary: null,
+    request,
+    signal: world.interrupted,
+  });
+  await open.session.close();
+  const { node, directory, protocol = 0 } = open;
+  const nodeId = address.nodeId ?? nodes.find(({ id }) => id === node?.nodeId)?.id;
+  if (!node?.isManaged || node.clusterId !== clusterId || node.nodeId !== nodeId) {
+    throw nlFailure(
+      "not_found",
+      `${directory} does not contain ${address.nodeId ?? "an added node"} of this cluster`,
+      "name the host and its directory: nl cluster add HOST --dir DIR",
+    );
+  }
+  if (binary === null && protocol < ROLLING_PROTOCOL) {
+    throw nlFailure("wrong_state", "its nl is too old", "first run: nl cluster upgrade");
+  }
+  const isCurrent = binary?.sha256 === open.sha256 && open.isCurrent === true;
+  return new RemoteHost({ name, nodeId: node.nodeId, directory, isCurrent }, search);
+}
+
+async function findLocal(nodeId: string, { local, binary, isReboot }: Search): Promise<Found> {
+  const node = local?.cluster.nodes.find(({ id }) => id === nodeId);
+  if (local === null || node === undefined) {
+    const hint =
+      "if nl cluster add installed it: nl cluster upgrade HOST; otherwise see nl help upgrades";
+    return unreached("-", nodeId, nlError("not_found", "no SSH destination is recorded", hint));
+  }
+  const reject = (reason: string, hint: string): Found =>
+    unreached("local", nodeId, nlError("wrong_state", reason, hint));
+  if (isReboot) return reject("this command runs on its machine", "reboot that yourself");
+  if (binary === null && otherBuilds(local).some(({ id }) => id === nodeId)) {
+    return reject("it runs another build than this nl", "to upgrade it: nl cluster upgrade");
+  }
+  if (binary !== null && !Bun.deepEquals(binary.bytes, await Bun.file(process.execPath).bytes())) {
+    return reject("--binary does not apply to the nodes of nl up", "use: nl up --upgrade");
+  }
+  return new LocalHost(node, local, binary !== null);
+}
+
+const unreached = (host: string, node: string | null, error: NlError): HostResult => ({
+  host,
+  node,
+  result: "skipped",
+  error: stepError(node ?? host, "reach the node", error),
+});

@@ -1,0 +1,152 @@
+import { pause } from "../../../engine/client/pause.ts";
+import type { DriverStatus } from "../../../engine/platform/task-host.ts";
+import { asFailure, NlFailure, nlFailure } from "../../cli/nl-failure.ts";
+import {
+  KEEPALIVE_MILLIS,
+  type NodeFlags,
+  type Replies,
+  type Requests,
+  ROLLING_PROTOCOL,
+} from "../add/messages.ts";
+import type { NodeBinary } from "../add/node-binary.ts";
+import { Turns } from "../add/turns.ts";
+import { bootId } from "./boot-id.ts";
+import { type Logins, type OpenNode, openNode } from "./open-node.ts";
+import type { RollingHost } from "./ports.ts";
+
+export type RemoteChange = Logins & {
+  /** Null keeps the installed binary. */
+  readonly binary: NodeBinary | null;
+  readonly flags: NodeFlags;
+  readonly isReboot: boolean;
+  readonly clusterId: string;
+  readonly servers: Requests["start"]["servers"];
+  readonly timeoutMillis: number;
+};
+
+type Found = Pick<RemoteHost, "name" | "nodeId" | "directory" | "isCurrent">;
+
+const RECONNECT_MILLIS = 3_000;
+/** A host that is restoring its node by itself responds when that has started. */
+const RESTORE_MILLIS = 300_000;
+
+/** A node that `nl cluster add` installed, reached over SSH. */
+export class RemoteHost implements RollingHost {
+  readonly name: string;
+  readonly nodeId: string;
+  readonly directory: string;
+  readonly isCurrent: boolean;
+  readonly #change: RemoteChange;
+  /** A check that has timed out may still wait for its reply. */
+  readonly #calls = new Turns(1);
+  #open: OpenNode | null = null;
+  #keepalive: ReturnType<typeof setInterval> | undefined;
+
+  constructor(found: Found, change: RemoteChange) {
+    this.name = found.name;
+    this.nodeId = found.nodeId;
+    this.directory = found.directory;
+    this.isCurrent = found.isCurrent;
+    this.#change = change;
+  }
+
+  get #canRestore(): boolean {
+    return (this.#open?.protocol ?? 0) >= ROLLING_PROTOCOL;
+  }
+
+  async prepare(): Promise<void> {
+    const { isReboot, progress, world } = this.#change;
+    const open = await this.#connect(world.interrupted);
+    for (const change of open.replaced ?? []) progress.warn(this.name, `this ${change}`);
+    if (this.#canRestore && this.#change.binary !== null) await this.#call("test", {}, "done");
+    if (!isReboot) return;
+    if (open.bootId === bootId()) {
+      throw nlFailure("wrong_state", "this command runs on it", "run it on another machine");
+    }
+    await this.#call("reboot", { isCheck: true }, "done");
+  }
+
+  async restart(): Promise<void> {
+    const { isReboot, progress, servers } = this.#change;
+    if (isReboot) return this.#reboot();
+    const kind = this.#canRestore ? "replace" : "start";
+    const { how, warning } = await this.#call(kind, { servers }, "started");
+    progress.done(this.name, `running as a ${how}`);
+    if (warning !== "") progress.warn(this.name, warning);
+  }
+
+  async readDrivers(): Promise<readonly DriverStatus[] | null> {
+    if (this.#open?.protocol === undefined) return null;
+    return (await this.#call("diagnose", {}, "diagnosed")).drivers;
+  }
+
+  async keep(): Promise<void> {
+    if (this.#canRestore) await this.#call("keep", {}, "kept");
+  }
+
+  async restore(): Promise<void> {
+    if (!this.#canRestore) throw nlFailure("refused", "this binary is too old to restore a node");
+    if ((await this.#call("restore", {}, "done").catch(asFailure)) instanceof NlFailure) {
+      await this.#connect(AbortSignal.timeout(RESTORE_MILLIS));
+      await this.#call("restore", {}, "done");
+    }
+  }
+
+  async close(): Promise<void> {
+    const session = this.#open?.session;
+    this.#open = null;
+    clearInterval(this.#keepalive);
+    await session?.close();
+  }
+
+  async #connect(signal: AbortSignal): Promise<OpenNode> {
+    await this.close();
+    const { flags, clusterId } = this.#change;
+    const request = { flags: { ...flags, dir: this.directory } };
+    const open = await openNode(this.name, { ...this.#change, request, signal });
+    this.#open = open;
+    if (open.node?.nodeId !== this.nodeId || open.node.clusterId !== clusterId) {
+      throw nlFailure("wrong_state", `${this.directory} no longer contains node ${this.nodeId}`);
+    }
+    if (open.protocol !== undefined) {
+      this.#keepalive = setInterval(() => void open.session.send("wait", {}), KEEPALIVE_MILLIS);
+    }
+    return open;
+  }
+
+  /** A machine accepts logins for a while after the request, so only a new boot id counts. */
+  async #reboot(): Promise<void> {
+    const { progress, timeoutMillis, world } = this.#change;
+    const before = this.#open?.bootId;
+    const reply = await this.#call("reboot", { isCheck: false }, "done").catch(asFailure);
+    // The shutdown can end the session before the reply. A rejection has a hint.
+    if (reply instanceof NlFailure && reply.error.hint) throw reply;
+    const signal = AbortSignal.any([world.interrupted, AbortSignal.timeout(timeoutMillis)]);
+    let reason = "it has not shut down";
+    while (!signal.aborted) {
+      await this.close();
+      await pause(RECONNECT_MILLIS, signal);
+      const open = await this.#connect(signal).catch(asFailure);
+      if (open instanceof NlFailure) reason = signal.aborted ? reason : open.message;
+      else if (open.bootId !== before) return progress.done(this.name, "rebooted");
+    }
+    throw nlFailure(
+      "timed_out",
+      `the machine is not back: ${reason}`,
+      "to wait longer: --timeout TIME",
+    );
+  }
+
+  #call<K extends keyof Requests, R extends keyof Replies>(
+    kind: K,
+    request: Requests[K],
+    reply: R,
+  ): Promise<Replies[R]> {
+    return this.#calls.take(async () => {
+      const session = this.#open?.session;
+      if (session === undefined) throw nlFailure("unreachable", "the connection was closed");
+      await session.send(kind, request);
+      return session.receive(reply);
+    });
+  }
+}

@@ -1,0 +1,113 @@
+import type { Client, Node } from "../../../engine/client/client.ts";
+import { succeeds } from "../../../engine/lib/result.ts";
+import { switchFlag } from "../../cli/command.ts";
+import { givenDuration } from "../../cli/input/duration-flag.ts";
+import { ignoringClosedPipe } from "../../cli/interrupted.ts";
+import { orFail } from "../../cli/nl-failure.ts";
+import type { CommandContext } from "../../cli/world.ts";
+import { withClient } from "../../connection/with-client.ts";
+import { readClusterFile } from "../../data-root/cluster-file.ts";
+import { dataRoot } from "../../data-root/data-root.ts";
+import { rejectClusterElsewhere } from "../../data-root/other-machine.ts";
+import { withRootLock } from "../../data-root/root-lock.ts";
+import type { BringUp } from "../../dev-cluster/bring-up.ts";
+import { rejectDowngrade } from "../../dev-cluster/upgrade-nodes.ts";
+import { findNode } from "../../nodes/drain.ts";
+import { outputFormat } from "../../print/print.ts";
+import { Steps } from "../../print/steps.ts";
+import { HostProgress } from "../add/host-progress.ts";
+import type { NodeBinary } from "../add/node-binary.ts";
+import { PARALLEL_HOSTS } from "../add/open-host.ts";
+import { Turns } from "../add/turns.ts";
+import { ConnectedCluster, type Connection } from "./connected-cluster.ts";
+import { findHosts, type HostAddress } from "./find-hosts.ts";
+import { recordHosts } from "./node-hosts.ts";
+import { observeNodes } from "./observe-nodes.ts";
+import { listServers } from "./open-node.ts";
+import { RemoteHost } from "./remote-host.ts";
+import { reportResults } from "./report-results.ts";
+import { type HostResult, previewRoll, type Rolling, roll } from "./roll.ts";
+import { RollingLock } from "./rolling-lock.ts";
+
+type Request = Pick<Connection, "deadline"> & {
+  readonly goal: Rolling["goal"];
+  readonly binary: NodeBinary | null;
+  /** Empty for all nodes. */
+  readonly names: readonly string[];
+  readonly given: readonly HostAddress[];
+};
+
+type Run = Awaited<ReturnType<typeof createRun>>;
+
+export const DRY_RUN_ARG = switchFlag("Connect to the hosts and show the order; change nothing");
+
+/** Runs `nl cluster upgrade` or `nl cluster restart`, and returns the exit code. */
+export function runRolling(request: Request, typed: CommandContext): Promise<number> {
+  const { invocation } = typed;
+  const context = { invocation, world: ignoringClosedPipe(typed.world) };
+  outputFormat(invocation);
+  const timeout = invocation.text("timeout") ?? (request.goal === "rebooted" ? "15m" : "2m");
+  const timeoutMillis = givenDuration("timeout", timeout);
+  return withClient(context, async (client) => {
+    const run = await createRun(client, { ...request, timeoutMillis }, context);
+    if (invocation.isSet("dry-run")) return reportResults(await preview(run), context);
+    const { local, world } = run;
+    const results = await RollingLock.during(client, (lock) =>
+      local === null ? change(run, lock) : withRootLock(local.root, world, () => change(run, lock)),
+    );
+    return reportResults(results, context);
+  });
+}
+
+async function createRun(
+  client: Client,
+  request: Request & Pick<Connection, "timeoutMillis">,
+  { invocation, world }: CommandContext,
+) {
+  const nodes = selectNodes(orFail(await client.listNodes()).nodes, request.names);
+  const { clusterId, featureLevel } = orFail(await client.getStatus());
+  if (request.binary !== null && !invocation.isGiven("binary")) rejectDowngrade(featureLevel);
+  const steps = new Steps(world);
+  const root = dataRoot(invocation.text("data"), world.env);
+  const cluster = orFail(readClusterFile(root));
+  const isHere = cluster?.clusterId === clusterId && succeeds(() => rejectClusterElsewhere(root));
+  const local: BringUp | null = isHere ? { root, cluster, isNew: false, steps, world } : null;
+  return {
+    ...request,
+    client,
+    world,
+    nodes,
+    clusterId,
+    local,
+    flags: {},
+    isReboot: request.goal === "rebooted",
+    servers: await listServers(client),
+    progress: new HostProgress(world, steps),
+    logins: new Turns(world.errIsTerminal ? 1 : PARALLEL_HOSTS),
+  };
+}
+
+const selectNodes = (nodes: readonly Node[], names: readonly string[]): readonly Node[] =>
+  names.length === 0 ? nodes : [...new Set(names.map((name) => findNode(nodes, name)))];
+
+async function preview(run: Run): Promise<readonly HostResult[]> {
+  const { hosts, unreached } = await findHosts(run);
+  return [...previewRoll(hosts, await observeNodes(run.client), run.goal), ...unreached];
+}
+
+async function change(run: Run, lock: RollingLock): Promise<readonly HostResult[]> {
+  const { goal, given, progress, world } = run;
+  const { hosts, unreached } = await findHosts(run);
+  for (const { host, node } of unreached) progress.warn(node ?? host, "not reached, so skipped");
+  const cluster = new ConnectedCluster(run, lock);
+  const results = await roll(hosts, { goal, cluster, progress, interrupted: world.interrupted });
+  if (results.every(({ error }) => error === undefined)) {
+    const names = new Set(given.map(({ destination }) => destination));
+    const remote = hosts.filter((host) => host instanceof RemoteHost);
+    await recordHosts(
+      remote.filter(({ name }) => names.has(name)),
+      run,
+    );
+  }
+  return [...results, ...unreached];
+}
