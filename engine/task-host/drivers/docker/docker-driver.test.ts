@@ -374,7 +374,7 @@ describe("a container that exited while its daemon was down has no result", () =
       "/containers/one/stats": () => measured.resolve(),
       "/containers/one/json": (response) => {
         if (isAway) response.destroy();
-        else response.end(hasExited ? container : running);
+        else response.end(container);
         isAway = false;
       },
       "/containers/one/attach": (response) => {
