@@ -1,4 +1,3 @@
-import { fetchRuntime } from "./release/fetch-runtime.ts";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import type { BunPlugin, CompileBuildOptions } from "bun";
@@ -6,6 +5,7 @@ import { sourceCommit } from "../cmd/cli/source-commit.ts";
 import { bundlePage } from "../engine/ui/web/bundle.ts";
 import { nativeWidth } from "../tui/native-width.ts";
 import { parseWords } from "./command-line.ts";
+import { fetchRuntime } from "./release/fetch-runtime.ts";
 
 /**
  * Builds a self-contained binary at dist/nl, or at the given path. `--target` and `--runtime` build

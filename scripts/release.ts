@@ -1,8 +1,8 @@
-import { fetchRuntime } from "./release/fetch-runtime.ts";
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { $ } from "bun";
 import { parseWords, reject } from "./command-line.ts";
+import { fetchRuntime } from "./release/fetch-runtime.ts";
 import { thirdPartyLicences } from "./release/licences.ts";
 
 /**

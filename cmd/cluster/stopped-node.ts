@@ -1,4 +1,3 @@
-import { rejectNodeElsewhere } from "../data-root/other-machine.ts";
 import { readdirSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { connect as connectTls } from "node:tls";
@@ -10,6 +9,7 @@ import { nodeServerName } from "../../engine/security/certificates/server-name.t
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
+import { rejectNodeElsewhere } from "../data-root/other-machine.ts";
 import { livingProcess } from "../data-root/process-file.ts";
 
 /** Shared checks of the commands that work on the directory of a stopped node. */

@@ -1,6 +1,5 @@
-import { hostname } from "node:os";
-import { otherOrigin } from "../data-root/process-file.ts";
 import { readFile } from "node:fs/promises";
+import { hostname } from "node:os";
 import { join } from "node:path";
 import type { Client } from "../../engine/client/client.ts";
 import type { PoolEvents } from "../../engine/client/node-pool.ts";
@@ -13,11 +12,14 @@ import { NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import {
   advertisedAddresses,
+  agentFile,
+  type LocalCluster,
   localRpcAddress,
-  agentFile, type LocalCluster, readClusterFile,
+  readClusterFile,
 } from "../data-root/cluster-file.ts";
 import { dataRoot } from "../data-root/data-root.ts";
 import { agentPid } from "../data-root/node-process.ts";
+import { otherOrigin } from "../data-root/process-file.ts";
 import { joinedMembers } from "./known-members.ts";
 import { leaderFirst, rememberLeader } from "./last-leader.ts";
 import { credentialDirectory, readRemote } from "./remote-cluster.ts";

@@ -21,4 +21,3 @@ export function rejectNodeElsewhere(directory: string): void {
     "run nl there, or give this machine its own cluster: export NL_DATA_DIR=DIR",
   );
 }
-

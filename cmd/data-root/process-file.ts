@@ -1,5 +1,5 @@
-import { hostname } from "node:os";
 import { linkSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { hostname } from "node:os";
 import { tryParseJson } from "../../engine/lib/try-parse-json.ts";
 import { replaceFile } from "../../engine/storage/small-files/replace-file.ts";
 import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
@@ -22,7 +22,12 @@ export type ProcessRecord = {
  * disk it overwrites in place; the node then frees its reserved space at startup.
  */
 export function writeProcessFile(path: string, pid: number): void {
-  const record: ProcessRecord = { pid, startedTicks: startTicks(pid) ?? "", bootId: bootId(), machine: hostname() };
+  const record: ProcessRecord = {
+    pid,
+    startedTicks: startTicks(pid) ?? "",
+    bootId: bootId(),
+    machine: hostname(),
+  };
   const text = `${JSON.stringify(record)}\n`;
   const suffix = `new-${process.pid}`;
   try {

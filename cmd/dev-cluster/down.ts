@@ -1,4 +1,3 @@
-import { rejectClusterElsewhere } from "../data-root/other-machine.ts";
 import { SHUTDOWN_MILLIS_MAX } from "../../engine/model/node/shutdown.ts";
 import { command, switchFlag } from "../cli/command.ts";
 import { createWaitLimit } from "../cli/input/wait-timeout.ts";
@@ -10,6 +9,7 @@ import { EXIT_FAILED } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
 import { type LocalCluster, readClusterFile } from "../data-root/cluster-file.ts";
 import { dataRoot } from "../data-root/data-root.ts";
+import { rejectClusterElsewhere } from "../data-root/other-machine.ts";
 import { withRootLock } from "../data-root/root-lock.ts";
 import { type Stopped, stopCluster } from "./stop-cluster.ts";
 import { reportStrandedJobs } from "./stranded-jobs.ts";

@@ -1,9 +1,9 @@
-import { rejectClusterElsewhere } from "../data-root/other-machine.ts";
 import { command } from "../cli/command.ts";
 import { ignoringClosedPipe } from "../cli/interrupted.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { dataRoot } from "../data-root/data-root.ts";
 import { agentPid } from "../data-root/node-process.ts";
+import { rejectClusterElsewhere } from "../data-root/other-machine.ts";
 import { withRootLock } from "../data-root/root-lock.ts";
 import { Steps } from "../print/steps.ts";
 import { bringUp } from "./bring-up.ts";

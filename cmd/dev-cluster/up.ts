@@ -1,4 +1,3 @@
-import { rejectClusterElsewhere } from "../data-root/other-machine.ts";
 import { DRIVERS } from "../../engine/model/job-spec.ts";
 import { counted } from "../../engine/ui/view/format.ts";
 import { gpuFlag } from "../agent/settings/gpu-flags.ts";
@@ -24,6 +23,7 @@ import {
 } from "../data-root/cluster-file.ts";
 import { dataRoot, forPeople } from "../data-root/data-root.ts";
 import { agentPid } from "../data-root/node-process.ts";
+import { rejectClusterElsewhere } from "../data-root/other-machine.ts";
 import { withRootLock } from "../data-root/root-lock.ts";
 import { Steps } from "../print/steps.ts";
 import { readBootFile } from "./at-boot/boot-file.ts";

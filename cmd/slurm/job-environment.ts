@@ -1,5 +1,5 @@
-import { hasProxyCredential, isProxyVariable } from "../../engine/model/proxy-variables.ts";
 import { SLURM_PREFIX } from "../../engine/model/ids.ts";
+import { hasProxyCredential, isProxyVariable } from "../../engine/model/proxy-variables.ts";
 import { shellQuote } from "../../engine/model/script-file.ts";
 import { isShellName } from "../../engine/model/variable-name.ts";
 import { inheritedValue } from "../cli/input/invalid-utf8.ts";

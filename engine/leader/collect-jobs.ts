@@ -1,12 +1,12 @@
-import { wholeRun } from "./retention/whole-run.ts";
 import { RETENTION_LEVEL } from "../model/feature-level.ts";
 import type { Index, JobId } from "../model/ids.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
 import type { CollectJobs as Deletion } from "../state/jobs/collect-jobs.ts";
 import { canImport } from "../state/legacy/import-runs.ts";
+import type { Leadership } from "./leadership.ts";
 import { evictionOrder } from "./retention/eviction-order.ts";
 import { ExpiryPass, JOBS_PER_ENTRY_MAX, type Slices } from "./retention/expiry-pass.ts";
-import type { Leadership } from "./leadership.ts";
+import { wholeRun } from "./retention/whole-run.ts";
 import type { LeaderSettings } from "./settings.ts";
 
 /** Limit on the total size of all job specs. Beyond it, finished jobs are deleted. */
@@ -80,7 +80,12 @@ export class CollectJobs {
 
   #nextExpired(): Deletion | null {
     const { replica, settings } = this.#leadership.options;
-    const read = () => ({ view: replica.view, now: replica.time(), settings, endedBy: this.#endedBy });
+    const read = () => ({
+      view: replica.view,
+      now: replica.time(),
+      settings,
+      endedBy: this.#endedBy,
+    });
     this.#pass ??= new ExpiryPass(read).slices();
     const { done, value = null } = this.#pass.next();
     if (done === true) this.#pass = null;
@@ -91,7 +96,9 @@ export class CollectJobs {
     const { settings } = this.#leadership.options;
     const excess = excessOf(view, settings);
     if (excess <= 0) return null;
-    const groups = view.finishedJobs.groups().map((group) => ({ ...group, items: () => view.finishedJobs.of(group.source) }));
+    const groups = view.finishedJobs
+      .groups()
+      .map((group) => ({ ...group, items: () => view.finishedJobs.of(group.source) }));
     // Others do not pay for jobs that are still too new, unless submissions would be rejected.
     const isUrgent = view.jobs.size > settings.jobsMax || view.specBytes > SPEC_BYTES_MAX;
     const order = evictionOrder<Job>(view, { groups, sizeOf: () => 1, jobOf: (job) => job });

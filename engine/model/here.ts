@@ -1,9 +1,9 @@
-import { isProxyVariable } from "./proxy-variables.ts";
 import { GPUS_NEED, HOST_LABEL, type Need, type NodeLabels } from "./constraints.ts";
 import { SPEC_DEFAULTS } from "./job-fields/spec-defaults.ts";
 import type { JobSpec, Resources } from "./job-spec.ts";
 import type { Permissions } from "./permissions.ts";
 import { plainPath } from "./plain-path.ts";
+import { isProxyVariable } from "./proxy-variables.ts";
 import { isRestricted } from "./restricted.ts";
 
 /** The rules for jobs with `here`, which run without a sandbox as their owner's Unix account. */

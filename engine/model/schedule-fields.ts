@@ -99,7 +99,8 @@ export const SCHEDULE_FIELDS = {
     options: { jitterMillis: { type: "duration", default: 0, level: FLOWS_LEVEL } },
   },
   keep: {
-    description: "How long to keep the jobs and output of its runs, such as 90d, or how many runs (`nl help retention`)",
+    description:
+      "How long to keep the jobs and output of its runs, such as 90d, or how many runs (`nl help retention`)",
     flag: "TIME|RUNS",
     options: {
       keepMillis: { type: "duration", default: undefined, level: KEEP_LEVEL },

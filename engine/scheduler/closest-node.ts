@@ -125,7 +125,9 @@ function stepsFor(closest: NodeGap, gaps: readonly NodeGap[]): string {
     gaps.every((gap) => gap.closed === null && commandFor(gap) === command);
   const reopen = reopenCommand(closest);
   return [
-    isAbsent ? `if ${machine} was renamed, submit the job or its schedule again; otherwise add ${machine} with nl cluster add, or ` : "",
+    isAbsent
+      ? `if ${machine} was renamed, submit the job or its schedule again; otherwise add ${machine} with nl cluster add, or `
+      : "",
     ...needs.map(({ condition }) => (condition === undefined ? "" : `${condition}, `)),
     reopen === null ? "" : `${reopen}, and `,
     isForAnyNode ? command : `restart ${node.id} with ${command}`,

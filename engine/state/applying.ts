@@ -1,4 +1,3 @@
-import { enforceTombstoneLimit } from "./lineage/evict-tombstones.ts";
 import { assert } from "../lib/assert.ts";
 import { ACCESS_LEVEL, LINEAGE_LEVEL } from "../model/feature-level.ts";
 import type { AttemptId, Index, PeerId, UnixMillis } from "../model/ids.ts";
@@ -21,6 +20,7 @@ import { withWaitStart } from "./jobs/pending-deadline.ts";
 import { outputsToRecord } from "./jobs/removed-outputs.ts";
 import { submittedSpec } from "./jobs/submitted-spec.ts";
 import { linkBefore8 } from "./legacy/rerun-links.ts";
+import { enforceTombstoneLimit } from "./lineage/evict-tombstones.ts";
 import { lineageToRecord } from "./lineage/run-record.ts";
 import { NODE } from "./nodes/node.ts";
 import { RESERVATION } from "./resources/reservation.ts";

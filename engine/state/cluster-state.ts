@@ -1,4 +1,3 @@
-import type { FinishedJobs } from "./store/finished-jobs.ts";
 import type { Approval } from "../model/approval.ts";
 import type { AttemptId, Index, JobId, NodeId, PeerId, UnixMillis } from "../model/ids.ts";
 import type { JOB_STATES, RunFacts } from "../model/run-facts.ts";
@@ -13,6 +12,7 @@ import type { JobsOfSchedule, ScheduleKey } from "./schedules/scheduled-jobs.ts"
 import type { StateMark } from "./snapshot/state-marks.ts";
 import type { Demand } from "./store/demand.ts";
 import type { ExpiredJob } from "./store/expired-jobs.ts";
+import type { FinishedJobs } from "./store/finished-jobs.ts";
 import type { JobOwners } from "./store/job-owners.ts";
 import type { Held } from "./store/live-attempts.ts";
 import type { ReadyKinds } from "./store/pending-queue.ts";

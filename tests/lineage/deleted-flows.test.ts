@@ -23,7 +23,8 @@ function deploy(nl: EditedCluster, number: number, state: string): void {
 }
 
 function removeJobsAfter(nl: EditedCluster, kept: number): void {
-  for (const jobId of [...nl.state.jobs.keys()].slice(kept)) nl.apply({ kind: "remove-job", jobId });
+  for (const jobId of [...nl.state.jobs.keys()].slice(kept))
+    nl.apply({ kind: "remove-job", jobId });
   nl.reload();
 }
 
@@ -32,20 +33,23 @@ async function read(nl: EditedCluster, flow: string) {
   return found.ok ? { flow: found.value.flow, steps: found.value.steps } : found.error;
 }
 
-test.each(["completed", "failed"])("a deleted flow that %s is read as at level 8", async (state) => {
-  const [before, now] = [new EditedCluster(FLOW_LIFETIME_LEVEL - 1), new EditedCluster()];
-  for (const nl of [before, now]) {
-    deploy(nl, 101, "completed");
-    deploy(nl, 102, state);
-    removeJobsAfter(nl, STEPS.length);
-  }
+test.each(["completed", "failed"])(
+  "a deleted flow that %s is read as at level 8",
+  async (state) => {
+    const [before, now] = [new EditedCluster(FLOW_LIFETIME_LEVEL - 1), new EditedCluster()];
+    for (const nl of [before, now]) {
+      deploy(nl, 101, "completed");
+      deploy(nl, 102, state);
+      removeJobsAfter(nl, STEPS.length);
+    }
 
-  const expected = await read(before, job(102));
+    const expected = await read(before, job(102));
 
-  expect(expected).toMatchObject({ flow: { id: job(102), state } });
-  expect(await read(now, "deploy")).toEqual(expected);
-  expect(await read(now, job(102))).toEqual(expected);
-});
+    expect(expected).toMatchObject({ flow: { id: job(102), state } });
+    expect(await read(now, "deploy")).toEqual(expected);
+    expect(await read(now, job(102))).toEqual(expected);
+  },
+);
 
 test("the name of a deleted flow selects no earlier flow to rerun, only a later one", () => {
   const nl = new EditedCluster();

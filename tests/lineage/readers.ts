@@ -1,4 +1,3 @@
-import { flowById } from "../../engine/state/flows/flow.ts";
 import { getFlow } from "../../engine/api/flows/flows.ts";
 import { rerunFlow } from "../../engine/api/flows/rerun-flow.ts";
 import { listJobs } from "../../engine/api/jobs/list-jobs.ts";
@@ -10,6 +9,7 @@ import type { Index } from "../../engine/model/ids.ts";
 import { jobInputs } from "../../engine/scheduler/inputs/job-inputs.ts";
 import { SCHEDULE_HEALTH } from "../../engine/state/alerts/schedule-health.ts";
 import type { Job } from "../../engine/state/cluster-state.ts";
+import { flowById } from "../../engine/state/flows/flow.ts";
 import { DEAD_LETTER } from "../../engine/state/jobs/dead-letter.ts";
 import { specOf } from "../../engine/state/jobs/spec-of.ts";
 import { taskSpec } from "../../engine/state/jobs/task-spec.ts";

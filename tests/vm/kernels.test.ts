@@ -11,7 +11,8 @@ setDefaultTimeout(1_800_000);
 const TESTS = ["task-driver", "sandbox-escapes", "sandbox-boundary", "launcher", "bridge"];
 
 /** The titles of the tests that depend most on the kernel. Emulation makes the others too slow. */
-const ISOLATION = "reach|network|fork bomb|limit of|CPU limit|as nobody|exec command|were mounted|exit code";
+const ISOLATION =
+  "reach|network|fork bomb|limit of|CPU limit|as nobody|exec command|were mounted|exit code";
 const CORE = `the unshare driver .*(${ISOLATION})|warm unshare.*(reach out|fork bomb)|forbidden|launcher`;
 
 const files = mkdtempSync(join(tmpdir(), "nl-kernels-"));
@@ -38,7 +39,11 @@ stat -c "cgroups of %u" /sys/fs/cgroup/nl
 echo "root: exit $?"`;
 
 test.each<[string, MemoryGuest, string]>([
-  ["6.1 on x64", { release: "bookworm", machine: "amd64" }, `${CORE}|of (the )?unshare|the unshare driver kills a task`],
+  [
+    "6.1 on x64",
+    { release: "bookworm", machine: "amd64" },
+    `${CORE}|of (the )?unshare|the unshare driver kills a task`,
+  ],
   ["5.10 on arm64", { release: "bullseye", machine: "arm64" }, CORE],
 ])("the sandbox holds with Linux %s", async (_, guest, titles) => {
   const output = await runInGuest(guest, files, script(titles));

@@ -7,6 +7,6 @@ export function requireLinux(): void {
     "refused",
     "nl nodes run only on Linux",
     "start nodes in containers, from a clone: scripts/bun run build --linux && docker compose up " +
- "-d --build; or connect to a remote cluster with --addr, --ca-cert, --cert and --key (nl help environment)",
+      "-d --build; or connect to a remote cluster with --addr, --ca-cert, --cert and --key (nl help environment)",
   );
 }

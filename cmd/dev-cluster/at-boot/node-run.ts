@@ -1,4 +1,3 @@
-import { rejectClusterElsewhere } from "../../data-root/other-machine.ts";
 import { nodeEnvironment } from "../../../engine/model/node/runtime-environment.ts";
 import { EXECUTABLE_PATH } from "../../../engine/task-host/executable.ts";
 import { command } from "../../cli/command.ts";
@@ -8,6 +7,7 @@ import { EXIT_FAILED } from "../../cli/report-error.ts";
 import { agentFile, nodeDirectory } from "../../data-root/cluster-file.ts";
 import { dataRoot } from "../../data-root/data-root.ts";
 import { agentPid } from "../../data-root/node-process.ts";
+import { rejectClusterElsewhere } from "../../data-root/other-machine.ts";
 import { writeProcessFile } from "../../data-root/process-file.ts";
 import { requireLocalNode } from "../local-node.ts";
 import { agentOptions, rejectionOf } from "../start-nodes.ts";

@@ -1,4 +1,3 @@
-import { callerProxies, writtenVariables } from "./caller-proxies.ts";
 import { open } from "node:fs/promises";
 import {
   describeDocumentError,
@@ -21,6 +20,7 @@ import { withTypes } from "../../templates/typed-jobs.ts";
 import type { Uploads } from "../../uploads/uploads.ts";
 import { readBatchScript } from "./batch/batch-script.ts";
 import { hasDirectives } from "./batch/directives.ts";
+import { callerProxies, writtenVariables } from "./caller-proxies.ts";
 import { batchScriptHere } from "./here.ts";
 import { inputName, locateError } from "./locate-error.ts";
 import { rejection } from "./spec-values.ts";

@@ -3,10 +3,16 @@ import { Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import { isJobId, type JobId } from "../../model/ids.ts";
-import { DELETED_FLOW, type DeletedFlow } from "../../state/flows/flow.ts";
 import { elementId } from "../../state/arrays/element-id.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { flowsWhere, type Flow, type FlowMember, flowById } from "../../state/flows/flow.ts";
+import {
+  DELETED_FLOW,
+  type DeletedFlow,
+  type Flow,
+  type FlowMember,
+  flowById,
+  flowsWhere,
+} from "../../state/flows/flow.ts";
 import { type Step, stepDependencies } from "../../state/flows/flow-progress.ts";
 import { failsFlow, positionsOf } from "../../state/flows/flow-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
@@ -101,7 +107,10 @@ export function infoOf(view: ClusterView, flow: Flow): FlowInfo {
   };
 }
 
-function deletedFlowMessages(view: ClusterView, flow: DeletedFlow): { flow: FlowInfo; steps: FlowStep[] } {
+function deletedFlowMessages(
+  view: ClusterView,
+  flow: DeletedFlow,
+): { flow: FlowInfo; steps: FlowStep[] } {
   const { jobs, progress, state } = flow;
   const counts: Record<string, number> = {};
   const steps = jobs.flatMap(({ name, jobId }, position) => {
@@ -135,7 +144,9 @@ function storedInfo(flow: Flow, state: string): Omit<FlowInfo, "counts" | "faile
 }
 
 const dependencyNames = ({ jobs }: Flow, step: Step): string[] =>
-  stepDependencies(step).toSorted((a, b) => a - b).map((before) => jobs[before]?.name ?? "");
+  stepDependencies(step)
+    .toSorted((a, b) => a - b)
+    .map((before) => jobs[before]?.name ?? "");
 
 /** The flow remembers how a step finished after its job has been deleted. */
 export function deletedStepOutcome(
@@ -160,10 +171,17 @@ export function findFlow(view: ClusterView, caller: Caller, text: string): Resul
   return found.ok && isDeleted(found.value) ? expiredFlow(found.value.id) : found;
 }
 
-function findFlowOrTombstone(view: ClusterView, caller: Caller, text: string): Result<Flow, NlError> {
-  const known = flowById(view, text) ?? view.records(DELETED_FLOW).get(text) ?? namedFlow(view, caller, text);
+function findFlowOrTombstone(
+  view: ClusterView,
+  caller: Caller,
+  text: string,
+): Result<Flow, NlError> {
+  const known =
+    flowById(view, text) ?? view.records(DELETED_FLOW).get(text) ?? namedFlow(view, caller, text);
   if (known !== undefined) return ok(known);
-  const [first, second] = PREFIX.test(text) ? flowsWhere(view, ({ id }) => id.startsWith(text)) : [];
+  const [first, second] = PREFIX.test(text)
+    ? flowsWhere(view, ({ id }) => id.startsWith(text))
+    : [];
   if (first === undefined) return missingFlow(view, text);
   return second === undefined
     ? ok(first)
@@ -175,8 +193,12 @@ function namedFlow(view: ClusterView, caller: Caller, text: string): Flow | unde
   const isNamed = ({ name }: Pick<Flow, "name">): boolean => name === text;
   const rank = (flow: Flow): number => (isOwner(caller, flow) ? 0 : 2) + (flow.isStepTrial ? 1 : 0);
   let named: Flow | undefined;
-  for (const flow of [...view.records(DELETED_FLOW).values().filter(isNamed), ...flowsWhere(view, isNamed)]) {
-    const order = named === undefined ? 0 : rank(flow) - rank(named) || named.submittedAt - flow.submittedAt;
+  for (const flow of [
+    ...view.records(DELETED_FLOW).values().filter(isNamed),
+    ...flowsWhere(view, isNamed),
+  ]) {
+    const order =
+      named === undefined ? 0 : rank(flow) - rank(named) || named.submittedAt - flow.submittedAt;
     if (order <= 0) named = flow;
   }
   return named;

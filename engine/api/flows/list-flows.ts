@@ -17,14 +17,21 @@ const CURSOR = /^(\d{1,15})\.(\w+)$/;
 
 export const listFlows: Handler<"listFlows"> = async (context, caller, request) => {
   if (request.cursor && !CURSOR.test(request.cursor)) {
-    return failWith("invalid_argument", "cursor: not a cursor of this list", "pass the nextCursor of the previous page");
+    return failWith(
+      "invalid_argument",
+      "cursor: not a cursor of this list",
+      "pass the nextCursor of the previous page",
+    );
   }
   const reading = await readView(context, caller, request.stale);
   return reading.ok ? runInSlices(context, caller, flowPage(reading.value.view, request)) : reading;
 };
 
 /** A caller that passes no cursor may never read a second page, and must not miss running flows. */
-export function* flowPage(view: ClusterView, { name, cursor }: Omit<ListFlowsRequest, "stale">): Sliced<ListFlowsResponse> {
+export function* flowPage(
+  view: ClusterView,
+  { name, cursor }: Omit<ListFlowsRequest, "stale">,
+): Sliced<ListFlowsResponse> {
   const index = view.appliedIndex;
   const fits = name === "" ? () => true : patternTest(name);
   const isNamed = (flow: Flow): boolean => fits(flow.name);
@@ -39,6 +46,10 @@ export function* flowPage(view: ClusterView, { name, cursor }: Omit<ListFlowsReq
     const running = view.index(RUNNING_FLOW).newestFirst(last);
     page.push(...(yield* filterInSlices(running, isMissing, OLDER_RUNNING_MAX)));
   }
-  const flows = yield* mapInSlices(page, ({ jobs }) => jobs.length * STEP_COST, (flow) => infoOf(view, flowById(view, flow.id) ?? flow));
+  const flows = yield* mapInSlices(
+    page,
+    ({ jobs }) => jobs.length * STEP_COST,
+    (flow) => infoOf(view, flowById(view, flow.id) ?? flow),
+  );
   return { flows, index, nextCursor: last && `${last.submittedAt}.${last.id}` };
 }

@@ -32,7 +32,15 @@ export const FLOW_OPERATIONS: readonly Operation[] = [
     roles: USERS,
     route: "GET /v1/flows",
     summary: "List flows, newest first",
-    query: z.strictObject({ name: z.string().default("").describe("* matches any text"), cursor: z.string().optional().describe("Empty for the first page of 2,000 flows, and then the nextCursor of the previous page") }),
+    query: z.strictObject({
+      name: z.string().default("").describe("* matches any text"),
+      cursor: z
+        .string()
+        .optional()
+        .describe(
+          "Empty for the first page of 2,000 flows, and then the nextCursor of the previous page",
+        ),
+    }),
     request: ({ query }) => ({ ...query, stale: false }),
     response: z.looseObject({ flows: z.array(flow), nextCursor: z.string().optional() }),
     toJson: ({ flows, index, nextCursor }) => ({ flows: flows.map(flowRecord), index, nextCursor }),

@@ -59,7 +59,11 @@ export function* mapInSlices<T, R>(
 }
 
 /** The first `limit` items that pass the test, with a pause after each `SLICE_RECORDS` items. */
-export function* filterInSlices<T>(items: Iterable<T>, test: (item: T) => boolean, limit = Infinity): Sliced<T[]> {
+export function* filterInSlices<T>(
+  items: Iterable<T>,
+  test: (item: T) => boolean,
+  limit = Infinity,
+): Sliced<T[]> {
   const found: T[] = [];
   let records = 0;
   for (const item of items) {

@@ -1,4 +1,3 @@
-import { rejectKeep } from "./reject-keep.ts";
 import {
   type ScheduleDefinition as DefinitionMessage,
   SchedulesService,
@@ -45,6 +44,7 @@ import { mayUseAll } from "../secrets/secrets.ts";
 import { compareSchedule, isSameTime } from "./compare-schedule.ts";
 import { editEffects } from "./edits/edit-effects.ts";
 import { intervalStart } from "./interval-start.ts";
+import { rejectKeep } from "./reject-keep.ts";
 import { previewMessage, withDefaults } from "./schedule-message.ts";
 import { renderJobs } from "./schedule-parameters.ts";
 

@@ -6,9 +6,14 @@ import type { PutSchedule } from "../../state/schedules/put-schedule.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 
 /** Rejects a new number of runs that could not be kept. A lower quota blocks no other edit. */
-export function rejectKeep(view: ClusterView, owner: string, { name, order }: PutSchedule): NlError | null {
+export function rejectKeep(
+  view: ClusterView,
+  owner: string,
+  { name, order }: PutSchedule,
+): NlError | null {
   const { keepRuns, jobs } = order;
-  if (keepRuns === undefined || keepRuns === view.records(SCHEDULE).get(name)?.keepRuns) return null;
+  if (keepRuns === undefined || keepRuns === view.records(SCHEDULE).get(name)?.keepRuns)
+    return null;
   const quota = quotaOf(view.records(QUOTA), owner)?.jobs || Infinity;
   const limit = Math.min(quota, LIMITS.finishedJobs);
   const count = keepRuns * jobs.length;

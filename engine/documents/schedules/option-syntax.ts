@@ -93,5 +93,10 @@ function parseKeep(value: unknown): Parsed {
   if (isCount && keepRuns >= 1 && keepRuns <= KEEP_RUNS_MAX) return ok({ keepRuns });
   const millis = parseDuration(value);
   if (millis.ok && millis.value > 0) return ok({ keepMillis: millis.value });
-  return err(specError("keep", `must be a duration such as 12h or 90d, or a number of runs from 1 to ${KEEP_RUNS_MAX}`));
+  return err(
+    specError(
+      "keep",
+      `must be a duration such as 12h or 90d, or a number of runs from 1 to ${KEEP_RUNS_MAX}`,
+    ),
+  );
 }

@@ -162,7 +162,8 @@ describe("other data", () => {
     const holdings = new Holdings(cluster.state, node(1));
     const [user] = holdings.users();
     for (let number = 2; number <= 10_240; number++)
-      for (const held of [user, user?.sources.get("")]) held?.blobs.put(cluster.state, { ...cluster.blob(1), id: blobId(number) });
+      for (const held of [user, user?.sources.get("")])
+        held?.blobs.put(cluster.state, { ...cluster.blob(1), id: blobId(number) });
 
     expect(choose(cluster, { holdings, lackingDiskBytes: 1280 * MIB }).trimmed).toHaveLength(250);
     expect(choose(cluster, { holdings, lackingDiskBytes: 1281 * MIB }).trimmed).toHaveLength(0);

@@ -1,4 +1,3 @@
-import { evictionOrder } from "../retention/eviction-order.ts";
 import { Heap } from "../../lib/heap.ts";
 import type { BlobId } from "../../model/blobs/blob-id.ts";
 import { BUNDLED_BYTES_MAX, bytesOnDisk } from "../../model/blobs/store-limits.ts";
@@ -8,7 +7,14 @@ import type { BlobRecord } from "../../state/blobs/blob.ts";
 import { BlobLifetime } from "../../state/blobs/blob-lifetime.ts";
 import { type OtherCopies, otherCopies } from "../../state/blobs/other-copies.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { type Holdings, isLargeOutput, jobOfBlob, type SourceHoldings, type UserHoldings } from "./holdings.ts";
+import { evictionOrder } from "../retention/eviction-order.ts";
+import {
+  type Holdings,
+  isLargeOutput,
+  jobOfBlob,
+  type SourceHoldings,
+  type UserHoldings,
+} from "./holdings.ts";
 
 export type TrimInput = {
   readonly view: ClusterView;
@@ -238,8 +244,16 @@ const storesMore = (a: Share, b: Share): boolean =>
   a.bytes === b.bytes ? a.principal < b.principal : a.bytes > b.bytes;
 
 function trimmingOrder(view: ClusterView, user: Readonly<UserHoldings>): Iterable<BlobRecord> {
-  const groups = [...user.sources.values()].map((part) => ({ source: part.source, size: part.bytes, items: () => largeOutputsFirst(part) }));
-  return evictionOrder(view, { groups, sizeOf: freedBytes, jobOf: (blob) => jobOfBlob(view, blob) });
+  const groups = [...user.sources.values()].map((part) => ({
+    source: part.source,
+    size: part.bytes,
+    items: () => largeOutputsFirst(part),
+  }));
+  return evictionOrder(view, {
+    groups,
+    sizeOf: freedBytes,
+    jobOf: (blob) => jobOfBlob(view, blob),
+  });
 }
 
 function* largeOutputsFirst(part: Readonly<SourceHoldings>): Generator<BlobRecord> {

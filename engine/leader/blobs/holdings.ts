@@ -1,10 +1,10 @@
-import { type JobSource, sourceName, sourceOf } from "../../state/schedules/job-source.ts";
 import { type BlobId, SEALED_CONTENTS } from "../../model/blobs/blob-id.ts";
 import { bytesOnDisk } from "../../model/blobs/store-limits.ts";
 import { type AttemptId, type NodeId, parseAttemptId } from "../../model/ids.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
 import { isReplicated } from "../../state/blobs/blob-index.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { type JobSource, sourceName, sourceOf } from "../../state/schedules/job-source.ts";
 import { BlobsByAge } from "./blobs-by-age.ts";
 
 /** Reducing a smaller output to the head and tail of both streams would save almost nothing. */
@@ -136,7 +136,12 @@ function ownerPrincipal(view: ClusterView, blob: BlobRecord): string {
 function partFor({ sources }: UserHoldings, job: Job | undefined): SourceHoldings {
   const source = job === undefined ? null : sourceOf(job);
   const name = sourceName(source);
-  const part = sources.get(name) ?? { source, bytes: 0, blobs: new BlobsByAge(), largeOutputs: new BlobsByAge() };
+  const part = sources.get(name) ?? {
+    source,
+    bytes: 0,
+    blobs: new BlobsByAge(),
+    largeOutputs: new BlobsByAge(),
+  };
   sources.set(name, part);
   return part;
 }

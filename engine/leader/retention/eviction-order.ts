@@ -42,7 +42,10 @@ export function* evictionOrder<T>(view: ClusterView, evictable: Evictable<T>): G
 }
 
 /** The most frequent schedule comes first. */
-export function byFrequency<G extends { readonly source: JobSource }>(view: ClusterView, groups: readonly G[]): readonly G[] {
+export function byFrequency<G extends { readonly source: JobSource }>(
+  view: ClusterView,
+  groups: readonly G[],
+): readonly G[] {
   return groups
     .map((group) => ({ group, millis: intervalMillis(view, group.source) }))
     .sort((a, b) => a.millis - b.millis)
@@ -51,7 +54,10 @@ export function byFrequency<G extends { readonly source: JobSource }>(view: Clus
 
 /** No schedule loses its last or unfinished runs, or the inputs of unfinished jobs, while another has more. */
 function* scheduledOrder<T>(view: ClusterView, { groups, jobOf }: Evictable<T>): Generator<T> {
-  const schedules = byFrequency(view, groups.filter(({ source }) => source !== null));
+  const schedules = byFrequency(
+    view,
+    groups.filter(({ source }) => source !== null),
+  );
   const spared: T[] = [];
   const needed: T[] = [];
   for (const { source, items } of schedules) {
@@ -59,7 +65,8 @@ function* scheduledOrder<T>(view: ClusterView, { groups, jobOf }: Evictable<T>):
     const unfinished = unfinishedTimes(view, source);
     for (const item of items()) {
       const job = jobOf(item);
-      if (job?.scheduled && (isOfLastRuns(job) || unfinished.has(job.scheduled.at))) spared.push(item);
+      if (job?.scheduled && (isOfLastRuns(job) || unfinished.has(job.scheduled.at)))
+        spared.push(item);
       else if (isNeeded(view, job)) needed.push(item);
       else yield item;
     }

@@ -20,7 +20,8 @@ export function lastRunsTest(view: ClusterView, source: JobSource): (job: Job) =
   if (schedule === undefined) return () => false;
   const from = startOfLastRuns(view, schedule, Math.min(schedule.keepRuns ?? LAST_RUNS, LAST_RUNS));
   const successAt = lastSuccess(view, schedule)?.at;
-  return ({ scheduled }) => scheduled !== null && (scheduled.at >= from || scheduled.at === successAt);
+  return ({ scheduled }) =>
+    scheduled !== null && (scheduled.at >= from || scheduled.at === successAt);
 }
 
 /** The earliest of the last `count` finished runs that have jobs. Infinite if no run has any. */

@@ -29,19 +29,28 @@ export function retentionRule(input: RetentionInput, source: JobSource): Retenti
   const schedule = keepingSchedule(input.view, source);
   if (schedule === undefined || !hasKeep(schedule)) return clusterRule(input, source);
   const { keepRuns, keepMillis = 0 } = schedule;
-  const rule = keepRuns === undefined ? ageRule(input, source, keepMillis) : countRule(input, schedule, keepRuns);
+  const rule =
+    keepRuns === undefined
+      ? ageRule(input, source, keepMillis)
+      : countRule(input, schedule, keepRuns);
   const unfinished = unfinishedTimes(input.view, schedule);
   return { ...rule, hasExpired: (job) => !unfinished.has(timeOf(job)) && rule.hasExpired(job) };
 }
 
-export const hasKeep = ({ keepRuns, keepMillis }: Schedule): boolean => (keepRuns ?? keepMillis) !== undefined;
+export const hasKeep = ({ keepRuns, keepMillis }: Schedule): boolean =>
+  (keepRuns ?? keepMillis) !== undefined;
 
-function ageRule({ view, now, settings }: RetentionInput, source: JobSource, millis: number): RetentionRule {
+function ageRule(
+  { view, now, settings }: RetentionInput,
+  source: JobSource,
+  millis: number,
+): RetentionRule {
   const before = now - millis;
   const isOfLastRuns = lastRunsTest(view, settings.keepsLastRuns ? source : null);
   return {
     before,
-    hasExpired: (job) => finishTime(job) < before && !isOfLastRuns(job) && mayExpire(view, job, before),
+    hasExpired: (job) =>
+      finishTime(job) < before && !isOfLastRuns(job) && mayExpire(view, job, before),
   };
 }
 

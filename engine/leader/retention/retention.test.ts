@@ -2,9 +2,9 @@ import { describe, expect, test } from "bun:test";
 import { noChanges } from "../../model/blobs/blob-sync.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
+import type { CommandBody } from "../../state/command.ts";
 import { FLOW } from "../../state/flows/flow.ts";
 import { SCHEDULE, type Schedule, type ScheduleSpec } from "../../state/schedules/schedule.ts";
-import type { CommandBody } from "../../state/command.ts";
 import { blobId, MIB, StoredData } from "../../state/testing/stored-data.ts";
 import { job, node, nodeInfo } from "../../state/testing/test-cluster.ts";
 import { submitSteps } from "../../state/testing/test-flow.ts";
@@ -32,7 +32,15 @@ class Runs extends StoredData {
     const { revision } = this.state.records(SCHEDULE).get(name) as Schedule;
     const times = { instant: this.now, nextAt: (this.now + MINUTE) as UnixMillis, missedAt: null };
     const ids = { jobIds: [job(number)], flowId: job(number) };
-    this.run({ kind: "fire-schedule", name, revision, cause: "due", ...times, ...ids, mayChangeAny: false });
+    this.run({
+      kind: "fire-schedule",
+      name,
+      revision,
+      cause: "due",
+      ...times,
+      ...ids,
+      mayChangeAny: false,
+    });
   }
 
   runEvery(millis: number, name: string, numbers: readonly number[], exitCode = 0): void {
@@ -53,8 +61,13 @@ class Runs extends StoredData {
     const replica = { view: this.state, time: () => this.now, status: () => ({ strayClocks: [] }) };
     // Only what the duty uses.
     const leadership = {
-      options: { replica, logger: { log: () => {} }, settings: { ...LEADER_DEFAULTS, ...settings } },
-      after: (millis: number, callback: () => void) => timers.push({ at: this.now + millis, callback }),
+      options: {
+        replica,
+        logger: { log: () => {} },
+        settings: { ...LEADER_DEFAULTS, ...settings },
+      },
+      after: (millis: number, callback: () => void) =>
+        timers.push({ at: this.now + millis, callback }),
       propose: (body: CommandBody, done: (result: { ok: boolean }) => void) => {
         done({ ok: this.run(body).kind === "ok" });
         afterEntry();
@@ -153,7 +166,11 @@ describe("the most frequent schedule loses its runs first", () => {
     const runs = mixed();
     for (const number of range(21, 50)) runs.store(number, 1);
 
-    expect(runs.kept({ finishedMax: 24 })).toEqual([...range(1, 7), ...range(11, 15), ...range(39, 50)]);
+    expect(runs.kept({ finishedMax: 24 })).toEqual([
+      ...range(1, 7),
+      ...range(11, 15),
+      ...range(39, 50),
+    ]);
   });
 
   test("at its owner's quota, which counts only what the cluster would delete", () => {
@@ -169,8 +186,16 @@ describe("the most frequent schedule loses its runs first", () => {
     const { state: view, now } = mixed();
 
     const { trimmed } = chooseTrimmed({
-      view, now, suspects: new Set(), holdings: new Holdings(view, node(1)), excessBytes: 6 * MIB,
-      lackingDiskBytes: 0, isCopyDue: () => false, spareBytes: new Map(), moving: new Set(), mayMove: () => true,
+      view,
+      now,
+      suspects: new Set(),
+      holdings: new Holdings(view, node(1)),
+      excessBytes: 6 * MIB,
+      lackingDiskBytes: 0,
+      isCopyDue: () => false,
+      spareBytes: new Map(),
+      moving: new Set(),
+      mayMove: () => true,
     });
 
     expect(trimmed.map((blob) => Number(jobOfBlob(view, blob)?.id))).toEqual([11, 12, 1, 3, 4, 13]);
@@ -184,7 +209,8 @@ test("a flow that lost its jobs at level 8 is deleted after the retention period
   empty.cancel("a");
   empty.remove("a");
   const featureLevel = FEATURE_LEVEL;
-  for (const i of [1, 2, 3]) runs.run({ kind: "register-node", node: nodeInfo(i, { featureLevel }) });
+  for (const i of [1, 2, 3])
+    runs.run({ kind: "register-node", node: nodeInfo(i, { featureLevel }) });
   runs.run({ kind: "raise-feature-level", featureLevel });
 
   runs.kept();

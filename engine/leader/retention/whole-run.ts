@@ -22,5 +22,7 @@ function elementsOf(view: ClusterView, job: Job): readonly Job[] {
   const created = job.links?.elements?.created ?? 0;
   const array = created === 0 ? null : specOf(job.spec).array;
   if (array === null) return [];
-  return Array.from({ length: created }, (_, i) => array.only[i] ?? i).flatMap((index) => view.element(job.id, index) ?? []);
+  return Array.from({ length: created }, (_, i) => array.only[i] ?? i).flatMap(
+    (index) => view.element(job.id, index) ?? [],
+  );
 }

@@ -85,8 +85,14 @@ function removalObstacle({ jobId, directory }: RemovedInput): InputObstacle {
 
 /** A dependency ran again after the job was submitted. */
 function approvalObstacle({ gate, becauseOf }: OldApproval): InputObstacle {
-  const words = becauseOf === null ? `approvals up to ${gate} cannot be checked because the record of the flow has expired` : `${becauseOf} has changed since ${gate} was approved`;
-  const remedy = becauseOf === null ? "submit the flow again" : "request a new approval with nl flow rerun --failed";
+  const words =
+    becauseOf === null
+      ? `approvals up to ${gate} cannot be checked because the record of the flow has expired`
+      : `${becauseOf} has changed since ${gate} was approved`;
+  const remedy =
+    becauseOf === null
+      ? "submit the flow again"
+      : "request a new approval with nl flow rerun --failed";
   const failure = `${words}; ${remedy}`;
   return { kind: "removed", isNotFound: false, words, failure, recomputable: [], reruns: [] };
 }

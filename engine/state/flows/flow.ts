@@ -1,7 +1,7 @@
-import { FlowIndex, type FlowPosition } from "../lineage/flow-index.ts";
 import { FLOW_LIFETIME_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../cluster-state.ts";
+import { FlowIndex, type FlowPosition } from "../lineage/flow-index.ts";
 import type { FieldsOf } from "../store/later-fields.ts";
 import { type Field, flag, later, list, number, text, word } from "../store/record-fields.ts";
 import { indexedKind, recordKind } from "../store/record-kind.ts";
@@ -51,27 +51,33 @@ const fields: FieldsOf<Flow> = {
 };
 
 /** See `lineage/flow-lifetime.ts`. A job from an earlier feature level may have lost its flow. */
-export const FLOW = indexedKind(recordKind<Flow>({
-  name: "flow",
-  number: 24,
-  level: 3,
-  deletion: { newestKept: "flows", belowLevel: FLOW_LIFETIME_LEVEL },
-  isRestored: true,
-  fields,
-}), () => new FlowIndex());
+export const FLOW = indexedKind(
+  recordKind<Flow>({
+    name: "flow",
+    number: 24,
+    level: 3,
+    deletion: { newestKept: "flows", belowLevel: FLOW_LIFETIME_LEVEL },
+    isRestored: true,
+    fields,
+  }),
+  () => new FlowIndex(),
+);
 
 /**
  * The current version of a flow that has not finished. `FLOW` is written only when the flow is
  * submitted and when it finishes.
  */
-export const RUNNING_FLOW = indexedKind(recordKind<Flow>({
-  name: "running-flow",
-  number: 40,
-  level: PIPELINES_LEVEL,
-  deletion: "by-command",
-  isRestored: true,
-  fields,
-}), () => new FlowIndex());
+export const RUNNING_FLOW = indexedKind(
+  recordKind<Flow>({
+    name: "running-flow",
+    number: 40,
+    level: PIPELINES_LEVEL,
+    deletion: "by-command",
+    isRestored: true,
+    fields,
+  }),
+  () => new FlowIndex(),
+);
 
 /** The tombstone of a flow. Its state and those of its steps include their reruns. */
 export type DeletedFlow = Flow & { readonly state: string };
@@ -98,7 +104,10 @@ export const partialReruns = (view: ClusterView, id: string): readonly Flow[] =>
   [FLOW, RUNNING_FLOW].flatMap((kind) => view.index(kind).partialReruns(id));
 
 /** In the order of the tables. Unlike `allFlows`, it is fast enough to read them all in one turn. */
-export function flowsWhere(view: ClusterView, test: (flow: Pick<Flow, "id" | "name">) => boolean): readonly Flow[] {
+export function flowsWhere(
+  view: ClusterView,
+  test: (flow: Pick<Flow, "id" | "name">) => boolean,
+): readonly Flow[] {
   const [stored, current] = [view.records(FLOW), view.records(RUNNING_FLOW)];
   const found: Flow[] = [];
   for (const flow of stored.values()) if (test(flow)) found.push(current.get(flow.id) ?? flow);

@@ -1,9 +1,9 @@
-import { evictTombstones } from "../lineage/evict-tombstones.ts";
-import { deleteEmptyFlows, flowsKeptBy } from "../lineage/flow-lifetime.ts";
 import { LINEAGE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
+import { evictTombstones } from "../lineage/evict-tombstones.ts";
+import { deleteEmptyFlows, flowsKeptBy } from "../lineage/flow-lifetime.ts";
 import { type LogCommand, summarize } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
 import type { ExpiryRule } from "../store/expired-jobs.ts";
@@ -24,15 +24,21 @@ export const COLLECT_JOBS: LogCommand<CollectJobs, "collectJobs"> = {
   kind: "collect-jobs",
   wireCase: "collectJobs",
   level: 2,
-  encode: ({ jobIds, rule, flowIds = [] }) => ({ jobIds: [...jobIds], rule, flowIds: [...flowIds] }),
+  encode: ({ jobIds, rule, flowIds = [] }) => ({
+    jobIds: [...jobIds],
+    rule,
+    flowIds: [...flowIds],
+  }),
   decode: ({ jobIds, rule, flowIds }) => ({
     kind: "collect-jobs",
     jobIds: jobIds as JobId[],
     rule: parseEnum(RULES, rule),
     ...(flowIds.length > 0 && { flowIds }),
   }),
-  describe: ({ jobIds, rule, flowIds }) => flowIds ? `delete flows without jobs: ${summarize(flowIds, String)}` :
-    `delete finished jobs (${rule === "room" ? "capacity" : rule}): ${summarize(jobIds, String)}`,
+  describe: ({ jobIds, rule, flowIds }) =>
+    flowIds
+      ? `delete flows without jobs: ${summarize(flowIds, String)}`
+      : `delete finished jobs (${rule === "room" ? "capacity" : rule}): ${summarize(jobIds, String)}`,
   apply: applyCollectJobs,
 };
 
@@ -48,7 +54,10 @@ function applyCollectJobs(applying: Applying, command: CollectJobs): Outcome {
     if (job === undefined || !isJobFinished(job)) return false;
     return command.rule !== "age" || state.neededBy(job) === null;
   };
-  const flowIds = flowsKeptBy(state, command.jobIds.flatMap((id) => state.jobs.get(id) ?? []));
+  const flowIds = flowsKeptBy(
+    state,
+    command.jobIds.flatMap((id) => state.jobs.get(id) ?? []),
+  );
   // Deciding first reads each lineage once. Earlier levels decide after each deletion.
   const decidesFirst = state.featureLevel >= LINEAGE_LEVEL;
   for (const jobId of decidesFirst ? command.jobIds.filter(mayDelete) : command.jobIds) {
@@ -56,6 +65,6 @@ function applyCollectJobs(applying: Applying, command: CollectJobs): Outcome {
     if (job && (decidesFirst || mayDelete(jobId))) applying.removeJob(job, command.rule);
   }
   deleteEmptyFlows(applying, [...flowIds, ...(command.flowIds ?? [])]);
- evictTombstones(state);
+  evictTombstones(state);
   return applying.done();
 }

@@ -1,8 +1,8 @@
-import { evictTombstones } from "../lineage/evict-tombstones.ts";
-import { deleteEmptyFlows, flowsKeptBy } from "../lineage/flow-lifetime.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
+import { evictTombstones } from "../lineage/evict-tombstones.ts";
+import { deleteEmptyFlows, flowsKeptBy } from "../lineage/flow-lifetime.ts";
 import type { LogCommand } from "../log-command.ts";
 import { isJobFinished } from "./attempts/attempt-lifecycle.ts";
 
@@ -33,6 +33,6 @@ function applyRemoveJob(applying: Applying, { jobId }: RemoveJob): Outcome {
   const flowIds = flowsKeptBy(state, [job]);
   applying.removeJob(job, "request");
   deleteEmptyFlows(applying, flowIds);
- evictTombstones(state);
+  evictTombstones(state);
   return applying.done();
 }

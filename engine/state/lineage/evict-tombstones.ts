@@ -17,7 +17,10 @@ const storedFamilies = perState(() => new Map<Family, boolean>());
 /** Call it after each new tombstone. It evicts the oldest, whatever refers to it. */
 export function enforceTombstoneLimit(state: ClusterState): void {
   const { featureLevel, expiredCount } = state;
-  const isExceeded = featureLevel < FLOW_LIFETIME_LEVEL ? isFull("tombstones", expiredCount - 1) : expiredCount > TOMBSTONES_MAX;
+  const isExceeded =
+    featureLevel < FLOW_LIFETIME_LEVEL
+      ? isFull("tombstones", expiredCount - 1)
+      : expiredCount > TOMBSTONES_MAX;
   if (isExceeded) state.forgetOldestExpired();
 }
 

@@ -8,7 +8,9 @@ const lastFlows = perState(() => new Map<string, Flow>());
 
 /** The partial rerun that continues a flow. Of two that raced, the later one counts. */
 const nextFlow = (view: ClusterView, id: string): Flow | undefined =>
-  partialReruns(view, id).toSorted((a, b) => a.submittedAt - b.submittedAt).at(-1);
+  partialReruns(view, id)
+    .toSorted((a, b) => a.submittedAt - b.submittedAt)
+    .at(-1);
 
 /** Whether a flow keeps steps of an earlier one, and so belongs to the same run. */
 export const isPartialRerun = ({ progress }: Flow): boolean => Boolean(progress?.rerunOf);

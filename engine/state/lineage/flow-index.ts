@@ -1,5 +1,5 @@
-import { SortedChunks } from "../store/sorted-chunks.ts";
 import type { Flow } from "../flows/flow.ts";
+import { SortedChunks } from "../store/sorted-chunks.ts";
 
 /** Identifies a position in submission order, even after the flow is deleted. */
 export type FlowPosition = { readonly id: string; readonly submittedAt: number };
@@ -27,8 +27,8 @@ export class FlowIndex {
   }
 
   hasStep(jobId: string): boolean {
- return this.#steps.has(jobId);
- }
+    return this.#steps.has(jobId);
+  }
 
   /** In the order of the table. */
   partialReruns(id: string): readonly Flow[] {
@@ -49,7 +49,7 @@ export class FlowIndex {
     const entry = { submittedAt: flow.submittedAt, sequence: this.#nextSequence++, flow };
     this.#entries.set(flow.id, entry);
     this.#byTime.insert(entry);
- this.#countSteps(flow, 1);
+    this.#countSteps(flow, 1);
     const earlier = flow.progress?.rerunOf;
     if (!earlier) return;
     const reruns = this.#partialReruns.get(earlier) ?? new Set();
@@ -67,7 +67,7 @@ export class FlowIndex {
   #remove(entry: Entry): void {
     this.#entries.delete(entry.flow.id);
     this.#byTime.remove(entry);
- this.#countSteps(entry.flow, -1);
+    this.#countSteps(entry.flow, -1);
     const earlier = entry.flow.progress?.rerunOf ?? "";
     const reruns = this.#partialReruns.get(earlier);
     if (reruns?.delete(entry) && reruns.size === 0) this.#partialReruns.delete(earlier);

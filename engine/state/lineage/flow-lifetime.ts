@@ -1,7 +1,14 @@
 import { FLOW_LIFETIME_LEVEL } from "../../model/feature-level.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
-import { DELETED_FLOW, type DeletedFlow, FLOW, type Flow, flowById, partialReruns } from "../flows/flow.ts";
+import {
+  DELETED_FLOW,
+  type DeletedFlow,
+  FLOW,
+  type Flow,
+  flowById,
+  partialReruns,
+} from "../flows/flow.ts";
 import { lineageOf } from "./find-lineage.ts";
 import { firstFlowId } from "./flow-chain.ts";
 import { flowOutcome } from "./flow-outcome.ts";
@@ -9,7 +16,9 @@ import { originalFlow } from "./latest-runs.ts";
 
 /** The flows that these jobs keep stored. Call it before they are deleted. */
 export const flowsKeptBy = (view: ClusterView, jobs: readonly Job[]): readonly string[] =>
-  view.featureLevel < FLOW_LIFETIME_LEVEL ? [] : jobs.flatMap((job) => originalFlow(view, job) || []);
+  view.featureLevel < FLOW_LIFETIME_LEVEL
+    ? []
+    : jobs.flatMap((job) => originalFlow(view, job) || []);
 
 /**
  * Deletes the flows whose runs have no stored job. A flow and its partial reruns are deleted
@@ -32,7 +41,12 @@ export function deleteEmptyFlows(applying: Applying, flowIds: readonly string[])
 
 function tombstoneOf(view: ClusterView, flow: Flow): DeletedFlow {
   const outcome = flowOutcome(view, flow);
-  const steps = outcome.steps.map(({ status, allowFailure, isFinally, after }) => ({ status, allowFailure, isFinally, after }));
+  const steps = outcome.steps.map(({ status, allowFailure, isFinally, after }) => ({
+    status,
+    allowFailure,
+    isFinally,
+    after,
+  }));
   return { ...flow, state: outcome.state, progress: flow.progress && { ...flow.progress, steps } };
 }
 

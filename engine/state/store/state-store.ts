@@ -31,6 +31,7 @@ import { type StateMark, StateMarks } from "../snapshot/state-marks.ts";
 import type { StateStart } from "../state-start.ts";
 import type { Demand } from "./demand.ts";
 import { type ExpiredJob, ExpiredJobs } from "./expired-jobs.ts";
+import { FinishedJobs } from "./finished-jobs.ts";
 import { JobOwners } from "./job-owners.ts";
 import { JobTally } from "./job-tally.ts";
 import { KindTable } from "./kind-table.ts";
@@ -48,7 +49,6 @@ import type { IndexedKind, RecordKind, SmallRecord } from "./record-kind.ts";
 import { RECORD_KINDS } from "./record-kinds.ts";
 import { RecordTable } from "./record-table.ts";
 import { SharedWords } from "./shared-words.ts";
-import { FinishedJobs } from "./finished-jobs.ts";
 import { SlotQueues } from "./slot-queues.ts";
 import { type InternedSpec, SpecTable } from "./spec-table.ts";
 

@@ -75,7 +75,13 @@ async function collect(
   const { target, hasFailed } = task;
   const kept: Kept = { files: [], others: [], bytes: 0 };
   if (printedResult !== null) kept.files.push(await writeResult(target, printedResult));
-  const gaps: Gaps = { unused: new Set(spec.artifacts), unreadable: [], foreign: [], leftOut: 0, unsearched: 0 };
+  const gaps: Gaps = {
+    unused: new Set(spec.artifacts),
+    unreadable: [],
+    foreign: [],
+    leftOut: 0,
+    unsearched: 0,
+  };
   for await (const { entry, name } of readableMatches(spec, task, gaps)) {
     if (!(await keep(kept, entry, { name, target }))) gaps.leftOut += 1;
   }
@@ -83,7 +89,10 @@ async function collect(
   writeIndex(join(target, ARTIFACTS_INDEX), kept.files);
   if (hasFailed) gaps.unused.clear();
   const notes = [...whatIsMissing(gaps), ...largeResult(spec, kept.files)];
-  return { note: notes.join("; "), hasUnreadable: gaps.unreadable.length + gaps.foreign.length > 0 };
+  return {
+    note: notes.join("; "),
+    hasUnreadable: gaps.unreadable.length + gaps.foreign.length > 0,
+  };
 }
 
 /** Handing a small write to another thread would cost more than the write. */
@@ -191,9 +200,18 @@ function largeResult(spec: JobSpec, kept: readonly ArtifactFile[]): readonly str
     : [];
 }
 
-function whatIsMissing({ unused, unreadable, foreign, leftOut, unsearched }: Gaps): readonly string[] {
+function whatIsMissing({
+  unused,
+  unreadable,
+  foreign,
+  leftOut,
+  unsearched,
+}: Gaps): readonly string[] {
   // Omissions come first, because a long detail is cut off.
-  const notes = [...unreadableNote(unreadable, "make artifacts readable with chmod a+rX"), ...unreadableNote(foreign, "copy the files of other users instead of linking or moving them")];
+  const notes = [
+    ...unreadableNote(unreadable, "make artifacts readable with chmod a+rX"),
+    ...unreadableNote(foreign, "copy the files of other users instead of linking or moving them"),
+  ];
   const why = `over 1 GiB or ${FILES_MAX} files, or a name that is not UTF-8`;
   if (leftOut > 0) notes.push(skippedNote(leftOut, why));
   if (unsearched > 0) {

@@ -44,11 +44,17 @@ test.each<[string, Partial<JobSpec>]>([
   ["workdir", { workdir: "/workshop", artifacts: ["/work/out"] }],
   ["command", { command: ["sh", "-c", "date >/work/out"] }],
   ["env.OUT", { env: { OUT: "/work" } }],
-])("a use of %s that needs a mount is rejected, with a pointer to nl doctor", async (field, spec) => {
-  const detail = expect.stringMatching(new RegExp(`^${field}: .* nl doctor`));
+])(
+  "a use of %s that needs a mount is rejected, with a pointer to nl doctor",
+  async (field, spec) => {
+    const detail = expect.stringMatching(new RegExp(`^${field}: .* nl doctor`));
 
-  expect(await prepare(spec)).toMatchObject({ ok: false, error: { kind: "not-started", detail } });
-});
+    expect(await prepare(spec)).toMatchObject({
+      ok: false,
+      error: { kind: "not-started", detail },
+    });
+  },
+);
 
 test.each<[string, Partial<JobSpec>]>([
   ["an inline file next to the artifacts", file("/work/a")],

@@ -21,16 +21,21 @@ test.each([
   [{ keep: 2 }, { keep: 3 }, []],
   [{ keep: 2 }, { keep: 2, description: "new" }, []],
   [{}, { description: "new" }, []],
-])("a change from %j to %j names the runs that it stops keeping", async (before, after, effects) => {
-  const nl = await afterFiveRuns(before);
+])(
+  "a change from %j to %j names the runs that it stops keeping",
+  async (before, after, effects) => {
+    const nl = await afterFiveRuns(before);
 
-  expect(await nl.put("load", { ...DAILY, ...after })).toEqual(effects);
-});
+    expect(await nl.put("load", { ...DAILY, ...after })).toEqual(effects);
+  },
+);
 
 test("a removal names the runs that keep retained", async () => {
   const { state } = await afterFiveRuns({ keep: 12 });
 
-  const effects = [...state.records(SCHEDULE).values()].flatMap((one) => removalEffects(state, one));
+  const effects = [...state.records(SCHEDULE).values()].flatMap((one) =>
+    removalEffects(state, one),
+  );
 
   expect(effects).toMatchObject([{ kind: "expiring", instants: { length: 5 } }]);
 });

@@ -17,7 +17,15 @@ type Named = Pick<Schedule, "id" | "timezone">;
 /** `count` is given if `instants` has only the first of them. */
 type Runs = { readonly of: Named; readonly instants: readonly number[]; readonly count?: number };
 
-type Kind = "dropped" | "owed" | "repeated" | "released" | "held" | "stale" | "running" | "expiring";
+type Kind =
+  | "dropped"
+  | "owed"
+  | "repeated"
+  | "released"
+  | "held"
+  | "stale"
+  | "running"
+  | "expiring";
 
 const NAMED_MAX = 3;
 

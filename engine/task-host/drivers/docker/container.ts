@@ -1,4 +1,3 @@
-import { configuredProxies } from "./proxies.ts";
 import type { ContainerCreateOptions, MountSettings } from "dockerode";
 import { parseAttemptId } from "../../../model/ids.ts";
 import type { JobSpec } from "../../../model/job-spec.ts";
@@ -6,6 +5,7 @@ import { assignedGpus, withRenumberedGpus } from "../../gpus/assigned-gpus.ts";
 import { sharedMountRules } from "../allowed-ids.ts";
 import { OPEN_FILES_MAX, type TaskLaunch } from "../task-driver.ts";
 import type { DaemonCapabilities } from "./capabilities.ts";
+import { configuredProxies } from "./proxies.ts";
 import { chosenUser } from "./user.ts";
 
 /** The defaults that an image sets for its containers. */

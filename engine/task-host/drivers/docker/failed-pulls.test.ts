@@ -35,9 +35,17 @@ async function startJobs(first: number, count: number, image = "registry.test/a"
   const docker = new Dockerode({ protocol: "http", host: "127.0.0.1", port: daemon.port });
   const { signal } = new AbortController();
   for (let number = first; number < first + count; number++) {
-    const preparing = { defaultImage: "", signal, onProgress() {}, failedPulls, jobId: `${number}` };
+    const preparing = {
+      defaultImage: "",
+      signal,
+      onProgress() {},
+      failedPulls,
+      jobId: `${number}`,
+    };
     const prepared = await prepareImage(docker, specWith({ image, pull: "missing" }), preparing);
-    expect(prepared).toMatchObject({ error: { detail: expect.stringContaining("toomanyrequests") } });
+    expect(prepared).toMatchObject({
+      error: { detail: expect.stringContaining("toomanyrequests") },
+    });
   }
 }
 

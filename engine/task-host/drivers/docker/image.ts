@@ -1,4 +1,3 @@
-import type { FailedPulls } from "./failed-pulls.ts";
 import { Readable } from "node:stream";
 import type Dockerode from "dockerode";
 import { err, ok, type Result } from "../../../lib/result.ts";
@@ -6,6 +5,7 @@ import type { JobSpec } from "../../../model/job-spec.ts";
 import type { StartFailure } from "../task-driver.ts";
 import { unlessAborted } from "../unless-aborted.ts";
 import type { ImageDefaults } from "./container.ts";
+import type { FailedPulls } from "./failed-pulls.ts";
 import { errorText, httpStatus, isNotFound, missingImage } from "./failure.ts";
 import { type Login, registryLogin, registryOf } from "./login.ts";
 import { PullProgress } from "./progress.ts";
@@ -58,7 +58,9 @@ async function pullImage(
   // A public image needs no credentials, so failing to get them matters only if the pull fails.
   const login = await registryLogin(registryOf(image), process.env);
   const source = { image, login: login.ok ? login.value : undefined };
-  const error = await preparing.failedPulls.run(JSON.stringify(source), preparing.jobId, () => pull(docker, source, preparing));
+  const error = await preparing.failedPulls.run(JSON.stringify(source), preparing.jobId, () =>
+    pull(docker, source, preparing),
+  );
   const pulled = error === null ? await findImage(docker, image, preparing.signal) : null;
   if (pulled !== null) return ok(pulled);
   const remedy = login.ok ? loginAdvice(image) : login.error;

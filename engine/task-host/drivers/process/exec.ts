@@ -24,7 +24,10 @@ export async function execInTask(
   const joined = { pid: mainPid, hasTerminal: terminal !== null };
   const paths = cgroup?.metered?.paths;
   const started = await launchProcess({
-    sandbox: { ...sandbox, enter: (again) => ok(sandbox.join({ ...again, cgroup: paths }, joined)) },
+    sandbox: {
+      ...sandbox,
+      enter: (again) => ok(sandbox.join({ ...again, cgroup: paths }, joined)),
+    },
     launch: { ...launch, ...streams, spec, env },
     cgroup: joining(cgroup),
     signal: new AbortController().signal,

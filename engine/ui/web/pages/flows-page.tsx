@@ -31,10 +31,10 @@ export function FlowsPage({ model, filter, now }: FlowsPageProps) {
   const [limit, setLimit] = useState(PAGE_ROWS);
   // biome-ignore lint/correctness/useExhaustiveDependencies: the server reads many flows, so the rate is limited
   const mark = useMemo(() => changeMarker(model), [every(RELOAD_MILLIS_MIN, now)]);
-  const { value, problem } = useRequest<{ readonly flows: readonly FlowRecord[]; readonly nextCursor?: string }>(
-    "/v1/flows",
-    mark,
-  );
+  const { value, problem } = useRequest<{
+    readonly flows: readonly FlowRecord[];
+    readonly nextCursor?: string;
+  }>("/v1/flows", mark);
   const words = filter.toLowerCase().split(/\s+/);
   const flows = (value?.flows ?? []).filter((flow) => {
     const date = filter === "" ? "" : flowTimeTexts(flow, now).date;
