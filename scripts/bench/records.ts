@@ -45,7 +45,7 @@ export async function benchRecords(): Promise<void> {
     if ((await measure(name, turns)) > TURN_MILLIS_MAX) slow.push(name);
   };
   const count = () => nl.state.records(SCHEDULED_RUN).size;
-  await measure("store the runs, before the upgrade", storeRuns(nl));
+  for (const _ of storeRuns(nl));
   const leader = new Leader(nl, bunRandom());
   nl.onFacts = (facts) => leader.onFacts(facts);
   await phase("upgrade", upgrade(nl, leader));
@@ -121,6 +121,7 @@ function* storeRuns(nl: ApiCluster): Turns {
   const put = putNightly({ when: { kind: "every", everyMillis: EVERY_MILLIS }, startsAt });
   for (let i = 0; i < SCHEDULES; i++) yield nl.apply({ ...put, name: `s${i}`, nextAt: time(1) });
   for (let run = 1; run <= LIMITS.runRecords; run++) {
+    if (run % 50 === 0) console.log(`storing run ${run} of ${LIMITS.runRecords} of each schedule`);
     nl.wait(time(run) - nl.now);
     const times = { instant: time(run), nextAt: time(run + 1), missedAt: null };
     for (const { id: name, revision } of nl.state.records(SCHEDULE).values()) {

@@ -182,6 +182,8 @@ export async function rerunByDate(
     GetRunRequest.fromPartial({ name: run.ledger.name, date: timeOf(run) }),
   );
   if (!found.ok) return codeOf(found);
+  // A time that still waits is found, even if the jobs of its backfill were deleted.
+  if (found.value.waiting && !found.value.flow?.id) return "expired";
   const { flow, wholeJobId: jobId } = found.value;
   const id = world.newId();
   return codeOf(

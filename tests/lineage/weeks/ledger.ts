@@ -80,3 +80,7 @@ export function outcomeOf(run: SeenRun): string {
 
 export const hasCompleted = (run: SeenRun | undefined): boolean =>
   run !== undefined && outcomeOf(run) === "completed";
+
+/** Without records, only the jobs of a backfill showed its result, so the upgrade finds the one before it. */
+export const mayHaveNoTrace = (run: SeenRun | undefined): boolean =>
+  run?.cause === "backfill" && run.mayBeUnknown;

@@ -14,7 +14,14 @@ import {
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { ALICE } from "../api-cluster.ts";
 import { dateIn, type Zone } from "./definition.ts";
-import { hasCompleted, type Ledger, latestJobs, outcomeOf, type SeenRun } from "./ledger.ts";
+import {
+  hasCompleted,
+  type Ledger,
+  latestJobs,
+  mayHaveNoTrace,
+  outcomeOf,
+  type SeenRun,
+} from "./ledger.ts";
 import { codeOf, type World } from "./world.ts";
 
 /** What nl reports, by question. A question has no entry if its answer has expired. */
@@ -35,6 +42,7 @@ export async function compareHistories(world: World): Promise<Answers> {
     const { history, alerts, missedRuns } = result.value.schedule;
     const read = { ...result.value, history };
     for (const entry of history) {
+      if (mayHaveNoTrace(ledger.runs.get(entry.instant))) continue;
       compareEntry(world, ledger, entry);
       const { outcome, state, cause, timezone, version, failedStep } = entry;
       answers.set(`${name} ${entry.instant}`, [
@@ -99,7 +107,9 @@ function compareKept(world: World, ledger: Ledger, { history, incompleteUntil = 
   const listed = new Set(history.map(({ instant }) => instant));
   const oldestKept = history.at(-LIMITS.runRecords)?.instant ?? 0;
   const { lastSuccess, name } = ledger;
-  for (const run of ledger.runs.values().filter(({ at }) => !listed.has(at))) {
+  for (const run of ledger.runs
+    .values()
+    .filter((one) => !listed.has(one.at) && !mayHaveNoTrace(one))) {
     const { at, jobs, mayBeUnknown } = run;
     const isKept = !mayBeUnknown && !run.hasLostRecord && (at > oldestKept || run === lastSuccess);
     world.expect("a record is lost", isKept || jobs.some(world.isStored) ? [name, at] : [], []);
@@ -201,7 +211,7 @@ async function compareBackfill(world: World, { ledger, date }: SeenRun): Promise
   const request = BackfillScheduleRequest.fromPartial({ name, from: date, to: date, dryRun: true });
   const plan = await backfillSchedule(world.nl.context, ALICE, request);
   for (const time of plan.ok ? plan.value.times : []) {
-    if (time.isBeforeRecords || time.isUnknown) continue;
+    if (time.isBeforeRecords || time.isUnknown || mayHaveNoTrace(runs.get(time.at))) continue;
     world.expect(
       "a backfill skips",
       [time.at, time.skip],

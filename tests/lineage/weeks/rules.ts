@@ -1,6 +1,13 @@
 import { LIMITS } from "../../../engine/model/limits.ts";
 import { dateIn } from "./definition.ts";
-import { hasCompleted, type Ledger, outcomeOf, type SeenJob, type SeenRun } from "./ledger.ts";
+import {
+  hasCompleted,
+  type Ledger,
+  mayHaveNoTrace,
+  outcomeOf,
+  type SeenJob,
+  type SeenRun,
+} from "./ledger.ts";
 import type { World } from "./world.ts";
 
 /** What the manual allows nl to do, checked at the moment at which it does it. */
@@ -9,6 +16,7 @@ import type { World } from "./world.ts";
 export function hasData(needed: Ledger | undefined, at: number): boolean {
   if (needed === undefined) return false;
   const time = needed.neededTime(at);
+  if (mayHaveNoTrace(needed.runs.get(time))) return true;
   const date = needed.runs.get(time)?.date ?? dateIn(time, needed.definition.zone);
   return needed.sortedRuns.some(
     (run) =>
