@@ -124,6 +124,14 @@ function compareDue(
   ledger: Ledger,
   { history, incompleteUntil = 0, schedule }: Read,
 ): void {
+  // nl subtracts every backfill from that count, also one at a time of a later definition.
+  const [firstDue = 0] = ledger.due.keys();
+  if (
+    ledger.runs
+      .values()
+      .some(({ at, cause }) => cause === "backfill" && at > firstDue && !ledger.due.has(at))
+  )
+    return;
   const since = Math.max(incompleteUntil, world.recordsSince, ledger.createdAt);
   for (const at of ledger.due
     .keys()
