@@ -104,8 +104,8 @@ export class CollectJobs {
     const order = evictionOrder<Job>(view, { groups, sizeOf: () => 1, jobOf: (job) => job });
     const isOld = ({ updatedIndex }: Job): boolean => updatedIndex <= this.#endedBy;
     const ids = new Set<JobId>();
-    for (const job of order.take(isUrgent ? Infinity : excess)) {
-      if (!isOld(job) || ids.has(job.id)) continue;
+    for (const job of order.take(isUrgent ? Infinity : excess).filter(isOld)) {
+      if (ids.has(job.id)) continue;
       for (const { id } of wholeRun(view, job, JOBS_PER_ENTRY_MAX).filter(isOld)) ids.add(id);
       if (ids.size >= Math.min(excess, JOBS_PER_ENTRY_MAX)) break;
     }

@@ -60,21 +60,21 @@ function* scheduledOrder<T>(view: ClusterView, { groups, jobOf }: Evictable<T>):
   );
   const spared: T[] = [];
   const needed: T[] = [];
+  function* unlessNeeded(item: T): Generator<T> {
+    if (isNeeded(view, jobOf(item))) needed.push(item);
+    else yield item;
+  }
   for (const { source, items } of schedules) {
     const isOfLastRuns = lastRunsTest(view, source);
     const unfinished = unfinishedTimes(view, source);
     for (const item of items()) {
       const job = jobOf(item);
-      if (job?.scheduled && (isOfLastRuns(job) || unfinished.has(job.scheduled.at)))
-        spared.push(item);
-      else if (isNeeded(view, job)) needed.push(item);
-      else yield item;
+      const isSpared = job?.scheduled && (isOfLastRuns(job) || unfinished.has(job.scheduled.at));
+      if (isSpared) spared.push(item);
+      else yield* unlessNeeded(item);
     }
   }
-  for (const item of spared) {
-    if (isNeeded(view, jobOf(item))) needed.push(item);
-    else yield item;
-  }
+  for (const item of spared) yield* unlessNeeded(item);
   yield* needed;
 }
 

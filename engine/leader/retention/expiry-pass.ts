@@ -13,6 +13,13 @@ import { clusterRule, hasKeep, type RetentionInput, retentionRule } from "./rete
 /** Jobs that ended after the log index `endedBy` are too new to delete. */
 type Input = RetentionInput & { readonly endedBy: Index };
 
+type Scan = {
+  readonly source: JobSource;
+  readonly ruleOf: typeof retentionRule;
+  readonly visit: (job: Job) => void;
+  lastKept?: Job;
+};
+
 /** Each value ends a turn of the event loop, with or without a deletion to propose. */
 export type Slices = Generator<CollectJobs | null, undefined>;
 
@@ -70,23 +77,29 @@ export class ExpiryPass {
 
   /** Visits the expired jobs, oldest first. If its position is deleted, the next pass continues. */
   *#scan(source: JobSource, ruleOf: typeof retentionRule, visit: (job: Job) => void): Slices {
-    let lastKept: Job | undefined;
+    const scan: Scan = { source, ruleOf, visit };
     do {
       if (this.#isSliceFull) yield this.#endSlice();
-      const input = this.#read();
-      const { view, endedBy } = input;
-      if (lastKept !== undefined && view.jobs.get(lastKept.id) !== lastKept) return;
-      const { before, hasExpired } = ruleOf(input, source);
-      this.#scanned += RULE_COST;
-      for (const job of view.finishedJobs.of(source, lastKept?.id)) {
-        // Every later job finished after this one was submitted.
-        if (job.submittedAt >= before) return;
-        if (job.updatedIndex <= endedBy && hasExpired(job)) visit(job);
-        if (this.#jobIds.at(-1) !== job.id) lastKept = job;
-        this.#scanned += 1;
-        if (this.#isSliceFull) break;
-      }
-    } while (this.#isSliceFull);
+    } while (this.#scanSlice(scan));
+  }
+
+  /** Returns whether the scan must continue in another slice. */
+  #scanSlice(scan: Scan): boolean {
+    const { source, ruleOf, visit, lastKept } = scan;
+    const input = this.#read();
+    const { view, endedBy } = input;
+    if (lastKept !== undefined && view.jobs.get(lastKept.id) !== lastKept) return false;
+    const { before, hasExpired } = ruleOf(input, source);
+    this.#scanned += RULE_COST;
+    for (const job of view.finishedJobs.of(source, lastKept?.id)) {
+      // Every later job finished after this one was submitted.
+      if (job.submittedAt >= before) return false;
+      if (job.updatedIndex <= endedBy && hasExpired(job)) visit(job);
+      if (this.#jobIds.at(-1) !== job.id) scan.lastKept = job;
+      this.#scanned += 1;
+      if (this.#isSliceFull) return true;
+    }
+    return false;
   }
 
   /** Apply deletes a flow with its last job. This finds those that lost it at an earlier level. */

@@ -79,8 +79,11 @@ function uncheckedApproval(view: ClusterView, job: Job, isNewRerun: boolean): Ol
   const isRepeated = isNewRerun || (run.earlier !== null && !isRecomputation(run));
   // Without a tombstone, it is unknown whether the first run was a step.
   const mayBeStep = run.step.flow !== "" || run.step.order < 0;
-  if (!isRepeated || !mayBeStep) return null;
-  const ids = new Set(specOf((run.step.job ?? job).spec).after.map((one) => one.job));
+  return isRepeated && mayBeStep ? possibleGate(view, job, run.step.job ?? job) : null;
+}
+
+function possibleGate(view: ClusterView, job: Job, firstRun: Job): OldApproval | null {
+  const ids = new Set(specOf(firstRun.spec).after.map((one) => one.job));
   // A set's iterator also visits what is added meanwhile.
   for (const id of ids) {
     const [first] = memberOf(view, id, job).lineage.jobs;

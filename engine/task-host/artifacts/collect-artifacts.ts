@@ -131,16 +131,17 @@ async function* readableMatches(
     for (const { glob } of matching) gaps.unused.delete(glob);
     const name = artifactName(path, spec.workdir);
     if ((isMatch || mayContainMatches) && !isReadable(entry)) gaps.unreadable.push(name);
-    else if (isMatch && isForeign(entry, ownerId)) gaps.foreign.push(name);
-    else if (isMatch) yield { entry, name };
+    else if (isMatch) yield* unlessForeign({ entry, name }, ownerId, gaps);
   }
+}
+
+function* unlessForeign(match: Match, ownerId: number | undefined, gaps: Gaps): Generator<Match> {
+  if (ownerId === undefined || match.entry.stats.uid === ownerId) yield match;
+  else gaps.foreign.push(match.name);
 }
 
 const isReadable = (entry: Match["entry"]): boolean =>
   entry.kind === "link" || entry.makeReadable();
-
-const isForeign = ({ stats }: Match["entry"], ownerId = stats.uid): boolean =>
-  stats.uid !== ownerId;
 
 function unreadableNote(names: readonly string[], remedy: string): readonly string[] {
   if (names.length === 0) return [];

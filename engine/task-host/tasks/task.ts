@@ -300,6 +300,10 @@ export class Task {
     this.#stop({ end: "start-timeout", detail }, 0);
   }
 
+  get #filesDirectory(): string {
+    return this.#externalFiles?.directory ?? this.#directory;
+  }
+
   async #supervise(running: RunningTask, began: Began): Promise<void> {
     this.#running = running;
     this.#began = began;
@@ -321,7 +325,7 @@ export class Task {
     this.input?.watch(() => this.#stop(SENDER_DISCONNECTED, killGraceMillis));
     const cancelWatch = watchDisk({
       spec: this.request.spec,
-      directory: this.#externalFiles?.directory ?? this.#directory,
+      directory: this.#filesDirectory,
       hasFreeSpace: this.#world.hasFreeSpace,
       onFull: () => this.#stop(DISK_FULL, 0),
     });
