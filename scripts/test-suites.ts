@@ -77,7 +77,7 @@ const byKind = Map.groupBy(
 const filesOfKind = (kind: TestKind): readonly string[] => byKind.get(kind) ?? [];
 
 const filesIn = (directory: string): readonly string[] =>
-  files.filter((path) => path.startsWith(`tests/${directory}/`));
+  files.filter((path) => path.startsWith(`tests/${directory}/`) && !ONLY_LONG.includes(path));
 
 const hasLongForm = (path: string): boolean =>
   readFileSync(join(root, path), "utf8").includes("isLongRun");
@@ -91,7 +91,7 @@ export const SUITES: readonly Suite[] = [
   { name: "scenarios", paths: filesIn("scenarios"), ...CPU_BOUND },
   {
     name: "simulator",
-    paths: filesIn("sim").filter((path) => !ONLY_LONG.includes(path)),
+    paths: filesIn("sim"),
     ...CPU_BOUND,
   },
   { name: "io", paths: filesOfKind("timed"), ...IN_PROCESS },
@@ -99,13 +99,13 @@ export const SUITES: readonly Suite[] = [
   { name: "contracts", paths: filesIn("contracts"), limit: 1200, lanes: 3, rerunsFailures: true },
   {
     name: "cluster",
-    paths: filesIn("cluster").filter((path) => !ONLY_LONG.includes(path)),
+    paths: filesIn("cluster"),
     limit: 1200,
     ...WITH_BINARY,
   },
   {
     name: "integrations",
-    paths: filesIn("integrations").filter((path) => !ONLY_LONG.includes(path)),
+    paths: filesIn("integrations"),
     limit: 1200,
     ...WITH_BINARY,
   },

@@ -68,17 +68,18 @@ function docker(...words: readonly string[]): void {
 
 const [port = 0] = await freePorts(1);
 describe.skipIf(isMissing("docker", "registry"))("images of a private registry", () => {
-  const lab = new DriverLab((directory) => new DockerDriver({ hostKey, directory }));
-  const registry = new Registry(port);
   const { DOCKER_CONFIG: configBefore, PATH: pathBefore } = process.env;
-  const image = `${registry.address}/team/tool:1`;
+  const image = `127.0.0.1:${port}/team/tool:1`;
   const auth = btoa(`${USER}:${PASSWORD}`);
-  const known = login(join(registry.directory, "known"), {
-    auths: { [registry.address]: { auth } },
-  });
-  const outsider = login(join(registry.directory, "stranger"), {});
+  let lab: DriverLab;
+  let registry: Registry;
+  let [known, outsider] = ["", ""];
 
   beforeAll(async () => {
+    lab = new DriverLab((directory) => new DockerDriver({ hostKey, directory }));
+    registry = new Registry(port);
+    known = login(join(registry.directory, "known"), { auths: { [registry.address]: { auth } } });
+    outsider = login(join(registry.directory, "stranger"), {});
     await registry.ready();
     docker("tag", "alpine:latest", image);
     docker("--config", known, "push", "--quiet", image);

@@ -174,29 +174,32 @@ test.skipIf(isMissing("bubblewrap"))("a timeout or a cancel discards a warm sand
 });
 
 describe("a host that is killed", () => {
-  test("its processes die with it; the next host reports that and restarts none", async () => {
-    const { lab, agent, client } = await world();
-    const sleep = uniqueSleep();
-    const request = taskRequest(sh(`echo before; setsid sleep ${sleep} & sleep ${sleep}`));
-    await agent.start(request);
-    await agent.phase(request.attemptId, "running");
-    await lab.until(() => isRunning(sleep));
-    // What the host has not read yet dies with it: kill it once the line has arrived.
-    while (text(await readAll(client, request.attemptId)) === "") await Bun.sleep(5);
-    agent.disconnect();
+  test.skipIf(isMissing("sandbox"))(
+    "its processes die with it; the next host reports that and restarts none",
+    async () => {
+      const { lab, agent, client } = await world();
+      const sleep = uniqueSleep();
+      const request = taskRequest(sh(`echo before; setsid sleep ${sleep} & sleep ${sleep}`));
+      await agent.start(request);
+      await agent.phase(request.attemptId, "running");
+      await lab.until(() => isRunning(sleep));
+      // What the host has not read yet dies with it: kill it once the line has arrived.
+      while (text(await readAll(client, request.attemptId)) === "") await Bun.sleep(5);
+      agent.disconnect();
 
-    await lab.killHost();
-    await lab.until(() => !isRunning(sleep));
+      await lab.killHost();
+      await lab.until(() => !isRunning(sleep));
 
-    const next = await again(lab);
-    const { end, outputAtLeast } = await next.agent.phase(request.attemptId, "exited");
-    expect({ end, outputAtLeast }).toEqual({ end: "agent-fault", outputAtLeast: true });
-    expect(text(await readAll(next.client, request.attemptId))).toBe("before\n");
-    next.agent.renew();
-    expect((await next.agent.start(request)).ok).toBe(true);
-    await lab.until(() => !isRunning(sleep));
-    expect(next.agent.tasks.get(request.attemptId)?.end).toBe("agent-fault");
-  });
+      const next = await again(lab);
+      const { end, outputAtLeast } = await next.agent.phase(request.attemptId, "exited");
+      expect({ end, outputAtLeast }).toEqual({ end: "agent-fault", outputAtLeast: true });
+      expect(text(await readAll(next.client, request.attemptId))).toBe("before\n");
+      next.agent.renew();
+      expect((await next.agent.start(request)).ok).toBe(true);
+      await lab.until(() => !isRunning(sleep));
+      expect(next.agent.tasks.get(request.attemptId)?.end).toBe("agent-fault");
+    },
+  );
 
   test("without a sandbox, the next host kills the remaining processes", async () => {
     const { lab, agent } = await world("plain");
