@@ -6,6 +6,7 @@ import {
   readdirSync,
   readFileSync,
   renameSync,
+  rmSync,
   statSync,
   writeFileSync,
 } from "node:fs";
@@ -144,6 +145,28 @@ describe.skipIf(isMissing("root", "ip", "nft", "ssh", "sshd"))("three servers an
     expect(statSync(path("two", "lib/nl/nl")).size).toBe(statSync(lab.path("nl")).size);
     expect((await fleet.nl("node", "ls", "-o", "json")).stdout).toContain("bad memory");
     await fleet.nl("undrain", "two");
+  });
+
+  test("a host of another architecture is skipped, so that it stops no upgrade", async () => {
+    writeFileSync(path("work", "bin/uname"), "#!/bin/sh\necho Linux riscv64\n", { mode: 0o755 });
+
+    const plan = await fleet.run("cluster", "upgrade", "--dry-run");
+    rmSync(path("work", "bin/uname"));
+
+    expect(results(plan).filter((row) => row.endsWith("skipped"))).toEqual(["work skipped"]);
+    expect(plan.stderr).toContain("the host is Linux riscv64");
+  });
+
+  test("a host that must not be rebooted is skipped, so that it stops no restart", async () => {
+    const file = path("work", "root/.local/share/nl/node/added.json");
+    const saved = readFileSync(file, "utf8");
+    writeFileSync(file, JSON.stringify({ ...JSON.parse(saved), how: "background process" }));
+
+    const plan = await fleet.run("cluster", "restart", "--reboot", "--dry-run", "work");
+    writeFileSync(file, saved);
+
+    expect(results(plan)).toEqual(["work skipped"]);
+    expect(plan.stderr).toContain("nothing would start the node after a reboot");
   });
 
   test("a node that cannot run jobs gets its binary and settings back, also in a pause", () =>

@@ -1,14 +1,16 @@
 import type { Client, Node } from "../../../engine/client/client.ts";
 import { type NlError, nlError } from "../../../engine/model/error-code.ts";
-import { asFailure, nlFailure } from "../../cli/nl-failure.ts";
+import { asFailure, NlFailure, nlFailure } from "../../cli/nl-failure.ts";
 import type { BringUp } from "../../dev-cluster/bring-up.ts";
 import { LocalHost } from "../../dev-cluster/local-host.ts";
 import { otherBuilds } from "../../dev-cluster/upgrade-nodes.ts";
 import { ROLLING_PROTOCOL } from "../add/messages.ts";
+import { requireSystem } from "../add/node-binary.ts";
 import { PARALLEL_HOSTS } from "../add/open-host.ts";
 import { Turns } from "../add/turns.ts";
+import { bootId } from "./boot-id.ts";
 import { recordedHosts } from "./node-hosts.ts";
-import { openNode } from "./open-node.ts";
+import { type OpenNode, openNode } from "./open-node.ts";
 import type { RollingHost } from "./ports.ts";
 import { type RemoteChange, RemoteHost } from "./remote-host.ts";
 import { type HostResult, stepError } from "./roll.ts";
@@ -30,6 +32,12 @@ type Search = RemoteChange & {
 };
 
 type Found = RollingHost | HostResult;
+
+const OWN_MACHINE = nlError(
+  "wrong_state",
+  "this command runs on its machine",
+  "reboot that yourself",
+);
 
 /** Finds a way to each node, and tries it. Changes nothing. */
 export async function findHosts(search: Search) {
@@ -65,17 +73,23 @@ async function findRemote(address: HostAddress, search: Search): Promise<Found> 
 }
 
 async function inspectRemote(address: HostAddress, search: Search): Promise<RemoteHost> {
-  const { binary, clusterId, nodes, servers, world } = search;
-  const { destination: name, directory: dir } = address;
-  const request = { flags: dir === null ? {} : { dir }, servers };
-  const open = await openNode(name, {
-    ...search,
-    binary: null,
-    request,
-    signal: world.interrupted,
-  });
-  await open.session.close();
-  const { node, directory, protocol = 0 } = open;
+  const { destination, directory: dir } = address;
+  const request = { flags: dir === null ? {} : { dir }, servers: search.servers };
+  const signal = search.world.interrupted;
+  const open = await openNode(destination, { ...search, binary: null, request, signal });
+  try {
+    const host = identify(open, address, search);
+    await requireSuitable(open, search);
+    return host;
+  } finally {
+    await open.session.close();
+  }
+}
+
+function identify(open: OpenNode, address: HostAddress, search: Search): RemoteHost {
+  const { binary, clusterId, nodes } = search;
+  const name = address.destination;
+  const { node, directory } = open;
   const nodeId = address.nodeId ?? nodes.find(({ id }) => id === node?.nodeId)?.id;
   if (!node?.isManaged || node.clusterId !== clusterId || node.nodeId !== nodeId) {
     throw nlFailure(
@@ -84,11 +98,20 @@ async function inspectRemote(address: HostAddress, search: Search): Promise<Remo
       "name the host and its directory: nl cluster add HOST --dir DIR",
     );
   }
-  if (binary === null && protocol < ROLLING_PROTOCOL) {
+  const isCurrent = binary?.sha256 === open.system.sha256 && open.isCurrent === true;
+  return new RemoteHost({ name, nodeId: node.nodeId, directory, isCurrent }, search);
+}
+
+/** In the host's turn, these would stop every repeat of the command before the later hosts. */
+async function requireSuitable(open: OpenNode, { binary, isReboot }: Search): Promise<void> {
+  if (binary !== null) return requireSystem(binary, open.system);
+  if ((open.protocol ?? 0) < ROLLING_PROTOCOL) {
     throw nlFailure("wrong_state", "its nl is too old", "first run: nl cluster upgrade");
   }
-  const isCurrent = binary?.sha256 === open.sha256 && open.isCurrent === true;
-  return new RemoteHost({ name, nodeId: node.nodeId, directory, isCurrent }, search);
+  if (!isReboot) return;
+  if (open.bootId === bootId()) throw new NlFailure(OWN_MACHINE);
+  await open.session.send("reboot", { isCheck: true });
+  await open.session.receive("done");
 }
 
 async function findLocal(nodeId: string, { local, binary, isReboot }: Search): Promise<Found> {
@@ -100,7 +123,7 @@ async function findLocal(nodeId: string, { local, binary, isReboot }: Search): P
   }
   const reject = (reason: string, hint: string): Found =>
     unreached("local", nodeId, nlError("wrong_state", reason, hint));
-  if (isReboot) return reject("this command runs on its machine", "reboot that yourself");
+  if (isReboot) return unreached("local", nodeId, OWN_MACHINE);
   if (binary === null && otherBuilds(local).some(({ id }) => id === nodeId)) {
     return reject("it runs another build than this nl", "to upgrade it: nl cluster upgrade");
   }
@@ -114,5 +137,11 @@ const unreached = (host: string, node: string | null, error: NlError): HostResul
   host,
   node,
   result: "skipped",
-  error: stepError(node ?? host, "reach the node", error),
+  error: stepError(
+    node ?? host,
+    error.code === "unreachable" || error.code === "not_found"
+      ? "reach the node"
+      : "change the node",
+    error,
+  ),
 });

@@ -26,8 +26,8 @@ type Opening = Logins & {
 export type OpenNode = Replies["ready"] &
   Replies["inspected"] & {
     readonly session: SshSession;
-    /** Of the installed binary. */
-    readonly sha256: string;
+    /** Its `sha256` is that of the installed binary. */
+    readonly system: Replies["host"];
   };
 
 /** Logs in to a host and inspects its node, which stays locked until the session is closed. */
@@ -52,7 +52,7 @@ export async function openNode(host: string, opening: Opening): Promise<OpenNode
     await sendBinary(session, bytes, { host, progress });
     const ready = await session.receive("ready");
     await session.send("inspect", request);
-    return { ...ready, ...(await session.receive("inspected")), session, sha256 };
+    return { ...ready, ...(await session.receive("inspected")), session, system };
   } catch (cause) {
     await opened?.close();
     throw cause;

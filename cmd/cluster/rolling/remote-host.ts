@@ -10,7 +10,6 @@ import {
 } from "../add/messages.ts";
 import type { NodeBinary } from "../add/node-binary.ts";
 import { Turns } from "../add/turns.ts";
-import { bootId } from "./boot-id.ts";
 import { type Logins, type OpenNode, openNode } from "./open-node.ts";
 import type { RollingHost } from "./ports.ts";
 
@@ -55,15 +54,10 @@ export class RemoteHost implements RollingHost {
   }
 
   async prepare(): Promise<void> {
-    const { isReboot, progress, world } = this.#change;
+    const { progress, world } = this.#change;
     const open = await this.#connect(world.interrupted);
     for (const change of open.replaced ?? []) progress.warn(this.name, `this ${change}`);
     if (this.#canRestore && this.#change.binary !== null) await this.#call("test", {}, "done");
-    if (!isReboot) return;
-    if (open.bootId === bootId()) {
-      throw nlFailure("wrong_state", "this command runs on it", "run it on another machine");
-    }
-    await this.#call("reboot", { isCheck: true }, "done");
   }
 
   async restart(): Promise<void> {

@@ -98,7 +98,8 @@ async function preview(run: Run): Promise<readonly HostResult[]> {
 async function change(run: Run, lock: RollingLock): Promise<readonly HostResult[]> {
   const { goal, given, progress, world } = run;
   const { hosts, unreached } = await findHosts(run);
-  for (const { host, node } of unreached) progress.warn(node ?? host, "not reached, so skipped");
+  for (const { host, node, error } of unreached)
+    progress.warn(node ?? host, `skipped: cannot ${error?.step}`);
   const cluster = new ConnectedCluster(run, lock);
   const results = await roll(hosts, { goal, cluster, progress, interrupted: world.interrupted });
   if (results.every(({ error }) => error === undefined)) {
