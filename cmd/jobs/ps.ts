@@ -102,7 +102,8 @@ export async function listJobs(
   const context = { invocation, world };
   const run = await selectRun(client, context);
   if (run !== null) {
-    const jobs = await jobsOfRun(client, run, context);
+    const withElements = isForPeople(outputFormat(invocation));
+    const jobs = await jobsOfRun(client, run, { world, withElements });
     const all = namedJobPages(client, { ...context, jobs }, missing.add);
     const listed = await printPages(client, sorted(all, order ?? (() => 0), limit), context);
     if (listed.isCut) reportOmittedJobs(listed, invocation, world);

@@ -141,7 +141,7 @@ async function jobsToRerun(
 ): Promise<readonly Selected[]> {
   const onlyFailed = invocation.isSet("failed");
   const states = onlyFailed ? ["failed"] : FINISHED_STATES;
-  const jobs = await jobsOfRun(client, selection, { world, states });
+  const jobs = await jobsOfRun(client, selection, { world, states, withElements: true });
   const { run } = selection;
   return run.hasFlow ? jobs : jobs.map(() => ({ id: jobToRerun(run, onlyFailed), job: null }));
 }

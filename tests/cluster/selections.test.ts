@@ -43,7 +43,7 @@ test.each(["ps --node typo", "cancel --array typo", "timeline --node typo"])(
   },
 );
 
-test.each(["ps -q", "ps -o jsonl", "cancel --yes", "rm --yes", "signal"])(
+test.each(["ps -q", "ps -o jsonl", "inspect -q", "cancel --yes", "rm --yes", "signal"])(
   "nl %s --node leaves elements out, and names their array",
   async (line) => {
     const { stdout, stderr } = await nl(`${line} --node n1`);

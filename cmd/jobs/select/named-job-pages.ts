@@ -40,7 +40,9 @@ export async function* namedJobPages(
   onMissing: (error: NlError) => void,
 ): AsyncGenerator<JobPage> {
   const stale = context.invocation.isSet("stale");
-  const pages = context.jobs ? [context.jobs] : selectedJobs(client, context, { states: [] });
+  const pages = context.jobs
+    ? [context.jobs]
+    : selectedJobs(client, context, { states: [], selects: { withElements: false } });
   for await (const given of pages) {
     for (let at = 0; at < given.length; at += AT_ONCE) {
       const some = given.slice(at, at + AT_ONCE);

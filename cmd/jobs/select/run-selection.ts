@@ -52,10 +52,18 @@ export async function selectRun(
 export async function jobsOfRun(
   client: Finder,
   { invocation, jobs }: RunSelection,
-  { world, states = [] }: { readonly world: World; readonly states?: readonly string[] },
+  {
+    world,
+    states = [],
+    withElements = false,
+  }: {
+    readonly world: World;
+    readonly states?: readonly string[];
+    readonly withElements?: boolean;
+  },
 ): Promise<readonly Selected[]> {
   if (jobs !== undefined) return jobs;
-  const given = { ...selectionOf(invocation, world, states), latestRuns: true };
+  const given = { ...selectionOf(invocation, world, states), latestRuns: true, withElements };
   const pages = jobPages(client, await resolveSelection(client, given, world));
   return (await Array.fromAsync(pages)).flatMap((page) =>
     page.jobs.map((job) => ({ id: job.id, job })),
