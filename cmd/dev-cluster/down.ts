@@ -11,6 +11,7 @@ import { type LocalCluster, readClusterFile } from "../data-root/cluster-file.ts
 import { dataRoot } from "../data-root/data-root.ts";
 import { rejectClusterElsewhere } from "../data-root/other-machine.ts";
 import { withRootLock } from "../data-root/root-lock.ts";
+import { findLocalNode } from "./local-node.ts";
 import { type Stopped, stopCluster } from "./stop-cluster.ts";
 import { reportStrandedJobs } from "./stranded-jobs.ts";
 
@@ -28,11 +29,11 @@ export const down = command({
 
 async function runDown(invocation: Invocation, world: World): Promise<number> {
   const root = dataRoot(invocation.text("data"), world.env);
-  const [only] = invocation.positionals;
+  const [name] = invocation.positionals;
   const read = readClusterFile(root);
   // Stop the processes even if the file is unreadable: they can be found without it.
   const cluster = read.ok ? read.value : null;
-  if (only !== undefined) checkNode(cluster, only);
+  const only = name === undefined ? undefined : nodeId(cluster, name);
   const stopping = withRootLock(root, world, async () => {
     if (cluster !== null) await reportStrandedJobs({ root, cluster, only, report: world.err });
     return stopCluster(root, {
@@ -52,12 +53,9 @@ async function runDown(invocation: Invocation, world: World): Promise<number> {
   return stopped.stuck.length === 0 ? 0 : EXIT_FAILED;
 }
 
-function checkNode(cluster: LocalCluster | null, only: string): void {
-  const known = (cluster?.nodes ?? []).map(({ id }) => id);
-  if (known.includes(only)) return;
-  const there =
-    known.length === 0 ? "there is no local cluster" : `available nodes: ${known.join(", ")}`;
-  throw nlFailure("not_found", `no node "${only}"`, there);
+function nodeId(cluster: LocalCluster | null, name: string): string {
+  if (cluster !== null) return findLocalNode(cluster, name).id;
+  throw nlFailure("not_found", `no node "${name}"`, "there is no local cluster");
 }
 
 function reportStopped(

@@ -53,7 +53,7 @@ export function press(ui: UiState, key: string, model: Model): Pressed {
     const dialog = editDrainDialog(ui.dialog, key, model);
     return dialog === null ? pressInDialog(ui, ui.dialog, key) : only({ ...ui, dialog });
   }
-  if (ui.draft !== null) return only(pressWhileTyping(ui, ui.draft, key));
+  if (ui.draft !== null) return only(pressWhileTyping(ui, key, model));
   if (ui.help) return only({ ...ui, help: false });
   const action = actionForKey(key, ui.view);
   if (action === "page") return only(elsewhere(ui, TABS[Number(key) - 1] ?? "cluster"));

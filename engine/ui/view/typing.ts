@@ -1,15 +1,18 @@
+import { HOST_LABEL } from "../../model/constraints.ts";
 import { EVERYTHING, parseFilter } from "../../model/job-filter.ts";
 import { search } from "./logs/log-search.ts";
+import type { Model } from "./model.ts";
 import type { UiState } from "./ui-state.ts";
 
 /** Handles keys while the user types a filter or a log search. */
-export function pressWhileTyping(ui: UiState, draft: string, key: string): UiState {
+export function pressWhileTyping(ui: UiState, key: string, model: Model): UiState {
+  const draft = ui.draft ?? "";
   const isSearch = ui.view === "job";
   switch (key) {
     case "escape":
       return { ...ui, draft: null, message: null, ...(isSearch ? {} : { filter: keptFilter(ui) }) };
     case "return":
-      return isSearch ? search({ ...ui, draft: null }, draft) : keepFilter(ui, draft);
+      return isSearch ? search({ ...ui, draft: null }, draft) : keepFilter(ui, draft, model);
     default:
       return edited(draft, key) === draft ? ui : typed(ui, edited(draft, key));
   }
@@ -35,10 +38,31 @@ export function typed(ui: UiState, draft: string): UiState {
   };
 }
 
-function keepFilter(ui: UiState, draft: string): UiState {
-  const parsed = parseFilter(draft);
+function keepFilter(ui: UiState, draft: string, model: Model): UiState {
+  const filterText = withNodeIds(draft.trim(), model);
+  const parsed = parseFilter(filterText);
   if (!parsed.ok) return { ...ui, message: { text: parsed.error, tone: "error" } };
-  return { ...ui, draft: null, filter: parsed.value, filterText: draft.trim(), message: null };
+  const filter = parsed.value;
+  const kept = { ...ui, draft: null, filter, filterText, message: null };
+  const unknown = [filter, ...filter.excluded]
+    .flatMap(({ nodes }) => nodes)
+    .find((id) => !model.nodes.has(id));
+  if (unknown === undefined) return kept;
+  // Only a warning, because a node that has left may still have stored jobs.
+  return { ...kept, message: { text: `the cluster has no node "${unknown}"`, tone: "warn" } };
+}
+
+/** Replaces each host name in a `node:` term with the ids of its nodes, which rows and servers match. */
+function withNodeIds(text: string, { nodes }: Model): string {
+  const idsOf = (name: string): readonly string[] => {
+    const onHost = [...nodes.values()].filter(
+      ({ labels }) => labels[HOST_LABEL]?.toLowerCase() === name,
+    );
+    return nodes.has(name) || onHost.length === 0 ? [name] : onHost.map(({ id }) => id);
+  };
+  return text.replace(/(?<=(?:^|\s)!?node:)\S+/gi, (names) =>
+    names.toLowerCase().split(",").flatMap(idsOf).join(),
+  );
 }
 
 /** The filter from before the user started typing. */

@@ -65,6 +65,21 @@ test.each(["3", "3 return", "4", "5", "6", "7", "L"])(
   },
 );
 
+test("node: accepts a host name, and reports an unknown name", () => {
+  const model = sampleModel();
+  for (const id of ["n2", "n3"])
+    model.nodes.set(id, sampleNode(id, { labels: { "nl.host": "Box" } }));
+  const filtered = (text: string) => after([...`2/${text}`, "return"], LOADED, model).ui;
+
+  expect(filtered("node:n1,box")).toMatchObject({
+    filter: { nodes: ["n1", "n2", "n3"] },
+    message: null,
+  });
+  expect(filtered("Box !node:Box").filterText).toBe("Box !node:n2,n3");
+  expect(screen(filtered("node:gone"))).toContain('the cluster has no node "gone"');
+  expect(filtered("node:gone").filterText).toBe("node:gone");
+});
+
 test("a page opens without the filter that found it, which returns afterwards", () => {
   const { ui } = after([..."3/kept", "return", "return"]);
 
