@@ -5,6 +5,7 @@ import { usingClient } from "../connection/with-client.ts";
 import { isForPeople, outputFormat, PrintedList } from "../print/print.ts";
 import { withFailedItems } from "../schedules/run-failures.ts";
 import { INSPECT_SUMMARY, inspectOne } from "./inspect.ts";
+import { withinParallelLimits } from "./parallel-reruns.ts";
 import { jobPrinting } from "./print-jobs.ts";
 import { CURRENT_ARGS, newId } from "./rerun.ts";
 import { changeCommand, changeJobs, selectingCommand } from "./select/change-jobs.ts";
@@ -63,7 +64,9 @@ export const dlqRetry = selectingCommand(RETRY, async (client, context) => {
     const request = { jobId, newJobId: newId(), spec: null, onlyFailed: false, current };
     return reruns.add(await ifFailed(client, jobId, () => client.rerunJob(request)));
   };
-  const code = await changeJobs(client, context, { ...RETRY, call });
+  const code = await withinParallelLimits(context, true, (narrow) =>
+    changeJobs(client, context, { ...RETRY, call, narrow }),
+  );
   await reruns.printRemainders(client, context);
   return code;
 });

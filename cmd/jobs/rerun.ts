@@ -14,6 +14,7 @@ import type { CommandContext } from "../cli/world.ts";
 import { jobToRerun, submitRerun } from "../flows/submit-rerun.ts";
 import { DATE_ARGS, runName } from "../schedules/named-run.ts";
 import { Uploads } from "../uploads/uploads.ts";
+import { withinParallelLimits } from "./parallel-reruns.ts";
 import { changeJobs, selectingCommand } from "./select/change-jobs.ts";
 import { FINISHED_STATES } from "./select/job-states.ts";
 import { hasFilter, jobsOfRun, type RunSelection, selectRun } from "./select/run-selection.ts";
@@ -101,7 +102,9 @@ export const rerun = selectingCommand(RERUN, async (client, context) => {
     hasUpload ||= Boolean(job.spec?.upload) && !job.standing?.runChanges?.changedSteps.length;
     return invocation.isSet("failed") || invocation.isSet("current") ? null : partialRunNote(job);
   };
-  const code = await changeJobs(client, context, { ...RERUN, call, note, jobs });
+  const code = await withinParallelLimits(context, invocation.isSet("failed"), (narrow) =>
+    changeJobs(client, context, { ...RERUN, call, note, jobs, narrow }),
+  );
   if (hasSlurmJob) world.err(SLURM_NOTE);
   const { ids } = reruns;
   const isReplaced =

@@ -71,3 +71,20 @@ test("each element that failed on a node is rerun once", async () => {
   expect(await rows("rerun --failed --node n1")).toHaveLength(3);
   expect(await rows("rerun --failed --node n1")).toEqual([]);
 });
+
+test("reruns of elements do not exceed the limit of their array", async () => {
+  await nl("cluster resume");
+  await nl("submit --name serial --array 1-2 --max-parallel 1 --wait -- ls /absent");
+
+  for (const line of [
+    "rerun --failed --node n1",
+    "dlq retry --node n1",
+    "rerun --failed --array serial",
+  ]) {
+    const { code, stdout, stderr } = await nl(`${line} --name serial`);
+
+    expect({ code, stdout }).toEqual({ code: 1, stdout: "" });
+    expect(stderr).toMatch(/--max-parallel 1\n.*nl rerun --failed \w{12}/);
+  }
+  expect(await rows("rerun --failed --node n1 --name serial -j 0")).toHaveLength(2);
+});
