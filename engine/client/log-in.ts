@@ -5,6 +5,9 @@ import { callHttps, type HttpsResponse, type Trust } from "./call-https.ts";
 import { CLUSTER_SERVER_NAME } from "./cluster-server-name.ts";
 import { certificateWith, fingerprintOf, parseAnswer, parseRejection } from "./join-cluster.ts";
 
+/** No pause is needed between attempts, because the node waits for a leader before it responds. */
+const LOGIN_ATTEMPTS_MAX = 3;
+
 /** The identity provider that authenticates a cluster's users. */
 export type IdentityProvider = {
   readonly issuer: string;
@@ -76,16 +79,23 @@ export async function fetchIdentityProvider(
 const isIdentityProvider = (value: unknown): value is IdentityProvider =>
   isMapping(value) && typeof value["issuer"] === "string" && typeof value["audience"] === "string";
 
-/** Exchanges an identity provider's token for a certificate that the cluster issues for the key. */
+/**
+ * Exchanges an identity provider's token for a certificate that the cluster issues for the key.
+ * It retries after a change of leader: at worst, the same key gets a second certificate.
+ */
 export async function logIn(
   address: string,
   options: { readonly trust: Trust; readonly token: string; readonly requestPem: string },
 ): Promise<Result<LoggedIn, NlError>> {
   const { trust, token, requestPem } = options;
   const body = JSON.stringify({ requestPem });
-  const answer = await callHttps(address, { path: "/v1/login", body, trust, token });
-  if (!answer.ok) return err(notReached(address, answer.error));
-  return loggedIn(answer.value, address);
+  for (let attempt = 1; ; attempt++) {
+    const answer = await callHttps(address, { path: "/v1/login", body, trust, token });
+    if (!answer.ok) return err(notReached(address, answer.error));
+    const result = loggedIn(answer.value, address);
+    if (result.ok || attempt === LOGIN_ATTEMPTS_MAX) return result;
+    if (result.error.code !== "indefinite" && result.error.code !== "no_leader") return result;
+  }
 }
 
 function loggedIn({ status, text }: HttpsResponse, address: string): Result<LoggedIn, NlError> {
