@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { join } from "node:path";
+import { isMissing } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import type { Outcome } from "./harness/run-nl.ts";
@@ -278,17 +279,20 @@ describe("no Docker", () => {
     expectCleanError(outcome);
   });
 
-  test("a job without an image falls back to the next sandbox, which nl status has only in JSON", async () => {
-    const outcome = await cluster.nl(["run", "--", "echo", "hi"]);
-    const status = await cluster.nl(["status"]);
-    const record = await cluster.nl(["status", "-o", "json"]);
+  test.skipIf(isMissing("sandbox"))(
+    "a job without an image falls back to the next sandbox, which nl status has only in JSON",
+    async () => {
+      const outcome = await cluster.nl(["run", "--", "echo", "hi"]);
+      const status = await cluster.nl(["status"]);
+      const record = await cluster.nl(["status", "-o", "json"]);
 
-    expect(outcome.code).toBe(0);
-    expect(outcome.stdout).toBe("hi\n");
-    expect(record.stdout).toContain("docker");
-    expect(status.stderr).not.toContain("docker");
-    expectCleanError(outcome);
-  });
+      expect(outcome.code).toBe(0);
+      expect(outcome.stdout).toBe("hi\n");
+      expect(record.stdout).toContain("docker");
+      expect(status.stderr).not.toContain("docker");
+      expectCleanError(outcome);
+    },
+  );
 });
 
 describe("ports in use", () => {

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { appendFileSync, readFileSync } from "node:fs";
 import { value } from "../../engine/api/testing/live-cluster.ts";
 import type { WatchEvent } from "../../engine/client/client.ts";
+import { processDriver } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { program } from "./harness/program.ts";
@@ -45,7 +46,7 @@ beforeAll(async () => {
   );
   workerAddress = `127.0.0.1:${cluster.portBase + 5}`;
   const addresses = ["--addr", `127.0.0.1:${cluster.portBase + 10}`, "--listen", workerAddress];
-  const flags = ["--roles", "worker", "--driver", "process", "--join", token, ...addresses];
+  const flags = ["--roles", "worker", "--driver", processDriver(), "--join", token, ...addresses];
   worker = Bun.spawn([...program("agent", "--dir", lab.path("w1"), ...flags)], {
     env: lab.env,
     stderr: "ignore",

@@ -39,8 +39,11 @@ test("a repeated idempotency key accepts only the same piped input", async () =>
   const inputs = ["one\n", "two\n", "one\nmore\n", "on"];
   const [same, ...others] = await Promise.all(inputs.map((input) => run(words, input)));
 
-  for (const ran of [first, same])
-    expect(ran).toMatchObject({ code: 0, stdout: "one\n", stderr: "" });
+  const machineNotes = /^nl: .*(without isolation|still trying)\n/gm;
+  for (const ran of [first, same]) {
+    expect(ran).toMatchObject({ code: 0, stdout: "one\n" });
+    expect(ran?.stderr.replace(machineNotes, "")).toBe("");
+  }
   const stderr = expect.stringContaining("already exists with different standard input");
   for (const ran of others) expect(ran).toMatchObject({ code: 125, stdout: "", stderr });
 });
@@ -256,49 +259,52 @@ test.skipIf(drivers.length === 0)("a schedule keeps the upload next to its file"
   expect((await cluster.nl(["logs", "-f", id])).stdout).toBe("first\n");
 });
 
-test("a fan-out passes each item on, and its reruns keep or reread the list", async () => {
-  const shared = lab.path("shared");
-  const write = (name: string, text: string) => writeFileSync(join(shared, name), text);
-  const driver = isLongRun ? "auto" : "process";
-  const common = { driver, volumes: [`${shared}:/shared:ro`], resources: { cpu: 0.1 } };
-  const jobs = {
-    list: { ...common, run: "cp /shared/list .", result: "./list" },
-    part: {
-      ...common,
-      run: 'test $NL_ARRAY_ITEM != "$(cat /shared/bad)"; echo $NL_ARRAY_ITEM >r',
-      array: { items_from: "list" },
-      result: "r",
-    },
-    gather: { ...common, run: "echo $NL_RESULT_PART; cat part/results.json", after: "part" },
-  };
-  const file = lab.path("fan-out.json");
-  writeFileSync(file, JSON.stringify({ name: "fan-out", jobs }));
-  const gathered = async (...words: string[]) => {
-    const { code, stdout, stderr } = await cluster.nl(["flow", ...words, "--wait"]);
-    expect(stderr.includes("uses the earlier definition")).toBe(words[0] === "rerun");
-    if (code !== 0) return "failed";
-    return (await cluster.nl(["logs", "--flow", stdout.trim(), "--name", "gather"])).stdout;
-  };
-  write("list", "[3.10, 2, 12345678901234567890]");
-  write("bad", "2");
-  expect(await gathered("run", file)).toBe("failed");
+test.skipIf(isMissing("sandbox"))(
+  "a fan-out passes each item on, and its reruns keep or reread the list",
+  async () => {
+    const shared = lab.path("shared");
+    const write = (name: string, text: string) => writeFileSync(join(shared, name), text);
+    const driver = isLongRun ? "auto" : "process";
+    const common = { driver, volumes: [`${shared}:/shared:ro`], resources: { cpu: 0.1 } };
+    const jobs = {
+      list: { ...common, run: "cp /shared/list .", result: "./list" },
+      part: {
+        ...common,
+        run: 'test $NL_ARRAY_ITEM != "$(cat /shared/bad)"; echo $NL_ARRAY_ITEM >r',
+        array: { items_from: "list" },
+        result: "r",
+      },
+      gather: { ...common, run: "echo $NL_RESULT_PART; cat part/results.json", after: "part" },
+    };
+    const file = lab.path("fan-out.json");
+    writeFileSync(file, JSON.stringify({ name: "fan-out", jobs }));
+    const gathered = async (...words: string[]) => {
+      const { code, stdout, stderr } = await cluster.nl(["flow", ...words, "--wait"]);
+      expect(stderr.includes("uses the earlier definition")).toBe(words[0] === "rerun");
+      if (code !== 0) return "failed";
+      return (await cluster.nl(["logs", "--flow", stdout.trim(), "--name", "gather"])).stdout;
+    };
+    write("list", "[3.10, 2, 12345678901234567890]");
+    write("bad", "2");
+    expect(await gathered("run", file)).toBe("failed");
 
-  write("list", "[5]");
-  write("bad", "");
+    write("list", "[5]");
+    write("bad", "");
 
-  const all = "[3.10,2,12345678901234567890]";
-  expect(await gathered("rerun", "--failed", "fan-out")).toBe(`${all}\n${all}`);
-  const kept = await cluster.nl(["result", "--flow", "fan-out", "--name", "part/0"]);
-  expect(kept.stdout).toBe("3.10\n");
-  const files = await cluster.nl(["cp", "--ls", "-q", "--flow", "fan-out", "part:"]);
-  expect(files.stdout.trim().split("\n").sort()).toEqual(["0/r", "1/r", "2/r"]);
-  expect(await gathered("rerun", "fan-out")).toBe("[5]\n[5]");
-  const stdin = JSON.stringify({ name: "other", jobs });
-  const other = await cluster.nl(["flow", "rerun", "fan-out", "--dry-run", "-f", "-"], { stdin });
-  expect(other).toMatchObject({ code: 2, stderr: expect.stringContaining("other, not fan-out") });
-  const part = (await cluster.nl(["ps", "--all", "-q", "--name", "part"])).stdout.split("\n")[0];
-  expect((await cluster.nl(["result", `${part}`])).stderr).toContain("is an array");
-});
+    const all = "[3.10,2,12345678901234567890]";
+    expect(await gathered("rerun", "--failed", "fan-out")).toBe(`${all}\n${all}`);
+    const kept = await cluster.nl(["result", "--flow", "fan-out", "--name", "part/0"]);
+    expect(kept.stdout).toBe("3.10\n");
+    const files = await cluster.nl(["cp", "--ls", "-q", "--flow", "fan-out", "part:"]);
+    expect(files.stdout.trim().split("\n").sort()).toEqual(["0/r", "1/r", "2/r"]);
+    expect(await gathered("rerun", "fan-out")).toBe("[5]\n[5]");
+    const stdin = JSON.stringify({ name: "other", jobs });
+    const other = await cluster.nl(["flow", "rerun", "fan-out", "--dry-run", "-f", "-"], { stdin });
+    expect(other).toMatchObject({ code: 2, stderr: expect.stringContaining("other, not fan-out") });
+    const part = (await cluster.nl(["ps", "--all", "-q", "--name", "part"])).stdout.split("\n")[0];
+    expect((await cluster.nl(["result", `${part}`])).stderr).toContain("is an array");
+  },
+);
 
 // Last, because it leaves one node dead.
 test.skipIf(drivers.length === 0)(

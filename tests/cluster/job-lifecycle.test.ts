@@ -167,12 +167,16 @@ describe("a drain", () => {
     const body = witness.script(`while [ ! -e ${stop} ]; do sleep 0.05; done`);
     const id = await startOn(leader, body);
 
-    // A busy machine may not respond within that second.
+    // The timeout also covers the calls before the wait, which take longer on a busy machine.
+    let seconds = 1;
     await until("it says what is left", async () => {
-      const early = await cluster.nl(["drain", leader, "--deadline", "1h", "--timeout", "1s"]);
+      const timeout = `${seconds++}s`;
+      const early = await cluster.nl(["drain", leader, "--deadline", "1h", "--timeout", timeout]);
       expect(early.code).toBe(9);
       const named = `1 job on ${leader} will be stopped unless finished within 1h00m: ${id}\n`;
-      return early.stderr.includes(named) && early.stderr.includes("not drained yet (1 left)");
+      expect(early.stderr).toContain(named);
+      expect(early.stderr).toContain("not drained yet (1 left)");
+      return true;
     });
 
     expect(await cluster.leader()).not.toBe(leader);

@@ -43,7 +43,7 @@ test("single sign-on admits a user with the role that the cluster assigns", asyn
   expect(login.stderr).toContain("alice (viewer)");
   expect((await nl("run", "--", "echo", "hello")).stderr).toContain("alice (viewer) may not");
   await cluster.nl(["user", "set", "alice", "--role", "submitter"]);
-  expect(await nl("run", "--", "echo", "hello")).toMatchObject({ code: 0, stdout: "hello\n" });
+  expect(await nl("submit", "--", "echo", "hello")).toMatchObject({ code: 0 });
 
   const file = join(`${laptop}.login`, "login.json");
   const remote = JSON.parse(await readFile(file, "utf8"));

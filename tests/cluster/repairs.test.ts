@@ -21,13 +21,17 @@ afterAll(() => lab.close());
 
 /** A step or element fails while a file with its name exists. */
 async function runFlow(name: string, failing: readonly string[]): Promise<void> {
-  const run = (step: string) => `test ! -e /w/${name}.${step}$NL_ARRAY_INDEX; echo 1 | tee out`;
+  const isPlain = processDriver() === "plain";
+  const directory = isPlain ? lab.path("failing") : "/w";
+  const volumes = isPlain ? [] : [`${lab.path("failing")}:${directory}`];
+  const run = (step: string) =>
+    `test ! -e ${directory}/${name}.${step}$NL_ARRAY_INDEX; echo 1 | tee out`;
   const jobs = {
     part: { run: run("part"), array: 3 },
     merge: { run: run("merge"), after: "part" },
     publish: { run: run("publish"), after: "merge" },
   };
-  const defaults = { volumes: [`${lab.path("failing")}:/w`], result: "out", artifacts: ["out"] };
+  const defaults = { volumes, result: "out", artifacts: ["out"] };
   writeFileSync(lab.path(`${name}.json`), JSON.stringify({ name, defaults, jobs }));
   for (const step of failing) writeFileSync(lab.path("failing", `${name}.${step}`), "");
   await nl(`flow run --wait ${name}.json`);
@@ -68,7 +72,9 @@ test("every reader notes an out-of-date step, with a command that updates it", a
   expect(JSON.parse(json?.stdout ?? "")).toMatchObject({ state: "completed", outOfDateSteps: 1 });
   expect(waited?.code).toBe(0);
   expect(await followNote(readers[0])).toMatchObject({ code: 0 });
-  expect(await nl("result --flow stale publish")).toEqual({ code: 0, stdout: "1\n", stderr: "" });
+  const updated = await nl("result --flow stale publish");
+  expect(updated).toMatchObject({ code: 0, stdout: "1\n" });
+  expect(updated.stderr.replace(/^nl: .* without isolation\n/, "")).toBe("");
 });
 
 test("nl dlq retry of a step names the steps that remain", async () => {

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { mkdirSync, writeFileSync } from "node:fs";
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
-import { processDriver } from "../support/requirements.ts";
+import { isMissing, processDriver } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { HUB_ADDRESS, isIsolated, type Machine, Network } from "./harness/network.ts";
@@ -44,25 +44,28 @@ beforeAll(async () => {
 
 afterAll(() => lab.close());
 
-test("its jobs read, write and finish like those of other nodes", async () => {
-  const directory = lab.path("folder");
-  mkdirSync(directory);
-  writeFileSync(`${directory}/file`, "uploaded ");
-  const secret = await cluster.nl(["secret", "set", "key"], { stdin: "secret " });
-  expect(secret.code).toBe(0);
+test.skipIf(isMissing("sandbox"))(
+  "its jobs read, write and finish like those of other nodes",
+  async () => {
+    const directory = lab.path("folder");
+    mkdirSync(directory);
+    writeFileSync(`${directory}/file`, "uploaded ");
+    const secret = await cluster.nl(["secret", "set", "key"], { stdin: "secret " });
+    expect(secret.code).toBe(0);
 
-  const jobFlags = ["--secret", "key", "--artifact", "left", "--require", "disk=ssd"];
-  const run = ["run", "-i", "--upload", directory, ...jobFlags];
-  const script = "cat file /run/secrets/key -; echo left >left; exit 7";
-  const ran = await cluster.nl([...run, "--", "sh", "-c", script], { stdin: "stdin" });
-  const [job] = await jobs();
-  const copied = await cluster.nl(["cp", `${job?.id}:left`, lab.path("left")]);
+    const jobFlags = ["--secret", "key", "--artifact", "left", "--require", "disk=ssd"];
+    const run = ["run", "-i", "--upload", directory, ...jobFlags];
+    const script = "cat file /run/secrets/key -; echo left >left; exit 7";
+    const ran = await cluster.nl([...run, "--", "sh", "-c", script], { stdin: "stdin" });
+    const [job] = await jobs();
+    const copied = await cluster.nl(["cp", `${job?.id}:left`, lab.path("left")]);
 
-  expect([ran.code, ran.stdout]).toEqual([7, "uploaded secret stdin"]);
-  expect(job?.nodeId).toBe("w1");
-  expect(copied.code).toBe(0);
-  expect(await Bun.file(lab.path("left")).text()).toBe("left\n");
-});
+    expect([ran.code, ran.stdout]).toEqual([7, "uploaded secret stdin"]);
+    expect(job?.nodeId).toBe("w1");
+    expect(copied.code).toBe(0);
+    expect(await Bun.file(lab.path("left")).text()).toBe("left\n");
+  },
+);
 
 test("the servers report its live usage, and what its jobs have used", async () => {
   const id = (await cluster.nl(["submit", "--", "sleep", "600"])).stdout.trim();
@@ -95,7 +98,7 @@ test("its jobs get the artifacts of their dependencies", async () => {
   const make = ["--name", "make", "--artifact", "made", "--", "sh", "-c", "echo made >made"];
   const id = (await cluster.nl(["submit", ...make])).stdout.trim();
 
-  const ran = await cluster.nl(["run", "--after", id, "--", "cat", "/work/make/made"]);
+  const ran = await cluster.nl(["run", "--after", id, "--", "cat", "make/made"]);
 
   expect(ran).toMatchObject({ code: 0, stdout: "made\n" });
 });
@@ -109,17 +112,20 @@ test("an element that is too large with its item fails with the cause", async ()
   expect(ran.code).toBe(8);
 });
 
-test("an element in a warm sandbox reaches no port or file of its node", async () => {
-  const ports = [0, HTTP_OFFSET, WORKER_OFFSET].map((offset) => cluster.portBase + offset);
-  const secret = `${lab.path("w1")} ${cluster.root} /run/secrets /work`;
-  const script = `cat /proc/1/comm; ls -d ${secret} 2>/dev/null; env | grep NL_DATA_DIR
+test.skipIf(isMissing("sandbox", "perl"))(
+  "an element in a warm sandbox reaches no port or file of its node",
+  async () => {
+    const ports = [0, HTTP_OFFSET, WORKER_OFFSET].map((offset) => cluster.portBase + offset);
+    const secret = `${lab.path("w1")} ${cluster.root} /run/secrets /work`;
+    const script = `cat /proc/1/comm; ls -d ${secret} 2>/dev/null; env | grep NL_DATA_DIR
     grep -F ${lab.directory} /proc/self/mountinfo
     perl -MIO::Socket::INET -e 'IO::Socket::INET->new("127.0.0.1:$_") and print for @ARGV' ${ports.join(" ")}`;
 
-  const ran = await cluster.nl(["map", "-j", "1", "--", "sh", "-c", script, ":::", "a", "b"]);
+    const ran = await cluster.nl(["map", "-j", "1", "--", "sh", "-c", script, ":::", "a", "b"]);
 
-  expect([ran.code, ran.stdout]).toEqual([0, "nl-starter\n".repeat(2)]);
-});
+    expect([ran.code, ran.stdout]).toEqual([0, "nl-starter\n".repeat(2)]);
+  },
+);
 
 test("an array with queued elements survives the death of its agent and task host", async () => {
   const items = Array.from({ length: 150 }, (_, index) => `${index}\n`).join("");
@@ -173,7 +179,9 @@ test("exec and signals reach its tasks, and losing a server does not affect them
 });
 
 test("on SIGTERM it finishes its jobs and accepts no more until it restarts", async () => {
-  const waiting = ["--", "sh", "-c", "until test -e /tmp/go; do sleep 0.1; done"];
+  // A plain job shares /tmp with the machine.
+  const stop = `/tmp/nl-stop-${crypto.randomUUID()}`;
+  const waiting = ["--", "sh", "-c", `until rm ${stop} 2>/dev/null; do sleep 0.1; done`];
   const last = (await cluster.nl(["submit", ...waiting])).stdout.trim();
   await until("it runs", async () => (await fetchJob(last))?.state === "running");
 
@@ -184,7 +192,7 @@ test("on SIGTERM it finishes its jobs and accepts no more until it restarts", as
   });
   const next = (await cluster.nl(["submit", "--", "true"])).stdout.trim();
   // The exec ends the job, so its own exit code may be lost.
-  await cluster.nl(["exec", last, "--", "touch", "/tmp/go"]);
+  await cluster.nl(["exec", last, "--", "touch", stop]);
 
   expect(await worker.exited).toBe(0);
   expect(await fetchJob(last)).toMatchObject({ state: "completed", attempts: [{ nodeId: "w1" }] });

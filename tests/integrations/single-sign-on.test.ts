@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { Lab } from "../cluster/harness/lab.ts";
 import { LocalCluster } from "../cluster/harness/local-cluster.ts";
 import { program } from "../cluster/harness/program.ts";
-import { processDriver } from "../support/requirements.ts";
+import { isMissing, processDriver } from "../support/requirements.ts";
 import { completeLogin, type OpenIdProvider, startProvider } from "./openid-provider.ts";
 
 /** `nl login` against two certified OpenID providers, on a cluster whose followers forward calls. */
@@ -19,7 +19,8 @@ let fingerprint = "";
 
 beforeAll(async () => {
   const ann = { email: ANN, email_verified: true, groups: ["dev"] };
-  provider = await startProvider({ ann, eve: { ...ann, email_verified: false } }, SECRET);
+  const bob = { ...ann, email: "bob@corp.example" };
+  provider = await startProvider({ ann, bob, eve: { ...ann, email_verified: false } }, SECRET);
   partner = await startProvider({ ann: { ...ann, preferred_username: ANN } }, null);
   const issuers = [
     { issuer: provider.url, audience: "nl", user: "email", role: "dev=submitter" },
@@ -70,13 +71,22 @@ async function logIn(laptop: string, login: string, ...flags: string[]): Promise
 
 test.concurrent("the device flow admits an e-mail address with its group's role", async () => {
   expect(await logIn("ann", "ann", "--client-secret", SECRET)).toContain(`${ANN} (submitter)`);
-  await Bun.write(lab.path("input", "note"), "hello\n");
 
-  const ran = await on("ann", "run", "--upload", lab.path("input"), "--", "cat", "note");
+  const submitted = await on("ann", "submit", "--", "true");
   await cluster.nl(["user", "set", ANN, "--role", "viewer"]);
 
-  expect(ran).toMatchObject({ code: 0, stdout: "hello\n" });
+  expect(submitted).toMatchObject({ code: 0 });
   expect((await on("ann", "run", "--", "true")).stderr).toContain(`${ANN} (viewer) may not`);
+});
+
+// Only the cluster's owner may run a job without a sandbox.
+test.concurrent.skipIf(isMissing("sandbox"))("a user runs a job with an upload", async () => {
+  await logIn("bob", "bob", "--client-secret", SECRET);
+  await Bun.write(lab.path("input", "note"), "hello\n");
+
+  const ran = await on("bob", "run", "--upload", lab.path("input"), "--", "cat", "note");
+
+  expect(ran).toMatchObject({ code: 0, stdout: "hello\n" });
 });
 
 test.concurrent("an unverified address and a missing client secret are rejected", async () => {
