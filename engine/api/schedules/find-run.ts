@@ -22,6 +22,7 @@ type Period = readonly [from: number, to: number];
 
 const LISTED_MAX = 10;
 const COUNTED_MAX = 2_000;
+const EXPIRED_NOTE = "; that date may have had another run, because older records have expired";
 const TIME_WITH_MILLIS = /^(.*:\d\d)\.(\d{3})(Z|[+-]\d\d:\d\d)?$/;
 const TIME_TO_THE_MINUTE = /^[^:]*:\d\d(Z|[+-]\d\d:\d\d)?$/;
 
@@ -52,7 +53,7 @@ export function findRun(
   const runs = selectedRuns(view, schedule, { text, period });
   const [run, other] = runs;
   if (run === undefined) return err(noRun(view, schedule, { date: cleanLine(date), text }));
-  if (other === undefined) return readable(view, schedule, run);
+  if (other === undefined) return onlyRun(view, schedule, { run, text });
   const listed = runs.slice(-LISTED_MAX).map(({ at }) => dateOfRun(view, schedule, at));
   const more = runs.length > LISTED_MAX ? "…, " : "";
   const count = runs.length < COUNTED_MAX ? runs.length : `at least ${COUNTED_MAX}`;
@@ -139,27 +140,42 @@ function* runsIn(
   }
 }
 
+/** A time that did not start says nothing about the other times of its date. */
+function onlyRun(
+  view: ClusterView,
+  schedule: RunSource,
+  { run, text }: { readonly run: ScheduledRun; readonly text: string },
+): Result<UnixMillis, NlError> {
+  if (isSelectable(run) || text.includes(":") || !mayHaveExpired(view, schedule, text))
+    return readable(view, schedule, run);
+  return failWith("not_found", notStarted(schedule, run) + EXPIRED_NOTE, historyHint(schedule));
+}
+
 function readable(
   view: ClusterView,
   schedule: RunSource,
   run: ScheduledRun,
 ): Result<UnixMillis, NlError> {
-  const { at, state, failedStep, detail } = run;
+  const { at, state, failedStep } = run;
   const present = presentSchedule(view, schedule);
   const isWaiting = present !== undefined && waitingTimes(present).includes(at);
   if (isWaiting || hasDetails(view, run)) return ok(at);
-  const name = `the run of ${schedule.id} for ${localTime(at, run.timezone || schedule.timezone)}`;
   if (hasStarted(run)) {
     const result = failedStep === undefined ? state : `${state} at step ${failedStep}`;
     return failWith(
       "expired",
-      `the jobs of ${name} were deleted (result: ${result})`,
+      `the jobs of ${runName(schedule, run)} were deleted (result: ${result})`,
       historyHint(schedule),
     );
   }
-  const reason = [state, detail].filter(Boolean).join(": ");
-  return failWith("not_found", `${name} did not start (${reason})`, historyHint(schedule));
+  return failWith("not_found", notStarted(schedule, run), historyHint(schedule));
 }
+
+const runName = (schedule: RunSource, { at, timezone }: ScheduledRun): string =>
+  `the run of ${schedule.id} for ${localTime(at, timezone || schedule.timezone)}`;
+
+const notStarted = (schedule: RunSource, run: ScheduledRun): string =>
+  `${runName(schedule, run)} did not start (${[run.state, run.detail].filter(Boolean).join(": ")})`;
 
 const hasDetails = (view: ClusterView, run: ScheduledRun): boolean =>
   (flowById(view, run.flowId) === undefined ? jobsOfRun : allJobsOf)(view, run).length > 0;
@@ -177,23 +193,29 @@ function noRun(
   const before = runsBefore(view, schedule, startIn(schedule.timezone))
     .take(COUNTED_MAX)
     .find(isRegular);
+  const isOlder = mayHaveExpired(view, schedule, text);
   if (before?.missed !== undefined && startIn(before.timezone) <= before.missed.until) {
     const since = localTime(before.at, before.timezone);
     return nlError(
       "not_found",
-      `${message}: it missed ${before.missed.count} times from ${since} on`,
+      `${message}: it missed ${before.missed.count} times from ${since} on${isOlder ? EXPIRED_NOTE : ""}`,
       historyHint(schedule),
     );
   }
-  const { unknownUntil = 0, expiredTimezones = [] } = historyOf(view, schedule) ?? {};
-  const isOlder = [schedule.timezone, ...expiredTimezones].some(
-    (zone) => startIn(zone) <= unknownUntil,
-  );
   return nlError(
     "not_found",
     isOlder ? `${message}: its records of that time have expired` : message,
     historyHint(schedule),
   );
+}
+
+/** Whether a record of this date or time can be among those that were deleted. */
+function mayHaveExpired(view: ClusterView, schedule: RunSource, text: string): boolean {
+  const { unknownUntil = 0, expiredTimezones = [] } = historyOf(view, schedule) ?? {};
+  return [schedule.timezone, ...expiredTimezones].some((zone) => {
+    const period = periodOf(text, zone || schedule.timezone);
+    return period !== null && period[0] <= unknownUntil;
+  });
 }
 
 /** Null if the text is neither a date nor a time. */

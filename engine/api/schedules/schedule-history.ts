@@ -1,5 +1,6 @@
 import type { ScheduleFiring } from "../../../proto/gen/nl/v1/schedules.ts";
-import type { JobId } from "../../model/ids.ts";
+import { nextInstant } from "../../calendar/instants.ts";
+import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { idleMillis, runTimes } from "../../state/jobs/run-times.ts";
 import { ownRuns } from "../../state/lineage/latest-runs.ts";
@@ -34,7 +35,7 @@ function firingMessage(view: ClusterView, schedule: Schedule, run: ScheduledRun)
     instant: run.at,
     outcome: firingOutcome(run),
     timezone: run.timezone || undefined,
-    missedAfter: missedAfter(view, run) || undefined,
+    missedAfter: missedAfter(view, schedule, run) || undefined,
   };
   if (hasStarted(run)) return { ...time, ...resultFields(view, run), detail: "" };
   const blocked = blockedRun(schedule, run.at);
@@ -88,13 +89,18 @@ function rememberedJobs(view: ClusterView, run: ScheduledRun): ScheduleFiring["j
   return jobIds.map((id) => ({ id, state: (view.jobs.get(id) ?? view.expired(id))?.state ?? "" }));
 }
 
-/** Leaves out the times that a backfill has run since. */
-function missedAfter(view: ClusterView, run: ScheduledRun): number {
+/** Leaves out the times that a backfill has run since. After an edit, it runs other times. */
+function missedAfter(view: ClusterView, schedule: Schedule, run: ScheduledRun): number {
   if (run.missed === undefined) return 0;
+  const { calendar } = run.missed;
+  // The calendar is slow for a long backfill, and every edit of the times sets `startsAt`.
+  const hasSameTimes = calendar.startsAt === schedule.startsAt && calendar.except.length === 0;
+  const wasMissed = (at: UnixMillis): boolean =>
+    hasSameTimes || nextInstant(calendar, (at - 1) as UnixMillis) === at;
   let count = run.missed.count - 1;
   for (const { at, cause } of runsBefore(view, historyKey(run), run.missed.until + 1)) {
     if (at <= run.at || count === 0) break;
-    if (cause === "backfill") count -= 1;
+    if (cause === "backfill" && wasMissed(at)) count -= 1;
   }
   return count;
 }

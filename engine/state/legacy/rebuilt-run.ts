@@ -23,6 +23,7 @@ import type { Firing, Schedule } from "../schedules/schedule.ts";
 import type { ScheduleKey } from "../schedules/scheduled-jobs.ts";
 import { predatesRestore } from "../snapshot/restored-index.ts";
 import { SortedChunks } from "../store/sorted-chunks.ts";
+import { backfilledUntil, mayReplaceFiring, mayReplaceStored } from "./deleted-backfill.ts";
 import { type RunOutcome, stateWithoutFlow } from "./run-outcome-8.ts";
 import { type StoredRun, storedRunsAt } from "./stored-runs.ts";
 import { UNSTARTED_RUN } from "./unstarted-run.ts";
@@ -46,14 +47,15 @@ export function rebuiltTimeBefore(
   return (other ?? 0) > (stored ?? 0) ? other : stored;
 }
 
-/** Runs before the recent firings were forgotten together with their jobs. */
+/** Backfills, and runs before the recent firings, were forgotten together with their jobs. */
 export function unknownUntilBefore9(view: ClusterView, key: HistoryKey): number {
   const { history = [], lastAt = view.appliedAt } = presentSchedule(view, key) ?? {};
   const times = history.map(({ instant }) => Math.max(0, instant - 1));
   // Firings are in the order of their decisions, so a run that waited can have displaced later times.
-  return isFull("recentFirings", times.length)
+  const forgottenUntil = isFull("recentFirings", times.length)
     ? Math.max(lastAt, ...times)
     : Math.min(lastAt, ...times);
+  return Math.max(forgottenUntil, backfilledUntil(view, key));
 }
 
 /** A job of the latest time, which is all that shows the owner and zone of a removed schedule. */
@@ -138,8 +140,27 @@ function fromStoredJobs(
     hasOwnValues: first.hasOwnValues || undefined,
   };
   const rebuilt = withResult(run, storedResult(view, newest, run));
-  const isRemembered = rebuilt.state === "unknown" && schedule && succeededFor(view, key) === at;
-  return isRemembered ? { ...rebuilt, state: "completed" } : rebuilt;
+  if (!mayReplaceStored(view, rebuilt, runs))
+    return rebuilt.state === "unknown" ? withLastSuccess(view, rebuilt) : rebuilt;
+  if (rebuilt.state === "completed" && isLastSuccess(view, rebuilt)) return rebuilt;
+  return withLastSuccess(view, {
+    ...blankRun(key, at),
+    timezone,
+    replaced: newestWithin("replacedRuns", [...replaced, { runId, state: rebuilt.state }]),
+  });
+}
+
+const withLastSuccess = (view: ClusterView, run: ScheduledRun): ScheduledRun =>
+  isLastSuccess(view, run)
+    ? { ...run, state: "completed", detail: undefined, failedStep: undefined }
+    : run;
+
+/** A backfill that failed after the next time had come did not clear `succeededFor`. */
+function isLastSuccess(view: ClusterView, run: ScheduledRun): boolean {
+  const schedule = presentSchedule(view, historyKey(run));
+  if (schedule === undefined || succeededFor(view, schedule) !== run.at) return false;
+  if (run.at >= schedule.lastAt) return true;
+  return run.cause !== "backfill" && !mayReplaceFiring(view, { ...run, state: "completed" });
 }
 
 function storedResult(view: ClusterView, stored: StoredRun, run: ScheduledRun): RunResult {
@@ -160,9 +181,9 @@ function fromFiring(view: ClusterView, key: HistoryKey, at: UnixMillis): Schedul
   let run: ScheduledRun = { ...blankRun(key, at), timezone };
   if (firing?.outcome === "started") run = fromTombstones(view, run, firing);
   else if (firing !== undefined) run = { ...run, state: firing.outcome, detail: firing.detail };
-  if (hasCompleted) return { ...run, state: "completed", detail: undefined, failedStep: undefined };
-  if (wasBackfilled(view, run)) return blankRun(key, at);
-  return withManualCause(run, schedule);
+  if (isLastSuccess(view, run)) return withLastSuccess(view, run);
+  run = withManualCause(run, schedule);
+  return mayReplaceFiring(view, run) ? blankRun(key, at) : run;
 }
 
 function withManualCause(run: ScheduledRun, schedule: Schedule | undefined): ScheduledRun {
@@ -233,16 +254,6 @@ function mayBeReplaced(view: ClusterView, run: ScheduledRun): boolean {
     !isLatest &&
     (view.records(BACKFILL).has(run.schedule) || predatesRestore(view, run.createdIndex))
   );
-}
-
-/** Whether the latest backfill may have given this time another result, with jobs that are deleted. */
-function wasBackfilled(view: ClusterView, { schedule, at, state }: ScheduledRun): boolean {
-  const backfill = view.records(BACKFILL).get(schedule);
-  if (backfill === undefined) return false;
-  const { from, to, nextAt, rerun, failed } = backfill;
-  if (at < from || at >= (nextAt ?? to + 1)) return false;
-  if (state === "completed") return rerun && (failed > 0 || backfill.state === "cancelled");
-  return state === "skipped" || state === "missed" || state === "refused";
 }
 
 const succeededFor = (view: ClusterView, { id }: HistoryKey): UnixMillis | undefined =>

@@ -1,8 +1,9 @@
 import { RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
+import type { Timing } from "../../model/schedule.ts";
 import type { RunCause } from "../../model/triggers/triggers.ts";
 import type { FlowState } from "../flows/flow-state.ts";
-import type { FiringOutcome, Schedule } from "../schedules/schedule.ts";
+import { type FiringOutcome, type Schedule, WHEN_FIELD } from "../schedules/schedule.ts";
 import type { FieldsOf } from "../store/later-fields.ts";
 import {
   choice,
@@ -70,7 +71,28 @@ type RareFields = {
 type ReplacedRun = { readonly runId: string; readonly state: RunState };
 
 /** Consecutive missed times share the record of the first. None is later than `until`. */
-export type MissedTimes = { readonly count: number; readonly until: number };
+export type MissedTimes = {
+  readonly count: number;
+  readonly until: number;
+  /** Gives these times, also after an edit of the schedule. */
+  readonly calendar: Timing & { readonly except: readonly string[] };
+};
+
+export function recordedCalendar(schedule: Schedule): MissedTimes["calendar"] {
+  const { when, timezone, startsAt, except = [] } = schedule;
+  return { when, timezone, startsAt, except };
+}
+
+const MISSED_TIMES = group<MissedTimes>({
+  count: number(),
+  until: number(),
+  calendar: group<MissedTimes["calendar"]>({
+    when: WHEN_FIELD,
+    timezone: word(),
+    startsAt: number(),
+    except: list(word()),
+  }),
+});
 
 const STATE = choice<RunState>({
   waiting: 0,
@@ -91,7 +113,7 @@ const RARE_FIELDS: FieldsOf<RareFields> = {
   outOfDate: omittable(RUN_RECORDS_LEVEL, list(word())),
   rerunId: omittable(RUN_RECORDS_LEVEL, text()),
   replaced: omittable(RUN_RECORDS_LEVEL, list(group<ReplacedRun>({ runId: text(), state: STATE }))),
-  missed: omittable(RUN_RECORDS_LEVEL, group<MissedTimes>({ count: number(), until: number() })),
+  missed: omittable(RUN_RECORDS_LEVEL, MISSED_TIMES),
   hasOwnValues: omittable(RUN_RECORDS_LEVEL, flag()),
   jobIds: omittable(RUN_RECORDS_LEVEL, list(text<JobId>())),
 };

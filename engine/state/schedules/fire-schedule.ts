@@ -23,6 +23,7 @@ import { type LogCommand, summarize } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
 import { runAt } from "../runs/read-runs.ts";
 import { recordDropped, recorded } from "../runs/record-firing.ts";
+import { recordedCalendar } from "../runs/scheduled-run.ts";
 import { blockedRun, blockRun, unblocked, withheldRun } from "./blocked-runs.ts";
 import { needsReview, needsStatus } from "./needs-status.ts";
 import { activeJobs, isLive } from "./overlap.ts";
@@ -173,8 +174,9 @@ function advance(applying: Applying, schedule: Schedule, command: FireSchedule):
   // A leader that had not yet applied the last firing reports that time as missed.
   if (missedAt === null || missedAt <= schedule.lastAt) return next;
   const { missedCount: count = 1, jobIds } = command;
+  const calendar = recordedCalendar(schedule);
   const missed =
-    count > 1 ? { count, until: jobIds.length === 0 ? instant : instant - 1 } : undefined;
+    count > 1 ? { count, until: jobIds.length === 0 ? instant : instant - 1, calendar } : undefined;
   return recorded(applying, next, {
     instant: missedAt,
     outcome: "missed",

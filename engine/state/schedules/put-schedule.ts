@@ -22,6 +22,7 @@ import { openHistory } from "../runs/history-lifetime.ts";
 import { runAt } from "../runs/read-runs.ts";
 import { recorded } from "../runs/record-firing.ts";
 import { removedHistory } from "../runs/run-history.ts";
+import { type MissedTimes, recordedCalendar } from "../runs/scheduled-run.ts";
 import { type InProject, projectAfter } from "../stored-project.ts";
 import { putWithTimes, rejectNeeds } from "./needs-graph.ts";
 import { SCHEDULE, type ScheduledJob, type ScheduleSpec } from "./schedule.ts";
@@ -101,6 +102,7 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
     lastAt: createdAt(clockAt, order),
     createdIndex: createdIndexOf(applying, name),
   };
+  const dropped = droppedWithCalendars(applying, command);
   putWithTimes(applying, clockAt, {
     ...before,
     ...order,
@@ -118,25 +120,39 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
     updatedAt: at,
   });
   openHistory(applying, { id: name, createdIndex: before.createdIndex });
-  recordDroppedTimes(applying, command);
+  recordDroppedTimes(applying, dropped);
   noteScheduleChange(applying, name, known);
   return applying.done(known !== undefined);
 }
 
+/** Call before the edit replaces the calendars. */
+function droppedWithCalendars(
+  { state }: Applying,
+  { dropped = [] }: PutSchedule,
+): readonly (DroppedTimes & MissedTimes)[] {
+  if (state.featureLevel < EDITS_LEVEL) return [];
+  return dropped.flatMap((times) => {
+    const schedule = state.records(SCHEDULE).get(times.schedule);
+    return schedule === undefined ? [] : { ...times, calendar: recordedCalendar(schedule) };
+  });
+}
+
 /** `needs` follows the record, so no dependent run takes an earlier success for this time. */
-function recordDroppedTimes(applying: Applying, { dropped = [] }: PutSchedule): void {
-  if (applying.state.featureLevel < EDITS_LEVEL) return;
+function recordDroppedTimes(
+  applying: Applying,
+  dropped: readonly (DroppedTimes & MissedTimes)[],
+): void {
   for (const times of dropped) recordMissed(applying, times);
 }
 
-function recordMissed(applying: Applying, times: DroppedTimes): void {
+function recordMissed(applying: Applying, times: DroppedTimes & MissedTimes): void {
   const { state } = applying;
-  const { at: instant, until, count, timezone } = times;
+  const { at: instant, until, count, timezone, calendar } = times;
   const schedule = state.records(SCHEDULE).get(times.schedule);
   if (schedule === undefined) return;
   // The leader may have decided the time since the command was planned.
   if (runAt(state, schedule, instant) !== undefined && instant <= schedule.lastAt) return;
-  const missed = count > 1 ? { count, until } : undefined;
+  const missed = count > 1 ? { count, until, calendar } : undefined;
   const detail = "the times of the schedule were changed";
   recorded(applying, { ...schedule, timezone }, { instant, outcome: "missed", detail, missed });
   if (until > schedule.lastAt) applying.put(SCHEDULE, { ...schedule, lastAt: until });

@@ -344,7 +344,7 @@ const restart: Choice = (random, { isPaused }) => {
   };
 };
 
-export const UPGRADE: Action = { text: "upgrade", run: ({ nl }) => nl.upgrade() };
+export const UPGRADE: Action = { text: "upgrade", run: (world) => world.upgrade() };
 
 /** Each choice, with its weight. */
 export const CHOICES: readonly (readonly [number, Choice])[] = [

@@ -22,6 +22,10 @@ export type SeenRun = {
   readonly jobs: SeenJob[];
   /** A part of it was deleted before the cluster kept records. */
   mayBeUnknown: boolean;
+  /** The backfill that started it. */
+  readonly backfillId: string | undefined;
+  /** See `leavesNoTrace`. */
+  hasNoTrace?: boolean;
   /** Its record does not return if a failed rerun makes it the last success again. */
   hasLostRecord?: boolean;
 };
@@ -80,7 +84,3 @@ export function outcomeOf(run: SeenRun): string {
 
 export const hasCompleted = (run: SeenRun | undefined): boolean =>
   run !== undefined && outcomeOf(run) === "completed";
-
-/** Without records, only the jobs of a backfill showed its result, so the upgrade finds the one before it. */
-export const mayHaveNoTrace = (run: SeenRun | undefined): boolean =>
-  run?.cause === "backfill" && run.mayBeUnknown;

@@ -14,14 +14,7 @@ import {
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { ALICE } from "../api-cluster.ts";
 import { dateIn, type Zone } from "./definition.ts";
-import {
-  hasCompleted,
-  type Ledger,
-  latestJobs,
-  mayHaveNoTrace,
-  outcomeOf,
-  type SeenRun,
-} from "./ledger.ts";
+import { hasCompleted, type Ledger, latestJobs, outcomeOf, type SeenRun } from "./ledger.ts";
 import { codeOf, type World } from "./world.ts";
 
 /** What nl reports, by question. A question has no entry if its answer has expired. */
@@ -42,7 +35,7 @@ export async function compareHistories(world: World): Promise<Answers> {
     const { history, alerts, missedRuns } = result.value.schedule;
     const read = { ...result.value, history };
     for (const entry of history) {
-      if (mayHaveNoTrace(ledger.runs.get(entry.instant))) continue;
+      if (ledger.runs.get(entry.instant)?.hasNoTrace) continue;
       compareEntry(world, ledger, entry);
       const { outcome, state, cause, timezone, version, failedStep } = entry;
       answers.set(`${name} ${entry.instant}`, [
@@ -107,9 +100,7 @@ function compareKept(world: World, ledger: Ledger, { history, incompleteUntil = 
   const listed = new Set(history.map(({ instant }) => instant));
   const oldestKept = history.at(-LIMITS.runRecords)?.instant ?? 0;
   const { lastSuccess, name } = ledger;
-  for (const run of ledger.runs
-    .values()
-    .filter((one) => !listed.has(one.at) && !mayHaveNoTrace(one))) {
+  for (const run of ledger.runs.values().filter((one) => !listed.has(one.at) && !one.hasNoTrace)) {
     const { at, jobs, mayBeUnknown } = run;
     const isKept = !mayBeUnknown && !run.hasLostRecord && (at > oldestKept || run === lastSuccess);
     world.expect("a record is lost", isKept || jobs.some(world.isStored) ? [name, at] : [], []);
@@ -124,14 +115,6 @@ function compareDue(
   ledger: Ledger,
   { history, incompleteUntil = 0, schedule }: Read,
 ): void {
-  // nl subtracts every backfill from that count, also one at a time of a later definition.
-  const [firstDue = 0] = ledger.due.keys();
-  if (
-    ledger.runs
-      .values()
-      .some(({ at, cause }) => cause === "backfill" && at > firstDue && !ledger.due.has(at))
-  )
-    return;
   const since = Math.max(incompleteUntil, world.recordsSince, ledger.createdAt);
   for (const at of ledger.due
     .keys()
@@ -209,9 +192,7 @@ function isAboutOtherTime(
 ): boolean {
   if (found.ok)
     return found.value.waiting !== undefined || (sharesDate(run) && !run.jobs.some(world.isStored));
-  const { code, message } = found.error;
-  if (run.hasLostRecord) return sharesDate(run) || message.includes("did not start");
-  return code === "ambiguous_id" && sharesDate(run);
+  return found.error.code === "ambiguous_id" && sharesDate(run);
 }
 
 async function compareBackfill(world: World, { ledger, date }: SeenRun): Promise<void> {
@@ -219,7 +200,7 @@ async function compareBackfill(world: World, { ledger, date }: SeenRun): Promise
   const request = BackfillScheduleRequest.fromPartial({ name, from: date, to: date, dryRun: true });
   const plan = await backfillSchedule(world.nl.context, ALICE, request);
   for (const time of plan.ok ? plan.value.times : []) {
-    if (time.isBeforeRecords || time.isUnknown || mayHaveNoTrace(runs.get(time.at))) continue;
+    if (time.isBeforeRecords || time.isUnknown || runs.get(time.at)?.hasNoTrace) continue;
     world.expect(
       "a backfill skips",
       [time.at, time.skip],

@@ -1,13 +1,7 @@
 import { LIMITS } from "../../../engine/model/limits.ts";
+import { BACKFILL } from "../../../engine/state/schedules/backfill.ts";
 import { dateIn } from "./definition.ts";
-import {
-  hasCompleted,
-  type Ledger,
-  mayHaveNoTrace,
-  outcomeOf,
-  type SeenJob,
-  type SeenRun,
-} from "./ledger.ts";
+import { hasCompleted, type Ledger, outcomeOf, type SeenJob, type SeenRun } from "./ledger.ts";
 import type { World } from "./world.ts";
 
 /** What the manual allows nl to do, checked at the moment at which it does it. */
@@ -16,12 +10,32 @@ import type { World } from "./world.ts";
 export function hasData(needed: Ledger | undefined, at: number): boolean {
   if (needed === undefined) return false;
   const time = needed.neededTime(at);
-  if (mayHaveNoTrace(needed.runs.get(time))) return true;
+  if (needed.runs.get(time)?.hasNoTrace) return true;
   const date = needed.runs.get(time)?.date ?? dateIn(time, needed.definition.zone);
   return needed.sortedRuns.some(
     (run) =>
       hasCompleted(run) && (run.at === time || (run.date === date && run.cause !== "manual")),
   );
+}
+
+/**
+ * Whether a cluster without records has nothing left of the result of a backfill's run. Only its
+ * jobs, and the range and counts of the schedule's latest backfill, connect it with its time.
+ */
+export function leavesNoTrace({ nl, runs, isStored }: World, run: SeenRun): boolean {
+  const { ledger, backfillId, jobs, definition } = run;
+  if (backfillId === undefined || jobs.some(isStored)) return false;
+  const latest = nl.state.records(BACKFILL).get(ledger.name);
+  if (latest?.backfillId !== backfillId) return true;
+  // The counts leave out later reruns.
+  if (latest.failed === 0 && jobs.length > definition.steps.length && !hasCompleted(run))
+    return true;
+  // A job does not name its backfill, so that of an earlier one fits the counts in its place.
+  return runs
+    .values()
+    .filter((one) => one.ledger === ledger && latest.from <= one.at && one.at <= latest.to)
+    .filter((one) => one.cause === "backfill" && one.backfillId !== backfillId)
+    .some((one) => one.jobs.some(isStored));
 }
 
 /** Whether retention may delete this job for its age. */

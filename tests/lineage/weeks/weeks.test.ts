@@ -30,6 +30,23 @@ test(
   CPU_BOUND_MILLIS * Math.ceil(SEQUENCES / 1_000),
 );
 
+test.each([
+  ["a deleted backfill failed after the last success", 520],
+  ["a deleted backfill replaced a stored run", 10_507],
+  ["a deleted backfill ran a time that still waits", 10_558],
+  ["a deleted backfill ran a missed time", 10_901],
+  ["a deleted backfill ran during a pause", 15_707],
+  ["a backfill runs an edited time among missed ones", 16_100],
+  ["an evicted run shares its date with a missed time", 4_097],
+  ["the evicted run of a backfill is among missed times", 8_426],
+])(
+  "the answers are right when %s",
+  async (_, seed) => {
+    expect(await runSequence(seed)).toBeInstanceOf(Set);
+  },
+  CPU_BOUND_MILLIS,
+);
+
 /** A long run continues after a failure, so that it finds all of them. */
 async function runOrReport(seed: number, failed: number[]): Promise<Iterable<string>> {
   try {

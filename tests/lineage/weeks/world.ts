@@ -14,6 +14,7 @@ import { flowById } from "../../../engine/state/flows/flow.ts";
 import { isJobFinished } from "../../../engine/state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../../engine/state/jobs/spec-of.ts";
 import { taskSpec } from "../../../engine/state/jobs/task-spec.ts";
+import { BACKFILL } from "../../../engine/state/schedules/backfill.ts";
 import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
 import { job, node, reportOf } from "../../../engine/state/testing/test-cluster.ts";
 import { PutScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";
@@ -23,7 +24,7 @@ import { Mismatch } from "../world.ts";
 import { type Definition, definitionMessage, nextTime } from "./definition.ts";
 import { Leader } from "./leader.ts";
 import { Ledger, type SeenJob, type SeenRun } from "./ledger.ts";
-import { hasData, isRegularAndBusy, mayExpire } from "./rules.ts";
+import { hasData, isRegularAndBusy, leavesNoTrace, mayExpire } from "./rules.ts";
 
 export type Setup = {
   readonly seed: number;
@@ -128,10 +129,11 @@ export class World {
     const { name, owner } = definition;
     const createdIndex = this.nl.state.records(SCHEDULE).get(name)?.createdIndex;
     const known = this.ledgers.find((one) => one.createdIndex === createdIndex);
-    const own = this.ledgers.findLast((one) => one.name === name && one.definition.owner === owner);
-    if (own !== undefined && known === undefined && this.#mayHaveExpired(own))
-      this.hasActedOnExpired = true;
-    else if (this.hasRecords)
+    const owned = this.ledgers.filter((one) => one.name === name && one.definition.owner === owner);
+    // An earlier schedule returns if the later ones have left no records.
+    const own = owned.findLast((one) => one === known || !this.#mayHaveExpired(one));
+    if (own !== owned.at(-1)) this.hasActedOnExpired = true;
+    if (this.hasRecords)
       this.expect("the runs that return", known?.createdIndex, own?.createdIndex);
     const ledger = known ?? new Ledger(definition);
     if (known === undefined) this.ledgers.push(ledger);
@@ -149,6 +151,16 @@ export class World {
       this.removals > LIMITS.removedSchedules ||
       this.nl.now - (removedAt ?? 0) >= LIMITS.removedScheduleMillis
     );
+  }
+
+  upgrade(): void {
+    for (const run of this.runs.values()) run.hasNoTrace = leavesNoTrace(this, run);
+    // Without records, a removed schedule belongs to the owner of its latest stored job.
+    for (const ledger of this.ledgers.filter(({ removedAt }) => removedAt !== null)) {
+      const last = ledger.sortedRuns.findLast(({ jobs }) => jobs.some(this.isStored));
+      if (last) ledger.definition = { ...ledger.definition, owner: last.definition.owner };
+    }
+    this.nl.upgrade();
   }
 
   changeLeader(): void {
@@ -260,12 +272,14 @@ export class World {
     if (ledger === undefined) return undefined;
     const date = taskSpec(this.nl.state, job, specOf(job.spec)).env["NL_SCHEDULED_DATE"] ?? "";
     const { definition } = ledger;
+    const backfill = this.nl.state.records(BACKFILL).get(schedule);
     const run = {
       ledger,
       at,
       date,
       cause: job.runCause ?? "",
       definition,
+      backfillId: job.runCause === "backfill" ? backfill?.backfillId : undefined,
       jobs: [],
       mayBeUnknown: false,
     };
