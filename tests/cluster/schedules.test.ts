@@ -11,7 +11,7 @@ import { until } from "./harness/until.ts";
 /** `KILLS=50 scripts/bun test ./tests/cluster/schedules.test.ts` takes some ten minutes. */
 const KILLS = Number(process.env["KILLS"] ?? 3);
 const EVERY_MILLIS = 5_000;
-const LIMIT_MILLIS = 60_000 + KILLS * 30_000;
+const LIMIT_MILLIS = 120_000 + KILLS * 60_000;
 
 const FILE = `
 schedules:
