@@ -63,6 +63,17 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     expect(await page.getByRole("table", { name: "Nodes" }).getByRole("row").count()).toBe(4);
   });
 
+  test.each([
+    ["2", "/jobs"],
+    ["3", "/schedules"],
+    ["4", "/flows"],
+    ["1", "/"],
+  ])("the key %s opens %s", async (key, path) => {
+    await page.keyboard.press(key);
+
+    expect(await page.evaluate<string>("location.pathname")).toBe(path);
+  });
+
   test("submits a job and follows it to completion without a reload", async () => {
     await page.getByRole("link", { name: "Submit", exact: true }).click();
     await page.getByLabel("Shell command").fill(`echo '${HOSTILE}'; echo done >&2`);

@@ -38,7 +38,7 @@ import type { Samples } from "./samples.ts";
 import { pageIcon, pageTitle } from "./title.ts";
 import { toasts } from "./toasts.ts";
 import { Usage, useLiveUsage } from "./usage.ts";
-import { useKeys } from "./use-keys.ts";
+import { PAGE_KEYS, useKeys } from "./use-keys.ts";
 import { every, useRequest } from "./use-request.ts";
 
 type AppProps = { readonly live: Live; readonly samples: Samples };
@@ -56,7 +56,9 @@ export function App({ live, samples }: AppProps) {
   const [sort, setSort] = useState(NEWEST_FIRST);
   const [isHelpOpen, setHelpOpen] = useState(false);
   const act = useCallback(
-    (action: Action): boolean => {
+    (action: Action, key: string): boolean => {
+      const page = PAGE_KEYS.find((one) => one.key === key);
+      if (page !== undefined) return visit(page.route);
       if (action === "help") setHelpOpen(true);
       else if (action === "up" || action === "down") {
         setSelected((before) =>
@@ -207,14 +209,6 @@ function actOn(action: Action, scene: Scene): boolean {
   const { live, route, selected } = scene;
   const job = live.model.jobs.get(route.view === "job" ? route.id : selected);
   switch (action) {
-    case "view-cluster":
-      return visit({ view: "overview" });
-    case "view-jobs":
-      return visit({ view: "jobs", filter: "" });
-    case "view-flows":
-      return visit({ view: "flows", filter: "" });
-    case "view-schedules":
-      return visit({ view: "schedules" });
     case "back":
       if (DETAILS.includes(route.view)) history.back();
       return DETAILS.includes(route.view);

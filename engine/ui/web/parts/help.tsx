@@ -1,10 +1,10 @@
 import { useEffect, useRef, useState } from "react";
 import { type Action, BINDINGS, keyName } from "../../view/keymap.ts";
-import { areKeysOn, switchKeys } from "../use-keys.ts";
+import { areKeysOn, PAGE_KEYS, switchKeys } from "../use-keys.ts";
 
 const HERE: readonly Action[] = [
-  ...(["open", "cancel-job", "flow", "filter", "search", "view-cluster", "view-jobs"] as const),
-  ...(["view-schedules", "view-flows", "up", "down", "back", "help"] as const),
+  ...(["open", "cancel-job", "flow", "filter", "search"] as const),
+  ...(["up", "down", "back", "help"] as const),
 ];
 
 /** Lists the dashboard's shortcuts, from the keymap that dispatches them. */
@@ -13,12 +13,13 @@ export function Help({ onClose }: { readonly onClose: () => void }) {
   const [isOn, setOn] = useState(areKeysOn);
   useEffect(() => dialog.current?.showModal(), []);
   // An action can be bound in several views with different labels; list it once.
-  const rows = new Map(
+  const rows = new Map<string, { readonly keys: readonly string[]; readonly label: string }>(
     BINDINGS.filter(({ action }) => HERE.includes(action)).map(({ keys, action, label }) => [
       action,
       { keys, label },
     ]),
   );
+  for (const { key, label } of PAGE_KEYS) rows.set(key, { keys: [key], label });
   return (
     <dialog ref={dialog} onClose={onClose} aria-labelledby="keys">
       <h2 id="keys">Keyboard shortcuts</h2>
