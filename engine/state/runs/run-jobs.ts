@@ -1,3 +1,4 @@
+import type { JobId } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { flowById } from "../flows/flow.ts";
 import { resultWithoutFlow } from "../legacy/rebuilt-run.ts";
@@ -29,9 +30,14 @@ export function jobsOfRun(view: ClusterView, run: ScheduledRun): readonly Job[] 
 /** Undefined if none of the jobs that count is stored. */
 export function presentResult(view: ClusterView, run: ScheduledRun): RunResult | undefined {
   const jobs = allJobsOf(view, run);
-  const newest = jobs.at(-1);
-  if (newest === undefined) return undefined;
-  if (run.flowId === "") return jobResult(view, newest.id, run.runId);
+  const [oldest] = jobs;
+  if (oldest === undefined) return undefined;
+  if (run.flowId === "") {
+    // Another user's rerun replaces nothing.
+    const owner = view.expired(run.runId as JobId)?.principal || oldest.principal;
+    const newest = jobs.findLast(({ principal }) => principal === owner);
+    return newest && jobResult(view, newest.id, run.runId);
+  }
   const flow = flowById(view, run.flowId);
   if (flow !== undefined) return flowResult(view, flow, run.runId);
   // The flow was evicted below `RUN_RECORDS_LEVEL`, or only jobs that it replaced are left.

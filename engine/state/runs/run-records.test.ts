@@ -38,6 +38,20 @@ describe("the record of a run", () => {
     });
   });
 
+  test("ignores another user's rerun", () => {
+    const cluster = new RecordedSchedule();
+    cluster.fire(1);
+    cluster.exit(1, 1);
+    const spec = cluster.state.jobs.get(job(1))?.spec.bytes ?? new Uint8Array();
+    const jobs = [{ jobId: job(100), spec, rerunOf: job(1) }];
+
+    cluster.change({ kind: "submit-jobs", jobs }, { principal: "user/bob" });
+    const during = cluster.states;
+    cluster.exit(100);
+
+    expect([during, cluster.states]).toEqual([{ 1: "failed" }, { 1: "failed" }]);
+  });
+
   test("ignores the reruns of a run that a backfill has replaced, as do alerts and dead letters", () => {
     const cluster = new RecordedSchedule();
     cluster.run({ ...putNightly(), alert: { ...NO_ALERT_RULES, alertFailing: true } });
