@@ -59,6 +59,8 @@ export type Checker = {
   readonly onStateHash?: (member: Member, index: Index, hash: string) => void;
   /** Called for every change in log order. `job` is the current record, unless it was deleted. */
   readonly onJobState?: (jobId: JobId, state: JobState, job: Job | undefined) => void;
+  /** A client has submitted an id again, after as many later deletions as there are tombstones. */
+  readonly onIdReused?: (jobId: JobId) => void;
   readonly onAttemptState?: (attemptId: AttemptId, state: AttemptState, view: ClusterView) => void;
   readonly onNodeChanged?: (node: NodeRecord) => void;
   /** The cluster's feature level has risen. `understood` is the level that each node registered. */

@@ -1,4 +1,5 @@
 import type { AttemptId, Index, JobId, NodeId, PeerId, Term } from "../../engine/model/ids.ts";
+import { LIMITS } from "../../engine/model/limits.ts";
 import type { Message, SnapshotMeta, Status } from "../../engine/raft/types.ts";
 import type { Plan } from "../../engine/scheduler/plan.ts";
 import type {
@@ -53,6 +54,8 @@ export class Observer {
   readonly #trace: ((line: string) => void) | null;
   #hash = 0;
   #ackedIndex = 0 as Index;
+  /** For each deleted job, the number of deletions up to its own. */
+  readonly #deletions = new Map<JobId, number>();
   readonly #running = new Map<AttemptId, TaskEvent>();
   #factsSeenTo = 0 as Index;
   #call: Calls = callsOf([]);
@@ -261,6 +264,7 @@ export class Observer {
       case "job-removed":
         this.traceLine(() => `job ${fact.jobId} removed`);
         this.coverage.collected += 1;
+        this.#deletions.set(fact.jobId, this.coverage.collected);
         return;
       case "attempt-changed":
         this.traceLine(() => `attempt ${fact.attemptId} on ${fact.nodeId} ${fact.state}`);
@@ -304,7 +308,17 @@ export class Observer {
       if (isElement(job)) this.coverage.elements += 1;
       else if (specOf(job.spec).after.length > 0) this.coverage.followed += 1;
     }
+    this.#noteReuse(jobId, job);
     this.#call.onJobState(jobId, state, job);
+  }
+
+  #noteReuse(jobId: JobId, job: Job | undefined): void {
+    // A schedule must not depend on tombstones to start a run once.
+    if (job?.scheduled !== null) return;
+    const deletion = this.#deletions.get(jobId);
+    if (deletion === undefined || this.coverage.collected - deletion < LIMITS.tombstones) return;
+    this.#deletions.delete(jobId);
+    this.#call.onIdReused(jobId);
   }
 
   #scheduleChanged(name: string, view: ClusterView): void {
@@ -398,6 +412,7 @@ function callsOf(checkers: readonly Checker[]) {
     onRestored: broadcast(checkers, "onRestored"),
     onStateHash: broadcast(checkers, "onStateHash"),
     onJobState: broadcast(checkers, "onJobState"),
+    onIdReused: broadcast(checkers, "onIdReused"),
     onAttemptState: broadcast(checkers, "onAttemptState"),
     onNodeChanged: broadcast(checkers, "onNodeChanged"),
     onLevelRaised: broadcast(checkers, "onLevelRaised"),

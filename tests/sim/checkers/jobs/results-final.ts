@@ -21,6 +21,10 @@ export function resultsFinal(): Checker {
       if (isFinished(state)) ended.set(jobId, state);
       check(jobId);
     },
+    onIdReused: (jobId) => {
+      ended.delete(jobId);
+      cancelled.delete(jobId);
+    },
     onAcked: (_, what) => {
       if (what.kind !== "cancelled") return;
       cancelled.add(what.jobId);

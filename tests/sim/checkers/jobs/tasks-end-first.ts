@@ -1,4 +1,4 @@
-import type { AttemptId, JobId } from "../../../../engine/model/ids.ts";
+import { type AttemptId, type JobId, parseAttemptId } from "../../../../engine/model/ids.ts";
 import type { AttemptState } from "../../../../engine/state/cluster-state.ts";
 import { specOf } from "../../../../engine/state/jobs/spec-of.ts";
 import { type Checker, must } from "../../checker.ts";
@@ -20,6 +20,15 @@ export function tasksEndFirst(): Checker {
     name: NAME,
     onJobState: (jobId, _, job) => {
       if (job !== undefined && specOf(job.spec).once && !once.has(jobId)) once.set(jobId, null);
+    },
+    // O(attempts)
+    onIdReused: (jobId) => {
+      once.delete(jobId);
+      for (const attemptId of finished.keys()) {
+        if (parseAttemptId(attemptId).jobId !== jobId) continue;
+        finished.delete(attemptId);
+        started.delete(attemptId);
+      }
     },
     onAttemptState: (attemptId, state) => {
       if (!FINISHED.has(state)) return;
