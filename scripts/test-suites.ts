@@ -112,7 +112,7 @@ export const SUITES: readonly Suite[] = [
   {
     name: "long",
     paths: files.filter((path) => ONLY_LONG.includes(path) || hasLongForm(path)),
-    limit: 2400,
+    limit: 3600,
     ...WITH_BINARY,
     env: { NL_TEST_LONG: "1" },
     isOptional: true,

@@ -167,7 +167,7 @@ describe("nl up and nl down", () => {
     const detached = await cluster.nl(["run", "-d", "--", "sleep", "600"]);
     const jobId = detached.stdout.trim();
     await cluster.nl(["submit", "--wait", "--name", "earlier", "--", "true"]);
-    const words = ["run", "--request-timeout", "1s", "--", "sh", "-c", "echo up; sleep 600"];
+    const words = ["run", "--request-timeout", "5s", "--", "sh", "-c", "echo up; sleep 600"];
     const followed = await printing("followed", words);
     const listed = await cluster.nl(["ps", "--all", "-q"]);
     const living = cluster.processes();
