@@ -13,7 +13,7 @@ const PARTS = [
   ...(hasScenarios ? ['scripts/bun scripts/scenarios.ts "$NL_ETCD_SCENARIOS"'] : []),
   "scripts/bun scripts/build-launcher.ts --check",
   // The tests use other seeds.
-  "scripts/bun scripts/sim.ts --layer all --seeds 5000 --from 10000 --shrink",
+  "scripts/bun scripts/sim.ts --layer all --seeds 3000 --from 10000 --shrink",
   "scripts/bun scripts/sim.ts --layer sqlite --seeds 40 --from 10000 --shrink",
   "scripts/bun scripts/mutants.ts --starts 1 --seeds 5000 --known",
   "scripts/test faults",

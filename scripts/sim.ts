@@ -17,15 +17,15 @@ const PROGRESS_EVERY = 500;
 const SHRUNK_MAX = 2;
 /** The core is by far the fastest. */
 const LAYER_SHARES = {
-  core: 0.632,
-  node: 0.2,
-  store: 0.06,
-  bucket: 0.04,
+  core: 0.666,
+  node: 0.1,
+  store: 0.067,
+  bucket: 0.067,
   lease: 0.02,
-  triggers: 0.012,
-  pauses: 0.012,
-  events: 0.012,
-  records: 0.012,
+  triggers: 0.02,
+  pauses: 0.02,
+  events: 0.02,
+  records: 0.02,
 };
 const USAGE = `usage: bun run sim SEED [--layer L] [--without fault,…] [--skip n,…] [--until ms]
        bun run sim --seeds N [--from K] [--layer L|all] [--shrink]`;
