@@ -167,6 +167,8 @@ class AheadDraft {
         continue;
       }
       this.#yieldTo(head.job, head.demand);
+      // The jobs behind a retry may use the nodes that it avoids.
+      if (this.#filled.avoided.of(head.job).tried.length > 0) jobs.goOn(head);
       kinds += 1;
       if (kinds === KINDS_MAX) return;
     }
