@@ -5,6 +5,7 @@ import type { Catch } from "../tests/mutants/hunt.ts";
 import knownSeeds from "../tests/mutants/known-seeds.json";
 import { applyEdit, type Mutant } from "../tests/mutants/mutant.ts";
 import { MUTANTS } from "../tests/mutants/mutants.ts";
+import { TEST_MILLIS } from "../tests/support/test-settings.ts";
 import { parseCount, parseWords } from "./command-line.ts";
 
 /**
@@ -85,9 +86,9 @@ async function catchesOf(directory: string, { id, detectedBy }: Mutant): Promise
     return await hunt(`mutant ${id}`, directory, [detectedBy, String(seeds), ...firsts]);
   }
   // A mutant can make the tests after the first failure very slow.
-  const child = Bun.spawnSync([process.execPath, "test", "--bail", `./${detectedBy.tests}`], {
-    cwd: directory,
-  });
+  // With the default timeout, a busy machine would fail a test that the mutant passes.
+  const words = ["test", "--bail", `--timeout=${TEST_MILLIS}`, `./${detectedBy.tests}`];
+  const child = Bun.spawnSync([process.execPath, ...words], { cwd: directory });
   const failed = /^\(fail\) (.*)$/m.exec(child.stderr.toString());
   const isKilled = child.exitCode !== 0 && failed !== null;
   return [{ from: 0, tried: 1, seed: isKilled ? 0 : null, why: failed?.[1] ?? "" }];

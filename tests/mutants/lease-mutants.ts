@@ -32,7 +32,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     find: "DRIFT_MARGIN = 1.1",
     replace: "DRIFT_MARGIN = 0",
   }),
-  lease("LE3", "a task outlives its lost_after", {
+  tested(HOST_TESTS, "LE3", "a task outlives its lost_after", {
     file: WATCH,
     find: "Math.max(termAfterMillis, lostAfterMillis)",
     replace: "Math.max(termAfterMillis, 2 * lostAfterMillis)",

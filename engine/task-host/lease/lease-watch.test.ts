@@ -26,6 +26,18 @@ test.each([
   expect<string>(watch.stateAt(now).kind).toBe(kind);
 });
 
+test.each([
+  [5999, "holds"],
+  [6000, "term"],
+  [7000, "kill"],
+])("sent at 1000, with a lost_after of 5000: at %d the state is %s", (now, kind) => {
+  const watch = new LeaseWatch();
+
+  watch.renew(lease(1000));
+
+  expect<string>(watch.stateAt(now, 5000).kind).toBe(kind);
+});
+
 test("an older response that arrives late changes nothing", () => {
   const watch = new LeaseWatch();
   watch.renew(lease(5000));
