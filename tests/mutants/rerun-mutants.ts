@@ -31,11 +31,14 @@ export const RERUN_MUTANTS: readonly Mutant[] = [
     find: "const others = step.isFinally ?",
     replace: "const others = false ?",
   }),
-  mutant("R5", "a forced step need not run again", {
-    file: `${LINEAGE}/flow-outcome.ts`,
-    find: "|| isDue(step, steps)",
-    replace: "",
-  }),
+  {
+    ...mutant("R5", "a forced step need not run again", {
+      file: `${LINEAGE}/flow-outcome.ts`,
+      find: "|| isDue(step, steps)",
+      replace: "",
+    }),
+    detectedBy: { tests: "tests/lineage/rerun-conditions.test.ts" },
+  },
   mutant("R6", "computing lost files again makes the later steps out of date", {
     file: `${LINEAGE}/out-of-date.ts`,
     find: ": isRecomputation(run);",
