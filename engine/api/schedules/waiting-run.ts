@@ -16,7 +16,7 @@ import {
   SCHEDULE,
   type Schedule,
 } from "../../state/schedules/schedule.ts";
-import { substitutesFor } from "../../state/schedules/substitutes.ts";
+import { knownTimezone, substitutesFor } from "../../state/schedules/substitutes.ts";
 import { dateOfRun } from "./find-run.ts";
 
 /** What a time that is blocked or queued waits for, and what its owner can do about it. */
@@ -35,9 +35,13 @@ export function waitingRun(view: ClusterView, schedule: Schedule, instant: UnixM
   ].filter(Boolean);
   const cancel = `nl flow cancel ${schedule.id} --date ${dateOfRun(view, schedule, instant)}`;
   const remedies = release.length === 0 ? [] : [`to release it: ${release.join(", then ")}`];
+  const detail =
+    status?.detail || (schedule.paused ? "the schedule to be resumed" : "earlier runs");
+  const note =
+    status?.kind === "stuck" && status.needed ? lostDateNote(view, schedule, status.needed) : "";
   return {
     instant,
-    detail: status?.detail || (schedule.paused ? "the schedule to be resumed" : "earlier runs"),
+    detail: `${detail}${note}`,
     remedy: [...remedies, `to cancel it: ${cancel}`].join("; "),
   };
 }
@@ -58,6 +62,18 @@ export function stuckDetail(view: ClusterView, schedule: Schedule): string | und
   const { detail, remedy } = waitingRun(view, schedule, run.at);
   const more = later.length === 0 ? "" : `; ${later.length} more: nl explain ${schedule.id}`;
   return `the run of ${localTime(run.at, schedule.timezone)} is waiting for ${detail}; ${remedy}${more}`;
+}
+
+/** Empty unless a backfill would need the date of the run to replace it, and that date is unknown. */
+function lostDateNote(
+  view: ClusterView,
+  dependent: Schedule,
+  { schedule, at }: NeededTime,
+): string {
+  const needed = view.records(SCHEDULE).get(schedule);
+  if (needed?.principal !== dependent.principal || at === null) return "";
+  if (knownTimezone(view, needed, at) !== null || latestTime(needed, at) === at) return "";
+  return " (its time zone is not on record, so no run at the new times replaces it)";
 }
 
 /** Empty if the needed run needs only time. */

@@ -33,6 +33,14 @@ export function substitutesFor(view: ClusterView, waiting: Waiting): readonly Ne
   });
 }
 
+/** The zone that gave a time its date. Null if it is not on record and an edit may have changed it. */
+export const knownTimezone = (
+  view: ClusterView,
+  schedule: Schedule,
+  at: UnixMillis,
+): string | null =>
+  runAt(view, schedule, at)?.timezone || (at >= schedule.startsAt ? schedule.timezone : null);
+
 function substituteIn(view: ClusterView, needed: Schedule, waiting: Waiting): UnixMillis | null {
   const known = waiting.run.needs.find(({ schedule }) => schedule === needed.id);
   if (known === undefined) return timeOfAddedNeed(view, needed, waiting);
@@ -48,7 +56,9 @@ function movedTime(
 ): UnixMillis | null {
   const run = runAt(view, needed, at);
   if (run?.cause === "manual" || run?.cause === "webhook" || run?.state === "running") return null;
-  const [moved, another] = times.onDate(needed, { at, timezone: run?.timezone || needed.timezone });
+  const timezone = knownTimezone(view, needed, at);
+  if (timezone === null) return null;
+  const [moved, another] = times.onDate(needed, { at, timezone });
   if (moved === undefined || moved === at || another !== undefined) return null;
   // A success from before the failure or the edit is no repair.
   const submittedAt = runAt(view, needed, moved)?.submittedAt ?? Number.POSITIVE_INFINITY;
@@ -61,7 +71,8 @@ function timeOfAddedNeed(
   { schedule, run, times }: Waiting,
 ): UnixMillis | null {
   if (schedule.inheritsTimes && schedule.needs?.[0] === needed.id) {
-    const timezone = runAt(view, schedule, run.at)?.timezone || schedule.timezone;
+    const timezone = knownTimezone(view, schedule, run.at);
+    if (timezone === null) return null;
     const [only = null, another] = times.onDate(needed, { at: run.at, timezone });
     if (another === undefined) return only;
   }

@@ -1,5 +1,7 @@
 import { describe, expect, test } from "bun:test";
+import { stuckDetail } from "../../../engine/api/schedules/waiting-run.ts";
 import { EDITS_LEVEL } from "../../../engine/model/feature-level.ts";
+import { SCHEDULE, type Schedule } from "../../../engine/state/schedules/schedule.ts";
 import { EditedCluster } from "./edited-cluster.ts";
 
 const daily = (hours: number | string) => ({ cron: `0 ${hours} * * *` });
@@ -175,6 +177,21 @@ describe("a waiting run", () => {
 
     expect(await nl.put("index", { needs: ["orders"] })).toEqual(["released index 01T18"]);
     expect(nl.runs("index")).toEqual(["01T18 completed"]);
+  });
+
+  test("keeps waiting, and says why, if the date of the needed run is unknown", async () => {
+    const nl = await afterFailure(EDITS_LEVEL - 1);
+    for (const { id } of [...nl.state.jobs.values()]) nl.apply({ kind: "remove-job", jobId: id });
+    await nl.put("load", { ...daily(8), timezone: "Asia/Tokyo" });
+    nl.upgrade();
+
+    await nl.backfill("load", "2027-03-02");
+
+    expect(nl.runs("report")).toEqual(["01T20 waiting"]);
+    const report = nl.state.records(SCHEDULE).get("report") as Schedule;
+    expect(stuckDetail(nl.state, report)).toContain("its time zone is not on record");
+    await nl.followRemedy("report");
+    expect(nl.runs("report")).toEqual(["01T20 completed"]);
   });
 
   test("is released if its need is only removed", async () => {

@@ -39,6 +39,7 @@ test.each([
   ["a backfill runs an edited time among missed ones", 16_100],
   ["an evicted run shares its date with a missed time", 4_097],
   ["the evicted run of a backfill is among missed times", 8_426],
+  ["the time zone of a needed run is not on record", 11_853],
 ])(
   "the answers are right when %s",
   async (_, seed) => {
