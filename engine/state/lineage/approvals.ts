@@ -1,3 +1,4 @@
+import type { JobId } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../jobs/spec-of.ts";
@@ -83,16 +84,28 @@ function uncheckedApproval(view: ClusterView, job: Job, isNewRerun: boolean): Ol
 }
 
 function possibleGate(view: ClusterView, job: Job, firstRun: Job): OldApproval | null {
-  const ids = new Set(specOf(firstRun.spec).after.map((one) => one.job));
+  const ids = new Set(neededSuccesses(view, firstRun));
   // A set's iterator also visits what is added meanwhile.
   for (const id of ids) {
     const [first] = memberOf(view, id, job).lineage.jobs;
     if (first === undefined) return { gate: `job ${id}`, becauseOf: null };
-    const { name, approve, after } = specOf(first.spec);
+    const { name, approve } = specOf(first.spec);
     if (approve !== "") return { gate: name || `job ${id}`, becauseOf: null };
-    for (const before of after) ids.add(before.job);
+    for (const before of neededSuccesses(view, first)) ids.add(before);
   }
   return null;
+}
+
+/** Only these can hold a job back. A rerun names one with `any` if it was unmet or repaired. */
+function neededSuccesses(view: ClusterView, job: Job): readonly JobId[] {
+  const run = memberOf(view, job.id);
+  const mayBeRelaxed = (id: JobId): boolean =>
+    run.earlier !== null && ((run.cause ?? "forced") === "forced" || view.rerunIds(id).length > 0);
+  return specOf(job.spec)
+    .after.filter(
+      ({ job: id, when }) => when === "success" || when === "not_failed" || mayBeRelaxed(id),
+    )
+    .map((one) => one.job);
 }
 
 /** An out-of-date approval whose rerun ended without a new one, while a later step was queued. */
