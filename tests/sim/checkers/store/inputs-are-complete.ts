@@ -50,7 +50,12 @@ export function mustHaveRequiredInput(job: PastJob, history: JobHistory, detail:
   // A rerun that has completed takes the place of a dependency that has not.
   const hasCompleted = ({ firstRun, state, element }: PastJob): boolean =>
     awaited.has(firstRun) && state === "completed" && element === null;
+  // Failed runs of an array can complete its elements between them.
+  const isCompleteArray = (runs: readonly PastJob[]): boolean =>
+    runs.some(({ spec }) => completedIndexes(runs, history).size === spec.array?.count);
+  const lineages = Map.groupBy(history.producers(job), ({ firstRun }) => firstRun);
   const hasAny =
+    lineages.values().some(isCompleteArray) ||
     job.spec.upload !== "" ||
     history.producers(job).some(({ state }) => state === "completed") ||
     history.all().some(hasCompleted);
@@ -113,15 +118,17 @@ function requiredIndexes(
   runs: readonly PastJob[],
   history: JobHistory,
 ): readonly number[] {
-  const completedIn = (arrays: readonly PastJob[]): ReadonlySet<number> =>
-    new Set(
-      history.all().flatMap(({ element, state }) => {
-        const isOfThem = element !== null && arrays.some(({ id }) => id === element.array);
-        return isOfThem && state === "completed" ? element.index : [];
-      }),
-    );
-  const together = completedIn(runs);
+  const together = completedIndexes(runs, history);
   if (together.size === array.spec.array?.count) return [...together];
   const isPartOfArray = runs.some(({ spec }) => spec.array?.only.length === 0);
-  return isPartOfArray ? [] : [...completedIn([array])];
+  return isPartOfArray ? [] : [...completedIndexes([array], history)];
+}
+
+function completedIndexes(arrays: readonly PastJob[], history: JobHistory): ReadonlySet<number> {
+  return new Set(
+    history.all().flatMap(({ element, state }) => {
+      const isOfThem = element !== null && arrays.some(({ id }) => id === element.array);
+      return isOfThem && state === "completed" ? element.index : [];
+    }),
+  );
 }
