@@ -67,11 +67,18 @@ export const NODE_MUTANTS: readonly Mutant[] = [
     find: "if (this.#claim === null) return null;",
     replace: "if (this.#claim !== undefined) return null;",
   }),
-  node("N12", "what waits for a node goes on waiting when that node is removed", {
-    file: "engine/state/cluster/forget-node.ts",
-    find: "  endAttempts(applying, node);",
-    replace: "",
-  }),
+  {
+    id: "N12",
+    what: "what waits for a node goes on waiting when that node is removed",
+    detectedBy: { tests: "engine/state/cluster/member-commands.test.ts" },
+    edits: [
+      {
+        file: "engine/state/cluster/forget-node.ts",
+        find: "  endAttempts(applying, node);",
+        replace: "",
+      },
+    ],
+  },
   node("N13", "a leader stamps with its own clock, whatever the others' show", {
     file: "engine/replica/log-time.ts",
     find: "Math.min(Math.max(own, median - STRAY_MILLIS_MAX), median + STRAY_MILLIS_MAX)",
