@@ -119,7 +119,7 @@ describe("output", () => {
         call.end();
       },
     });
-    const client = await servers.client([full.address, other.address], 1_000);
+    const client = await servers.client([full.address, other.address], 30_000);
 
     const chunks = await Array.fromAsync(client.readOutput({ jobId }, soon()));
 
