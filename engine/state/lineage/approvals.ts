@@ -1,4 +1,3 @@
-import type { JobId } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../jobs/spec-of.ts";
@@ -97,10 +96,11 @@ function possibleGate(view: ClusterView, job: Job, firstRun: Job): OldApproval |
 }
 
 /** Only these can hold a job back. A rerun names one with `any` if it was unmet or repaired. */
-function neededSuccesses(view: ClusterView, job: Job): readonly JobId[] {
+function neededSuccesses(view: ClusterView, job: Job): readonly string[] {
   const run = memberOf(view, job.id);
-  const mayBeRelaxed = (id: JobId): boolean =>
-    run.earlier !== null && ((run.cause ?? "forced") === "forced" || view.rerunIds(id).length > 0);
+  const mayBeRelaxed = (id: string): boolean =>
+    run.earlier !== null &&
+    ((run.cause ?? "forced") === "forced" || memberOf(view, id, job).lineage.runs.length > 1);
   return specOf(job.spec)
     .after.filter(
       ({ job: id, when }) => when === "success" || when === "not_failed" || mayBeRelaxed(id),
