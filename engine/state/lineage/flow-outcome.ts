@@ -35,7 +35,7 @@ export type FlowOutcome = {
 
 const outcomes = perState(() => new Map<Flow, FlowOutcome>());
 
-/** The outcome of a flow with the reruns of its steps. Every reader takes it from here. */
+/** The outcome of a flow with the reruns of its steps. Run records and tombstones store a copy. */
 export function flowOutcome(view: ClusterView, flow: Flow): FlowOutcome {
   const known = outcomes(view).get(flow);
   if (known !== undefined) return known;
