@@ -10,7 +10,7 @@ const CLOSING_MILLIS_MAX = 60_000;
 /** For a job that is assigned while the request of an idle worker is on its way. */
 const IDLE_DEADLINE_MILLIS = 3_600_000;
 
-/** Decides when a temporary worker leaves the cluster (ADR 63). The decision is final. */
+/** Decides when a temporary worker leaves the cluster (ADR-0063). The decision is final. */
 export class Departure {
   readonly #clock: Clock;
   readonly #limits: DepartureLimits;

@@ -5,7 +5,9 @@ import type { ExecutorSettings } from "./settings.ts";
 
 type Options = { readonly taskHost: TaskHost; readonly settings: ExecutorSettings };
 
-/** Passes leases on to the task host, and tracks whether it has given up its exemption (ADR 58). */
+/**
+ * Passes leases on to the task host, and tracks whether it has given up its exemption (ADR-0058).
+ */
 export class HostLease {
   readonly #options: Options;
   /** A host that has just started cannot know that a late exemption is outdated. */

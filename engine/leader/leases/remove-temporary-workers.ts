@@ -6,7 +6,7 @@ import type { Leadership } from "../leadership.ts";
 /** As for `nl cluster leave`. */
 const DEADLINE_MILLIS_MAX = 30 * 24 * 3_600_000;
 
-/** Starts the removal of temporary workers, and of no other node (ADR 63). */
+/** Starts the removal of temporary workers, and of no other node (ADR-0063). */
 export class RemoveTemporaryWorkers {
   readonly #leadership: Leadership;
   readonly #proposed = new Set<NodeId>();

@@ -15,8 +15,8 @@ const SLEEPS_MAX = 1_000;
 const SLEEP_PERIODS = 4;
 
 /**
- * The times for which a cluster on one machine was suspended or frozen (ADR 58). Every server keeps
- * its own log, because any of them may lead afterwards.
+ * The times for which a cluster on one machine was suspended or frozen (ADR-0058). Every server
+ * keeps its own log, because any of them may lead afterwards.
  */
 export class SleepLog {
   readonly #options: Options;

@@ -9,7 +9,9 @@ import type { Leadership } from "../leadership.ts";
 /** The clocks of two machines may run at different rates. */
 const DRIFT_MARGIN = 1.1;
 
-/** Finds the attempts of a silent node that outlive its lease but have stopped by now (ADR 58). */
+/**
+ * Finds the attempts of a silent node that outlive its lease but have stopped by now (ADR-0058).
+ */
 export class StoppedAttempts {
   readonly #leadership: Leadership;
   /** Nodes whose tasks are being stopped, or could not be stopped a short time ago. */

@@ -1,4 +1,4 @@
-/** Whether a node's tasks outlive its lease, according to the state at a log index (ADR 58). */
+/** Whether a node's tasks outlive its lease, according to the state at a log index (ADR-0058). */
 export type Exemption = { readonly isExempt: boolean; readonly index: number };
 
 /** Follows a node's exemption from the lease through messages that arrive in any order. */

@@ -66,9 +66,9 @@ const TURN_WINDOWS = 2;
 const KINDS_MAX = 256;
 
 /**
- * Queues pending jobs behind slots whose jobs have been short, and recalls queued attempts (ADR 35).
- * Slots stay with their queue until it is empty, so a queue is filled only with jobs that would have
- * been the next to get its slots anyway.
+ * Queues pending jobs behind slots whose jobs have been short, and recalls queued attempts
+ * (ADR-0035). Slots stay with their queue until it is empty, so a queue is filled only with jobs
+ * that would have been the next to get its slots anyway.
  */
 export function planAhead(input: PlanInput, filled: Filled): AheadPlan {
   if (!input.turnover?.counts.size && !input.view.slotQueues.hasQueued) {

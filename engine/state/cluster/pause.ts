@@ -5,7 +5,7 @@ import type { Fact } from "../fact.ts";
 import { group, list, number, optional, text, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
-/** A time in which the cluster starts no attempt (ADR 73). */
+/** A time in which the cluster starts no attempt (ADR-0073). */
 export type Pause = {
   readonly startedAt: UnixMillis;
   /** Null while it lasts. */

@@ -9,7 +9,7 @@ import type { LogCommand } from "../log-command.ts";
 import { list, number, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
-/** The exemption from the lease of a cluster that is on one machine (ADR 58). */
+/** The exemption from the lease of a cluster that is on one machine (ADR-0058). */
 type LeaseExemption = {
   readonly id: string;
   /** The nodes that were on that machine. */

@@ -26,7 +26,7 @@ export type HistoryKey = Pick<Schedule, "id" | "createdIndex">;
 type StartedState = FlowState | "unknown";
 export type RunState = StartedState | Exclude<FiringOutcome, "started">;
 
-/** What became of one scheduled time. A rerun amends it, and a backfill replaces it (ADR 81). */
+/** What became of one scheduled time. A rerun amends it, and a backfill replaces it (ADR-0081). */
 export type ScheduledRun = {
   readonly id: string;
   readonly schedule: string;

@@ -21,7 +21,7 @@ type Waiting = {
 };
 
 /**
- * The runs whose success also meets the needs of a waiting run after an edit (ADR 83). If a load
+ * The runs whose success also meets the needs of a waiting run after an edit (ADR-0083). If a load
  * failed at 02:00 and was then moved to 08:00, a backfill of that date runs 08:00: its substitute.
  */
 export function substitutesFor(view: ClusterView, waiting: Waiting): readonly NeededTime[] {

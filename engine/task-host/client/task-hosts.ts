@@ -71,7 +71,7 @@ const READ_TIMEOUT_MILLIS = 5_000;
 
 /**
  * Presents the task hosts on this node as one. New tasks go to the latest host of this version, but
- * only after the attempts of all other hosts are known, so none starts twice (ADR 61).
+ * only after the attempts of all other hosts are known, so none starts twice (ADR-0061).
  */
 export class TaskHosts implements TaskHost, TaskAccess {
   readonly #options: TaskHostsOptions;

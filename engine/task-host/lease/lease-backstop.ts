@@ -32,9 +32,9 @@ const POLL_MILLIS = 1_000;
 const STARTER_NAME = "nl-starter";
 
 /**
- * The agent's enforcement of the lease, for a task host that is frozen or stalled (ADR 67). It kills
- * only tasks that the host would kill as soon as it ran again. It reads them from the host's files,
- * because the agent may have started after the host stopped responding.
+ * The agent's enforcement of the lease, for a task host that is frozen or stalled (ADR-0067). It
+ * kills only tasks that the host would kill as soon as it ran again. It reads them from the host's
+ * files, because the agent may have started after the host stopped responding.
  */
 export class LeaseBackstop {
   readonly #options: Options;

@@ -37,8 +37,9 @@ const SIGNAL_MILLIS = 5_000;
 const POLL_MILLIS = 100;
 
 /**
- * Stops the tasks of another node on this machine without its help (ADR 58): first its task hosts,
- * which could still start a task, then what they leave behind. It needs none of the node's files.
+ * Stops the tasks of another node on this machine without its help (ADR-0058): first its task
+ * hosts, which could still start a task, then what they leave behind. It needs none of the node's
+ * files.
  */
 export const localTasks = (clusterId: string): LocalTasks => ({
   hasRebooted,

@@ -21,7 +21,7 @@ type Request = {
   readonly planned: ReadonlySet<string>;
 };
 
-/** What a command does to runs. A dry run and the change itself both call it (ADR 83). */
+/** What a command does to runs. A dry run and the change itself both call it (ADR-0083). */
 export function editEffects(view: ClusterView, request: Request): Required<Effects> {
   const { body, principal, now, planned } = request;
   const unplaceable = unplaceableJobs(view, body, principal);

@@ -12,7 +12,7 @@ export const QUEUED_PER_NODE_MAX = 256;
 const SHORT_RUN_MILLIS = 500;
 
 /**
- * Whether a job may wait on a node for a slot (ADR 35). A queued attempt starts without a further
+ * Whether a job may wait on a node for a slot (ADR-0035). A queued attempt starts without a further
  * decision of the leader, and counts as lost if its node is lost, so neither may harm the job.
  */
 export const mayAssignAhead = (spec: JobSpec): boolean =>
