@@ -9346,6 +9346,35 @@ components:
           items:
             type: number
           description: The average number of jobs in each interval
+        peaks:
+          type: object
+          properties:
+            intervalMillis:
+              type: number
+            highest:
+              type: array
+              items:
+                type: object
+                properties:
+                  of:
+                    type: string
+                    description: "Jobs that were waiting or running, or reserved cpuMillis or memoryBytes"
+                  value:
+                    type: number
+                  at:
+                    type: string
+                    format: date-time
+                    pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+                required:
+                  - of
+                  - value
+                  - at
+                additionalProperties: {}
+          required:
+            - intervalMillis
+            - highest
+          additionalProperties: {}
+          description: "In a period: the highest load, as averages over short intervals"
         flow:
           anyOf:
             - $ref: "#/components/schemas/Flow"

@@ -68,8 +68,11 @@ export const changesRecord = (comparisons: readonly Comparison[]): ChangesRecord
   })),
 });
 
-export const timelineRecord = (timeline: GetTimelineResponse): TimelineRecord => ({
+export const timelineRecord = ({ peaks, ...timeline }: GetTimelineResponse): TimelineRecord => ({
   ...timeline,
+  ...(peaks && {
+    peaks: { ...peaks, highest: peaks.highest.map((one) => ({ ...one, at: isoTime(one.at) })) },
+  }),
   since: isoTime(timeline.since),
   until: isoTime(timeline.until),
   rows: timeline.rows.map(({ jobId, name, state, spans, slowest, origin }) => ({

@@ -115,6 +115,12 @@ const timelineRow = z.strictObject({
 
 const load = z.array(number).describe("The average number of jobs in each interval");
 
+const peak = z.strictObject({
+  of: text.describe("Jobs that were waiting or running, or reserved cpuMillis or memoryBytes"),
+  value: number,
+  at: time,
+});
+
 export const timeline = z
   .strictObject({
     since: time,
@@ -123,6 +129,10 @@ export const timeline = z
     total: number.describe("The number of jobs in the period; the longest have a row"),
     nodes: z.array(z.strictObject({ node: text, running: load })),
     waiting: load,
+    peaks: z
+      .strictObject({ intervalMillis: number, highest: z.array(peak) })
+      .describe("In a period: the highest load, as averages over short intervals")
+      .exactOptional(),
     flow: flow.nullable(),
     criticalPath: texts,
     index: number,

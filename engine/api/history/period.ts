@@ -23,8 +23,8 @@ export class Buckets {
   readonly #steps: Float64Array;
 
   /** A `count` of 0 selects the default. */
-  constructor({ since, until }: Period, count: number) {
-    const length = Math.min(count || BUCKETS_DEFAULT, BUCKETS_MAX);
+  constructor({ since, until }: Period, count: number, countMax = BUCKETS_MAX) {
+    const length = Math.min(count || BUCKETS_DEFAULT, countMax);
     this.#since = since;
     this.#millis = (until - since) / length;
     this.#sums = new Float64Array(length);
@@ -42,18 +42,29 @@ export class Buckets {
     increase(this.#sums, Math.min(bucket, this.#sums.length - 1), 1);
   }
 
-  /** Adds to each interval the fraction of it that the span covers. */
-  cover(from: number, to: number): void {
+  /** Adds to each interval the fraction of it that the span covers, times `weight`. */
+  cover(from: number, to: number, weight = 1): void {
     const start = Math.max(0, (from - this.#since) / this.#millis);
     const end = Math.min(this.#sums.length, (to - this.#since) / this.#millis);
     if (end <= start) return;
     const first = Math.floor(start);
     const last = Math.ceil(end) - 1;
-    increase(this.#sums, first, Math.min(end, first + 1) - start);
+    increase(this.#sums, first, weight * (Math.min(end, first + 1) - start));
     if (last === first) return;
-    increase(this.#sums, last, end - last);
-    increase(this.#steps, first + 1, 1);
-    increase(this.#steps, last, -1);
+    increase(this.#sums, last, weight * (end - last));
+    increase(this.#steps, first + 1, weight);
+    increase(this.#steps, last, -weight);
+  }
+
+  /** The first interval with the highest sum. */
+  peak(): { readonly value: number; readonly at: number } {
+    let whole = 0;
+    const totals = this.#sums.map((sum, bucket) => {
+      whole += this.#steps[bucket] ?? 0;
+      return Math.round(1e6 * (sum + whole)) / 1e6;
+    });
+    const value = totals.reduce((most, total) => Math.max(most, total));
+    return { value, at: this.startOf(totals.indexOf(value)) };
   }
 
   values(): number[] {

@@ -203,6 +203,32 @@ describe("the timeline", () => {
     return cluster;
   }
 
+  test("of a period has the peaks of all nodes together, however coarse its chart is", () => {
+    const cluster = newCluster();
+    const resources = { ...specWith().resources, cpuMillis: 300, memoryBytes: 64 * MIB };
+    for (const number of [1, 2, 3]) cluster.submit(number, { resources });
+    attempt(cluster, 1, { wait: 60, seconds: 60 });
+    const startedAt = cluster.now;
+    cluster.assign(2, 2);
+    attempt(cluster, 3, { seconds: 60 });
+    cluster.report(2, { end: "exited", exitCode: 0, startedAt, finishedAt: cluster.now });
+    const week = { since: START, until: START + 7 * 86_400_000, now: cluster.now };
+
+    const { peaks } = whole(
+      periodTimeline(cluster.state, { ...week, limit: 1, buckets: 1, name: "", nodeId: "" }),
+    );
+
+    expect(peaks).toEqual({
+      intervalMillis: 60_000,
+      highest: [
+        { of: "waiting", value: 3, at: START },
+        { of: "running", value: 2, at: startedAt },
+        { of: "cpuMillis", value: 600, at: startedAt },
+        { of: "memoryBytes", value: 128 * MIB, at: startedAt },
+      ],
+    });
+  });
+
   test("of a period has the load of all jobs, and rows for the longest", () => {
     const { state, now } = retried();
     const period = { since: START + 5_000, until: START + 45_000, now };

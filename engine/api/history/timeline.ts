@@ -17,6 +17,7 @@ import { deletedStepOutcome, infoOf } from "../flows/flows.ts";
 import { jobOrigin } from "../reruns/latest-row.ts";
 import { ArrayRow, slowestElement } from "./array-row.ts";
 import { displayState, isArray, spansOf } from "./job-times.ts";
+import { PeakLoad } from "./peak-load.ts";
 import { Buckets, type Period } from "./period.ts";
 import { mapInSlices, recordCount, SLICE_RECORDS, type Sliced, scanJobs } from "./slices.ts";
 import { jobName } from "./spec-texts.ts";
@@ -36,6 +37,7 @@ export function* periodTimeline(view: ClusterView, request: Request): Sliced<Get
   const longest = new TopList<Job>(Math.min(request.limit || ROWS_DEFAULT, TIMELINE_ROWS_MAX));
   const waiting = new Buckets(request, buckets);
   const nodes = new Map<string, Buckets>();
+  const total = new PeakLoad(request);
   const loadOf = (span: TimeSpan): Buckets => {
     if (span.kind === "waiting") return waiting;
     return nodes.getOrInsertComputed(span.nodeId, () => new Buckets(request, buckets));
@@ -54,6 +56,7 @@ export function* periodTimeline(view: ClusterView, request: Request): Sliced<Get
     const spans = spansOf(view, job, now).filter(isVisible);
     if (spans.length === 0) return true;
     for (const span of spans) loadOf(span).cover(span.from, span.to);
+    total.add(job, spans);
     const array = foldedInto(job);
     if (array === "") longest.add(job, millisWithin(request, spans));
     else rowFor(array).add(job, spans, now);
@@ -90,6 +93,7 @@ export function* periodTimeline(view: ClusterView, request: Request): Sliced<Get
     total: longest.total,
     nodes: loads,
     waiting: waiting.values(),
+    peaks: total.peaks(),
   };
 }
 

@@ -42,6 +42,18 @@ test("a timeline separates waiting from running, in local time, and marks the cr
   ]);
 });
 
+test("a timeline ends with the peaks that it knows, in local time", () => {
+  const highest = ["cpuMillis", "later"].map((of) => ({ of, value: 1_500, at: minute(5) }));
+  const timeline = { ...TIMELINE, peaks: { intervalMillis: 60_000, highest } };
+
+  const lines = timelineLines(timeline, { by: "node", columns: 80, timezone: "Asia/Kolkata" });
+
+  expect(lines.slice(-2).map(lineText)).toEqual([
+    "Peaks, averaged over 1m00s",
+    "  cores reserved         1.5  2026-12-24 07:35",
+  ]);
+});
+
 const recent = [10, 20, 80].map((durationMillis) => ({ state: "completed", durationMillis }));
 const JOB = { name: "バックアップ".repeat(9), runs: 3, completed: 3, recent };
 

@@ -5,6 +5,7 @@ import { compareNaturally } from "../../../model/node/compare-naturally.ts";
 import { cellWidth, counted, fit, fitRight, type Tone } from "../format.ts";
 import { shortItem, stateTone } from "../job-rows.ts";
 import { bold, EMPTY_LINE, type Line, plainLine, type Span, span } from "../line.ts";
+import { peakLines } from "./peak-lines.ts";
 import { sparkCell } from "./sparkline.ts";
 import { axisPosition, axisTicks, periodText, type Scale, type Tick } from "./time-axis.ts";
 
@@ -65,6 +66,7 @@ export function timelineLines(timeline: GetTimelineResponse, options: TimelineOp
     EMPTY_LINE,
     legend(layout),
     ...pathLines(timeline, options.columns),
+    ...peakLines(timeline, options.timezone),
   ];
 }
 

@@ -146,6 +146,23 @@ export interface GetTimelineResponse {
   /** The steps that determined the flow's duration, in order. */
   criticalPath: string[];
   index: number;
+  /** Without a flow. */
+  peaks?: Peaks | undefined;
+}
+
+/** The highest load of all selected jobs together, as averages over short intervals. */
+export interface Peaks {
+  intervalMillis: number;
+  /** Omits what was always zero. */
+  highest: Peak[];
+}
+
+export interface Peak {
+  /** Jobs that were "waiting" or "running", or the "cpuMillis" or "memoryBytes" that those running reserved. */
+  of: string;
+  value: number;
+  /** The start of the first interval with this value. */
+  at: number;
 }
 
 export interface TimelineRow {
@@ -1215,6 +1232,7 @@ function createBaseGetTimelineResponse(): GetTimelineResponse {
     flow: undefined,
     criticalPath: [],
     index: 0,
+    peaks: undefined,
   };
 }
 
@@ -1250,6 +1268,9 @@ export const GetTimelineResponse: MessageFns<GetTimelineResponse> = {
     }
     if (message.index !== 0) {
       writer.uint32(72).uint64(message.index);
+    }
+    if (message.peaks !== undefined) {
+      Peaks.encode(message.peaks, writer.uint32(82).fork()).join();
     }
     return writer;
   },
@@ -1349,6 +1370,14 @@ export const GetTimelineResponse: MessageFns<GetTimelineResponse> = {
             message.index = longToNumber(reader.uint64());
             continue;
           }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.peaks = Peaks.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1375,6 +1404,153 @@ export const GetTimelineResponse: MessageFns<GetTimelineResponse> = {
     message.flow = (object.flow !== undefined && object.flow !== null) ? FlowInfo.fromPartial(object.flow) : undefined;
     message.criticalPath = object.criticalPath?.map((e) => e) || [];
     message.index = object.index ?? 0;
+    message.peaks = (object.peaks !== undefined && object.peaks !== null) ? Peaks.fromPartial(object.peaks) : undefined;
+    return message;
+  },
+};
+
+function createBasePeaks(): Peaks {
+  return { intervalMillis: 0, highest: [] };
+}
+
+export const Peaks: MessageFns<Peaks> = {
+  encode(message: Peaks, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.intervalMillis !== 0) {
+      writer.uint32(9).double(message.intervalMillis);
+    }
+    for (const v of message.highest) {
+      Peak.encode(v!, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Peaks {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePeaks();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 9) {
+              break;
+            }
+
+            message.intervalMillis = reader.double();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.highest.push(Peak.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Peaks>): Peaks {
+    return Peaks.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Peaks>): Peaks {
+    const message = createBasePeaks();
+    message.intervalMillis = object.intervalMillis ?? 0;
+    message.highest = object.highest?.map((e) => Peak.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBasePeak(): Peak {
+  return { of: "", value: 0, at: 0 };
+}
+
+export const Peak: MessageFns<Peak> = {
+  encode(message: Peak, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.of !== "") {
+      writer.uint32(10).string(message.of);
+    }
+    if (message.value !== 0) {
+      writer.uint32(17).double(message.value);
+    }
+    if (message.at !== 0) {
+      writer.uint32(24).uint64(message.at);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Peak {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePeak();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.of = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.value = reader.double();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.at = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Peak>): Peak {
+    return Peak.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Peak>): Peak {
+    const message = createBasePeak();
+    message.of = object.of ?? "";
+    message.value = object.value ?? 0;
+    message.at = object.at ?? 0;
     return message;
   },
 };
