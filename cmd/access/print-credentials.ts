@@ -1,4 +1,5 @@
 import type { Client, Credential } from "../../engine/client/client.ts";
+import { isSpentLock } from "../../engine/model/users/rolling-users.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { type Printing, printRows } from "../print/print.ts";
@@ -10,7 +11,7 @@ export async function printCredentials(
   at: CommandContext,
 ): Promise<void> {
   const { credentials } = orFail(await client.listCredentials());
-  const matching = credentials.filter(({ id }) => id.startsWith(`${kind}/`));
+  const matching = credentials.filter((one) => one.id.startsWith(`${kind}/`) && !isSpentLock(one));
   printRows(matching, PRINTING, at);
 }
 

@@ -4,3 +4,7 @@
  */
 export const LOCK_USER = "nl-rolling-lock";
 export const LEVEL_HOLD_USER = "nl-level-hold";
+
+/** A lock or hold that has ended. A valid token is never hidden, whatever its user. */
+export const isSpentLock = ({ user, revoked }: { user: string; revoked: boolean }): boolean =>
+  revoked && (user === LOCK_USER || user === LEVEL_HOLD_USER);
