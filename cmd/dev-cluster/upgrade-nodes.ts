@@ -10,6 +10,7 @@ import { NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { HostProgress } from "../cluster/add/host-progress.ts";
 import { ConnectedCluster } from "../cluster/rolling/connected-cluster.ts";
+import { warnOfDowngrade } from "../cluster/rolling/downgrade.ts";
 import { roll } from "../cluster/rolling/roll.ts";
 import { RollingLock } from "../cluster/rolling/rolling-lock.ts";
 import { connectTo } from "../connection/connect.ts";
@@ -58,6 +59,7 @@ export async function upgradeNodes(options: BringUp, before: Up): Promise<Up> {
   const connection = { client, world, progress, timeoutMillis: TIMEOUT_MILLIS };
   const rolling = { goal: "upgraded", progress, interrupted: world.interrupted } as const;
   try {
+    await warnOfDowngrade(hosts, connection);
     const results = await RollingLock.during(client, (lock) =>
       roll(hosts, { ...rolling, cluster: new ConnectedCluster(connection, lock) }),
     );

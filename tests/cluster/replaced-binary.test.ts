@@ -76,3 +76,16 @@ test("nl up reports a newer binary, and --upgrade installs it while a job keeps 
   expect(await job).toMatchObject({ code: 0, stdout: "1\n" });
   await until("the old task host has exited", () => !isAlive(host));
 });
+
+test("--upgrade works on a node that has no driver, and leaves no token", async () => {
+  const idle = await LocalCluster.allocate(lab, "idle", [binary]);
+  const env = { DOCKER_HOST: `unix://${lab.path("no-docker")}` };
+  await idle.nl(["up", `--port-base=${idle.portBase}`, "--nodes=1", "--driver=docker"], { env });
+  await replaceBinary();
+
+  const { code, stderr } = await idle.nl(["up", "--upgrade"], { env });
+
+  expect(stderr).toContain("n1 ran no job: it still has no driver");
+  expect(code).toBe(0);
+  expect(await idle.nl(["token", "ls", "-o", "name"])).toMatchObject({ code: 0, stdout: "" });
+});

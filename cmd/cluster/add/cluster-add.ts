@@ -14,6 +14,7 @@ import { targetedCluster } from "../../jobs/submit/remedy-hint.ts";
 import { outputFormat } from "../../print/print.ts";
 import { describeTolerance } from "../cluster-members.ts";
 import { ConnectedCluster } from "../rolling/connected-cluster.ts";
+import { warnOfDowngrade } from "../rolling/downgrade.ts";
 import { recordHosts } from "../rolling/node-hosts.ts";
 import { listServers } from "../rolling/open-node.ts";
 import { RemoteHost } from "../rolling/remote-host.ts";
@@ -122,8 +123,9 @@ async function changeHosts(
   const { client, progress, world } = plan;
   const rolling = { goal: "upgraded", progress, interrupted: world.interrupted } as const;
   try {
+    if (plan.binary.isDefault) await warnOfDowngrade(hosts, plan);
     const results = await RollingLock.during(client, (lock) =>
-      roll(hosts, { ...rolling, cluster: new ConnectedCluster(plan, lock) }),
+      roll(hosts, { ...rolling, requiresDrivers: true, cluster: new ConnectedCluster(plan, lock) }),
     );
     // Programs know only one result for a host that lacks the change.
     return results.map((one) => (one.result === "skipped" ? notChanged(one) : one));

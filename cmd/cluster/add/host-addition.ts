@@ -227,6 +227,7 @@ export class HostAddition {
       nodeId,
       signal: this.#limit(),
       isNew: true,
+      needsDriver: true,
       readDrivers: async () => {
         if (!this.#canDiagnose) return null;
         await session.send("diagnose", {});

@@ -8,6 +8,8 @@ import type { Replies } from "./messages.ts";
 export type NodeBinary = {
   readonly bytes: Uint8Array;
   readonly sha256: string;
+  /** It is the running program, because the user named no file. */
+  readonly isDefault: boolean;
   /** As `uname -sm` prints it. */
   readonly system: string;
   /** The path of its dynamic loader, which is that of glibc or of musl. Empty if it has none. */
@@ -35,7 +37,7 @@ export async function readNodeBinary(file: string | null): Promise<NodeBinary> {
   if (system === undefined || loader === null) {
     throw new UsageError(`${path} is not a Linux binary`, BINARY_HINT);
   }
-  return { bytes, system, loader, sha256: Bun.SHA256.hash(bytes, "hex") };
+  return { bytes, system, loader, isDefault: file === null, sha256: Bun.SHA256.hash(bytes, "hex") };
 }
 
 export function requireSystem(

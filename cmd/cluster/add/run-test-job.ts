@@ -10,6 +10,7 @@ type TestJob = {
   readonly nodeId: string;
   readonly signal: AbortSignal;
   readonly isNew: boolean;
+  readonly needsDriver: boolean;
   /** Queries the host. Empty if its task host does not respond, null if that cannot be known. */
   readonly readDrivers: () => Promise<readonly DriverStatus[] | null>;
 };
@@ -61,7 +62,7 @@ async function requireAbleNode(
   test: TestJob,
 ): Promise<void> {
   if (job.state !== "pending" || node === undefined || !isConnected(node)) return;
-  await requireDriver(job, node, test);
+  if (test.needsDriver) await requireDriver(job, node, test);
   // An upgraded node may still be listed with its previous settings.
   if (test.isNew && remedy) throw nlFailure("refused", describeJob(job.id, job), flagHint(remedy));
 }
@@ -93,12 +94,15 @@ const flagHint = (remedy: string): string =>
 async function excuse(
   client: Client,
   { job, node, waitedMillis }: { job: Job; node: Node | undefined; waitedMillis: number },
-  { isNew, readDrivers }: TestJob,
+  { isNew, needsDriver, readDrivers }: TestJob,
 ): Promise<string | null> {
   if (job.state !== "pending" || node === undefined || !isConnected(node)) return null;
   // The last contact may have been with the previous agent.
   if (!isNew && node.lastHeardMillis + REPORT_AGE_MILLIS > waitedMillis) return null;
   if (node.slots === 0) return "ran no job: it is only a server";
+  if (!needsDriver && node.drivers.length === 0 && hasNoDriver(await readDrivers())) {
+    return "ran no job: it still has no driver";
+  }
   const isPaused = orFail(await client.getStatus()).pause !== undefined;
   const reason = isPaused
     ? "ran no job: the cluster is paused"
@@ -108,6 +112,9 @@ async function excuse(
   const works = drivers?.some(({ name, usable }) => usable && node.drivers.includes(name));
   return (works ?? node.drivers.length > 0) ? reason : null;
 }
+
+const hasNoDriver = (drivers: readonly DriverStatus[] | null): boolean =>
+  drivers === null || (drivers.length > 0 && !drivers.some(({ usable }) => usable));
 
 function harmlessReason(node: Node, waitedMillis: number): string | null {
   if (node.eligibility !== "ready") return "ran no job: it is drained";

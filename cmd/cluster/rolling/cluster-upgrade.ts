@@ -17,9 +17,11 @@ export const clusterUpgrade = command({
   args: {
     binary: valueFlag("FILE", "Binary of nl to install (default: this one)"),
     dir: valueFlag("DIR", "Data directory on the named hosts, if nl cluster add was given one"),
+    skip: valueFlag("NODE", "Leave this node as it is"),
     timeout: valueFlag("TIME", "Time for a node to run its test job (default 2m)"),
     "dry-run": DRY_RUN_ARG,
   },
+  repeat: ["skip"],
   positionals: { name: "HOST", min: 0, max: HOSTS_MAX },
   async run(invocation, world) {
     const hosts = [...new Set(invocation.positionals)];
@@ -30,6 +32,7 @@ export const clusterUpgrade = command({
     }
     const given = hosts.map((destination) => ({ destination, directory, nodeId: null }));
     const binary = await readNodeBinary(invocation.text("binary"));
-    return runRolling({ goal: "upgraded", binary, given, names: [] }, { invocation, world });
+    const skip = invocation.list("skip");
+    return runRolling({ goal: "upgraded", binary, given, skip, names: [] }, { invocation, world });
   },
 });

@@ -9,7 +9,7 @@ import type { HostProgress } from "../add/host-progress.ts";
 import { awaitTestJob, submitTestJob } from "../add/run-test-job.ts";
 import { hasStored, observeNodes } from "./observe-nodes.ts";
 import type { NodeState } from "./plan-rolling.ts";
-import type { CheckedHost, RollingCluster } from "./ports.ts";
+import type { CheckedHost, HealthCheck, RollingCluster } from "./ports.ts";
 import type { RollingLock } from "./rolling-lock.ts";
 
 export type Connection = {
@@ -76,10 +76,13 @@ export class ConnectedCluster implements RollingCluster {
   }
 
   /** Calls are retried for long without a leader, which must not delay the host's restoration. */
-  async awaitHealthy(host: CheckedHost, interrupted?: AbortSignal): Promise<string> {
+  async awaitHealthy(
+    host: CheckedHost,
+    { needsDriver, interrupted }: HealthCheck,
+  ): Promise<string> {
     const timeout = AbortSignal.timeout(this.#connection.timeoutMillis);
     const signal = AbortSignal.any(interrupted ? [timeout, interrupted] : [timeout]);
-    const check = this.#check(host, signal);
+    const check = this.#check(host, needsDriver, signal);
     const evidence =
       (await createWaitLimit(signal).within(check)) ??
       (await createWaitLimit(AbortSignal.timeout(REPORT_MILLIS)).within(check));
@@ -87,7 +90,7 @@ export class ConnectedCluster implements RollingCluster {
     return evidence;
   }
 
-  async #check(host: CheckedHost, signal: AbortSignal): Promise<string> {
+  async #check(host: CheckedHost, needsDriver: boolean, signal: AbortSignal): Promise<string> {
     const { client } = this.#connection;
     const { nodeId } = host;
     await this.#awaitReplication(nodeId, signal);
@@ -96,7 +99,8 @@ export class ConnectedCluster implements RollingCluster {
     const jobId = await submitTestJob(client, nodeId);
     try {
       const readDrivers = () => host.readDrivers();
-      return await awaitTestJob(client, { jobId, nodeId, signal, isNew: false, readDrivers });
+      const test = { jobId, nodeId, signal, isNew: false, needsDriver, readDrivers };
+      return await awaitTestJob(client, test);
     } finally {
       await client.cancelJob(jobId);
     }

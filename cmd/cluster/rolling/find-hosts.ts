@@ -25,6 +25,8 @@ export type HostAddress = {
 type Search = RemoteChange & {
   readonly client: Client;
   readonly nodes: readonly Node[];
+  /** The ids of the nodes to leave as they are. */
+  readonly skipped: ReadonlySet<string>;
   /** These replace the records of their nodes. */
   readonly given: readonly HostAddress[];
   /** The nodes of `nl up`, if they belong to this cluster. */
@@ -43,14 +45,18 @@ const OWN_MACHINE = nlError(
 export async function findHosts(search: Search) {
   const turns = new Turns(PARALLEL_HOSTS);
   const visit = (address: HostAddress) => turns.take(() => findRemote(address, search));
-  const given = await Promise.all(search.given.map(visit));
+  const { skipped } = search;
+  const visited = await Promise.all(search.given.map(visit));
+  const given = visited.filter((one) => !(isHost(one) && skipped.has(one.nodeId)));
   const covered = new Set(given.filter(isHost).map(({ nodeId }) => nodeId));
   const records = new Map((await recordedHosts(search.client)).map((one) => [one.nodeId, one]));
   const others = await Promise.all(
     search.nodes
       .filter(({ id }) => !covered.has(id))
-      .map(({ id }) => {
+      .map(async ({ id }): Promise<Found> => {
         const record = records.get(id);
+        if (skipped.has(id))
+          return { host: record?.destination ?? "-", node: id, result: "skipped" };
         return record === undefined ? findLocal(id, search) : visit(record);
       }),
   );

@@ -25,6 +25,12 @@ export interface RollingHost {
 
 export type CheckedHost = Pick<RollingHost, "nodeId" | "name" | "readDrivers">;
 
+export type HealthCheck = {
+  /** If false, a node that has no driver passes once it is back. */
+  readonly needsDriver: boolean;
+  readonly interrupted?: AbortSignal;
+};
+
 export interface RollingCluster {
   /** Fails unless this command still has the lock. */
   observe(): Promise<readonly NodeState[]>;
@@ -36,5 +42,5 @@ export interface RollingCluster {
   /** Ends only a drain that a rolling change has started. Returns whether there was one. */
   undrain(nodeId: string): Promise<boolean>;
   /** Waits until the node is back and runs jobs, and returns the evidence. */
-  awaitHealthy(host: CheckedHost, interrupted?: AbortSignal): Promise<string>;
+  awaitHealthy(host: CheckedHost, check: HealthCheck): Promise<string>;
 }

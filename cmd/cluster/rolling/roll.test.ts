@@ -77,6 +77,13 @@ test("the level stays held if a node fails after its own upgrade", async () => {
   expect(fleet.isLevelHeld).toBe(true);
 });
 
+test("a node that had no driver before stops no upgrade, and holds no level", async () => {
+  const fleet = new FakeFleet();
+  fleet.node("w2").hasDriver = false;
+
+  await expectRepeatFinishes(fleet, "upgraded");
+});
+
 test.each([
   ["n1:a", "machine", ["n1"]],
   ["n1:a w1:b", "machine", ["w1"]],

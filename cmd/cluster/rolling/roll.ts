@@ -17,7 +17,12 @@ export type Rolling = {
   readonly cluster: RollingCluster;
   readonly progress: Pick<HostProgress, "show" | "done" | "warn" | "end">;
   readonly interrupted: AbortSignal;
+  /** Each node must have a driver afterwards, even if it had none before. */
+  readonly requiresDrivers?: boolean;
 };
+
+/** `driverless` has the nodes that had no driver before the change, and need none after it. */
+type Change = Rolling & { readonly driverless: ReadonlySet<string> };
 
 export type HostResult = {
   readonly host: string;
@@ -32,10 +37,12 @@ const KEEP = "keep the change";
 /** Changes one host at a time. At the first failure, restores that host and skips the rest. */
 export async function roll(
   hosts: readonly RollingHost[],
-  rolling: Rolling,
+  options: Rolling,
 ): Promise<readonly HostResult[]> {
-  const { cluster, goal } = rolling;
+  const { cluster, goal, requiresDrivers } = options;
   let nodes = await cluster.observe();
+  const excused = requiresDrivers ? [] : nodes.filter(({ isUp, isHealthy }) => isUp && !isHealthy);
+  const rolling = { ...options, driverless: new Set(excused.map(({ nodeId }) => nodeId)) };
   const { pending, unchanged } = selectHosts(hosts, nodes);
   const total = pending.size;
   const results = [...unchanged];
@@ -105,9 +112,10 @@ const skipped = (
     return { ...resultOf(host, "skipped"), error: stepError(host.name, "stop the node", error) };
   });
 
-async function releaseLevel(nodes: readonly NodeState[], rolling: Rolling): Promise<void> {
-  const isRetired = ({ role, isDrained }: NodeState): boolean => role === "worker" && isDrained;
-  const unhealthy = nodes.filter((node) => !node.isHealthy && !isRetired(node));
+async function releaseLevel(nodes: readonly NodeState[], rolling: Change): Promise<void> {
+  const isExcused = ({ nodeId, role, isUp, isDrained }: NodeState): boolean =>
+    (role === "worker" && isDrained) || (isUp && rolling.driverless.has(nodeId));
+  const unhealthy = nodes.filter((node) => !node.isHealthy && !isExcused(node));
   if (unhealthy.length === 0) return rolling.cluster.releaseLevel();
   const names = unhealthy.map(({ nodeId }) => nodeId).join(", ");
   rolling.progress.warn(names, "not healthy; a new feature level waits until you repeat this");
@@ -118,13 +126,15 @@ class HostTurn {
   readonly #host: RollingHost;
   readonly #position: string;
   readonly #rolling: Rolling;
+  readonly #needsDriver: boolean;
   #step = "";
   #state: "running" | "restarted" | "kept" = "running";
 
-  constructor(host: RollingHost, position: string, rolling: Rolling) {
+  constructor(host: RollingHost, position: string, rolling: Change) {
     this.#host = host;
     this.#position = position;
     this.#rolling = rolling;
+    this.#needsDriver = !rolling.driverless.has(host.nodeId);
   }
 
   /** `nodes` is the cluster afterwards, or null if the change must stop. */
@@ -178,9 +188,10 @@ class HostTurn {
     this.#state = "restarted";
     await host.restart();
     this.#begin("run a job");
-    let evidence = await cluster.awaitHealthy(host, interrupted);
+    const check = { needsDriver: this.#needsDriver, interrupted };
+    let evidence = await cluster.awaitHealthy(host, check);
     if (goal === "rebooted" && (await cluster.undrain(host.nodeId))) {
-      evidence = await cluster.awaitHealthy(host, interrupted);
+      evidence = await cluster.awaitHealthy(host, check);
     }
     this.#step = KEEP;
     await host.keep();
@@ -211,7 +222,8 @@ class HostTurn {
     await this.#host.restore();
     // The host may have kept the change before the connection was lost.
     if (this.#step !== KEEP) progress.warn(name, `restored the binary and settings of ${nodeId}`);
-    const evidence = await cluster.awaitHealthy({ name, nodeId, readDrivers: async () => null });
+    const restored = { name, nodeId, readDrivers: async () => null };
+    const evidence = await cluster.awaitHealthy(restored, { needsDriver: this.#needsDriver });
     progress.done(name, `${nodeId} ${evidence}`);
   }
 

@@ -3,7 +3,7 @@ import { succeeds } from "../../../engine/lib/result.ts";
 import { switchFlag } from "../../cli/command.ts";
 import { givenDuration } from "../../cli/input/duration-flag.ts";
 import { ignoringClosedPipe } from "../../cli/interrupted.ts";
-import { orFail } from "../../cli/nl-failure.ts";
+import { nlFailure, orFail } from "../../cli/nl-failure.ts";
 import type { CommandContext } from "../../cli/world.ts";
 import { withClient } from "../../connection/with-client.ts";
 import { readClusterFile } from "../../data-root/cluster-file.ts";
@@ -20,6 +20,7 @@ import type { NodeBinary } from "../add/node-binary.ts";
 import { PARALLEL_HOSTS } from "../add/open-host.ts";
 import { Turns } from "../add/turns.ts";
 import { ConnectedCluster, type Connection } from "./connected-cluster.ts";
+import { describeDowngrade } from "./downgrade.ts";
 import { findHosts, type HostAddress } from "./find-hosts.ts";
 import { recordHosts } from "./node-hosts.ts";
 import { observeNodes } from "./observe-nodes.ts";
@@ -34,6 +35,7 @@ type Request = Pick<Connection, "deadline"> & {
   readonly binary: NodeBinary | null;
   /** Empty for all nodes. */
   readonly names: readonly string[];
+  readonly skip?: readonly string[];
   readonly given: readonly HostAddress[];
 };
 
@@ -66,7 +68,13 @@ async function createRun(
 ) {
   const nodes = selectNodes(orFail(await client.listNodes()).nodes, request.names);
   const { clusterId, featureLevel } = orFail(await client.getStatus());
-  if (request.binary !== null && !invocation.isGiven("binary")) rejectDowngrade(featureLevel);
+  const skipped = new Set(request.skip?.map((name) => findNode(nodes, name).id));
+  if (request.binary?.isDefault) {
+    rejectDowngrade(featureLevel);
+    const reason = describeDowngrade(nodes.filter(({ id }) => !skipped.has(id)));
+    const hint = "install a newer nl; to downgrade, name the binary: --binary FILE";
+    if (reason !== null) throw nlFailure("wrong_state", reason, hint);
+  }
   const steps = new Steps(world);
   const root = dataRoot(invocation.text("data"), world.env);
   const cluster = orFail(readClusterFile(root));
@@ -77,6 +85,7 @@ async function createRun(
     client,
     world,
     nodes,
+    skipped,
     clusterId,
     local,
     flags: {},
@@ -98,10 +107,17 @@ async function preview(run: Run): Promise<readonly HostResult[]> {
 async function change(run: Run, lock: RollingLock): Promise<readonly HostResult[]> {
   const { goal, given, progress, world } = run;
   const { hosts, unreached } = await findHosts(run);
-  for (const { host, node, error } of unreached)
-    progress.warn(node ?? host, `skipped: cannot ${error?.step}`);
+  for (const { host, node, error } of unreached) {
+    if (error !== undefined) progress.warn(node ?? host, `skipped: cannot ${error.step}`);
+  }
   const cluster = new ConnectedCluster(run, lock);
   const results = await roll(hosts, { goal, cluster, progress, interrupted: world.interrupted });
+  const failed = results.find(({ result }) => result === "failed");
+  const hasMore = results.some(({ result }) => result === "skipped");
+  if (failed !== undefined && hasMore && !world.interrupted.aborted) {
+    const how = goal === "upgraded" ? `add --skip ${failed.node}` : "name the other nodes";
+    progress.warn(failed.host, `if only this host is at fault, ${how} to continue`);
+  }
   if (results.every(({ error }) => error === undefined)) {
     const names = new Set(given.map(({ destination }) => destination));
     const remote = hosts.filter((host) => host instanceof RemoteHost);

@@ -12,6 +12,7 @@ type FakeNode = {
   binary: "old" | "trial" | "new";
   drain: "none" | "earlier" | "own";
   hasJobs: boolean;
+  hasDriver: boolean;
   restarts: number;
 };
 
@@ -33,6 +34,7 @@ export class FakeFleet {
     binary: "old",
     drain: nodeId === "w1" ? "earlier" : "none",
     hasJobs: true,
+    hasDriver: true,
     restarts: 0,
   }));
   readonly harm: string[] = [];
@@ -80,11 +82,12 @@ export class FakeFleet {
           if (isOwn) Object.assign(this.node(nodeId), { drain: "none", hasJobs: true });
           return isOwn;
         }),
-      awaitHealthy: ({ nodeId }) =>
+      awaitHealthy: ({ nodeId }, { needsDriver }) =>
         this.#call(`await ${nodeId}`, () => {
           const node = this.node(nodeId);
           node.isUp ||= node.isStarting;
           node.isStarting = false;
+          if (needsDriver && !node.hasDriver) throw nlFailure("refused", "no driver");
           return "ran a job";
         }),
     };
@@ -150,11 +153,11 @@ export class FakeFleet {
   }
 }
 
-const stateOf = ({ nodeId, role, isUp, drain }: FakeNode): NodeState => ({
+const stateOf = ({ nodeId, role, isUp, drain, hasDriver }: FakeNode): NodeState => ({
   nodeId,
   role,
   isUp,
-  isHealthy: isUp,
+  isHealthy: isUp && hasDriver,
   isDrained: drain !== "none",
   isLeaving: false,
   machine: nodeId,

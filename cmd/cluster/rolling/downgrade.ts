@@ -1,0 +1,28 @@
+import type { Node } from "../../../engine/client/client.ts";
+import { cleanLine } from "../../../engine/lib/clean-text.ts";
+import { orNull } from "../../../engine/lib/result.ts";
+import { orFail } from "../../cli/nl-failure.ts";
+import { VERSION } from "../../cli/version.ts";
+import type { Connection } from "./connected-cluster.ts";
+import type { CheckedHost } from "./ports.ts";
+
+/** Names a node that this binary would downgrade; null if there is none. */
+export function describeDowngrade(nodes: readonly Pick<Node, "id" | "version">[]): string | null {
+  const newer = nodes.find(
+    ({ version }) => /^\d/.test(version) && orNull(() => Bun.semver.order(version, VERSION)) === 1,
+  );
+  if (newer === undefined) return null;
+  return `this nl (${VERSION}) is older than the nl of ${newer.id} (${cleanLine(newer.version)})`;
+}
+
+/** For the commands with which earlier releases roll back, which must keep working. */
+export async function warnOfDowngrade(
+  hosts: readonly CheckedHost[],
+  { client, progress }: Pick<Connection, "client" | "progress">,
+): Promise<void> {
+  const { nodes } = orFail(await client.listNodes());
+  for (const { name, nodeId } of hosts) {
+    const reason = describeDowngrade(nodes.filter(({ id }) => id === nodeId));
+    if (reason !== null) progress.warn(name, `downgrading, because ${reason}`);
+  }
+}
