@@ -1,7 +1,8 @@
 import { expect, test } from "bun:test";
 import { STORE_LEVEL } from "../model/feature-level.ts";
+import { type AttemptId, attemptId } from "../model/ids.ts";
 import type { JobSpec } from "../model/job-spec.ts";
-import { nodeInfo, reportOf, TestCluster } from "../state/testing/test-cluster.ts";
+import { job, nodeInfo, reportOf, TestCluster } from "../state/testing/test-cluster.ts";
 import { withAvailableMemory } from "./available-memory.ts";
 
 const GIB = 1024 ** 3;
@@ -33,4 +34,15 @@ test("a lost node counts only if no other node can run the job", () => {
 
 test("the report of a job without memory_max gets no value, whatever its node sent", () => {
   expect(availableGib({ resources: { ...resources, memoryMaxBytes: 0 } })).toBeUndefined();
+});
+
+test("a report that arrives before the leader has applied its assignment is limited too", () => {
+  const cluster = new TestCluster({ nodes: 1, featureLevel: STORE_LEVEL });
+  cluster.start(1, { resources, tmpBytes: GIB });
+  const report = reportOf(cluster.newest(1), { end: "oom-killed" });
+  const available = (id: AttemptId) =>
+    withAvailableMemory(cluster.state, { ...report, attemptId: id }).memoryAvailableBytes;
+
+  expect(available(attemptId(job(1), 2))).toBe(7 * GIB);
+  expect(available(attemptId(job(2), 1))).toBe(8 * GIB);
 });

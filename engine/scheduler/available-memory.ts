@@ -1,3 +1,4 @@
+import { parseAttemptId } from "../model/ids.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
 import type { AttemptReport } from "../state/command.ts";
 import { memoryOf } from "../state/jobs/attempts/grow-memory.ts";
@@ -10,11 +11,15 @@ import { permanentObstacle } from "./feasibility.ts";
  */
 export function withAvailableMemory(view: ClusterView, report: AttemptReport): AttemptReport {
   if (report.end !== "oom-killed") return report;
-  const attempt = view.attempt(report.attemptId);
-  const job = attempt && view.jobs.get(attempt.jobId);
-  const memoryAvailableBytes = job?.spec.hasMemoryMax ? availableMemory(view, job) : undefined;
+  // A follower can run an attempt before the leader has applied the entries that created it.
+  const job = view.jobs.get(parseAttemptId(report.attemptId).jobId);
+  if (job === undefined) return { ...report, memoryAvailableBytes: largestMemory(view) };
+  const memoryAvailableBytes = job.spec.hasMemoryMax ? availableMemory(view, job) : undefined;
   return { ...report, memoryAvailableBytes };
 }
+
+const largestMemory = (view: ClusterView): number =>
+  Math.max(0, ...view.nodes.values().map((node) => node.memoryBytes));
 
 /** Nodes that accept jobs decide. If there is none, the job must wait anyway, so all nodes do. */
 function availableMemory(view: ClusterView, job: Job): number | undefined {
