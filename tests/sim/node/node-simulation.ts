@@ -173,9 +173,10 @@ export class NodeSimulation implements World {
     this.#pauses?.stop();
     this.#operator?.stop();
     this.#time.runUntil(this.#faultyMillis + RECOVERY_MILLIS_MIN);
-    const recoveryMillis = recoveryMillisMax(this.#profile);
+    let recoveryMillis = recoveryMillisMax(this.#profile, this.#views()[0]);
     while (this.#unmetCondition() !== "" && this.#time.now < this.#faultyMillis + recoveryMillis) {
       this.#time.runUntil(this.#time.now + STEP_MILLIS);
+      recoveryMillis = Math.max(recoveryMillis, recoveryMillisMax(this.#profile, this.#views()[0]));
     }
     must(this.#unmetCondition() === "", "liveness", () => `after calm ${this.#unmetCondition()}`);
     this.#mustKnowEveryJob();
