@@ -220,8 +220,12 @@ describe("unverified calls", () => {
 
   test("write nothing to the log, and leave the rate of signed calls alone", async () => {
     const name = await create("github");
-    const index = async () => value(await owner.getSchedule(name)).index;
-    const before = await index();
+    const startIndex = value(await owner.getSchedule(name)).index + 1;
+    // The leader's own entries, such as those for earlier jobs, can come at any time.
+    const logged = async () =>
+      value(await leader.listLog({ startIndex, limit: 1_000 })).entries.filter(({ summary }) =>
+        summary.includes(name),
+      );
 
     const forged = await github("another body");
     // The leader counts the signed calls, so only a flood that it receives could use up their rate.
@@ -237,7 +241,7 @@ describe("unverified calls", () => {
     const signatures = await Promise.all(bodies.map((body) => github(body)));
 
     const rejected = await flood();
-    const after = await index();
+    const afterFlood = await logged();
     // More than the rate refills while calls are delayed, and fewer than its burst.
     const [, ...signed] = await Promise.all([
       flood(),
@@ -245,7 +249,8 @@ describe("unverified calls", () => {
     ]);
 
     expect(new Set(rejected.map(({ status }) => status))).toEqual(new Set([401]));
-    expect(after).toBe(before);
+    expect(afterFlood).toEqual([]);
+    expect(await logged()).toHaveLength(bodies.length);
     expect(signed.filter(({ outcome }) => outcome !== "started")).toEqual([]);
   });
 
