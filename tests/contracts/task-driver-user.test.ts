@@ -69,6 +69,19 @@ describe.skipIf(isMissing("root", "unshare"))("the launcher of an ordinary user"
     },
   );
 
+  test.skipIf(!existsSync(MEMFD_SETTING) || isMissing("bubblewrap")).each(["unshare", "bwrap"])(
+    "runs where no writable directory allows programs, without %s",
+    async (missing) => {
+      const setup = `echo 2 >${MEMFD_SETTING}
+      mount --bind /dev/null "$(command -v ${missing})"
+      for path in /dev/shm /var/tmp "$TMPDIR"; do mount -t tmpfs -o noexec none "$path"; done`;
+
+      const { results } = await asUser("unshare", TAMPER, after(setup));
+
+      expect(results.map(({ stdout }) => stdout)).toEqual(["kept\n", "next\n"]);
+    },
+  );
+
   test.skipIf(isMissing("strace"))("isolates where pivot_root is impossible", async () => {
     const failing = [
       "strace",

@@ -7,22 +7,31 @@ import { encodePlan } from "./encode-plan.ts";
 import { LAUNCHER_BUILDS } from "./launcher-builds.ts";
 import { AT_FDCWD, ERRNO, MACHINE, O } from "./linux.ts";
 import { LAUNCHER_FD, Plan } from "./plan.ts";
+import { MOUNT_COMMANDS, openPrivateCopy } from "./private-copy.ts";
 
 export const LAUNCHER_PATH = `/proc/self/fd/${LAUNCHER_FD}`;
 export const LAUNCHER_NAME = "nl-launcher";
 
 const PROGRAM = Buffer.from(LAUNCHER_BUILDS[MACHINE], "base64");
 
-/** Opens a new copy of the launcher. */
+/** Opens a new or read-only copy of the launcher. */
 type Source = () => number;
 
 const inMemory: Source = () => openSealedProgram(PROGRAM);
 
+const inPrivateMounts = MOUNT_COMMANDS.map((command): Source => {
+  let fd: number | undefined;
+  return () => {
+    fd ??= openPrivateCopy(command, PROGRAM);
+    return openSync(`/proc/self/fd/${fd}`, "r");
+  };
+});
+
 let working: Source | null = null;
 
 /**
- * Calls `spawn` with the files that the launcher needs from `PLAN_FD` on. Each start gets its own
- * copy of the launcher: unless nl is root, a job owns /proc/1/exe, and can change its mode.
+ * Calls `spawn` with the files that the launcher needs from `PLAN_FD` on. Starts share no
+ * writable copy of the launcher: unless nl is root, a job owns /proc/1/exe, and can change its mode.
  * Throws if this machine cannot execute the launcher.
  */
 export function withLauncherFiles<T>(plan: Uint8Array, spawn: (fds: readonly number[]) => T): T {
@@ -52,9 +61,9 @@ function findSource(): Source {
   const directories = [...new Set(["/dev/shm", runtime, tmpdir(), "/var/tmp", ...own])];
   const onDisk = directories.map((directory) => () => openUnlinked(directory));
   const errors: unknown[] = [];
-  for (const source of [inMemory, ...onDisk]) {
+  for (const source of [inMemory, ...onDisk, ...inPrivateMounts]) {
     try {
-      runOnce(source);
+      runOnce(source, onDisk.includes(source));
       return source;
     } catch (error) {
       errors.push(error);
@@ -66,11 +75,11 @@ function findSource(): Source {
   );
 }
 
-function runOnce(source: Source): void {
+function runOnce(source: Source, isWritable: boolean): void {
   const plan = new Plan();
   // The process outside a sandbox runs the same copy. Some builds of Linux 6.11 and 6.12 let the
   // owner of a running program write to it.
-  if (source !== inMemory && process.getuid?.() !== 0) {
+  if (isWritable && process.getuid?.() !== 0) {
     plan.expectError(ERRNO.ETXTBSY, "openat", AT_FDCWD, LAUNCHER_PATH, O.WRONLY);
   }
   plan.call("exit", 0);
