@@ -36,13 +36,12 @@ async function main(words: readonly string[], world: World): Promise<number> {
     }
     const found = await dispatch(tree, words);
     if (found.kind === "run") {
-      return await found.run((command, invocation) => {
-        // Reject an unknown output format before reading any configuration.
-        outputFormat(invocation);
-        requireUtf8Arguments(words);
-        const { ignoresContext } = command.strict;
-        return command.start(ignoresContext ? invocation : inContext(invocation, world.env), world);
-      });
+      const { command, invocation } = found;
+      // Reject an unknown output format before reading any configuration.
+      outputFormat(invocation);
+      requireUtf8Arguments(words);
+      const given = command.strict.ignoresContext ? invocation : inContext(invocation, world.env);
+      return await command.start(given, world);
     }
     world.out(
       found.kind === "topic" ? await topicText(found.name, world) : await helpText(found, world),

@@ -1,7 +1,7 @@
 import type { ArgsDef } from "citty";
 import { nearest } from "../../engine/lib/nearest.ts";
 import { isJobId } from "../../engine/model/ids.ts";
-import type { CheckedLine, NlCommand } from "./command.ts";
+import type { NlCommand } from "./command.ts";
 import { UsageError } from "./usage-error.ts";
 
 type Flag = {
@@ -10,7 +10,25 @@ type Flag = {
   readonly sets: boolean | null;
 };
 
-type Given = { readonly name: string; readonly value: string | boolean };
+type CheckedLine = {
+  /** The words for citty: all but the job's command. */
+  readonly own: string[];
+  /** For each flag that is given, the words of each of its occurrences. */
+  readonly occurrences: ReadonlyMap<string, readonly string[][]>;
+  readonly command: readonly string[];
+};
+
+/** A flag or a bundle of flags, with its value. */
+type Occurrence = { readonly names: readonly string[]; readonly words: string[] };
+
+type ValueFlagUse = {
+  readonly name: string;
+  /** The flag's spelling in `word`: `-o` in `-qo` or `-o=json`. */
+  readonly written: string;
+  readonly word: string;
+  /** The following word, if there is one. Null if the value is part of `word`. */
+  readonly next: string | null | undefined;
+};
 
 /** Every accepted spelling: `--output`, `-o`, `--no-color`. */
 type Spellings = ReadonlyMap<string, Flag>;
@@ -30,38 +48,40 @@ export function spellingsOf(args: ArgsDef): Spellings {
 const isLong = (word: string): boolean => word.startsWith("--");
 
 /**
- * Rejects what citty would accept silently: unknown flags, missing values and conflicting values.
- * Also finds where the job's command starts (ADR-0026).
+ * Rejects what citty would accept silently: unknown flags, and missing or surplus values. Also finds
+ * where the job's command starts (ADR-0095).
  */
 export function checkFlags(leaf: NlCommand, words: readonly string[]): CheckedLine {
-  const { repeat, takesCommand, positionals: wanted } = leaf.strict;
+  const { takesCommand, positionals } = leaf.strict;
   const spellings = spellingsOf(leaf.args);
-  const flags: string[] = [];
-  const positionals: string[] = [];
-  const occurrences = new Map<string, string[]>();
+  const own: string[] = [];
+  const occurrences = new Map<string, string[][]>();
   const rest = [...words];
-  for (let word = rest.shift(); word !== undefined && word !== "--"; word = rest.shift()) {
+  let positionalCount = 0;
+  for (let word = rest[0]; word !== undefined && word !== "--"; word = rest[0]) {
     if (/^-./s.test(word)) {
-      rest.unshift(...unbundle(word, spellings, leaf));
       const given = takeFlag(rest, spellings, leaf);
-      record(occurrences, given, repeat);
-      flags.push(forCitty(given));
-    } else if (takesCommand && positionals.length >= wanted.max) {
-      rest.unshift(word);
-      break;
-    } else positionals.push(word);
+      for (const name of given.names) occurrences.getOrInsert(name, []).push(given.words);
+      own.push(...given.words);
+    } else if (takesCommand && positionalCount >= positionals.max) break;
+    else {
+      own.push(word);
+      rest.shift();
+      positionalCount += 1;
+    }
   }
-  const commandHint = leaf.strict.foreign["--"];
-  if (commandHint !== undefined && positionals.length > 0 && !rest.every(isJobId)) {
-    throw new UsageError("unexpected command after --", commandHint);
+  const command = checkCommand(rest, positionalCount, leaf);
+  return { own: takesCommand ? own : [...own, ...rest], occurrences, command };
+}
+
+/** The job's command in the words that follow the flags. */
+function checkCommand(rest: string[], positionalCount: number, { strict }: NlCommand): string[] {
+  const command = rest[0] === "--" ? rest.slice(1) : rest;
+  const hint = strict.foreign["--"];
+  if (hint !== undefined && positionalCount > 0 && !command.every(isJobId)) {
+    throw new UsageError("unexpected command after --", hint);
   }
-  const all = takesCommand ? positionals : [...positionals, ...rest];
-  return {
-    rawArgs: [...flags, "--", ...all],
-    occurrences,
-    positionals: all,
-    command: takesCommand ? rest : [],
-  };
+  return strict.takesCommand ? command : [];
 }
 
 /** `-aq` means `-a -q`, and `-j4` means `-j 4`. Only the last letter may take a value. */
@@ -77,55 +97,48 @@ function unbundle(word: string, spellings: Spellings, { strict }: NlCommand): re
 
 const HAS_PORT = /:\d+(?:,|$)/;
 
-/** Removes the first flag and its value from `words`. */
-function takeFlag(words: string[], spellings: Spellings, leaf: NlCommand): Given {
-  const word = words.shift() ?? "";
-  const alone = leaf.strict.alone[word];
-  if (alone !== undefined && !HAS_PORT.test(words[0] ?? "")) return { name: alone, value: true };
-  const [written = "", inline] = word.split(/=(.*)/s);
+/** Removes the first flag and its value from `rest`. */
+function takeFlag(rest: string[], spellings: Spellings, leaf: NlCommand): Occurrence {
+  const { alone } = leaf.strict;
+  const word = rest.shift() ?? "";
+  const meant = HAS_PORT.test(rest[0] ?? "") ? undefined : alone[word];
+  if (meant !== undefined) return { names: [meant], words: [`--${meant}`] };
+  const parts = unbundle(word, spellings, leaf);
+  if (parts.length > 1 && parts.some((part) => part in alone)) {
+    rest.unshift(...parts);
+    return takeFlag(rest, spellings, leaf);
+  }
+  const flags = parts.flatMap((part) => /^-[^=]*/.exec(part) ?? []);
+  const written = flags.at(-1) ?? "";
   const flag = spellings.get(written);
-  if (flag === undefined) throw unknownFlag(written, spellings, leaf, words.includes("--"));
-  const { name, sets } = flag;
-  if (sets !== null && inline === undefined) return { name, value: sets };
-  if (sets !== null) return removedSwitch(word, name, leaf);
-  const value = inline ?? (words[0] === "--" ? undefined : words.shift());
-  if (!isValue(name, value, leaf)) throw missingValue(written, name, leaf.strict.foreign[written]);
-  return { name, value };
+  if (flag === undefined) throw unknownFlag(written, spellings, leaf, rest.includes("--"));
+  const names = flags.flatMap((one) => spellings.get(one)?.name ?? []);
+  if (flag.sets !== null) return { names, words: [checkSwitch(word, flag, leaf)] };
+  const isAttached = parts.at(-1) !== written;
+  const use = { name: flag.name, written, word, next: isAttached ? null : rest.shift() };
+  return { names, words: checkValue(use, leaf) };
 }
 
 /** The only value that a switch can take is the empty one that removes it. */
-function removedSwitch(word: string, name: string, { strict }: NlCommand): Given {
-  if (word === `--${name}=` && strict.removable.includes(name)) return { name, value: false };
-  throw new UsageError(`${word.split("=")[0]} takes no value`);
+function checkSwitch(word: string, { name }: Flag, { strict }: NlCommand): string {
+  if (word === `--${name}=` && strict.removable.includes(name)) return `--no-${name}`;
+  if (word.includes("=")) throw new UsageError(`${word.split("=")[0]} takes no value`);
+  if (word !== `--${name}` || !name.startsWith("no-")) return word;
+  // citty reads `--no-campaign` as a negation, but not the camel-case alias that it gives the flag.
+  return `--${name.replace(/-(.)/g, (_, letter) => letter.toUpperCase())}`;
 }
 
-/** An empty value usually comes from an unset shell variable, so few flags accept it. */
-const isValue = (name: string, value: string | undefined, leaf: NlCommand): value is string =>
-  value !== undefined &&
-  (value !== "" || name === "entrypoint" || leaf.strict.removable.includes(name));
-
-function record(
-  occurrences: Map<string, string[]>,
-  { name, value }: Given,
-  repeat: readonly string[],
-): void {
-  const values = occurrences.get(name) ?? [];
-  values.push(String(value));
-  if (!repeat.includes(name) && values[0] !== values.at(-1)) {
-    throw new UsageError(`--${name} is given twice, with different values`);
+function checkValue({ name, written, word, next }: ValueFlagUse, { strict }: NlCommand): string[] {
+  const isEmpty = next === "" || word === `${written}=`;
+  // An empty value usually comes from an unset shell variable, so few flags accept it.
+  const mayBeEmpty = name === "entrypoint" || strict.removable.includes(name);
+  if (next === undefined || next === "--" || (isEmpty && !mayBeEmpty)) {
+    throw missingValue(written, name, strict.foreign[written]);
   }
-  occurrences.set(name, values);
-}
-
-/**
- * citty reads every word that starts with `--no-` as a negation. Values are therefore attached with
- * `=`, and a flag such as `--no-campaign` is passed under the camel-case alias that citty gives it.
- */
-function forCitty({ name, value }: Given): string {
-  if (value === false) return `--no-${name}`;
-  const camelCase = (text: string) => text.replace(/-(.)/g, (_, next) => next.toUpperCase());
-  const flag = `--${name.startsWith("no-") ? camelCase(name) : name}`;
-  return value === true ? flag : `${flag}=${value}`;
+  // citty keeps the `=` of `-o=json`, and takes a separate value such as `--no-op` for a flag.
+  if (next === null) return [word.replace(/^-\w=/, `--${name}=`)];
+  if (!next.startsWith("--no-")) return [word, next];
+  return [isLong(word) ? `${word}=${next}` : `${word}${next}`];
 }
 
 /** Names the long form too, because the same letter may mean something else in other tools. */

@@ -3,13 +3,11 @@ import {
   type BooleanArgDef,
   type CommandDef,
   defineCommand,
-  type ParsedArgs,
   type Resolvable,
   type StringArgDef,
 } from "citty";
-import { assert } from "../../engine/lib/assert.ts";
 import type { OperationName } from "../../engine/model/operations.ts";
-import { type FlagValue, Invocation } from "./invocation.ts";
+import type { Invocation } from "./invocation.ts";
 import type { World } from "./world.ts";
 
 export type Positionals = {
@@ -66,23 +64,6 @@ export type NlCommand = CommandDef & {
   readonly start: CommandOptions["run"];
 };
 
-/** The arguments of one command after `checkFlags`. */
-export type CheckedLine = {
-  /** Flags in a spelling that citty cannot misread, then `--` and the positional arguments. */
-  readonly rawArgs: string[];
-  /** Every value of each flag that was given. citty keeps only the last one. */
-  readonly occurrences: ReadonlyMap<string, readonly string[]>;
-  readonly positionals: readonly string[];
-  /** The job's command, which citty must not see. */
-  readonly command: readonly string[];
-};
-
-/** The `data` of citty's `runCommand`. */
-export type RunData = {
-  readonly line: CheckedLine;
-  readonly start: (command: NlCommand, invocation: Invocation) => Promise<number>;
-};
-
 const NO_POSITIONALS: Positionals = { name: "", min: 0, max: 0 };
 
 /** Defines a citty command that accepts the global flags as well as its own. */
@@ -91,12 +72,6 @@ export function command(options: CommandOptions): NlCommand {
   const definition = defineCommand({
     meta: { name: options.name, description: options.summary, hidden: options.hidden ?? false },
     args,
-    run(context) {
-      // Not `definition`: a command can be a copy of another with a different `start`.
-      const leaf = context.cmd as NlCommand;
-      const { line, start }: RunData = context.data;
-      return start(leaf, createInvocation(leaf, context.args, line));
-    },
   });
   const strict: Strictness = {
     examples: options.examples,
@@ -109,21 +84,6 @@ export function command(options: CommandOptions): NlCommand {
     ignoresContext: options.ignoresContext ?? false,
   };
   return { ...definition, args, operation: options.operation, strict, start: options.run };
-}
-
-/** Combines citty's result with what citty drops: repeated values and the job's command. */
-export function createInvocation(
-  leaf: NlCommand,
-  parsed: ParsedArgs,
-  line: CheckedLine,
-): Invocation {
-  const flags = new Map<string, FlagValue>();
-  for (const [name, values] of line.occurrences) {
-    const value: FlagValue | undefined = leaf.strict.repeat.includes(name) ? values : parsed[name];
-    assert(value !== undefined, "citty parses every flag that was checked");
-    flags.set(name, value);
-  }
-  return new Invocation({ flags, positionals: parsed._, command: line.command });
 }
 
 export const isLeaf = (definition: CommandDef): definition is NlCommand => "strict" in definition;

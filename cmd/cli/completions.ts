@@ -5,7 +5,7 @@ import { TASK_SIGNALS } from "../../engine/model/task-signals.ts";
 import { readContexts } from "../connection/contexts.ts";
 import { FORMATS } from "../print/print.ts";
 import { type NlCommand, resolve } from "./command.ts";
-import { findCommand } from "./dispatch.ts";
+import { findCommand } from "./find-command.ts";
 
 const IDS_MAX = 50;
 

@@ -103,18 +103,22 @@ test("a flag whose name starts with no- is not a negation", async () => {
   expect(found.kind === "run" && found.invocation.toggle("no-campaign")).toBe(true);
 });
 
-test("citty runs the command with its arguments and returns its exit code", async () => {
-  const found = await dispatch(root, ["-o", "json", "run", "-e", "A=1", "-e", "B=2", "ls", "-l"]);
-  if (found.kind !== "run") throw new Error("not a command");
-  let seen: unknown;
+test("an alias or an unknown name loads no other command", async () => {
+  const broken = () => Promise.reject(new Error("loaded"));
+  const lazy = group({ subCommands: { broken, logs: leaf("logs") } }, { aliases: { out: "logs" } });
 
-  const code = await found.run(async (leaf, invocation) => {
-    seen = [leaf, invocation.text("output"), invocation.list("env"), invocation.command];
-    return 7;
-  });
+  expect(await dispatch(lazy, ["out"])).toMatchObject({ kind: "run" });
+  await expect(dispatch(lazy, ["other"])).rejects.toThrow("unknown command");
+  await expect(dispatch(lazy, ["broken"])).rejects.toThrow("loaded");
+});
 
-  expect(code).toBe(7);
-  expect(seen).toEqual([found.command, "json", ["A=1", "B=2"], ["ls", "-l"]]);
+test("an empty value removes a setting, if the command allows that", async () => {
+  const add = leaf("add", { removable: ["image", "follow"] });
+
+  const found = await dispatch(group({ subCommands: { add } }), ["add", "--image=", "--follow="]);
+
+  expect(found.kind === "run" && found.invocation.text("image")).toBe("");
+  expect(found.kind === "run" && found.invocation.toggle("follow")).toBe(false);
 });
 
 test("a boolean can be switched off", async () => {
