@@ -134,6 +134,8 @@ const RETIRED_WORDS: Readonly<Record<string, string>> = {
   "doors?": "listener",
   hurry: "fast election",
   "mends?": "fix",
+  "runs? of (an?|one|each|every|their) (job|array|element|item)": "job, rerun, element",
+  "trial (of|run|restore)": "test; a trial is a job for a failing node",
 };
 
 describe("the manual", () => {
