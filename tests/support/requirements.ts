@@ -30,6 +30,7 @@ export const TOOLS = {
   prometheus: debian("prometheus", "prometheus"),
   nginx: debian("nginx", "nginx-light"),
   lintian: debian("lintian", "lintian"),
+  groff: debian("groff", "groff-base"),
   make: debian("make", "make"),
   parallel: debian("parallel", "parallel"),
   node: debian("node", "nodejs"),
@@ -77,6 +78,7 @@ export const TOOLS = {
   "snakemake-slurm": python("snakemake", "snakemake-executor-plugin-slurm==2.8.0"),
   parsl: python("process_worker_pool.py", "parsl==2026.10.26"),
   batchtools: debian("/usr/lib/R/site-library/batchtools/bin/linux-helper", "r-cran-batchtools"),
+  actionlint: { program: "actionlint", from: "conda", packages: ["actionlint=1.7.12"] },
   seaweedfs: { program: "weed", from: "conda", packages: ["seaweedfs=4.18"] },
 } as const satisfies Record<string, Tool>;
 
