@@ -70,7 +70,7 @@ async function selectCommit(name: string | undefined): Promise<string> {
 async function buildArtifacts(): Promise<void> {
   const { version } = await Bun.file(join(source, "package.json")).json();
   const time = (await $`git -C ${root} show -s --format=%ct ${commit}`.text()).trim();
-  const env = { ...process.env, SOURCE_DATE_EPOCH: time, LC_ALL: "C" };
+  const env = { ...process.env, SOURCE_DATE_EPOCH: time, LC_ALL: "C", NL_BUN: process.execPath };
   const licences = join(out, "THIRD-PARTY-LICENSES.txt");
   await Bun.write(licences, thirdPartyLicences(root));
   for (const platform of platforms) {

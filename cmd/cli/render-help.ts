@@ -23,15 +23,20 @@ export async function renderHelp(command: CommandDef, options: HelpOptions): Pro
   return `${lines.join("\n").trimEnd()}\n`;
 }
 
-function leafHelp(command: NlCommand, options: HelpOptions): readonly string[] {
-  const { examples, positionals, takesCommand } = command.strict;
-  const words = [...options.path, "[flags]"];
+export function usageLine(command: NlCommand, path: readonly string[]): string {
+  const { positionals, takesCommand } = command.strict;
+  const words = [...path, "[flags]"];
   if (positionals.max > 0) {
     // A name with spaces already lists every argument.
     const many = positionals.max > 1 && !positionals.name.includes(" ") ? "..." : "";
     words.push(positionals.min > 0 ? `${positionals.name}${many}` : `[${positionals.name}${many}]`);
   }
   if (takesCommand) words.push("[-- CMD...]");
+  return words.join(" ");
+}
+
+function leafHelp(command: NlCommand, options: HelpOptions): readonly string[] {
+  const { examples } = command.strict;
   const own = Object.keys(command.args).filter((name) => !(name in GLOBAL_ARGS));
   const flagsOf = (names: readonly string[]) =>
     flagLines(
@@ -40,7 +45,7 @@ function leafHelp(command: NlCommand, options: HelpOptions): readonly string[] {
     );
   return [
     "Usage",
-    options.asTyped(`  ${words.join(" ")}`),
+    options.asTyped(`  ${usageLine(command, options.path)}`),
     "",
     ...(examples.length > 0
       ? ["Examples", ...examples.map((line) => options.asTyped(`  ${line}`)), ""]
@@ -75,14 +80,17 @@ function flagLines(
   args: readonly (readonly [string, ArgsDef[string]])[],
   { columns }: HelpOptions,
 ): readonly string[] {
-  return args.flatMap(([name, definition]) => {
-    const aliases = "alias" in definition ? [definition.alias ?? []].flat() : [];
-    const short = aliases.find((alias) => alias.length === 1);
-    const hint = definition.type === "boolean" ? "" : ` ${definition.valueHint ?? "VALUE"}`;
-    const [written, does] = displayedFlag(name, definition);
-    const left = `${short === undefined ? "    " : `-${short}, `}--${written}${hint}`;
-    return row(left, does, { left: FLAG_COLUMNS, columns });
-  });
+  return args.flatMap((flag) => row(...describeFlag(...flag), { left: FLAG_COLUMNS, columns }));
+}
+
+/** A flag's spellings with its value, and its description. */
+export function describeFlag(name: string, definition: ArgsDef[string]): readonly [string, string] {
+  const aliases = "alias" in definition ? [definition.alias ?? []].flat() : [];
+  const short = aliases.find((alias) => alias.length === 1);
+  const hint = definition.type === "boolean" ? "" : ` ${definition.valueHint ?? "VALUE"}`;
+  const [written, does] = displayedFlag(name, definition);
+  const left = `${short === undefined ? "    " : `-${short}, `}--${written}${hint}`;
+  return [left, does];
 }
 
 /** A flag that is on by default is shown in its `--no-` form. */

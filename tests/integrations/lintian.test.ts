@@ -10,7 +10,7 @@ const lab = new Lab();
 afterAll(() => lab.close());
 
 test.skipIf(isMissing("lintian"))(
-  "lintian finds no error in the Debian package",
+  "lintian finds no error in the Debian package, which has the man pages",
   async () => {
     const [binary, file] = [lab.path("nl"), lab.path("nl.deb")];
     // lintian needs much longer for the real program than for a small one.
@@ -18,9 +18,12 @@ test.skipIf(isMissing("lintian"))(
     else await Bun.write(binary, Bun.file("/bin/true"));
     await $`${join(import.meta.dir, "../../scripts/debian/build")} ${binary} amd64 ${file}`.quiet();
 
-    const { exitCode, stdout } = await $`${toolPath("lintian")} ${file}`.quiet().nothrow();
+    // That check starts man for each page. man-pages.test.ts formats them all in one process.
+    const flags = ["--dont-check-part", "documentation/manual"];
+    const { exitCode, stdout } = await $`${toolPath("lintian")} ${flags} ${file}`.quiet().nothrow();
 
     expect([exitCode, stdout.toString().match(/^E: .*/gm)]).toEqual([0, null]);
+    expect(await $`dpkg-deb --contents ${file}`.text()).toContain("/usr/share/man/man7/nl.7.gz");
   },
   300_000,
 );
