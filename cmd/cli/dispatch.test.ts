@@ -135,6 +135,7 @@ test.each([
   [["logs", "--no-image"], "unknown flag --no-image", "did you mean --image?"],
   [["logs", "a", "b"], 'unexpected argument "b"', "see: nl logs --help"],
   [["logs", "--image"], "--image needs a value", ""],
+  [["valueOf"], 'unknown command "valueOf"', "see: nl --help"],
   [["outptu"], 'unknown command "outptu"', 'did you mean "output"?'],
   [["leader"], 'unknown command "leader"', 'did you mean "cluster status"?'],
   [["laeder"], 'unknown command "laeder"', 'did you mean "cluster status"?'],

@@ -65,7 +65,7 @@ async function descend(root: CommandDef, words: string[]): Promise<Descent> {
     },
     async subCommands() {
       const { aliases = {} } = commandSynonyms(descent.command);
-      // With a prototype, citty would find a command named "constructor".
+      // With a prototype, citty would find a command named "valueOf".
       const table: SubCommandsDef = Object.create(null);
       const children = await resolve(descent.command.subCommands ?? {});
       for (const [name, child] of Object.entries(children)) {

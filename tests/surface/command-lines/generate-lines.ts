@@ -13,7 +13,7 @@ const ODD_WORDS = [
   ...["constructor", "__proto__", "help"],
 ];
 
-/** Lines that chance would rarely produce. They include those of ADR-0095. */
+/** Lines that chance would rarely produce. */
 const FIXED_LINES = [
   ...["--version", "-V", "-v", "-v ps", "-o", "help exit-codes", "help order", "help --search x"],
   ...["ps -aq", "ps -qa", "ps -qa n1:7171", "-a n1:7171 ps -a", "ps -a4", "ps -a=n1", "-a n1 ps"],
