@@ -16,10 +16,17 @@ const MINUTES = 60;
 const HOURS = 24;
 
 /** The next time after `after`; null if there is none. */
-export function nextCronTime(cron: string, timezone: Zone, after: UnixMillis): UnixMillis | null {
+export const nextCronTime = (cron: string, timezone: Zone, after: UnixMillis): UnixMillis | null =>
+  nextTime(`${timezone} ${cron}`, () => cronOf(cron, timezone), after);
+
+/** The same for the expression of one date. It is not kept: a parsed expression takes 80 kB. */
+export const nextDateTime = (cron: string, timezone: Zone, after: UnixMillis): UnixMillis | null =>
+  nextTime(`${timezone} ${cron}`, () => parseCron(cron, timezone), after);
+
+function nextTime(key: string, parse: () => Cron, after: UnixMillis): UnixMillis | null {
   if (found.size >= FOUND_MAX) found.clear();
-  return found.getOrInsertComputed(`${timezone} ${cron} ${after}`, () => {
-    const next = cronOf(cron, timezone).nextRun(new Date(after));
+  return found.getOrInsertComputed(`${key} ${after}`, () => {
+    const next = parse().nextRun(new Date(after));
     return next === null ? null : (next.getTime() as UnixMillis);
   });
 }
@@ -42,14 +49,15 @@ function cronOf(cron: string, timezone: Zone): Cron {
   const known = read.get(key);
   if (known !== undefined) return known;
   if (read.size >= READ_MAX) read.clear();
-  const made = new Cron(withFixedHours(cron), {
+  return read.getOrInsert(key, parseCron(cron, timezone));
+}
+
+const parseCron = (cron: string, timezone: Zone): Cron =>
+  new Cron(withFixedHours(cron), {
     mode: "5-part",
     ...(timezone === null ? { utcOffset: 0 } : { timezone }),
     fixedTimeRule: "no-wildcard",
   });
-  read.set(key, made);
-  return made;
-}
 
 /**
  * croner fires steps, like `*`, in both passes of a repeated hour. A user who names hours expects

@@ -2,7 +2,7 @@ import { nearest } from "../lib/nearest.ts";
 import { succeeds } from "../lib/result.ts";
 import type { UnixMillis } from "../model/ids.ts";
 import type { CronError } from "./cron-error.ts";
-import { nextCronTime } from "./cron-times.ts";
+import { nextDateTime } from "./cron-times.ts";
 
 /** Null for a valid named time zone, as known to the cluster's machines. */
 export function timezoneError(name: string): CronError | null {
@@ -56,7 +56,7 @@ export function instantOf(text: string, timezone: string): UnixMillis | null {
     date.getUTCDate(),
     date.getUTCMonth() + 1,
   ];
-  const minute = nextCronTime(
+  const minute = nextDateTime(
     `${cron.join(" ")} *`,
     timezone,
     (asUtc - OFFSET_MILLIS_MAX) as UnixMillis,
