@@ -13,7 +13,19 @@ const QUEUES_RECOVERY_MILLIS_MAX = 120_000;
  */
 const DATA_RECOVERY_MILLIS_MAX = 45_000;
 
-export function recoveryMillisMax(profile: NodeProfile, view: ClusterView | undefined): number {
+/** The limit never falls: a wait that has ended has still taken its time. */
+export function recoveryLimit(
+  profile: NodeProfile,
+  views: () => readonly ClusterView[],
+): () => number {
+  let millis = 0;
+  return () => {
+    millis = Math.max(millis, recoveryMillisMax(profile, views()[0]));
+    return millis;
+  };
+}
+
+function recoveryMillisMax(profile: NodeProfile, view: ClusterView | undefined): number {
   const { isAboutQueues, isAboutData, temporaryWorkerCount } = profile;
   if (isAboutQueues || temporaryWorkerCount !== undefined) return QUEUES_RECOVERY_MILLIS_MAX;
   return isAboutData || (view && isLastCopyLeaving(view))

@@ -21,7 +21,7 @@ import { Nemesis } from "../nemesis.ts";
 import { Observer } from "../observer.ts";
 import { ClusterPauses } from "../pauses/cluster-pauses.ts";
 import { Quorums } from "../quorums.ts";
-import { recoveryMillisMax } from "../recovery-time.ts";
+import { recoveryLimit } from "../recovery-time.ts";
 import type { Limits, RunReport, Trace, World } from "../run.ts";
 import { SimStore } from "../store/sim-store.ts";
 import { TemporaryWorkers } from "../temporary/temporary-workers.ts";
@@ -173,10 +173,9 @@ export class NodeSimulation implements World {
     this.#pauses?.stop();
     this.#operator?.stop();
     this.#time.runUntil(this.#faultyMillis + RECOVERY_MILLIS_MIN);
-    let recoveryMillis = recoveryMillisMax(this.#profile, this.#views()[0]);
-    while (this.#unmetCondition() !== "" && this.#time.now < this.#faultyMillis + recoveryMillis) {
+    const recoveryMillis = recoveryLimit(this.#profile, () => this.#views());
+    while (this.#unmetCondition() !== "" && this.now < this.#faultyMillis + recoveryMillis()) {
       this.#time.runUntil(this.#time.now + STEP_MILLIS);
-      recoveryMillis = Math.max(recoveryMillis, recoveryMillisMax(this.#profile, this.#views()[0]));
     }
     must(this.#unmetCondition() === "", "liveness", () => `after calm ${this.#unmetCondition()}`);
     this.#mustKnowEveryJob();
