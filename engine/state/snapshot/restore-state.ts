@@ -12,8 +12,9 @@ import { RUNNING_FLOW } from "../flows/flow.ts";
 import { followFlow, followJobs, reconsider } from "../flows/follow-jobs.ts";
 import { NEVER_RUN } from "../jobs/attempts/never-run.ts";
 import { settleJob } from "../jobs/attempts/settle-job.ts";
-import { beginImport } from "../legacy/import-runs.ts";
+import { beginImport, canImport, importRuns } from "../legacy/import-runs.ts";
 import { attemptSpec } from "../nodes/mark-node.ts";
+import { BACKFILL } from "../schedules/backfill.ts";
 import { ordinalOf } from "../store/pending-queue.ts";
 import type { RecordKind } from "../store/record-kind.ts";
 import { StateStore, type StoredJob } from "../store/state-store.ts";
@@ -64,13 +65,22 @@ export function restoreState(
     at: appliedAt,
     principal: "restore",
   });
-  beginImport(applying, saved.featureLevel);
+  importAllRuns(applying, saved);
   if (keepsAuthority) retireNodes(applying, saved);
   unblockJobs(applying);
   return state;
 }
 
 const ACCESS_KINDS: readonly RecordKind[] = [USER, CREDENTIAL];
+
+/** A backfill is not restored, but it may be the only evidence that a run was replaced. */
+function importAllRuns(applying: Applying, saved: ClusterState): void {
+  const backfills = applying.state.table(BACKFILL);
+  for (const backfill of saved.table(BACKFILL).values()) backfills.put(backfill);
+  beginImport(applying, saved.featureLevel);
+  while (canImport(applying.state)) importRuns(applying);
+  for (const { id } of saved.table(BACKFILL).values()) backfills.remove(id);
+}
 
 /** Jobs in `repeated` become pending again, and their dependents wait for them. */
 function copyJobs(saved: ClusterState, state: ClusterState, repeated: ReadonlySet<JobId>): void {

@@ -164,8 +164,12 @@ const resume: Choice = (random, seen, ledger) => {
 
 const runNow: Choice = (_, __, { name }) => ({
   text: `run ${name}`,
-  run: async ({ nl, newId }) =>
-    codeOf(await runSchedule(nl.context, ALICE, { name, jobId: newId(), parameters: {} })),
+  run: async (world) => {
+    const { nl, newId } = world;
+    const result = await runSchedule(nl.context, ALICE, { name, jobId: newId(), parameters: {} });
+    if (result.ok) world.ledger(name)?.requested.add(nl.now);
+    return codeOf(result);
+  },
 });
 
 /** `nl flow rerun NAME --date TIME`. */
@@ -338,7 +342,8 @@ const restart: Choice = (random, { isPaused }) => {
   return {
     text: how,
     run: (world) => {
-      world.nl[how]();
+      if (how === "restore" && !world.hasRecords) world.upgrade(how);
+      else world.nl[how]();
       world.changeLeader();
     },
   };

@@ -48,6 +48,10 @@ export class Ledger {
 
   /** The times that came while nothing justified skipping them. */
   readonly owed = new Set<number>();
+  /** The times of requested manual runs, which may still be queued. */
+  readonly requested = new Set<number>();
+  /** The times that a cluster without records released into the queue, by its own rules. */
+  readonly releasedEarlier = new Set<number>();
 
   constructor(definition: Definition) {
     this.definition = definition;

@@ -211,9 +211,7 @@ async function compareBackfill(world: World, { ledger, date }: SeenRun): Promise
 
 const sharesDate = ({ ledger, at, date }: SeenRun): boolean =>
   ledger.runs.values().some((one) => one.at !== at && one.date === date) ||
-  ledger.due
-    .keys()
-    .some(
-      (one) =>
-        !ledger.runs.has(one) && ledger.zones.values().some((zone) => dateIn(one, zone) === date),
-    );
+  [...ledger.due.keys(), ...ledger.requested].some(
+    (one) =>
+      !ledger.runs.has(one) && ledger.zones.values().some((zone) => dateIn(one, zone) === date),
+  );

@@ -40,6 +40,9 @@ test.each([
   ["an evicted run shares its date with a missed time", 4_097],
   ["the evicted run of a backfill is among missed times", 8_426],
   ["the time zone of a needed run is not on record", 11_853],
+  ["a run was released before the upgrade, and starts after it", 13_166],
+  ["a restore raises the level after a deleted backfill", 14_223],
+  ["a queued manual run shares its date with another", 17_164],
 ])(
   "the answers are right when %s",
   async (_, seed) => {

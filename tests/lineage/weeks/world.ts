@@ -153,14 +153,18 @@ export class World {
     );
   }
 
-  upgrade(): void {
+  /** A restore also raises the level. */
+  upgrade(how: "upgrade" | "restore" = "upgrade"): void {
     for (const run of this.runs.values()) run.hasNoTrace = leavesNoTrace(this, run);
     // Without records, a removed schedule belongs to the owner of its latest stored job.
     for (const ledger of this.ledgers.filter(({ removedAt }) => removedAt !== null)) {
       const last = ledger.sortedRuns.findLast(({ jobs }) => jobs.some(this.isStored));
       if (last) ledger.definition = { ...ledger.definition, owner: last.definition.owner };
     }
-    this.nl.upgrade();
+    for (const { id, waiting } of this.nl.state.records(SCHEDULE).values()) {
+      for (const at of waiting) this.ledger(id)?.releasedEarlier.add(at);
+    }
+    this.nl[how]();
   }
 
   changeLeader(): void {
@@ -284,7 +288,8 @@ export class World {
       mayBeUnknown: false,
     };
     this.trace.push(`  ${schedule} starts ${new Date(at).toISOString()} (${run.cause})`);
-    if (this.hasRecords && run.cause === "needs" && definition.needs !== null) {
+    const isChecked = this.hasRecords && !ledger.releasedEarlier.has(at);
+    if (isChecked && run.cause === "needs" && definition.needs !== null) {
       const needed = [ledger.due.get(at), this.ledger(definition.needs)];
       this.expect(
         "a dependent run has its data",
