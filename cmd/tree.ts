@@ -242,6 +242,12 @@ export const tree: NlGroup = group(
           },
           USER_WORDS,
         ),
+      team: subGroup("team", "Manage teams, and act as one", {
+        ls: async () => (await import("./access/teams/team-ls.ts")).teamLs,
+        set: async () => (await import("./access/teams/team-set.ts")).teamSet,
+        use: async () => (await import("./access/teams/team-use.ts")).teamUse,
+        rm: async () => (await import("./access/teams/team-rm.ts")).teamRm,
+      }),
       audit: subGroup("audit", "Read and verify the audit log", {
         tail: async () => (await import("./access/audit-tail.ts")).auditTail,
         verify: async () => (await import("./access/audit-verify.ts")).auditVerify,

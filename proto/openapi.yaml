@@ -2959,6 +2959,81 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+  /v1/teams:
+    get:
+      operationId: listTeams
+      tags:
+        - teams
+      summary: List teams
+      parameters: []
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ListTeamsResponse"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  "/v1/teams/{id}":
+    post:
+      operationId: setTeam
+      tags:
+        - teams
+      summary: "Create a team, or replace its members"
+      parameters:
+        - name: id
+          in: path
+          required: true
+          schema:
+            type: string
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/SetTeamRequest"
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/SetTeamResponse"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+    delete:
+      operationId: removeTeam
+      tags:
+        - teams
+      summary: Remove a team that has no schedules
+      parameters:
+        - name: id
+          in: path
+          required: true
+          schema:
+            type: string
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/RemoveTeamResponse"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
 components:
   securitySchemes:
     token:
@@ -10985,6 +11060,8 @@ components:
                 type: string
               user:
                 type: string
+              person:
+                type: string
               role:
                 type: string
                 enum:
@@ -11089,6 +11166,9 @@ components:
       properties:
         user:
           type: string
+        person:
+          type: string
+          description: "the calling member, if the user is a team"
         role:
           type: string
           enum:
@@ -11384,4 +11464,51 @@ components:
             additionalProperties: {}
       required:
         - findings
+      additionalProperties: {}
+    ListTeamsResponse:
+      type: object
+      properties:
+        teams:
+          type: array
+          items:
+            type: object
+            properties:
+              name:
+                type: string
+              members:
+                type: array
+                items:
+                  type: string
+            required:
+              - name
+              - members
+            additionalProperties: {}
+      required:
+        - teams
+      additionalProperties: {}
+    SetTeamRequest:
+      type: object
+      properties:
+        members:
+          type: array
+          items:
+            type: string
+      required:
+        - members
+      additionalProperties: false
+    SetTeamResponse:
+      type: object
+      properties:
+        index:
+          type: number
+      required:
+        - index
+      additionalProperties: {}
+    RemoveTeamResponse:
+      type: object
+      properties:
+        index:
+          type: number
+      required:
+        - index
       additionalProperties: {}

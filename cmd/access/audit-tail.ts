@@ -99,6 +99,9 @@ const newestRecords = async (file: GrowingLines, most: number): Promise<readonly
     .map((line) => readLine(line)?.record)
     .filter((record) => record !== undefined);
 
+const describeAuthor = (record: AuditRecord): string =>
+  [record["by"], record["as"]].filter(Boolean).join(" as ").replaceAll("user/", "");
+
 const describeAction = (record: AuditRecord): string =>
   record["kind"] === "gap"
     ? `(${fieldText(record, "from")}–${fieldText(record, "to")}: ${fieldText(record, "why")})`
@@ -113,7 +116,7 @@ const PRINTING: Printing<AuditRecord> = {
   columns: [
     { title: "TIME", value: (one) => recordTime(one).slice(0, 19).replace("T", " ") },
     numeric("INDEX", (one) => fieldText(one, "index")),
-    { title: "BY", value: (one) => fieldText(one, "by").replace("user/", "") },
+    { title: "BY", value: describeAuthor },
     { title: "WHAT", value: describeAction, shrinks: true },
     { title: "OUTCOME", value: describeOutcome },
   ],

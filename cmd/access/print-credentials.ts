@@ -22,7 +22,7 @@ const shortTime = (at: number): string => isoTime(at).slice(0, 16).replace("T", 
 const PRINTING: Printing<Credential> = {
   columns: [
     { title: "ID", value: credentialName },
-    { title: "USER", value: ({ user }) => user || "?" },
+    { title: "USER", value: ({ user, person }) => (person ? `${person} as ${user}` : user || "?") },
     { title: "ROLE", value: ({ role }) => role || "?" },
     { title: "STATE", value: ({ revoked }) => (revoked ? "revoked" : "valid") },
     { title: "UNTIL", value: ({ expiresAt }) => shortTime(expiresAt) },
@@ -33,6 +33,7 @@ const PRINTING: Printing<Credential> = {
   data: (one) => ({
     id: credentialName(one),
     user: one.user,
+    ...(one.person && { person: one.person }),
     role: one.role,
     revoked: one.revoked,
     createdAt: isoTime(one.createdAt),

@@ -4,6 +4,7 @@ import { orFail } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
+import { reportFormerMembers } from "./teams/former-members.ts";
 
 const switching = (
   one: Pick<Parameters<typeof command>[0], "name" | "summary">,
@@ -17,7 +18,8 @@ const switching = (
     run: (invocation, world) =>
       withClient({ invocation, world }, async (client) => {
         const name = invocation.first();
-        orFail(await client.setUser({ name, role: "", disabled }));
+        const change = () => client.setUser({ name, role: "", disabled }).then(orFail);
+        await reportFormerMembers({ client, world }, (one) => disabled && one === name, change);
         world.err(`${name} ${message}\n`);
         if (disabled) await reportStoppedSchedules(client, name, world);
         return 0;

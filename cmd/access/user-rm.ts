@@ -2,6 +2,7 @@ import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { usingClient } from "../connection/with-client.ts";
+import { reportFormerMembers } from "./teams/former-members.ts";
 
 export const userRm = command({
   name: "rm",
@@ -11,7 +12,8 @@ export const userRm = command({
   positionals: { name: "NAME", min: 1, max: 1 },
   run: usingClient(async (client, { invocation, world }) => {
     const name = invocation.first();
-    orFail(await client.removeUser(name));
+    const remove = () => client.removeUser(name).then(orFail);
+    await reportFormerMembers({ client, world }, (member) => member === name, remove);
     const disable = asTyped(`nl user disable ${name}`, world.env);
     world.err(
       `valid certificates and tokens of ${name} now work with their own role, ` +

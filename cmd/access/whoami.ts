@@ -20,6 +20,7 @@ export const whoami = command({
     const until = new Date(me.expiresAt).toISOString();
     const fields = [
       ["user", user] as const,
+      ...(me.person ? [["person", me.person] as const] : []),
       [
         "role",
         role === credentialRole
@@ -31,6 +32,7 @@ export const whoami = command({
     ];
     const data = {
       user,
+      ...(me.person && { person: me.person }),
       role,
       by: credentialKind,
       id: credentialId,

@@ -82,6 +82,7 @@ export const SECTIONS: Readonly<Record<string, readonly string[]>> = {
     "whoami",
     "context",
     "user",
+    "team",
     "token",
     "certs",
     "secret",

@@ -9,6 +9,7 @@ import {
   type Context,
   changeContexts,
   contextName,
+  hidingVariable,
   readContexts,
   unknownContext,
 } from "./contexts.ts";
@@ -74,7 +75,7 @@ export const contextUse = command({
       if (name !== "-" && !Object.hasOwn(known.contexts, name)) throw unknownContext(name);
       return { ...known, current: name === "-" ? "" : name };
     });
-    const hiding = ["NL_CONTEXT", "NL_ADDR", "NL_DATA_DIR"].find((word) => world.env[word]);
+    const hiding = hidingVariable(world.env);
     if (hiding !== undefined) world.err(`${hiding} is set and takes precedence: unset ${hiding}\n`);
     return 0;
   },

@@ -29,6 +29,10 @@ export function inContext(invocation: Invocation, env: Env): Invocation {
   const { contexts } = readContexts(env);
   const context = Object.hasOwn(contexts, name) ? contexts[name] : undefined;
   if (context === undefined) throw unknownContext(name);
+  return withContext(invocation, context, env);
+}
+
+export function withContext(invocation: Invocation, context: Context, env: Env): Invocation {
   // NL_ADDR refers to another cluster, so it is masked.
   const flags = Object.entries({ ...(env["NL_ADDR"] ? { addr: "" } : {}), ...context });
   return invocation.with(new Map(flags.filter(([flag]) => !invocation.isGiven(flag))));
@@ -44,6 +48,10 @@ export function contextName(invocation: Invocation, env: Env): string {
   const isNamed = invocation.isGiven("addr") || invocation.isGiven("data");
   return isNamed || env["NL_ADDR"] || env["NL_DATA_DIR"] ? "" : readContexts(env).current;
 }
+
+/** The variable that overrides the current context, if one is set. */
+export const hidingVariable = (env: Env): string | undefined =>
+  ["NL_CONTEXT", "NL_ADDR", "NL_DATA_DIR"].find((name) => env[name]);
 
 export function readContexts(env: Env): Contexts {
   const path = contextsPath(env);
@@ -66,11 +74,7 @@ export function changeContexts(
   world: World,
   change: (known: Contexts) => Contexts | Promise<Contexts>,
 ): Promise<void> {
-  const path = contextsPath(world.env);
-  if (path === null) {
-    const sentence = "cannot save contexts: no home directory";
-    throw nlFailure("refused", sentence, "set HOME or XDG_CONFIG_HOME");
-  }
+  const path = requireContextsPath(world.env);
   return withRootLock(path, world, async () => write(path, await change(readContexts(world.env))));
 }
 
@@ -81,6 +85,13 @@ function write(path: string, contexts: Contexts): void {
 
 export const unknownContext = (name: string): NlFailure =>
   nlFailure("not_found", `context "${name}" not found`, "nl context ls");
+
+export function requireContextsPath(env: Env): string {
+  const path = contextsPath(env);
+  if (path !== null) return path;
+  const sentence = "cannot save contexts: no home directory";
+  throw nlFailure("refused", sentence, "set HOME or XDG_CONFIG_HOME");
+}
 
 function contextsPath(env: Env): string | null {
   const { XDG_CONFIG_HOME: config = "", HOME: home = "" } = env;

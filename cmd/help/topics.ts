@@ -65,6 +65,7 @@ export const TOPICS: ReadonlyMap<string, Page> = new Map([
   ["authentication", page(() => import("./authentication.md", { with: { type: "text" } }))],
   ["single-sign-on", page(() => import("./single-sign-on.md", { with: { type: "text" } }))],
   ["roles", page(() => import("./roles.md", { with: { type: "text" } }), roles)],
+  ["teams", page(() => import("./teams.md", { with: { type: "text" } }))],
   ["security", page(() => import("./security.md", { with: { type: "text" } }))],
   ["security-limits", page(() => import("./security-limits.md", { with: { type: "text" } }))],
   ["quotas", page(() => import("./quotas.md", { with: { type: "text" } }))],

@@ -32,7 +32,7 @@ import type { SecretCalls } from "./calls/secrets.ts";
 import type { SlurmCalls } from "./calls/slurm.ts";
 import type { TemplateCalls } from "./calls/templates.ts";
 
-export type { Credential, User } from "../../proto/gen/nl/v1/access.ts";
+export type { Credential, Team, User } from "../../proto/gen/nl/v1/access.ts";
 export type { FinishedElement, WaitElementsResponse } from "../../proto/gen/nl/v1/calls.ts";
 export type {
   ClusterStatus,

@@ -60,6 +60,9 @@ export const PROJECTS_LEVEL = 8;
  */
 export const EDITS_LEVEL = 9;
 
+/** From this level on there are teams. Earlier servers would not check membership. */
+export const TEAMS_LEVEL = 9;
+
 /** From this level on, a Slurm id can be used only by the user who reserved it. */
 export const OWNED_SLURM_IDS_LEVEL = 8;
 

@@ -21,6 +21,7 @@ export const LIMIT_ROWS = {
   jobs: { value: 1_000_000, counts: "Jobs, finished or not", atLimit: REJECTS },
   schedules: { value: 1_000, counts: "Schedules", atLimit: REJECTS },
   users: { value: 1_000, counts: "Users", atLimit: REJECTS },
+  teams: { value: 200, counts: "Teams", atLimit: REJECTS },
   credentials: { value: 15_000, counts: "Unexpired tokens and certificates", atLimit: REJECTS },
   joinTokens: { value: 1_000, counts: "Join tokens", atLimit: REJECTS },
   secrets: { value: 1_000, counts: "Secrets", atLimit: REJECTS },

@@ -102,7 +102,8 @@ function write(file: AuditFile, seen: SeenIndex, { index, command, outcomes }: A
 const recordOf = (index: number, command: Command, outcomes: readonly Outcome[]) => ({
   index,
   at: new Date(command.at).toISOString(),
-  by: command.principal,
+  by: command.by ?? command.principal,
+  ...(command.by !== undefined && { as: command.principal }),
   what: describeCommand(command).line,
   outcome: outcomeText(outcomes),
 });

@@ -76,21 +76,18 @@ class RunningReplica implements Replica {
     this.transferLeader(successor, close);
   }
 
-  propose(
-    proposal: { readonly principal: string; readonly body: Proposal["body"] },
-    done: Proposal["done"],
-  ): void {
+  propose(proposal: Omit<Proposal, "done">, done: Proposal["done"]): void {
     const loop = this.#loop;
     if (loop === null || loop.isHalted) {
       this.#answerSoon(() => done(err({ kind: "stopped" })));
       return;
     }
-    const { principal, body } = proposal;
+    const { principal, by, body } = proposal;
     const checked: Proposal["done"] = (result) => {
       if (result.ok) assertApplied(loop, result.value.index);
       done(result);
     };
-    if (loop.proposals.add({ principal, body, done: checked })) loop.wake();
+    if (loop.proposals.add({ principal, by, body, done: checked })) loop.wake();
     else loop.answerSoon(() => done(err({ kind: "overloaded" })));
   }
 

@@ -1,11 +1,9 @@
 import { BoundedQueue } from "../lib/bounded-queue.ts";
 import type { Done } from "../platform/completion.ts";
-import type { CommandBody } from "../state/command.ts";
+import type { Command } from "../state/command.ts";
 import type { Applied, ProposeFailure } from "./replica.ts";
 
-export type Proposal = {
-  readonly principal: string;
-  readonly body: CommandBody;
+export type Proposal = Omit<Command, "level" | "at"> & {
   readonly done: Done<Applied, ProposeFailure>;
 };
 

@@ -68,8 +68,8 @@ function encodeAll(
 ): readonly Encoded[] {
   const encoded: Encoded[] = [];
   for (const proposal of proposals) {
-    const { principal, body } = proposal;
-    const data = encodeCommand({ level, at, principal, body });
+    const { principal, by, body } = proposal;
+    const data = encodeCommand({ level, at, principal, by, body });
     if (data.byteLength > ENTRY_BYTES_MAX) proposal.done(err({ kind: "too-large" }));
     else encoded.push({ proposal, data });
   }

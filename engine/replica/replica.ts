@@ -22,7 +22,7 @@ import type {
   TransferOutcome,
 } from "../raft/types.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
-import type { Command, CommandBody, Outcome } from "../state/command.ts";
+import type { Command, Outcome } from "../state/command.ts";
 import type { Fact } from "../state/fact.ts";
 import type { LatencyView } from "./latencies.ts";
 import type { StrayClock } from "./log-time.ts";
@@ -158,10 +158,7 @@ export interface Replica {
   /** The current view. A snapshot from the leader replaces it, so keep it for one response only. */
   readonly view: ClusterView;
   /** Stamps level, time and principal, proposes, and answers after commit and apply. */
-  propose(
-    proposal: { readonly principal: string; readonly body: CommandBody },
-    done: Done<Applied, ProposeFailure>,
-  ): void;
+  propose(proposal: Omit<Command, "level" | "at">, done: Done<Applied, ProposeFailure>): void;
   /** On the leader: the cluster time, used to stamp new entries. It never decreases. */
   time(): UnixMillis;
   /** The time by the servers' clocks, for calendars. After a correction it is before `time`. */

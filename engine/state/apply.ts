@@ -61,7 +61,7 @@ function applyCommand(state: ClusterState, index: Index, command: Command): Chan
     return { outcomes, facts: [], command };
   }
   const at: UnixMillis = state.appliedAt;
-  const applying = new Applying({ state, index, at, principal: command.principal });
+  const applying = new Applying({ state, index, at, principal: command.principal, by: command.by });
   const result = declarationOf(command.body).apply(applying, command.body);
   followJobs(applying);
   return { outcomes: "kind" in result ? [result] : result, facts: applying.facts, command };

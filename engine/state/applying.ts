@@ -42,6 +42,8 @@ export class Applying {
   /** The command's time, clamped so that it never goes back. */
   readonly at: UnixMillis;
   readonly principal: string;
+  /** The person to name as the author: a team's member, or else `principal`. It grants nothing. */
+  readonly by: string;
   /** The run of a schedule that new jobs belong to, if any. */
   readonly run: StartingRun | null;
   readonly facts: Fact[];
@@ -54,6 +56,7 @@ export class Applying {
       readonly index: Index;
       readonly at: UnixMillis;
       readonly principal: string;
+      readonly by?: string | undefined;
       readonly run?: StartingRun | null;
     },
     whole: Applying | null = null,
@@ -64,6 +67,7 @@ export class Applying {
     this.index = entry.index;
     this.at = entry.at;
     this.principal = entry.principal;
+    this.by = entry.by ?? entry.principal;
     this.run = entry.run ?? null;
   }
 

@@ -11,8 +11,8 @@ export type CommandDecodeError =
   | { readonly kind: "unknown"; readonly detail: string };
 
 export function encodeCommand(command: Command): Uint8Array {
-  const { level, at, principal, body } = command;
-  return toBytes(wire.Command, { level, at, principal, kind: toWire(body) });
+  const { level, at, principal, by, body } = command;
+  return toBytes(wire.Command, { level, at, principal, by, kind: toWire(body) });
 }
 
 /** Rejects unknown commands and enum values: applying a partly understood command would diverge. */
@@ -24,6 +24,7 @@ export function decodeCommand(bytes: Uint8Array): Result<Command, CommandDecodeE
       level: message.level,
       at: message.at as UnixMillis,
       principal: message.principal,
+      ...(message.by !== undefined && { by: message.by }),
       body: fromWire(message.kind),
     });
   } catch (cause) {

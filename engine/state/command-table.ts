@@ -1,6 +1,8 @@
 import { ADD_CREDENTIAL } from "./access/add-credential.ts";
+import { REMOVE_TEAM } from "./access/remove-team.ts";
 import { REMOVE_USER } from "./access/remove-user.ts";
 import { REVOKE_CREDENTIAL } from "./access/revoke-credential.ts";
+import { SET_TEAM } from "./access/set-team.ts";
 import { SET_USER } from "./access/set-user.ts";
 import { REVIEW_ALERTS } from "./alerts/review-alerts.ts";
 import { DECIDE_APPROVAL } from "./approvals/decide-approval.ts";
@@ -123,6 +125,8 @@ export const COMMANDS = {
 
   setUser: SET_USER,
   removeUser: REMOVE_USER,
+  setTeam: SET_TEAM,
+  removeTeam: REMOVE_TEAM,
   addCredential: ADD_CREDENTIAL,
   revokeCredential: REVOKE_CREDENTIAL,
 

@@ -16,6 +16,8 @@ export type Command = {
   readonly level: number;
   readonly at: UnixMillis;
   readonly principal: string;
+  /** The member who called, if `principal` is a team. */
+  readonly by?: string | undefined;
   readonly body: CommandBody;
 };
 

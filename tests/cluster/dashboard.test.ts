@@ -334,6 +334,20 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     expect((await cluster.nl(["logs", "daily", "--name", "report"])).stdout).toContain("corrected");
   });
 
+  test("a member chooses a team, and returns", async () => {
+    const me = (await cluster.nl(["whoami", "-q"])).stdout.trim();
+    await cluster.nl(["team", "set", "data", "--members", me]);
+    await page.goto((await cluster.nl(["ui"])).stdout.trim());
+    const choice = page.getByLabel("Act as");
+
+    await choice.selectOption("team:data");
+
+    await choice.filter({ hasText: `${me} as team:data (submitter)` }).waitFor();
+    expect(await choice.inputValue()).toBe("team:data");
+    await choice.selectOption(me);
+    await choice.filter({ hasText: `${me} (admin)` }).waitFor();
+  });
+
   test("reports an unreachable node and links to another one", async () => {
     await page.getByRole("link", { name: "Overview", exact: true }).click();
     const connection = await page.locator(".connection", { hasText: "via" }).textContent();

@@ -1,3 +1,4 @@
+import { inContext } from "../../connection/contexts.ts";
 import { tree } from "../../tree.ts";
 import { dispatch } from "../dispatch.ts";
 import { report } from "../report-error.ts";
@@ -27,8 +28,10 @@ export async function runInProcess(
   } as unknown as World;
   const found = await dispatch(tree, words);
   if (found.kind !== "run") throw new Error(`not a command: ${words.join(" ")}`);
-  const code = await Promise.resolve(found.command.start(found.invocation, world)).catch(
-    (error: unknown) => report(error, world, { exitsAsJob: false, format: null }),
+  const { command, invocation } = found;
+  const selected = command.strict.ignoresContext ? invocation : inContext(invocation, world.env);
+  const code = await Promise.resolve(command.start(selected, world)).catch((error: unknown) =>
+    report(error, world, { exitsAsJob: false, format: null }),
   );
   return { code, ...printed };
 }

@@ -40,6 +40,8 @@ const PLAIN_PATHS = [
   /spec\.concurrency\.key$/,
   // Another user's upload is answered like a missing one: `cmd/uploads/changed-files.test.ts`.
   /^Jobs\.PutUpload patch\.base$/,
+  // Membership decides, not a role: `team-model.test.ts`.
+  /^Access\.UseTeam team$/,
   // Named resources and nodes have no owner.
   /^Shares\.SetResource /,
   /^Cluster\.ListMembers former_node_id$/,

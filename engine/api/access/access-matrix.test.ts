@@ -44,7 +44,7 @@ import { accessOf } from "../../security/roles.ts";
 import { deriveTokenKeys, signToken, type TokenUse } from "../../security/tokens/tokens.ts";
 import type { Route } from "../http/route.ts";
 import { ROUTES } from "../operations/registry.ts";
-import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
+import { LiveCluster, newJobId, specOf, teamCertificate, value } from "../testing/live-cluster.ts";
 
 /**
  * Calls every operation, as every role, on the caller's own and on other users' objects, over each
@@ -54,8 +54,19 @@ import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts
 
 const WORTHLESS = ["none", "revoked", "expired", "other-cluster"] as const;
 /** The strongest role comes last, because an administrator takes over other users' objects. */
-const CALLERS = [...WORTHLESS, ...ROLES.toReversed()] as const;
-type Caller = (typeof CALLERS)[number];
+const USERS = [...WORTHLESS, ...ROLES.toReversed()] as const;
+/**
+ * Their "own" objects are the team's. Each member is an administrator in person. `unrecorded` has a
+ * credential in the team's name that no member obtained.
+ */
+const AROUND_TEAM = [
+  "unrecorded",
+  "removed-member",
+  "disabled-member",
+  "non-member",
+  "member",
+] as const;
+type Caller = (typeof USERS | typeof AROUND_TEAM)[number];
 const TARGETS = ["own", "other"] as const;
 type Target = (typeof TARGETS)[number];
 
@@ -68,6 +79,11 @@ const longAgo = (now - 20 * 365 * DAY) as UnixMillis;
 /** Every caller has this name, so that they all own the same objects. */
 const ME = "mia";
 const OTHER = "otto";
+const TEAM = "team:data";
+const OWNERS: [string, readonly Caller[]][] = [
+  [ME, USERS],
+  [TEAM, AROUND_TEAM],
+];
 const BACKFILL = { from: "2020-01-01", to: "2020-12-31", dryRun: true };
 
 let cluster: LiveCluster;
@@ -93,10 +109,10 @@ afterAll(async () => {
 });
 
 /** Recreates the objects for each transport, because administrators removed or took them over. */
-async function keepThings(): Promise<void> {
+async function keepThings(owner: string): Promise<void> {
   const root = await cluster.client({ user: "root" });
-  for (const [target, user] of [["own", ME] as const, ["other", OTHER] as const]) {
-    const client = await cluster.client({ user });
+  for (const [target, user] of [["own", owner] as const, ["other", OTHER] as const]) {
+    const client = await cluster.client(user === TEAM ? { leaf: await join("member") } : { user });
     for (const kind of [jobs, longLived]) {
       const jobId = newJobId();
       value(await client.submitJob({ jobId, spec: specOf("exit", "0") }));
@@ -128,6 +144,7 @@ const scheduleOf = (name: string): ScheduleDefinition => ({
   name,
   ...SCHEDULE_DEFAULTS,
   jitterMillis: 0,
+  project: "matrix",
   paused: null,
   when: { kind: "cron", cron: "@yearly" },
   jobs: [{ name, spec: specOf("exit", "0") }],
@@ -135,6 +152,8 @@ const scheduleOf = (name: string): ScheduleDefinition => ({
 
 /** Whether the role table allows `caller` this operation on this object. */
 function mayDo(caller: Caller, method: string, target: Target): boolean {
+  if (caller === "member") return mayDo("submitter", method, target);
+  if (caller === "non-member") return mayDo("submitter", method, "other");
   const role = ROLES.find((known) => known === caller);
   if (role === undefined) return false;
   const access = accessOf({ kind: "user", name: ME, role }, method);
@@ -157,7 +176,9 @@ function compare(
   wrong.push(`${way}: ${caller} ${what} (${target}): ${answer.code || "allowed"}`);
 }
 
-describe("access matches the role table", () => {
+describe.each(OWNERS)("access to the work of %s matches the role table", (owner, callers) => {
+  beforeAll(() => void Object.assign(callCounts, { grpc: 0, rest: 0, session: 0 }));
+
   test(
     "over gRPC, by certificate",
     async () => {
@@ -169,8 +190,8 @@ describe("access matches the role table", () => {
       const methods = [...services, CallsService, DiagnosisService, SlurmService].flatMap(
         (service) => Object.values<Rpc>({ ...service }),
       );
-      await keepThings();
-      for (const caller of CALLERS) {
+      await keepThings(owner);
+      for (const caller of callers) {
         const channel = openChannel(await certificateOf(caller));
         for (const target of TARGETS) {
           const answers = methods.map(async (rpc) => {
@@ -198,8 +219,8 @@ describe("access matches the role table", () => {
   ] as const)(
     "over HTTP, by %s",
     async (way, use) => {
-      await keepThings();
-      for (const caller of CALLERS) {
+      await keepThings(owner);
+      for (const caller of callers) {
         const headers = await headersOf(caller, use);
         for (const target of TARGETS) {
           const answers = ROUTES.map(async (route) => {
@@ -226,7 +247,7 @@ describe("access matches the role table", () => {
     const total = Object.values(callCounts).reduce((sum, count) => sum + count, 0);
     console.log(`    ${total} questions: ${JSON.stringify(callCounts)}`);
 
-    expect(callCounts.rest).toBe(ROUTES.length * CALLERS.length * TARGETS.length);
+    expect(callCounts.rest).toBe(ROUTES.length * callers.length * TARGETS.length);
     expect(callCounts.session).toBe(callCounts.rest);
   });
 });
@@ -330,9 +351,9 @@ function bodyFor(path: string, target: Target): object {
 /** Null if no certificate is presented. */
 async function certificateOf(caller: Caller): Promise<KeyedCertificate | null> {
   if (caller === "none") return null;
-  const role: Role = ROLES.find((known) => known === caller) ?? "admin";
+  if (hasJoined(caller)) return asMember(caller, async (leaf) => leaf);
   const authority = caller === "other-cluster" ? stranger : cluster.authority;
-  const made = { user: ME, role, now: caller === "expired" ? longAgo : now };
+  const made = { ...namesOf(caller), now: caller === "expired" ? longAgo : now };
   const leaf = value(await issueClientCertificate(authority, made));
   if (caller === "revoked") await revoke(leaf);
   return leaf;
@@ -409,6 +430,7 @@ const REVOKED = { api: "matrix-revoked-1", session: "0123456789abcdef" } as cons
 
 /** Signs a token as a server does. */
 async function tokenOf(caller: Caller, use: TokenUse): Promise<string> {
+  if (hasJoined(caller)) return asMember(caller, (leaf) => issuedToken(leaf, use));
   const id = caller === "revoked" ? REVOKED[use] : `matrix-${use}-${caller}`;
   if (caller === "revoked") {
     const kind = use === "api" ? "token" : "certificate";
@@ -417,7 +439,42 @@ async function tokenOf(caller: Caller, use: TokenUse): Promise<string> {
   }
   const from = caller === "expired" ? longAgo : now;
   const authority = caller === "other-cluster" ? stranger : cluster.authority;
-  const role: Role = ROLES.find((known) => known === caller) ?? "admin";
   const until = (from + DAY) as UnixMillis;
-  return signToken(deriveTokenKeys(authority), { id, use, user: ME, role, from, until });
+  return signToken(deriveTokenKeys(authority), { id, use, ...namesOf(caller), from, until });
+}
+
+function namesOf(caller: Caller): { readonly user: string; readonly role: Role } {
+  if (caller === "non-member") return { user: caller, role: "submitter" };
+  const role = ROLES.find((known) => known === caller) ?? "admin";
+  return { user: caller === "unrecorded" ? TEAM : ME, role };
+}
+
+const hasJoined = (caller: Caller): boolean => caller.endsWith("member") && caller !== "non-member";
+
+async function join(user: Caller): Promise<KeyedCertificate> {
+  const admin = await cluster.client();
+  value(await admin.setUser({ name: user, role: "", disabled: false }));
+  value(await admin.call(AccessService.setTeam, { name: "data", members: ["member", user] }));
+  return teamCertificate(await cluster.client({ user }), "data");
+}
+
+/** Obtains a credential while the caller is still a member. */
+async function asMember<T>(
+  name: Caller,
+  obtain: (leaf: KeyedCertificate) => Promise<T>,
+): Promise<T> {
+  const credential = await obtain(await join(name));
+  const admin = await cluster.client();
+  if (name === "disabled-member") value(await admin.setUser({ name, role: "", disabled: true }));
+  else value(await admin.call(AccessService.setTeam, { name: "data", members: ["member"] }));
+  await everywhere();
+  return credential;
+}
+
+async function issuedToken(leaf: KeyedCertificate, use: TokenUse): Promise<string> {
+  const client = await cluster.client({ leaf });
+  if (use === "api")
+    return value(await client.createToken({ user: "", role: "", lifetimeMillis: 0 })).token;
+  const { headers } = await fetch(value(await client.createLogin()).url, { redirect: "manual" });
+  return /=([^;]+)/.exec(headers.get("set-cookie") ?? "")?.[1] ?? "";
 }

@@ -1,8 +1,10 @@
 import { err, ok } from "../../lib/result.ts";
 import { failWith } from "../../model/error-code.ts";
 import { isLoopback } from "../../model/node/is-loopback.ts";
+import { atMost } from "../../security/identity.ts";
 import { credentialOf } from "../../security/presented-credential.ts";
 import { CREDENTIAL } from "../../state/access/credential.ts";
+import { TEAM_ROLE_MAX, teamOf } from "../../state/access/team.ts";
 import type { Handler } from "../operations/handler.ts";
 import { withView } from "../operations/handler.ts";
 import { authorizeCaller } from "../pipeline/authorize-caller.ts";
@@ -17,9 +19,10 @@ export const createToken: Handler<"createToken"> = async (context, caller, reque
   const { principal } = caller;
   if (principal.kind !== "user") return err(ONLY_USERS);
   const { lifetimeMillis } = request;
+  const maxRole = teamOf(context.replica.view, request.user) && TEAM_ROLE_MAX;
   const user = readUser(context.replica.view, {
     user: request.user || principal.name,
-    role: request.role || principal.role,
+    role: request.role || atMost(principal.role, maxRole),
   });
   if (!user.ok) return user;
   const grant = grantCredential(context, caller, {
@@ -45,6 +48,7 @@ export const createToken: Handler<"createToken"> = async (context, caller, reque
       user: name,
       role,
       note: note.value,
+      member: grant.value.member,
       expiresAt,
     });
     if (!listed.ok) return listed;
@@ -82,7 +86,7 @@ export const createLogin: Handler<"createLogin"> = (context, caller) => {
 export const describeCaller = withView<"whoAmI">(({ context, caller, view }) => {
   const authorized = authorizeCaller(caller, view, context.platform.clock.now());
   if (!authorized.ok) return authorized;
-  const { principal, credential } = authorized.value;
+  const { principal, credential, person } = authorized.value;
   if (principal.kind !== "user" || credential === null) return err(ONLY_USERS);
   return ok({
     user: principal.name,
@@ -91,5 +95,6 @@ export const describeCaller = withView<"whoAmI">(({ context, caller, view }) => 
     shown: credential.kind,
     shownId: credential.id,
     shownRole: credential.role,
+    person,
   });
 });

@@ -1,19 +1,27 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
+import { teamUser } from "../../model/users/team-name.ts";
 import { LEAF_MILLIS } from "../../security/certificates/certificates.ts";
-import { outranks, type Role } from "../../security/identity.ts";
+import { atMost, outranks, type Role } from "../../security/identity.ts";
 import { credentialOf, type PresentedCredential } from "../../security/presented-credential.ts";
 import type { User } from "../../security/tokens/tokens.ts";
-import { CREDENTIAL, type CredentialRecord } from "../../state/access/credential.ts";
+import {
+  CREDENTIAL,
+  type CredentialRecord,
+  type TeamMember,
+} from "../../state/access/credential.ts";
+import { TEAM_ROLE_MAX } from "../../state/access/team.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
+import { memberFor } from "./team-grant.ts";
 
 /** A credential that a caller wants to create. A `lifetimeMillis` of 0 means the default. */
 export type CredentialRequest =
   | { readonly kind: "token"; readonly user: User; readonly lifetimeMillis: number }
   | { readonly kind: "join-token"; readonly lifetimeMillis: number }
   | { readonly kind: "certificate"; readonly user: User }
+  | { readonly kind: "team"; readonly team: string }
   | { readonly kind: "renewal" | "login" | "session" };
 
 export type Grant = {
@@ -25,6 +33,8 @@ export type Grant = {
   readonly lifetimeMillis: number;
   /** The token or login that created it, as `credentialOf` names it; null for a renewable parent. */
   readonly parent: string | null;
+  /** Set if `user` is a team. */
+  readonly member?: TeamMember | undefined;
 };
 
 type Kind = CredentialRequest["kind"];
@@ -39,6 +49,7 @@ const DEFAULT_MILLIS: Readonly<Record<Kind, number>> = {
   token: 12 * HOUR_MILLIS,
   "join-token": HOUR_MILLIS,
   certificate: LEAF_MILLIS,
+  team: LEAF_MILLIS,
   renewal: LEAF_MILLIS,
   login: LOGIN_MILLIS,
   session: 12 * HOUR_MILLIS,
@@ -46,30 +57,49 @@ const DEFAULT_MILLIS: Readonly<Record<Kind, number>> = {
 
 /**
  * Decides what a credential may create; every operation that issues one calls this. The result never
- * has a higher role than the caller, and ends no later than the token or login that created it.
+ * has a higher role than the caller, and ends no later than the token or login that created it. A
+ * team's credential ends no later than any credential that created it.
  */
 export function grantCredential(
   context: ApiContext,
-  { principal, credential }: Caller,
+  caller: Caller,
   request: CredentialRequest,
 ): Result<Grant, NlError> {
+  const { principal, credential } = caller;
   if (principal.kind !== "user") return err(ONLY_USERS);
-  const user = "user" in request ? request.user : sameUser(principal, credential);
-  const rejection = rejectParent(request.kind, credential) ?? rejectUser(principal, user);
+  const user = userFor(request, sameUser(principal, credential));
+  const tied = memberFor(context.replica.view, { ...caller, principal }, { ...request, user });
+  if (!tied.ok) return tied;
+  const member = tied.value;
+  const creator = member === undefined ? principal : { ...principal, name: user.name };
+  const rejection = rejectParent(request.kind, credential) ?? rejectUser(creator, user);
   if (rejection !== null) return err(rejection);
+  return withLifetime(context, credential, { request, user, member });
+}
+
+function withLifetime(
+  context: ApiContext,
+  credential: PresentedCredential | null,
+  {
+    request,
+    user,
+    member,
+  }: Pick<Grant, "user" | "member"> & { readonly request: CredentialRequest },
+): Result<Grant, NlError> {
   const defaultMillis = DEFAULT_MILLIS[request.kind];
   const lifetimeMillis = ("lifetimeMillis" in request && request.lifetimeMillis) || defaultMillis;
   const now = context.platform.clock.now();
   const wanted = (now + lifetimeMillis) as UnixMillis;
   const maxRole = credential?.maxRole;
+  const mayRenew = credential !== null && isRenewable(context, credential);
   // An identity provider's token lasts minutes. It proves the login, and does not limit it.
-  if (credential === null || request.kind === "login" || isRenewable(context, credential)) {
+  if (credential === null || request.kind === "login" || (mayRenew && member === undefined)) {
     return ok({ user, maxRole, expiresAt: wanted, lifetimeMillis, parent: null });
   }
-  if (request.kind === "renewal") return err(NOT_RENEWABLE);
+  if (request.kind === "renewal" && !mayRenew) return err(NOT_RENEWABLE);
   // Clients send the default explicitly, so only another value is known to be the user's own.
   if (wanted > credential.expiresAt && lifetimeMillis !== defaultMillis)
-    return err(tooLong(credential));
+    return err(tooLong(credential, mayRenew));
   const expiresAt = Math.min(wanted, credential.expiresAt) as UnixMillis;
   return ok({
     user,
@@ -77,6 +107,7 @@ export function grantCredential(
     expiresAt,
     lifetimeMillis: expiresAt - now,
     parent: credentialOf(credential),
+    member,
   });
 }
 
@@ -93,6 +124,11 @@ export function isRenewable(
   const record = replica.view.records(CREDENTIAL).get(credentialOf(credential));
   if (record !== undefined) return isLongLivedCertificate(record);
   return credential.expiresAt - platform.clock.now() > LOGIN_MILLIS_MAX;
+}
+
+function userFor(request: CredentialRequest, self: User): User {
+  if (request.kind !== "team") return "user" in request ? request.user : self;
+  return { kind: "user", name: teamUser(request.team), role: atMost(self.role, TEAM_ROLE_MAX) };
 }
 
 /** With the lower role: neither a promotion nor a role lost by demotion is written into the copy. */
@@ -118,8 +154,8 @@ function rejectUser(caller: User, user: User): NlError | null {
   );
 }
 
-function tooLong({ kind, expiresAt }: PresentedCredential): NlError {
-  const parent = kind === "token" || kind === "session" ? kind : "login";
+function tooLong({ kind, expiresAt }: PresentedCredential, mayRenew: boolean): NlError {
+  const parent = kind === "token" || kind === "session" || mayRenew ? kind : "login";
   const end = new Date(expiresAt).toISOString().slice(0, 16).replace("T", " ");
   return nlError(
     "forbidden",

@@ -61,3 +61,15 @@ test("a user's tokens count until they expire", () => {
   expect(rejectionAt(NOW)?.message).toContain(`limit of ${USER_LIMITS.credentials}`);
   expect(rejectionAt(LATER)).toBeNull();
 });
+
+test("a team's credentials count against their member", () => {
+  const tokenOf = (person: string) => ({
+    ...recordOf("token", "team:a"),
+    member: { person, parents: [] },
+  });
+  const records = Array.from({ length: USER_LIMITS.credentials }, () => tokenOf("vera"));
+  const options = { byAdmin: false, records, featureLevel: ACCESS_LEVEL, now: NOW };
+
+  expect(rejectRecord(recordOf("token", "vera"), options)?.message).toStartWith("vera has reached");
+  expect(rejectRecord(tokenOf("bob"), options)).toBeNull();
+});

@@ -3,10 +3,13 @@ import { ACCESS_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { USER_LIMITS } from "../../model/users/user-limits.ts";
 import { credentialsMax, EVICTED_FROM } from "../../state/access/add-credential.ts";
-import type { CredentialRecord } from "../../state/access/credential.ts";
+import { type CredentialRecord, holderOf } from "../../state/access/credential.ts";
 
 /** `user` is empty in the record that revokes an unlisted credential, such as a session. */
-export type NewRecord = Pick<CredentialRecord, "id" | "user" | "principal" | "expiresAt">;
+export type NewRecord = Pick<
+  CredentialRecord,
+  "id" | "user" | "member" | "principal" | "expiresAt"
+>;
 
 /**
  * Three reserves of this size are at the end of the table. The first is for certificates of any user,
@@ -44,8 +47,8 @@ export function rejectRecord(
     return logouts.length < LOGOUTS_MAX ? null : TOO_MANY_LOGOUTS;
   }
   const userMax = userLimit(reserves, featureLevel);
-  const count = held.filter(({ user }) => user === record.user).length;
-  return count < userMax ? null : userFull(record.user, userMax, featureLevel);
+  const count = held.filter((one) => holderOf(one) === holderOf(record)).length;
+  return count < userMax ? null : userFull(holderOf(record), userMax, featureLevel);
 }
 
 const isCertificate = ({ id }: NewRecord): boolean => id.startsWith("certificate/");

@@ -12,7 +12,7 @@ import {
   type PresentedCredential,
 } from "../../security/presented-credential.ts";
 import { accessOf } from "../../security/roles.ts";
-import { CREDENTIAL, type CredentialRecord } from "../../state/access/credential.ts";
+import { CREDENTIAL, type CredentialRecord, holderOf } from "../../state/access/credential.ts";
 import { USER } from "../../state/access/user.ts";
 import type { Handler } from "../operations/handler.ts";
 import { withView } from "../operations/handler.ts";
@@ -62,7 +62,7 @@ export const logIn: Handler<"logIn"> = async (context, caller, { requestPem }) =
   return ok({ ...issued.value, user: principal.name, role: principal.role, addresses });
 };
 
-async function certify(
+export async function certify(
   context: ApiContext,
   caller: Caller,
   request: {
@@ -84,6 +84,7 @@ async function certify(
     user: grant.value.user.name,
     role: grant.value.user.role,
     note: request.note,
+    member: grant.value.member,
     expiresAt,
   });
   if (!listed.ok) return listed;
@@ -100,7 +101,8 @@ export const listCredentials = withView<"listCredentials">(({ context, caller, v
     ({ id, createdAt, expiresAt }) =>
       createdAt >= trustedSince && expiresAt > now && !id.startsWith("session/") && mayManage(id),
   );
-  return ok({ credentials, index: view.appliedIndex });
+  const listed = credentials.map((one) => ({ ...one, person: one.member?.person }));
+  return ok({ credentials: listed, index: view.appliedIndex });
 });
 
 /** Matches ids issued by the cluster, and serial numbers of certificates issued by other tools. */
@@ -153,6 +155,7 @@ const ownId = (credential: PresentedCredential): string =>
 /**
  * Which credentials the caller may list and revoke. The admin role reaches all. Otherwise a token or
  * session reaches only itself, and a certificate those of its user that are no stronger than it is.
+ * A team's certificate reaches only those that the same member has for that team.
  */
 function managedBy(context: ApiContext, caller: Caller, method: string): (id: string) => boolean {
   const { principal, credential } = caller;
@@ -160,14 +163,16 @@ function managedBy(context: ApiContext, caller: Caller, method: string): (id: st
   if (principal.kind !== "user" || credential === null) return () => false;
   if (credential.kind !== "certificate") return (id) => id === ownId(credential);
   const { view } = context.replica;
+  const person = caller.person ?? principal.name;
   // A role in the user's record limits all their credentials alike.
-  const hasOneRole = (view.records(USER).get(principal.name)?.role ?? "") !== "";
+  const hasOneRole = (view.records(USER).get(person)?.role ?? "") !== "";
   const isLogin = !isRenewable(context, credential);
   const isStronger = (record: CredentialRecord): boolean =>
     (!hasOneRole && outranks(record.role || "admin", principal.role)) ||
     (isLogin && isLongLivedCertificate(record));
   return (id) => {
     const record = view.records(CREDENTIAL).get(id);
-    return record?.user === principal.name && !isStronger(record);
+    if (record === undefined || holderOf(record) !== person) return false;
+    return (caller.person === undefined || record.user === principal.name) && !isStronger(record);
   };
 }

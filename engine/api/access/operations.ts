@@ -14,10 +14,12 @@ import {
   revokeCredential,
 } from "./credentials.ts";
 import { rotateAuthority } from "./rotate-authority.ts";
+import { listTeams, removeTeam, setTeam, useTeam } from "./teams.ts";
 import { listUsers, removeUser, setUser } from "./users.ts";
 import { whoamiRoute } from "./whoami-route.ts";
 
 const role = z.enum(["", ...ROLES]);
+const members = z.array(z.string());
 
 export const ACCESS_OPERATIONS: readonly Operation[] = [
   // No REST route: a leaked token could otherwise renew itself forever. The handler also checks
@@ -29,6 +31,7 @@ export const ACCESS_OPERATIONS: readonly Operation[] = [
   // No REST routes: a token must not be exchanged for a certificate.
   idempotentWrite(AccessService.issueCertificate, issueCertificate, { roles: ADMINS }),
   idempotentWrite(AccessService.renewCertificate, renewCertificate, { roles: USERS }),
+  idempotentWrite(AccessService.useTeam, useTeam, { roles: USERS }),
   // Requires a token from the identity provider, not a credential that the cluster issued.
   write(AccessService.logIn, logIn, {
     roles: USERS,
@@ -53,7 +56,13 @@ export const ACCESS_OPERATIONS: readonly Operation[] = [
     summary: "List tokens and certificates",
     response: z.looseObject({
       credentials: z.array(
-        z.looseObject({ id: z.string(), user: z.string(), role, revoked: z.boolean() }),
+        z.looseObject({
+          id: z.string(),
+          user: z.string(),
+          person: z.string().optional(),
+          role,
+          revoked: z.boolean(),
+        }),
       ),
     }),
   }),
@@ -88,6 +97,28 @@ export const ACCESS_OPERATIONS: readonly Operation[] = [
     roles: ADMINS,
     route: "DELETE /v1/users/{id}",
     summary: "Remove a user record; the role in the user's credentials applies again",
+    request: ({ id }) => ({ name: id }),
+    response: done,
+  }),
+  // Own: the teams of which the caller is a member.
+  read(AccessService.listTeams, listTeams, {
+    roles: { ...OWN_USER, ...OPERATORS },
+    route: "GET /v1/teams",
+    summary: "List teams",
+    response: z.looseObject({ teams: z.array(z.looseObject({ name: z.string(), members })) }),
+  }),
+  idempotentWrite(AccessService.setTeam, setTeam, {
+    roles: ADMINS,
+    route: "POST /v1/teams/{id}",
+    summary: "Create a team, or replace its members",
+    body: z.strictObject({ members }),
+    request: ({ id, body }) => ({ name: id, ...body }),
+    response: done,
+  }),
+  write(AccessService.removeTeam, removeTeam, {
+    roles: ADMINS,
+    route: "DELETE /v1/teams/{id}",
+    summary: "Remove a team that has no schedules",
     request: ({ id }) => ({ name: id }),
     response: done,
   }),

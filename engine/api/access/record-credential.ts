@@ -1,9 +1,9 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import type { Index } from "../../model/ids.ts";
-import { CREDENTIAL } from "../../state/access/credential.ts";
+import { CREDENTIAL, holderOf } from "../../state/access/credential.ts";
 import type { CommandBody } from "../../state/command.ts";
-import { authorOf, type Caller } from "../pipeline/caller.ts";
+import { auditedAs, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
@@ -25,10 +25,10 @@ export async function recordCredential(
   if (!reading.ok) return reading;
   const { principal } = caller;
   const { credentialId: id, expiresAt } = body;
-  const user = body.kind === "add-credential" ? body.user : "";
-  const record = { id, user, principal: authorOf(principal), expiresAt };
+  const { user, member } = body.kind === "add-credential" ? body : { user: "", member: undefined };
+  const record = { id, user, member, principal: auditedAs(caller).by, expiresAt };
   // One at a time for each user, or concurrent requests would all pass the same check.
-  return context.turns.run(`credentials ${user || record.principal}`, async () => {
+  return context.turns.run(`credentials ${holderOf(record) || record.principal}`, async () => {
     const { view } = context.replica;
     const rejection = rejectRecord(record, {
       byAdmin: principal.kind === "user" && principal.role === "admin",

@@ -3,6 +3,7 @@ import { ACCESS_LEVEL } from "../../model/feature-level.ts";
 import { ROLES } from "../../security/identity.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { credentialRights } from "../../state/access/owner-rights.ts";
+import { teamsWith } from "../../state/access/team.ts";
 import { USER } from "../../state/access/user.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
@@ -39,7 +40,8 @@ export const removeUser: Handler<"removeUser"> = async (context, caller, { name 
   const rejection = rejectUserName(context.replica.view, name);
   if (rejection !== null) return err(rejection);
   // A cluster at feature level 1 has no users and does not know the command.
-  if (!context.replica.view.records(USER).has(name)) {
+  const { view } = context.replica;
+  if (!view.records(USER).has(name) && teamsWith(view, name).length === 0) {
     return err(rejectionError({ kind: "unknown-user", name }));
   }
   const subject = `removing user ${name}`;

@@ -12,6 +12,7 @@ export const whoamiRoute: RouteDeclaration = {
   response: {
     "application/json": z.looseObject({
       user: z.string(),
+      person: z.string().describe("the calling member, if the user is a team").optional(),
       role,
       node: z.string(),
       cluster: z.string(),

@@ -18,10 +18,11 @@ export async function identify(
   request: Request,
 ): Promise<Result<WebCaller, NlError>> {
   const bearer = /^bearer +(\S+) *$/i.exec(request.headers.get("authorization") ?? "")?.[1];
-  const session = readCookie(request, sessionCookie(clusterId));
-  const token = bearer ?? session;
+  const [session, teamToken] = cookieTokens(request, clusterId);
+  const apiToken = bearer ?? teamToken;
+  const token = apiToken ?? session;
   if (token === undefined) return err(unauthenticated());
-  const verified = await access.verify(token, bearer === undefined ? "session" : "api");
+  const verified = await access.verify(token, apiToken === undefined ? "session" : "api");
   if (!verified.ok) return verified;
   const { user, credential } = verified.value;
   return ok({
@@ -39,6 +40,13 @@ export const requestTraceId = ({ headers }: Request): string | undefined =>
 
 /** Cookies are not scoped by port, so two clusters on one machine need different cookie names. */
 export const sessionCookie = (clusterId: string): string => `nl-${clusterId}`;
+
+/** No token contains it. */
+export const TOKEN_SEPARATOR = "~";
+
+/** The session and, while its user has chosen a team, a token of that team. */
+export const cookieTokens = (request: Request, clusterId: string): readonly string[] =>
+  readCookie(request, sessionCookie(clusterId))?.split(TOKEN_SEPARATOR) ?? [];
 
 function readCookie(request: Request, name: string): string | undefined {
   const cookies = (request.headers.get("cookie") ?? "").split(/; */);

@@ -1,6 +1,7 @@
 import { AccessService } from "../../../proto/gen/nl/v1/access.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
-import { identify, sessionCookie } from "./identify.ts";
+import { teamUser } from "../../model/users/team-name.ts";
+import { cookieTokens, identify, sessionCookie, TOKEN_SEPARATOR } from "./identify.ts";
 import { problemResponse } from "./problem.ts";
 import { callApi } from "./route.ts";
 import type { WebDeps } from "./web-deps.ts";
@@ -19,9 +20,44 @@ export async function login(deps: WebDeps, request: Request): Promise<Response> 
   }
   const session = await deps.access.issueSession(guest);
   if (!session.ok) return problemResponse(session.error);
-  const seconds = Math.floor((guest.until - deps.platform.clock.now()) / 1_000);
-  const secure = (deps.proxyUrl ?? url).protocol === "https:" ? "; Secure" : "";
-  return turnTo(deps, cookie(deps, session.value.token, `; Max-Age=${seconds}${secure}`));
+  return turnTo(deps, cookie(deps, session.value.token, attributes(deps, url, guest.until)));
+}
+
+/** Makes the browser act as the team `?name=`, or as the session's own user if that is empty. */
+export async function chooseTeam(deps: WebDeps, request: Request): Promise<Response> {
+  const url = new URL(request.url);
+  const team = url.searchParams.get("name") ?? "";
+  const caller = await identifySession(deps, request);
+  if (!caller.ok) return problemResponse(caller.error);
+  const tokens = cookieTokens(request, deps.clusterId).slice(0, 1);
+  if (team !== "") {
+    const call = { deps, caller: caller.value };
+    // An administrator would otherwise get the token of a plain user with that name.
+    const listed = await callApi(call, AccessService.listTeams, {});
+    if (!listed.ok) return problemResponse(listed.error);
+    if (!listed.value.teams.some(({ name }) => name === team)) return problemResponse(NO_TEAM);
+    const wanted = { user: teamUser(team), role: "", lifetimeMillis: 0, note: "dashboard" };
+    const created = await callApi(call, AccessService.createToken, wanted);
+    if (!created.ok) return problemResponse(created.error);
+    tokens.push(created.value.token);
+  }
+  const more = attributes(deps, url, caller.value.credential?.expiresAt ?? 0);
+  const headers = { "set-cookie": cookie(deps, tokens.join(TOKEN_SEPARATOR), more) };
+  return Response.json({}, { headers });
+}
+
+const NO_TEAM = nlError("not_found", "you have no team of this name", "nl team ls");
+
+function attributes({ platform, proxyUrl }: WebDeps, url: URL, until: number): string {
+  const seconds = Math.floor((until - platform.clock.now()) / 1_000);
+  return `; Max-Age=${seconds}${(proxyUrl ?? url).protocol === "https:" ? "; Secure" : ""}`;
+}
+
+/** Only the session: an Authorization header or a team's token would take precedence over it. */
+function identifySession(deps: WebDeps, request: Request): ReturnType<typeof identify> {
+  const [session = ""] = cookieTokens(request, deps.clusterId);
+  const headers = { cookie: `${sessionCookie(deps.clusterId)}=${session}` };
+  return identify(deps, new Request(request.url, { headers }));
 }
 
 /** Only its creator knows a login code. On status 404, a load balancer can try the next server. */
@@ -44,9 +80,7 @@ export async function endSession(deps: WebDeps, request: Request): Promise<Respo
 }
 
 async function revokeSession(deps: WebDeps, request: Request): Promise<NlError | null> {
-  // Only the cookie: an Authorization header would take precedence over it.
-  const headers = { cookie: request.headers.get("cookie") ?? "" };
-  const caller = await identify(deps, new Request(request.url, { headers }));
+  const caller = await identifySession(deps, request);
   const revoked = caller.ok
     ? await callApi({ deps, caller: caller.value }, AccessService.revokeCredential, {
         id: caller.value.credential?.endsWith ?? "",

@@ -15,7 +15,7 @@ import { servePages } from "./pages.ts";
 import { problemResponse } from "./problem.ts";
 import type { Route } from "./route.ts";
 import { rejectOtherSites } from "./same-site.ts";
-import { endSession, login } from "./session.ts";
+import { chooseTeam, endSession, login } from "./session.ts";
 import type { WebDeps } from "./web-deps.ts";
 
 /** Connection details that a listener passes along with a request. */
@@ -49,6 +49,7 @@ export function createWebApp(deps: WebDeps): WebApp {
   }
   app.get("/login", ({ req }) => login(deps, req.raw));
   app.post("/logout", ({ req }) => endSession(deps, req.raw));
+  app.post("/team", ({ req }) => chooseTeam(deps, req.raw));
   servePages(app, deps.loadAssets);
   for (const route of ROUTES) {
     const path = route.path.replace("{id}", ":id").replace("{path}", ":path{.+}");

@@ -13,7 +13,7 @@ import { needsLevel } from "../access/errors.ts";
 import { rejectEntry } from "../access/node-account.ts";
 import type { Handler } from "../operations/handler.ts";
 import { callRunningNode } from "../pipeline/call-node.ts";
-import { authorOf, type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
+import { auditedAs, type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
 import { resolveJob } from "./resolve-job.ts";
@@ -30,7 +30,7 @@ export const exec: Handler<"exchange"> = async (context, caller, request) => {
   if (!found.ok) return found;
   const { jobId, number: attempt, id, nodeId } = found.value;
   if (request.command.length > 0 && !caller.forwarded) {
-    context.onAudit({ by: authorOf(caller.principal), what: `exec in ${id}` });
+    context.onAudit({ ...auditedAs(caller), what: `exec in ${id}` });
   }
   const exact = { ...request, jobId, attempt };
   if (nodeId === context.nodeId) return answerExec(context.tasks, exact);

@@ -5,10 +5,11 @@ import type { NodeId } from "../../model/ids.ts";
 import { wasRemoved } from "../../state/cluster/worker-names.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { authorizeCaller } from "./authorize-caller.ts";
-import { authorOf, type Caller, operationName, rejectFormer, rejectMethod } from "./caller.ts";
+import { auditedAs, type Caller, operationName, rejectFormer, rejectMethod } from "./caller.ts";
 import type { ApiContext } from "./context.ts";
 import { catchingUp, draining } from "./errors.ts";
 import { readView } from "./read.ts";
+import { withPerson } from "./team-member.ts";
 
 /** The entry check of every call: returns the caller with their current role, if authorized. */
 export function admitCaller<C extends Caller>(
@@ -75,18 +76,20 @@ type Rejected = { readonly path: string; readonly rejection: NlError };
 
 /** Audits a denied call, and counts it against the caller's rate limit. */
 export function noteRejection(context: ApiContext, caller: Caller, rejected: Rejected): void {
-  if (isDenial(rejected.rejection) && !caller.isOptional) context.rates.chargeRejection(caller);
+  if (isDenial(rejected.rejection) && !caller.isOptional)
+    context.rates.chargeRejection(withPerson(caller, context.replica.view));
   auditDenial(context, caller, rejected);
 }
 
 /** For a stream or a batch that was admitted, and so is not charged. Ignores other errors. */
 export function auditDenial(
-  { onDenied }: ApiContext,
+  { onDenied, replica }: ApiContext,
   caller: Caller,
   { path, rejection }: Rejected,
 ): void {
   if (!isDenial(rejection) || caller.isOptional) return;
-  onDenied({ by: authorOf(caller.principal), what: operationName(path), code: rejection.code });
+  const names = auditedAs(withPerson(caller, replica.view));
+  onDenied({ ...names, what: operationName(path), code: rejection.code });
 }
 
 export const isDenial = ({ code }: NlError): boolean =>

@@ -63,6 +63,7 @@ import { Leadership } from "./leadership.ts";
 import { LongLivedCalls } from "./long-lived-calls.ts";
 import type { Method } from "./method.ts";
 import { CallRates } from "./rate-limits.ts";
+import { withPerson } from "./team-member.ts";
 
 /** Limits for each kind of stream on one node. The hub counts watchers itself. */
 const READERS_MAX = 1_000;
@@ -191,7 +192,7 @@ function operations(
   const methods = new Map([...METHODS].map(([path, one]) => [path, noted(counted(one, waits))]));
   const call: Api["call"] = async (path, original, request) => {
     const method = methods.get(path);
-    const tooOften = context.rates.reject(original);
+    const tooOften = context.rates.reject(withPerson(original, context.replica.view));
     if (tooOften !== null) {
       context.onRateLimited();
       return err(tooOften);

@@ -3,11 +3,14 @@ import { type NlError, nlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { atMost, outranks, type Role } from "../../security/identity.ts";
 import { credentialOf, type PresentedCredential } from "../../security/presented-credential.ts";
+import type { User } from "../../security/tokens/tokens.ts";
 import { CREDENTIAL } from "../../state/access/credential.ts";
+import { TEAM_ROLE_MAX } from "../../state/access/team.ts";
 import { USER, type UserRecord } from "../../state/access/user.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { rejectNewerUser } from "../access/read-user.ts";
 import type { Caller } from "./caller.ts";
+import { memberOf, rejectTeamCredential } from "./team-member.ts";
 
 /**
  * Returns the caller with the role in their user record. Rejects a disabled user or a revoked
@@ -28,13 +31,29 @@ export function authorizeCaller<C extends Caller>(
   const rejection =
     credential === null
       ? null
-      : (rejectPresented(credential, view, now) ??
+      : (rejectTeamCredential(caller, view) ??
+        rejectPresented(credential, view, now) ??
         rejectNewerUser(view, principal.name, credential));
   if (rejection !== null) return err(rejection);
+  return withCurrentRole(caller, principal, view);
+}
+
+function withCurrentRole<C extends Caller>(
+  caller: C,
+  principal: User,
+  view: ClusterView,
+): Result<C, NlError> {
+  const { credential } = caller;
   const record = view.records(USER).get(principal.name);
+  if (record?.disabled) return err(disabled(principal.name));
+  const person = memberOf(caller, view)?.person;
+  if (person !== undefined) {
+    const own = roleOf(view.records(USER).get(person), credential) ?? principal.role;
+    const limit = atMost(atMost(TEAM_ROLE_MAX, record?.role || undefined), credential?.maxRole);
+    return ok({ ...caller, person, principal: { ...principal, role: atMost(own, limit) } });
+  }
   if (record === undefined)
     return credential?.needsRecord ? err(unknown(principal.name)) : ok(caller);
-  if (record.disabled) return err(disabled(principal.name));
   const role = atMost(roleOf(record, credential) ?? principal.role, credential?.maxRole);
   return ok({ ...caller, principal: { ...principal, role } });
 }
@@ -55,8 +74,11 @@ function rejectPresented(
 }
 
 /** Null if the role in the presented credential applies. */
-function roleOf(record: UserRecord, credential: PresentedCredential | null): Role | null {
-  if (record.role === "") return null;
+function roleOf(
+  record: UserRecord | undefined,
+  credential: PresentedCredential | null,
+): Role | null {
+  if (record === undefined || record.role === "") return null;
   // A token may have a lower role than its user, and never gains a higher one.
   const isLess = credential?.kind === "token" && outranks(record.role, credential.role);
   return isLess ? null : record.role;

@@ -2,6 +2,7 @@ import { ForwardService } from "../../../proto/gen/nl/v1/forward.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { type ErrorCode, type NlError, nlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
+import { teamNameOf } from "../../model/users/team-name.ts";
 import type { Principal } from "../../security/identity.ts";
 import { type Actor, mayAccess, type Owned } from "../../security/ownership.ts";
 import type { PresentedCredential } from "../../security/presented-credential.ts";
@@ -16,6 +17,8 @@ export type Caller = {
   readonly principal: Principal;
   /** Null for a node, for a user forwarded by an older server, and on an unauthenticated port. */
   readonly credential: PresentedCredential | null;
+  /** The member who holds the credential, if `principal` is a team. See `withPerson`. */
+  readonly person?: string;
   /** The deadline on this node's monotonic clock. */
   readonly deadlineMillis: number;
   /** Aborted when the caller disconnects. Only long-lived calls have one. */
@@ -49,6 +52,15 @@ export const operationName = (path: string): string =>
 export const authorOf = (principal: Principal): string =>
   principal.kind === "node" ? `node/${principal.nodeId}` : `user/${principal.name}`;
 
+/** The caller's names in the audit log: the person, and the team if they act as one. */
+export const auditedAs = ({
+  principal,
+  person,
+}: Caller): { readonly by: string; readonly as?: string } =>
+  person === undefined
+    ? { by: authorOf(principal) }
+    : { by: `user/${person}`, as: authorOf(principal) };
+
 /** The caller as the ownership rule sees them in a call of `method`. */
 export const actorOf = ({ principal }: Caller, method: string): Required<Actor> => ({
   principal: authorOf(principal),
@@ -57,8 +69,11 @@ export const actorOf = ({ principal }: Caller, method: string): Required<Actor> 
 
 /** Null when the caller may use `method` on this object. Call `rejectMethod` first. */
 export function rejectUnlessOwner(caller: Caller, method: string, object: Owned): NlError | null {
-  if (!mayAccess(actorOf(caller, method), object))
-    return permissionDenied(caller.principal, method);
+  if (!mayAccess(actorOf(caller, method), object)) {
+    const denied = permissionDenied(caller.principal, method);
+    const team = teamNameOf(object.principal.replace("user/", ""));
+    return team === null ? denied : { ...denied, hint: `a member first runs: nl team use ${team}` };
+  }
   caller.onOwnerCheck?.(method, object);
   return null;
 }

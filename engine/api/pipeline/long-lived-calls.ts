@@ -2,9 +2,8 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { formatPrincipal } from "../../security/identity.ts";
 import type { Owned } from "../../security/ownership.ts";
-import { CREDENTIAL } from "../../state/access/credential.ts";
-import { USER } from "../../state/access/user.ts";
 import type { Fact } from "../../state/fact.ts";
+import { ACCESS_KINDS } from "../../state/store/record-kinds.ts";
 import type { WatchSink } from "../watch/subscriber.ts";
 import type { WatchSession } from "../watch/watch-hub.ts";
 import { admitAfterAll, auditDenial, authorize, reauthorize } from "./admit-caller.ts";
@@ -12,6 +11,7 @@ import { type Caller, rejectUnlessOwner } from "./caller.ts";
 import type { ApiContext } from "./context.ts";
 import { overloaded } from "./errors.ts";
 import type { Gate } from "./gate.ts";
+import { withPerson } from "./team-member.ts";
 
 type Reader = Caller & { readonly signal: AbortSignal };
 
@@ -84,7 +84,7 @@ export class LongLivedCalls {
   }
 
   async #admit<C extends Caller>(caller: C, path: string): Promise<Result<C, NlError>> {
-    const tooOften = this.#context.rates.reject(caller);
+    const tooOften = this.#context.rates.reject(withPerson(caller, this.#context.replica.view));
     if (tooOften !== null) return err(tooOften);
     const early = authorize(this.#context, caller, path);
     return early.ok ? early : admitAfterAll(this.#context, caller, path);
@@ -195,5 +195,4 @@ function rejectUses(caller: Caller, { uses }: LongLived): NlError | null {
 }
 
 const isAboutAccess = (fact: Fact): boolean =>
-  fact.kind === "record-changed" &&
-  (fact.recordKind === USER.name || fact.recordKind === CREDENTIAL.name);
+  fact.kind === "record-changed" && ACCESS_KINDS.some(({ name }) => name === fact.recordKind);

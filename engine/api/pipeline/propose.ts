@@ -98,7 +98,8 @@ function toLog(
   caller: Caller,
   body: CommandBody,
 ): Promise<Result<Applied, Unproposed>> {
-  const command = { principal: authorOf(caller.principal), body };
+  const by = caller.person && `user/${caller.person}`;
+  const command = { principal: authorOf(caller.principal), by, body };
   return new Promise((resolve) => {
     context.replica.propose(command, (applied) =>
       resolve(applied.ok ? ok(withOwnIds(context.replica.view, command, applied.value)) : applied),

@@ -42,3 +42,11 @@ test("denied calls reach the rate limit much sooner, but the wait stays short", 
   expect(rejected?.retryAfterMillis).toBeLessThanOrEqual(2_101);
   expect(rates.reject(user("eve"))).toBeNull();
 });
+
+test("calls as a team count against the member", () => {
+  const rates = new CallRates(() => 10, clock);
+
+  expect(allowed(rates, { ...user("team:data"), person: "eve" }, 50)).toBe(20);
+  expect(allowed(rates, user("eve"), 5)).toBe(0);
+  expect(allowed(rates, { ...user("team:data"), person: "bob" }, 5)).toBe(5);
+});

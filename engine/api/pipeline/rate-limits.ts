@@ -26,14 +26,15 @@ export class CallRates {
   }
 
   /** Null if the call is allowed. A forwarded call was counted by the node that forwarded it. */
-  reject({ principal, forwarded }: Caller): NlError | null {
+  reject({ principal, person, forwarded }: Caller): NlError | null {
     if (principal.kind === "node" || forwarded) return null;
-    const waitMillis = this.take(principal.name);
+    const name = person ?? principal.name;
+    const waitMillis = this.take(name);
     if (waitMillis === 0) return null;
     const perSecond = this.#perSecond();
     return nlError(
       "overloaded",
-      `${principal.name} exceeded the rate limit of ${perSecond} calls per second, or made too ` +
+      `${name} exceeded the rate limit of ${perSecond} calls per second, or made too ` +
         "many denied calls",
       "submit jobs in batches; the limit per node is set with --call-rate",
       waitMillis,
@@ -48,9 +49,9 @@ export class CallRates {
     return 0;
   }
 
-  chargeRejection({ principal, forwarded }: Caller): void {
+  chargeRejection({ principal, person, forwarded }: Caller): void {
     if (principal.kind === "node" || forwarded) return;
-    this.#bucketOf(principal.name).calls -= REJECTION_CALLS;
+    this.#bucketOf(person ?? principal.name).calls -= REJECTION_CALLS;
   }
 
   #bucketOf(name: string): Bucket {

@@ -1,6 +1,6 @@
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
-import { authorOf, type Caller } from "../pipeline/caller.ts";
+import { auditedAs, type Caller } from "../pipeline/caller.ts";
 import type { WatchSink } from "../watch/subscriber.ts";
 import type { WatchSession } from "../watch/watch-hub.ts";
 import { hasLimits } from "./record-limits.ts";
@@ -21,7 +21,7 @@ export class UserGate {
   /** Returns an idempotent release function. */
   enter(caller: Caller): Result<() => void, NlError> {
     if (!hasLimits(caller)) return ok(() => {});
-    const user = authorOf(caller.principal);
+    const user = auditedAs(caller).by;
     const open = this.#open.get(user) ?? 0;
     if (open >= this.#limit) {
       const sentence = `you have ${open} ${this.#noun} on this node, which is the limit per user`;

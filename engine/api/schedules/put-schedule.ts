@@ -36,7 +36,7 @@ import { badSpec } from "../http/input.ts";
 import { admitSpec } from "../jobs/submit/admit-spec.ts";
 import { ENTRY_SPEC_BYTES_MAX, rejectNotified } from "../jobs/submit/submit-job.ts";
 import type { Handler } from "../operations/handler.ts";
-import { actorOf, authorOf, type Caller } from "../pipeline/caller.ts";
+import { actorOf, auditedAs, authorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { rejectOverLimit } from "../quotas/record-limits.ts";
@@ -72,6 +72,7 @@ export const putSchedule: Handler<"putSchedule"> = async (
   // Also for a dry run, which proposes nothing.
   const rejection =
     rejectProject(view, body.project) ??
+    rejectWithoutProject(caller, body, known) ??
     rejectSize(body) ??
     rejectKeep(view, authorOf(owner.principal), body) ??
     rejectOverLimit(view, owner, body) ??
@@ -109,6 +110,17 @@ export const putSchedule: Handler<"putSchedule"> = async (
   auditOnBehalf(context, caller, { owner: { principal }, what: `change schedule ${body.name}` });
   return ok({ index: put.value.index, ...answer });
 };
+
+/** Otherwise one member's `--prune` would remove what another applied from other files. */
+function rejectWithoutProject(
+  { person }: Caller,
+  body: PutSchedule,
+  known?: Schedule,
+): NlError | null {
+  if (person === undefined || (body.project ?? known?.project) !== undefined) return null;
+  const hint = 'use nl apply with a file that has "project: NAME": nl help git';
+  return nlError("invalid_spec", "a team's schedule must belong to a project", hint);
+}
 
 const companionsOf = (view: ClusterView, own: string, names: readonly string[] = []): Schedule[] =>
   names.filter((name) => name !== own).flatMap((name) => view.records(SCHEDULE).get(name) ?? []);
@@ -235,7 +247,10 @@ function rejectChange(
   caller: Caller,
   { known, isTakeOver }: { readonly known: Schedule; readonly isTakeOver: boolean },
 ): NlError | null {
-  const mayTakeOver = mayAccess(actorOf(caller, SchedulesService.removeSchedule.path), known);
+  const mayTakeOver =
+    mayAccess(actorOf(caller, SchedulesService.removeSchedule.path), known) ||
+    // A member hands a personal schedule to the team.
+    mayAccess({ principal: auditedAs(caller).by }, known);
   if (isTakeOver && mayTakeOver) {
     return needsLevel(view, "taking over a schedule", { level: PIPELINES_LEVEL });
   }

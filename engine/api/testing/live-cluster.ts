@@ -2,6 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { AccessService } from "../../../proto/gen/nl/v1/access.ts";
 import { connect, type GrpcClient } from "../../client/grpc-client.ts";
 import { FakeTaskHost } from "../../executor/testing/fake-task-host.ts";
 import { ok, type Result } from "../../lib/result.ts";
@@ -28,8 +29,10 @@ import {
 import {
   type Authority,
   createAuthority,
+  createKeyRequest,
   issueClientCertificate,
   issueNodeCertificate,
+  type KeyedCertificate,
 } from "../../security/certificates/certificates.ts";
 import type { Role } from "../../security/identity.ts";
 import { AMPLE_DISK } from "../../storage/disk/disk-watch.ts";
@@ -141,13 +144,16 @@ export class LiveCluster {
       readonly addresses?: readonly string[];
       readonly role?: Role;
       readonly user?: string;
+      /** Presented instead of a new certificate for `user`. */
+      readonly leaf?: KeyedCertificate;
       readonly requestTimeoutMillis?: number;
     } = {},
   ): Promise<GrpcClient> {
     const { addresses = this.addresses, role = "admin", user = "alice" } = options;
     const { requestTimeoutMillis = 50_000 } = options;
     const now = Date.now() as UnixMillis;
-    const leaf = value(await issueClientCertificate(this.authority, { user, role, now }));
+    const leaf =
+      options.leaf ?? value(await issueClientCertificate(this.authority, { user, role, now }));
     const client = connect({
       addresses,
       credentials: {
@@ -198,6 +204,13 @@ export class LiveCluster {
 export function value<T, E>(result: Result<T, E>): T {
   if (!result.ok) throw new Error(JSON.stringify(result.error));
   return result.value;
+}
+
+/** The certificate that a member's own client gets for a team. */
+export async function teamCertificate(member: GrpcClient, team: string): Promise<KeyedCertificate> {
+  const { requestPem, keyPem } = await createKeyRequest();
+  const { certificatePem } = value(await member.call(AccessService.useTeam, { team, requestPem }));
+  return { certificatePem, keyPem };
 }
 
 export const newJobId = (): JobId => mintJobId((n) => bunRandom().below(n));

@@ -32,4 +32,13 @@ export const accessCalls = (calls: UnaryCalls) => ({
   /** An empty `role` or an omitted `disabled` leaves that field unchanged. */
   setUser: (request: SetUserRequest) => calls.call(AccessService.setUser, request),
   removeUser: (name: string) => calls.call(AccessService.removeUser, { name }),
+  /** Lists the caller's teams, or all for an operator. */
+  listTeams: () => calls.call(AccessService.listTeams, {}),
+  /** Creates a team, or replaces its members. */
+  setTeam: (name: string, members: string[]) =>
+    calls.call(AccessService.setTeam, { name, members }),
+  removeTeam: (name: string) => calls.call(AccessService.removeTeam, { name }),
+  /** Exchanges the caller's personal certificate for one of the team. */
+  issueTeamCertificate: (team: string, requestPem: string) =>
+    calls.call(AccessService.useTeam, { team, requestPem }),
 });

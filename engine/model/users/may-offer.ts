@@ -1,7 +1,14 @@
 import { type OperationName, POLICIES } from "../operations.ts";
 
 /** The user of a screen. */
-export type Viewer = { readonly user: string; readonly role: string };
+export type Viewer = {
+  readonly user: string;
+  readonly role: string;
+  /** The member, if `user` is a team. */
+  readonly person?: string | undefined;
+  /** The kind of credential. */
+  readonly shown?: string;
+};
 
 /**
  * Whether to offer an operation, for an object of `owner` if one is given. The server decides in the

@@ -6,6 +6,8 @@ import type { AuditRecord } from "./audit-chain.ts";
 export type Denial = {
   /** `user/alice`, `node/n2`, or `nobody`. */
   readonly by: string;
+  /** The team whose credential was presented. */
+  readonly as?: string;
   /** The operation, such as `Jobs/SubmitJob`. */
   readonly what: string;
   readonly code: string;
@@ -57,12 +59,14 @@ export class DenialCounts {
   /** Writes the counts and starts a new minute. */
   flush(): void {
     for (const { first, others, more } of this.#counts.values()) {
-      if (more > 0) this.#write({ ...first, what: [...others].join(", ") }, more);
+      // The others may have come with the credentials of any team, or of none.
+      const { by, code } = first;
+      if (more > 0) this.#write({ by, code, what: [...others].join(", ") }, more);
     }
     this.#counts.clear();
   }
 
-  #write({ by, what, code }: Denial, count: number): void {
-    this.#add({ at: new Date(this.#now()).toISOString(), by, what, outcome: code, count });
+  #write({ code, ...denial }: Denial, count: number): void {
+    this.#add({ at: new Date(this.#now()).toISOString(), ...denial, outcome: code, count });
   }
 }

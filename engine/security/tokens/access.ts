@@ -70,6 +70,10 @@ export class Access {
     this.#issuers = options.issuers ?? (() => NO_ISSUERS);
   }
 
+  hasIssuerPrefix(prefix: string): boolean {
+    return this.#issuers().some((issuer) => issuer.prefix === prefix);
+  }
+
   issueToken(grant: {
     readonly user: User;
     readonly expiresAt: UnixMillis;

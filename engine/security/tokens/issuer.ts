@@ -56,6 +56,10 @@ export class Issuer {
     this.#clock = clock;
   }
 
+  get prefix(): string {
+    return this.#settings.prefix;
+  }
+
   /** The accepted values of `iss`. Google documents that it may leave out the scheme. */
   get names(): readonly string[] {
     const { url } = this.#settings;

@@ -5,8 +5,10 @@ import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
-import { CREDENTIAL, type CredentialRecord } from "./credential.ts";
+import { CREDENTIAL, type CredentialRecord, type TeamMember } from "./credential.ts";
 import { forgetExpired } from "./forget-expired.ts";
+import { isActiveMember } from "./membership.ts";
+import { teamOf } from "./team.ts";
 import { USER_ROLES, type UserRole } from "./user.ts";
 
 type AddCredential = {
@@ -16,6 +18,7 @@ type AddCredential = {
   readonly role: UserRole;
   readonly note: string;
   readonly expiresAt: UnixMillis;
+  readonly member?: TeamMember | undefined;
 };
 
 export const ADD_CREDENTIAL: LogCommand<AddCredential, "addCredential"> = {
@@ -41,10 +44,15 @@ export const credentialsMax = (featureLevel: number): number =>
 
 /** Records a token or certificate that was issued. */
 function applyAddCredential(applying: Applying, command: AddCredential): Outcome {
-  const { state, at: createdAt, principal } = applying;
-  const { credentialId: id, user, role, note, expiresAt } = command;
+  const { state, at: createdAt, by: principal } = applying;
+  const { credentialId: id, user, role, note, expiresAt, member } = command;
   const records = state.records(CREDENTIAL);
   if (records.has(id)) return applying.done(true);
+  // The team may have changed since the request was authorized.
+  if (member ? !isActiveMember(state, member.person, user) : teamOf(state, user)) {
+    const name = principal.replace("user/", "");
+    return { kind: "refused", rejection: { kind: "not-a-member", name, user } };
+  }
   forgetExpired(applying);
   if (state.featureLevel < ACCESS_LEVEL) forgetOldest(applying, user);
   const limit = credentialsMax(state.featureLevel);
@@ -52,7 +60,7 @@ function applyAddCredential(applying: Applying, command: AddCredential): Outcome
     return { kind: "refused", rejection: { kind: "too-many-credentials", limit } };
   }
   const made = { id, user, role, note, createdAt, expiresAt, revoked: false, principal };
-  applying.put(CREDENTIAL, made);
+  applying.put(CREDENTIAL, { ...made, ...(member && { member }) });
   return applying.done();
 }
 

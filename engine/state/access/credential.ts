@@ -1,7 +1,24 @@
+import { TEAMS_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import { choice, flag, number, text, word } from "../store/record-fields.ts";
+import {
+  choice,
+  flag,
+  group,
+  list,
+  number,
+  omittable,
+  text,
+  word,
+} from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 import type { UserRole } from "./user.ts";
+
+/** What ties a team's credential to one member. */
+export type TeamMember = {
+  readonly person: string;
+  /** The credentials whose revocation ends this one. It expires no later than they do. */
+  readonly parents: readonly string[];
+};
 
 /** Metadata of an issued or revoked token or certificate. Never contains the credential itself. */
 export type CredentialRecord = {
@@ -17,6 +34,7 @@ export type CredentialRecord = {
   readonly revoked: boolean;
   /** The principal that issued or revoked it. */
   readonly principal: string;
+  readonly member?: TeamMember | undefined;
 };
 
 export const CREDENTIAL = recordKind<CredentialRecord>({
@@ -34,5 +52,10 @@ export const CREDENTIAL = recordKind<CredentialRecord>({
     expiresAt: number(),
     revoked: flag(),
     principal: word(),
+    member: omittable(TEAMS_LEVEL, group<TeamMember>({ person: word(), parents: list(text()) })),
   },
 });
+
+/** The person who has the credential, and against whose limit it counts. */
+export const holderOf = ({ user, member }: Pick<CredentialRecord, "user" | "member">): string =>
+  member?.person ?? user;

@@ -24,6 +24,26 @@ export const ACCESS_REJECTIONS = {
       `list users with nl user ls; to block a certificate or token of that name: nl user disable ${name}`,
     ),
   "too-many-users": limitReached("users", "remove a user first: nl user rm NAME"),
+  "too-many-teams": limitReached("teams", "remove a team first: nl team rm NAME"),
+  "unknown-team": ({ name }: Named) => nlError("not_found", `team ${name} not found`, "nl team ls"),
+  "not-a-member": ({ name, user }: Named & { readonly user: string }) =>
+    nlError(
+      "forbidden",
+      `${name} is not a member of ${user}`,
+      "nl team ls lists your teams; an administrator sets their members: nl team set",
+    ),
+  "team-name-taken": ({ name, id }: Named & { readonly id: string }) =>
+    nlError(
+      "refused",
+      `the user team:${name} already has the ${id.replace("/", " ")}`,
+      "use another name, or revoke that user's credentials: nl certs revoke, nl token revoke",
+    ),
+  "team-has-schedules": ({ name, id }: Named & { readonly id: string }) =>
+    nlError(
+      "refused",
+      `team ${name} still owns schedules, such as ${id}`,
+      "remove them (nl schedule rm), or give them another owner (nl apply --take-over)",
+    ),
   "too-many-credentials": limitReached(
     "tokens and certificates",
     "they count until they expire: use shorter lifetimes",

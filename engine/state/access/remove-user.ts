@@ -4,8 +4,10 @@ import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
 import { SCHEDULE } from "../schedules/schedule.ts";
+import { revokeFormerMembers } from "./membership.ts";
 import { credentialRights } from "./owner-rights.ts";
 import { requireAdmin } from "./require-admin.ts";
+import { TEAM, teamsWith } from "./team.ts";
 import { USER } from "./user.ts";
 
 type RemoveUser = { readonly kind: "remove-user"; readonly name: string };
@@ -21,16 +23,36 @@ export const REMOVE_USER: LogCommand<RemoveUser, "removeUser"> = {
 /** Removes the user record, so the role in the user's certificates applies again. */
 function applyRemoveUser(applying: Applying, { name }: RemoveUser): Outcome {
   const before = applying.state.records(USER).get(name);
-  if (before === undefined) return { kind: "refused", rejection: { kind: "unknown-user", name } };
+  if (before === undefined) {
+    if (leaveTeams(applying, name)) return applying.done();
+    return { kind: "refused", rejection: { kind: "unknown-user", name } };
+  }
   // The state does not know the role in the user's certificate.
   const after = before.role === "" ? { ...before, disabled: false } : null;
   const rejection = requireAdmin(applying, name, after);
   if (rejection !== null) return { kind: "refused", rejection };
   applying.remove(USER, name);
+  leaveTeams(applying, name);
   if (applying.state.featureLevel >= ACCESS_LEVEL && before.role !== "") {
     dropAdminRights(applying, name);
   }
   return applying.done();
+}
+
+/** The next user of this name must not inherit its memberships. Returns whether it had any. */
+function leaveTeams(applying: Applying, name: string): boolean {
+  const { state, at: updatedAt, principal } = applying;
+  const teams = teamsWith(state, name);
+  for (const { id, members } of teams) {
+    applying.put(TEAM, {
+      id,
+      members: members.filter((one) => one !== name),
+      updatedAt,
+      principal,
+    });
+  }
+  revokeFormerMembers(applying);
+  return teams.length > 0;
 }
 
 /** The record may have been what made them an administrator, or what demoted them. */

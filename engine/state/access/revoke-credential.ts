@@ -28,7 +28,7 @@ const REVOKED_EXTRA = 1_000;
 
 /** Keeps the revocation until the credential expires, even if the credential was never recorded. */
 function applyRevokeCredential(applying: Applying, command: RevokeCredential): Outcome {
-  const { state, at: createdAt, principal } = applying;
+  const { state, at: createdAt, by: principal } = applying;
   const { credentialId: id, expiresAt } = command;
   const known = state.records(CREDENTIAL).get(id);
   if (known?.revoked === true) return applying.done(true);

@@ -3,6 +3,7 @@ import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
+import { revokeFormerMembers } from "./membership.ts";
 import { requireAdmin } from "./require-admin.ts";
 import { USER, USER_ROLES, type UserRecord, type UserRole } from "./user.ts";
 
@@ -47,6 +48,7 @@ function applySetUser(applying: Applying, { name, role, disabled }: SetUser): Ou
   const rejection = requireAdmin(applying, name, after);
   if (rejection !== null) return { kind: "refused", rejection };
   applying.put(USER, after);
+  if (after.disabled) revokeFormerMembers(applying);
   return applying.done(before !== undefined);
 }
 

@@ -29,19 +29,19 @@ export const DECIDE_APPROVAL: LogCommand<DecideApproval, "decideApproval"> = {
 
 /** The first decision is final. Its author may repeat it, because clients retry. */
 function applyDecideApproval(applying: Applying, { jobId, isApproved }: DecideApproval): Outcome {
-  const { state, principal, at, index } = applying;
+  const { state, by, at, index } = applying;
   const job = state.jobs.get(jobId);
   if (job === undefined) return { kind: "refused", rejection: { kind: "unknown-job", jobId } };
   const decision = isApproved ? "approved" : "rejected";
   const open = job.approval;
-  if (open?.decision === decision && open.decidedBy === principal) return applying.done(true);
+  if (open?.decision === decision && open.decidedBy === by) return applying.done(true);
   if (open === undefined || !awaitsApproval(job)) {
     return { kind: "refused", rejection: whyUndecidable(job) };
   }
-  const approval = { ...open, decision, decidedBy: principal, decidedAt: at } as const;
+  const approval = { ...open, decision, decidedBy: by, decidedAt: at } as const;
   const decided = { ...withFollowed(state, job), approval, updatedIndex: index };
   if (!isApproved) {
-    const detail = `rejected by ${principal.replace(/^user\//, "")}`;
+    const detail = `rejected by ${by.replace(/^user\//, "")}`;
     return cancelPending(applying, { ...decided, run: { ...NEVER_RUN, detail } });
   }
   applying.putJob(decided);

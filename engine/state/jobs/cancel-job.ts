@@ -26,7 +26,7 @@ export const CANCEL_JOB: LogCommand<CancelJob, "cancelJob"> = {
  */
 function cancelForUser(applying: Applying, { jobId }: CancelJob): Outcome {
   if (finallyStep(applying, jobId)?.status !== "waiting")
-    return cancel(applying, jobId, applying.principal);
+    return cancel(applying, jobId, applying.by);
   return { kind: "refused", rejection: { kind: "finally-step", jobId } };
 }
 

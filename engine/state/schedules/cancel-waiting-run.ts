@@ -34,7 +34,7 @@ function applyCancelWaitingRun(applying: Applying, command: CancelWaitingRun): O
     }
     const waiting = known.waiting.filter((at) => at !== instant);
     const manual = known.manualWaiting?.filter((at) => at !== instant);
-    const detail = `cancelled by ${applying.principal.replace("user/", "")}`;
+    const detail = `cancelled by ${applying.by.replace("user/", "")}`;
     const schedule = recorded(
       applying,
       { ...unblocked(known, instant), waiting, manualWaiting: manual?.length ? manual : undefined },

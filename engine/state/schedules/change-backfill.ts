@@ -104,7 +104,7 @@ function applyCancelBackfill(applying: Applying, command: CancelBackfill): Outco
         ? (storedRunsAt(state, schedule, at).find(({ id }) => id === runId)?.jobs ?? [])
         : allJobsOf(state, { schedule: name, createdIndex: schedule.createdIndex, at, runId });
     for (const { id } of jobs)
-      applyCancelJob(applying, { kind: "cancel-job", jobId: id }, applying.principal);
+      applyCancelJob(applying, { kind: "cancel-job", jobId: id }, applying.by);
   }
   applying.put(BACKFILL, { ...backfill, state: "cancelled", running: [], detail: "" });
   return applying.done();

@@ -1,7 +1,5 @@
 import { OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import { following, type Index, type JobId } from "../../model/ids.ts";
-import { CREDENTIAL } from "../access/credential.ts";
-import { USER } from "../access/user.ts";
 import { Applying } from "../applying.ts";
 import { OBJECT_STORE_STATE } from "../blobs/object-store.ts";
 import { FORMER_NODE } from "../cluster/former-node.ts";
@@ -16,7 +14,7 @@ import { beginImport, canImport, importRuns } from "../legacy/import-runs.ts";
 import { attemptSpec } from "../nodes/mark-node.ts";
 import { BACKFILL } from "../schedules/backfill.ts";
 import { ordinalOf } from "../store/pending-queue.ts";
-import type { RecordKind } from "../store/record-kind.ts";
+import { ACCESS_KINDS } from "../store/record-kinds.ts";
 import { StateStore, type StoredJob } from "../store/state-store.ts";
 import { jobsToRepeat, producersOf } from "./lost-outputs.ts";
 import { restoreObjects } from "./restore-objects.ts";
@@ -70,8 +68,6 @@ export function restoreState(
   unblockJobs(applying);
   return state;
 }
-
-const ACCESS_KINDS: readonly RecordKind[] = [USER, CREDENTIAL];
 
 /** A backfill is not restored, but it may be the only evidence that a run was replaced. */
 function importAllRuns(applying: Applying, saved: ClusterState): void {

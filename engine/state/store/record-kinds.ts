@@ -1,4 +1,5 @@
 import { CREDENTIAL } from "../access/credential.ts";
+import { TEAM } from "../access/team.ts";
 import { USER } from "../access/user.ts";
 import { SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
 import { ITEM_BUFFER } from "../arrays/item-buffer.ts";
@@ -75,7 +76,11 @@ export const RECORD_KINDS: readonly RecordKind[] = [
   RUN_HISTORY,
   SCHEDULED_RUN,
   NODE_HOST,
+  TEAM,
   CLUSTER_EVENT,
   NODE_HEALTH,
   NODE_RECEIVER,
 ];
+
+/** The kinds that decide whether a credential is accepted. */
+export const ACCESS_KINDS: readonly RecordKind[] = [USER, CREDENTIAL, TEAM];

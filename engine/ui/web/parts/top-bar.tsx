@@ -7,6 +7,7 @@ import { CurrentUser } from "../allowed.tsx";
 import { currentPath } from "../base-path.ts";
 import type { Route } from "../route.ts";
 import { Link } from "./link.tsx";
+import { TeamChoice } from "./team-choice.tsx";
 
 type TopBarProps = {
   readonly model: Model;
@@ -46,7 +47,7 @@ export function TopBar({ model, route, now, onHelp }: TopBarProps) {
           ))}
         </nav>
         <Connection model={model} />
-        {viewer && <span className="viewer muted">{`${viewer.user} (${viewer.role})`}</span>}
+        {viewer && <TeamChoice viewer={viewer} />}
         <button type="button" onClick={onHelp} aria-label="Keyboard shortcuts">
           ?
         </button>

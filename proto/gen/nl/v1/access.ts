@@ -67,6 +67,8 @@ export interface WhoAmIResponse {
   expiresAt: number;
   /** The role in the credential, which the user's record may override. */
   shownRole: string;
+  /** The member who is calling, if `user` is a team. */
+  person?: string | undefined;
 }
 
 export interface IssueCertificateRequest {
@@ -117,6 +119,8 @@ export interface Credential {
   expiresAt: number;
   revoked: boolean;
   principal: string;
+  /** The member who holds it, if `user` is a team. */
+  person?: string | undefined;
 }
 
 export interface ListCredentialsRequest {
@@ -169,6 +173,44 @@ export interface RemoveUserRequest {
 
 export interface RemoveUserResponse {
   index: number;
+}
+
+export interface Team {
+  name: string;
+  members: string[];
+  updatedAt: number;
+  principal: string;
+}
+
+export interface ListTeamsRequest {
+}
+
+export interface ListTeamsResponse {
+  teams: Team[];
+  index: number;
+}
+
+export interface SetTeamRequest {
+  name: string;
+  members: string[];
+}
+
+export interface SetTeamResponse {
+  index: number;
+}
+
+export interface RemoveTeamRequest {
+  name: string;
+}
+
+export interface RemoveTeamResponse {
+  index: number;
+}
+
+export interface UseTeamRequest {
+  team: string;
+  /** PKCS #10, PEM; only the public key is used. */
+  requestPem: string;
 }
 
 function createBaseCreateTokenRequest(): CreateTokenRequest {
@@ -531,7 +573,7 @@ export const WhoAmIRequest: MessageFns<WhoAmIRequest> = {
 };
 
 function createBaseWhoAmIResponse(): WhoAmIResponse {
-  return { user: "", role: "", shown: "", shownId: "", expiresAt: 0, shownRole: "" };
+  return { user: "", role: "", shown: "", shownId: "", expiresAt: 0, shownRole: "", person: undefined };
 }
 
 export const WhoAmIResponse: MessageFns<WhoAmIResponse> = {
@@ -553,6 +595,9 @@ export const WhoAmIResponse: MessageFns<WhoAmIResponse> = {
     }
     if (message.shownRole !== "") {
       writer.uint32(50).string(message.shownRole);
+    }
+    if (message.person !== undefined) {
+      writer.uint32(58).string(message.person);
     }
     return writer;
   },
@@ -618,6 +663,14 @@ export const WhoAmIResponse: MessageFns<WhoAmIResponse> = {
             message.shownRole = reader.string();
             continue;
           }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.person = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -641,6 +694,7 @@ export const WhoAmIResponse: MessageFns<WhoAmIResponse> = {
     message.shownId = object.shownId ?? "";
     message.expiresAt = object.expiresAt ?? 0;
     message.shownRole = object.shownRole ?? "";
+    message.person = object.person ?? undefined;
     return message;
   },
 };
@@ -1065,7 +1119,17 @@ export const LogInResponse: MessageFns<LogInResponse> = {
 };
 
 function createBaseCredential(): Credential {
-  return { id: "", user: "", role: "", note: "", createdAt: 0, expiresAt: 0, revoked: false, principal: "" };
+  return {
+    id: "",
+    user: "",
+    role: "",
+    note: "",
+    createdAt: 0,
+    expiresAt: 0,
+    revoked: false,
+    principal: "",
+    person: undefined,
+  };
 }
 
 export const Credential: MessageFns<Credential> = {
@@ -1093,6 +1157,9 @@ export const Credential: MessageFns<Credential> = {
     }
     if (message.principal !== "") {
       writer.uint32(66).string(message.principal);
+    }
+    if (message.person !== undefined) {
+      writer.uint32(74).string(message.person);
     }
     return writer;
   },
@@ -1174,6 +1241,14 @@ export const Credential: MessageFns<Credential> = {
             message.principal = reader.string();
             continue;
           }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.person = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1199,6 +1274,7 @@ export const Credential: MessageFns<Credential> = {
     message.expiresAt = object.expiresAt ?? 0;
     message.revoked = object.revoked ?? false;
     message.principal = object.principal ?? "";
+    message.person = object.person ?? undefined;
     return message;
   },
 };
@@ -1880,12 +1956,512 @@ export const RemoveUserResponse: MessageFns<RemoveUserResponse> = {
   },
 };
 
+function createBaseTeam(): Team {
+  return { name: "", members: [], updatedAt: 0, principal: "" };
+}
+
+export const Team: MessageFns<Team> = {
+  encode(message: Team, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    for (const v of message.members) {
+      writer.uint32(18).string(v!);
+    }
+    if (message.updatedAt !== 0) {
+      writer.uint32(24).uint64(message.updatedAt);
+    }
+    if (message.principal !== "") {
+      writer.uint32(34).string(message.principal);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Team {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTeam();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.members.push(reader.string());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.updatedAt = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.principal = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Team>): Team {
+    return Team.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Team>): Team {
+    const message = createBaseTeam();
+    message.name = object.name ?? "";
+    message.members = object.members?.map((e) => e) || [];
+    message.updatedAt = object.updatedAt ?? 0;
+    message.principal = object.principal ?? "";
+    return message;
+  },
+};
+
+function createBaseListTeamsRequest(): ListTeamsRequest {
+  return {};
+}
+
+export const ListTeamsRequest: MessageFns<ListTeamsRequest> = {
+  encode(_: ListTeamsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListTeamsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListTeamsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ListTeamsRequest>): ListTeamsRequest {
+    return ListTeamsRequest.fromPartial(base ?? {});
+  },
+  fromPartial(_: DeepPartial<ListTeamsRequest>): ListTeamsRequest {
+    const message = createBaseListTeamsRequest();
+    return message;
+  },
+};
+
+function createBaseListTeamsResponse(): ListTeamsResponse {
+  return { teams: [], index: 0 };
+}
+
+export const ListTeamsResponse: MessageFns<ListTeamsResponse> = {
+  encode(message: ListTeamsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.teams) {
+      Team.encode(v!, writer.uint32(10).fork()).join();
+    }
+    if (message.index !== 0) {
+      writer.uint32(16).uint64(message.index);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListTeamsResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListTeamsResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.teams.push(Team.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.index = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ListTeamsResponse>): ListTeamsResponse {
+    return ListTeamsResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ListTeamsResponse>): ListTeamsResponse {
+    const message = createBaseListTeamsResponse();
+    message.teams = object.teams?.map((e) => Team.fromPartial(e)) || [];
+    message.index = object.index ?? 0;
+    return message;
+  },
+};
+
+function createBaseSetTeamRequest(): SetTeamRequest {
+  return { name: "", members: [] };
+}
+
+export const SetTeamRequest: MessageFns<SetTeamRequest> = {
+  encode(message: SetTeamRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    for (const v of message.members) {
+      writer.uint32(18).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SetTeamRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSetTeamRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.members.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SetTeamRequest>): SetTeamRequest {
+    return SetTeamRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SetTeamRequest>): SetTeamRequest {
+    const message = createBaseSetTeamRequest();
+    message.name = object.name ?? "";
+    message.members = object.members?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseSetTeamResponse(): SetTeamResponse {
+  return { index: 0 };
+}
+
+export const SetTeamResponse: MessageFns<SetTeamResponse> = {
+  encode(message: SetTeamResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.index !== 0) {
+      writer.uint32(8).uint64(message.index);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SetTeamResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSetTeamResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.index = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SetTeamResponse>): SetTeamResponse {
+    return SetTeamResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SetTeamResponse>): SetTeamResponse {
+    const message = createBaseSetTeamResponse();
+    message.index = object.index ?? 0;
+    return message;
+  },
+};
+
+function createBaseRemoveTeamRequest(): RemoveTeamRequest {
+  return { name: "" };
+}
+
+export const RemoveTeamRequest: MessageFns<RemoveTeamRequest> = {
+  encode(message: RemoveTeamRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RemoveTeamRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRemoveTeamRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<RemoveTeamRequest>): RemoveTeamRequest {
+    return RemoveTeamRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<RemoveTeamRequest>): RemoveTeamRequest {
+    const message = createBaseRemoveTeamRequest();
+    message.name = object.name ?? "";
+    return message;
+  },
+};
+
+function createBaseRemoveTeamResponse(): RemoveTeamResponse {
+  return { index: 0 };
+}
+
+export const RemoveTeamResponse: MessageFns<RemoveTeamResponse> = {
+  encode(message: RemoveTeamResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.index !== 0) {
+      writer.uint32(8).uint64(message.index);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RemoveTeamResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRemoveTeamResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.index = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<RemoveTeamResponse>): RemoveTeamResponse {
+    return RemoveTeamResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<RemoveTeamResponse>): RemoveTeamResponse {
+    const message = createBaseRemoveTeamResponse();
+    message.index = object.index ?? 0;
+    return message;
+  },
+};
+
+function createBaseUseTeamRequest(): UseTeamRequest {
+  return { team: "", requestPem: "" };
+}
+
+export const UseTeamRequest: MessageFns<UseTeamRequest> = {
+  encode(message: UseTeamRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.team !== "") {
+      writer.uint32(10).string(message.team);
+    }
+    if (message.requestPem !== "") {
+      writer.uint32(18).string(message.requestPem);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): UseTeamRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseUseTeamRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.team = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.requestPem = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<UseTeamRequest>): UseTeamRequest {
+    return UseTeamRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<UseTeamRequest>): UseTeamRequest {
+    const message = createBaseUseTeamRequest();
+    message.team = object.team ?? "";
+    message.requestPem = object.requestPem ?? "";
+    return message;
+  },
+};
+
 /** Manages users and their credentials: tokens, sessions and certificates. */
 export type AccessService = typeof AccessService;
 export const AccessService = {
   /**
    * Creates a token for the caller, with at most the caller's role. An administrator can create
-   * one for any user.
+   * one for any user, and a member for their team.
    */
   createToken: {
     path: "/nl.v1.Access/CreateToken" as const,
@@ -2003,12 +2579,52 @@ export const AccessService = {
     responseSerialize: (value: RemoveUserResponse): Buffer => Buffer.from(RemoveUserResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): RemoveUserResponse => RemoveUserResponse.decode(value),
   },
+  /** Lists the caller's teams, or all for an operator. */
+  listTeams: {
+    path: "/nl.v1.Access/ListTeams" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ListTeamsRequest): Buffer => Buffer.from(ListTeamsRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ListTeamsRequest => ListTeamsRequest.decode(value),
+    responseSerialize: (value: ListTeamsResponse): Buffer => Buffer.from(ListTeamsResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ListTeamsResponse => ListTeamsResponse.decode(value),
+  },
+  /** Creates a team, or replaces its members. Its work belongs to the user "team:NAME". */
+  setTeam: {
+    path: "/nl.v1.Access/SetTeam" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: SetTeamRequest): Buffer => Buffer.from(SetTeamRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): SetTeamRequest => SetTeamRequest.decode(value),
+    responseSerialize: (value: SetTeamResponse): Buffer => Buffer.from(SetTeamResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): SetTeamResponse => SetTeamResponse.decode(value),
+  },
+  removeTeam: {
+    path: "/nl.v1.Access/RemoveTeam" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: RemoveTeamRequest): Buffer => Buffer.from(RemoveTeamRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): RemoveTeamRequest => RemoveTeamRequest.decode(value),
+    responseSerialize: (value: RemoveTeamResponse): Buffer => Buffer.from(RemoveTeamResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): RemoveTeamResponse => RemoveTeamResponse.decode(value),
+  },
+  /** Exchanges a member's personal certificate for that member's certificate of the team. */
+  useTeam: {
+    path: "/nl.v1.Access/UseTeam" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: UseTeamRequest): Buffer => Buffer.from(UseTeamRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): UseTeamRequest => UseTeamRequest.decode(value),
+    responseSerialize: (value: IssueCertificateResponse): Buffer =>
+      Buffer.from(IssueCertificateResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): IssueCertificateResponse => IssueCertificateResponse.decode(value),
+  },
 } as const;
 
 export interface AccessServer extends UntypedServiceImplementation {
   /**
    * Creates a token for the caller, with at most the caller's role. An administrator can create
-   * one for any user.
+   * one for any user, and a member for their team.
    */
   createToken: handleUnaryCall<CreateTokenRequest, CreateTokenResponse>;
   /** Returns a single-use URL that logs a browser in as the caller. */
@@ -2030,12 +2646,19 @@ export interface AccessServer extends UntypedServiceImplementation {
   listUsers: handleUnaryCall<ListUsersRequest, ListUsersResponse>;
   setUser: handleUnaryCall<SetUserRequest, SetUserResponse>;
   removeUser: handleUnaryCall<RemoveUserRequest, RemoveUserResponse>;
+  /** Lists the caller's teams, or all for an operator. */
+  listTeams: handleUnaryCall<ListTeamsRequest, ListTeamsResponse>;
+  /** Creates a team, or replaces its members. Its work belongs to the user "team:NAME". */
+  setTeam: handleUnaryCall<SetTeamRequest, SetTeamResponse>;
+  removeTeam: handleUnaryCall<RemoveTeamRequest, RemoveTeamResponse>;
+  /** Exchanges a member's personal certificate for that member's certificate of the team. */
+  useTeam: handleUnaryCall<UseTeamRequest, IssueCertificateResponse>;
 }
 
 export interface AccessClient extends Client {
   /**
    * Creates a token for the caller, with at most the caller's role. An administrator can create
-   * one for any user.
+   * one for any user, and a member for their team.
    */
   createToken(
     request: CreateTokenRequest,
@@ -2210,6 +2833,69 @@ export interface AccessClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: RemoveUserResponse) => void,
+  ): ClientUnaryCall;
+  /** Lists the caller's teams, or all for an operator. */
+  listTeams(
+    request: ListTeamsRequest,
+    callback: (error: ServiceError | null, response: ListTeamsResponse) => void,
+  ): ClientUnaryCall;
+  listTeams(
+    request: ListTeamsRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: ListTeamsResponse) => void,
+  ): ClientUnaryCall;
+  listTeams(
+    request: ListTeamsRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: ListTeamsResponse) => void,
+  ): ClientUnaryCall;
+  /** Creates a team, or replaces its members. Its work belongs to the user "team:NAME". */
+  setTeam(
+    request: SetTeamRequest,
+    callback: (error: ServiceError | null, response: SetTeamResponse) => void,
+  ): ClientUnaryCall;
+  setTeam(
+    request: SetTeamRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: SetTeamResponse) => void,
+  ): ClientUnaryCall;
+  setTeam(
+    request: SetTeamRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: SetTeamResponse) => void,
+  ): ClientUnaryCall;
+  removeTeam(
+    request: RemoveTeamRequest,
+    callback: (error: ServiceError | null, response: RemoveTeamResponse) => void,
+  ): ClientUnaryCall;
+  removeTeam(
+    request: RemoveTeamRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: RemoveTeamResponse) => void,
+  ): ClientUnaryCall;
+  removeTeam(
+    request: RemoveTeamRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: RemoveTeamResponse) => void,
+  ): ClientUnaryCall;
+  /** Exchanges a member's personal certificate for that member's certificate of the team. */
+  useTeam(
+    request: UseTeamRequest,
+    callback: (error: ServiceError | null, response: IssueCertificateResponse) => void,
+  ): ClientUnaryCall;
+  useTeam(
+    request: UseTeamRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: IssueCertificateResponse) => void,
+  ): ClientUnaryCall;
+  useTeam(
+    request: UseTeamRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: IssueCertificateResponse) => void,
   ): ClientUnaryCall;
 }
 

@@ -44,6 +44,8 @@ export interface Command {
   at: number;
   /** The caller: "user/alice", "node/n1". Audit records are derived from it at apply. */
   principal: string;
+  /** The member who called, if `principal` is a team: "user/alice". Since feature level 9. */
+  by?: string | undefined;
   kind:
     | { $case: "submitJobs"; value: SubmitJobs }
     | { $case: "cancelJob"; value: CancelJob }
@@ -72,6 +74,8 @@ export interface Command {
     | { $case: "removeJob"; value: RemoveJob }
     | { $case: "setUser"; value: SetUser }
     | { $case: "removeUser"; value: RemoveUser }
+    | { $case: "setTeam"; value: SetTeam }
+    | { $case: "removeTeam"; value: RemoveTeam }
     | { $case: "addCredential"; value: AddCredential }
     | { $case: "revokeCredential"; value: RevokeCredential }
     | { $case: "setQuota"; value: SetQuota }
@@ -596,6 +600,23 @@ export interface AddCredential {
   role: string;
   note: string;
   expiresAt: number;
+  /** Set if `user` is a team. Since feature level 9. */
+  member?: TeamMember | undefined;
+}
+
+export interface TeamMember {
+  person: string;
+  /** The credentials whose revocation ends this one. */
+  parents: string[];
+}
+
+export interface SetTeam {
+  name: string;
+  members: string[];
+}
+
+export interface RemoveTeam {
+  name: string;
 }
 
 export interface RevokeCredential {
@@ -621,7 +642,7 @@ export interface RemoveTemplate {
 }
 
 function createBaseCommand(): Command {
-  return { level: 0, at: 0, principal: "", kind: undefined };
+  return { level: 0, at: 0, principal: "", by: undefined, kind: undefined };
 }
 
 export const Command: MessageFns<Command> = {
@@ -634,6 +655,9 @@ export const Command: MessageFns<Command> = {
     }
     if (message.principal !== "") {
       writer.uint32(26).string(message.principal);
+    }
+    if (message.by !== undefined) {
+      writer.uint32(2722).string(message.by);
     }
     switch (message.kind?.$case) {
       case "submitJobs":
@@ -716,6 +740,12 @@ export const Command: MessageFns<Command> = {
         break;
       case "removeUser":
         RemoveUser.encode(message.kind.value, writer.uint32(250).fork()).join();
+        break;
+      case "setTeam":
+        SetTeam.encode(message.kind.value, writer.uint32(2730).fork()).join();
+        break;
+      case "removeTeam":
+        RemoveTeam.encode(message.kind.value, writer.uint32(2738).fork()).join();
         break;
       case "addCredential":
         AddCredential.encode(message.kind.value, writer.uint32(258).fork()).join();
@@ -882,6 +912,14 @@ export const Command: MessageFns<Command> = {
             }
 
             message.principal = reader.string();
+            continue;
+          }
+          case 340: {
+            if (tag !== 2722) {
+              break;
+            }
+
+            message.by = reader.string();
             continue;
           }
           case 4: {
@@ -1098,6 +1136,22 @@ export const Command: MessageFns<Command> = {
             }
 
             message.kind = { $case: "removeUser", value: RemoveUser.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 341: {
+            if (tag !== 2730) {
+              break;
+            }
+
+            message.kind = { $case: "setTeam", value: SetTeam.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 342: {
+            if (tag !== 2738) {
+              break;
+            }
+
+            message.kind = { $case: "removeTeam", value: RemoveTeam.decode(reader, reader.uint32()) };
             continue;
           }
           case 32: {
@@ -1456,6 +1510,7 @@ export const Command: MessageFns<Command> = {
     message.level = object.level ?? 0;
     message.at = object.at ?? 0;
     message.principal = object.principal ?? "";
+    message.by = object.by ?? undefined;
     switch (object.kind?.$case) {
       case "submitJobs": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
@@ -1616,6 +1671,18 @@ export const Command: MessageFns<Command> = {
       case "removeUser": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "removeUser", value: RemoveUser.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "setTeam": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "setTeam", value: SetTeam.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "removeTeam": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "removeTeam", value: RemoveTeam.fromPartial(object.kind.value) };
         }
         break;
       }
@@ -6936,7 +7003,7 @@ export const RemoveUser: MessageFns<RemoveUser> = {
 };
 
 function createBaseAddCredential(): AddCredential {
-  return { credentialId: "", user: "", role: "", note: "", expiresAt: 0 };
+  return { credentialId: "", user: "", role: "", note: "", expiresAt: 0, member: undefined };
 }
 
 export const AddCredential: MessageFns<AddCredential> = {
@@ -6955,6 +7022,9 @@ export const AddCredential: MessageFns<AddCredential> = {
     }
     if (message.expiresAt !== 0) {
       writer.uint32(40).uint64(message.expiresAt);
+    }
+    if (message.member !== undefined) {
+      TeamMember.encode(message.member, writer.uint32(50).fork()).join();
     }
     return writer;
   },
@@ -7012,6 +7082,14 @@ export const AddCredential: MessageFns<AddCredential> = {
             message.expiresAt = longToNumber(reader.uint64());
             continue;
           }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.member = TeamMember.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7034,6 +7112,198 @@ export const AddCredential: MessageFns<AddCredential> = {
     message.role = object.role ?? "";
     message.note = object.note ?? "";
     message.expiresAt = object.expiresAt ?? 0;
+    message.member = (object.member !== undefined && object.member !== null)
+      ? TeamMember.fromPartial(object.member)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseTeamMember(): TeamMember {
+  return { person: "", parents: [] };
+}
+
+export const TeamMember: MessageFns<TeamMember> = {
+  encode(message: TeamMember, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.person !== "") {
+      writer.uint32(10).string(message.person);
+    }
+    for (const v of message.parents) {
+      writer.uint32(18).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TeamMember {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTeamMember();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.person = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.parents.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<TeamMember>): TeamMember {
+    return TeamMember.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<TeamMember>): TeamMember {
+    const message = createBaseTeamMember();
+    message.person = object.person ?? "";
+    message.parents = object.parents?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseSetTeam(): SetTeam {
+  return { name: "", members: [] };
+}
+
+export const SetTeam: MessageFns<SetTeam> = {
+  encode(message: SetTeam, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    for (const v of message.members) {
+      writer.uint32(18).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SetTeam {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSetTeam();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.members.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SetTeam>): SetTeam {
+    return SetTeam.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SetTeam>): SetTeam {
+    const message = createBaseSetTeam();
+    message.name = object.name ?? "";
+    message.members = object.members?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseRemoveTeam(): RemoveTeam {
+  return { name: "" };
+}
+
+export const RemoveTeam: MessageFns<RemoveTeam> = {
+  encode(message: RemoveTeam, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RemoveTeam {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRemoveTeam();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<RemoveTeam>): RemoveTeam {
+    return RemoveTeam.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<RemoveTeam>): RemoveTeam {
+    const message = createBaseRemoveTeam();
+    message.name = object.name ?? "";
     return message;
   },
 };

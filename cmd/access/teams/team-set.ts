@@ -1,0 +1,31 @@
+import { command, valueFlag } from "../../cli/command.ts";
+import { orFail } from "../../cli/nl-failure.ts";
+import { asTyped } from "../../cli/program-name.ts";
+import { UsageError } from "../../cli/usage-error.ts";
+import { withClient } from "../../connection/with-client.ts";
+import { reportFormerMembers } from "./former-members.ts";
+
+export const teamSet = command({
+  name: "set",
+  summary: "Create a team, or replace its members",
+  operation: "Access.SetTeam",
+  examples: ["nl team set data --members ann,bea,ci"],
+  args: { members: valueFlag("NAMES", "All members, separated by commas; may be repeated") },
+  repeat: ["members"],
+  positionals: { name: "TEAM", min: 1, max: 1 },
+  run: async (invocation, world) => {
+    const name = invocation.first();
+    const members = invocation.list("members").flatMap((text) => text.split(","));
+    if (members.length === 0) throw new UsageError("--members is missing", "see: nl help teams");
+    await withClient({ invocation, world }, (client) =>
+      reportFormerMembers(
+        { client, world },
+        (member, team) => team.name === name && !members.includes(member),
+        () => client.setTeam(name, members).then(orFail),
+      ),
+    );
+    const use = asTyped(`nl team use ${name}`, world.env);
+    world.err(`team ${name}: ${members.join(", ")}; a member starts with: ${use}\n`);
+    return 0;
+  },
+});

@@ -1,0 +1,87 @@
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { LiveCluster, value } from "../../../engine/api/testing/live-cluster.ts";
+import type { UnixMillis } from "../../../engine/model/ids.ts";
+import { saveIdentity } from "../../../engine/security/certificates/certificate-files.ts";
+import { issueClientCertificate } from "../../../engine/security/certificates/certificates.ts";
+import { runInProcess } from "../../cli/testing/run-in-process.ts";
+
+const HOME = mkdtempSync(join(tmpdir(), "nl-teams-"));
+let cluster: LiveCluster;
+
+const nl = (line: string, env = {}) => runInProcess(line.split(" "), "", { env: { HOME, ...env } });
+const whoami = async () => JSON.parse((await nl("whoami -o json")).out);
+
+beforeAll(async () => {
+  cluster = await LiveCluster.start(1);
+  const { authority, addresses } = cluster;
+  const names = { user: "ann", role: "admin", now: Date.now() as UnixMillis } as const;
+  const leaf = value(await issueClientCertificate(authority, names));
+  value(
+    await saveIdentity(join(HOME, "client"), "client", {
+      ...leaf,
+      caPem: authority.certificatePem,
+    }),
+  );
+  await nl(`context add prod --addr ${addresses} --data ${HOME}`);
+  await nl("context use prod");
+  for (const team of ["data", "web", "ops"]) await nl(`team set ${team} --members ann`);
+}, 60_000);
+afterAll(async () => {
+  await cluster.stop();
+  rmSync(HOME, { recursive: true });
+});
+
+test("switches between teams, and reuses a certificate until it has ended", async () => {
+  const { err } = await nl("team use data");
+  const first = await whoami();
+  await nl("team use web");
+  const other = await whoami();
+  await nl("team use data");
+  const again = await whoami();
+  await nl(`--context prod certs revoke ${first.id}`);
+  await nl("team use data");
+
+  expect(err).toBe("ann now acts as team:data; to return: nl context use prod\n");
+  expect(first).toMatchObject({ user: "team:data", person: "ann", role: "submitter" });
+  expect(other.user).toBe("team:web");
+  expect(again).toEqual(first);
+  expect((await whoami()).id).not.toBe(first.id);
+});
+
+test("reports a variable that keeps the team from being selected", async () => {
+  const { err } = await nl("team use data", { NL_CONTEXT: "prod" });
+
+  expect(err).toEndWith("to act as the team: export NL_CONTEXT=prod.data\n");
+});
+
+test("does not replace a context that the user added", async () => {
+  await nl("context add prod.ops");
+
+  expect((await nl("team use ops")).err).toContain("the context prod.ops exists");
+});
+
+test.each(["team set web --members ann", "user disable bea", "user rm bea", "team rm web"])(
+  "nl %s names the secrets to rotate",
+  async (line) => {
+    const admin = await cluster.client();
+    for (const name of ["web", "data"]) {
+      value(
+        await admin.setSecret({
+          name: `${name}-key`,
+          value: Buffer.from("x"),
+          users: [`team:${name}`],
+        }),
+      );
+    }
+    await nl("--context prod team set web --members ann,bea");
+
+    const { err } = await nl(`--context prod ${line}`);
+
+    expect(err).toContain(
+      "bea can no longer act as team:web\nrotate the secrets that they could read: web-key\n",
+    );
+  },
+);

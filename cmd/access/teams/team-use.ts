@@ -1,0 +1,88 @@
+import { existsSync } from "node:fs";
+import { mkdir } from "node:fs/promises";
+import { resolve } from "node:path";
+import type { Client } from "../../../engine/client/client.ts";
+import { isTeamName, teamUser } from "../../../engine/model/users/team-name.ts";
+import { command, valueFlag } from "../../cli/command.ts";
+import { nlFailure, orFail } from "../../cli/nl-failure.ts";
+import { asTyped } from "../../cli/program-name.ts";
+import { UsageError } from "../../cli/usage-error.ts";
+import type { CommandContext } from "../../cli/world.ts";
+import { hidingVariable } from "../../connection/contexts.ts";
+import { withClient } from "../../connection/with-client.ts";
+import {
+  certificateIn,
+  type Origin,
+  personalContext,
+  readOrigin,
+  saveTeamContext,
+  teamDirectory,
+} from "./team-context.ts";
+
+export const teamUse = command({
+  name: "use",
+  summary: "Create your certificate for a team, and make it the current context",
+  operation: "Access.UseTeam",
+  examples: ["nl team use data", "nl team use data --out ci-data"],
+  args: { out: valueFlag("DIR", "Write the certificate to this directory, and save no context") },
+  positionals: { name: "TEAM", min: 1, max: 1 },
+  ignoresContext: true,
+  async run(given, world) {
+    const team = given.first();
+    if (!isTeamName(team))
+      throw new UsageError(`"${team}" is not the name of a team`, "nl team ls");
+    const { invocation, ...personal } = personalContext(given, world);
+    const out = given.text("out");
+    await withClient({ invocation, world }, async (client) => {
+      if (out === null) return select(client, personal, { invocation, world });
+      if (existsSync(certificateIn(out).cert)) {
+        const hint = "specify another directory: --out DIR";
+        throw nlFailure("wrong_state", `${out} already contains a certificate`, hint);
+      }
+      await obtain(client, team, out);
+      world.out(`${resolve(out)}\n`);
+    });
+    return 0;
+  },
+});
+
+async function select(
+  client: Client,
+  personal: Omit<Origin, "serial">,
+  { invocation, world }: CommandContext,
+): Promise<void> {
+  const { env } = world;
+  const team = invocation.first();
+  const name = personal.name === "" ? team : `${personal.name}.${team}`;
+  const directory = teamDirectory(name, env);
+  const { user, shownId: serial } = orFail(await client.whoAmI());
+  const saved = {
+    invocation: invocation.with(new Map(Object.entries(certificateIn(directory)))),
+    world,
+  };
+  // Every certificate counts against the member's limit until it expires, years later.
+  const isValid =
+    readOrigin(name, env)?.serial === serial &&
+    (await withClient(saved, (asTeam) => asTeam.whoAmI()).catch(() => null))?.ok;
+  if (!isValid) await obtain(client, team, directory);
+  await saveTeamContext(name, { ...personal, serial }, world);
+  const hiding = hidingVariable(env);
+  const back = asTyped(`nl context use ${personal.name || "-"}`, env);
+  world.err(
+    hiding === undefined || env["NL_CONTEXT"] === name
+      ? `${user} now acts as ${teamUser(team)}; to return: ${hiding ? "unset NL_CONTEXT; " : ""}${back}\n`
+      : `${hiding} overrides the current context; to act as the team: export NL_CONTEXT=${name}\n`,
+  );
+}
+
+async function obtain(client: Client, team: string, directory: string): Promise<void> {
+  const { createKeyRequest } = await import(
+    "../../../engine/security/certificates/certificates.ts"
+  );
+  const files = await import("../../../engine/security/certificates/certificate-files.ts");
+  await mkdir(directory, { recursive: true, mode: 0o700 });
+  const { requestPem, keyPem } = await createKeyRequest();
+  const issued = orFail(await client.issueTeamCertificate(team, requestPem));
+  const saved = await files.saveIdentity(directory, "client", { ...issued, keyPem });
+  if (!saved.ok) throw nlFailure("refused", `cannot write ${saved.error.path}`);
+}

@@ -1,0 +1,33 @@
+import { teamUser } from "../../model/users/team-name.ts";
+import { mayAccess } from "../../security/ownership.ts";
+import type { Applying } from "../applying.ts";
+import type { Outcome } from "../command.ts";
+import type { LogCommand } from "../log-command.ts";
+import { SCHEDULE } from "../schedules/schedule.ts";
+import { revokeFormerMembers } from "./membership.ts";
+import { TEAM } from "./team.ts";
+
+type RemoveTeam = { readonly kind: "remove-team"; readonly name: string };
+
+export const REMOVE_TEAM: LogCommand<RemoveTeam, "removeTeam"> = {
+  kind: "remove-team",
+  wireCase: "removeTeam",
+  level: TEAM.level,
+  describe: ({ name }) => `remove team ${name}`,
+  apply: applyRemoveTeam,
+};
+
+/** A team with schedules stays, because they would go on running without an owner to repair them. */
+function applyRemoveTeam(applying: Applying, { name }: RemoveTeam): Outcome {
+  const { state } = applying;
+  if (!state.records(TEAM).has(name))
+    return { kind: "refused", rejection: { kind: "unknown-team", name } };
+  const owner = { principal: `user/${teamUser(name)}` };
+  const owned = [...state.records(SCHEDULE).values()].find((one) => mayAccess(owner, one));
+  if (owned !== undefined) {
+    return { kind: "refused", rejection: { kind: "team-has-schedules", name, id: owned.id } };
+  }
+  applying.remove(TEAM, name);
+  revokeFormerMembers(applying);
+  return applying.done();
+}
