@@ -8,6 +8,7 @@ import { type FieldWarning, valueWarnings } from "../../engine/documents/value-w
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { specBlobs } from "../../engine/model/job-fields/spec-blobs.ts";
 import type { ArraySpec, JobSpec } from "../../engine/model/job-spec.ts";
+import { UNDATED_MILLIS } from "../../engine/model/undated-files.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { credentialPaths } from "../connection/connect.ts";
 import { dataRoot } from "../data-root/data-root.ts";
@@ -34,12 +35,6 @@ export type StoredItems = Pick<ArraySpec, "count" | "items" | "itemsHash">;
 const INLINE_ITEMS_BYTES_MAX = 16 * 1024;
 
 const HASH = /^[0-9a-f]{64}$/;
-
-/**
- * A fixed time gives schedules and templates the same hash in every checkout. Zip cannot store
- * times before 1980.
- */
-const FIXED_MILLIS = Date.UTC(1980, 1, 1);
 
 /**
  * The uploads of one command. A spec names an upload by its hash, so each is packed first, and
@@ -72,7 +67,7 @@ export class Uploads {
     const root = dataRoot(invocation.text("data"), world.env);
     const { ca, cert } = credentialPaths(invocation, world, root);
     const { packUpload } = await import("./pack-upload.ts");
-    const times = this.#mode === "fixed-times" && { modifiedMillis: FIXED_MILLIS };
+    const times = this.#mode === "fixed-times" && { modifiedMillis: UNDATED_MILLIS };
     const options = { ...times, env: world.env, certificates: [ca, cert] };
     const packed = await packUpload(path, options);
     this.#hashes.set(path, packed.hash);

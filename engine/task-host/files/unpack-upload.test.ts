@@ -50,6 +50,16 @@ test.each(["--format=gnu", "--format=pax", "--format=ustar", "--gzip"])(
   },
 );
 
+test("files that were packed without their times all get the time of unpacking", async () => {
+  const archive = sh("head -c 700000 /dev/zero | tee a >b; tar -c --mtime=1980-02-01T00:00Z a b");
+  const before = Date.now();
+
+  expect(await unpack(archive)).toBe("");
+
+  expect(Math.round(statSync(unpacked("a")).mtimeMs)).toBeGreaterThanOrEqual(before);
+  expect(statSync(unpacked("b")).mtimeMs).toBe(statSync(unpacked("a")).mtimeMs);
+});
+
 test("entries after the padding of an archive are also unpacked", async () => {
   expect(await unpack(sh("touch a b; tar -c a; tar -c b"))).toBe("");
 

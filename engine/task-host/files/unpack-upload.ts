@@ -17,6 +17,7 @@ import { unreachable } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { isGzip, isZlibError } from "../../lib/tar-header.ts";
 import { UPLOADS_DIRECTORY } from "../../model/node/host-directories.ts";
+import { UNDATED_MILLIS } from "../../model/undated-files.ts";
 import { type Creation, type Ids, JobDirectory, JobPathError, pathError } from "./job-directory.ts";
 
 /** Relative to the task's directory. */
@@ -128,12 +129,15 @@ async function extractAll(
 ): Promise<string | null> {
   let subject = "the archive";
   let count = 0;
+  const nowSeconds = Date.now() / 1000;
   try {
     for await (const member of readTar(chunks)) {
       count += 1;
       if (count > MEMBERS_MAX) throw new JobPathError(`it has more than ${MEMBERS_MAX} entries`);
       subject = JSON.stringify(member.name.toString().slice(0, NAME_QUOTED_MAX));
-      await extract(member, directory, creation);
+      const isUndated = member.modifiedSeconds * 1000 === UNDATED_MILLIS;
+      const modifiedSeconds = isUndated ? nowSeconds : member.modifiedSeconds;
+      await extract({ ...member, modifiedSeconds }, directory, creation);
       subject = "the archive";
     }
     return null;
