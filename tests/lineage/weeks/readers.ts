@@ -67,6 +67,7 @@ function compareEntry(world: World, ledger: Ledger, entry: ScheduleFiring): void
   if (ledger.owed.delete(instant))
     expect("a time runs or waits", ["started", "waiting"].includes(outcome), true);
   if (run === undefined) {
+    if (state === "unknown" && mayHaveBeenBackfilled(world, ledger, instant)) return;
     expect("a time has started", outcome === "started", false);
     if (outcome === "skipped") expect("a skipped time has a reason", entry.detail !== "", true);
     return;
@@ -82,6 +83,10 @@ function compareEntry(world: World, ledger: Ledger, entry: ScheduleFiring): void
     expect("the jobs are stored", !entry.isExpired, isWhole);
   compareDetails(expect, entry, run);
 }
+
+/** A cluster without records does not know which times the deleted runs of a backfill had. */
+const mayHaveBeenBackfilled = ({ recordsSince }: World, { runs }: Ledger, at: number): boolean =>
+  at <= recordsSince && runs.values().some((run) => run.cause === "backfill" && run.mayBeUnknown);
 
 function compareDetails(expect: Expect, entry: ScheduleFiring, run: SeenRun): void {
   const { steps } = run.definition;

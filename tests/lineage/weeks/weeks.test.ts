@@ -43,6 +43,7 @@ test.each([
   ["a run was released before the upgrade, and starts after it", 13_166],
   ["a restore raises the level after a deleted backfill", 14_223],
   ["a queued manual run shares its date with another", 17_164],
+  ["a skipped time of an earlier definition is within a deleted backfill", 17_614],
 ])(
   "the answers are right when %s",
   async (_, seed) => {
