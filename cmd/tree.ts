@@ -196,8 +196,9 @@ export const tree: NlGroup = group(
         ls: async () => (await import("./secrets/secret-ls.ts")).secretLs,
         rm: async () => (await import("./secrets/secret-rm.ts")).secretRm,
       }),
-      notify: subGroup("notify", "Check webhooks, and set the receiver of node alerts", {
+      notify: subGroup("notify", "Check and set the receivers of notifications", {
         test: async () => (await import("./notifications/notify-test.ts")).notifyTest,
+        default: async () => (await import("./notifications/notify-default.ts")).notifyDefault,
         nodes: async () => (await import("./notifications/notify-nodes.ts")).notifyNodes,
       }),
       template: subGroup("template", "Manage job templates (nl submit --type)", {

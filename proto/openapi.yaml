@@ -1686,7 +1686,7 @@ paths:
       operationId: testNotification
       tags:
         - notifications
-      summary: Send a test notification to an allowed webhook or to the notification command
+      summary: Send a test notification to an allowed receiver
       parameters: []
       requestBody:
         required: false
@@ -3034,6 +3034,51 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+  /v1/notifications/default:
+    post:
+      operationId: setDefaultReceivers
+      tags:
+        - notifications
+      summary: "Replace the default receivers of the caller's schedules"
+      parameters: []
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/SetDefaultReceiversRequest"
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/SetDefaultReceiversResponse"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+    get:
+      operationId: getDefaultReceivers
+      tags:
+        - notifications
+      summary: "Get the default receivers of the caller's schedules; of a URL, only the host"
+      parameters: []
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/GetDefaultReceiversResponse"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
 components:
   securitySchemes:
     token:
@@ -3423,7 +3468,7 @@ components:
           description: Allow placeholders where an item or a parameter would run as code
           type: boolean
         notify:
-          description: "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)"
+          description: "Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`)"
           anyOf:
             - type: string
             - type: object
@@ -3445,6 +3490,12 @@ components:
                     - discord
                     - teams
                     - google-chat
+                output:
+                  anyOf:
+                    - type: boolean
+                    - type: integer
+                      minimum: -9007199254740991
+                      maximum: 9007199254740991
                 stderr:
                   anyOf:
                     - type: boolean
@@ -3479,6 +3530,12 @@ components:
                           - discord
                           - teams
                           - google-chat
+                      output:
+                        anyOf:
+                          - type: boolean
+                          - type: integer
+                            minimum: -9007199254740991
+                            maximum: 9007199254740991
                       stderr:
                         anyOf:
                           - type: boolean
@@ -4130,6 +4187,8 @@ components:
                 type: string
               stderr:
                 type: number
+              output:
+                type: number
             required:
               - to
               - when
@@ -4601,7 +4660,7 @@ components:
           description: Allow placeholders where an item or a parameter would run as code
           type: boolean
         notify:
-          description: "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)"
+          description: "Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`)"
           anyOf:
             - type: string
             - type: object
@@ -4623,6 +4682,12 @@ components:
                     - discord
                     - teams
                     - google-chat
+                output:
+                  anyOf:
+                    - type: boolean
+                    - type: integer
+                      minimum: -9007199254740991
+                      maximum: 9007199254740991
                 stderr:
                   anyOf:
                     - type: boolean
@@ -4657,6 +4722,12 @@ components:
                           - discord
                           - teams
                           - google-chat
+                      output:
+                        anyOf:
+                          - type: boolean
+                          - type: integer
+                            minimum: -9007199254740991
+                            maximum: 9007199254740991
                       stderr:
                         anyOf:
                           - type: boolean
@@ -5582,7 +5653,7 @@ components:
             - type: number
               const: 0
         notify:
-          description: "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)"
+          description: "Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`)"
           anyOf:
             - type: string
             - type: object
@@ -5608,6 +5679,13 @@ components:
                         - teams
                         - google-chat
                     - $ref: "#/components/schemas/Placeholder"
+                output:
+                  anyOf:
+                    - type: boolean
+                    - $ref: "#/components/schemas/Placeholder"
+                    - type: integer
+                      minimum: -9007199254740991
+                      maximum: 9007199254740991
                 stderr:
                   anyOf:
                     - type: boolean
@@ -5647,6 +5725,13 @@ components:
                               - teams
                               - google-chat
                           - $ref: "#/components/schemas/Placeholder"
+                      output:
+                        anyOf:
+                          - type: boolean
+                          - $ref: "#/components/schemas/Placeholder"
+                          - type: integer
+                            minimum: -9007199254740991
+                            maximum: 9007199254740991
                       stderr:
                         anyOf:
                           - type: boolean
@@ -6068,7 +6153,7 @@ components:
             - type: boolean
             - $ref: "#/components/schemas/Placeholder"
         notify:
-          description: "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)"
+          description: "Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`)"
           anyOf:
             - type: string
             - type: object
@@ -6094,6 +6179,13 @@ components:
                         - teams
                         - google-chat
                     - $ref: "#/components/schemas/Placeholder"
+                output:
+                  anyOf:
+                    - type: boolean
+                    - $ref: "#/components/schemas/Placeholder"
+                    - type: integer
+                      minimum: -9007199254740991
+                      maximum: 9007199254740991
                 stderr:
                   anyOf:
                     - type: boolean
@@ -6133,6 +6225,13 @@ components:
                               - teams
                               - google-chat
                           - $ref: "#/components/schemas/Placeholder"
+                      output:
+                        anyOf:
+                          - type: boolean
+                          - $ref: "#/components/schemas/Placeholder"
+                          - type: integer
+                            minimum: -9007199254740991
+                            maximum: 9007199254740991
                       stderr:
                         anyOf:
                           - type: boolean
@@ -8474,7 +8573,7 @@ components:
           description: Allow placeholders where an item or a parameter would run as code
           type: boolean
         notify:
-          description: "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)"
+          description: "Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`)"
           anyOf:
             - type: string
             - type: object
@@ -8500,6 +8599,13 @@ components:
                         - teams
                         - google-chat
                     - $ref: "#/components/schemas/Placeholder"
+                output:
+                  anyOf:
+                    - type: boolean
+                    - $ref: "#/components/schemas/Placeholder"
+                    - type: integer
+                      minimum: -9007199254740991
+                      maximum: 9007199254740991
                 stderr:
                   anyOf:
                     - type: boolean
@@ -8539,6 +8645,13 @@ components:
                               - teams
                               - google-chat
                           - $ref: "#/components/schemas/Placeholder"
+                      output:
+                        anyOf:
+                          - type: boolean
+                          - $ref: "#/components/schemas/Placeholder"
+                          - type: integer
+                            minimum: -9007199254740991
+                            maximum: 9007199254740991
                       stderr:
                         anyOf:
                           - type: boolean
@@ -9074,7 +9187,7 @@ components:
       properties:
         to:
           default: ""
-          description: "a URL, or command"
+          description: "a URL, secret:NAME, mailto:ADDRESS or command"
           type: string
         format:
           type: string
@@ -10672,7 +10785,7 @@ components:
             - type: boolean
             - $ref: "#/components/schemas/Placeholder"
         notify:
-          description: "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)"
+          description: "Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`)"
           anyOf:
             - type: string
             - type: object
@@ -10698,6 +10811,13 @@ components:
                         - teams
                         - google-chat
                     - $ref: "#/components/schemas/Placeholder"
+                output:
+                  anyOf:
+                    - type: boolean
+                    - $ref: "#/components/schemas/Placeholder"
+                    - type: integer
+                      minimum: -9007199254740991
+                      maximum: 9007199254740991
                 stderr:
                   anyOf:
                     - type: boolean
@@ -10737,6 +10857,13 @@ components:
                               - teams
                               - google-chat
                           - $ref: "#/components/schemas/Placeholder"
+                      output:
+                        anyOf:
+                          - type: boolean
+                          - $ref: "#/components/schemas/Placeholder"
+                          - type: integer
+                            minimum: -9007199254740991
+                            maximum: 9007199254740991
                       stderr:
                         anyOf:
                           - type: boolean
@@ -11358,7 +11485,7 @@ components:
       properties:
         to:
           default: ""
-          description: "a URL, or command"
+          description: "a URL, secret:NAME, mailto:ADDRESS or command"
           type: string
         format:
           type: string
@@ -11511,4 +11638,75 @@ components:
           type: number
       required:
         - index
+      additionalProperties: {}
+    SetDefaultReceiversRequest:
+      type: object
+      properties:
+        receivers:
+          type: array
+          items:
+            type: object
+            properties:
+              to:
+                default: ""
+                description: "a URL, secret:NAME, mailto:ADDRESS or command"
+                type: string
+              format:
+                type: string
+                enum:
+                  - json
+                  - slack
+                  - mattermost
+                  - discord
+                  - teams
+                  - google-chat
+              secret:
+                default: ""
+                description: the name of the secret that signs the request
+                type: string
+              output:
+                default: 0
+                type: integer
+                minimum: 0
+                maximum: 50
+                description: lines of output to include
+            additionalProperties: false
+      required:
+        - receivers
+      additionalProperties: false
+    SetDefaultReceiversResponse:
+      type: object
+      properties:
+        index:
+          type: number
+      required:
+        - index
+      additionalProperties: {}
+    GetDefaultReceiversResponse:
+      type: object
+      properties:
+        receivers:
+          type: array
+          items:
+            type: object
+            properties:
+              to:
+                type: string
+              format:
+                type: string
+              secret:
+                type: string
+              output:
+                type: integer
+                minimum: 0
+                maximum: 50
+                description: lines of output to include
+            required:
+              - to
+              - format
+              - secret
+              - output
+            additionalProperties: {}
+      required:
+        - receivers
       additionalProperties: {}

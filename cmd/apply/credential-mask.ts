@@ -12,7 +12,8 @@ const CREDENTIAL_FLAG = new RegExp(`^(?:-u|--user|--?[\\w-]{0,40}${NAME}[\\w-]{0
 const NAMED_FIELD = /(?:^|\.)(?:env|labels|files|parameters)\.(.+)$/s;
 const DECLARATION = /parameters\.\w+\.(?:type|required|description)$/;
 const URL_OR_BINARY = /(?:^|\.)(?:notify(?:\.to)?|base64)$/;
-const REFERENCE = /(?<!env|labels)(?:^|\.)(?:upload|items_hash|image|secrets)$/;
+const PUBLIC_RECEIVER = /^(?:command|secret:[\w.-]+)$/;
+const REFERENCE = /(?<!env|labels)(?:^|\.)(?:upload|items_hash|image|secrets|notify(?:\.to)?)$/;
 
 /** A reference to a variable is not a value. */
 const VALUE = `(?!["']?\\$)(?:(?:Bearer|Basic|token|ApiKey) +)?(?:"[^"\\n]*"|'[^'\\n]*'|[^\\s"'&;]+)`;
@@ -56,7 +57,7 @@ export function credentialMask(
   const texts = fields.flatMap(textsIn);
   const urls = texts.filter(([field]) => URL_OR_BINARY.test(field)).map(([, text]) => text);
   const isHidden = (field: string, text: string): boolean => {
-    if (URL_OR_BINARY.test(field)) return text !== "command";
+    if (URL_OR_BINARY.test(field)) return !PUBLIC_RECEIVER.test(text);
     const [, name = ""] = DECLARATION.test(field) ? [] : (NAMED_FIELD.exec(field) ?? []);
     // A parameter may be all or part of a notification URL.
     const parameter = /^NL_PARAM_|\.default$/.test(name) && text.length >= REPEATED_LENGTH_MIN;

@@ -15,7 +15,7 @@ export const notifyNodes = command({
     "nl notify nodes --off",
   ],
   args: { ...TARGET_ARGS, off: switchFlag("Remove the receiver") },
-  positionals: { name: "URL", min: 0, max: 1 },
+  positionals: { name: "RECEIVER", min: 0, max: 1 },
   run: usingClient(async (client, { invocation, world }) => {
     const [to] = invocation.positionals;
     const isOff = invocation.isSet("off");

@@ -14,14 +14,15 @@ export const TARGET_ARGS = {
 
 export const notifyTest = command({
   name: "test",
-  summary: 'Send a test message to a webhook, or with "command" to the notification command',
+  summary: 'Send a test message to a webhook URL, secret:NAME, mailto:ADDRESS or "command"',
   operation: "Notifications.TestNotification",
   examples: [
     "nl notify test https://hooks.example.com/x",
-    "nl notify test https://chat.example.com/hooks/x --format mattermost",
+    "nl notify test secret:chat-url --format mattermost",
+    "nl notify test mailto:data@example.com",
   ],
   args: TARGET_ARGS,
-  positionals: { name: "URL", min: 1, max: 1 },
+  positionals: { name: "RECEIVER", min: 1, max: 1 },
   run: usingClient(async (client, { invocation, world }) => {
     const request = {
       to: invocation.first(),

@@ -43,7 +43,10 @@ export const scheduleAdd = command({
   ],
   args: {
     ...TIMING_ARGS,
-    notify: valueFlag("URL", "Webhook to call when a run fails; may be repeated"),
+    notify: valueFlag(
+      "URL",
+      "Webhook, secret:NAME or mailto:ADDRESS for failed runs; may be repeated",
+    ),
     replace: switchFlag("Replace the schedule if it already exists"),
     ...FIELD_ARGS,
     ...TYPE_ARGS,

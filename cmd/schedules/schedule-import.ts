@@ -3,8 +3,12 @@ import { resolve } from "node:path";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { ownUser } from "../agent/settings/account-flags.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { NlFailure } from "../cli/nl-failure.ts";
 import { EXIT_FAILED, EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
+import type { World } from "../cli/world.ts";
+import { withClient } from "../connection/with-client.ts";
 import { withChange } from "../jobs/rerun.ts";
 import { inputName } from "../jobs/submit/locate-error.ts";
 import { readText } from "../jobs/submit/spec-file.ts";
@@ -17,7 +21,7 @@ import { runHere } from "./crontab/run-here.ts";
 
 export const scheduleImport = command({
   name: "import",
-  summary: "Convert crontabs to a file for nl apply, without contacting a cluster",
+  summary: "Convert crontabs to a file for nl apply",
   operation: "local",
   examples: [
     "crontab -l | nl schedule import --here - > jobs.yaml",
@@ -57,8 +61,10 @@ export const scheduleImport = command({
     }
     const isHere = invocation.isSet("here");
     const importer = { ...ownUser(), machine: hostname() };
+    const hasMail = crontabs.some(({ text }) => /^[ \t]*MAILTO\b.*@/m.test(text));
+    const mailDomains = hasMail ? await readMailDomains(invocation, world) : [];
     const items = crontabs.flatMap((crontab) => {
-      const read = readCrontab(crontab);
+      const read = readCrontab({ ...crontab, mailDomains });
       return isHere ? runHere(read, { path: resolve(crontab.file), importer }) : read;
     });
     const { schedules, yaml, rejected, warnings } = asSchedules(items, complete);
@@ -71,6 +77,19 @@ export const scheduleImport = command({
     return Object.keys(schedules).length === 0 ? EXIT_FAILED : EXIT_PARTLY_FAILED;
   },
 });
+
+/** Empty if no cluster responds: the import needs none, and reports each MAILTO that it ignores. */
+async function readMailDomains(given: Invocation, world: World): Promise<readonly string[]> {
+  const timeout = given.text("request-timeout") ?? "5s";
+  const invocation = given.with(new Map([["request-timeout", timeout]]));
+  try {
+    const read = await withClient({ invocation, world }, (client) => client.getMailDomains());
+    return read.ok ? read.value.domains : [];
+  } catch (error) {
+    if (error instanceof NlFailure) return [];
+    throw error;
+  }
+}
 
 const SANDBOXED = "these jobs run in a sandbox; to run them as cron does, add --here\n";
 

@@ -1,9 +1,15 @@
 import { clip } from "../lib/clean-text.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import type { JobId } from "../model/ids.ts";
-import { TO_COMMAND } from "../model/notifications/notification-settings.ts";
 import type { EndedJob } from "../model/notifications/notification-subject.ts";
-import type { FailedElement, Message, ReportedJob, SealedSecret } from "../platform/notifier.ts";
+import { TO_COMMAND, urlSecretOf } from "../model/notifications/receiver.ts";
+import type {
+  FailedElement,
+  Message,
+  ReportedJob,
+  SealedSecret,
+  TargetSecrets,
+} from "../platform/notifier.ts";
 import { mayStillUse } from "../state/access/owner-rights.ts";
 import { itemOf } from "../state/arrays/element-id.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
@@ -31,15 +37,15 @@ type Contents = readonly [NotificationContent, ...NotificationContent[]];
 /** One message for notifications with the same owner, target and kind of subject. */
 export function buildMessage(view: ClusterView, contents: Contents): Result<Message, string> {
   const [{ target, subject }] = contents;
-  const secret = secretOf(view, contents[0]);
-  if (!secret.ok) return secret;
+  const secrets = targetSecrets(view, contents[0]);
+  if (!secrets.ok) return secrets;
   const subjects = contents.map((content) => content.subject);
   const nodes = subjects.flatMap((one) => (one.kind === "node" ? one.alert : []));
   const budget = { lookups: LOOKUPS_MAX };
   return ok({
     ...target,
     event: EVENTS[subject.kind],
-    secret: secret.value,
+    ...secrets.value,
     cluster: view.clusterName,
     jobs: subjects.flatMap(({ job }) => (job === undefined ? [] : reported(view, job, budget))),
     alerts: subjects.flatMap((one) => (one.kind === "alert" ? one.alert : [])),
@@ -48,16 +54,24 @@ export function buildMessage(view: ClusterView, contents: Contents): Result<Mess
 }
 
 /** A target that has a secret gets a signed message or none. Only webhooks are signed. */
-export function secretOf(
+export function targetSecrets(
   view: ClusterView,
   content: NotificationContent,
-): Result<Message["secret"], string> {
-  const { to, secret: name } = content.target;
-  if (name === "" || to === TO_COMMAND) return ok(null);
-  const secret = view.records(SECRET).get(name);
-  return secret !== undefined && mayStillUse(view, secret, content)
-    ? ok({ name, sealed: secret.sealed, sealedBy: secret.sealedBy })
-    : err("its signing secret was removed, or the owner may no longer use it");
+): Result<TargetSecrets, string> {
+  const usable = (name: string): SealedSecret | null | undefined => {
+    if (name === "" || content.target.to === TO_COMMAND) return null;
+    const stored = view.records(SECRET).get(name);
+    if (stored === undefined || !mayStillUse(view, stored, content)) return undefined;
+    return { name, sealed: stored.sealed, sealedBy: stored.sealedBy };
+  };
+  const urlSecret = usable(urlSecretOf(content.target.to));
+  if (urlSecret === undefined) {
+    return err("the secret with its URL was removed, or the owner may no longer use it");
+  }
+  const secret = usable(content.target.secret);
+  return secret === undefined
+    ? err("its signing secret was removed, or the owner may no longer use it")
+    : ok({ secret, urlSecret });
 }
 
 type Budget = { lookups: number };

@@ -187,6 +187,19 @@ test("a notification waits while its owner may not use its secret, and is never 
   expect(cluster.failing).toEqual([]);
 });
 
+test("a URL is not taken from a secret that the owner may no longer use", () => {
+  const cluster = new NotifyingCluster();
+  const secret = { kind: "set-secret", name: "chat", sealed: "x", sealedBy: "ca" } as const;
+  cluster.run({ ...secret, users: ["test"], mayChangeAny: false });
+
+  cluster.end(1, [{ ...ON_FAILURE, to: "secret:chat" }]);
+  cluster.run({ ...secret, users: ["other"], mayChangeAny: false });
+  cluster.world.advance(3_000);
+
+  expect(cluster.sent).toEqual([]);
+  expect(cluster.failing).toMatchObject([{ host: "secret:chat", dropped: 0 }]);
+});
+
 test("the notifications of a disabled user are dropped", () => {
   const cluster = new NotifyingCluster();
   cluster.end(1, [{ to: HOOK, when: "failure", secret: "" }]);

@@ -1,5 +1,5 @@
 import { LIMITS } from "../model/limits.ts";
-import { TO_COMMAND } from "../model/notifications/notification-settings.ts";
+import { publicReceiverName } from "../model/notifications/receiver.ts";
 import { type DeliveryError, temporaryError } from "../platform/notifier.ts";
 import { ownerRights } from "../state/access/owner-rights.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
@@ -16,7 +16,7 @@ import {
 } from "../state/notifications/notification.ts";
 import { RECORD_DELIVERY, successfulDelivery } from "../state/notifications/record-delivery.ts";
 import type { Leadership } from "./leadership.ts";
-import { buildMessage, secretOf } from "./notification-message.ts";
+import { buildMessage, targetSecrets } from "./notification-message.ts";
 
 /** Jobs that finish within this time share one message. */
 const GATHER_MILLIS = 2_000;
@@ -158,7 +158,7 @@ export class NotifyDuty {
     else this.#backoffs.set(receiver, Math.min(backoffMillis * 2, RETRY_MILLIS_MAX));
 
     const { principal: owner, target } = content;
-    const host = target.to === TO_COMMAND ? TO_COMMAND : new URL(target.to).host;
+    const host = publicReceiverName(target.to);
     const failure = { owner, host, problem, dropped: ids.length };
     logger.log("warn", "cannot deliver a notification", { ...failure, againInMillis: pauseMillis });
     onDelivery?.("failed", batch.length - ids.length);
@@ -210,7 +210,8 @@ function mayJoin(view: ClusterView, batch: Batch, { content }: Pending): boolean
     first.subject.kind === content.subject.kind &&
     first.target.format === content.target.format &&
     first.target.stderr === content.target.stderr &&
+    first.target.output === content.target.output &&
     // Access to a secret also depends on when the job was submitted.
-    secretOf(view, first).ok === secretOf(view, content).ok
+    targetSecrets(view, first).ok === targetSecrets(view, content).ok
   );
 }

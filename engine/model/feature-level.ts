@@ -87,6 +87,9 @@ export const CURRENT_JOB_LEVEL = 9;
 /** From this level on, cluster events are stored, and every node can be diagnosed remotely. */
 export const EVENTS_LEVEL = 9;
 
+/** From this level on, there are email, secret and default receivers, and `output` in `notify`. */
+export const RECEIVERS_LEVEL = 9;
+
 /** From this level on, an attempt records a checksum of its streamed input. */
 export const RECEIVED_INPUT_LEVEL = 8;
 

@@ -1,3 +1,5 @@
+import { urlSecretOf } from "./notifications/receiver.ts";
+
 /** A job as the user specified it. Each field also has a row in `job-fields/job-fields.ts`. */
 export type JobSpec = {
   /** Display name; not unique. */
@@ -120,7 +122,7 @@ export type Placement = (typeof PLACEMENTS)[number];
 export const WHENS = ["success", "failure", "any"] as const;
 export type NotifyWhen = (typeof WHENS)[number];
 
-/** `to` is a webhook URL, or `command` for the node's notification command. */
+/** `to` is a webhook URL, `secret:NAME`, `mailto:ADDRESS` or `command`. */
 export type Notify = {
   readonly to: string;
   readonly when: NotifyWhen;
@@ -130,6 +132,8 @@ export type Notify = {
   readonly format?: string | undefined;
   /** How many of the last lines of standard error the message includes; absent = none. */
   readonly stderr?: number | undefined;
+  /** The same for standard output and standard error together. */
+  readonly output?: number | undefined;
 };
 
 export const CONDITIONS = [...WHENS, "not_failed"] as const;
@@ -232,8 +236,11 @@ export const DEFAULT_IMAGE = "alpine:latest";
 /** The names of all secrets that the job uses. */
 export const secretsOf = ({ secrets, notify }: Pick<JobSpec, "secrets" | "notify">) => [
   ...secrets.map(({ name }) => name),
-  ...notify.flatMap(({ secret }) => (secret === "" ? [] : secret)),
+  ...notify.flatMap(secretsOfTarget),
 ];
+
+export const secretsOfTarget = ({ to, secret }: Pick<Notify, "to" | "secret">): string[] =>
+  [urlSecretOf(to), secret].filter((name) => name !== "");
 
 /** Small enough that a log entry holds several specs. */
 export const COMMAND_BYTES_MAX = 64 * 1024;

@@ -49,6 +49,11 @@ export const LIMIT_ROWS = {
     counts: "Failing receivers of notifications",
     atLimit: EVICTS_FAIRLY,
   },
+  defaultReceivers: {
+    value: 2_000,
+    counts: "Owners with default receivers",
+    atLimit: "The oldest owner without schedules loses them",
+  },
   usageDays: {
     value: 10_000,
     counts: "Days of usage, of all users and of all labels",

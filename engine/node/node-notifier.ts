@@ -24,7 +24,7 @@ export function createNotifier(options: NotifierOptions): Notifier {
       config.proxyUrl ??
       ((isLoopback(httpAddress) && listeners.webAddress) || `https://${httpAddress}`),
     open: ({ name, ...sealed }) => listeners.vault.open(name, sealed),
-    readStderr: (request) => api().readStderr(request),
+    readExcerpt: (request) => api().readExcerpt(request),
     readChanges: (owner, ids) => api().readChanges(owner, ids),
     now: () => clock.now(),
   });

@@ -17,19 +17,19 @@ export function fitSummary(summary: Summary, layout: Layout): Summary {
   const { escape: escaped = (text) => text } = layout;
   const { url } = summary;
   const budget = layout.lengthMax - url.length - 2 * (FENCE.length + OMITTED.length + 2);
-  const errors = summary.stderr === "" ? [] : summary.stderr.split("\n");
-  const newestFirst = errors.reverse().map((line) => escaped(inertCode(line)));
-  const stderr = fitLines(newestFirst, budget / 2)
+  const output = summary.excerpt === "" ? [] : summary.excerpt.split("\n");
+  const newestFirst = output.reverse().map((line) => escaped(inertCode(line)));
+  const excerpt = fitLines(newestFirst, budget / 2)
     .reverse()
     .join("\n");
   const lines = summary.lines.map((line) => escaped(inertLine(line)));
-  return { lines: fitLines(lines, budget - stderr.length), stderr, url };
+  return { lines: fitLines(lines, budget - excerpt.length), excerpt, url };
 }
 
 /** The text for services that display Markdown or a dialect of it. */
 export function chatText(summary: Summary, layout: Layout): string {
-  const { lines, stderr, url } = fitSummary(summary, layout);
-  return [...lines, ...(stderr === "" ? [] : [FENCE, stderr, FENCE]), url].join("\n");
+  const { lines, excerpt, url } = fitSummary(summary, layout);
+  return [...lines, ...(excerpt === "" ? [] : [FENCE, excerpt, FENCE]), url].join("\n");
 }
 
 function fitLines(lines: readonly string[], budget: number): string[] {

@@ -22,7 +22,7 @@ function send(message: Message, stderr = ""): Promise<DeliveryError | null> {
     ownDashboard: () => dashboard,
     open: async () => err("there are no secrets"),
     readChanges: async () => new Map(),
-    readStderr: async ({ jobId, lines }) =>
+    readExcerpt: async ({ jobId, lines }) =>
       stderr.replace("JOB", jobId).split("\n").slice(-lines).join("\n"),
     now: () => 0 as UnixMillis,
   });
@@ -122,7 +122,7 @@ test.each(["discord", "teams", "google-chat"])("%s rejects the plain JSON", asyn
 });
 
 const jsonOf = (message: Message) =>
-  JSON.parse(bodyOf({ ...message, dashboard, stderrByJob: new Map(), changesByJob: new Map() }));
+  JSON.parse(bodyOf({ ...message, dashboard, excerptByJob: new Map(), changesByJob: new Map() }));
 
 test("the plain JSON keeps its released fields, and adds the context", () => {
   expect(jsonOf(sampleMessage("command", { jobs: [PARTITION] }))).toMatchObject({

@@ -60,7 +60,9 @@ function plainJson(summary: Summary, report: Report): object {
   };
 }
 
-function jobJson(job: ReportedJob, { dashboard, stderrByJob, changesByJob }: Report): object {
+function jobJson(job: ReportedJob, report: Report): object {
+  const { dashboard, excerptByJob, changesByJob } = report;
+  const excerpt = excerptByJob.get(job.id) ?? null;
   const { scheduled, flow, flowState, secrets: _, ...fields } = job;
   return {
     ...fields,
@@ -71,7 +73,7 @@ function jobJson(job: ReportedJob, { dashboard, stderrByJob, changesByJob }: Rep
     flow: flow && { id: flow.id, name: flow.name, state: flowState, timedOut: flow.timedOut },
     step: flow?.step ?? null,
     url: `${dashboard}/jobs/${job.id}`,
-    stderr: stderrByJob.get(job.id) ?? null,
+    ...(report.output ? { stderr: null, output: excerpt } : { stderr: excerpt }),
     changes: changesByJob.get(job.id)?.map(({ kind, count }) => ({ kind, count })) ?? null,
   };
 }
@@ -80,20 +82,20 @@ const isoTime = (millis: number): string => new Date(millis).toISOString();
 
 /** Unlike a TextBlock, a TextRun is not read as Markdown. */
 function adaptiveCard(summary: Summary): object {
-  const { lines, stderr, url } = fitSummary(summary, { lengthMax: LENGTH_MAX });
+  const { lines, excerpt, url } = fitSummary(summary, { lengthMax: LENGTH_MAX });
   const block = (text: string, style: object) => ({
     type: "RichTextBlock",
     spacing: "None",
     inlines: [{ type: "TextRun", text, ...style }],
   });
-  const errors = stderr.split("\n").filter((line) => line !== "");
+  const output = excerpt.split("\n").filter((line) => line !== "");
   const content = {
     $schema: "http://adaptivecards.io/schemas/adaptive-card.json",
     type: "AdaptiveCard",
     version: "1.2",
     body: [
       ...lines.map((line, i) => block(line, i === 0 ? { weight: "Bolder" } : {})),
-      ...errors.map((line) => block(line, { fontType: "Monospace" })),
+      ...output.map((line) => block(line, { fontType: "Monospace" })),
     ],
     actions: [{ type: "Action.OpenUrl", title: "Open the dashboard", url }],
   };

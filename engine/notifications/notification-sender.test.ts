@@ -31,11 +31,13 @@ const secretValue = (name: string): string =>
 
 const sender = new NotificationSender({
   settings: () => ({ hosts: ["127.0.0.1"], command: "test $(wc -c) -gt 50" }),
-  open: async ({ name }) =>
-    name === "gone" ? err("the secret gone cannot be opened") : ok(Buffer.from(secretValue(name))),
+  open: async ({ name, sealed }) =>
+    name === "gone"
+      ? err("the secret gone cannot be opened")
+      : ok(Buffer.from(name === "url" ? sealed : secretValue(name))),
   ownDashboard: () => "https://n1:7181",
   readChanges: async () => new Map(),
-  readStderr: async ({ mask }) => mask("denied: key of db"),
+  readExcerpt: async ({ mask }) => mask("denied: key of db"),
   now: () => 1_000 as UnixMillis,
 });
 
@@ -163,4 +165,16 @@ test("a job's text is left out once the secrets of a message exceed the budget",
     { stderr: null, detail: "", parameters: { text: "" } },
     { stderr: "denied: key of db", detail: "key of db" },
   ]);
+});
+
+test.each([
+  [`http://localhost:${server.port}/x`, "does not allow webhooks to the host in secret url"],
+  ["command", "must contain one http or https URL"],
+])("a secret that was changed is checked again at delivery (%#)", async (sealed, problem) => {
+  const urlSecret = { name: "url", sealed, sealedBy: "" };
+
+  const error = await deliver(sampleMessage("secret:url", { urlSecret }));
+
+  expect(error?.problem).toContain(problem);
+  expect(error?.problem).not.toContain("localhost");
 });

@@ -1,10 +1,12 @@
 import { createHmac } from "node:crypto";
+import { assert } from "../lib/assert.ts";
 import { ok, type Result } from "../lib/result.ts";
 import type { UnixMillis } from "../model/ids.ts";
 import { describeFetchError } from "../model/node/describe-fetch-error.ts";
 import type { Mask } from "../model/notifications/mask-values.ts";
 import { isDiscord } from "../model/notifications/notification-format.ts";
 import {
+  allowedSecretUrl,
   mayNotify,
   type NotificationSettings,
 } from "../model/notifications/notification-settings.ts";
@@ -18,24 +20,27 @@ import {
 import { bodyOf } from "./formats.ts";
 import { maskJob } from "./mask-job.ts";
 import { messageMasks } from "./message-masks.ts";
-import { failedFirst, type Report } from "./report.ts";
+import { failedFirst, type Report, summaryOf } from "./report.ts";
 import { runCommand } from "./run-command.ts";
 
 const TIMEOUT_MILLIS = 10_000;
+/** A mail server may scan a message before it responds, and a retry would send it twice. */
+const MAIL_TIMEOUT_MILLIS = 60_000;
 /** A client waits only 7 seconds for the result of a test. */
 const TEST_TIMEOUT_MILLIS = 5_000;
-/** Standard error is read for this many jobs of a message. */
-const STDERR_JOBS_MAX = 5;
+/** Output is read for this many jobs of a message. */
+const EXCERPT_JOBS_MAX = 5;
 /** The 4xx statuses that mean "try again": Request Timeout, Too Early and Too Many Requests. */
 const TEMPORARY_STATUSES: ReadonlySet<number> = new Set([408, 425, 429]);
 /** Without an API version in the URL, Discord may send `Retry-After` in milliseconds. */
 const DISCORD_PAUSE_MILLIS_MAX = 60_000;
 
-type StderrRequest = {
+type ExcerptRequest = {
   readonly jobId: string;
   /** The output is read only if the job still belongs to this user. */
   readonly owner: string;
   readonly lines: number;
+  readonly includesStdout: boolean;
   readonly mask: Mask;
 };
 
@@ -46,7 +51,7 @@ type NotificationOptions = {
   /** Returns the value of a secret. An error is one sentence. */
   readonly open: (secret: SealedSecret) => Promise<Result<Uint8Array, string>>;
   /** Empty if there is no output, or it cannot be read in time. */
-  readonly readStderr: (request: StderrRequest) => Promise<string>;
+  readonly readExcerpt: (request: ExcerptRequest) => Promise<string>;
   /** Without names. A job is left out if it has no earlier success, or none is found in time. */
   readonly readChanges: (owner: string, ids: readonly string[]) => Promise<Report["changesByJob"]>;
   readonly now: () => UnixMillis;
@@ -68,24 +73,54 @@ export class NotificationSender implements Notifier {
 
   async #send(message: Message): Promise<DeliveryError | null> {
     const settings = this.#options.settings();
-    const url = mayNotify(message.to, settings);
-    if (!url.ok) return temporaryError(url.error);
+    const to = await this.#resolve(message, settings);
+    if (!to.ok) return temporaryError(to.error);
+    const allowed = mayNotify(to.value, settings);
+    if (!allowed.ok) return temporaryError(allowed.error);
+    const receiver = allowed.value;
+    const report = await this.#report({ ...message, to: to.value }, settings);
+    const isTest = message.event === "test";
+    if (receiver.kind === "mail" && settings.mail !== undefined) {
+      const { sendMail } = await import("./send-mail.ts");
+      return sendMail(summaryOf(report), {
+        to: receiver.address,
+        settings: settings.mail,
+        timeoutMillis: isTest ? TEST_TIMEOUT_MILLIS : MAIL_TIMEOUT_MILLIS,
+      });
+    }
+    const timeoutMillis = isTest ? TEST_TIMEOUT_MILLIS : TIMEOUT_MILLIS;
+    if (receiver.kind === "webhook") return this.#post(report, receiver.url, timeoutMillis);
+    assert(receiver.kind === "command", "an allowed receiver has its secret or mail server");
+    const options = { timeoutMillis, capturesStderr: isTest };
+    return runCommand(settings.command ?? "", bodyOf(report), options);
+  }
+
+  /** Replaces `secret:NAME` with its URL. */
+  async #resolve(
+    { to, urlSecret }: Message,
+    settings: NotificationSettings,
+  ): Promise<Result<string, string>> {
+    if (!urlSecret) return ok(to);
+    const value = await this.#options.open(urlSecret);
+    return value.ok ? allowedSecretUrl(urlSecret.name, value.value, settings) : value;
+  }
+
+  async #report(message: Message, settings: NotificationSettings): Promise<Report> {
     const dashboard = settings.dashboardUrl ?? this.#options.ownDashboard();
     const masks = await messageMasks(message.jobs, this.#options.open);
     const jobs = message.jobs.map((job) => maskJob(job, masks.get(job.id) ?? null));
-    const [stderrByJob, changesByJob] = await Promise.all([
-      this.#readStderr(message, masks),
+    const [excerptByJob, changesByJob] = await Promise.all([
+      this.#readExcerpt(message, masks),
       this.#readChanges(message),
     ]);
-    const body = bodyOf({ ...message, jobs, dashboard, stderrByJob, changesByJob });
-    const isTest = message.event === "test";
-    const timeoutMillis = isTest ? TEST_TIMEOUT_MILLIS : TIMEOUT_MILLIS;
-    if (url.value === null) {
-      return runCommand(settings.command ?? "", body, { timeoutMillis, capturesStderr: isTest });
-    }
-    const signature = await this.#sign(message, body);
+    return { ...message, jobs, dashboard, excerptByJob, changesByJob };
+  }
+
+  async #post(report: Report, url: URL, timeoutMillis: number): Promise<DeliveryError | null> {
+    const body = bodyOf(report);
+    const signature = await this.#sign(report, body);
     if (!signature.ok) return temporaryError(signature.error);
-    const response = await fetch(url.value, {
+    const response = await fetch(url, {
       method: "POST",
       body,
       headers: { "content-type": "application/json", ...signature.value },
@@ -95,7 +130,7 @@ export class NotificationSender implements Notifier {
     await response.body?.cancel();
     if (response.ok) return null;
     const error = statusError(response, this.#options.now());
-    if (!isDiscord(message)) return error;
+    if (!isDiscord(report)) return error;
     return {
       ...error,
       retryAfterMillis: Math.min(error.retryAfterMillis, DISCORD_PAUSE_MILLIS_MAX),
@@ -103,15 +138,17 @@ export class NotificationSender implements Notifier {
   }
 
   /** An array has no output of its own, so that of its first failed element is read. */
-  async #readStderr(
-    { jobs, stderr: lines = 0 }: Message,
+  async #readExcerpt(
+    { jobs, stderr = 0, output = 0 }: Message,
     masks: ReadonlyMap<string, Mask | null>,
   ): Promise<ReadonlyMap<string, string>> {
-    const wanted = lines === 0 ? [] : failedFirst(jobs).slice(0, STDERR_JOBS_MAX);
+    const lines = output || stderr;
+    const wanted = lines === 0 ? [] : failedFirst(jobs).slice(0, EXCERPT_JOBS_MAX);
     const read = wanted.map(async ({ id, by: owner, failedElements }) => {
       const jobId = failedElements[0]?.id ?? id;
       const mask = masks.get(id);
-      const text = mask ? await this.#options.readStderr({ jobId, owner, lines, mask }) : "";
+      const request = { jobId, owner, lines, includesStdout: output > 0 };
+      const text = mask ? await this.#options.readExcerpt({ ...request, mask }) : "";
       return [id, text] as const;
     });
     return new Map((await Promise.all(read)).filter(([, text]) => text !== ""));

@@ -7,8 +7,8 @@ import type { FailedElement, Message, ReportedJob } from "../platform/notifier.t
 export type Report = Message & {
   /** The dashboard's URL, without a trailing slash. */
   readonly dashboard: string;
-  /** The last lines of standard error, by the id of the job or array. */
-  readonly stderrByJob: ReadonlyMap<string, string>;
+  /** The last lines of output, by the id of the job or array. */
+  readonly excerptByJob: ReadonlyMap<string, string>;
   /** What changed since the last success, for the failed jobs that have one. */
   readonly changesByJob: ReadonlyMap<string, readonly Change[]>;
 };
@@ -17,7 +17,7 @@ export type Report = Message & {
 export type Summary = {
   readonly lines: readonly string[];
   /** Of the first job that has any; empty if none has. */
-  readonly stderr: string;
+  readonly excerpt: string;
   readonly url: string;
 };
 
@@ -25,11 +25,11 @@ export type Summary = {
 const SUBJECTS_MAX = 10;
 
 export function summaryOf(report: Report): Summary {
-  const { cluster, stderrByJob } = report;
+  const { cluster, excerptByJob } = report;
   const alerts = [...report.alerts, ...(report.nodes ?? [])];
   const url = `${report.dashboard}${pathOf(report)}`;
   if (report.event === "test") {
-    return { lines: [`${cluster}: this is a test notification from nl`], stderr: "", url };
+    return { lines: [`${cluster}: this is a test notification from nl`], excerpt: "", url };
   }
   const jobs = failedFirst(report.jobs).slice(0, SUBJECTS_MAX);
   const lines = alerts.slice(0, SUBJECTS_MAX).map((alert) => {
@@ -43,11 +43,12 @@ export function summaryOf(report: Report): Summary {
   }
   const more = Math.max(report.jobs.length, alerts.length) - SUBJECTS_MAX;
   if (more > 0) lines.push(`${cluster}: and ${more} more`);
-  const job = jobs.find(({ id }) => stderrByJob.has(id));
-  if (job === undefined) return { lines, stderr: "", url };
+  const job = jobs.find(({ id }) => excerptByJob.has(id));
+  if (job === undefined) return { lines, excerpt: "", url };
   const [element] = job.failedElements;
-  lines.push(`stderr of ${job.name || "job"} (${(element ?? job).id}):`);
-  return { lines, stderr: stderrByJob.get(job.id) ?? "", url };
+  const source = report.output ? "output" : "stderr";
+  lines.push(`${source} of ${job.name || "job"} (${(element ?? job).id}):`);
+  return { lines, excerpt: excerptByJob.get(job.id) ?? "", url };
 }
 
 /** A failure is usually the cause of the cancellations that are reported with it. */

@@ -7,7 +7,7 @@ import type {
 } from "../model/notifications/notification-subject.ts";
 
 /** One request to a receiver. */
-export type Message = Pick<Notify, "to" | "format" | "stderr"> & {
+export type Message = Pick<Notify, "to" | "format" | "stderr" | "output"> & {
   readonly event:
     | "jobs.ended"
     | "schedules.alerted"
@@ -16,12 +16,16 @@ export type Message = Pick<Notify, "to" | "format" | "stderr"> & {
     | "test";
   /** The signing secret, as the cluster stores it; null = the target has none. */
   readonly secret: SealedSecret | null;
+  /** The secret that `to` names. */
+  readonly urlSecret?: SealedSecret | null;
   readonly cluster: string;
   readonly jobs: readonly ReportedJob[];
   readonly alerts: readonly ScheduleAlert[];
   /** Only for `nodes.alerted`. */
   readonly nodes?: readonly NodeAlert[];
 };
+
+export type TargetSecrets = Pick<Message, "secret" | "urlSecret">;
 
 export type SealedSecret = {
   readonly name: string;

@@ -96,10 +96,10 @@ const CUSTOM_PRINTERS: {
   result: (result, { resultFormat: format }) =>
     result === STDOUT_RESULT ? withoutEmpty({ from: "stdout", format }) : result,
   notify: (notify) =>
-    notify.map(({ to, when, format, stderr, secret }) =>
-      when === "failure" && secret === "" && (format ?? stderr) === undefined
+    notify.map(({ to, when, format, output, stderr, secret }) =>
+      when === "failure" && secret === "" && (format ?? output ?? stderr) === undefined
         ? to
-        : withoutEmpty({ to, when, format, stderr, secret }),
+        : withoutEmpty({ to, when, format, output, stderr, secret }),
     ),
   after: (after) => after.map(({ job, when }) => (when === "success" ? job : { job, when })),
   array: (array) =>

@@ -24,6 +24,7 @@ const CUSTOM_SCHEMAS: Readonly<Record<CustomKey, z.ZodType>> = {
       secret: text,
       format: text.optional(),
       stderr: number.optional(),
+      output: number.optional(),
     }),
   ),
   after: z.array(z.strictObject({ job: text, when: oneOf(CONDITIONS) })),

@@ -48,6 +48,7 @@ import { REGISTER_NODE } from "./nodes/register-node.ts";
 import { UNDRAIN_NODE } from "./nodes/undrain-node.ts";
 import { DROP_NOTIFICATIONS } from "./notifications/drop-notifications.ts";
 import { RECORD_DELIVERY } from "./notifications/record-delivery.ts";
+import { SET_DEFAULT_RECEIVERS } from "./notifications/set-default-receivers.ts";
 import { SET_QUOTA } from "./quotas/set-quota.ts";
 import { SET_RESOURCE } from "./resources/set-resource.ts";
 import { MAINTAIN_RUNS } from "./runs/maintain-runs.ts";
@@ -95,6 +96,7 @@ export const COMMANDS = {
   timeOutFlow: TIME_OUT_FLOW,
 
   dropNotices: DROP_NOTIFICATIONS,
+  setDefaultReceivers: SET_DEFAULT_RECEIVERS,
   recordDelivery: RECORD_DELIVERY,
 
   putSchedule: PUT_SCHEDULE,

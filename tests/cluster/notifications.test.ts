@@ -2,13 +2,15 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { existsSync, writeFileSync } from "node:fs";
 import { value } from "../../engine/api/testing/live-cluster.ts";
 import { startChatReceiver } from "../../engine/notifications/testing/chat-receiver.ts";
+import { startMailServer } from "../../engine/notifications/testing/mail-server.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { until } from "./harness/until.ts";
 
 const lab = new Lab();
 const chat = startChatReceiver();
-afterAll(() => Promise.all([lab.close(), chat.stop()]));
+const mail = await startMailServer({ login: "nl:swordfish" });
+afterAll(() => Promise.all([lab.close(), chat.stop(), mail.stop()]));
 
 const LIMIT_MILLIS = 120_000;
 let cluster: LocalCluster;
@@ -40,7 +42,14 @@ beforeAll(async () => {
     NL_CONFIG: lab.path("node.yaml"),
     NL_NOTIFY_COMMAND: "echo no relay >&2; exit 3",
     HTTP_PROXY: proxy,
+    NL_NOTIFY_SMTP: mail.url,
+    NL_NOTIFY_SMTP_USER: "nl",
+    NL_NOTIFY_SMTP_PASSWORD_FILE: lab.path("password"),
+    NL_NOTIFY_FROM: "nl@example.com",
+    NL_NOTIFY_DOMAIN: "example.com",
+    NODE_EXTRA_CA_CERTS: lab.path("mail-ca.pem"),
   };
+  writeFileSync(env.NODE_EXTRA_CA_CERTS, mail.caPem);
   expect((await cluster.nl(up, { env })).code).toBe(0);
 }, LIMIT_MILLIS);
 
@@ -193,6 +202,69 @@ test(
     expect(text.match(/\w+ \(failing\)/g)).toEqual(["alert (failing)", "resolved (failing)"]);
     expect(text.match(/failed: exit code 1/g)).toHaveLength(1);
     expect(text).toContain("cat: ");
+  },
+  LIMIT_MILLIS,
+);
+
+test(
+  "email needs the right password and an allowed domain",
+  async () => {
+    writeFileSync(lab.path("password"), "wrong\n");
+    const wrong = await nl("notify test mailto:ann@example.com");
+    writeFileSync(lab.path("password"), "swordfish\n");
+    const foreign = await nl("notify test mailto:ann@badexample.com");
+    const right = await nl("notify test mailto:ann@example.com");
+
+    expect(wrong.stderr).toContain("rejected the user name or password with status 535");
+    expect(wrong.stderr).not.toContain("private text");
+    expect(foreign.stderr).toContain("does not allow email to badexample.com");
+    expect(right.stdout).toMatch(/delivered +email/);
+    expect(mail.received.splice(0)).toMatchObject([{ isEncrypted: true }]);
+  },
+  LIMIT_MILLIS,
+);
+
+test(
+  "default receivers get a mail and a chat message with standard output, and the URL stays secret",
+  async () => {
+    const jobs = { check: { run: "echo 1 test failed; exit 1" }, load: { run: "true" } };
+    const schedules = { dbt: { every: "24h", jobs } };
+    writeFileSync(lab.path("dbt.yaml"), JSON.stringify({ schedules }));
+    await nl("apply -f dbt.yaml");
+    await cluster.nl(["secret", "set", "chat"], { stdin: `${chat.url}slack?hidden-token\n` });
+    const receivers = "secret:chat mailto:data@example.com --format slack --output-lines 5";
+    expect(await nl(`notify default ${receivers}`)).toMatchObject({ code: 0 });
+    chat.displayed.length = 0;
+
+    await nl("schedule run dbt");
+    const text = await until("a message arrives", () => chat.displayed[0] ?? null);
+    const email = await until("a mail arrives", () => mail.received[0] ?? null);
+
+    expect(text).toContain("\n1 test failed\n");
+    expect(email.text).toContain("\n1 test failed\n");
+    expect(email.subject).toMatch(/^dev: check \(\w+\) failed: exit code 1$/);
+    const filesWith = (word: string) => Bun.$`grep -rls ${word} ${lab.path("")}`.nothrow().text();
+    expect(await filesWith("secret:chat")).not.toBe("");
+    expect(await filesWith("hidden-token")).toBe("");
+  },
+  LIMIT_MILLIS,
+);
+
+test(
+  "an import converts each MAILTO that the cluster can deliver to, and reports the others",
+  async () => {
+    const values = ["a@example.com, b@example.com", '""', "a@example.com,a@example.org"];
+    const stdin = values.map((value, i) => `MAILTO=${value}\n@daily ./job${i}\n`).join("");
+
+    const { stdout, stderr } = await cluster.nl("schedule import -o json -".split(" "), { stdin });
+
+    const schedules = Object.values<{ notify?: unknown }>(JSON.parse(stdout).schedules);
+    expect(schedules.map(({ notify }) => notify)).toEqual([
+      ["a", "b"].map((user) => ({ to: `mailto:${user}@example.com`, output: 50 })),
+      undefined,
+      undefined,
+    ]);
+    expect(stderr.match(/line \d(?=: MAILTO.* is ignored)/g)).toEqual(["line 5"]);
   },
   LIMIT_MILLIS,
 );

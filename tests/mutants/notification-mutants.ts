@@ -22,7 +22,7 @@ export const NOTIFICATION_MUTANTS: readonly Mutant[] = [
   mutant("W3", "a message is sent unsigned when its secret is unavailable", {
     file: "engine/leader/notification-message.ts",
     find: 'err("its signing secret was removed, or the owner may no longer use it")',
-    replace: "ok(null)",
+    replace: "ok({ secret: null, urlSecret })",
   }),
   mutant("W4", "a rejected message is retried", {
     file: "engine/leader/notify.ts",

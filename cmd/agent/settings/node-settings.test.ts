@@ -292,3 +292,28 @@ test("accepts every recipe for single sign-on in the manual", async () => {
 
   expect(printed).toEqual(["", "", "", "", ""]);
 });
+
+const MAIL = "notify-from: nl@example.com\nnotify-domain: [Example.com]\n";
+
+test("mail settings are read from the file", async () => {
+  const file = `${MAIL}notify-smtp: smtps://mail\nnotify-smtp-user: nl\nnotify-smtp-password-file: /p\n`;
+
+  expect((await settled({ file })).config?.notifications.mail).toMatchObject({
+    host: "mail",
+    port: 465,
+    login: { user: "nl", passwordFile: "/p" },
+    domains: ["example.com"],
+  });
+});
+
+test.each([
+  [`${MAIL}notify-smtp: smtp://nl:swordfish@mail`, "must have no login"],
+  [`${MAIL}notify-smtp: smtp://mail\nnotify-smtp-user: nl`, "require each other"],
+  ["notify-smtp: smtp://mail", "notify-from"],
+  [MAIL, "notify-smtp"],
+])("incomplete mail settings are rejected: %j", async (file, error) => {
+  const { printed } = await settled({ file });
+
+  expect(printed).toContain(error);
+  expect(printed).not.toContain("swordfish");
+});

@@ -1,6 +1,7 @@
 import type { NotificationSettings } from "../../../engine/model/notifications/notification-settings.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
+import { mailFlags } from "./mail-flags.ts";
 import { urlFlag } from "./url-flag.ts";
 
 const HOST = /^(?:\*\.)?[A-Za-z0-9](?:[A-Za-z0-9.:-]*[A-Za-z0-9])?$|^\[[0-9a-f:]+\]$/;
@@ -12,9 +13,11 @@ export function notificationFlags(given: Invocation): NotificationSettings {
     throw new UsageError(`--notify-host must be a host name, not "${wrong}"`, "hooks.example.com");
   }
   const url = urlFlag(given, "dashboard-url");
+  const mail = mailFlags(given);
   return {
     hosts: hosts.map((host) => host.toLowerCase()),
     command: given.text("notify-command"),
     ...(url !== null && { dashboardUrl: url }),
+    ...(mail !== null && { mail }),
   };
 }

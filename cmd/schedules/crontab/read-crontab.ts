@@ -1,8 +1,9 @@
 import { resolve } from "node:path";
+import { mailTargets } from "./mail-targets.ts";
 import { type CrontabEntry, readLine } from "./read-line.ts";
 import { isWrapperOrBuiltin } from "./schedule-name.ts";
 import { userColumnOf } from "./user-column.ts";
-import { type Settings, suggestAlternative, withVariable } from "./variables.ts";
+import { type Settings, suggestAlternative, type Variable, withVariable } from "./variables.ts";
 
 export type Crontab = {
   /** The file name to use in errors. */
@@ -12,6 +13,8 @@ export type Crontab = {
   readonly hasUsers: boolean | null;
   /** The time zone that cron uses. */
   readonly timezone: string;
+  /** The domains that the cluster can send email to. */
+  readonly mailDomains?: readonly string[];
 };
 
 export type Fields = Readonly<Record<string, unknown>>;
@@ -53,8 +56,9 @@ const IGNORED_FILE = /\/cron\.d\/[^/]*[^\w/-][^/]*$/;
 const warnings = (where: string, messages: readonly string[]): readonly Item[] =>
   messages.filter(Boolean).map((message) => ({ kind: "warning", where, message }));
 
-function readLines({ file, text, timezone }: Crontab, isOfSystem: boolean): readonly Item[] {
-  let settings: Settings = { env: {}, written: {}, shell: "/bin/sh", timezone };
+function readLines(crontab: Crontab, isOfSystem: boolean): readonly Item[] {
+  const { file, text, timezone, mailDomains = [] } = crontab;
+  let settings: Settings = { env: {}, written: {}, shell: "/bin/sh", timezone, mailDomains };
   return withoutManual(text)
     .split("\n")
     .flatMap((line, at): readonly Item[] => {
@@ -65,15 +69,9 @@ function readLines({ file, text, timezone }: Crontab, isOfSystem: boolean): read
           return [read];
         case "error":
           return [{ ...source, ...read }];
-        case "variable": {
-          const instead = suggestAlternative(read);
+        case "variable":
           settings = withVariable(settings, read);
-          if (read.name === "TZ" && read.value !== settings.timezone) {
-            return warnings(source.where, [TZ_WARNING]);
-          }
-          const message = `${source.written} is ignored: ${instead}`;
-          return instead === "" ? [] : warnings(source.where, [message]);
-        }
+          return warnings(source.where, [variableWarning(read, source, settings)]);
         case "entry": {
           const { kind, user, command } = read;
           const fields = scheduleFields(read, settings);
@@ -87,6 +85,15 @@ function readLines({ file, text, timezone }: Crontab, isOfSystem: boolean): read
     });
 }
 
+function variableWarning(variable: Variable, source: SourceLine, settings: Settings): string {
+  const { name, value } = variable;
+  if (name === "TZ" && value !== settings.timezone) return TZ_WARNING;
+  if (name === "MAILTO" && mailTargets(value, settings.mailDomains).length > 0) return MAIL_WARNING;
+  const instead = suggestAlternative(variable);
+  return instead === "" ? "" : `${source.written} is ignored: ${instead}`;
+}
+
+const MAIL_WARNING = "MAILTO gets the output of failed runs only (nl help email)";
 const TZ_WARNING = "TZ applies to the commands, not to their start times; for those, set CRON_TZ";
 
 /** Programs that are given text after `%` on purpose. Elsewhere it is usually a mistake. */
@@ -111,6 +118,7 @@ const MANUAL =
 
 function scheduleFields(entry: CrontabEntry, settings: Settings): Fields {
   const { env, timezone } = settings;
+  const notify = mailTargets(settings.written["MAILTO"] ?? "", settings.mailDomains);
   const command = inForeground(entry.command);
   return {
     cron: entry.when,
@@ -118,6 +126,7 @@ function scheduleFields(entry: CrontabEntry, settings: Settings): Fields {
     ...(Object.keys(env).length === 0 ? {} : { env }),
     ...linesFor(settings, command),
     ...(entry.input ? { stdin: entry.input } : {}),
+    ...(notify.length === 0 ? {} : { notify }),
     // The command was written for the host's programs, not for those of an image.
     driver: "process",
   };

@@ -5,13 +5,15 @@ export type Settings = {
   readonly written: Readonly<Record<string, string>>;
   readonly shell: string;
   readonly timezone: string;
+  readonly mailDomains: readonly string[];
 };
 
-type Variable = { readonly name: string; readonly value: string };
+export type Variable = { readonly name: string; readonly value: string };
 
 /** Variables with a special meaning to cron, and nl's alternative to each. */
 const INSTEAD: Readonly<Record<string, string>> = {
-  MAILTO: "nl does not send mail: use `notify:` for failure notifications (nl help notifications)",
+  MAILTO:
+    "nl does not send mail there unless a running cluster allows it (nl help email): use `notify:` for failure notifications",
   HOME: "a job starts in its own directory: set another with `workdir:`, mount it with `volumes:`",
   RANDOM_DELAY: "use `jitter:` to randomize a schedule's start times",
 };

@@ -25,7 +25,7 @@ import { Objects, PASSWORD } from "../testing/user-objects.ts";
 const PLAIN_FIELDS =
   `command cron cursor driver entrypoint gpus image items labels message network node_id note
   on_lost overlap path placement prefer pull request_pem require result role search signal since_revision
-  states stdin timezone variable when workdir artifacts devices content source target to
+  states stdin timezone variable when workdir artifacts devices content source target
   format here machine umask given_limits explicit reserve result_format description approve verify`.split(
     /\s+/,
   );
@@ -42,6 +42,8 @@ const PLAIN_PATHS = [
   /^Jobs\.PutUpload patch\.base$/,
   // Membership decides, not a role: `team-model.test.ts`.
   /^Access\.UseTeam team$/,
+  // A date, or a receiver. For `secret:NAME`: `engine/api/notifications/receivers.test.ts`.
+  /[. ]to$/,
   // Named resources and nodes have no owner.
   /^Shares\.SetResource /,
   /^Cluster\.ListMembers former_node_id$/,
@@ -102,7 +104,7 @@ describe.each([ACCESS_LEVEL - 1, FEATURE_LEVEL])("at feature level %d", (holdLev
       holdLevel === FEATURE_LEVEL ||
       !(
         /^options\.|\.triggers\.|items_(from|hash)$/.test(field) ||
-        /(Approve|Reject|Debug)Job$|CancelWaitingRun$|GetRun$/.test(rpc.path)
+        /(Approve|Reject|Debug)Job$|CancelWaitingRun$|GetRun$|DefaultReceivers$/.test(rpc.path)
       ),
   );
 

@@ -16,6 +16,7 @@ import type { Submitter } from "../access/as-owner.ts";
 import { defaultsFor } from "../defaults/fill-defaults.ts";
 import { admitSpec } from "../jobs/submit/admit-spec.ts";
 import { ENTRY_SPEC_BYTES_MAX, rejectNotified } from "../jobs/submit/submit-job.ts";
+import { rejectSecretUrls, targetsWithSecrets } from "../notifications/admit-target.ts";
 import { authorOf } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
@@ -54,6 +55,9 @@ export async function proposeFlow(
 ): Submitting {
   const excess = rejectEntrySize(flow);
   if (excess !== null) return err(excess);
+  const targets = flow.jobs.flatMap(targetsWithSecrets);
+  const undeliverable = targets.length > 0 && (await rejectSecretUrls(context, caller, targets));
+  if (undeliverable) return err(undeliverable);
   const rejectIds = () =>
     rejectFlowIds(context.replica.view, authorOf(caller.principal), idsOf(flow));
   const taken = rejectIds();

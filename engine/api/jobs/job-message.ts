@@ -4,6 +4,7 @@ import type {
   Job as JobMessage,
 } from "../../../proto/gen/nl/v1/jobs.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
+import { parseReceiver } from "../../model/notifications/receiver.ts";
 import { REDACTED, redactDetail } from "../../model/redacted.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
 import { elementSpec } from "../../records/element-spec.ts";
@@ -74,8 +75,9 @@ const hiddenUpload = ({ upload }: SpecMessage): string => (upload === "" ? "" : 
 
 /** Only the origin stays: the rest of a webhook address is often a password. */
 export function hideAddress(to: string): string {
-  if (to === "command") return to;
-  return URL.canParse(to) ? `${new URL(to).origin}/${REDACTED}` : REDACTED;
+  const receiver = parseReceiver(to);
+  if (receiver?.kind === "command" || receiver?.kind === "secret") return to;
+  return receiver?.kind === "webhook" ? `${receiver.url.origin}/${REDACTED}` : REDACTED;
 }
 
 /** A job without its attempts. */

@@ -1,39 +1,81 @@
+import { Notify as NotifyMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { checkNotify } from "../../documents/jobs/relation-rules.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { failWith, type NlError } from "../../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { Notify } from "../../model/job-spec.ts";
-import { mayNotify } from "../../model/notifications/notification-settings.ts";
-import type { Message } from "../../platform/notifier.ts";
+import { formatOfTarget } from "../../model/notifications/notification-format.ts";
+import { allowedSecretUrl, mayNotify } from "../../model/notifications/notification-settings.ts";
+import { urlSecretOf } from "../../model/notifications/receiver.ts";
+import type { SealedSecret, TargetSecrets } from "../../platform/notifier.ts";
+import type { SubmittedJob } from "../../state/command.ts";
+import { SPEC_FIELD, wireFields } from "../../state/jobs/spec-wire-fields.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import { isUserOf, SECRET } from "../../state/secrets/secret.ts";
 import { authorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
 
-/** Checks that the caller may notify this receiver, and returns it with its signing secret. */
-export function admitTarget(
+type Admitted = {
+  readonly secrets: TargetSecrets;
+  /** `email`, or the format of the webhook's body. */
+  readonly format: string;
+};
+
+/** Checks that the caller may notify this receiver. */
+export async function admitTarget(
   context: ApiContext,
   caller: Caller,
-  request: Readonly<Record<"to" | "format" | "secret", string>>,
-): Result<{ readonly target: Notify; readonly secret: Message["secret"] }, NlError> {
-  const { to, format } = request;
-  const target: Notify = { to, when: "any", secret: request.secret, format: format || undefined };
+  target: Notify,
+): Promise<Result<Admitted, NlError>> {
   const invalid = checkNotify({ notify: [target] });
   if (invalid !== null) {
     return failWith("invalid_argument", `${invalid.field}: ${invalid.message}`, invalid.suggestion);
   }
   const secret = secretFor(context, caller, target.secret);
   if (!secret.ok) return secret;
-  const allowed = mayNotify(to, context.notifications());
+  const urlSecret = secretFor(context, caller, urlSecretOf(target.to));
+  if (!urlSecret.ok) return urlSecret;
+  const to = urlSecret.value === null ? ok(target.to) : await openUrl(context, urlSecret.value);
+  if (!to.ok) return failWith("invalid_argument", to.error);
+  const allowed = mayNotify(to.value, context.notifications());
   if (!allowed.ok) return failWith("invalid_argument", allowed.error);
-  return ok({ target, secret: secret.value });
+  const isMail = allowed.value.kind === "mail";
+  return ok({
+    secrets: { secret: secret.value, urlSecret: urlSecret.value },
+    format: isMail ? "email" : formatOfTarget({ ...target, to: to.value }),
+  });
+}
+
+/** Checks the URLs in secrets. A secret that the caller cannot use is left for apply to reject. */
+export async function rejectSecretUrls(
+  context: ApiContext,
+  caller: Caller,
+  targets: readonly Pick<Notify, "to">[],
+): Promise<NlError | null> {
+  for (const name of new Set(targets.map(({ to }) => urlSecretOf(to)))) {
+    const secret = secretFor(context, caller, name);
+    const url = secret.ok && secret.value !== null ? await openUrl(context, secret.value) : null;
+    if (url?.ok === false) return nlError("invalid_spec", `notify: ${url.error}`);
+  }
+  return null;
+}
+
+/** Without decoding the rest of the spec. Empty for a job without secrets. */
+export const targetsWithSecrets = ({ spec, secrets = [] }: SubmittedJob): NotifyMessage[] =>
+  secrets.length === 0
+    ? []
+    : wireFields(spec, SPEC_FIELD.notify).map((bytes) => NotifyMessage.decode(bytes));
+
+async function openUrl(context: ApiContext, secret: SealedSecret): Promise<Result<string, string>> {
+  const value = await context.vault.open(secret.name, secret);
+  return value.ok ? allowedSecretUrl(secret.name, value.value, context.notifications()) : value;
 }
 
 function secretFor(
   { replica }: ApiContext,
   caller: Caller,
   name: string,
-): Result<Message["secret"], NlError> {
+): Result<SealedSecret | null, NlError> {
   if (name === "") return ok(null);
   const secret = replica.view.records(SECRET).get(name);
   if (secret === undefined) return err(rejectionError({ kind: "unknown-secret", name }));

@@ -1,9 +1,10 @@
 import { err, ok } from "../../lib/result.ts";
-import { TO_COMMAND } from "../../model/notifications/notification-settings.ts";
+import { receiverName } from "../../model/notifications/receiver.ts";
 import { ownerRights } from "../../state/access/owner-rights.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { nodeReceiver } from "../../state/events/node-receiver.ts";
 import { SET_NODE_RECEIVER } from "../../state/events/set-node-receiver.ts";
+import { targetOf } from "../../state/notifications/default-receivers.ts";
 import { needsLevel } from "../access/errors.ts";
 import { type Handler, withView } from "../operations/handler.ts";
 import { proposeOne } from "../pipeline/propose.ts";
@@ -12,7 +13,8 @@ import { admitTarget } from "./admit-target.ts";
 export const setNodeReceiver: Handler<"setNodeReceiver"> = async (context, caller, request) => {
   const tooOld = needsLevel(context.replica.view, "a receiver of node alerts", SET_NODE_RECEIVER);
   if (tooOld !== null) return err(tooOld);
-  const admitted = request.to === "" ? null : admitTarget(context, caller, request);
+  const target = targetOf({ ...request, output: 0 });
+  const admitted = request.to === "" ? null : await admitTarget(context, caller, target);
   if (admitted?.ok === false) return admitted;
   return proposeOne(context, caller, {
     body: { kind: "set-node-receiver", ...request },
@@ -22,8 +24,7 @@ export const setNodeReceiver: Handler<"setNodeReceiver"> = async (context, calle
 
 export const getNodeReceiver = withView<"getNodeReceiver">(({ view }) => {
   const { to = "", format = "", secret = "", principal = "" } = nodeReceiver(view) ?? {};
-  const host = to === "" || to === TO_COMMAND ? to : new URL(to).host;
-  return ok({ host, format, secret, principal });
+  return ok({ host: receiverName(to), format, secret, principal });
 });
 
 /** The leader drops such notifications, which would otherwise go unnoticed. */

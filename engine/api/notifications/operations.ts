@@ -1,23 +1,35 @@
 import { z } from "zod";
 import { NotificationsService } from "../../../proto/gen/nl/v1/notifications.ts";
+import { EXCERPT_LINES_MAX } from "../../documents/jobs/relation-rules.ts";
+import { ok } from "../../lib/result.ts";
+import { RECEIVERS_LEVEL } from "../../model/feature-level.ts";
 import { NOTIFICATION_FORMATS } from "../../model/notifications/notification-format.ts";
 import { done } from "../../records/cluster-schema.ts";
 import { idempotentWrite, type Operation, read, write } from "../operations/declare.ts";
 import { ADMINS, SUBMITTERS } from "../operations/grants.ts";
+import { withView } from "../operations/handler.ts";
+import { getDefaultReceivers, setDefaultReceivers } from "./default-receivers.ts";
 import { getNodeReceiver, setNodeReceiver } from "./node-receiver.ts";
 import { testNotification } from "./test-notification.ts";
 
 const target = z.strictObject({
-  to: z.string().default("").describe("a URL, or command"),
+  to: z.string().default("").describe("a URL, secret:NAME, mailto:ADDRESS or command"),
   format: z.enum(NOTIFICATION_FORMATS).optional(),
   secret: z.string().default("").describe("the name of the secret that signs the request"),
+});
+
+const outputLines = z.int().min(0).max(EXCERPT_LINES_MAX).describe("lines of output to include");
+
+const getMailDomains = withView<"getMailDomains">(({ view, context }) => {
+  const { domains = [] } = context.notifications().mail ?? {};
+  return ok({ domains: view.featureLevel < RECEIVERS_LEVEL ? [] : [...domains] });
 });
 
 export const NOTIFICATION_OPERATIONS: readonly Operation[] = [
   write(NotificationsService.testNotification, testNotification, {
     roles: SUBMITTERS,
     route: "POST /v1/notifications/test",
-    summary: "Send a test notification to an allowed webhook or to the notification command",
+    summary: "Send a test notification to an allowed receiver",
     body: target,
     request: ({ body }) => ({ ...body, format: body.format ?? "" }),
     response: z.looseObject({ format: z.string(), nodeId: z.string() }),
@@ -41,4 +53,25 @@ export const NOTIFICATION_OPERATIONS: readonly Operation[] = [
       principal: z.string(),
     }),
   }),
+  idempotentWrite(NotificationsService.setDefaultReceivers, setDefaultReceivers, {
+    roles: SUBMITTERS,
+    route: "POST /v1/notifications/default",
+    summary: "Replace the default receivers of the caller's schedules",
+    body: z.strictObject({ receivers: z.array(target.extend({ output: outputLines.default(0) })) }),
+    request: ({ body }) => ({
+      receivers: body.receivers.map((one) => ({ ...one, format: one.format ?? "" })),
+    }),
+    response: done,
+  }),
+  read(NotificationsService.getDefaultReceivers, getDefaultReceivers, {
+    roles: SUBMITTERS,
+    route: "GET /v1/notifications/default",
+    summary: "Get the default receivers of the caller's schedules; of a URL, only the host",
+    response: z.looseObject({
+      receivers: z.array(
+        z.object({ to: z.string(), format: z.string(), secret: z.string(), output: outputLines }),
+      ),
+    }),
+  }),
+  read(NotificationsService.getMailDomains, getMailDomains, { roles: SUBMITTERS }),
 ];

@@ -1,8 +1,8 @@
 import { ok } from "../../lib/result.ts";
 import { failWith } from "../../model/error-code.ts";
-import { formatOfTarget } from "../../model/notifications/notification-format.ts";
-import { TO_COMMAND } from "../../model/notifications/notification-settings.ts";
+import { TO_COMMAND } from "../../model/notifications/receiver.ts";
 import type { DeliveryError, Message } from "../../platform/notifier.ts";
+import { targetOf } from "../../state/notifications/default-receivers.ts";
 import { FAILING_RECEIVER, receiverId } from "../../state/notifications/failing-receiver.ts";
 import { successfulDelivery } from "../../state/notifications/record-delivery.ts";
 import { isAdmin } from "../access/node-account.ts";
@@ -13,15 +13,16 @@ import { admitTarget } from "./admit-target.ts";
 
 /** Runs on the leader, which sends the real notifications too. It can do no more than a job can. */
 export const testNotification: Handler<"testNotification"> = async (context, caller, request) => {
-  const admitted = admitTarget(context, caller, request);
+  const target = targetOf({ ...request, output: 0 });
+  const admitted = await admitTarget(context, caller, target);
   if (!admitted.ok) return admitted;
-  const { target, secret } = admitted.value;
+  const { secrets, format } = admitted.value;
 
   const { view } = context.replica;
   const message: Message = {
     ...target,
     event: "test",
-    secret,
+    ...secrets,
     cluster: view.clusterName,
     jobs: [],
     alerts: [],
@@ -30,7 +31,10 @@ export const testNotification: Handler<"testNotification"> = async (context, cal
     context.notifier.send(message, done);
   });
   if (error !== null) {
-    const hint = `check the URL, and that the receiver accepts the format ${formatOfTarget(target)}`;
+    const hint =
+      format === "email"
+        ? "check the address and the mail settings of the nodes: nl help email"
+        : `check the URL, and that the receiver accepts the format ${format}`;
     return failWith(
       "refused",
       error.problem,
@@ -40,7 +44,7 @@ export const testNotification: Handler<"testNotification"> = async (context, cal
   const id = receiverId(authorOf(caller.principal), target);
   const failing = view.records(FAILING_RECEIVER).get(id);
   if (failing !== undefined) await propose(context, caller, successfulDelivery(failing));
-  return ok({ format: formatOfTarget(target), nodeId: context.nodeId });
+  return ok({ format, nodeId: context.nodeId });
 };
 
 function commandHint(caller: Caller, { stderr = "" }: DeliveryError): string {

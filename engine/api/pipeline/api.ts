@@ -38,7 +38,7 @@ import { type SubmitChannel, SubmitPipe } from "../jobs/submit/submit-stream.ts"
 import { LegacyImports } from "../legacy/legacy-imports.ts";
 import { OlderWorkers } from "../legacy/older-workers.ts";
 import { nodeMessages } from "../nodes/node-message.ts";
-import { readStderr, type StderrRequest } from "../notifications/read-stderr.ts";
+import { type ExcerptRequest, readExcerpt } from "../notifications/read-excerpt.ts";
 import { DECLARED_POLICIES, declaredMethod, METHODS } from "../operations/registry.ts";
 import { readLocalOutput } from "../output/output-source.ts";
 import { readArtifacts, readLocalArtifacts } from "../output/read-artifacts.ts";
@@ -116,7 +116,7 @@ export interface Api {
   /** Decrypts the secrets of a job that starts on this node, or reports why it may not use them. */
   openSecrets(request: TaskRequest): Promise<readonly TaskSecret[]>;
   /** The end of a job's standard error, for a notification that its owner configured. */
-  readStderr(request: StderrRequest): Promise<string>;
+  readExcerpt(request: ExcerptRequest): Promise<string>;
   /** What changed since the last success of failed jobs, for the same purpose. */
   readChanges(
     owner: string,
@@ -227,7 +227,7 @@ function operations(
     readResult: (request) => readResult(context, request),
     readBlob: (request) => readBlob(context, request),
     openSecrets: (request) => openSecrets(context, request),
-    readStderr: (request) => readStderr(context, request),
+    readExcerpt: (request) => readExcerpt(context, request),
     readChanges: (owner, ids) => readChanges(context, owner, ids),
     submitStream: (original, channel) => {
       const admitted = admitCaller(context, original, JobsService.submitStream.path);

@@ -88,7 +88,7 @@ export function createWorkerApi(options: WorkerApiOptions): Api {
     readResult: async () => err(elsewhere().message),
     readBlob: async () => err(elsewhere().message),
     openSecrets: async () => [],
-    readStderr: () => Promise.resolve(""),
+    readExcerpt: () => Promise.resolve(""),
     readChanges: () => Promise.resolve(new Map()),
     submitStream: () => err(elsewhere()),
   };

@@ -35,6 +35,7 @@ import { flowRejection } from "../flows/flow-rejection.ts";
 import { badSpec } from "../http/input.ts";
 import { admitSpec } from "../jobs/submit/admit-spec.ts";
 import { ENTRY_SPEC_BYTES_MAX, rejectNotified } from "../jobs/submit/submit-job.ts";
+import { rejectSecretUrls } from "../notifications/admit-target.ts";
 import type { Handler } from "../operations/handler.ts";
 import { actorOf, auditedAs, authorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
@@ -63,6 +64,8 @@ export const putSchedule: Handler<"putSchedule"> = async (
     return failWith("invalid_argument", "the request contains no schedule");
   const rendered = await withRenderedJobs(view, withDefaults(schedule));
   if (!rendered.ok) return rendered;
+  const targets = rendered.value.message.jobs.flatMap(({ spec }) => spec?.notify ?? []);
+  const undeliverable = await rejectSecretUrls(context, caller, targets);
   const known = view.records(SCHEDULE).get(schedule.name);
   const companions = companionsOf(view, schedule.name, together?.names);
   const planned = commandFor(context, caller, { ...rendered.value, known, takeOver, companions });
@@ -77,6 +80,7 @@ export const putSchedule: Handler<"putSchedule"> = async (
     rejectKeep(view, authorOf(owner.principal), body) ??
     rejectOverLimit(view, owner, body) ??
     rejectTheirSecrets(view, owner, body) ??
+    undeliverable ??
     rejectTriggers(view, owner, { body, earlier });
   if (rejection !== null) return err(rejection);
   const principal = authorOf(owner.principal);

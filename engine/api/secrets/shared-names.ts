@@ -1,9 +1,12 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
+import { secretsOfTarget } from "../../model/job-spec.ts";
 import { credentialRights } from "../../state/access/owner-rights.ts";
 import { USER } from "../../state/access/user.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
+import { NODE_RECEIVER } from "../../state/events/node-receiver.ts";
+import { DEFAULT_RECEIVERS } from "../../state/notifications/default-receivers.ts";
+import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { SECRET, type Secret } from "../../state/secrets/secret.ts";
 import { isOwner, ownerName } from "../access/as-owner.ts";
 import { authorOf, type Caller } from "../pipeline/caller.ts";
@@ -11,7 +14,7 @@ import type { ApiContext } from "../pipeline/context.ts";
 
 /** All users share the names of secrets, so taking a name first must give nothing away. */
 
-/** The value of a secret starts a schedule or reaches its jobs, so a removal does not free the name. */
+/** The value of a secret starts, reaches or reports later jobs, so a removal does not free the name. */
 export function rejectReservedName(
   view: ClusterView,
   caller: Caller,
@@ -19,17 +22,28 @@ export function rejectReservedName(
 ): NlError | null {
   const known = view.records(SECRET).get(name);
   if (known !== undefined && isOwner(caller, known)) return null;
-  const usesName = ({ webhook, jobs }: Schedule): boolean =>
-    webhook?.secret === name || jobs.some(({ secrets }) => secrets.includes(name));
-  const schedule = [...view.records(SCHEDULE).values()].find(
-    (one) => !isOwner(caller, one) && usesName(one),
-  );
-  if (schedule === undefined) return null;
+  const use = secretUses(view).find((one) => !isOwner(caller, one) && one.names.includes(name));
+  if (use === undefined) return null;
   return nlError(
     "forbidden",
-    `secret ${name} is used by schedule ${schedule.id}, which belongs to ${ownerName(schedule)}`,
+    `secret ${name} is used by ${use.subject}, which belongs to ${ownerName(use)}`,
     "use another name, or have an administrator set it",
   );
+}
+
+type SecretUse = Record<"subject" | "principal", string> & { readonly names: readonly string[] };
+
+function* secretUses(view: ClusterView): Generator<SecretUse> {
+  for (const { id, principal, webhook, jobs } of view.records(SCHEDULE).values()) {
+    const names = jobs.flatMap(({ secrets }) => secrets).concat(webhook?.secret ?? []);
+    yield { subject: `schedule ${id}`, principal, names };
+  }
+  for (const { id: principal, receivers } of view.records(DEFAULT_RECEIVERS).values()) {
+    yield { subject: "a default receiver", principal, names: receivers.flatMap(secretsOfTarget) };
+  }
+  for (const { principal, ...target } of view.records(NODE_RECEIVER).values()) {
+    yield { subject: "the receiver of node alerts", principal, names: secretsOfTarget(target) };
+  }
 }
 
 /**

@@ -290,6 +290,9 @@ const RECORD_ROWS: readonly Row[] = [
     to: "command",
     secret: await named.secret(),
   })),
+  row(NotificationsService.setDefaultReceivers, "receivers.secret", "admin", async (named) => ({
+    receivers: [{ to: "command", format: "", secret: await named.secret(), output: 0 }],
+  })),
   // Templates are shared: operators manage them, and every submitter uses them.
   row(TemplatesService.getTemplate, "name", "viewer", template),
   row(TemplatesService.renderTemplate, "name", "submitter", template),

@@ -1,10 +1,11 @@
 import {
   NotificationsService,
+  type SetDefaultReceiversRequest,
   type SetNodeReceiverRequest,
   type TestNotificationRequest,
 } from "../../../proto/gen/nl/v1/notifications.ts";
 import { err } from "../../lib/result.ts";
-import { EVENTS_LEVEL } from "../../model/feature-level.ts";
+import { EVENTS_LEVEL, RECEIVERS_LEVEL } from "../../model/feature-level.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 import { requireLevel } from "./require-level.ts";
 
@@ -19,4 +20,10 @@ export const notificationCalls = (calls: UnaryCalls) => ({
     return error ? err(error) : calls.call(NotificationsService.setNodeReceiver, request);
   },
   getNodeReceiver: () => calls.call(NotificationsService.getNodeReceiver, {}),
+  async setDefaultReceivers(request: SetDefaultReceiversRequest) {
+    const error = await requireLevel(calls, RECEIVERS_LEVEL);
+    return error ? err(error) : calls.call(NotificationsService.setDefaultReceivers, request);
+  },
+  getDefaultReceivers: () => calls.call(NotificationsService.getDefaultReceivers, {}),
+  getMailDomains: () => calls.call(NotificationsService.getMailDomains, {}),
 });

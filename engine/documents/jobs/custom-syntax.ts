@@ -81,6 +81,7 @@ export const CUSTOM_SYNTAX: { readonly [Key in CustomKey]: Syntax<JobSpec[Key]> 
         to: text,
         when,
         format: z.enum(NOTIFICATION_FORMATS).optional(),
+        output: z.union([z.boolean(), z.int()]).optional(),
         stderr: z.union([z.boolean(), z.int()]).optional(),
         secret: text.optional(),
       }),

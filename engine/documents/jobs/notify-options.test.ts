@@ -11,6 +11,9 @@ test.each([
   [{ stderr: true }, { stderr: 10 }, 5],
   [{ stderr: 50 }, { stderr: 50 }, 5],
   [{ format: "teams" }, { format: "teams" }, 5],
+  [{ output: true }, { output: 10 }, 9],
+  [{ to: "secret:chat" }, { to: "secret:chat" }, 9],
+  [{ to: "mailto:a+b@example.com" }, { to: "mailto:a+b@example.com" }, 9],
 ])("notify with %j is stored as %j and needs feature level %d", (options, stored, level) => {
   const spec = parse(options);
   if (!spec.ok) throw new Error(spec.error.message);
@@ -24,6 +27,15 @@ test.each([
   [{ stderr: -1 }, "notify.stderr"],
   [{ stderr: "all" }, "notify.stderr"],
   [{ format: "irc" }, "notify.format"],
+  [{ output: 51 }, "notify.output"],
+  [{ output: 1, stderr: 1 }, "notify.stderr"],
+  [{ to: "secret:" }, "notify"],
+  [{ to: "mailto:a@example.org,b@example.com" }, "notify"],
+  [{ to: "mailto:a%example.org@example.com" }, "notify"],
+  [{ to: "mailto:a@example.com?bcc=b" }, "notify"],
+  [{ to: "mailto:a@example.com\n" }, "notify"],
+  [{ to: "mailto:a@example.com", format: "slack" }, "notify.format"],
+  [{ to: "mailto:a@example.com", secret: "key" }, "notify.secret"],
   [{ format: 1 }, "notify.format"],
 ])("notify with %j is rejected at %s", (options, field) => {
   expect(parse(options)).toMatchObject({ ok: false, error: { field } });

@@ -6,7 +6,7 @@ import {
   type Notify,
 } from "../../model/job-spec.ts";
 import { NOTIFICATION_FORMATS } from "../../model/notifications/notification-format.ts";
-import { TO_COMMAND } from "../../model/notifications/notification-settings.ts";
+import { MAILTO, parseReceiver } from "../../model/notifications/receiver.ts";
 import { isWithin } from "./field-rules.ts";
 import { checkPlaceholders } from "./placeholder-rules.ts";
 import { isSecretName } from "./sandbox-rules.ts";
@@ -15,8 +15,8 @@ import { notOneOf, type SpecError, specError } from "./spec-error.ts";
 /** Validation of notifications, dependencies, arrays and concurrency keys. */
 
 const KEY_LENGTH_MAX = 128;
-const NOTIFY_MAX = 8;
-const STDERR_LINES_MAX = 50;
+export const NOTIFY_MAX = 8;
+export const EXCERPT_LINES_MAX = 50;
 const ADDRESS_LENGTH_MAX = 2_048;
 /** An id, or the name of another job of the same flow. */
 const JOB = /^[A-Za-z0-9_][A-Za-z0-9_. -]{0,127}$/;
@@ -44,22 +44,43 @@ export function checkNotify({ notify }: Pick<JobSpec, "notify">): SpecError | nu
   return notify.map(checkTarget).find((error) => error !== null) ?? null;
 }
 
-function checkTarget({ to, secret, format, stderr = 0 }: Notify): SpecError | null {
-  const isAddress = URL.canParse(to) && /^https?:$/.test(new URL(to).protocol);
-  if (to.length > ADDRESS_LENGTH_MAX || !(to === TO_COMMAND || isAddress)) {
-    const message = 'must be an http or https URL, or "command"';
+const checkTarget = (target: Notify): SpecError | null =>
+  checkReceiver(target) ?? checkOptions(target);
+
+function checkReceiver({ to, secret, format }: Notify): SpecError | null {
+  const receiver = to.length > ADDRESS_LENGTH_MAX ? null : parseReceiver(to);
+  if (receiver === null && to.startsWith(MAILTO)) {
+    const example = "notify: [mailto:ann@example.com, mailto:bob@example.com]";
+    return specError("notify", "must have one email address after mailto:", example);
+  }
+  if (receiver === null) {
+    const message = 'must be an http or https URL, secret:NAME, mailto:ADDRESS or "command"';
     return specError("notify", message, "notify: https://hooks.example.com/x");
   }
+  if (receiver.kind === "secret" && !isSecretName(receiver.name)) {
+    return specError("notify", "must have the name of a secret after secret:", "nl secret ls");
+  }
+  if (receiver.kind === "mail" && (secret !== "" || format !== undefined)) {
+    const field = secret === "" ? "notify.format" : "notify.secret";
+    return specError(field, "does not apply to email", "remove it");
+  }
+  return null;
+}
+
+function checkOptions(target: Notify): SpecError | null {
+  const { secret, format } = target;
   if (secret !== "" && !isSecretName(secret)) {
     return specError("notify.secret", "is not a valid secret name", "nl secret ls");
   }
   if (format !== undefined && !NOTIFICATION_FORMATS.some((known) => known === format)) {
     return notOneOf("notify.format", NOTIFICATION_FORMATS, format);
   }
-  if (stderr > STDERR_LINES_MAX) {
-    return specError("notify.stderr", `must be at most ${STDERR_LINES_MAX} lines`, "stderr: 20");
+  if (target.stderr !== undefined && target.output !== undefined) {
+    return specError("notify.stderr", "cannot be used with output, which includes it", "remove it");
   }
-  return null;
+  const field = target.output === undefined ? "stderr" : "output";
+  if ((target[field] ?? 0) <= EXCERPT_LINES_MAX) return null;
+  return specError(`notify.${field}`, `must be at most ${EXCERPT_LINES_MAX} lines`, `${field}: 20`);
 }
 
 function checkAfter({ after }: JobSpec): SpecError | null {

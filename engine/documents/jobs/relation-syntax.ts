@@ -18,7 +18,7 @@ import { notOneOf, type SpecError, specError } from "./spec-error.ts";
 
 /** Parsers for the fields that relate a job to others. Each has a short and a long form. */
 
-const STDERR_LINES_DEFAULT = 10;
+const EXCERPT_LINES_DEFAULT = 10;
 const ARRAY_FIELDS = [
   "count",
   "items",
@@ -54,28 +54,33 @@ export function parseNotify(input: unknown): Result<readonly Notify[], SpecError
 
 function parseTarget(item: unknown): Result<Notify, SpecError> {
   const given = typeof item === "string" ? { to: item } : item;
-  const read = readFields("notify", given, ["to", "when", "format", "stderr", "secret"]);
+  const read = readFields("notify", given, ["to", "when", "format", "output", "stderr", "secret"]);
   if (!read.ok) return read;
-  const { to, when = "failure", secret = "", format, stderr = false } = read.value;
+  const { to, when = "failure", secret = "", format } = read.value;
   if (typeof to !== "string" || typeof secret !== "string") {
-    return err(specError("notify", "needs a URL", "notify: https://hooks.example.com/x"));
+    const example = "notify: https://hooks.example.com/x, or secret:NAME without a space";
+    return err(specError("notify", "needs a URL", example));
   }
   const known = WHENS.find((word) => word === when);
   if (known === undefined) return err(notOneOf("notify.when", WHENS, when));
   if (format !== undefined && typeof format !== "string") {
     return err(notOneOf("notify.format", NOTIFICATION_FORMATS, format));
   }
-  const lines = typeof stderr === "boolean" ? Number(stderr) * STDERR_LINES_DEFAULT : stderr;
-  if (!isCount(lines)) {
-    return err(specError("notify.stderr", "must be true or a number of lines", "stderr: 20"));
+  const target = { to, when: known, secret, ...(format !== undefined && { format }) };
+  return withExcerpt(target, read.value);
+}
+
+function withExcerpt(target: Notify, given: Fields): Result<Notify, SpecError> {
+  const excerpt: { stderr?: number; output?: number } = {};
+  for (const key of ["stderr", "output"] as const) {
+    const { [key]: value = false } = given;
+    const lines = typeof value === "boolean" ? Number(value) * EXCERPT_LINES_DEFAULT : value;
+    if (!isCount(lines)) {
+      return err(specError(`notify.${key}`, "must be true or a number of lines", `${key}: 20`));
+    }
+    if (lines > 0) excerpt[key] = lines;
   }
-  return ok({
-    to,
-    when: known,
-    secret,
-    ...(format !== undefined && { format }),
-    ...(lines > 0 && { stderr: lines }),
-  });
+  return ok({ ...target, ...excerpt });
 }
 
 /** `build`, `[build, {job: test, when: "any"}]`. */

@@ -111,7 +111,7 @@ function fillText(text: string, here: Here): unknown {
 
 /** Numbers and booleans in fields with several forms, for which the schema reports no type. */
 const IN_UNION =
-  /^(?:array(?:\.(?:count|max_\w+|all_nodes|placeholders|only\.\d+))?|notify(?:\.\d+)?\.stderr)$/;
+  /^(?:array(?:\.(?:count|max_\w+|all_nodes|placeholders|only\.\d+))?|notify(?:\.\d+)?\.(?:stderr|output))$/;
 
 function takesNumber({ path, numbers }: Here): boolean {
   const field = path.join(".");

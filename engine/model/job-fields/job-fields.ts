@@ -620,7 +620,7 @@ export const JOB_FIELDS = {
     default: [],
     level: 3,
     description:
-      "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)",
+      "Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`)",
   },
   after: {
     type: "custom",

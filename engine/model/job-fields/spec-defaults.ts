@@ -1,5 +1,12 @@
-import { GPUS_HERE_LEVEL, PIPELINES_LEVEL, STORE_LEVEL, V1_LEVEL } from "../feature-level.ts";
-import { type JobSpec, STDOUT_RESULT } from "../job-spec.ts";
+import {
+  GPUS_HERE_LEVEL,
+  PIPELINES_LEVEL,
+  RECEIVERS_LEVEL,
+  STORE_LEVEL,
+  V1_LEVEL,
+} from "../feature-level.ts";
+import { type JobSpec, type Notify, STDOUT_RESULT } from "../job-spec.ts";
+import { MAILTO, urlSecretOf } from "../notifications/receiver.ts";
 import { defaultAmong, type Field, type Fields, type Values } from "./field.ts";
 import { type KeysWith, NEWER_FIELDS, valueIn, withValue } from "./field-list.ts";
 import { hasLayout } from "./item-values.ts";
@@ -41,11 +48,15 @@ const hasNewerOptions = ({ array, notify }: Pick<JobSpec, "array" | "notify">): 
   array?.itemsFrom !== undefined ||
   notify.some(({ format, stderr }) => (format ?? stderr) !== undefined);
 
+const isNewerTarget = ({ to, output }: Notify): boolean =>
+  output !== undefined || to.startsWith(MAILTO) || urlSecretOf(to) !== "";
+
 const hasMapOptions = ({ array }: Pick<JobSpec, "array">): boolean =>
   (array?.maxFailures ?? array?.itemsHash ?? array?.placeholders ?? array?.allNodes) !== undefined;
 
 /** The level of options that are newer than the fields they are in, and of combinations. */
 function optionsLevel(spec: Pick<JobSpec, NewerKey>): number {
+  if (spec.notify.some(isNewerTarget)) return RECEIVERS_LEVEL;
   if (hasLayout(spec.array ?? {}) || spec.result === STDOUT_RESULT) return V1_LEVEL;
   if (spec.after.some(({ when }) => when === "not_failed")) return V1_LEVEL;
   if (spec.here !== "" && spec.gpus !== "") return GPUS_HERE_LEVEL;

@@ -15,7 +15,7 @@ export type SettingFlag = {
   readonly description: string;
   readonly repeats?: true;
   /** Placeholder values of the flags that this one requires, so it can be validated alone. */
-  readonly companions?: Readonly<Record<string, string>>;
+  readonly companions?: Readonly<Record<string, string | readonly string[]>>;
   /** The default for `nl config show`, if it does not follow from the row's type. */
   readonly format?: (config: NodeConfig) => string;
 };
@@ -41,6 +41,12 @@ export type SettingRow<T = unknown> = {
 );
 
 export type SettingField = keyof typeof SETTING_ROWS;
+
+const MAIL_COMPANIONS = {
+  "notify-smtp": "smtp://localhost",
+  "notify-from": "nl@localhost",
+  "notify-domain": ["localhost"],
+};
 
 /** The fields of `NodeConfig` that an operator can set, in the order of the manual. */
 export const SETTING_ROWS = {
@@ -319,6 +325,32 @@ export const SETTING_ROWS = {
         valueHint: "LINE",
         description:
           'Command to run for "notify: command"; it reads the notification on standard input',
+      },
+      "notify-smtp": {
+        valueHint: "URL",
+        description: "Mail server, as smtp://HOST[:PORT] or smtps://HOST[:PORT] (nl help email)",
+        companions: MAIL_COMPANIONS,
+      },
+      "notify-smtp-user": {
+        valueHint: "NAME",
+        description: "User name for the mail server",
+        companions: { ...MAIL_COMPANIONS, "notify-smtp-password-file": "/" },
+      },
+      "notify-smtp-password-file": {
+        valueHint: "FILE",
+        description: "File with the password of --notify-smtp-user",
+        companions: { ...MAIL_COMPANIONS, "notify-smtp-user": "nl" },
+      },
+      "notify-from": {
+        valueHint: "ADDRESS",
+        description: "Sender address of email notifications",
+        companions: MAIL_COMPANIONS,
+      },
+      "notify-domain": {
+        valueHint: "DOMAIN",
+        description: "Domain that jobs may send email to, such as example.com; may be repeated",
+        repeats: true,
+        companions: MAIL_COMPANIONS,
       },
       "dashboard-url": {
         valueHint: "URL",

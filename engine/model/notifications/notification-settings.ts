@@ -1,4 +1,5 @@
 import { err, ok, type Result } from "../../lib/result.ts";
+import { parseReceiver, type Receiver } from "./receiver.ts";
 
 /** Where a node may send notifications about finished jobs. */
 export type NotificationSettings = {
@@ -8,34 +9,72 @@ export type NotificationSettings = {
   readonly command: string | null;
   /** The URL that messages link to, without a trailing slash; absent = that of the leader. */
   readonly dashboardUrl?: string;
+  readonly mail?: MailSettings;
+};
+
+export type MailSettings = {
+  readonly host: string;
+  readonly port: number;
+  /** The connection starts with TLS (RFC 8314) instead of STARTTLS. */
+  readonly hasImplicitTls: boolean;
+  readonly login: { readonly user: string; readonly passwordFile: string } | null;
+  readonly from: string;
+  /** The allowed domains of recipients. `*.example.com` matches all subdomains. */
+  readonly domains: readonly string[];
 };
 
 export const NO_NOTIFICATIONS: NotificationSettings = { hosts: [], command: null };
 
-export const TO_COMMAND = "command";
-
-/** An error is one sentence that includes the remedy. */
-export function mayNotify(to: string, settings: NotificationSettings): Result<URL | null, string> {
-  if (to === TO_COMMAND) {
-    return settings.command === null
-      ? err(
-          "this cluster has no notification command: start its nodes with " +
-            "NL_NOTIFY_COMMAND=PROGRAM",
-        )
-      : ok(null);
+/**
+ * An error is one sentence that includes the remedy. The value of a secret is checked by
+ * `allowedSecretUrl`.
+ */
+export function mayNotify(to: string, settings: NotificationSettings): Result<Receiver, string> {
+  const receiver = parseReceiver(to);
+  if (receiver === null) return err("is not an http or https URL");
+  if (receiver.kind === "command" && settings.command === null) {
+    return err(
+      "this cluster has no notification command: start its nodes with NL_NOTIFY_COMMAND=PROGRAM",
+    );
   }
-  const url = URL.canParse(to) ? new URL(to) : null;
-  if (url === null || !/^https?:$/.test(url.protocol)) return err("is not an http or https URL");
-  const { hostname } = url;
-  const address = `${hostname}:${url.port || (url.protocol === "http:" ? 80 : 443)}`;
-  const isAllowed = settings.hosts.some((host) =>
-    host.startsWith("*.") ? hostname.endsWith(host.slice(1)) : [hostname, address].includes(host),
+  if (receiver.kind === "webhook" && !allowsUrl(settings, receiver.url)) {
+    const { hostname } = receiver.url;
+    return err(`this cluster does not allow webhooks to ${hostname}: ${howToAllow(hostname)}`);
+  }
+  if (receiver.kind !== "mail") return ok(receiver);
+  if (settings.mail === undefined) {
+    return err("this cluster has no mail server: set notify-smtp on its nodes (nl help email)");
+  }
+  if (isListed(settings.mail.domains, receiver.domain)) return ok(receiver);
+  return err(
+    `this cluster does not allow email to ${receiver.domain}: add it to notify-domain on its nodes (nl help email)`,
   );
-  return isAllowed
-    ? ok(url)
-    : err(
-        `this cluster does not allow webhooks to ${hostname}: start its nodes with ` +
-          `NL_NOTIFY_HOST=${hostname} (after nl down, for nl up), or add it to notify-host in their configuration file and ` +
-          "run nl config reload",
-      );
 }
+
+/** No error has a part of the value: for some services, even the host is a credential. */
+export function allowedSecretUrl(
+  name: string,
+  value: Uint8Array,
+  settings: NotificationSettings,
+): Result<string, string> {
+  const text = new TextDecoder().decode(value).trim();
+  const receiver = /\s/.test(text) ? null : parseReceiver(text);
+  if (receiver?.kind !== "webhook") {
+    return err(`secret ${name} must contain one http or https URL: nl secret set ${name}`);
+  }
+  if (allowsUrl(settings, receiver.url)) return ok(receiver.url.href);
+  return err(
+    `this cluster does not allow webhooks to the host in secret ${name}: ${howToAllow("HOST")}`,
+  );
+}
+
+export const isListed = (patterns: readonly string[], host: string): boolean =>
+  patterns.some((one) => (one.startsWith("*.") ? host.endsWith(one.slice(1)) : one === host));
+
+const allowsUrl = ({ hosts }: NotificationSettings, { hostname, port, protocol }: URL): boolean =>
+  isListed(hosts, hostname) ||
+  hosts.includes(`${hostname}:${port || (protocol === "http:" ? 80 : 443)}`);
+
+const howToAllow = (host: string): string =>
+  `start its nodes with NL_NOTIFY_HOST=${host} (after nl down, for nl up), or add it to ` +
+  "notify-host in their configuration file and run nl config reload";

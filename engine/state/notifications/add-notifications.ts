@@ -9,9 +9,11 @@ import { nodeReceiver } from "../events/node-receiver.ts";
 import { flowById } from "../flows/flow.ts";
 import { decodeSpec } from "../jobs/spec-codec.ts";
 import { specOf } from "../jobs/spec-of.ts";
+import { countsForRun } from "../lineage/latest-runs.ts";
 import { evictOldest } from "../quotas/evict-oldest.ts";
 import type { Schedule } from "../schedules/schedule.ts";
 import type { StoredJob } from "../store/state-store.ts";
+import { DEFAULT_RECEIVERS, targetOf } from "./default-receivers.ts";
 import { endedJob } from "./ended-job.ts";
 import {
   NOTIFICATION,
@@ -20,21 +22,43 @@ import {
   storedContent,
 } from "./notification.ts";
 
+/** A target, with the index at which the owner's access to its secrets was checked. */
+type Route = Pick<NotificationContent, "submittedIndex" | "target">;
+
 /**
  * Queues the notifications for a finished job. The leader delivers them and then drops them.
  * `isAlerted` means that an alert of the job's schedule reports its failure.
  */
 export function addNotifications(applying: Applying, job: StoredJob, isAlerted: boolean): void {
-  if (!job.spec.notifies) return;
+  if (!job.spec.notifies && job.scheduled === null) return;
   const { state, at } = applying;
-  for (const [i, target] of specOf(job.spec).notify.entries()) {
+  for (const [i, route] of jobRoutes(state, job).entries()) {
+    const { target } = route;
     const { when } = target;
     if (when !== "any" && (job.state === "completed") !== (when === "success")) continue;
     if (when === "failure" && (isAlerted || isAllowedFailure(state, job, target))) continue;
     const isStored = state.featureLevel >= PIPELINES_LEVEL;
-    const content = isStored ? JSON.stringify(contentOfJob(state, job, target)) : "";
+    const content = isStored
+      ? JSON.stringify({ ...contentOfJob(state, job, target), ...route })
+      : "";
     add(applying, { id: `${job.id}/${i}`, jobId: job.id, endedAt: at, content });
   }
+}
+
+function jobRoutes(view: ClusterView, job: Job): readonly Route[] {
+  const { notify, allowFailure } = specOf(job.spec);
+  const own = notify.map((target) => ({ submittedIndex: job.submittedIndex, target }));
+  const mayFailRun =
+    job.scheduled !== null && !(allowFailure && job.state === "failed") && countsForRun(view, job);
+  return mayFailRun ? [...own, ...defaultRoutes(view, job.principal, notify)] : own;
+}
+
+/** The owner's default receivers, unless one of a job's `own` gets its failures. */
+function defaultRoutes(view: ClusterView, owner: string, own: readonly Notify[]): readonly Route[] {
+  const defaults = view.records(DEFAULT_RECEIVERS).get(owner);
+  if (defaults === undefined || own.some(({ when }) => when !== "success")) return [];
+  const { receivers, setIndex: submittedIndex } = defaults;
+  return receivers.map((receiver) => ({ submittedIndex, target: targetOf(receiver) }));
 }
 
 /**
@@ -66,15 +90,14 @@ export function addAlertNotifications(
   schedule: Schedule,
   { cause, ...alert }: ScheduleAlert & { readonly cause?: Job },
 ): void {
-  const { principal, mayUseAll, revision } = schedule;
-  // Only an administrator's schedule may use a secret that does not list its owner.
-  const submittedIndex = mayUseAll ? revision : (0 as Index);
+  const { state } = applying;
+  const { principal } = schedule;
   // Overlapping runs can begin and end an alert several times in one entry.
   const change = `${alert.kind}-${alert.state}${cause === undefined ? "" : `-${cause.id}`}`;
-  for (const [i, target] of alertTargets(schedule).entries()) {
+  for (const [i, { submittedIndex, target }] of alertRoutes(state, schedule).entries()) {
     const hasJob =
-      cause !== undefined && alert.state === "firing" && reportsFailureTo(cause, target);
-    const job = hasJob ? { job: endedJob(applying.state, cause) } : {};
+      cause !== undefined && alert.state === "firing" && reportsFailureTo(state, cause, target);
+    const job = hasJob ? { job: endedJob(state, cause) } : {};
     const subject = { kind: "alert", alert, ...job } as const;
     const content: NotificationContent = { principal, submittedIndex, target, subject };
     add(applying, {
@@ -91,7 +114,8 @@ export function addApprovalNotifications(applying: Applying, job: Job): void {
   const { state, at: endedAt } = applying;
   const { notify, approve: question } = specOf(job.spec);
   const subject = { kind: "approval", job: { ...endedJob(state, job), question } } as const;
-  for (const [i, { stderr: _, ...target }] of distinctReceivers(notify).entries()) {
+  for (const [i, route] of distinctReceivers(notify.map((target) => ({ target }))).entries()) {
+    const target = { ...route.target, stderr: undefined, output: undefined };
     const content = JSON.stringify({ ...contentOfJob(state, job, target), subject });
     add(applying, { id: `${job.id}/approval/${i}`, jobId: job.id, endedAt, content });
   }
@@ -116,19 +140,27 @@ export function addNodeNotification(applying: Applying, alert: NodeAlert): void 
 }
 
 /** A receiver of another step gets neither the job's parameters nor its output. */
-const reportsFailureTo = (job: Job, { to, stderr }: Notify): boolean =>
-  specOf(job.spec).notify.some(
-    (own) => own.when === "failure" && own.to === to && own.stderr === stderr,
+const reportsFailureTo = (view: ClusterView, job: Job, { to, stderr, output }: Notify): boolean =>
+  jobRoutes(view, job).some(
+    ({ target: own }) =>
+      own.when === "failure" && own.to === to && own.stderr === stderr && own.output === output,
   );
 
-function alertTargets({ jobs }: Schedule): readonly Notify[] {
-  const specs = jobs.map(({ spec }) => decodeSpec(spec));
-  return distinctReceivers(specs.flatMap((spec) => (spec.ok ? spec.value.notify : [])));
+function alertRoutes(view: ClusterView, schedule: Schedule): readonly Route[] {
+  // Only an administrator's schedule may use a secret that does not list its owner.
+  const submittedIndex = schedule.mayUseAll ? schedule.revision : (0 as Index);
+  const routes = schedule.jobs.flatMap((job) => {
+    const spec = decodeSpec(job.spec);
+    const notify = spec.ok ? spec.value.notify : [];
+    const own = notify.map((target) => ({ submittedIndex, target }));
+    return [...own, ...defaultRoutes(view, schedule.principal, notify)];
+  });
+  return distinctReceivers(routes);
 }
 
-function distinctReceivers(targets: readonly Notify[]): readonly Notify[] {
-  const wanted = targets.filter(({ when }) => when !== "success");
-  return [...new Map(wanted.map((target) => [`${target.to} ${target.secret}`, target])).values()];
+function distinctReceivers<R extends Pick<Route, "target">>(routes: readonly R[]): readonly R[] {
+  const wanted = routes.filter(({ target }) => target.when !== "success");
+  return [...new Map(wanted.map((one) => [`${one.target.to} ${one.target.secret}`, one])).values()];
 }
 
 function add(applying: Applying, notification: Notification): void {

@@ -13,7 +13,7 @@ export type FailingReceiver = {
   readonly id: string;
   /** The user whose notifications fail. */
   readonly owner: string;
-  /** The host of the webhook, or `command`. */
+  /** See `publicReceiverName`. */
   readonly host: string;
   readonly problem: string;
   readonly failedAt: UnixMillis;

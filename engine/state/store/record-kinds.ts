@@ -21,6 +21,7 @@ import { DEAD_LETTER } from "../jobs/dead-letter.ts";
 import { UNSTARTED_RUN } from "../legacy/unstarted-run.ts";
 import { LEASE_EXEMPTION } from "../nodes/lease-exemption.ts";
 import { NODE } from "../nodes/node.ts";
+import { DEFAULT_RECEIVERS } from "../notifications/default-receivers.ts";
 import { FAILING_RECEIVER } from "../notifications/failing-receiver.ts";
 import { NOTIFICATION } from "../notifications/notification.ts";
 import { QUOTA } from "../quotas/quota.ts";
@@ -80,6 +81,7 @@ export const RECORD_KINDS: readonly RecordKind[] = [
   CLUSTER_EVENT,
   NODE_HEALTH,
   NODE_RECEIVER,
+  DEFAULT_RECEIVERS,
 ];
 
 /** The kinds that decide whether a credential is accepted. */

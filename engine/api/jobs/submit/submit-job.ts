@@ -15,6 +15,7 @@ import type { CommandBody, Outcome, SubmittedJob } from "../../../state/command.
 import type { DefaultValues } from "../../../state/defaults/job-defaults.ts";
 import { rejectionError } from "../../../state/rejection-table.ts";
 import { defaultsFor } from "../../defaults/fill-defaults.ts";
+import { rejectSecretUrls, targetsWithSecrets } from "../../notifications/admit-target.ts";
 import { auditDenial, isDenial } from "../../pipeline/admit-caller.ts";
 import type { Caller } from "../../pipeline/caller.ts";
 import type { ApiContext } from "../../pipeline/context.ts";
@@ -39,6 +40,9 @@ export async function submitJob(
 ): Promise<Result<SubmitJobResponse, NlError>> {
   const admitted = admitJob(context, request);
   if (!admitted.ok) return admitted;
+  const targets = targetsWithSecrets(admitted.value);
+  const undeliverable = targets.length > 0 && (await rejectSecretUrls(context, caller, targets));
+  if (undeliverable) return err(undeliverable);
   const { jobId } = admitted.value;
   const submitted = await proposeOne(context, caller, {
     body: submission([admitted.value], mayUseAll(caller)),
@@ -55,7 +59,7 @@ export async function submitJobs(
 ): Promise<Result<SubmitJobsResponse, NlError>> {
   if (!context.replica.hasCapacity()) return err(overloaded());
   const outcomes: SubmitOutcome[] = new Array(jobs.length);
-  const entries = await cutIntoEntries(context, jobs, outcomes);
+  const entries = await cutIntoEntries({ context, caller }, jobs, outcomes);
   await Promise.all(
     entries.map(async (entry) => {
       const applied = await submitEntry(context, caller, entry);
@@ -82,7 +86,7 @@ type Slot = { readonly position: number; readonly job: SubmittedJob };
 
 /** Groups the admissible jobs; the others get their outcome at once. */
 async function cutIntoEntries(
-  context: ApiContext,
+  { context, caller }: { readonly context: ApiContext; readonly caller: Caller },
   jobs: readonly EncodedSubmission[],
   outcomes: SubmitOutcome[],
 ): Promise<readonly (readonly Slot[])[]> {
@@ -100,6 +104,12 @@ async function cutIntoEntries(
     const admitted = admitJob(context, request);
     if (!admitted.ok) {
       outcomes[position] = rejectedOutcome(request.jobId, admitted.error);
+      continue;
+    }
+    const targets = targetsWithSecrets(admitted.value);
+    const undeliverable = targets.length > 0 && (await rejectSecretUrls(context, caller, targets));
+    if (undeliverable) {
+      outcomes[position] = rejectedOutcome(request.jobId, undeliverable);
       continue;
     }
     const bytes = submittedBytes(admitted.value);

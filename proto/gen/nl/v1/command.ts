@@ -14,6 +14,7 @@ import {
   SetObjectStore,
   TrimBlobs,
 } from "./blob_command.ts";
+import { DefaultReceiver } from "./notifications.ts";
 import {
   AdvanceBackfill,
   CancelBackfill,
@@ -83,6 +84,7 @@ export interface Command {
     | { $case: "setNodeReceiver"; value: SetNodeReceiver }
     | { $case: "reserveSlurmIds"; value: ReserveSlurmIds }
     | { $case: "setResource"; value: SetResource }
+    | { $case: "setDefaultReceivers"; value: SetDefaultReceivers }
     | { $case: "setJobDefaults"; value: SetJobDefaults }
     | { $case: "resealSecret"; value: ResealSecret }
     | { $case: "submitFlow"; value: SubmitFlow }
@@ -466,6 +468,11 @@ export interface ObservedAlert {
   detail: string;
 }
 
+export interface SetDefaultReceivers {
+  receivers: DefaultReceiver[];
+  mayUseAll: boolean;
+}
+
 export interface SetNodeReceiver {
   /** Empty removes the receiver. */
   to: string;
@@ -767,6 +774,9 @@ export const Command: MessageFns<Command> = {
         break;
       case "setResource":
         SetResource.encode(message.kind.value, writer.uint32(1002).fork()).join();
+        break;
+      case "setDefaultReceivers":
+        SetDefaultReceivers.encode(message.kind.value, writer.uint32(2802).fork()).join();
         break;
       case "setJobDefaults":
         SetJobDefaults.encode(message.kind.value, writer.uint32(1042).fork()).join();
@@ -1208,6 +1218,14 @@ export const Command: MessageFns<Command> = {
             }
 
             message.kind = { $case: "setResource", value: SetResource.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 350: {
+            if (tag !== 2802) {
+              break;
+            }
+
+            message.kind = { $case: "setDefaultReceivers", value: SetDefaultReceivers.decode(reader, reader.uint32()) };
             continue;
           }
           case 130: {
@@ -1725,6 +1743,12 @@ export const Command: MessageFns<Command> = {
       case "setResource": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "setResource", value: SetResource.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "setDefaultReceivers": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "setDefaultReceivers", value: SetDefaultReceivers.fromPartial(object.kind.value) };
         }
         break;
       }
@@ -5586,6 +5610,73 @@ export const ObservedAlert: MessageFns<ObservedAlert> = {
     const message = createBaseObservedAlert();
     message.kind = object.kind ?? "";
     message.detail = object.detail ?? "";
+    return message;
+  },
+};
+
+function createBaseSetDefaultReceivers(): SetDefaultReceivers {
+  return { receivers: [], mayUseAll: false };
+}
+
+export const SetDefaultReceivers: MessageFns<SetDefaultReceivers> = {
+  encode(message: SetDefaultReceivers, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.receivers) {
+      DefaultReceiver.encode(v!, writer.uint32(10).fork()).join();
+    }
+    if (message.mayUseAll !== false) {
+      writer.uint32(16).bool(message.mayUseAll);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SetDefaultReceivers {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSetDefaultReceivers();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.receivers.push(DefaultReceiver.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.mayUseAll = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SetDefaultReceivers>): SetDefaultReceivers {
+    return SetDefaultReceivers.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SetDefaultReceivers>): SetDefaultReceivers {
+    const message = createBaseSetDefaultReceivers();
+    message.receivers = object.receivers?.map((e) => DefaultReceiver.fromPartial(e)) || [];
+    message.mayUseAll = object.mayUseAll ?? false;
     return message;
   },
 };

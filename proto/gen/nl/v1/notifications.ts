@@ -52,12 +52,45 @@ export interface GetNodeReceiverRequest {
 }
 
 export interface GetNodeReceiverResponse {
-  /** "command", or only the host of the URL, which may contain a token. Empty without a receiver. */
+  /** The receiver; of a URL, which may contain a token, only the host. Empty without a receiver. */
   host: string;
   format: string;
   secret: string;
   /** The user that set it. */
   principal: string;
+}
+
+export interface DefaultReceiver {
+  /** As in Notify. */
+  to: string;
+  format: string;
+  secret: string;
+  output: number;
+}
+
+export interface SetDefaultReceiversRequest {
+  /** They replace the previous ones. */
+  receivers: DefaultReceiver[];
+}
+
+export interface SetDefaultReceiversResponse {
+  index: number;
+}
+
+export interface GetDefaultReceiversRequest {
+}
+
+export interface GetDefaultReceiversResponse {
+  /** Of a URL, `to` has only the host. */
+  receivers: DefaultReceiver[];
+}
+
+export interface GetMailDomainsRequest {
+}
+
+export interface GetMailDomainsResponse {
+  /** "*.example.com" matches all subdomains. */
+  domains: string[];
 }
 
 function createBaseTestNotificationRequest(): TestNotificationRequest {
@@ -474,6 +507,403 @@ export const GetNodeReceiverResponse: MessageFns<GetNodeReceiverResponse> = {
   },
 };
 
+function createBaseDefaultReceiver(): DefaultReceiver {
+  return { to: "", format: "", secret: "", output: 0 };
+}
+
+export const DefaultReceiver: MessageFns<DefaultReceiver> = {
+  encode(message: DefaultReceiver, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.to !== "") {
+      writer.uint32(10).string(message.to);
+    }
+    if (message.format !== "") {
+      writer.uint32(18).string(message.format);
+    }
+    if (message.secret !== "") {
+      writer.uint32(26).string(message.secret);
+    }
+    if (message.output !== 0) {
+      writer.uint32(32).uint32(message.output);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DefaultReceiver {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDefaultReceiver();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.to = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.format = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.secret = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.output = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<DefaultReceiver>): DefaultReceiver {
+    return DefaultReceiver.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<DefaultReceiver>): DefaultReceiver {
+    const message = createBaseDefaultReceiver();
+    message.to = object.to ?? "";
+    message.format = object.format ?? "";
+    message.secret = object.secret ?? "";
+    message.output = object.output ?? 0;
+    return message;
+  },
+};
+
+function createBaseSetDefaultReceiversRequest(): SetDefaultReceiversRequest {
+  return { receivers: [] };
+}
+
+export const SetDefaultReceiversRequest: MessageFns<SetDefaultReceiversRequest> = {
+  encode(message: SetDefaultReceiversRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.receivers) {
+      DefaultReceiver.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SetDefaultReceiversRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSetDefaultReceiversRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.receivers.push(DefaultReceiver.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SetDefaultReceiversRequest>): SetDefaultReceiversRequest {
+    return SetDefaultReceiversRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SetDefaultReceiversRequest>): SetDefaultReceiversRequest {
+    const message = createBaseSetDefaultReceiversRequest();
+    message.receivers = object.receivers?.map((e) => DefaultReceiver.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseSetDefaultReceiversResponse(): SetDefaultReceiversResponse {
+  return { index: 0 };
+}
+
+export const SetDefaultReceiversResponse: MessageFns<SetDefaultReceiversResponse> = {
+  encode(message: SetDefaultReceiversResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.index !== 0) {
+      writer.uint32(8).uint64(message.index);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SetDefaultReceiversResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSetDefaultReceiversResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.index = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SetDefaultReceiversResponse>): SetDefaultReceiversResponse {
+    return SetDefaultReceiversResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SetDefaultReceiversResponse>): SetDefaultReceiversResponse {
+    const message = createBaseSetDefaultReceiversResponse();
+    message.index = object.index ?? 0;
+    return message;
+  },
+};
+
+function createBaseGetDefaultReceiversRequest(): GetDefaultReceiversRequest {
+  return {};
+}
+
+export const GetDefaultReceiversRequest: MessageFns<GetDefaultReceiversRequest> = {
+  encode(_: GetDefaultReceiversRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetDefaultReceiversRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetDefaultReceiversRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<GetDefaultReceiversRequest>): GetDefaultReceiversRequest {
+    return GetDefaultReceiversRequest.fromPartial(base ?? {});
+  },
+  fromPartial(_: DeepPartial<GetDefaultReceiversRequest>): GetDefaultReceiversRequest {
+    const message = createBaseGetDefaultReceiversRequest();
+    return message;
+  },
+};
+
+function createBaseGetDefaultReceiversResponse(): GetDefaultReceiversResponse {
+  return { receivers: [] };
+}
+
+export const GetDefaultReceiversResponse: MessageFns<GetDefaultReceiversResponse> = {
+  encode(message: GetDefaultReceiversResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.receivers) {
+      DefaultReceiver.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetDefaultReceiversResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetDefaultReceiversResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.receivers.push(DefaultReceiver.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<GetDefaultReceiversResponse>): GetDefaultReceiversResponse {
+    return GetDefaultReceiversResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<GetDefaultReceiversResponse>): GetDefaultReceiversResponse {
+    const message = createBaseGetDefaultReceiversResponse();
+    message.receivers = object.receivers?.map((e) => DefaultReceiver.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseGetMailDomainsRequest(): GetMailDomainsRequest {
+  return {};
+}
+
+export const GetMailDomainsRequest: MessageFns<GetMailDomainsRequest> = {
+  encode(_: GetMailDomainsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetMailDomainsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetMailDomainsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<GetMailDomainsRequest>): GetMailDomainsRequest {
+    return GetMailDomainsRequest.fromPartial(base ?? {});
+  },
+  fromPartial(_: DeepPartial<GetMailDomainsRequest>): GetMailDomainsRequest {
+    const message = createBaseGetMailDomainsRequest();
+    return message;
+  },
+};
+
+function createBaseGetMailDomainsResponse(): GetMailDomainsResponse {
+  return { domains: [] };
+}
+
+export const GetMailDomainsResponse: MessageFns<GetMailDomainsResponse> = {
+  encode(message: GetMailDomainsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.domains) {
+      writer.uint32(10).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetMailDomainsResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetMailDomainsResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.domains.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<GetMailDomainsResponse>): GetMailDomainsResponse {
+    return GetMailDomainsResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<GetMailDomainsResponse>): GetMailDomainsResponse {
+    const message = createBaseGetMailDomainsResponse();
+    message.domains = object.domains?.map((e) => e) || [];
+    return message;
+  },
+};
+
 export type NotificationsService = typeof NotificationsService;
 export const NotificationsService = {
   /** Makes the leader send one test message. The call fails if the receiver does not accept it. */
@@ -511,6 +941,41 @@ export const NotificationsService = {
       Buffer.from(GetNodeReceiverResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): GetNodeReceiverResponse => GetNodeReceiverResponse.decode(value),
   },
+  /** The receivers of the failures and alerts of the caller's schedules. Requires feature level 9. */
+  setDefaultReceivers: {
+    path: "/nl.v1.Notifications/SetDefaultReceivers" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: SetDefaultReceiversRequest): Buffer =>
+      Buffer.from(SetDefaultReceiversRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): SetDefaultReceiversRequest => SetDefaultReceiversRequest.decode(value),
+    responseSerialize: (value: SetDefaultReceiversResponse): Buffer =>
+      Buffer.from(SetDefaultReceiversResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): SetDefaultReceiversResponse => SetDefaultReceiversResponse.decode(value),
+  },
+  getDefaultReceivers: {
+    path: "/nl.v1.Notifications/GetDefaultReceivers" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: GetDefaultReceiversRequest): Buffer =>
+      Buffer.from(GetDefaultReceiversRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): GetDefaultReceiversRequest => GetDefaultReceiversRequest.decode(value),
+    responseSerialize: (value: GetDefaultReceiversResponse): Buffer =>
+      Buffer.from(GetDefaultReceiversResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): GetDefaultReceiversResponse => GetDefaultReceiversResponse.decode(value),
+  },
+  /** The domains that jobs can send email to. */
+  getMailDomains: {
+    path: "/nl.v1.Notifications/GetMailDomains" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: GetMailDomainsRequest): Buffer =>
+      Buffer.from(GetMailDomainsRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): GetMailDomainsRequest => GetMailDomainsRequest.decode(value),
+    responseSerialize: (value: GetMailDomainsResponse): Buffer =>
+      Buffer.from(GetMailDomainsResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): GetMailDomainsResponse => GetMailDomainsResponse.decode(value),
+  },
 } as const;
 
 export interface NotificationsServer extends UntypedServiceImplementation {
@@ -519,6 +984,11 @@ export interface NotificationsServer extends UntypedServiceImplementation {
   /** The receiver of alerts about nodes. Requires feature level 9. */
   setNodeReceiver: handleUnaryCall<SetNodeReceiverRequest, SetNodeReceiverResponse>;
   getNodeReceiver: handleUnaryCall<GetNodeReceiverRequest, GetNodeReceiverResponse>;
+  /** The receivers of the failures and alerts of the caller's schedules. Requires feature level 9. */
+  setDefaultReceivers: handleUnaryCall<SetDefaultReceiversRequest, SetDefaultReceiversResponse>;
+  getDefaultReceivers: handleUnaryCall<GetDefaultReceiversRequest, GetDefaultReceiversResponse>;
+  /** The domains that jobs can send email to. */
+  getMailDomains: handleUnaryCall<GetMailDomainsRequest, GetMailDomainsResponse>;
 }
 
 export interface NotificationsClient extends Client {
@@ -568,6 +1038,53 @@ export interface NotificationsClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: GetNodeReceiverResponse) => void,
+  ): ClientUnaryCall;
+  /** The receivers of the failures and alerts of the caller's schedules. Requires feature level 9. */
+  setDefaultReceivers(
+    request: SetDefaultReceiversRequest,
+    callback: (error: ServiceError | null, response: SetDefaultReceiversResponse) => void,
+  ): ClientUnaryCall;
+  setDefaultReceivers(
+    request: SetDefaultReceiversRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: SetDefaultReceiversResponse) => void,
+  ): ClientUnaryCall;
+  setDefaultReceivers(
+    request: SetDefaultReceiversRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: SetDefaultReceiversResponse) => void,
+  ): ClientUnaryCall;
+  getDefaultReceivers(
+    request: GetDefaultReceiversRequest,
+    callback: (error: ServiceError | null, response: GetDefaultReceiversResponse) => void,
+  ): ClientUnaryCall;
+  getDefaultReceivers(
+    request: GetDefaultReceiversRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: GetDefaultReceiversResponse) => void,
+  ): ClientUnaryCall;
+  getDefaultReceivers(
+    request: GetDefaultReceiversRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: GetDefaultReceiversResponse) => void,
+  ): ClientUnaryCall;
+  /** The domains that jobs can send email to. */
+  getMailDomains(
+    request: GetMailDomainsRequest,
+    callback: (error: ServiceError | null, response: GetMailDomainsResponse) => void,
+  ): ClientUnaryCall;
+  getMailDomains(
+    request: GetMailDomainsRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: GetMailDomainsResponse) => void,
+  ): ClientUnaryCall;
+  getMailDomains(
+    request: GetMailDomainsRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: GetMailDomainsResponse) => void,
   ): ClientUnaryCall;
 }
 

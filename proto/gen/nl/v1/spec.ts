@@ -131,7 +131,7 @@ export interface JobSpec_LabelsEntry {
 }
 
 export interface Notify {
-  /** A URL, or "command". */
+  /** A URL or "command"; since feature level 9 also "secret:NAME" or "mailto:ADDRESS". */
   to: string;
   /** "success", "failure", "any" */
   when: string;
@@ -141,7 +141,11 @@ export interface Notify {
     | string
     | undefined;
   /** How many of the last lines of standard error the message includes; unset = none. */
-  stderr?: number | undefined;
+  stderr?:
+    | number
+    | undefined;
+  /** The same for standard output and standard error together. Requires feature level 9. */
+  output?: number | undefined;
 }
 
 export interface Dependency {
@@ -1209,7 +1213,7 @@ export const JobSpec_LabelsEntry: MessageFns<JobSpec_LabelsEntry> = {
 };
 
 function createBaseNotify(): Notify {
-  return { to: "", when: "", secret: "", format: undefined, stderr: undefined };
+  return { to: "", when: "", secret: "", format: undefined, stderr: undefined, output: undefined };
 }
 
 export const Notify: MessageFns<Notify> = {
@@ -1228,6 +1232,9 @@ export const Notify: MessageFns<Notify> = {
     }
     if (message.stderr !== undefined) {
       writer.uint32(40).uint32(message.stderr);
+    }
+    if (message.output !== undefined) {
+      writer.uint32(48).uint32(message.output);
     }
     return writer;
   },
@@ -1285,6 +1292,14 @@ export const Notify: MessageFns<Notify> = {
             message.stderr = reader.uint32();
             continue;
           }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.output = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1307,6 +1322,7 @@ export const Notify: MessageFns<Notify> = {
     message.secret = object.secret ?? "";
     message.format = object.format ?? undefined;
     message.stderr = object.stderr ?? undefined;
+    message.output = object.output ?? undefined;
     return message;
   },
 };

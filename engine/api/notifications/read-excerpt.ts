@@ -6,25 +6,28 @@ import { CUT, type Mask } from "../../model/notifications/mask-values.ts";
 import { attemptOutput } from "../output/output-source.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 
-export type StderrRequest = {
+export type ExcerptRequest = {
   readonly jobId: string;
   readonly owner: string;
   readonly lines: number;
+  readonly includesStdout: boolean;
   /** Hides the values of the job's secrets. */
   readonly mask: Mask;
 };
 
-/** Standard error is searched for in this much of the end of both streams. */
+/** The excerpt is taken from this much of the end of both streams. */
 const TAIL_BYTES = 1024 * 1024;
 const LINE_LENGTH_MAX = 400;
 /** A notification is sent without the output rather than late. */
 const TIMEOUT_MILLIS = 3_000;
+const STDOUT = 1;
 const STDERR = 2;
+const NEWLINE = 0x0a;
 /** A cut, with the bytes of a character that it has split. */
 const CUT_CHARACTER = new RegExp(`\\uFFFD{0,3}${CUT}\\uFFFD{0,3}`, "g");
 
-/** The last lines of standard error of a job's last attempt. Empty if they cannot be read. */
-export async function readStderr(context: ApiContext, request: StderrRequest): Promise<string> {
+/** The last lines of output of a job's last attempt. Empty if they cannot be read. */
+export async function readExcerpt(context: ApiContext, request: ExcerptRequest): Promise<string> {
   const { view } = context.replica;
   const jobId = request.jobId as JobId;
   // The id of a job that was removed long ago may have been taken by another user.
@@ -42,24 +45,38 @@ export async function readStderr(context: ApiContext, request: StderrRequest): P
   } catch (error) {
     if (!signal.aborted) throw error;
   }
-  return signal.aborted ? "" : lastLines(stderrText(chunks, attempt.stderrBytes), request);
+  const totalBytes = new Map([[STDERR, attempt.stderrBytes]]);
+  if (request.includesStdout) totalBytes.set(STDOUT, attempt.stdoutBytes);
+  return signal.aborted ? "" : lastLines(mergeStreams(chunks, totalBytes), request);
 }
 
-/** Marks each gap with `CUT`, unless only standard output was skipped. */
-function stderrText(chunks: readonly OutputChunk[], totalBytes: number): string {
-  const readBytes = chunks.reduce(
-    (sum, { stream, data }) => sum + (stream === STDERR ? data.length : 0),
-    0,
-  );
-  const isPartial = readBytes > 0 && readBytes !== totalBytes;
-  const parts: Uint8Array[] = [];
+/**
+ * Merges the streams of `totalBytes` by whole lines, so that one cannot split a secret in the other.
+ * Each gap is marked with `CUT` in the streams that lack bytes.
+ */
+export function mergeStreams(
+  chunks: readonly Pick<OutputChunk, "stream" | "offset" | "data">[],
+  totalBytes: ReadonlyMap<number, number>,
+): string {
+  const streams = [...totalBytes].map(([id, total]) => {
+    const read = chunks.reduce((sum, one) => sum + (one.stream === id ? one.data.length : 0), 0);
+    const line: Uint8Array[] = [];
+    return { id, isPartial: read > 0 && read !== total, line };
+  });
+  const merged: Uint8Array[] = [];
   let nextOffset = 0;
   for (const { stream, offset, data } of chunks) {
-    if (isPartial && offset > nextOffset) parts.push(Buffer.from(CUT));
-    if (stream === STDERR) parts.push(data);
+    const cut = offset > nextOffset ? streams.filter(({ isPartial }) => isPartial) : [];
+    for (const { line } of cut) line.push(Buffer.from(CUT));
     nextOffset = offset + data.length;
+    const line = streams.find(({ id }) => id === stream)?.line;
+    if (line === undefined) continue;
+    const end = data.lastIndexOf(NEWLINE) + 1;
+    if (end > 0) merged.push(Buffer.concat(line.splice(0)), data.subarray(0, end));
+    line.push(data.subarray(end));
   }
-  return Buffer.concat(parts).toString();
+  const unfinished = streams.map(({ line }) => Buffer.concat(line).toString());
+  return Buffer.concat(merged).toString() + unfinished.filter((line) => line !== "").join("\n");
 }
 
 /**
@@ -69,7 +86,7 @@ function stderrText(chunks: readonly OutputChunk[], totalBytes: number): string 
  */
 export function lastLines(
   text: string,
-  { lines, mask }: Pick<StderrRequest, "lines" | "mask">,
+  { lines, mask }: Pick<ExcerptRequest, "lines" | "mask">,
 ): string {
   return text
     .trimEnd()

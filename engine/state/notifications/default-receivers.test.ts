@@ -1,0 +1,86 @@
+import { expect, test } from "bun:test";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
+import type { JobSpec, Notify } from "../../model/job-spec.ts";
+import { overrideLimits } from "../../model/limits.ts";
+import { NO_ALERT_RULES } from "../../model/schedule.ts";
+import { putNightly, scheduledJob, TestSchedule } from "../testing/test-schedule.ts";
+import { DEFAULT_RECEIVERS } from "./default-receivers.ts";
+import { NOTIFICATION, storedContent } from "./notification.ts";
+
+const MAIL = "mailto:data@example.com";
+
+const setDefaults = (...addresses: readonly string[]) =>
+  ({
+    kind: "set-default-receivers",
+    receivers: addresses.map((to) => ({ to, format: "", secret: "", output: 5 })),
+    mayUseAll: false,
+  }) as const;
+
+function withDefault(spec: Partial<JobSpec> = {}): TestSchedule {
+  const cluster = new TestSchedule({ jobs: [scheduledJob(spec)] }, FEATURE_LEVEL);
+  cluster.run(setDefaults(MAIL));
+  return cluster;
+}
+
+function afterRun(cluster: TestSchedule, exitCode = 1) {
+  cluster.fire(1);
+  cluster.exit(1, exitCode);
+  return [...cluster.state.records(NOTIFICATION).values()].map(storedContent);
+}
+
+const own = (when: Notify["when"]) => ({ notify: [{ to: "command", when, secret: "" }] });
+
+test.each([
+  ["no receiver", {}, [MAIL]],
+  ["a receiver of successes", own("success"), [MAIL]],
+  ["a receiver of failures", own("failure"), ["command"]],
+  ["allow_failure", { allowFailure: true }, []],
+])("the failure of a scheduled job with %s reaches the right receivers", (_, spec, expected) => {
+  expect(afterRun(withDefault(spec)).map((one) => one?.target.to)).toEqual(expected);
+});
+
+test("a success, and the failure of an unscheduled job, are not reported", () => {
+  const cluster = withDefault();
+
+  cluster.start(7);
+  cluster.finish(7, 1);
+
+  expect(afterRun(cluster, 0)).toEqual([]);
+});
+
+test("an alert reaches the default receiver once, with its failed job", () => {
+  const cluster = withDefault();
+
+  cluster.run({ ...putNightly(), alert: { ...NO_ALERT_RULES, alertFailing: true } });
+
+  expect(afterRun(cluster)).toMatchObject([
+    { target: { to: MAIL, output: 5 }, subject: { kind: "alert", job: { state: "failed" } } },
+  ]);
+});
+
+test("a removed default and that of another owner get nothing", () => {
+  const cluster = withDefault();
+
+  cluster.run(setDefaults());
+  cluster.change(setDefaults(MAIL), { principal: "user/other" });
+
+  expect(afterRun(cluster)).toEqual([]);
+});
+
+test("apply rejects a secret that the owner cannot use", () => {
+  expect(withDefault().run(setDefaults("secret:chat"))).toMatchObject({
+    rejection: { kind: "unknown-secret" },
+  });
+});
+
+test("a full table evicts only an owner without schedules", () => {
+  using _ = overrideLimits({ defaultReceivers: 2 });
+  const cluster = withDefault();
+
+  for (const principal of ["user/a", "user/b"]) {
+    cluster.change(setDefaults(MAIL), { principal });
+  }
+
+  const owners = [...cluster.state.records(DEFAULT_RECEIVERS).keys()];
+  expect(owners).toEqual([cluster.schedule.principal, "user/b"]);
+});
