@@ -115,17 +115,19 @@ export type JobDocument = {
   readonly umask?: string;
   /** Allow placeholders where an item or a parameter would run as code */
   readonly unsafe_placeholders?: boolean;
-  /** Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`) */
+  /** Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`) */
   readonly notify?: string | {
     readonly to: string;
     readonly when?: "success" | "failure" | "any";
     readonly format?: "json" | "slack" | "mattermost" | "discord" | "teams" | "google-chat";
+    readonly output?: boolean | number;
     readonly stderr?: boolean | number;
     readonly secret?: string;
   } | ReadonlyArray<string | {
     readonly to: string;
     readonly when?: "success" | "failure" | "any";
     readonly format?: "json" | "slack" | "mattermost" | "discord" | "teams" | "google-chat";
+    readonly output?: boolean | number;
     readonly stderr?: boolean | number;
     readonly secret?: string;
   }>;
@@ -191,17 +193,19 @@ export type FlowDocument = {
   readonly finally?: { readonly [key: string]: StepDocument };
   /** Maximum time until the `finally` jobs start, such as 3h */
   readonly timeout?: string | Placeholder | 0;
-  /** Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`) */
+  /** Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`) */
   readonly notify?: string | {
     readonly to: string;
     readonly when?: "success" | "failure" | "any" | Placeholder;
     readonly format?: "json" | "slack" | "mattermost" | "discord" | "teams" | "google-chat" | Placeholder;
+    readonly output?: boolean | Placeholder | number;
     readonly stderr?: boolean | Placeholder | number;
     readonly secret?: string;
   } | ReadonlyArray<string | {
     readonly to: string;
     readonly when?: "success" | "failure" | "any" | Placeholder;
     readonly format?: "json" | "slack" | "mattermost" | "discord" | "teams" | "google-chat" | Placeholder;
+    readonly output?: boolean | Placeholder | number;
     readonly stderr?: boolean | Placeholder | number;
     readonly secret?: string;
   }>;
@@ -503,17 +507,19 @@ export type StepDocument = {
   readonly umask?: string;
   /** Allow placeholders where an item or a parameter would run as code */
   readonly unsafe_placeholders?: boolean | Placeholder;
-  /** Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`) */
+  /** Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`) */
   readonly notify?: string | {
     readonly to: string;
     readonly when?: "success" | "failure" | "any" | Placeholder;
     readonly format?: "json" | "slack" | "mattermost" | "discord" | "teams" | "google-chat" | Placeholder;
+    readonly output?: boolean | Placeholder | number;
     readonly stderr?: boolean | Placeholder | number;
     readonly secret?: string;
   } | ReadonlyArray<string | {
     readonly to: string;
     readonly when?: "success" | "failure" | "any" | Placeholder;
     readonly format?: "json" | "slack" | "mattermost" | "discord" | "teams" | "google-chat" | Placeholder;
+    readonly output?: boolean | Placeholder | number;
     readonly stderr?: boolean | Placeholder | number;
     readonly secret?: string;
   }>;
@@ -640,6 +646,7 @@ export type JobSpec = {
     readonly secret: string;
     readonly format?: string;
     readonly stderr?: number;
+    readonly output?: number;
   }>;
   readonly after: ReadonlyArray<{
     readonly job: string;
@@ -784,17 +791,19 @@ export type JobDefinition = {
   readonly umask?: string;
   /** Allow placeholders where an item or a parameter would run as code */
   readonly unsafe_placeholders?: boolean;
-  /** Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`) */
+  /** Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`) */
   readonly notify?: string | {
     readonly to: string;
     readonly when?: "success" | "failure" | "any";
     readonly format?: "json" | "slack" | "mattermost" | "discord" | "teams" | "google-chat";
+    readonly output?: boolean | number;
     readonly stderr?: boolean | number;
     readonly secret?: string;
   } | ReadonlyArray<string | {
     readonly to: string;
     readonly when?: "success" | "failure" | "any";
     readonly format?: "json" | "slack" | "mattermost" | "discord" | "teams" | "google-chat";
+    readonly output?: boolean | number;
     readonly stderr?: boolean | number;
     readonly secret?: string;
   }>;

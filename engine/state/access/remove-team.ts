@@ -3,6 +3,7 @@ import { mayAccess } from "../../security/ownership.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
+import { DEFAULT_RECEIVERS } from "../notifications/default-receivers.ts";
 import { SCHEDULE } from "../schedules/schedule.ts";
 import { revokeFormerMembers } from "./membership.ts";
 import { TEAM } from "./team.ts";
@@ -28,6 +29,7 @@ function applyRemoveTeam(applying: Applying, { name }: RemoveTeam): Outcome {
     return { kind: "refused", rejection: { kind: "team-has-schedules", name, id: owned.id } };
   }
   applying.remove(TEAM, name);
+  applying.remove(DEFAULT_RECEIVERS, owner.principal);
   revokeFormerMembers(applying);
   return applying.done();
 }

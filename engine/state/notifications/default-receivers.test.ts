@@ -84,3 +84,13 @@ test("a full table evicts only an owner without schedules", () => {
   const owners = [...cluster.state.records(DEFAULT_RECEIVERS).keys()];
   expect(owners).toEqual([cluster.schedule.principal, "user/b"]);
 });
+
+test("a later team of the same name does not report to the receivers of a removed one", () => {
+  const cluster = new TestSchedule({}, FEATURE_LEVEL);
+  cluster.run({ kind: "set-team", name: "data", members: ["alice"] });
+  cluster.change(setDefaults(MAIL), { principal: "user/team:data" });
+
+  cluster.run({ kind: "remove-team", name: "data" });
+
+  expect(cluster.state.records(DEFAULT_RECEIVERS).size).toBe(0);
+});
