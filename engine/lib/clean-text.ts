@@ -14,7 +14,8 @@ export const cleanLine = (text: string): string => cleanText(onOneLine(text));
 export const lineWithoutControls = (text: string): string =>
   onOneLine(text).replace(CONTROLS, visible);
 
-const onOneLine = (text: string): string => text.replace(/\s*[\r\n]+\s*/g, " ");
+const onOneLine = (text: string): string =>
+  text.replace(/\s+/g, (space) => (/[\r\n]/.test(space) ? " " : space));
 
 // Controls except tab and newline, format characters (bidirectional, zero-width), line and
 // paragraph

@@ -74,7 +74,7 @@ function endpointOf(variables: Variables): string {
   const name = variables.exporter("ENDPOINT");
   const given = variables.text(name);
   if (given === "") return "";
-  const url = name.includes("TRACES") ? given : `${given.replace(/\/+$/, "")}/v1/traces`;
+  const url = name.includes("TRACES") ? given : `${given.replace(/(?<!\/)\/+$/, "")}/v1/traces`;
   const insecure = variables.text(variables.exporter("INSECURE")).toLowerCase();
   const isPlain = insecure === "" ? LOOPBACK.test(url) : insecure === "true";
   return url.includes("://") ? url : `${isPlain ? "http" : "https"}://${url}`;

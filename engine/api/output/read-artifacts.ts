@@ -157,7 +157,7 @@ export function endedAttempt(
 
 /** The path as it is stored. */
 export const storedPath = (path: string): string =>
-  path.replace(/^(\.\/)+/, "").replace(/\/+$/, "");
+  path.replace(/^(\.\/)+/, "").replace(/(?<!\/)\/+$/, "");
 
 const message = (chunk: ArtifactChunk): ChunkMessage => ({ ...chunk, data: asBuffer(chunk.data) });
 

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { type GetRunResponse, SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
-import { cleanLine } from "../../lib/clean-text.ts";
+import { cleanLine, clip } from "../../lib/clean-text.ts";
 import { nlError } from "../../model/error-code.ts";
 import { flowRecord, stepRecord } from "../../records/flow-record.ts";
 import { invalid } from "../http/input.ts";
@@ -97,7 +97,8 @@ function forwardToStep({ run, step, forward }: Dated): ReturnType<Handle> {
   if (run.steps.length === 0) return notStarted(run);
   const [chosen, other] = run.steps.filter(({ name }) => step === null || name === step);
   if (chosen?.job !== undefined && other === undefined) return forward(chosen.job.id);
-  const message = step === null ? "the run has several steps" : `the run has no step ${step}`;
+  const message =
+    step === null ? "the run has several steps" : `the run has no step ${clip(step, 200)}`;
   const names = run.steps.map(({ name }) => name).join(", ");
   return problemResponse(invalid(cleanLine(message), cleanLine(`set step to one of: ${names}`)));
 }

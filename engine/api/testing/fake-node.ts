@@ -65,6 +65,8 @@ export class FakeNode {
     options: {
       readonly size?: number;
       readonly caPem?: string;
+      /** Where new certificates are written. */
+      readonly directory?: string;
       readonly replica?: Partial<ReplicaOptions>;
       /** True makes the node a follower. */
       readonly follows?: boolean;
@@ -101,7 +103,7 @@ export class FakeNode {
       notifier: { send: (_, done) => done(null) },
       readLocalUsage: async () => ({ tasks: [] }),
       platform: { clock, timers, random, logger: { log: () => {} } },
-      certificates: certificatesOf(options.caPem ?? ""),
+      certificates: certificatesOf(options.caPem ?? "", options.directory ?? ""),
       access: new Access({ clock, authorities: noAuthority }),
       vault: new Vault(noAuthority),
       webAddress: () => "",
@@ -213,10 +215,10 @@ export class FakeNode {
 }
 
 /** The node presents the CA certificate as its own. */
-const certificatesOf = (caPem: string): HeldCertificates =>
+const certificatesOf = (caPem: string, directory: string): HeldCertificates =>
   new HeldCertificates(
     { certificatePem: caPem, keyPem: "", caPem },
-    { directory: "", nodeId: "n1" as NodeId, hosts: [], clock: { now: () => 0 as UnixMillis } },
+    { directory, nodeId: "n1" as NodeId, hosts: [], clock: { now: () => 0 as UnixMillis } },
   );
 
 const noAuthority = () =>

@@ -3,32 +3,42 @@ import { join } from "node:path";
 
 const DIRECTORY = join(import.meta.dir, "../../../proto/nl/v1");
 
-type Field = { readonly type: string; readonly name: string };
+/** `fields` are those of a message, or the key and value of a `map`. */
+export type Field = {
+  readonly type: string;
+  readonly name: string;
+  readonly number: number;
+  readonly fields: readonly Field[];
+};
 
-/**
- * The text fields of every request, read from the proto files: by operation (`Jobs.SubmitJob`), the
- * path of each field (`spec.after.job`).
- */
-export function requestFields(): ReadonlyMap<string, readonly string[]> {
+/** The fields of every request, read from the proto files, by operation (`Jobs.SubmitJob`). */
+export function requestMessages(): ReadonlyMap<string, readonly Field[]> {
   const files = readdirSync(DIRECTORY).map((name) => readFileSync(join(DIRECTORY, name), "utf8"));
   const source = files.join("\n").replaceAll(/\/\/.*/g, "");
-  const messages = new Map<string, readonly Field[]>();
-  for (const [, message = "", body = ""] of source.matchAll(/^message (\w+) \{(\}|.*?^\})/gms)) {
-    const fields = [...body.matchAll(/(\w+) (\w+) = \d+/g)];
-    messages.set(
-      message,
-      fields.map(([, type = "", name = ""]) => ({ type, name })),
+  const messages = new Map(
+    source.matchAll(/^message (\w+) \{(\}|.*?^\})/gms).map(([, name, body]) => [name, body]),
+  );
+  const fieldsOf = (body = ""): readonly Field[] =>
+    [...body.matchAll(/(\w+)(?:<(\w+), (\w+)>)? (\w+) = (\d+)/g)].map(
+      ([, type = "", key, value, name = "", number]) => {
+        const inner = type === "map" ? `${key} key = 1; ${value} value = 2` : messages.get(type);
+        return { type, name, number: Number(number), fields: fieldsOf(inner) };
+      },
     );
-  }
-  const pathsOf = (message: string): readonly string[] =>
-    (messages.get(message) ?? []).flatMap(({ type, name }) =>
-      type === "string" ? [name] : pathsOf(type).map((path) => `${name}.${path}`),
-    );
-  const operations = new Map<string, readonly string[]>();
+  const operations = new Map<string, readonly Field[]>();
   for (const [, service, body = ""] of source.matchAll(/^service (\w+) \{(.*?)^\}/gms)) {
-    for (const [, call, request = ""] of body.matchAll(/rpc (\w+)\((?:stream )?(\w+)\)/g)) {
-      operations.set(`${service}.${call}`, pathsOf(request));
+    for (const [, call, request] of body.matchAll(/rpc (\w+)\((?:stream )?(\w+)\)/g)) {
+      operations.set(`${service}.${call}`, fieldsOf(messages.get(request)));
     }
   }
   return operations;
+}
+
+/** By operation, the path of each text field (`spec.after.job`) that is not in a map. */
+export function requestFields(): ReadonlyMap<string, readonly string[]> {
+  const pathsOf = ({ type, name, fields }: Field): readonly string[] => {
+    if (type === "map") return [];
+    return type === "string" ? [name] : fields.flatMap(pathsOf).map((path) => `${name}.${path}`);
+  };
+  return new Map([...requestMessages()].map(([name, fields]) => [name, fields.flatMap(pathsOf)]));
 }

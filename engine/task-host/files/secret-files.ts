@@ -109,7 +109,7 @@ function secretText(value: Uint8Array): string | null {
   try {
     return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true })
       .decode(value)
-      .replace(/\n+$/, "");
+      .replace(/(?<!\n)\n+$/, "");
   } catch {
     return null;
   }

@@ -21,7 +21,7 @@ const PATH_QUOTED_MAX = 200;
 
 /** How shells and init processes name a script whose interpreter is missing. */
 const NOT_EXECUTED =
-  /([^\s:]+)(?: failed: No such file|: (?:not found|cannot execute|\S+: bad interpreter))/;
+  /(?<![^\s:])([^\s:]+)(?: failed: No such file|: (?:not found|cannot execute|\S+: bad interpreter))/;
 
 /**
  * A hint if a path in these error messages, or the interpreter of such a script, leads out of the

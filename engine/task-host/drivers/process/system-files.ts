@@ -28,5 +28,5 @@ const LOCALHOST = "127.0.0.1 localhost\n::1 localhost ip6-localhost ip6-loopback
 
 /** A missing file is treated as empty. */
 function readText(path: string): string {
-  return tryReadFile(path)?.replace(/\n*$/, "\n") ?? "";
+  return tryReadFile(path)?.replace(/(?<!\n)\n*$/, "\n") ?? "";
 }
