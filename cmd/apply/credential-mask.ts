@@ -15,27 +15,40 @@ const URL_OR_BINARY = /(?:^|\.)(?:notify(?:\.to)?|base64)$/;
 const PUBLIC_RECEIVER = /^(?:command|secret:[\w.-]+)$/;
 const REFERENCE = /(?<!env|labels)(?:^|\.)(?:upload|items_hash|image|secrets|notify(?:\.to)?)$/;
 
-/** A reference to a variable is not a value. */
-const VALUE = `(?!["']?\\$)(?:(?:Bearer|Basic|token|ApiKey) +)?(?:"[^"\\n]*"|'[^'\\n]*'|[^\\s"'&;]+)`;
+/** A reference to a variable is not a value. The shell expands none in single quotes. */
+const NO_VARIABLE = String.raw`(?!(?:\\?")?\$(?:[A-Za-z_({]|\d(?![\w$]))|'\$\{)`;
+const VALUE = String.raw`${NO_VARIABLE}(?:(?:Bearer|Basic|token|ApiKey) +)?(?:\\?"[^"\n]*"|'[^'\n]*'|[^\s"'&;]+)`;
+
+/** The arguments between a program and its flag, also on continued lines. */
+const ARGUMENTS = String.raw`(?:[^\n]|(?<=\\)\n){0,200}?\s`;
+const READS_STDIN = "--(?:password-stdin|with-token)";
+
+const wordAfter = (start: string): RegExp => new RegExp(`(${start})${NO_VARIABLE}\\S+`, "g");
 
 /** The first group of each stays. */
 const IN_TEXT: readonly RegExp[] = [
   /(-----BEGIN [A-Z ]{0,30}PRIVATE KEY[A-Z ]{0,10}-----)[\s\S]*?(?=-----END|$)/g,
   /(:\/\/)[^\s"']{1,500}(?=@)/g,
   /(https?:\/\/)[^\s"']{0,200}?(?:hook|hc-ping|ntfy|api\.telegram)[^\s"']*/gi,
-  new RegExp(`(${NAME}[\\w-]{0,40}["']?\\]?[ \\t]{0,9}[=:][ \\t]{0,9})${VALUE}`, "gi"),
+  new RegExp(`(${NAME}[\\w-]{0,40}(?:\\\\?["'])?\\]?[ \\t]{0,9}[=:][ \\t]{0,9})${VALUE}`, "gi"),
   new RegExp(
-    `((?:(?<!\\S)--?|\\bset [\\w.]{0,20}?)[\\w-]{0,40}${NAME}[\\w-]{0,40} +(?:\\\\\\n\\s*)?|\\bBearer +)(?!-)${VALUE}`,
+    `((?:(?<!\\S)--?|\\bset [\\w.]{0,20}?)[\\w-]{0,40}${NAME}[\\w-]{0,40} +(?:\\\\\\n\\s*)?|\\bBearer +)(?!-|<<<)${VALUE}`,
     "gi",
   ),
   /(\b(?:PASSWORD|IDENTIFIED BY) +')(?!\$)[^'\n]+/gi,
   /([?&]code=)(?!\$)[^\s"'&]+/g,
   /(\b\w{1,100}:)(?!\$)[^\s"']{1,500}(?=@tcp\()/g,
   /(\bsqlplus (?:-\w+ )*["']?\w+\/)(?!\$)[^\s@]+/g,
-  /(\bredis-cli\b[^\n;&|]{0,200}? -a )(?!["']?\$)\S+/g,
-  /(\b(?:sqlcmd|bcp)\b[^\n]{0,200}? -P ?)(?!["']?\$)\S+/g,
+  wordAfter(String.raw`\bredis-cli\b(?:[^\n;&|]|(?<=\\)\n){0,200}?\s-a `),
+  wordAfter(String.raw`\b(?:sqlcmd|bcp)\b${ARGUMENTS}-P ?`),
   /((?<!\S)(?:-u|--user)[ =]?["']?[^\s:]{1,100}:)(?!\$)[^\s"']+/g,
-  /(\b(?:mysql|mariadb|sshpass|mongo|login)\w*\b[^\n]{0,200}? -p ?)(?!["']?\$)\S+/g,
+  wordAfter(String.raw`\b(?:mysql|mariadb|sshpass|mongo|login)\w*\b${ARGUMENTS}-p ?`),
+  wordAfter(String.raw`\blftp\b${ARGUMENTS}-u ?[^\s,]{1,100},`),
+  new RegExp(
+    String.raw`(\b(?:echo|printf) (?:-n |["']?%s\S{0,4} )?)${VALUE}(?=[\s\\]{0,20}\|${ARGUMENTS}${READS_STDIN})`,
+    "g",
+  ),
+  new RegExp(`(${READS_STDIN}${ARGUMENTS}<<< ?)${VALUE}`, "g"),
   /()\b(?:gh[pousr]_|github_pat_|glpat-|xox[a-z]-|[sr]k[-_](?=\S{16})|AKIA|AIza|hf_|eyJ)[\w.-]{10,}/g,
 ];
 
