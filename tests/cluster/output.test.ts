@@ -63,6 +63,7 @@ test("REST returns an array's output, results and artifacts, and names missing e
     /"1\/\/stdout.json".*"3\/\/stdout.json".*"element":8/,
   );
   expect(await get(`${id}/artifacts/3//stdout.json`)).toBe(`200 ${line(3)}`);
+  expect(await get(`${id}/artifacts/3/a%0A%0D%1Bb`)).toMatch(/^404 (?!.*no such endpoint)/s);
   const file = `${id}/artifacts/3//stdout.json`;
   expect(await get(file, { range: "bytes=17-" })).toBe("206 893");
   expect(await get(file, { range: "bytes=17-", "if-range": '"other"' })).toBe(`200 ${line(3)}`);

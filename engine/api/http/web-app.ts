@@ -52,7 +52,7 @@ export function createWebApp(deps: WebDeps): WebApp {
   app.post("/team", ({ req }) => chooseTeam(deps, req.raw));
   servePages(app, deps.loadAssets);
   for (const route of ROUTES) {
-    const path = route.path.replace("{id}", ":id").replace("{path}", ":path{.+}");
+    const path = route.path.replace("{id}", ":id").replace("{path}", ":path{[^]+}");
     app.on(route.verb.toUpperCase(), path, (context) => answer(deps, route, context));
   }
   if (deps.compat !== null) serveCompat(app, deps, deps.compat);
@@ -104,7 +104,7 @@ function nothingFor(verb: string, path: string): Response {
 }
 
 const isAt = (route: Route, path: string): boolean =>
-  new RegExp(`^${route.path.replace("{id}", "[^/]+").replace("{path}", ".+")}/?$`).test(path);
+  new RegExp(`^${route.path.replace("{id}", "[^/]+").replace("{path}", "[^]+")}/?$`).test(path);
 
 /** Metrics describe the jobs of all users, so requests from other machines need a token. */
 async function metrics(deps: WebDeps, request: Request, env: Arrival): Promise<Response> {
