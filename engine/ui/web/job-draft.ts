@@ -1,3 +1,4 @@
+import { escapeControls } from "../../lib/clean-text.ts";
 import { isMapping } from "../../lib/is-mapping.ts";
 
 /** The form's raw field values. An empty field means the default. */
@@ -76,6 +77,7 @@ export function toYaml(document: JobDocument, indent = ""): string {
         ? `${indent}${nameIn(name)}:\n${toYaml(value, `${indent}  `)}`
         : `${indent}${nameIn(name)}: ${yamlScalar(value, indent)}\n`,
     )
+    .map(escapeControls)
     .join("");
 }
 

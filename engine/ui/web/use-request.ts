@@ -1,4 +1,5 @@
 import { useEffect, useRef, useState } from "react";
+import { forDisplay } from "./for-display.ts";
 import { type Problem, problemMessage, request } from "./request.ts";
 
 export type Requested<T> = { readonly value: T | null; readonly problem: Problem | null };
@@ -35,7 +36,7 @@ export function useRequest<T>(path: string | null, change: string): Requested<T>
         if (!isWanted) return;
         setRequested((before) =>
           answer.ok
-            ? { path, value: answer.value, problem: null }
+            ? { path, value: forDisplay(answer.value), problem: null }
             : { path, value: before?.path === path ? before.value : null, problem: answer.error },
         );
       }

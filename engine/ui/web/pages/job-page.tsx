@@ -13,6 +13,7 @@ import { waitReason } from "../../view/wait-reasons.ts";
 import { cancelJob, hold, release, rerun } from "../actions.ts";
 import { Allowed } from "../allowed.tsx";
 import { copy } from "../copy.ts";
+import { withoutOverrides } from "../for-display.ts";
 import { type JobDocument, quoted, toYaml } from "../job-draft.ts";
 import { ApprovalRequest } from "../parts/approval-request.tsx";
 import { Changes } from "../parts/changes.tsx";
@@ -100,7 +101,7 @@ export function JobPage({ model, id, now, onPrompt }: DetailPageProps) {
 /** The shell command as written, or else the arguments quoted for a shell. */
 const commandText = ({ spec }: Job, definition: JobDocument | null): string =>
   typeof definition?.["run"] === "string"
-    ? definition["run"]
+    ? withoutOverrides(definition["run"])
     : (spec?.command ?? []).map(quoted).join(" ");
 
 type RunProps = { readonly job: Job; readonly now: number };

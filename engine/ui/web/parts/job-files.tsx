@@ -1,6 +1,7 @@
 import type { Job } from "../../../client/client.ts";
 import { formatBytes } from "../../view/format.ts";
 import { withBasePath } from "../base-path.ts";
+import { withoutOverrides } from "../for-display.ts";
 import { problemMessage } from "../request.ts";
 import { useRequest } from "../use-request.ts";
 
@@ -27,7 +28,7 @@ function LeftFiles({ job: { id, state } }: FilesProps) {
         {files.map((file) => (
           <li key={file.path}>
             <a href={withBasePath(`${path}/${encodeURIComponent(file.path)}`)} download="">
-              {file.path}
+              {withoutOverrides(file.path)}
             </a>{" "}
             <span className="muted">{formatBytes(file.sizeBytes)}</span>
           </li>
