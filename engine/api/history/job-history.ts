@@ -12,7 +12,7 @@ import { flowOutcome } from "../../state/lineage/flow-outcome.ts";
 import { originalFlow } from "../../state/lineage/latest-runs.ts";
 import { isArray, wasLeftOut } from "./job-times.ts";
 import type { Period } from "./period.ts";
-import { isRecorded, type NamedRun, recordedRuns } from "./recorded-runs.ts";
+import { isCountedElsewhere, isRecorded, type NamedRun, recordedRuns } from "./recorded-runs.ts";
 import { jobHistory, RunGroup } from "./run-group.ts";
 import { filterInSlices, mapInSlices, type Sliced, scanJobs } from "./slices.ts";
 import { jobName } from "./spec-texts.ts";
@@ -55,20 +55,19 @@ export function* history(view: ClusterView, request: Request): Sliced<GetHistory
   const isOfNamedRun = (job: Job): boolean =>
     (flowIds.size > 0 && flowIds.has(originalFlow(view, job))) ||
     (job.scheduled !== null && fits(job.scheduled.schedule));
+  const search = { fits: name === "" ? () => false : fits, since, until };
+  const recorded = yield* recordedRuns(view, { ...search, schedulesMax: HISTORY_LIMIT_MAX });
   const groups = new RunGroups();
   yield* scanJobs(view, (job) => {
     if (job.submittedAt < since) return false;
     if (job.submittedAt >= until || isArray(job) || wasLeftOut(job)) return true;
+    if (isCountedElsewhere(view, recorded, job)) return true;
     const own = jobName(job);
     if (name === "" || fits(own) || isOfNamedRun(job)) {
       groups.of(own, job.principal)?.addJob(view, job);
     }
     return true;
   });
-  const recorded =
-    name === ""
-      ? { flows: [], deletedJobs: [] }
-      : yield* recordedRuns(view, { fits, since, until, schedulesMax: HISTORY_LIMIT_MAX });
   yield* addRuns(groups, recorded.deletedJobs);
   const totals = GetHistoryResponse.fromPartial({
     runs: groups.all.reduce((sum, { runs }) => sum + runs, 0),

@@ -1,14 +1,18 @@
 import type { PastRun } from "../../../proto/gen/nl/v1/history.ts";
 import { RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
-import type { ClusterView } from "../../state/cluster-state.ts";
+import type { Index, JobId } from "../../model/ids.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import type { Flow } from "../../state/flows/flow.ts";
-import { runsBefore } from "../../state/runs/read-runs.ts";
+import { isArray, isElement } from "../../state/flows/job-relations.ts";
+import { originalFlow } from "../../state/lineage/latest-runs.ts";
+import { runForJob, runsBefore } from "../../state/runs/read-runs.ts";
 import {
   historyKey,
   presentSchedule,
   RUN_HISTORY,
   type RunHistory,
 } from "../../state/runs/run-history.ts";
+import { jobsOfRun } from "../../state/runs/run-jobs.ts";
 import { hasStarted, isFlowRun } from "../../state/runs/run-state.ts";
 import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
 import { TRIAL_RUN_INDEX } from "../../state/schedules/schedule-link.ts";
@@ -20,8 +24,12 @@ export type NamedRun = { readonly name: string; readonly principal: string; read
 
 type RecordedRuns = {
   readonly flows: NamedRun[];
-  /** The runs of a single job that has been deleted. A stored job describes itself. */
+  /** The runs of a single job that are known only from their record. */
   readonly deletedJobs: NamedRun[];
+  /** For each other run of a single job, the job that has its result and adds the details. */
+  readonly standing: Set<JobId>;
+  /** The `createdIndex` of each schedule whose records were read. */
+  readonly schedules: Set<Index>;
 };
 
 type Search = Period & { readonly fits: (name: string) => boolean; readonly schedulesMax: number };
@@ -29,7 +37,12 @@ type Search = Period & { readonly fits: (name: string) => boolean; readonly sche
 /** The runs of the matching schedules that were submitted in a period. */
 export function* recordedRuns(view: ClusterView, search: Search): Sliced<RecordedRuns> {
   const { fits, since, until, schedulesMax } = search;
-  const found: RecordedRuns = { flows: [], deletedJobs: [] };
+  const found: RecordedRuns = {
+    flows: [],
+    deletedJobs: [],
+    standing: new Set(),
+    schedules: new Set(),
+  };
   const histories = [...view.records(RUN_HISTORY).values()].filter(({ schedule }) =>
     fits(schedule),
   );
@@ -37,14 +50,25 @@ export function* recordedRuns(view: ClusterView, search: Search): Sliced<Recorde
   for (const history of histories) {
     const records = yield* filterInSlices(runsBefore(view, historyKey(history)), (run) => {
       const at = run.submittedAt ?? run.at;
-      return hasStarted(run) && run.state !== "unknown" && at >= since && at < until;
+      return hasResult(run) && at >= since && at < until;
     });
-    yield* addRuns(view, found, { history, records });
+    found.schedules.add(history.createdIndex);
+    yield* addRuns(view, found, { history, records, until });
     if (records.length > 0 && ++schedules === schedulesMax) break;
     yield;
   }
   return found;
 }
+
+/** Whether the job's run is counted without it: by its record, or by the job that has its result. */
+export function isCountedElsewhere(view: ClusterView, found: RecordedRuns, job: Job): boolean {
+  if (job.scheduled === null || !found.schedules.has(job.scheduled.createdIndex)) return false;
+  if (found.standing.has(job.id) || isElement(job) || originalFlow(view, job)) return false;
+  const record = runForJob(view, job);
+  return record !== undefined && hasResult(record);
+}
+
+const hasResult = (run: ScheduledRun): boolean => hasStarted(run) && run.state !== "unknown";
 
 /** Whether a record stands for this flow. A trial names a schedule too, but has none. */
 export function isRecorded(view: ClusterView, { schedule, jobs }: Flow): boolean {
@@ -59,7 +83,14 @@ export function isRecorded(view: ClusterView, { schedule, jobs }: Flow): boolean
 function* addRuns(
   view: ClusterView,
   found: RecordedRuns,
-  { history, records }: { readonly history: RunHistory; readonly records: readonly ScheduledRun[] },
+  {
+    history,
+    records,
+    until,
+  }: Pick<Period, "until"> & {
+    readonly history: RunHistory;
+    readonly records: readonly ScheduledRun[];
+  },
 ): Sliced<void> {
   const { schedule, principal } = history;
   const key = historyKey(history);
@@ -70,14 +101,20 @@ function* addRuns(
     () => 1,
     (record) => {
       const run = pastRun(record);
-      if (isFlowRun(record)) found.flows.push({ name: schedule, principal, run });
+      const [job] = isFlowRun(record) ? [] : jobsOfRun(view, record);
       // The history of an array counts its elements, which the record does not have.
-      else if (!spec?.array && !view.scheduledJobs(key).byTime.has(record.at)) {
+      const hasElements = job ? isArray(job) : Boolean(spec?.array);
+      if (isFlowRun(record)) found.flows.push({ name: schedule, principal, run });
+      else if (job && hasStateOf(job, record) && job.submittedAt < until)
+        found.standing.add(job.id);
+      else if (!hasElements)
         found.deletedJobs.push({ name: spec?.name || schedule, principal, run });
-      }
     },
   );
 }
+
+const hasStateOf = (job: Job, { state }: ScheduledRun): boolean =>
+  state === "running" || job.state === state;
 
 function pastRun(run: ScheduledRun): PastRun {
   const { runId: id, state, at, submittedAt, startedAt, finishedAt, idleMillis = 0 } = run;
