@@ -14,7 +14,7 @@ const UNIT_BYTES: Readonly<Record<string, number>> = {
 
 const SIZE = /^(\d{1,15}(?:\.\d{1,6})?)\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$/;
 const MILLIS = /^(\d{1,9})m$/;
-const CORES = /^\d{1,6}(?:\.\d{1,3})?$/;
+const CORES = /^(?:\d{1,6}|\d{0,6}\.\d{1,3})$/;
 
 /** The texts that `parseSize` and `parseCpu` accept, for schemas. */
 export const SIZE_TEXT = SIZE;

@@ -82,6 +82,7 @@ describe("parseCpu", () => {
     [0.5, 500],
     ["0.125", 125],
     ["500m", 500],
+    [".2", 200],
     ["2", 2_000],
   ])("%j is %d thousandths of a core", (text, millis) => {
     expect(value(parseCpu(text))).toBe(millis);

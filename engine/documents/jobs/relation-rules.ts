@@ -93,7 +93,9 @@ function checkAfter({ after }: JobSpec): SpecError | null {
     return specError(
       "after",
       `has an invalid job id or name: ${JSON.stringify(wrong.job)}`,
-      "after: [build]",
+      /^\w{1,40}\/\d{1,9}$/.test(wrong.job)
+        ? `use the element's own id, from nl inspect ${wrong.job}`
+        : "after: [build]",
     );
   }
   const names = after.map(({ job }) => job);

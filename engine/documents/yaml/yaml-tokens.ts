@@ -1,5 +1,6 @@
 import { CST, Lexer } from "yaml";
 import { ok, type Result } from "../../lib/result.ts";
+import { FLOW_JOBS_MAX } from "../../model/job-spec.ts";
 import { DEPTH_MAX, type DocumentError, errorAt, TOO_DEEP } from "../document-error.ts";
 import { quotedLine } from "../quoted-line.ts";
 
@@ -13,8 +14,7 @@ export function checkTokens(text: string): Result<null, DocumentError> {
   for (const { type, token, offset } of tokensOf(text)) {
     const at = { text, offset };
     count += 1;
-    if (count > TOKENS_MAX)
-      return errorAt(at, "exceeds the size limit for YAML: use JSON for large documents");
+    if (count > TOKENS_MAX) return errorAt(at, TOO_LARGE);
     if (isUnclosed(type, token)) return errorAt(at, "has an unterminated quote");
     const rejection = check.reject(type, offset);
     if (rejection === null) continue;
@@ -27,6 +27,7 @@ export function checkTokens(text: string): Result<null, DocumentError> {
 
 /** Composing many tokens is slow, and would block the node that receives the document. */
 const TOKENS_MAX = 20_000;
+const TOO_LARGE = `exceeds the size limit for YAML: split it, or use JSON; in either format, a flow has at most ${FLOW_JOBS_MAX} steps`;
 
 type Token = { readonly type: TokenType; readonly token: string; readonly offset: number };
 
