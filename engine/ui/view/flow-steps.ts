@@ -104,6 +104,7 @@ function stepFacts(
   const notes = [
     outOfDateText(outOfDate),
     detail,
+    waitText(job),
     approvalText(job),
     allowed,
     role,
@@ -111,6 +112,10 @@ function stepFacts(
   ].filter((part) => part !== "");
   return { facts: [words, ...[took, nodeId].filter((part) => part !== ""), ...notes], took, notes };
 }
+
+/** The row already shows what a blocked or held step waits for. */
+const waitText = ({ state, reason, waitingFor }: Job): string =>
+  state === "assigned" || (state === "pending" && reason === "queued") ? cleanLine(waitingFor) : "";
 
 /** A flow's state in a list. The result of a run that has a newer one no longer counts. */
 export function flowState(flow: {
