@@ -3,6 +3,7 @@ import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { memberOf } from "../../state/lineage/find-lineage.ts";
 import { isDue, type StepOutcome, stepOf } from "../../state/lineage/flow-outcome.ts";
 import type { Generation } from "../../state/lineage/generation.ts";
+import { type Run, shapeOf } from "../../state/lineage/run.ts";
 import { changesOfJob } from "../../state/lineage/run-changes.ts";
 import { perState } from "../../state/per-state.ts";
 
@@ -30,6 +31,7 @@ export function jobStanding(view: ClusterView, job: Job): JobStanding {
   const currentJobs = (found && jobCounts(view).get(runId)) ?? count();
   if (found !== undefined) jobCounts(view).set(runId, currentJobs);
   const isCurrent = isIn(lineage.latest(), run.id);
+  const hasOutput = job.state === "completed" || !!job.links?.elements?.completed;
   return {
     runId,
     flowId: found?.flow.id ?? "",
@@ -38,8 +40,19 @@ export function jobStanding(view: ClusterView, job: Job): JobStanding {
     isCurrent,
     currentJobs,
     runChanges: changesOfJob(view, job),
-    holdsOutput: isCurrent && (job.state === "completed" || !!job.links?.elements?.completed),
+    holdsOutput: isCurrent && hasOutput && !isSuperseded(lineage.latest(), run),
   };
 }
 
 const isIn = ({ runs }: Generation, id: string): boolean => runs.some((run) => run.id === id);
+
+/** Whether later reruns, which are still stored, have completed every element of this partial one. */
+function isSuperseded(generation: Generation, run: Run): boolean {
+  if (generation.sources.some(({ id }) => id === run.id)) return false;
+  const indexes = shapeOf(run)?.only ?? [];
+  const isRedone = (index: number): boolean => {
+    const newest = generation.completedRunWith(index);
+    return newest?.job !== undefined && newest.order > run.order;
+  };
+  return indexes.length > 0 && indexes.every(isRedone);
+}

@@ -3,9 +3,10 @@ import { isOptionalPart } from "../../model/blobs/manifest.ts";
 import { omissionNote } from "../../model/blobs/omitted-artifacts.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
+import { isArray } from "../../state/flows/job-relations.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { type OldApproval, oldApprovalBefore } from "../../state/lineage/approvals.ts";
-import { lineageOf } from "../../state/lineage/find-lineage.ts";
+import { lineageOf, memberOf } from "../../state/lineage/find-lineage.ts";
 import { rerunObstacle } from "../rerun-admission.ts";
 import {
   type Availability,
@@ -54,7 +55,7 @@ export function inputObstacle(situation: Situation, job: Job): InputObstacle | n
   if (approval !== null) return approvalObstacle(approval);
   const inputs = jobInputs(view, job);
   const removed = removedInput(view, job, inputs);
-  if (removed !== null) return removalObstacle(removed);
+  if (removed !== null) return removalObstacle(view, removed);
   const problems = problemsOf(situation, job, inputs);
   const worst = WORST_FIRST.flatMap((kind) => problems.find((one) => one.kind === kind) ?? [])[0];
   if (worst === undefined) return null;
@@ -76,10 +77,14 @@ export function inputObstacle(situation: Situation, job: Job): InputObstacle | n
   return { kind: worst.kind, isNotFound, words, failure, recomputable, reruns };
 }
 
-function removalObstacle({ jobId, directory }: RemovedInput): InputObstacle {
+function removalObstacle(view: ClusterView, { jobId, directory }: RemovedInput): InputObstacle {
   const name = directory === null ? `job ${jobId}` : `job ${jobId} (${directory})`;
   const words = `${name} has been deleted, with its files`;
-  const failure = `${words}; submit it again, together with this job`;
+  const array = memberOf(view, jobId).lineage.latest().full.job;
+  const failure =
+    array !== undefined && isArray(array)
+      ? `${words}; run its elements again (nl rerun ${array.id}/INDEX), and then this job`
+      : `${words}; submit it again, together with this job`;
   return { kind: "removed", isNotFound: false, words, failure, recomputable: [], reruns: [] };
 }
 

@@ -263,6 +263,18 @@ describe("a job that waits for a partial rerun of an array that still has a fail
     ],
   ] as const;
 
+  test("names a rerun as the remedy for a removed repair", () => {
+    const cluster = withRepair();
+    cluster.remove(elementId(REPAIR, 2), REPAIR);
+
+    cluster.submit(DEPENDENT, { after: [SUCCESS] });
+
+    const situation = { view: cluster.state, now: cluster.now, suspects: new Set<never>() };
+    expect(inputObstacle(situation, cluster.job(DEPENDENT))?.failure).toContain(
+      `nl rerun ${ARRAY}/INDEX`,
+    );
+  });
+
   test.each(REMOVALS)("does not start after the removal of %s", (_, removed) => {
     for (const after of [[SUCCESS], [ANY, SUCCESS]]) {
       const cluster = withRepair();
