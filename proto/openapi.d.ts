@@ -266,6 +266,12 @@ export type JobWithAttempts = {
     readonly flowId: string;
     /** For a job of a flow, its step */
     readonly step: string;
+    /** Set if the schedule has another owner than the run */
+    readonly takeOver?: {
+      readonly newOwner: string;
+      /** Starts the run again as the new owner */
+      readonly command: string;
+    };
   };
   /** In an overview, and in events with latestRuns */
   readonly origin?: {
@@ -912,6 +918,12 @@ export type Flow = {
     readonly flowId: string;
     /** For a job of a flow, its step */
     readonly step: string;
+    /** Set if the schedule has another owner than the run */
+    readonly takeOver?: {
+      readonly newOwner: string;
+      /** Starts the run again as the new owner */
+      readonly command: string;
+    };
   };
   readonly by: string;
   readonly submittedAt: string;
@@ -978,6 +990,12 @@ export type Job = {
     readonly flowId: string;
     /** For a job of a flow, its step */
     readonly step: string;
+    /** Set if the schedule has another owner than the run */
+    readonly takeOver?: {
+      readonly newOwner: string;
+      /** Starts the run again as the new owner */
+      readonly command: string;
+    };
   };
   /** In an overview, and in events with latestRuns */
   readonly origin?: {

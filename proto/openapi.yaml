@@ -3181,7 +3181,7 @@ components:
               description: CPU cores; the smallest enforced limit is 10m (default 0.5)
               anyOf:
                 - type: string
-                  pattern: "^(\\d{1,9})m$|^\\d{1,6}(?:\\.\\d{1,3})?$"
+                  pattern: "^(\\d{1,9})m$|^(?:\\d{1,6}|\\d{0,6}\\.\\d{1,3})$"
                 - type: number
             memory:
               description: "Memory to reserve, also the limit (default 256Mi)"
@@ -3820,6 +3820,19 @@ components:
             step:
               type: string
               description: "For a job of a flow, its step"
+            takeOver:
+              type: object
+              properties:
+                newOwner:
+                  type: string
+                command:
+                  type: string
+                  description: Starts the run again as the new owner
+              required:
+                - newOwner
+                - command
+              additionalProperties: {}
+              description: Set if the schedule has another owner than the run
           required:
             - schedule
             - date
@@ -4373,7 +4386,7 @@ components:
               description: CPU cores; the smallest enforced limit is 10m (default 0.5)
               anyOf:
                 - type: string
-                  pattern: "^(\\d{1,9})m$|^\\d{1,6}(?:\\.\\d{1,3})?$"
+                  pattern: "^(\\d{1,9})m$|^(?:\\d{1,6}|\\d{0,6}\\.\\d{1,3})$"
                 - type: number
             memory:
               description: "Memory to reserve, also the limit (default 256Mi)"
@@ -5002,6 +5015,19 @@ components:
             step:
               type: string
               description: "For a job of a flow, its step"
+            takeOver:
+              type: object
+              properties:
+                newOwner:
+                  type: string
+                command:
+                  type: string
+                  description: Starts the run again as the new owner
+              required:
+                - newOwner
+                - command
+              additionalProperties: {}
+              description: Set if the schedule has another owner than the run
           required:
             - schedule
             - date
@@ -5823,7 +5849,7 @@ components:
               description: CPU cores; the smallest enforced limit is 10m (default 0.5)
               anyOf:
                 - type: string
-                  pattern: "^(\\d{1,9})m$|^\\d{1,6}(?:\\.\\d{1,3})?$"
+                  pattern: "^(\\d{1,9})m$|^(?:\\d{1,6}|\\d{0,6}\\.\\d{1,3})$"
                 - $ref: "#/components/schemas/Placeholder"
                 - type: number
             memory:
@@ -6527,6 +6553,19 @@ components:
             step:
               type: string
               description: "For a job of a flow, its step"
+            takeOver:
+              type: object
+              properties:
+                newOwner:
+                  type: string
+                command:
+                  type: string
+                  description: Starts the run again as the new owner
+              required:
+                - newOwner
+                - command
+              additionalProperties: {}
+              description: Set if the schedule has another owner than the run
           required:
             - schedule
             - date
@@ -8285,7 +8324,7 @@ components:
               description: CPU cores; the smallest enforced limit is 10m (default 0.5)
               anyOf:
                 - type: string
-                  pattern: "^(\\d{1,9})m$|^\\d{1,6}(?:\\.\\d{1,3})?$"
+                  pattern: "^(\\d{1,9})m$|^(?:\\d{1,6}|\\d{0,6}\\.\\d{1,3})$"
                 - type: number
             memory:
               description: "Memory to reserve, also the limit (default 256Mi)"
@@ -10455,7 +10494,7 @@ components:
               description: CPU cores; the smallest enforced limit is 10m (default 0.5)
               anyOf:
                 - type: string
-                  pattern: "^(\\d{1,9})m$|^\\d{1,6}(?:\\.\\d{1,3})?$"
+                  pattern: "^(\\d{1,9})m$|^(?:\\d{1,6}|\\d{0,6}\\.\\d{1,3})$"
                 - $ref: "#/components/schemas/Placeholder"
                 - type: number
             memory:

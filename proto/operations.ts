@@ -87,7 +87,7 @@ export const OPERATIONS = {
   "Programs.Exchange": {"roles":{"admin":"all","operator":"own","submitter":"own"},"runsOn":"any","retry":"idempotent"},
   "Queue.ExplainJob": {"roles":{"admin":"all","operator":"all","submitter":"all","viewer":"all"},"runsOn":"any","retry":"safe"},
   "Queue.ListQueue": {"roles":{"admin":"all","operator":"all","submitter":"all","viewer":"all"},"runsOn":"any","retry":"safe"},
-  "Schedules.BackfillSchedule": {"roles":{"admin":"all","operator":"own","submitter":"own"},"runsOn":"leader","retry":"idempotent"},
+  "Schedules.BackfillSchedule": {"roles":{"admin":"all","operator":"all","submitter":"own"},"runsOn":"leader","retry":"idempotent"},
   "Schedules.CancelBackfill": {"roles":{"admin":"all","operator":"all","submitter":"own"},"runsOn":"leader","retry":"idempotent"},
   "Schedules.CancelWaitingRun": {"roles":{"admin":"all","operator":"all","submitter":"own"},"runsOn":"leader","retry":"never"},
   "Schedules.DeliverWebhook": {"roles":{"server":"all"},"runsOn":"any","retry":"never"},

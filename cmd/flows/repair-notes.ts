@@ -6,6 +6,7 @@ import {
   currentCommand,
   type RunChanges,
   replacedText,
+  takeOverText,
   withVersions,
 } from "../../engine/model/notes/run-changes.ts";
 import { outOfDateText } from "../../engine/ui/view/flow-steps.ts";
@@ -28,6 +29,7 @@ export function runChangeNotes(
 ): string[] {
   if (changes === undefined) return [];
   const notes = changes.isReplaced ? [replacedText(changes)] : [];
+  if (changes.takeOver && version === "earlier") notes.push(takeOverText(changes.takeOver));
   if (version === "file" || !affectsRerun(changes)) return notes;
   const toPresent = changes.step === "" ? ", add --current" : `: ${currentCommand("", changes)}`;
   const other = version === "present" ? "earlier one, omit --current" : `present one${toPresent}`;

@@ -29,7 +29,12 @@ export async function submitRerun(
   else printId(flowId, format, world);
   const changes = plan?.remainder?.runChanges;
   const version = jobs ? "file" : current ? "present" : "earlier";
-  if (version === "earlier" && !hasOtherDefinition(changes) && isForPeople(format)) {
+  if (
+    version === "earlier" &&
+    !hasOtherDefinition(changes) &&
+    !changes?.takeOver &&
+    isForPeople(format)
+  ) {
     world.err(`nl: ${UNCHANGED_NOTE}\n`);
   }
   printRepairNotes(runChangeNotes(changes, version), world);

@@ -2,6 +2,7 @@ import type { ArgsDef } from "citty";
 import type { Client, FlowInfo, GetRunResponse, Job } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { isJobId } from "../../engine/model/ids.ts";
+import { OTHER_RUN_TEXT } from "../../engine/model/notes/run-changes.ts";
 import { runDate } from "../../engine/ui/view/runs/run-text.ts";
 import { valueFlag } from "../cli/command.ts";
 import { NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
@@ -31,13 +32,16 @@ export async function fetchRun(
 export function datedRun(
   client: Finder,
   name: string | null | undefined,
-  { invocation }: Pick<CommandContext, "invocation">,
+  { invocation, world }: Pick<CommandContext, "invocation" | "world">,
 ): Promise<NamedRun> | null {
   const date = invocation.text("date");
   if (date === null) return null;
   if (date.trim() === "") throw new UsageError("--date is empty", "--date 2026-12-01");
   if (!name) throw new UsageError("--date needs the name of a schedule", "nl schedule ls");
-  return fetchRun(client, name, date);
+  return fetchRun(client, name, date).then((run) => {
+    if (run.mayBeAmbiguous) world.err(`nl: using ${runName(run.flow)}; ${OTHER_RUN_TEXT}\n`);
+    return run;
+  });
 }
 
 /** For a word that names a flow: with `--date` the schedule's run, and otherwise null and a note. */

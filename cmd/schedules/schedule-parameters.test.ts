@@ -89,6 +89,17 @@ test("-p changes one run of a schedule, for its owner or an administrator", asyn
   expect((await sam("apply -", file("etl"))).err).toContain("nothing to change");
 });
 
+test("an operator's rerun with --current keeps the values of the owner's run", async () => {
+  await sam("apply -", file("kept"));
+  await sam("schedule run kept -p region=us --wait");
+  const jobs = { ...FLOW.jobs, a: { command: ["echo", "fixed", "${region}"] } };
+  await sam("apply -", file("kept", { ...FLOW, jobs }));
+
+  const { out } = await olga("flow rerun kept --current");
+
+  expect((await firstStep(out))?.command).toEqual(["echo", "fixed", "us"]);
+});
+
 test("only users that may read a schedule's values see its defaults", async () => {
   await sam("apply -", file("shy"));
   const viewer = await cluster.client({ user: "vic", role: "viewer" });

@@ -77,6 +77,13 @@ export const runChanges = z
     isReplaced: z.boolean().describe("A backfill has started another run for this time"),
     flowId: text.describe("Empty for a run without a flow"),
     step: text.describe("For a job of a flow, its step"),
+    takeOver: z
+      .strictObject({
+        newOwner: text,
+        command: text.describe("Starts the run again as the new owner"),
+      })
+      .describe("Set if the schedule has another owner than the run")
+      .optional(),
   })
   .describe("What has happened to a scheduled run since it started; not in lists");
 

@@ -492,7 +492,7 @@ function cleanText(text) {
   return text.replace(UNSAFE, visible);
 }
 var cleanLine = (text) => cleanText(onOneLine(text));
-var onOneLine = (text) => text.replace(/\s*[\r\n]+\s*/g, " ");
+var onOneLine = (text) => text.replace(/\s+/g, (space) => /[\r\n]/.test(space) ? " " : space);
 var UNSAFE = /[^\P{Cc}\t\n]|[\p{Cf}\p{Zl}\p{Zp}\p{Cs}]/gu;
 function visible(character) {
   const code = character.codePointAt(0) ?? 0;

@@ -8,7 +8,7 @@ import { specOf } from "../../state/jobs/spec-of.ts";
 import { isUserOf, SECRET } from "../../state/secrets/secret.ts";
 import { authorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
-import { isAdmin, rejectStart } from "./node-account.ts";
+import { isAdmin, rejectStart, type StoredWork } from "./node-account.ts";
 
 export const isOwner = (caller: Caller, object: Owned): boolean =>
   mayAccess({ principal: authorOf(caller.principal) }, object);
@@ -28,18 +28,28 @@ export function asOwner(
   caller: Caller,
   original: Original,
 ): Result<Submitter, NlError> {
-  const { subject, principal, jobs } = original;
+  const specs = original.jobs.map(({ spec }) => spec.bytes);
+  const mayUseAll = keepsAdminSecrets(view, original.jobs);
+  return startAsOwner(view, caller, { ...original, specs, mayUseAll });
+}
+
+/** Like `asOwner`, for any work that the owner has stored. `mayUseAll` is what it was stored with. */
+export function startAsOwner(
+  view: ClusterView,
+  caller: Caller,
+  work: StoredWork & Pick<Submitter, "mayUseAll">,
+): Result<Submitter, NlError> {
+  const { subject, principal } = work;
   const { maySubmit, mayBeAdmin } = ownerRights(view, principal);
   if (!maySubmit) {
-    const message = `${subject} belongs to ${ownerName(original)}, who may no longer submit jobs`;
+    const message = `${subject} belongs to ${ownerName(work)}, who may no longer submit jobs`;
     return failWith("refused", message, "submit a copy under your own name");
   }
-  const specs = jobs.map(({ spec }) => spec.bytes);
-  const needsAdmin = rejectStart(caller, view, { subject, principal, specs });
+  const needsAdmin = rejectStart(caller, view, work);
   if (needsAdmin !== null) return err(needsAdmin);
   // A restricted job stays restricted under either role (`restrictJobs`).
-  const owner = inNameOf(caller, original, isAdmin(caller) && mayBeAdmin);
-  return ok({ caller: owner, mayUseAll: keepsAdminSecrets(view, jobs) });
+  const owner = inNameOf(caller, work, isAdmin(caller) && mayBeAdmin);
+  return ok({ caller: owner, mayUseAll: work.mayUseAll && mayBeAdmin });
 }
 
 /** For proposing only: the real caller must have been authorized. */

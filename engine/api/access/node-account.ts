@@ -76,7 +76,7 @@ function mayUseAdminId(spec: JobSpec, { labels }: NodeRecord, principal: string)
 }
 
 /** A schedule, or a job or flow that is to run again. `subject` names it in the error. */
-type StoredWork = {
+export type StoredWork = {
   readonly subject: string;
   readonly principal: string;
   readonly specs: readonly Uint8Array[];

@@ -11,24 +11,23 @@ import { isJobId } from "../../model/ids.ts";
 import { rerunLevel } from "../../model/wire/rerun-level.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { bindFlow, type NamedSpec } from "../../state/flows/bind-flow.ts";
+import { bindFlow } from "../../state/flows/bind-flow.ts";
 import { type Flow, flowById } from "../../state/flows/flow.ts";
 import { changesOfFlow } from "../../state/lineage/run-changes.ts";
-import { asOwner, auditOnBehalf, isOwner, ownerName, type Submitter } from "../access/as-owner.ts";
+import { asOwner, auditOnBehalf, isOwner, type Submitter } from "../access/as-owner.ts";
 import { needsLevel } from "../access/errors.ts";
 import { runInSlices, type Sliced } from "../history/slices.ts";
 import { notAnId } from "../jobs/resolve-job.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
-import { currentDefinition } from "../reruns/current-definition.ts";
+import { currentDefinition, type Definition, ownDefinition } from "../reruns/current-definition.ts";
 import { rejectMissingFiles } from "../reruns/kept-files.ts";
 import { flowToRerun, type Plan, planInSlices, type RerunRequest } from "../reruns/plan-rerun.ts";
-import { withVersionHint } from "../reruns/rerun-errors.ts";
-import { mayUseAll } from "../secrets/secrets.ts";
+import { onlyOwnerChanges, withTakeOverHint, withVersionHint } from "../reruns/rerun-errors.ts";
 import { flowRejection } from "./flow-rejection.ts";
 import { findFlow } from "./flows.ts";
-import { admitSteps, proposeFlow, rejectEntrySize, type Submitting } from "./propose-flow.ts";
+import { proposeFlow, rejectEntrySize, type Submitting } from "./propose-flow.ts";
 import { rejectDescription } from "./reject-description.ts";
 
 /** A dry run creates nothing, so it needs no id. */
@@ -62,7 +61,8 @@ export async function rerunFlow(
     rejectUnlessOwner(caller, FlowsService.rerunFlow.path, flow) ??
     rejectChanges(caller, flow, request) ??
     rejectOptions(view, request);
-  return rejection === null ? submitRerun(context, caller, flow, request) : err(rejection);
+  const rerun = rejection ? err(rejection) : await submitRerun(context, caller, flow, request);
+  return rerun.ok ? rerun : err(withTakeOverHint(rerun.error, changesOfFlow(view, flow)));
 }
 
 async function submitRerun(
@@ -74,13 +74,13 @@ async function submitRerun(
   const { view } = context.replica;
   const { newFlowId: flowId, hasChanges } = request;
   if (!isJobId(flowId)) return err(notAnId(flowId));
-  const steps = hasChanges ? await newDefinition(context, caller, { flow, request }) : ok(null);
-  if (!steps.ok) return steps;
-  const rerun = { ...request, flowId, definition: steps.value };
+  const defined = hasChanges ? await newDefinition(context, caller, { flow, request }) : ok(null);
+  if (!defined.ok) return defined;
+  const rerun = { ...request, flowId, definition: defined.value?.steps ?? null };
   const plan = await checkedPlan(context, caller, flow, rerun);
   if (!plan.ok) return err(withVersionHint(plan.error, changesOfFlow(view, flow)));
-  const owner = hasChanges
-    ? ok({ caller, mayUseAll: mayUseAll(caller) })
+  const owner = defined.value
+    ? ok(defined.value.submitter)
     : unchangedSubmitter(view, caller, plan.value);
   if (!owner.ok) return owner;
   const planned = { plan: planMessage(plan.value) };
@@ -133,15 +133,10 @@ function isRepeat(caller: Caller, made: Flow, original: Flow | null): boolean {
   return mayRerun && original !== null && mayAccess(original, made) && original.name === made.name;
 }
 
-/** It would run one user's commands with another user's rights and files. */
 const rejectChanges = (caller: Caller, flow: Flow, request: Request): NlError | null =>
-  isOwner(caller, flow) || (!request.hasChanges && request.description === undefined)
+  isOwner(caller, flow) || (request.jobs.length === 0 && request.description === undefined)
     ? null
-    : nlError(
-        "forbidden",
-        `flow ${flow.name} belongs to ${ownerName(flow)}: only its owner can rerun it with changes`,
-        "rerun it unchanged, or submit a copy under your own name",
-      );
+    : onlyOwnerChanges(`flow ${flow.name}`, flow);
 
 function rejectOptions(view: ClusterView, request: Request): NlError | null {
   const { onlyStep, onlyFailed, fromSteps, jobs, current } = request;
@@ -161,14 +156,14 @@ async function newDefinition(
   context: ApiContext,
   caller: Caller,
   { flow, request }: { readonly flow: Flow; readonly request: Request },
-): Promise<Result<readonly NamedSpec[], NlError>> {
-  const steps = request.current
+): Definition {
+  const defined = request.current
     ? await currentDefinition(context, caller, flow)
-    : admitSteps(context, "", request.jobs);
-  if (!steps.ok) return steps;
+    : ownDefinition(context, caller, request.jobs);
+  if (!defined.ok) return defined;
   // Errors in the graph are reported also if they are in steps that will be kept.
-  const bound = bindFlow({ flowId: DRY_RUN_ID, name: flow.name, jobs: steps.value });
-  return bound.ok ? steps : err(flowRejection(bound.error));
+  const bound = bindFlow({ flowId: DRY_RUN_ID, name: flow.name, jobs: defined.value.steps });
+  return bound.ok ? defined : err(flowRejection(bound.error));
 }
 
 function unchangedSubmitter(

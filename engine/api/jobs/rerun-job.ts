@@ -23,23 +23,28 @@ import { memberOf } from "../../state/lineage/find-lineage.ts";
 import { currentFlow, originalFlow } from "../../state/lineage/latest-runs.ts";
 import { changesOfJob } from "../../state/lineage/run-changes.ts";
 import { withCause } from "../../state/lineage/run-record.ts";
-import { asOwner, auditOnBehalf, isOwner, ownerName, type Submitter } from "../access/as-owner.ts";
+import { asOwner, auditOnBehalf, isOwner, type Submitter } from "../access/as-owner.ts";
 import { needsLevel } from "../access/errors.ts";
 import { rejectMissingApproval, requiredJobs } from "../approvals/missing-approval.ts";
 import { withView } from "../operations/handler.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
-import { currentSpec } from "../reruns/current-definition.ts";
+import { asCaller, currentSpec } from "../reruns/current-definition.ts";
 import {
   failedIndexes,
   isRepaired,
   remainderAfter,
   unmetConditions,
 } from "../reruns/failed-work.ts";
-import { oldApproval, withVersionHint } from "../reruns/rerun-errors.ts";
+import {
+  oldApproval,
+  onlyOwnerChanges,
+  withTakeOverHint,
+  withVersionHint,
+} from "../reruns/rerun-errors.ts";
 import { fieldChanges } from "../reruns/step-changes.ts";
 import { rejectUncertainInputs } from "../reruns/uncertain-inputs.ts";
-import { mayUseAll } from "../secrets/secrets.ts";
 import { hasFinished } from "./get-job.ts";
 import { resolveJob } from "./resolve-job.ts";
 import { admitJob, submission } from "./submit/submit-job.ts";
@@ -56,14 +61,14 @@ export const rerunJob = withView<"rerunJob">(async ({ context, caller, view, req
     rejectCurrent(view, request) ??
     rejectStreamed(job, request) ??
     rejectLive(job, request);
-  if (rejection !== null) return err(rejection);
-  const { newJobId, current } = request;
-  const submitter = submitterOf(view, caller, { job, request });
-  if (!submitter.ok) return submitter;
-  const defined = current ? await currentSpec(context, caller, job) : ok(undefined);
-  if (!defined.ok) return defined;
+  const allowed = rejection
+    ? err(rejection)
+    : await authorizeRerun(context, caller, { job, request });
   const runChanges = changesOfJob(view, job);
-  const bytes = specBytes(view, job, { ...request, defined: defined.value });
+  if (!allowed.ok) return err(withTakeOverHint(allowed.error, runChanges));
+  const { newJobId } = request;
+  const { submitter, spec: defined } = allowed.value;
+  const bytes = specBytes(view, job, { ...request, defined });
   if (!bytes.ok) return err(withVersionHint(bytes.error, runChanges));
   // The job already has the defaults that applied when it was submitted.
   const admitted = admitJob(context, { jobId: newJobId, spec: bytes.value }, NO_DEFAULTS);
@@ -72,8 +77,8 @@ export const rerunJob = withView<"rerunJob">(async ({ context, caller, view, req
   // Admission has validated the conditions.
   const unmet = unmetConditions(view, job, after as JobSpec["after"]);
   const cause = unmet.length > 0 && withCause(view, "forced");
-  const submitted = await proposeOne(context, submitter.value.caller, {
-    body: submission([{ ...admitted.value, rerunOf: job.id, ...cause }], submitter.value.mayUseAll),
+  const submitted = await proposeOne(context, submitter.caller, {
+    body: submission([{ ...admitted.value, rerunOf: job.id, ...cause }], submitter.mayUseAll),
     subject: `submitting job ${newJobId}`,
   });
   if (!submitted.ok) return submitted;
@@ -88,16 +93,17 @@ export const rerunJob = withView<"rerunJob">(async ({ context, caller, view, req
   return ok({ jobId: newJobId, ...submitted.value, remainder });
 });
 
-const hasChanges = ({ spec, current }: RerunJobRequest): boolean =>
-  spec !== undefined || current === true;
-
-function submitterOf(
-  view: ClusterView,
+/** The rights of the rerun and, with `current`, the definition that its schedule has now. */
+async function authorizeRerun(
+  context: ApiContext,
   caller: Caller,
   { job, request }: { readonly job: Job; readonly request: RerunJobRequest },
-): Result<Submitter, NlError> {
-  if (hasChanges(request)) return ok({ caller, mayUseAll: mayUseAll(caller) });
-  return asOwner(view, caller, { subject: `job ${job.id}`, principal: job.principal, jobs: [job] });
+): Promise<Result<{ readonly submitter: Submitter; readonly spec?: JobSpec }, NlError>> {
+  if (request.current) return currentSpec(context, caller, job);
+  if (request.spec !== undefined) return ok({ submitter: asCaller(caller) });
+  const original = { subject: `job ${job.id}`, principal: job.principal, jobs: [job] };
+  const owner = asOwner(context.replica.view, caller, original);
+  return owner.ok ? ok({ submitter: owner.value }) : owner;
 }
 
 /** A rerun that needs deleted files does not go on without them: it fails, and says why. */
@@ -106,15 +112,8 @@ function notedAsUnmet(view: ClusterView, rerunId: JobId, unmet: string[]): strin
   return rerun && !originalFlow(view, rerun) && removedInput(view, rerun) ? [] : unmet;
 }
 
-/** It would run one user's command with another user's rights, whichever of them owned it. */
-function rejectChanged(caller: Caller, job: Job, request: RerunJobRequest): NlError | null {
-  if (!hasChanges(request) || isOwner(caller, job)) return null;
-  return nlError(
-    "forbidden",
-    `job ${job.id} belongs to ${ownerName(job)}: only its owner can rerun it with changes`,
-    "rerun it unchanged, or submit a copy under your own name",
-  );
-}
+const rejectChanged = (caller: Caller, job: Job, { spec }: RerunJobRequest): NlError | null =>
+  spec === undefined || isOwner(caller, job) ? null : onlyOwnerChanges(`job ${job.id}`, job);
 
 function rejectCurrent(view: ClusterView, { current, spec }: RerunJobRequest): NlError | null {
   if (!current) return null;

@@ -1,3 +1,4 @@
+import type { RerunOptions } from "../../../proto/gen/nl/v1/flows.ts";
 import { keptValues, readRun } from "../../documents/flows/read-run.ts";
 import { isFlowTemplate } from "../../documents/templates/template.ts";
 import { templatesBy } from "../../documents/templates/typed-jobs.ts";
@@ -16,19 +17,36 @@ import type { Flow } from "../../state/flows/flow.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { stepOf } from "../../state/lineage/flow-outcome.ts";
 import { unknownSchedule } from "../../state/schedules/rejection.ts";
-import { SCHEDULE } from "../../state/schedules/schedule.ts";
+import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { needsFlow, scheduledSpecs } from "../../state/schedules/start-run.ts";
-import { ownerName } from "../access/as-owner.ts";
+import { isOwner, ownerName, type Submitter, startAsOwner } from "../access/as-owner.ts";
 import { admitSteps } from "../flows/propose-flow.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { jobsWithValues } from "../schedules/jobs-with-values.ts";
 import { declaredParameters } from "../schedules/schedule-parameters.ts";
+import { mayUseAll } from "../secrets/secrets.ts";
 import { getTemplate } from "../templates/templates.ts";
 import { documentError } from "../templates/typed-document.ts";
 import { scheduledRun } from "./plan-rerun.ts";
+import { onlyOwnerChanges } from "./rerun-errors.ts";
 
-type Definition = Promise<Result<readonly NamedSpec[], NlError>>;
+/** The steps of a rerun with changes, and the rights with which they are submitted. */
+export type Definition = Promise<
+  Result<{ readonly steps: readonly NamedSpec[]; readonly submitter: Submitter }, NlError>
+>;
+
+export const asCaller = (caller: Caller): Submitter => ({ caller, mayUseAll: mayUseAll(caller) });
+
+/** Steps that the caller submits in their own name. */
+export function ownDefinition(
+  context: ApiContext,
+  caller: Caller,
+  jobs: RerunOptions["jobs"],
+): Awaited<Definition> {
+  const steps = admitSteps(context, "", jobs);
+  return steps.ok ? ok({ steps: steps.value, submitter: asCaller(caller) }) : steps;
+}
 
 /** The steps that the flow's schedule or template has now, with the flow's parameter values. */
 export async function currentDefinition(
@@ -51,7 +69,7 @@ export async function currentSpec(
   context: ApiContext,
   caller: Caller,
   job: Job,
-): Promise<Result<JobSpec, NlError>> {
+): Promise<Result<{ readonly spec: JobSpec; readonly submitter: Submitter }, NlError>> {
   const found = stepOf(context.replica.view, job);
   if (found !== undefined) {
     const command = currentCommand(job.id, { flowId: found.flow.id, step: found.step.name });
@@ -71,9 +89,10 @@ export async function currentSpec(
   const { schedule: name, at, timezone, jobCount } = job.scheduled;
   const earlier = specOf(job.spec);
   const kept = flowParameters([earlier]);
-  const steps = await fromSchedule(context, caller, { name, kept, owner: job });
-  if (!steps.ok) return steps;
-  const [spec, other] = steps.value.map((step) => step.spec);
+  const defined = await fromSchedule(context, caller, { name, kept, owner: job });
+  if (!defined.ok) return defined;
+  const { steps, submitter } = defined.value;
+  const [spec, other] = steps.map((step) => step.spec);
   if (spec === undefined || other !== undefined || needsFlow(spec) || jobCount > 1) {
     const time = localTime(at, timezone);
     const hint = `to run its present definition: nl schedule backfill ${name} --from ${time} --to ${time} --rerun`;
@@ -84,7 +103,8 @@ export async function currentSpec(
     );
   }
   // The body of a webhook belongs to the run, like its parameters.
-  return ok(job.runCause === "webhook" ? { ...spec, stdin: spec.stdin || earlier.stdin } : spec);
+  const stdin = spec.stdin || (job.runCause === "webhook" ? earlier.stdin : "");
+  return ok({ spec: { ...spec, stdin }, submitter });
 }
 
 async function fromSchedule(
@@ -92,15 +112,35 @@ async function fromSchedule(
   caller: Caller,
   { name, kept, owner }: { readonly name: string; readonly kept: Values; readonly owner: Owned },
 ): Definition {
-  const schedule = context.replica.view.records(SCHEDULE).get(name);
+  const { view } = context.replica;
+  const schedule = view.records(SCHEDULE).get(name);
   if (schedule === undefined) return err(unknownSchedule(name));
   if (!mayAccess(owner, schedule)) {
     const message = `schedule ${name} now belongs to ${ownerName(schedule)}, and the run to ${ownerName(owner)}`;
     return failWith("forbidden", message, "omit --current; a flow also takes -f FILE");
   }
+  const allowed = submitterFor(view, caller, schedule);
+  if (!allowed.ok) return allowed;
+  // The values are those of the owner's run, so they need no permission of the caller.
   const given = keptValues(declaredParameters(schedule), kept);
-  const jobs = await jobsWithValues(context, caller, { schedule, given });
-  return jobs.ok ? ok(scheduledSpecs(jobs.value ?? schedule.jobs)) : jobs;
+  const jobs = await jobsWithValues(context, allowed.value.caller, { schedule, given });
+  if (!jobs.ok) return jobs;
+  const submitter = jobs.value
+    ? submitterFor(view, caller, { ...schedule, jobs: jobs.value })
+    : allowed;
+  if (!submitter.ok) return submitter;
+  return ok({ steps: scheduledSpecs(jobs.value ?? schedule.jobs), submitter: submitter.value });
+}
+
+/** Only its owner can change a schedule's jobs, so others can rerun them as they can start them. */
+function submitterFor(
+  view: ClusterView,
+  caller: Caller,
+  schedule: Schedule,
+): Result<Submitter, NlError> {
+  if (isOwner(caller, schedule)) return ok(asCaller(caller));
+  const specs = schedule.jobs.map(({ spec }) => spec);
+  return startAsOwner(view, caller, { ...schedule, subject: `schedule ${schedule.id}`, specs });
 }
 
 /** Null if they are unknown, because all jobs have been deleted. */
@@ -116,6 +156,8 @@ async function fromTemplate(
   caller: Caller,
   { flow, kept }: { readonly flow: Flow; readonly kept: Values },
 ): Definition {
+  // Every operator can edit a template.
+  if (!isOwner(caller, flow)) return err(onlyOwnerChanges(`flow ${flow.name}`, flow));
   const find = templatesBy((name) => getTemplate(context, caller, { name }));
   // A step that has a template of its own is labelled with that one.
   const types = storedSpecs(context.replica.view, flow).flatMap(
@@ -128,7 +170,7 @@ async function fromTemplate(
     const read = await readRun({ type }, { written: () => null, find, given: {}, kept });
     if (!read.ok) return err(documentError(read.error));
     const steps = read.value.jobs.map(({ name, spec }) => ({ name, spec: specToMessage(spec) }));
-    return admitSteps(context, "", steps);
+    return ownDefinition(context, caller, steps);
   }
   const message = `flow ${flow.name} was not started by a schedule or from a template`;
   return failWith("invalid_argument", message, "give the definition with -f FILE");

@@ -3,9 +3,16 @@ import { localDate, localTime } from "../../lib/local-time.ts";
 import { nearest } from "../../lib/nearest.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { Dependency } from "../../model/job-spec.ts";
-import { changedText, hasOtherDefinition, type RunChanges } from "../../model/notes/run-changes.ts";
+import {
+  changedText,
+  hasOtherDefinition,
+  type RunChanges,
+  takeOverText,
+} from "../../model/notes/run-changes.ts";
+import type { Owned } from "../../security/ownership.ts";
 import type { Flow } from "../../state/flows/flow.ts";
 import type { OldApproval } from "../../state/lineage/approvals.ts";
+import { ownerName } from "../access/as-owner.ts";
 import type { EarlierStep } from "./earlier-steps.ts";
 
 const LISTED_STEPS_MAX = 20;
@@ -17,6 +24,14 @@ export function unknownStep(flow: string, step: string, names: readonly string[]
   const hint = close === null ? all : `did you mean ${close}?`;
   return nlError("invalid_argument", `flow ${flow} has no step ${step}`, hint);
 }
+
+/** It would run one user's commands with another user's rights and files. */
+export const onlyOwnerChanges = (subject: string, owned: Owned): NlError =>
+  nlError(
+    "forbidden",
+    `${subject} belongs to ${ownerName(owned)}: only its owner can rerun it with changes`,
+    "rerun it unchanged, or submit a copy under your own name",
+  );
 
 export const stepDeleted = (flow: Flow, step: string): NlError =>
   nlError(
@@ -127,4 +142,10 @@ export function withVersionHint(error: NlError, changes: RunChanges | undefined)
     ...error,
     hint: `${error.hint}; ${changedText(changes)}, which only a rerun with --current uses`,
   };
+}
+
+/** After a take-over, the way around missing rights is a new run of the new owner. */
+export function withTakeOverHint(error: NlError, changes: RunChanges | undefined): NlError {
+  const isDenial = error.code === "forbidden" || error.code === "refused";
+  return isDenial && changes?.takeOver ? { ...error, hint: takeOverText(changes.takeOver) } : error;
 }

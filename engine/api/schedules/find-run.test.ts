@@ -4,7 +4,7 @@ import { LINEAGE_LEVEL, RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
 import { overrideLimits } from "../../model/limits.ts";
 import { RecordedSchedule } from "../../state/testing/recorded-schedule.ts";
 import { minute, putNightly } from "../../state/testing/test-schedule.ts";
-import { dateOfRun, findRun } from "./find-run.ts";
+import { dateOfRun, findRun, mayBeAmbiguous } from "./find-run.ts";
 import { scheduleHistory } from "./schedule-history.ts";
 
 /** The minute of 00:16:40 UTC on a day of January 1980. */
@@ -42,6 +42,21 @@ test("a run without jobs reports its result, and no other run takes its date", (
   expect(find(cluster, "1980-01-01")).toMatchObject(failure("not_found", "have expired"));
   expect(find(cluster, "1980-01-02")).toMatchObject(failure("expired", "(result: failed)"));
   expect(find(cluster, "1980-01-03")).toMatchObject(failure("ambiguous_id", "2 runs"));
+});
+
+test("a date that has lost the record of one run is marked, but not a time or a later date", () => {
+  using _ = overrideLimits({ runRecords: 2 });
+  const cluster = new RecordedSchedule({ overlap: "allow" });
+  const isMarked = (date: string) =>
+    mayBeAmbiguous(cluster.state, cluster.schedule, { date, now: minute(day(20)) });
+
+  cluster.pass(day(1), 1);
+  for (const number of [day(1) + 1, day(2)]) cluster.fire(number);
+
+  expect(find(cluster, "1980-01-01")).toEqual(ok(minute(day(1) + 1)));
+  expect(["1980-01-01", "1980-01-01 00:17", "1980-01-02", "last", ""].filter(isMarked)).toEqual([
+    "1980-01-01",
+  ]);
 });
 
 test("missed days keep their count when the first is backfilled", () => {

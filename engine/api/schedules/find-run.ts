@@ -5,6 +5,7 @@ import { localDate, localTime } from "../../lib/local-time.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
+import { OTHER_RUN_TEXT } from "../../model/notes/run-changes.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
 import { runAt, runsBefore, timeBefore } from "../../state/runs/read-runs.ts";
@@ -22,7 +23,7 @@ type Period = readonly [from: number, to: number];
 
 const LISTED_MAX = 10;
 const COUNTED_MAX = 2_000;
-const EXPIRED_NOTE = "; that date may have had another run, because older records have expired";
+const EXPIRED_NOTE = `; ${OTHER_RUN_TEXT}`;
 const TIME_WITH_MILLIS = /^(.*:\d\d)\.(\d{3})(Z|[+-]\d\d:\d\d)?$/;
 const TIME_TO_THE_MINUTE = /^[^:]*:\d\d(Z|[+-]\d\d:\d\d)?$/;
 
@@ -59,6 +60,16 @@ export function findRun(
   const count = runs.length < COUNTED_MAX ? runs.length : `at least ${COUNTED_MAX}`;
   const message = `schedule ${schedule.id} has ${count} runs for ${date}: ${more}${listed.join(", ")}`;
   return failWith("ambiguous_id", message, "use one of these times as the date");
+}
+
+/** Whether `date` is a whole day that may have had more runs than it has records. */
+export function mayBeAmbiguous(
+  view: ClusterView,
+  schedule: RunSource,
+  { date, now }: { readonly date: string; readonly now: number },
+): boolean {
+  const text = normalized(date.trim(), localTime(now, schedule.timezone));
+  return !text.includes(":") && mayHaveExpired(view, schedule, text);
 }
 
 /** The latest scheduled time that was decided, including manual runs; 0 if there is none. */

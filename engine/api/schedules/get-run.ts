@@ -25,7 +25,14 @@ import { actorOf, type Caller } from "../pipeline/caller.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
 import { mergedProgress } from "../reruns/latest-row.ts";
-import { dateOfRun, findRun, lastTime, type RunSource, waitingTimes } from "./find-run.ts";
+import {
+  dateOfRun,
+  findRun,
+  lastTime,
+  mayBeAmbiguous,
+  type RunSource,
+  waitingTimes,
+} from "./find-run.ts";
 import { waitingRun } from "./waiting-run.ts";
 
 export const getRun: Handler<"getRun"> = async (context, caller, { name, date }) => {
@@ -35,13 +42,15 @@ export const getRun: Handler<"getRun"> = async (context, caller, { name, date })
   const schedule = view.records(SCHEDULE).get(name);
   const source = schedule ?? removedSchedule(view, name);
   if (source === undefined) return err(unknownSchedule(name));
-  const found = findRun(view, source, { date, now: context.platform.clock.now() });
+  const wanted = { date, now: context.platform.clock.now() };
+  const found = findRun(view, source, wanted);
   if (!found.ok) return found;
   const at = found.value;
   const isWaiting = schedule !== undefined && waitingTimes(schedule).includes(at);
   const about = {
     waiting: isWaiting ? waitingRun(view, schedule, at) : undefined,
     date: dateOfRun(view, source, at),
+    mayBeAmbiguous: mayBeAmbiguous(view, source, wanted),
     lastAt: lastTime(view, source),
   };
   const run = runAt(view, source, at);

@@ -183,7 +183,7 @@ export const SCHEDULE_OPERATIONS: readonly Operation[] = [
   read(SchedulesService.getRun, getRun, { roles: USERS }),
   write(SchedulesService.cancelWaitingRun, cancelWaitingRun, { roles: OWNERS }),
   idempotentWrite(SchedulesService.backfillSchedule, backfillSchedule, {
-    roles: OWNERS_OR_ADMINS,
+    roles: OWNERS,
     route: "POST /v1/schedules/{id}/backfill",
     summary: "Run a schedule for a range of past times; the schedule shows the progress",
     header: IDEMPOTENCY_KEY,

@@ -257,7 +257,7 @@ const RECORD_ROWS: readonly Row[] = [
     name: await named.schedule(),
     jobId: newJobId(),
   })),
-  row(SchedulesService.backfillSchedule, "name", "admin", async (named) => ({
+  row(SchedulesService.backfillSchedule, "name", "operator", async (named) => ({
     name: await named.schedule(),
     from: "2020-01-01",
     to: "2020-12-31",

@@ -6,7 +6,10 @@ export type RunChanges = {
   readonly isReplaced: boolean;
   readonly flowId: string;
   readonly step: string;
+  readonly takeOver?: TakeOver | undefined;
 };
+
+type TakeOver = { readonly newOwner: string; readonly command: string };
 
 const NAMED_STEPS_MAX = 4;
 
@@ -25,17 +28,26 @@ export function changedText({ schedule, changedSteps, flowId }: RunChanges): str
   return `schedule ${schedule} now has another definition${flowId === "" ? "" : steps}`;
 }
 
+export const OTHER_RUN_TEXT =
+  "that date may have had another run, because older records have expired";
+
 export const REPLACED_TEXT = "a backfill has replaced this run";
 
 export const replacedText = ({ schedule, date }: RunChanges): string =>
   `${REPLACED_TEXT}, so a rerun has the old run's inputs and does not count for its date; ` +
   `for the run that counts: nl flow rerun ${schedule} --date ${date}`;
 
+export const takeOverText = ({ newOwner, command }: TakeOver): string =>
+  `the schedule now belongs to ${newOwner}, but a rerun keeps the earlier definition and owner; ` +
+  `for the present ones: ${command}`;
+
 /** Completes a hint that ends with a command for a rerun. */
-export const withVersions = (hint: string, changes: RunChanges | undefined): string =>
-  hasOtherDefinition(changes)
+export function withVersions(hint: string, changes: RunChanges | undefined): string {
+  if (changes?.takeOver) return `${hint} (${takeOverText(changes.takeOver)})`;
+  return hasOtherDefinition(changes)
     ? `${hint} (uses the earlier definition; for the schedule's present one, add --current)`
     : hint;
+}
 
 /** Reruns one job with its present definition. That of a step includes its position in the graph. */
 export const currentCommand = (

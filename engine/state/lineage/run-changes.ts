@@ -35,7 +35,7 @@ const compared = new WeakMap<Job, { readonly defined: JobSpec; readonly differs:
 /** A list needs them for each job of a flow. */
 const byFlow = perState(() => new Map<Flow, readonly string[]>());
 
-/** Undefined unless the flow's run has been replaced, or its schedule has another definition. */
+/** Undefined unless the flow's run has been replaced, or its schedule has another definition or owner. */
 export function changesOfFlow(view: ClusterView, flow: Flow): Changes {
   const job = flow.jobs
     .values()
@@ -67,10 +67,33 @@ function described(
   steps: Pick<RunChanges, "changedSteps" | "flowId" | "step">,
 ): Changes {
   const isReplaced = isRunReplaced(view, job);
-  if (job.scheduled === null || (!isReplaced && steps.changedSteps.length === 0)) return undefined;
+  const takeOver = isReplaced ? undefined : takeOverOf(view, job);
+  const hasChanges = isReplaced || takeOver !== undefined || steps.changedSteps.length > 0;
+  if (job.scheduled === null || !hasChanges) return undefined;
   const { schedule, at, timezone } = job.scheduled;
   const changedSteps = [...steps.changedSteps];
-  return { ...steps, changedSteps, schedule, date: localTime(at, timezone), isReplaced };
+  return {
+    ...steps,
+    changedSteps,
+    schedule,
+    date: localTime(at, timezone),
+    isReplaced,
+    ...(takeOver && { takeOver }),
+  };
+}
+
+function takeOverOf(view: ClusterView, job: Job): RunChanges["takeOver"] {
+  if (job.scheduled === null) return undefined;
+  const { schedule: name, createdIndex, at } = job.scheduled;
+  const schedule = view.records(SCHEDULE).get(name);
+  if (schedule?.createdIndex !== createdIndex || mayAccess(job, schedule)) return undefined;
+  const time = localTime(at, schedule.timezone);
+  // A backfill covers only the schedule's own times.
+  const command =
+    job.runCause === "manual" || job.runCause === "webhook"
+      ? `nl schedule run ${name}`
+      : `nl schedule backfill ${name} --from ${time} --to ${time} --rerun`;
+  return { newOwner: schedule.principal.replace(/^user\//, ""), command };
 }
 
 /** Undefined if `--current` would find no schedule, or if there is nothing to compare. */

@@ -5,6 +5,7 @@ import {
   currentCommand,
   type RunChanges,
   replacedText,
+  takeOverText,
 } from "../../model/notes/run-changes.ts";
 import type { Question } from "./parts/confirm.tsx";
 import { problemMessage, request } from "./request.ts";
@@ -137,6 +138,7 @@ export function runChangeFacts(changes: RunChanges | undefined): readonly string
     ...(affectsRerun(changes) ? [`${changedText(changes)}.`] : []),
     ...(changes.isReplaced ? [replacedText(changes)] : []),
   ];
+  if (changes.takeOver) texts.push(takeOverText(changes.takeOver));
   return texts.map((text) => text.charAt(0).toUpperCase() + text.slice(1));
 }
 

@@ -16,14 +16,20 @@ export const whileChecking = (dialog: Dialog): Dialog => ({
 
 /** Completes the dialog of a rerun. `all` has an entry for its flow, or for each of its jobs. */
 export function withRunChanges(dialog: Dialog, all: readonly (RunChanges | undefined)[]): Dialog {
-  const replaced = all.some((one) => one?.isReplaced)
+  const notes = all.some((one) => one?.isReplaced)
     ? [REPLACED_TEXT, "the rerun has its old inputs, and does not count"]
     : [];
+  if (all.some((one) => one?.takeOver)) {
+    notes.push(
+      "the schedule now has another owner",
+      "the EARLIER definition runs, as the earlier owner",
+    );
+  }
   const isOfFlow = dialog.effect?.kind === "resume-flow";
   if (!all.some((one) => one && (isOfFlow ? hasOtherDefinition(one) : affectsRerun(one)))) {
-    return { ...dialog, warnings: replaced };
+    return { ...dialog, warnings: notes };
   }
-  const warnings = (text: string) => [...replaced, "the schedule now has another definition", text];
+  const warnings = (text: string) => [...notes, "the schedule now has another definition", text];
   const current = currentRerun(dialog, all);
   if (current === null) {
     return { ...dialog, warnings: warnings("the earlier one runs; to choose, select one job") };

@@ -245,6 +245,14 @@ export interface RunChanges {
   flowId: string;
   /** For a job of a flow: its step. */
   step: string;
+  /** Set if the schedule has another owner than the run. `changed_steps` is then empty. */
+  takeOver?: TakeOver | undefined;
+}
+
+export interface TakeOver {
+  newOwner: string;
+  /** The command that starts the run again with the new owner's definition. */
+  command: string;
 }
 
 export interface OutOfDate {
@@ -2328,7 +2336,7 @@ export const JobStanding: MessageFns<JobStanding> = {
 };
 
 function createBaseRunChanges(): RunChanges {
-  return { schedule: "", date: "", changedSteps: [], isReplaced: false, flowId: "", step: "" };
+  return { schedule: "", date: "", changedSteps: [], isReplaced: false, flowId: "", step: "", takeOver: undefined };
 }
 
 export const RunChanges: MessageFns<RunChanges> = {
@@ -2350,6 +2358,9 @@ export const RunChanges: MessageFns<RunChanges> = {
     }
     if (message.step !== "") {
       writer.uint32(50).string(message.step);
+    }
+    if (message.takeOver !== undefined) {
+      TakeOver.encode(message.takeOver, writer.uint32(58).fork()).join();
     }
     return writer;
   },
@@ -2415,6 +2426,14 @@ export const RunChanges: MessageFns<RunChanges> = {
             message.step = reader.string();
             continue;
           }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.takeOver = TakeOver.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2438,6 +2457,76 @@ export const RunChanges: MessageFns<RunChanges> = {
     message.isReplaced = object.isReplaced ?? false;
     message.flowId = object.flowId ?? "";
     message.step = object.step ?? "";
+    message.takeOver = (object.takeOver !== undefined && object.takeOver !== null)
+      ? TakeOver.fromPartial(object.takeOver)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseTakeOver(): TakeOver {
+  return { newOwner: "", command: "" };
+}
+
+export const TakeOver: MessageFns<TakeOver> = {
+  encode(message: TakeOver, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.newOwner !== "") {
+      writer.uint32(10).string(message.newOwner);
+    }
+    if (message.command !== "") {
+      writer.uint32(18).string(message.command);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TakeOver {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTakeOver();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.newOwner = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.command = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<TakeOver>): TakeOver {
+    return TakeOver.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<TakeOver>): TakeOver {
+    const message = createBaseTakeOver();
+    message.newOwner = object.newOwner ?? "";
+    message.command = object.command ?? "";
     return message;
   },
 };

@@ -233,6 +233,8 @@ export interface GetRunResponse {
   index: number;
   /** For a run of one job: the job to rerun. Unlike a partial rerun of an array, it has every element. */
   wholeJobId: string;
+  /** The requested date may have had another run, whose record has expired. */
+  mayBeAmbiguous?: boolean | undefined;
 }
 
 export interface CancelWaitingRunRequest {
@@ -2001,6 +2003,7 @@ function createBaseGetRunResponse(): GetRunResponse {
     lastAt: 0,
     index: 0,
     wholeJobId: "",
+    mayBeAmbiguous: undefined,
   };
 }
 
@@ -2029,6 +2032,9 @@ export const GetRunResponse: MessageFns<GetRunResponse> = {
     }
     if (message.wholeJobId !== "") {
       writer.uint32(66).string(message.wholeJobId);
+    }
+    if (message.mayBeAmbiguous !== undefined) {
+      writer.uint32(72).bool(message.mayBeAmbiguous);
     }
     return writer;
   },
@@ -2110,6 +2116,14 @@ export const GetRunResponse: MessageFns<GetRunResponse> = {
             message.wholeJobId = reader.string();
             continue;
           }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.mayBeAmbiguous = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2137,6 +2151,7 @@ export const GetRunResponse: MessageFns<GetRunResponse> = {
     message.lastAt = object.lastAt ?? 0;
     message.index = object.index ?? 0;
     message.wholeJobId = object.wholeJobId ?? "";
+    message.mayBeAmbiguous = object.mayBeAmbiguous ?? undefined;
     return message;
   },
 };
