@@ -155,12 +155,19 @@ const withLastSuccess = (view: ClusterView, run: ScheduledRun): ScheduledRun =>
     ? { ...run, state: "completed", detail: undefined, failedStep: undefined }
     : run;
 
-/** A backfill that failed after the next time had come did not clear `succeededFor`. */
+/** A backfill or a rerun that failed after the next time had come did not clear `succeededFor`. */
 function isLastSuccess(view: ClusterView, run: ScheduledRun): boolean {
   const schedule = presentSchedule(view, historyKey(run));
   if (schedule === undefined || succeededFor(view, schedule) !== run.at) return false;
   if (run.at >= schedule.lastAt) return true;
-  return run.cause !== "backfill" && !mayReplaceFiring(view, { ...run, state: "completed" });
+  const jobIds = rememberedFiring(view, schedule, run.at)?.jobIds ?? [];
+  if (run.cause === "backfill" || jobIds.some((id) => hasFailedRerun(view, id))) return false;
+  return !mayReplaceFiring(view, { ...run, state: "completed" });
+}
+
+function hasFailedRerun(view: ClusterView, id: JobId): boolean {
+  const last = familyOf(view, id).lineages.at(-1)?.latest();
+  return last !== undefined && last.latest.id !== id && last.state !== "completed";
 }
 
 function storedResult(view: ClusterView, stored: StoredRun, run: ScheduledRun): RunResult {

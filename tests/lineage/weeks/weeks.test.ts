@@ -44,6 +44,7 @@ test.each([
   ["a restore raises the level after a deleted backfill", 14_223],
   ["a queued manual run shares its date with another", 17_164],
   ["a skipped time of an earlier definition is within a deleted backfill", 17_614],
+  ["a deleted rerun failed after the last success", 19_574],
 ])(
   "the answers are right when %s",
   async (_, seed) => {
