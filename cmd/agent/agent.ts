@@ -1,5 +1,6 @@
 import { writeSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
+import { defaultSizeLimit } from "../../engine/model/blobs/store-limits.ts";
 import type { NodeConfig } from "../../engine/model/node/node-config.ts";
 import { isNodeEnvironment, nodeEnvironment } from "../../engine/model/node/runtime-environment.ts";
 import { bunLogger, type NodeLogger } from "../../engine/node/bun-platform.ts";
@@ -256,7 +257,15 @@ async function createTaskHosts({ directory, config, logger }: Serving, nodeId: s
         ...(plainFor === "everyone" ? ["--allow-plain"] : []),
       ),
     permissions: withSealed(config.permissions, directory),
-    settings: { ...config.drivers, minFreeBytes: config.minFreeBytes },
+    settings: {
+      ...config.drivers,
+      get minFreeBytes() {
+        return config.minFreeBytes;
+      },
+      get artifactLimitBytes() {
+        return config.artifactLimitBytes ?? defaultSizeLimit(config.storeLimitBytes);
+      },
+    },
     logger,
   });
 }

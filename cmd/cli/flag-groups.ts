@@ -20,7 +20,7 @@ const NODE_FLAGS: Groups = {
   Jobs: "driver image allow owner account folder shared volume sandbox-etc gpu placement",
   "Temporary workers": "drain-on-exit idle-exit lifetime",
   Network: "bind http web https-cert https-key dashboard-url proxy-url call-rate",
-  "Job data": "keep-jobs min-free copy-limit store store-limit store-*",
+  "Job data": "keep-jobs min-free copy-limit upload-limit artifact-limit store store-limit store-*",
   Backups: "backup-*",
   Notifications: "notify-*",
   "Single sign-on": "oidc-*",

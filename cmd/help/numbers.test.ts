@@ -1,7 +1,12 @@
 import { expect, test } from "bun:test";
 import { join } from "node:path";
 import { LEADER_DEFAULTS } from "../../engine/leader/settings.ts";
-import { COPY_LIMIT_BYTES, STORE_LIMIT_BYTES } from "../../engine/model/blobs/store-limits.ts";
+import {
+  COPY_LIMIT_BYTES,
+  defaultSizeLimit,
+  LARGE_BYTES,
+  STORE_LIMIT_BYTES,
+} from "../../engine/model/blobs/store-limits.ts";
 import { ARRAY_COUNT_MAX } from "../../engine/model/job-spec.ts";
 import { defaultNodeConfig } from "../../engine/model/node/default-node-config.ts";
 import { USER_LIMITS } from "../../engine/model/users/user-limits.ts";
@@ -20,6 +25,8 @@ test.each([
   ["retention.md", /a maximum of ([\d,]+) jobs/, LEADER_DEFAULTS.finishedMax],
   ["retention.md", /more than (\d+) GiB on a/, STORE_LIMIT_BYTES / 2 ** 30],
   ["retention.md", /output and artifacts, up to (\d+) MiB/, COPY_LIMIT_BYTES / 2 ** 20],
+  ["large-files.md", /can have (\d+) GiB/, defaultSizeLimit(STORE_LIMIT_BYTES) / 2 ** 30],
+  ["large-files.md", /Data over (\d+) MiB/, LARGE_BYTES / 2 ** 20],
   ["arrays.md", /up to ([\d,]+) elements/, ARRAY_COUNT_MAX],
   ["quotas.md", /Secrets \| (\d+)/, USER_LIMITS.secrets],
   ["quotas.md", /Schedules \| (\d+)/, USER_LIMITS.schedules],

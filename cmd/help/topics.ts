@@ -25,6 +25,7 @@ export const TOPICS: ReadonlyMap<string, Page> = new Map([
   ["sandbox", page(() => import("./sandbox.md", { with: { type: "text" } }))],
   ["docker", page(() => import("./docker.md", { with: { type: "text" } }))],
   ["files", page(() => import("./files.md", { with: { type: "text" } }))],
+  ["large-files", page(() => import("./large-files.md", { with: { type: "text" } }))],
   ["output", page(() => import("./output.md", { with: { type: "text" } }))],
   ["secrets", page(() => import("./secrets.md", { with: { type: "text" } }))],
   ["retries", page(() => import("./retries.md", { with: { type: "text" } }))],

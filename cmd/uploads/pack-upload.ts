@@ -4,16 +4,15 @@ import { pipeline } from "node:stream";
 import { setImmediate } from "node:timers/promises";
 import { createGunzip } from "node:zlib";
 import type { TarEntry } from "../../engine/lib/tar-header.ts";
-import { formatBytes } from "../../engine/ui/view/format.ts";
 import { describeSystemError } from "../cli/fs-failure.ts";
 import { NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import { directoryFiles, type Listing, type ListOptions, lineage } from "./directory-files.ts";
+import type { ReadObserver } from "./large-upload.ts";
 import { lastUploadPath, partDigest, type UploadIndex } from "./last-upload.ts";
 import { Credentials, isDataDirectory, PEM_BYTES_MAX } from "./own-data.ts";
 import { readSmallFile } from "./read-small-file.ts";
-import { changedFile, type TarPart, tarEntry, tarParts } from "./tar-parts.ts";
+import { changedFile, type TarPart, tarBytes, tarEntry, tarParts } from "./tar-parts.ts";
 
-const UPLOAD_BYTES_MAX = 1024 ** 3;
 const HEADER_BYTES = 512;
 const MAGIC_OFFSET = 257;
 /** Files are read synchronously, and signals and connections must not wait for all of them. */
@@ -41,6 +40,7 @@ export type PackedDirectory = {
 type PackedStream = { readonly kind: "stream"; readonly bytes: () => AsyncIterable<Uint8Array> };
 
 type PackOptions = ListOptions & {
+  readonly observer?: ReadObserver;
   /** A fixed modification time for every file of a directory. */
   readonly modifiedMillis?: number;
 };
@@ -67,8 +67,7 @@ export async function packUpload(path: string, options: PackOptions): Promise<Pa
 async function packDirectory(path: string, real: string, options: PackOptions) {
   const listing = directoryFiles(real, options);
   const planned = listing.names.map((name) => tarEntry(real, name));
-  const plannedBytes = [...tarParts(real, planned)].reduce((sum, { length }) => sum + length, 0);
-  if (plannedBytes > UPLOAD_BYTES_MAX) throw tooLarge(`${path} is ${formatBytes(plannedBytes)}`);
+  if (options.observer) await options.observer.onPlanned(tarBytes(planned));
   const entries: TarEntry[] = [];
   // Each file is examined just before and after it is read. No later check would notice a cut or
   // mixed file, because the parts that the server has are not read again.
@@ -86,6 +85,7 @@ async function packDirectory(path: string, real: string, options: PackOptions) {
   const lengths: number[] = [];
   for (const part of tarParts(real, stableEntries())) {
     const bytes = part.read();
+    options.observer?.onRead(bytes.length);
     hasher.update(bytes);
     digests.push(partDigest(bytes));
     lengths.push(bytes.length);
@@ -103,8 +103,9 @@ async function packDirectory(path: string, real: string, options: PackOptions) {
 }
 
 /** Sent decompressed, which nodes of every version can unpack. */
-async function packArchive(path: string, real: string, { certificates }: PackOptions) {
+async function packArchive(path: string, real: string, { certificates, observer }: PackOptions) {
   if (!statSync(real).isFile()) throw notAnArchive(path);
+  await observer?.onPlanned(statSync(real).size);
   const isGzip = (await Bun.file(real).slice(0, 2).bytes()).toHex() === "1f8b";
   const bytes = (): AsyncIterable<Buffer> =>
     // An error ends the iteration of the last stream.
@@ -114,7 +115,7 @@ async function packArchive(path: string, real: string, { certificates }: PackOpt
   let [totalBytes, text] = [0, ""];
   for await (const part of bytes()) {
     totalBytes += part.length;
-    if (totalBytes > UPLOAD_BYTES_MAX) throw tooLarge(`${path} unpacks to more than 1 GiB`);
+    observer?.onRead(part.length);
     hasher.update(part);
     text = text.slice(-PEM_BYTES_MAX) + part.toString("latin1");
     const isFirstHeader = totalBytes - part.length < HEADER_BYTES && totalBytes >= HEADER_BYTES;
@@ -137,11 +138,4 @@ const notAnArchive = (path: string): NlFailure =>
   invalid(
     `${path} is not a directory, .tar or .tar.gz`,
     "for a single small file, use --copy FILE:PATH",
-  );
-
-const tooLarge = (fact: string): NlFailure =>
-  nlFailure(
-    "too_large",
-    `upload: ${fact}, and the limit is 1 GiB`,
-    "add files that the job does not need to a .gitignore",
   );

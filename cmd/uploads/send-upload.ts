@@ -1,4 +1,5 @@
 import type { Client, PatchStep, PutUploadRequest } from "../../engine/client/client.ts";
+import { pipelined } from "../../engine/platform/pipelined.ts";
 import { formatBytes } from "../../engine/ui/view/format.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
@@ -8,7 +9,7 @@ import { CHUNK_BYTES_MIN, nextChunkBytes } from "./chunk-size.ts";
 import { readLastUpload, saveLastUpload, type UploadIndex } from "./last-upload.ts";
 import type { PackedUpload } from "./pack-upload.ts";
 import { reportUpload } from "./report-upload.ts";
-import { directorySteps, StepQueue, streamSteps } from "./upload-steps.ts";
+import { directorySteps, lengthOf, StepQueue, streamSteps } from "./upload-steps.ts";
 
 const CHUNK_BYTES_MAX = 1024 * 1024;
 const PATCH_ROUNDS_MAX = 2;
@@ -19,6 +20,9 @@ type Sending = PackedUpload & {
   readonly client: Pick<Client, "putUpload">;
   readonly world: World;
 };
+
+type Chunk = Omit<PutUploadRequest, "hash" | "totalBytes">;
+type Sent = { readonly chunk: Chunk; readonly answer: Awaited<ReturnType<Client["putUpload"]>> };
 
 /** Sends what the cluster lacks of an upload. */
 export async function sendUpload(
@@ -54,27 +58,53 @@ async function trySend(sending: Sending, base: UploadIndex | null): Promise<bool
   const queue = new StepQueue(
     content.kind === "stream" ? streamSteps(content.bytes()) : directorySteps(content, base),
   );
+  let chunkBytes = CHUNK_BYTES_MIN;
+  const mayOverlap = (): boolean => taken.mayPipeline === true && chunkBytes === CHUNK_BYTES_MAX;
+  async function* requests() {
+    let end = 0;
+    do {
+      const offset = Math.max(end, taken.offset);
+      const steps = await queue.from(offset, chunkBytes);
+      const chunk = { offset, isPipelined: offset > taken.offset, ...chunkOf(steps, base) };
+      const sentBytes = steps.reduce((sum, { data }) => sum + data.length, 0);
+      // An older server ignores a chunk of which another client has sent a part.
+      if (taken.mayPipeline) end = steps.reduce((sum, step) => sum + lengthOf(step), offset);
+      yield async () => {
+        const sentAt = performance.now();
+        const answer = await put(sending, chunk);
+        chunkBytes = nextChunkBytes(sentBytes, performance.now() - sentAt, CHUNK_BYTES_MAX);
+        return { chunk, answer };
+      };
+    } while (end < totalBytes);
+  }
   const progress = new ProgressLine(world);
   try {
-    for (let chunkBytes = CHUNK_BYTES_MIN; !taken.complete; ) {
-      const { offset } = taken;
-      const steps = await queue.from(offset, chunkBytes);
-      const sentAt = performance.now();
-      const answer = await put(sending, { offset, ...chunkOf(steps, base) });
+    for await (const sent of pipelined(taken.complete ? [] : requests(), mayOverlap)) {
+      const answer = await repeatIfEarly(sending, sent);
       if (mayMismatch && !answer.ok && answer.error.code === "invalid_argument") return false;
       taken = orFail(answer);
-      if (taken.offset <= offset) break;
-      const sentBytes = steps.reduce((sum, { data }) => sum + data.length, 0);
-      chunkBytes = nextChunkBytes(sentBytes, performance.now() - sentAt, CHUNK_BYTES_MAX);
+      if (taken.complete || taken.offset <= sent.chunk.offset) break;
       progress.show(taken.offset / totalBytes, `${formatBytes(taken.offset)} of ${path}`);
     }
   } finally {
     progress.clear();
   }
-  if (taken.copies === 1 && taken.hasOtherServers) {
-    world.err(`warning: only one node has ${path}: no other server could take a copy yet\n`);
-  }
+  warnOfSingleCopy(sending, taken);
   return taken.complete;
+}
+
+function warnOfSingleCopy(
+  { path, world }: Sending,
+  taken: Extract<Sent["answer"], { ok: true }>["value"],
+): void {
+  if (taken.copies !== 1 || !taken.hasOtherServers) return;
+  world.err(`warning: only one node has ${path}: no other server could take a copy yet\n`);
+}
+
+/** A chunk that arrived long before an earlier one was ignored. */
+function repeatIfEarly(sending: Sending, { chunk, answer }: Sent) {
+  const wasEarly = chunk.isPipelined && answer.ok && answer.value.offset <= chunk.offset;
+  return wasEarly ? put(sending, { ...chunk, isPipelined: false }) : answer;
 }
 
 const chunkOf = (steps: PatchStep[], base: UploadIndex | null) =>
@@ -82,7 +112,7 @@ const chunkOf = (steps: PatchStep[], base: UploadIndex | null) =>
     ? { data: Buffer.concat(steps.map(({ data }) => data)) }
     : { data: NO_DATA, patch: { base: base.hash, steps } };
 
-function put(sending: Sending, chunk: Omit<PutUploadRequest, "hash" | "totalBytes">) {
+function put(sending: Sending, chunk: Chunk) {
   const { client, world, hash, totalBytes } = sending;
   if (world.interrupted.aborted) throw new Interrupted("nothing was submitted");
   return client.putUpload({ hash, totalBytes, ...chunk });

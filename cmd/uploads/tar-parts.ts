@@ -61,6 +61,14 @@ export function* tarParts(directory: string, entries: Iterable<TarEntry>): Gener
   yield fixed(Buffer.alloc(TAR_END_BYTES));
 }
 
+/** The total length of the parts, without a step for each. */
+export const tarBytes = (entries: readonly TarEntry[]): number =>
+  entries.reduce(
+    (sum, entry) =>
+      sum + Buffer.concat([...tarHeader(entry)]).length + entry.size + paddingAfter(entry.size),
+    TAR_END_BYTES,
+  );
+
 function readPadded(path: string, offset: number, size: number): Buffer {
   const bytes = Buffer.allocUnsafe(size + paddingAfter(size));
   // A FIFO that has replaced the file must not block.

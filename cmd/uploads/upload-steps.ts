@@ -19,7 +19,7 @@ const dataStep = (data: Uint8Array): PatchStep => ({
   baseBytes: 0,
 });
 
-const lengthOf = ({ data, baseBytes }: PatchStep): number => data.length + baseBytes;
+export const lengthOf = ({ data, baseBytes }: PatchStep): number => data.length + baseBytes;
 
 export async function* streamSteps(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<PatchStep> {
   for await (const data of bytes) yield dataStep(data);

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, test } from "bun:test";
+import { afterEach, beforeEach, describe, expect, spyOn, test } from "bun:test";
 import { generateKeyPairSync } from "node:crypto";
 import {
   chmodSync,
@@ -144,6 +144,31 @@ test("an upload that was interrupted continues where it ended", async () => {
   const hash = await upload(client, at("source"));
 
   expect(sentBytes()).toBe(lstatSync(at("uploads", `${hash}.tar`)).size);
+});
+
+test.each([
+  ["several chunks in flight, and repeats one that was not taken", true],
+  ["one chunk in flight to an older server", false],
+])("an upload keeps %s", async (_, mayPipeline) => {
+  write("big", "0123456789abcdef".repeat(500_000));
+  using _clock = spyOn(performance, "now").mockReturnValue(0);
+  const { client } = node();
+  let [open, openMax, queries] = [0, 0, 0];
+  const putUpload: Client["putUpload"] = async (chunk) => {
+    openMax = Math.max(openMax, ++open);
+    queries += Number(chunk.data.length === 0);
+    const isIgnored = chunk.isPipelined && chunk.offset > 6_000_000;
+    const taken = await client.putUpload(
+      isIgnored ? { ...chunk, data: Buffer.alloc(0), offset: 0 } : chunk,
+    );
+    open -= 1;
+    return taken.ok ? { ...taken, value: { ...taken.value, mayPipeline } } : taken;
+  };
+
+  const hash = await upload({ putUpload }, at("source"));
+
+  expect(readdirSync(at("uploads"))).toEqual([`${hash}.tar`]);
+  expect([openMax > 1, queries]).toEqual([mayPipeline, 1]);
 });
 
 test("an upload that does not match its hash is not stored", async () => {

@@ -66,10 +66,12 @@ export class Uploads {
     const { invocation, world } = this.#context;
     const root = dataRoot(invocation.text("data"), world.env);
     const { ca, cert } = credentialPaths(invocation, world, root);
+    const { observeLargeUpload } = await import("./large-upload.ts");
     const { packUpload } = await import("./pack-upload.ts");
     const times = this.#mode === "fixed-times" && { modifiedMillis: UNDATED_MILLIS };
     const options = { ...times, env: world.env, certificates: [ca, cert] };
-    const packed = await packUpload(path, options);
+    using observer = observeLargeUpload(path, this.#context);
+    const packed = await packUpload(path, { ...options, observer });
     this.#hashes.set(path, packed.hash);
     this.#directories.set(packed.hash, { path, ignored: packed.listing?.ignored ?? [] });
     this.add(packed);

@@ -82,7 +82,9 @@ export class BlobFetcher {
         continue;
       }
       const blobs = group.map(({ blob: { id, sizeBytes } }) => ({ id, sizeBytes }));
-      store.receive({ ...step, blobs, attemptId }, (received) => {
+      const isBackground = (id: BlobId): boolean =>
+        attemptId === "" && this.#waiters.get(id)?.length === 1;
+      store.receive({ ...step, blobs, attemptId, isBackground }, (received) => {
         if (!received.ok) this.#noteFailure(group, step, received.error);
         const missing = new Set(group.filter(({ blob }) => store.sizeOf(blob.id) === null));
         for (const download of group) {

@@ -202,3 +202,17 @@ test("damaged artifacts are recorded as lost, with one warning", () => {
   expect(reports.flatMap(({ changes }) => changes.sealed)).toEqual([{ attemptId, blobs: [files] }]);
   expect([dropped, logged]).toEqual([[files.id], ["warn"]]);
 });
+
+test("small copies continue during a large one, which is requested once", () => {
+  const { store, reports, sync } = startNode();
+  const sources = [{ nodeId: "n2" as NodeId, address: "n2" }];
+  const large = { id: packBlob("b".repeat(64)), sizeBytes: 2 ** 33, sources };
+  const requested: BlobId[] = [];
+  store.receive = ({ blobs }) => void requested.push(...blobs.map(({ id }) => id));
+
+  sync({ copies: [large] });
+  sync({ copies: [large, { ...OUTPUT, sources }] });
+
+  expect(reports.at(-1)).toMatchObject({ wantsCopies: true, largeCopy: large.id });
+  expect(requested).toEqual([large.id, OUTPUT.id]);
+});

@@ -68,6 +68,7 @@ export class BlobKeeper {
   #isRunning = false;
   #isCalling = false;
   #isCopying = false;
+  #largeCopy: BlobId | undefined;
   #isBusy = false;
   /** The delay of a report of files. It is 0 unless tasks finish faster than they are reported. */
   #filesMillis = 0;
@@ -184,6 +185,7 @@ export class BlobKeeper {
       checks: this.inventory.takeChecks(),
       failed: this.#failed.splice(0),
       wantsCopies: takesCopies && !this.#isCopying && !isDiskLow(),
+      largeCopy: this.#largeCopy,
       audit: this.#audit,
       seenIndex: this.#seenIndex,
       excessBytes: store.excessBytes,
@@ -255,7 +257,7 @@ export class BlobKeeper {
     this.#compare(orders);
     for (const id of orders.verify) this.checker.suspect(id);
     for (const output of orders.excerpts) this.#trim(output);
-    if (orders.copies.length > 0) this.#copy(orders.copies);
+    this.#startCopies(orders.copies);
     if (isNewLevel) this.onMaySeal();
   }
 
@@ -280,9 +282,25 @@ export class BlobKeeper {
     });
   }
 
-  #copy(blobs: readonly BlobLocation[]): void {
-    const unpins = new Map(blobs.map(({ id }) => [id, this.inventory.pin([id])]));
+  /** Small copies do not wait for a large one. A leader of an earlier version repeats its order. */
+  #startCopies(ordered: readonly BlobLocation[]): void {
+    const large = ordered.find(({ sizeBytes }) => sizeBytes > this.#options.settings.largeBytes);
+    const others = ordered.filter(({ id }) => id !== (this.#largeCopy ?? large?.id));
+    if (large !== undefined && this.#largeCopy === undefined) {
+      this.#largeCopy = large.id;
+      this.#copy([large], () => {
+        this.#largeCopy = undefined;
+      });
+    }
+    if (others.length === 0) return;
     this.#isCopying = true;
+    this.#copy(others, () => {
+      this.#isCopying = false;
+    });
+  }
+
+  #copy(blobs: readonly BlobLocation[], onEnd: () => void): void {
+    const unpins = new Map(blobs.map(({ id }) => [id, this.inventory.pin([id])]));
     this.fetcher.fetch(blobs, "", (failures) => {
       for (const [id, unpin] of unpins) {
         if (failures.has(id)) unpin();
@@ -293,7 +311,7 @@ export class BlobKeeper {
       if (why !== undefined) {
         this.#options.logger.log("warn", "cannot copy job data", { blobs: failures.size, why });
       }
-      this.#isCopying = false;
+      onEnd();
       if (suggestsBacklog(blobs) && why === undefined)
         this.#syncWithin(this.#options.settings.batchMillis / 4);
       else this.syncSoon();

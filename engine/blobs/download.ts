@@ -1,17 +1,21 @@
 import { BadCopyError } from "../model/blobs/bad-copy-error.ts";
 import type { BlobId } from "../model/blobs/blob-id.ts";
-import { READ_BYTES_MAX } from "../model/blobs/store-limits.ts";
+import { LARGE_BYTES, READ_BYTES_MAX } from "../model/blobs/store-limits.ts";
 import type { BlobBytes, BlobLink, BlobSlice, Transfer } from "../platform/blob-store.ts";
 import type { Logger } from "../platform/logger.ts";
+import { pipelined } from "../platform/pipelined.ts";
 
 export const CHUNK_BYTES = READ_BYTES_MAX / 2;
 /** How long an interrupted download keeps its file, and how many do at a time. */
 const SUSPENDED_MILLIS = 5 * 60_000;
 const SUSPENDED_MAX = 8;
 const PROGRESS_MILLIS = 30_000;
+/** 100 MiB/s for a large copy that no job waits for, which shares a thread and a disk with Raft. */
+const BACKGROUND_CHUNK_MILLIS = 10;
 
 export type DownloadPorts = {
   readonly bytes: Pick<BlobBytes, "write">;
+  readonly requireSpace?: BlobBytes["requireSpace"];
   readonly link: BlobLink;
   /** The interrupted downloads, oldest first. Without it, an interruption discards the data. */
   readonly suspended?: Map<BlobId, Download>;
@@ -54,21 +58,33 @@ export class Download {
     return this.#outcome.promise;
   }
 
-  /** Requests the next chunk while the previous one is written. */
   async *#chunks({ data: first, sizeBytes }: BlobSlice): AsyncGenerator<Uint8Array> {
-    let data = first;
-    for (let offset = data.length; offset < sizeBytes; offset += data.length) {
-      this.#logProgress(offset, sizeBytes);
-      const reading = this.#read(offset);
-      yield data;
-      let next = await reading;
-      while (next instanceof Error) {
-        if (!(await this.#suspend(next))) throw next;
-        next = await this.#read(offset);
+    yield first;
+    for (let offset = first.length; offset < sizeBytes; ) {
+      for await (const data of pipelined(this.#reads(offset, sizeBytes))) {
+        if (data instanceof Error) {
+          await this.#suspend(data);
+          break;
+        }
+        this.#ports.requireSpace?.(sizeBytes, offset);
+        this.#logProgress(offset, sizeBytes);
+        yield data;
+        offset += data.length;
+        // The reads in flight would leave a gap.
+        if (data.length !== CHUNK_BYTES) break;
       }
-      data = next;
     }
-    yield data;
+  }
+
+  async *#reads(from: number, sizeBytes: number) {
+    let dueAt = 0;
+    for (let offset = from; offset < sizeBytes; offset += CHUNK_BYTES) {
+      const now = performance.now();
+      const isPaced = sizeBytes > LARGE_BYTES && this.#transfer.isBackground?.(this.#id);
+      dueAt = isPaced ? Math.max(now, dueAt + BACKGROUND_CHUNK_MILLIS) : now;
+      if (dueAt > now) await Bun.sleep(dueAt - now);
+      yield () => this.#read(offset);
+    }
   }
 
   #logProgress(receivedBytes: number, sizeBytes: number): void {
@@ -87,10 +103,10 @@ export class Download {
     return data?.length ? data : new BadCopyError("its copy is truncated");
   }
 
-  /** Resolves to whether another transfer has taken over. */
-  async #suspend(cause: Error): Promise<boolean> {
+  /** Resolves when another transfer takes over. Throws the cause if none does. */
+  async #suspend(cause: Error): Promise<void> {
     const { suspended } = this.#ports;
-    if (suspended === undefined || suspended.has(this.#id)) return false;
+    if (suspended === undefined || suspended.has(this.#id)) throw cause;
     const [oldest] = suspended.size >= SUSPENDED_MAX ? suspended.values() : [];
     if (oldest !== undefined) oldest.#wake(false);
     const { promise, resolve } = Promise.withResolvers<boolean>();
@@ -102,6 +118,6 @@ export class Download {
     };
     suspended.set(this.#id, this);
     this.#outcome.reject(cause);
-    return promise;
+    if (!(await promise)) throw cause;
   }
 }

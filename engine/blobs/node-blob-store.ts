@@ -87,7 +87,8 @@ export class NodeBlobStore implements BlobStore {
       this.#partlyReadable.delete(blob.id);
       return blob;
     };
-    const ports = { bytes: { write }, link, logger, suspended: this.#suspended };
+    const requireSpace = bytes.requireSpace.bind(bytes);
+    const ports = { bytes: { write }, requireSpace, link, logger, suspended: this.#suspended };
     void receiveBlobs(ports, transfer).then((failure) =>
       done(failure === null ? ok(undefined) : err(failure)),
     );

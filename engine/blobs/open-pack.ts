@@ -3,7 +3,7 @@ import { type BlobId, type Holder, OBJECT_STORE } from "../model/blobs/blob-id.t
 import type { BlobLocation, BlobSource } from "../model/blobs/manifest.ts";
 import type { NlError } from "../model/error-code.ts";
 import type { BlobBytes, BlobLink, BlobRange } from "../platform/blob-store.ts";
-import { PackReader } from "./formats/pack.ts";
+import { PackReader, type PackSource } from "./formats/pack.ts";
 
 export type BlobAccess = {
   readonly nodeId: Holder;
@@ -35,19 +35,39 @@ export function openPack(
     if (read.ok) access.onBadCopy(id, nodeId);
     if (read.ok || read.error.code !== "overloaded") excluded.add(nodeId);
   };
+  const readInTurn: PackSource["read"] = async (offset, length, isIntact) => {
+    let round = 0;
+    for (let source = remaining[0]; source !== undefined; source = remaining[0]) {
+      const hasAlternative = remaining.length > 1;
+      const read = await readFrom(access, source, { id, offset, length, hasAlternative });
+      if (read.ok && read.value !== null && isIntact(read.value)) return read.value;
+      onFailure(source, read);
+      remaining.shift();
+      if (remaining.length === 0) remaining.push(...(await nextSources(excluded, round++)));
+    }
+    throw new Error(failure);
+  };
+  // Only the oldest read gives up on a source, so that damage does not cost the data before it.
+  const readAhead = async (
+    turn: Promise<unknown>,
+    ...[offset, length, isIntact]: Parameters<PackSource["read"]>
+  ) => {
+    const [source, hasAlternative] = [remaining[0], remaining.length > 1];
+    const read = source && (await readFrom(access, source, { id, offset, length, hasAlternative }));
+    await turn;
+    return read?.ok && read.value !== null && isIntact(read.value)
+      ? read.value
+      : readInTurn(offset, length, isIntact);
+  };
+  let newest: Promise<unknown> | null = null;
   return new PackReader({
     sizeBytes,
-    async read(offset, length, isIntact) {
-      let round = 0;
-      for (let source = remaining[0]; source !== undefined; source = remaining[0]) {
-        const hasAlternative = remaining.length > 1;
-        const read = await readFrom(access, source, { id, offset, length, hasAlternative });
-        if (read.ok && read.value !== null && isIntact(read.value)) return read.value;
-        onFailure(source, read);
-        remaining.shift();
-        if (remaining.length === 0) remaining.push(...(await nextSources(excluded, round++)));
-      }
-      throw new Error(failure);
+    read(...range) {
+      const reading = newest === null ? readInTurn(...range) : readAhead(newest, ...range);
+      newest = reading;
+      return reading.finally(() => {
+        if (newest === reading) newest = null;
+      });
     },
   });
 }

@@ -1,3 +1,5 @@
+import { LARGE_BYTES } from "../model/blobs/store-limits.ts";
+
 /** Times in milliseconds; the simulator uses a tenth of each. */
 export type BlobSettings = {
   /** Changes that no job waits for are collected for this long before they are reported. */
@@ -18,6 +20,8 @@ export type BlobSettings = {
   readonly scrubPollMillis: number;
   /** How long the task host keeps a sealed task. Longer than the lease, after which a late order to start it is ignored. */
   readonly releaseMillis: number;
+  /** A holder copies one larger blob at a time, next to the smaller ones. */
+  readonly largeBytes: number;
 };
 
 export const BLOB_DEFAULTS: BlobSettings = {
@@ -30,4 +34,5 @@ export const BLOB_DEFAULTS: BlobSettings = {
   scrubMillis: 3 * 24 * 3_600_000,
   scrubPollMillis: 30_000,
   releaseMillis: 16_000,
+  largeBytes: LARGE_BYTES,
 };

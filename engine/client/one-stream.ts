@@ -19,6 +19,8 @@ export type StreamCall<Req, Res> = {
   };
   readonly request: Req;
   readonly signal: AbortSignal;
+  /** Replaces the pool's choice of a node. */
+  readonly address?: string | undefined;
   /** Replaces the time for which the request is retried. */
   readonly waitMillis?: number | undefined;
 };
@@ -38,7 +40,7 @@ export async function* oneStream<Req, Res>(
   const hasSpaceElsewhere = ({ code }: NlError, address: string): boolean =>
     code === "low_disk" && !full.add(address).has(pool.after(address));
   while (!signal.aborted && !pool.isClosed) {
-    const address = pool.current;
+    const address = call.address ?? pool.current;
     const { hasBegun, failure } = yield* wellRead(readOnce(pool, address, call));
     if (failure === null || signal.aborted) return;
     const mayWorkElsewhere = mayPass(failure) || hasSpaceElsewhere(failure, address);

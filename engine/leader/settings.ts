@@ -1,4 +1,4 @@
-import { COPY_LIMIT_BYTES } from "../model/blobs/store-limits.ts";
+import { COPY_LIMIT_BYTES, LARGE_BYTES } from "../model/blobs/store-limits.ts";
 import { LIMITS } from "../model/limits.ts";
 import { RETRY_WAIT_MILLIS } from "../scheduler/failures/avoided-nodes.ts";
 
@@ -46,8 +46,12 @@ export type LeaderSettings = {
   /** Interval between garbage collection passes, and between the entries of a large one. */
   readonly collectMillis: number;
   readonly collectAgainMillis: number;
-  /** Larger output and artifacts get no second copy. */
+  /** Output and artifacts up to this size always get a second copy. */
   readonly copyLimitBytes: number;
+  /** Larger ones get it if a server has space. */
+  readonly copiesLargerData: boolean;
+  /** As in `BlobSettings`. */
+  readonly largeBytes: number;
 };
 
 export const LEADER_DEFAULTS: LeaderSettings = {
@@ -72,4 +76,6 @@ export const LEADER_DEFAULTS: LeaderSettings = {
   collectMillis: 5_000,
   collectAgainMillis: 50,
   copyLimitBytes: COPY_LIMIT_BYTES,
+  copiesLargerData: true,
+  largeBytes: LARGE_BYTES,
 };

@@ -1,5 +1,5 @@
 /**
- * The HTTP/2 flow control window. With the default of 64 KiB, the sender would wait for the reader
+ * A client's first HTTP/2 window. With the default of 64 KiB, the sender would wait for the reader
  * after each chunk.
  */
 export const WINDOW_BYTES = 1024 * 1024;

@@ -75,6 +75,9 @@ export const LINEAGE_LEVEL = 8;
 /** A node that supports this level gives a plain job its upload, inputs and artifacts. */
 export const PLAIN_FILES_LEVEL = 9;
 
+/** From this level on, a limit on artifacts causes no retry, and servers reorder upload chunks. */
+export const LARGE_FILES_LEVEL = 9;
+
 /** From this level on, a schedule can have `keep`, and its last runs outlast the retention period. */
 export const KEEP_LEVEL = 9;
 

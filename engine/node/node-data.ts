@@ -10,6 +10,7 @@ import { NodeBlobStore } from "../blobs/node-blob-store.ts";
 import { BLOB_DEFAULTS } from "../blobs/settings.ts";
 import { type BlobId, blobHash, type Holder, uploadBlob } from "../model/blobs/blob-id.ts";
 import type { BlobSource } from "../model/blobs/manifest.ts";
+import { defaultSizeLimit } from "../model/blobs/store-limits.ts";
 import type { AttemptId } from "../model/ids.ts";
 import { COPIES_DIRECTORY, UPLOADS_DIRECTORY } from "../model/node/host-directories.ts";
 import type { ArtifactReader } from "../platform/artifact-reader.ts";
@@ -53,6 +54,8 @@ export function createNodeData(options: Options): NodeData {
   const { identity, directory, config, disk, tasks, link, call } = options;
   const { nodeId } = identity;
   const uploads = new UploadFiles(join(directory, UPLOADS_DIRECTORY), options.neededUploads, {
+    limitBytes: () => config.uploadLimitBytes ?? defaultSizeLimit(config.storeLimitBytes),
+    spareBytes: () => disk.spareBytes(),
     onStored: (hash, sizeBytes) => bytes.count(uploadBlob(hash), sizeBytes),
     onEvicted: (hash) => keeper.noteEvicted(uploadBlob(hash)),
   });
@@ -60,6 +63,7 @@ export function createNodeData(options: Options): NodeData {
     ...options,
     mayBundle: () => keeper.mayBundle,
     limitBytes: () => config.storeLimitBytes,
+    spareBytes: () => disk.spareBytes(),
     releaseUpload: (id) => uploads.release(blobHash(id)),
   });
   const onBadCopy = (id: BlobId, holder: Holder): void => keeper.checker.suspect(id, holder);

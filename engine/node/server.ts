@@ -289,7 +289,10 @@ function dutiesOf(
         return config.keepJobsMillis;
       },
       get copyLimitBytes() {
-        return config.copyLimitBytes;
+        return config.copyLimitBytes ?? LEADER_DEFAULTS.copyLimitBytes;
+      },
+      get copiesLargerData() {
+        return config.copyLimitBytes === null;
       },
     },
     get placement() {

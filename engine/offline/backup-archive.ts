@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { err, ok, type Result } from "../lib/result.ts";
-import { paddingAfter, TAR_END_BYTES } from "../lib/tar-header.ts";
+import { numberAt, paddingAfter, TAR_END_BYTES } from "../lib/tar-header.ts";
 import {
   BACKUP_ENTRIES,
   BACKUP_FORMAT,
@@ -118,10 +118,10 @@ async function readEntry<T>(
   name: string,
   read: (chunks: AsyncIterable<Uint8Array>, bytes: number) => Promise<Result<T, string>>,
 ): Promise<Result<T, string>> {
-  const header = Buffer.from(await reader.read(HEADER_BYTES)).toString("latin1");
-  // POSIX ustar: the name is at offset 0, and the size at 124, in octal.
-  const bytes = Number.parseInt(header.slice(124, 136), 8);
-  if (!header.startsWith(`${name}\0`) || !(bytes >= 0))
+  const header = Buffer.from(await reader.read(HEADER_BYTES));
+  // POSIX ustar: the name is at offset 0, and the size at 124.
+  const bytes = numberAt(header, 124, 12);
+  if (!header.toString("latin1").startsWith(`${name}\0`) || !(bytes >= 0))
     return err(`it is damaged: ${name} is missing`);
   const content = await read(reader.stream(bytes), bytes);
   if (content.ok) await reader.read(paddingAfter(bytes));

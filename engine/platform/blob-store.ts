@@ -17,6 +17,8 @@ export type Transfer = {
   readonly attemptId: AttemptId | "";
   /** The source is a server that fetches them from their holders. */
   readonly mayRelay: boolean;
+  /** Whether no job is waiting for the blob now. */
+  readonly isBackground?: (id: BlobId) => boolean;
 };
 
 /** What the task host needs besides the fetched blobs. */
@@ -120,6 +122,8 @@ export interface BlobBytes extends Pick<BlobStore, "sizeOf" | "remove" | "excess
     expected: BlobId | "tar" | "pack",
     bundling?: Bundling,
   ): Promise<StoredBlob>;
+  /** Throws if the disk has no space for the rest of a large blob. */
+  requireSpace(sizeBytes: number, writtenBytes: number): void;
   /** Gives a blob that shares a file one of its own, which the task host can read. */
   unbundle(id: BlobId): Promise<void>;
   /** Adds a file without copying it, if the disk allows that. The file stays, and must not change. */

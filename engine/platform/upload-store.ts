@@ -9,6 +9,8 @@ export type UploadChunk = {
   readonly data: Uint8Array;
   /** In place of `data`. It is ignored unless the same uploader has sent its base. */
   readonly patch?: UploadPatch | undefined;
+  /** Earlier chunks may still be on their way. */
+  readonly isPipelined?: boolean | undefined;
 };
 
 /** Each step appends its data, and then a range of the upload with the hash `base`. */
@@ -29,8 +31,10 @@ export type Uploader = { readonly user: string; readonly limitBytes: number };
 
 /** Local storage for directories uploaded with jobs, each a tar file named by its hash. */
 export interface UploadStore {
+  /** Size limit of one upload. */
+  readonly limitBytes: number;
   /**
-   * Without data: asks how much this uploader has sent. What others have sent does not count.
+   * Without data: asks whether it fits, and how much this uploader alone has sent.
    * Without an uploader: this node stores it for its own tasks.
    */
   put(chunk: UploadChunk, uploader?: Uploader): Promise<Result<UploadTaken, NlError>>;
@@ -43,6 +47,4 @@ export interface UploadStore {
   ): Promise<{ readonly data: Uint8Array; readonly totalBytes: number } | null>;
 }
 
-/** Size limit of one upload. */
-export const UPLOAD_BYTES_MAX = 1024 ** 3;
 export const UPLOAD_CHUNK_BYTES = 1024 * 1024;

@@ -31,6 +31,7 @@ export function reportFromWire(request: wire.SyncBlobsRequest): BlobReport {
     ...request,
     changes: changesFromWire(request.changes),
     checks: request.checks.map(storedFromWire),
+    largeCopy: request.largeCopy === undefined ? undefined : parseBlobId(request.largeCopy),
     failed: request.failed.map(parseBlobId),
     suspects: request.suspects.map(({ id, holder }) => ({
       id: parseBlobId(id),

@@ -55,6 +55,7 @@ export class LegacyImports {
       const everything = { path: "", list: false, signal: stopping };
       for await (const chunk of artifactsOf(context, attempt, everything)) {
         if (!chunk.ok) throw new Error(chunk.error.message);
+        data.bytes.requireSpace(chunk.value.sizeBytes, chunk.value.offset);
         yield chunk.value;
       }
       stopping.throwIfAborted();

@@ -58,7 +58,8 @@ const mayRetry = ({ stopping }: ApiContext, tries: number): boolean =>
 const pause = ({ platform }: ApiContext): Promise<void> =>
   new Promise((resolve) => platform.timers.after(SLOW_PAUSE_MILLIS, resolve));
 
-const COPY_HINT = "data up to the copy-limit setting gets a second copy after its job finishes";
+const COPY_HINT =
+  "data gets a second copy after its job finishes, if space and the copy-limit setting allow it";
 
 /**
  * Reads what is not in the store: from the task host of the attempt's node, or else from a copy that

@@ -11,6 +11,7 @@ import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { attemptId, isJobId } from "../../model/ids.ts";
 import type { ArtifactChunk, ArtifactRequest } from "../../platform/artifact-reader.ts";
 import { chunksFrom, positionAfter } from "../../platform/artifact-reader.ts";
+import { liveServers } from "../../scheduler/inputs/blob-holders.ts";
 import { hasCollectedFiles } from "../../state/blobs/attempt-data.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
 import { isArray } from "../../state/flows/job-relations.ts";
@@ -24,6 +25,9 @@ import type { HeldHere } from "./output-source.ts";
 
 type Reader = Caller & { readonly signal: AbortSignal };
 type Chunks = AsyncGenerator<Result<ChunkMessage, NlError>>;
+
+/** Relaying this much costs less than another connection. */
+const RELAYED_BYTES = 2 * 1024 * 1024;
 
 /** The artifacts of a job wherever it ran, through any node. */
 export async function* readArtifacts(
@@ -43,13 +47,28 @@ export async function* readArtifacts(
   const { list, resumeAt } = request;
   const wanted = { path: storedPath(request.path), list, resumeAt, signal: caller.signal };
   let isThere = request.path === "";
+  const holderAddress = otherHolder(context, attempt.value);
+  let sentBytes = 0;
   for await (const chunk of artifactsOf(context, attempt.value, wanted)) {
+    if (!chunk.ok) return yield chunk;
     isThere = true;
     // A client that knows only regular files would write a link as an empty one.
-    if (chunk.ok && chunk.value.kind !== undefined && !request.allKinds) continue;
-    yield chunk.ok ? ok({ ...message(chunk.value), attempt: attempt.value.number }) : chunk;
+    if (chunk.value.kind !== undefined && !request.allKinds) continue;
+    sentBytes += chunk.value.data.length;
+    const hint = sentBytes > RELAYED_BYTES && { holderAddress };
+    yield ok({ ...message(chunk.value), attempt: attempt.value.number, ...hint });
   }
   if (!isThere) yield err(noArtifact(job.value, request.path));
+}
+
+/** The address of a server that has the files, unless this one does. Worker nodes serve no users. */
+function otherHolder(
+  { replica: { view }, nodeId }: ApiContext,
+  attempt: Attempt,
+): string | undefined {
+  const holders = view.blobs.of(attempt.id, "files")?.holders ?? [attempt.nodeId];
+  if (holders.includes(nodeId)) return undefined;
+  return liveServers(view).find((server) => holders.includes(server.nodeId))?.address;
 }
 
 /** Reads from the store, or from the task host if the files are not in the store yet. */

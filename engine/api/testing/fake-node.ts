@@ -45,6 +45,7 @@ const NO_DUTIES: ApiContext["duties"] = {
 
 const NO_UPLOADS: ApiContext["uploads"] = {
   put: async () => err(nlError("low_disk", "no disk")),
+  limitBytes: 0,
   has: async () => false,
   read: async () => null,
 };

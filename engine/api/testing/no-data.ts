@@ -14,6 +14,7 @@ const NO_BYTES: BlobBytes = {
   remove: () => true,
   read: async () => null,
   write: () => Promise.reject(new Error("this store takes nothing")),
+  requireSpace: () => {},
   unbundle: async () => {},
   link: () => Promise.reject(new Error("this store takes nothing")),
   page: async () => ({ blobs: [], next: null }),

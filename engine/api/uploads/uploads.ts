@@ -5,11 +5,11 @@ import { bulkEncoder } from "../../lib/bulk-encoder.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { type BlobId, isBlobId, uploadBlob } from "../../model/blobs/blob-id.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
-import { STORE_LEVEL } from "../../model/feature-level.ts";
+import { LARGE_FILES_LEVEL, STORE_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { USER_LIMITS } from "../../model/users/user-limits.ts";
 import type { ForwardedCall } from "../../platform/leader-link.ts";
-import type { UploadTaken } from "../../platform/upload-store.ts";
+import { UPLOAD_CHUNK_BYTES, type UploadTaken } from "../../platform/upload-store.ts";
 import { isReachable } from "../../scheduler/inputs/blob-holders.ts";
 import { blobLocation } from "../../scheduler/inputs/manifest-of.ts";
 import { accessOf } from "../../security/roles.ts";
@@ -55,7 +55,8 @@ export const putUpload: Handler<"putUpload"> = async (context, caller, request) 
   const isQuery = request.data.length === 0 && request.patch === undefined;
   const shortage = forwarded && isQuery ? null : context.diskShortage();
   if (shortage !== null) return failWith("low_disk", shortage, "upload through another node");
-  const limitBytes = hasLimits(caller) ? USER_LIMITS.uploadBytes : Number.POSITIVE_INFINITY;
+  const userBytes = Math.max(USER_LIMITS.uploadBytes, context.uploads.limitBytes);
+  const limitBytes = hasLimits(caller) ? userBytes : Number.POSITIVE_INFINITY;
   const [taken, copied] = await Promise.all([
     context.uploads.put(request, { user: principal.name, limitBytes }),
     forwarded ? null : copy(context, caller, request),
@@ -70,7 +71,13 @@ export const putUpload: Handler<"putUpload"> = async (context, caller, request) 
     here: taken.value,
     copied,
   });
-  return ok(await withCopies(context, id, [first, second]));
+  const mayPipeline =
+    request.totalBytes > UPLOAD_CHUNK_BYTES &&
+    context.replica.view.featureLevel >= LARGE_FILES_LEVEL;
+  return ok({
+    ...(await withCopies(context, id, [first, second])),
+    ...(mayPipeline && { mayPipeline }),
+  });
 };
 
 async function dataTakers(

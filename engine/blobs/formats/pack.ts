@@ -1,5 +1,6 @@
 import { asBuffer } from "../../lib/as-buffer.ts";
 import { crc32c } from "../../lib/crc32c.ts";
+import { pipelined } from "../../platform/pipelined.ts";
 
 /**
  * The container of everything that nl stores: content, then an index as JSON, then the length of the
@@ -25,6 +26,9 @@ export type PackSource = {
     isIntact: (bytes: Uint8Array) => boolean,
   ): Promise<Uint8Array>;
 };
+
+/** Verified content, without the checksums. */
+type Window = { readonly offset: number; readonly bytes: Buffer };
 
 /** `index` is called after the last content. */
 export async function* writePack(
@@ -73,10 +77,7 @@ export class PackReader {
   /** Without the checksums. */
   readonly #length: number;
   #blocksPerRead = 2;
-  #window: { readonly offset: number; readonly bytes: Buffer } = {
-    offset: 0,
-    bytes: Buffer.alloc(0),
-  };
+  #window: Window = { offset: 0, bytes: Buffer.alloc(0) };
 
   constructor(source: PackSource) {
     this.#source = source;
@@ -104,30 +105,46 @@ export class PackReader {
   async *chunks(offset: number, length: number, chunkBytes = length): AsyncGenerator<Buffer> {
     const end = offset + length;
     if (offset < 0 || end > this.#length) throw new Error("it is truncated");
-    for (let position = offset; position < end; ) {
-      const { offset: start, bytes } = await this.#windowAt(position);
-      const chunk = bytes.subarray(position - start, Math.min(end, position + chunkBytes) - start);
-      position += chunk.length;
-      yield chunk;
+    let position = offset;
+    for await (const window of this.#windows(offset, end)) {
+      this.#window = window;
+      const { offset: start, bytes } = window;
+      while (position < Math.min(end, start + bytes.length)) {
+        const chunk = bytes.subarray(
+          position - start,
+          Math.min(end, position + chunkBytes) - start,
+        );
+        position += chunk.length;
+        yield chunk;
+      }
     }
   }
 
-  async #windowAt(position: number) {
-    const { offset, bytes } = this.#window;
-    if (position >= offset && position < offset + bytes.length) return this.#window;
-    const block = Math.floor(position / BLOCK_BYTES);
+  *#reads(offset: number, end: number): Generator<() => Promise<Window>> {
+    for (let position = offset; position < end; ) {
+      const [block, count] = [Math.floor(position / BLOCK_BYTES), this.#blocksPerRead];
+      this.#blocksPerRead = Math.min(2 * count, BLOCKS_PER_READ);
+      position = (block + count) * BLOCK_BYTES;
+      yield () => this.#readBlocks(block, count);
+    }
+  }
+
+  async *#windows(offset: number, end: number): AsyncGenerator<Window> {
+    const last = this.#window;
+    const lastEnd = last.offset + last.bytes.length;
+    const isInLast = offset >= last.offset && offset < lastEnd;
+    if (isInLast) yield last;
+    yield* pipelined(this.#reads(isInLast ? lastEnd : offset, end));
+  }
+
+  async #readBlocks(block: number, count: number): Promise<Window> {
     const from = block * STORED_BLOCK_BYTES;
-    const length = Math.min(
-      this.#blocksPerRead * STORED_BLOCK_BYTES,
-      this.#source.sizeBytes - from,
-    );
-    this.#blocksPerRead = Math.min(2 * this.#blocksPerRead, BLOCKS_PER_READ);
+    const length = Math.min(count * STORED_BLOCK_BYTES, this.#source.sizeBytes - from);
     const isIntact = (stored: Uint8Array): boolean =>
       stored.length === length && areBlocksIntact(stored);
     const stored = await this.#source.read(from, length, isIntact);
     const contents = blocksOf(stored).map((one) => one.subarray(0, -CHECK_BYTES));
-    this.#window = { offset: block * BLOCK_BYTES, bytes: Buffer.concat(contents) };
-    return this.#window;
+    return { offset: block * BLOCK_BYTES, bytes: Buffer.concat(contents) };
   }
 }
 

@@ -1,3 +1,5 @@
+import { numberAt } from "../../lib/tar-header.ts";
+
 export type TarMember = {
   readonly kind: "file" | "directory" | "symlink" | "hard-link" | "special";
   readonly name: Buffer;
@@ -120,13 +122,6 @@ function checkedSize(size: number): number {
 
 const textAt = (bytes: Buffer, start: number, length: number): string =>
   bytes.toString("latin1", start, start + length).split("\0", 1)[0] ?? "";
-
-/** Octal, or base 256 if the first bit is set. */
-function numberAt(header: Buffer, start: number, length: number): number {
-  const field = header.subarray(start, start + length);
-  if ((field[0] ?? 0) < 0x80) return Number.parseInt(textAt(field, 0, length).trim() || "0", 8);
-  return field.reduce((value, byte, i) => value * 256 + (i === 0 ? byte & 0x7f : byte), 0);
-}
 
 const padded = (bytes: number): number => Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES;
 

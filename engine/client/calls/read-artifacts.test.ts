@@ -26,13 +26,16 @@ async function read(...tries: readonly (readonly ArtifactPiece[])[]) {
       else call.emit("error", statusOf(nlError("unreachable", "node w1 is unreachable")));
     },
   });
+  return { requests, received: await receive(address) };
+}
+
+async function receive(address: string): Promise<readonly string[]> {
   const client = await servers.client([address]);
   const request = { jobId, attempt: 0, path: "", list: false };
   const chunks = await Array.fromAsync(client.readArtifacts(request, AbortSignal.timeout(50_000)));
-  const received = chunks.map((one) =>
+  return chunks.map((one) =>
     one.ok ? `${one.value.path}@${one.value.offset} ${one.value.data}` : one.error.code,
   );
-  return { requests, received };
 }
 
 const BEGINNING = [chunkOf("a", 0, "aaaa", 2), chunkOf("b", 0, "12", 2)];
@@ -57,4 +60,27 @@ test("a read of an unknown attempt is not resumed", async () => {
   const { received } = await read([chunkOf("a", 0, "aa")], [chunkOf("a", 0, "xxxx")]);
 
   expect(received).toEqual(["a@0 aa", "unreachable"]);
+});
+
+test.each([
+  ["continues at the holder", false, "b@2 34"],
+  ["returns from a holder that fails", true, "b@2 56"],
+])("a relayed read %s", async (_, isFailing, last) => {
+  const holder = await servers.start({
+    readArtifacts: (call) => {
+      if (isFailing) return void call.emit("error", statusOf(nlError("refused", "not here")));
+      call.write(chunkOf("b", 2, "34", 2));
+      call.end();
+    },
+  });
+  const relay = await servers.start({
+    readArtifacts: (call) => {
+      const isFirst = Object(call.request).resumeAt === undefined;
+      const chunk = isFirst ? chunkOf("b", 0, "12", 2) : chunkOf("b", 2, "56", 2);
+      call.write({ ...chunk, holderAddress: holder.address });
+      if (!isFirst) call.end();
+    },
+  });
+
+  expect(await receive(relay.address)).toEqual(["b@0 12", last]);
 });

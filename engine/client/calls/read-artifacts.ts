@@ -17,7 +17,13 @@ const RETRY_MILLIS = 300;
 type Chunks<End = void> = AsyncGenerator<Result<ArtifactPiece, NlError>, End>;
 
 /** The next request, and since when no chunk has arrived. */
-type Cursor = { request: ReadArtifactsRequest; interruptedAt: number | null };
+type Cursor = {
+  request: ReadArtifactsRequest;
+  interruptedAt: number | null;
+  /** A server that has the files is dialled once, and used from then on until it fails. */
+  hasDialled?: true;
+  holder?: string | undefined;
+};
 
 /** Streams an attempt's artifacts. Once they have begun to arrive, it resumes after an interruption. */
 export async function* readArtifacts(
@@ -29,6 +35,7 @@ export async function* readArtifacts(
   for (;;) {
     const failure = yield* readOnce(pool, cursor, signal);
     if (failure === null) return;
+    if (failure === "moved") continue;
     cursor.interruptedAt ??= performance.now();
     // A later attempt may finish meanwhile, so without its number there is no safe way to resume.
     const mayResume = cursor.request !== request && cursor.request.attempt !== 0;
@@ -39,21 +46,31 @@ export async function* readArtifacts(
   }
 }
 
-/** Returns null after the last chunk, otherwise the error. */
+/** Returns null after the last chunk. The read goes on while the holder is dialled. */
 async function* readOnce(
   pool: NodePool,
   cursor: Cursor,
   signal: AbortSignal,
-): Chunks<NlError | null> {
-  const { request } = cursor;
-  const waitMillis = cursor.interruptedAt === null ? undefined : 0;
-  const stream = oneStream(pool, { rpc: JobsService.readArtifacts, request, signal, waitMillis });
+): Chunks<NlError | "moved" | null> {
+  const { request, holder: address } = cursor;
+  cursor.holder = undefined;
+  const waitMillis = cursor.interruptedAt === null && address === undefined ? undefined : 0;
+  const move = new AbortController();
+  const call = { rpc: JobsService.readArtifacts, request, address, waitMillis };
+  const stream = oneStream(pool, { ...call, signal: AbortSignal.any([signal, move.signal]) });
+  const dial = async (holder: string): Promise<void> => {
+    cursor.hasDialled = true;
+    if ((await pool.connected(holder)) === undefined) return;
+    cursor.holder = holder;
+    move.abort();
+  };
   for await (const chunk of chunksFrom(request.resumeAt, stream)) {
-    if (!chunk.ok) return chunk.error;
-    const { attempt = request.attempt } = chunk.value;
+    if (!chunk.ok) return address === undefined ? chunk.error : "moved";
+    const { attempt = request.attempt, holderAddress } = chunk.value;
+    if (holderAddress && !cursor.hasDialled) void dial(holderAddress);
     cursor.request = { ...request, attempt, resumeAt: positionAfter(chunk.value) };
     cursor.interruptedAt = null;
     yield chunk;
   }
-  return null;
+  return move.signal.aborted ? "moved" : null;
 }

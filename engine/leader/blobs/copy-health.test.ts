@@ -322,3 +322,17 @@ describe("a drain", () => {
     expect(uncopied()).toBe("");
   });
 });
+
+test("a server makes one large copy at a time, and gets small ones meanwhile", () => {
+  const { run, sync } = startLeader([]);
+  const large = (digit: string) => ({ id: uploadBlob(digit.repeat(64)), sizeBytes: 100 * MIB });
+  const [first, second] = [large("b"), large("c")];
+  const ordered = (...report: Parameters<typeof sync>) =>
+    sync(...report)?.copies.map(({ id }) => id);
+  run({ kind: "record-blobs", ...noChanges(n1), uploads: [first, second] });
+
+  expect(ordered(n2)).toEqual([first.id]);
+  run({ kind: "record-blobs", ...noChanges(n1), uploads: [UPLOAD] });
+  expect(ordered(n2, { largeCopy: first.id })).toEqual([id]);
+  expect(ordered(n3)).toEqual([second.id]);
+});

@@ -3,13 +3,15 @@ import { isReachable } from "../../scheduler/inputs/blob-holders.ts";
 import type { BlobRecord } from "../../state/blobs/blob.ts";
 import { isObjectStoreWritable } from "../../state/blobs/object-store.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
+import type { LeaderSettings } from "../settings.ts";
 
-/** `evacuate`: every copy that counts is on a draining node. `second`: there is only one, or none in object storage. */
-export type CopyNeed = "evacuate" | "second" | null;
+/**
+ * `evacuate`: every copy that counts is on a draining node. `second`: there is only one, or none in
+ * object storage. `optional`: there is only one, but another must not displace any data.
+ */
+export type CopyNeed = "evacuate" | "second" | "optional" | null;
 
-export type CopyPolicy = {
-  /** Larger output and files get no second copy. Uploads always do. */
-  readonly copyLimitBytes: number;
+export type CopyPolicy = Pick<LeaderSettings, "copyLimitBytes" | "copiesLargerData"> & {
   /** The holders whose copies do not replace that of a draining node. */
   readonly unresponsive: ReadonlySet<Holder>;
 };
@@ -27,7 +29,8 @@ export function copyNeed(view: ClusterView, blob: BlobRecord, policy: CopyPolicy
   if (isObjectStoreWritable(view)) return "second";
   const staying = reachable.filter((holder) => nodeOf(view, holder)?.seat !== "leaving");
   if (staying.length >= 2 || blob.isTrimmed || blob.content === "excerpt") return null;
-  return blob.content === "upload" || blob.sizeBytes <= policy.copyLimitBytes ? "second" : null;
+  if (blob.content === "upload" || blob.sizeBytes <= policy.copyLimitBytes) return "second";
+  return policy.copiesLargerData ? "optional" : null;
 }
 
 /** Copies go to servers that are staying. */

@@ -137,6 +137,10 @@ export class ManageBlobs {
     const lifetime = this.#lifetime();
     const records = view.records(BLOB);
     const isServer = this.#isServer(holder);
+    const needsCopy = (blob: BlobRecord): boolean => {
+      const need = this.#repairs.need(blob);
+      return need === "optional" ? hasSpace(report) : need !== null;
+    };
     const isWanted = (id: BlobId): boolean => {
       const blob = records.get(id);
       if (blob === undefined || blob.holders.includes(holder)) return false;
@@ -144,7 +148,7 @@ export class ManageBlobs {
       if (blob.isTrimmed) return false;
       const isOrigin = blob.attemptId !== "" && view.attempt(blob.attemptId)?.nodeId === holder;
       const hasCopies = blob.holders.some((one) => isReachable(view, one, this.#suspects()));
-      return (isServer || isOrigin) && (!hasCopies || this.#repairs.need(blob) !== null);
+      return (isServer || isOrigin) && (!hasCopies || needsCopy(blob));
     };
     const unrecorded = checks.filter(
       ({ id }) => isUpload(id) && !records.has(id) && lifetime.isReferenced(id),
@@ -198,21 +202,18 @@ export class ManageBlobs {
 
   #copies(report: BlobReport): BlobOrders["copies"] {
     const moves = this.#trimming.takeMoves(report);
-    return moves.length > 0 || !report.wantsCopies
-      ? moves
-      : this.#repairs.take(report.changes.holder);
+    return moves.length > 0 || !report.wantsCopies ? moves : this.#repairs.take(report);
   }
 
   /** Which of the blobs that a node has without being their holder may save it another download. */
-  #cachePolicy({ excessBytes, isDiskLow }: BlobReport): (id: BlobId) => boolean {
+  #cachePolicy(report: BlobReport): (id: BlobId) => boolean {
     const records = this.#leadership.options.replica.view.records(BLOB);
     const lifetime = this.#lifetime();
-    const hasSpace = excessBytes === 0 && !isDiskLow;
     return (id) => {
       const blob = records.get(id);
       // Without a record, this may be the only copy.
       if (blob === undefined) return isUpload(id) && lifetime.isReferenced(id);
-      return hasSpace && (isUpload(id) ? !blob.isTrimmed : lifetime.isNeeded(blob));
+      return hasSpace(report) && (isUpload(id) ? !blob.isTrimmed : lifetime.isNeeded(blob));
     };
   }
 
@@ -264,3 +265,6 @@ export class ManageBlobs {
     return holder === OBJECT_STORE || (nodes.get(holder)?.roles.includes("server") ?? false);
   }
 }
+
+const hasSpace = ({ excessBytes, isDiskLow }: BlobReport): boolean =>
+  excessBytes === 0 && !isDiskLow;

@@ -1,6 +1,7 @@
 import { type BlobId, type Holder, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
-import { REPORTED_MAX } from "../../model/blobs/blob-sync.ts";
+import { type BlobReport, REPORTED_MAX } from "../../model/blobs/blob-sync.ts";
 import type { BlobLocation } from "../../model/blobs/manifest.ts";
+import { bytesOnDisk } from "../../model/blobs/store-limits.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { isReachable, locationOf } from "../../scheduler/inputs/blob-holders.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
@@ -11,7 +12,7 @@ import { type CopyNeed, copyNeed, takesCopies } from "./copy-need.ts";
 
 /** Records examined before other work gets a turn. */
 const SCANNED_AT_ONCE = 5_000;
-/** An order has at most this many bytes, or one blob. */
+/** An order has at most this many bytes of small blobs, and one large blob. */
 const ORDER_BYTES_MAX = 64 * 1024 * 1024;
 /** The longest delay after a failed copy, as a multiple of the shortest. */
 const BACKOFF_MAX = 64;
@@ -79,7 +80,13 @@ export class RepairQueue {
         if (copier === OBJECT_STORE) this.#copying.delete(id);
     }
     const unresponsive = [...this.#unresponsive].sort();
-    const summary = [settings.copyLimitBytes, hasObjectStore, ...nodes, ...unresponsive].join();
+    const summary = [
+      settings.copyLimitBytes,
+      settings.copiesLargerData,
+      hasObjectStore,
+      ...nodes,
+      ...unresponsive,
+    ].join();
     if (summary === this.#nodes) return;
     this.#nodes = summary;
     const isRunning = this.#scan !== null;
@@ -89,12 +96,12 @@ export class RepairQueue {
 
   need(blob: BlobRecord, responding?: Holder): CopyNeed {
     const { replica, settings } = this.#leadership.options;
-    const { copyLimitBytes } = settings;
+    const { copyLimitBytes, copiesLargerData } = settings;
     const unresponsive =
       responding !== undefined && this.#unresponsive.has(responding)
         ? this.#unresponsive.difference(new Set([responding]))
         : this.#unresponsive;
-    return copyNeed(replica.view, blob, { copyLimitBytes, unresponsive });
+    return copyNeed(replica.view, blob, { copyLimitBytes, copiesLargerData, unresponsive });
   }
 
   failureCount(id: BlobId): number {
@@ -127,18 +134,31 @@ export class RepairQueue {
   }
 
   /** The next copies for a holder that has finished its earlier ones. */
-  take(holder: Holder): readonly BlobLocation[] {
+  take(report: BlobReport): readonly BlobLocation[] {
+    const [{ holder }, { largeCopy }] = [report.changes, report];
     const { view } = this.#leadership.options.replica;
     for (const [id, copier] of this.#copying) {
       if (copier === holder || !isReachable(view, copier, this.#suspects()))
         this.#copying.delete(id);
     }
-    if (!this.#targets().includes(holder)) return [];
+    if (largeCopy !== undefined && this.#queue.has(largeCopy)) this.#copying.set(largeCopy, holder);
+    return this.#targets().includes(holder) ? this.#nextOrder(report) : [];
+  }
+
+  #nextOrder({ changes: { holder }, largeCopy, space }: BlobReport): readonly BlobLocation[] {
+    const { view } = this.#leadership.options.replica;
+    const isLarge = ({ sizeBytes }: BlobRecord): boolean =>
+      sizeBytes > this.#leadership.options.settings.largeBytes;
     const order: BlobLocation[] = [];
-    let bytes = 0;
-    for (const blob of this.blobs().take(SCANNED_AT_ONCE)) {
+    let [bytes, hasLarge] = [0, largeCopy !== undefined];
+    const fits = (blob: BlobRecord): boolean =>
+      bytes + bytesOnDisk(blob.sizeBytes) <= (space?.spareBytes ?? 0) ||
+      this.need(blob) !== "optional";
+    const candidates = this.blobs().filter((blob) => !isLarge(blob) || (!hasLarge && fits(blob)));
+    for (const blob of candidates.take(SCANNED_AT_ONCE)) {
       if (!this.#isDue(blob, holder)) continue;
-      bytes += blob.sizeBytes;
+      if (isLarge(blob)) hasLarge = true;
+      else bytes += blob.sizeBytes;
       if (order.length === REPORTED_MAX || (order.length > 0 && bytes > ORDER_BYTES_MAX)) break;
       this.#copying.set(blob.id, holder);
       order.push(locationOf(view, blob, this.#suspects()));

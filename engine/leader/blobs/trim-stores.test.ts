@@ -14,7 +14,7 @@ import { blobId, MIB } from "../../state/testing/stored-data.ts";
 import { job, node, reportOf, specWith } from "../../state/testing/test-cluster.ts";
 import { LedCluster } from "../testing/led-cluster.ts";
 
-/** Above the copy limit, so that it gets no second copy. */
+/** It gets a second copy only on a server with space. */
 const LARGE = 100 * MIB;
 const NO_SPACE = { usedBytes: 0, spareBytes: 0, lackingDiskBytes: 0 };
 
@@ -127,6 +127,15 @@ test("spares a blob for its second copy while its node has returned, but is reco
 
   expect(orders.map(({ remove }) => remove)).toEqual([[]]);
   expect(holders(1)).toEqual([node(1)]);
+});
+
+test("large files get their second copy as soon as a server has space for it", () => {
+  const { sync, produce } = startCluster();
+  sync(1, { changes: produce(1, LARGE) });
+  const ordered = (spareBytes: number) => sync(3, { space: { ...NO_SPACE, spareBytes } }).copies;
+
+  expect(ordered(LARGE - 1)).toEqual([]);
+  expect(ordered(LARGE)).toMatchObject([{ id: blobId(1) }]);
 });
 
 test("moves a last copy to a server with space, and deletes it only if that keeps failing", () => {

@@ -111,12 +111,19 @@ export class TrimStores {
   }
 
   /** The last copies that the reporting server is to take over from nodes that are short of space. */
-  takeMoves({ changes: { holder }, failed, space, wantsCopies }: BlobReport): BlobLocation[] {
+  takeMoves({
+    changes: { holder },
+    failed,
+    space,
+    wantsCopies,
+    largeCopy,
+  }: BlobReport): BlobLocation[] {
     const { view } = this.#leadership.options.replica;
     for (const id of failed) {
       if (this.#moves.delete(id)) this.#failures.set(id, (this.#failures.get(id) ?? 0) + 1);
     }
-    if (!wantsCopies) return [];
+    // The reported space does not allow for a copy in progress.
+    if (!wantsCopies || largeCopy !== undefined) return [];
     const order: BlobLocation[] = [];
     let spareBytes = space?.spareBytes ?? 0;
     for (const [id] of this.#moves.entries().filter(([, target]) => target === holder)) {
@@ -169,7 +176,7 @@ export class TrimStores {
       isCopyDue: (blob) => this.#isCopyDue(blob, holder, servers),
       spareBytes: this.#spareBytesOn(servers),
       moving: this.#moves,
-      mayMove: ({ id }) => this.#failureCount(id) < FAILURES_MAX,
+      mayMove: (blob) => this.#failureCount(blob) < FAILURES_MAX,
     });
     for (const { blob, target } of trimming.moves) this.#moves.set(blob.id, target);
     const isIdle = trimming.redundant.length + trimming.trimmed.length === 0;
@@ -227,13 +234,17 @@ export class TrimStores {
     if (isObjectMissing(view, blob.id) && blob.holders.includes(OBJECT_STORE))
       return isObjectStoreWritable(view) || this.#isBriefOutage;
     // The holder has just reported, so its copy counts even if its heartbeat is late.
-    if (this.#repairs.need(blob, holder) === null) return false;
-    if (this.#failureCount(blob.id) >= FAILURES_MAX) return false;
+    const need = this.#repairs.need(blob, holder);
+    if (need === null || need === "optional") return false;
+    if (this.#failureCount(blob) >= FAILURES_MAX) return false;
     return isObjectStoreWritable(view) || servers.some((id) => !blob.holders.includes(id));
   }
 
-  #failureCount(id: BlobId): number {
-    return this.#repairs.failureCount(id) + (this.#failures.get(id) ?? 0);
+  /** A failure of an optional copy must not cost the last one. */
+  #failureCount(blob: BlobRecord): number {
+    const repairs =
+      this.#repairs.need(blob) === "optional" ? 0 : this.#repairs.failureCount(blob.id);
+    return repairs + (this.#failures.get(blob.id) ?? 0);
   }
 
   /** Also forgets the moves to any other node. */

@@ -5,6 +5,9 @@
 
 const OMISSION = /(?:^|; )artifacts: (\d+ (?:skipped|left out)|cannot save|they cannot be kept)/;
 
+/** Begins the detail of an attempt that is not retried. Apply reads it, so it must never change. */
+export const OVER_LIMIT_DETAIL = "the command exited with 0, but its artifacts exceed a limit";
+
 export const skippedNote = (count: number, cause: string): string =>
   `artifacts: ${count} skipped: ${cause}`;
 

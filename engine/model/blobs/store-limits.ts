@@ -1,10 +1,31 @@
+import { formatBytes } from "../../lib/format-bytes.ts";
+
 const MIB = 1024 * 1024;
 
-/** The default size above which an attempt's output, or its files, get no second copy. */
+/** By default, larger output and files get a second copy only where there is space for it. */
 export const COPY_LIMIT_BYTES = 64 * MIB;
 
 /** The default limit on the job data of one node, copies included. */
 export const STORE_LIMIT_BYTES = 20 * 1024 * MIB;
+
+/** Larger data is checked against the free space, and is copied apart from smaller data. */
+export const LARGE_BYTES = 64 * MIB;
+
+/** The default limit on one upload, and on the artifacts of one attempt. A store holds two. */
+export const defaultSizeLimit = (storeLimitBytes: number): number =>
+  Math.max(1024 * MIB, Math.floor(storeLimitBytes / 2));
+
+/** Why the rest of some data must not be written, or null. Small data fits in a disk's reserve. */
+export function lackOfSpace(
+  sizeBytes: number,
+  writtenBytes: number,
+  spareBytes: () => number,
+): string | null {
+  const lackingBytes = sizeBytes > LARGE_BYTES ? sizeBytes - writtenBytes - spareBytes() : 0;
+  if (lackingBytes <= 0) return null;
+  const [size, lacking] = [sizeBytes, lackingBytes].map(formatBytes);
+  return `not enough disk space for ${size}: the node needs ${lacking} more to stay above min-free`;
+}
 
 /** The most data in one response between nodes. */
 export const READ_BYTES_MAX = 2 * MIB;

@@ -57,8 +57,11 @@ export type NodeConfig = {
   readonly lifetimeMillis: number | null;
   /** Used while leading: the retention time of finished jobs, unless a limit is reached first. */
   readonly keepJobsMillis: number;
-  /** Larger output and artifacts get no second copy. The leader's value counts. */
-  readonly copyLimitBytes: number;
+  /** Larger output and artifacts get no second copy; null = no limit. The leader's value counts. */
+  readonly copyLimitBytes: number | null;
+  /** Of one upload, and of the artifacts of one attempt; null = `defaultSizeLimit`. */
+  readonly uploadLimitBytes: number | null;
+  readonly artifactLimitBytes: number | null;
   /** Above it, the oldest output and artifacts on this node are trimmed. */
   readonly storeLimitBytes: number;
   /** Used on servers. `off` also gives up the data that object storage has; null does not. */

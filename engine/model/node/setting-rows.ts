@@ -1,4 +1,4 @@
-import { COPY_LIMIT_BYTES, STORE_LIMIT_BYTES } from "../blobs/store-limits.ts";
+import { defaultSizeLimit, STORE_LIMIT_BYTES } from "../blobs/store-limits.ts";
 import { DEFAULT_IMAGE, DRIVERS, PLACEMENTS } from "../job-spec.ts";
 import { NO_NOTIFICATIONS } from "../notifications/notification-settings.ts";
 import { NO_PERMISSIONS } from "../permissions.ts";
@@ -166,9 +166,9 @@ export const SETTING_ROWS = {
     flag: "copy-limit",
     valueHint: "SIZE",
     description:
-      "Largest output or artifacts that get a second copy (default 64Mi); set on all servers",
+      "Largest output or artifacts that get a second copy (default: all that fit); set on all servers",
     type: { kind: "size" },
-    default: COPY_LIMIT_BYTES,
+    default: null,
     reloads: true,
   },
   storeLimitBytes: {
@@ -178,6 +178,25 @@ export const SETTING_ROWS = {
     type: { kind: "size" },
     default: STORE_LIMIT_BYTES,
     reloads: true,
+  },
+  uploadLimitBytes: {
+    flag: "upload-limit",
+    valueHint: "SIZE",
+    description: "Largest upload (default: half of store-limit, at least 1Gi)",
+    type: { kind: "size" },
+    default: null,
+    reloads: true,
+    format: ({ storeLimitBytes }) => `${Math.floor(defaultSizeLimit(storeLimitBytes) / 2 ** 20)}Mi`,
+  },
+  artifactLimitBytes: {
+    flag: "artifact-limit",
+    valueHint: "SIZE",
+    description:
+      "Total size of the artifacts of a job (default: half of store-limit, at least 1Gi)",
+    type: { kind: "size" },
+    default: null,
+    reloads: true,
+    format: ({ storeLimitBytes }) => `${Math.floor(defaultSizeLimit(storeLimitBytes) / 2 ** 20)}Mi`,
   },
   objectStore: {
     flags: {

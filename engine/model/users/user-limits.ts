@@ -12,7 +12,7 @@ export const USER_LIMITS = {
   templates: 150,
   /** Unexpired tokens and certificates, including revoked ones. The cluster's limit is 15,000. */
   credentials: 1_500,
-  /** On each server. */
+  /** On each server, or its limit on one upload if that is more. */
   uploadBytes: 4 * 1024 ** 3,
   /**
    * Open streams (output, artifacts, watch, submit) per server, which allows 1,000 of each kind.

@@ -5,12 +5,13 @@ import { joinBytes } from "../../lib/as-buffer.ts";
 import { BadCopyError } from "../../model/blobs/bad-copy-error.ts";
 import { type BlobId, isBlobId, isUpload, packBlob } from "../../model/blobs/blob-id.ts";
 import type { StoredBlob, StoreSpace } from "../../model/blobs/blob-sync.ts";
-import { BUNDLED_BYTES_MAX, bytesOnDisk } from "../../model/blobs/store-limits.ts";
+import { BUNDLED_BYTES_MAX, bytesOnDisk, lackOfSpace } from "../../model/blobs/store-limits.ts";
 import { blobPath, STORE_DIRECTORY, UPLOADS_DIRECTORY } from "../../model/node/host-directories.ts";
 import type { BlobFile } from "../../platform/artifact-reader.ts";
 import type { BlobBytes, BlobPage, BlobRange, BlobSlice } from "../../platform/blob-store.ts";
 import { syncDirectory } from "../small-files/sync-directory.ts";
 import { BlobBundles, type BundleOptions } from "./blob-bundles.ts";
+import { WriteBack } from "./write-back.ts";
 
 const SHARDS = 256;
 /** A store with less than this has too few files for bundles to save anything. */
@@ -25,6 +26,8 @@ type Options = Omit<BundleOptions, "directory"> & {
   /** The node's directory. */
   readonly directory: string;
   readonly limitBytes: () => number;
+  /** Of the disk; absent = unlimited. */
+  readonly spareBytes?: () => number;
   /** Forgets who sent an upload. False if it is too new to remove. */
   readonly releaseUpload: (id: BlobId) => boolean;
   /** False while the node may still be rolled back to a version that cannot read bundles. */
@@ -146,6 +149,11 @@ export class BlobFiles implements BlobBytes {
     if (this.#fileSize(id) !== null) return this.#writeFile([data], id);
     await this.#bundles.add({ id, data }, bundling === "now");
     return { id, sizeBytes: data.length };
+  }
+
+  requireSpace(sizeBytes: number, writtenBytes: number): void {
+    const lack = lackOfSpace(sizeBytes, writtenBytes, this.#options.spareBytes ?? (() => Infinity));
+    if (lack !== null) throw new Error(lack);
   }
 
   async unbundle(id: BlobId): Promise<void> {
@@ -301,10 +309,12 @@ async function writeDurably(path: string, chunks: Chunks) {
   const file = await open(path, "wx", 0o600);
   try {
     let [sizeBytes, writtenBytes] = [0, 0];
+    const writeBack = new WriteBack(path);
     const unwritten: Uint8Array[] = [];
     const flush = async (): Promise<void> => {
       await file.appendFile(joinBytes(unwritten.splice(0)));
       writtenBytes = sizeBytes;
+      await writeBack.onWritten(sizeBytes);
     };
     for await (const chunk of chunks) {
       hasher.update(chunk);
@@ -313,6 +323,7 @@ async function writeDurably(path: string, chunks: Chunks) {
       if (sizeBytes - writtenBytes >= WRITE_BYTES) await flush();
     }
     await flush();
+    await writeBack.settled();
     await file.datasync();
     return { hash: hasher.digest("hex"), sizeBytes };
   } finally {

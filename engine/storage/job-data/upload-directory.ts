@@ -1,4 +1,4 @@
-import { readdirSync, rmSync, statSync } from "node:fs";
+import { existsSync, readdirSync, rmSync, statSync } from "node:fs";
 import { readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { LIMITS } from "../../model/limits.ts";
@@ -86,6 +86,17 @@ export class UploadDirectory {
       else await rm(this.claim(archive.hash, user), { force: true });
     }
     return true;
+  }
+
+  /** The sizes of a user's uploads, and the total of those that cannot be evicted. */
+  async usage(user: string) {
+    const all = existsSync(this.#directory) ? await this.#list() : [];
+    const [own, needed] = [all.filter(({ users }) => users.includes(user)), this.#needed()];
+    const neededBytes = own.reduce(
+      (sum, { hash, bytes }) => sum + (needed.has(hash) ? bytes : 0),
+      0,
+    );
+    return { sizes: own.map(({ bytes }) => bytes), neededBytes };
   }
 
   /** Removes every `*.part` except those that are being received. */

@@ -143,3 +143,34 @@ test("an upload is not released within an hour after its user sent it, or reques
   expect(uploads.release(hash)).toBe(true);
   expect(await uploads.has(hash, "alice")).toBe(false);
 });
+
+test("a chunk that has overtaken earlier ones waits for them", async () => {
+  const uploads = new UploadFiles(directory);
+  const last = { hash: hashOf("abcd"), totalBytes: 4, offset: 3, data: Buffer.from("d") };
+  await send(uploads, "ann", "abcd", [0, 2]);
+
+  const early = uploads.put({ ...last, isPipelined: true }, uploader("ann"));
+  await send(uploads, "ann", "abcd", [0, 0]);
+  await send(uploads, "ann", "abcd", [1, 3]);
+
+  expect(await early).toEqual(ok({ offset: 4, complete: true }));
+});
+
+test("a query shows whether an upload fits, and a disk that fills removes its beginning", async () => {
+  let spareBytes = 2 ** 33;
+  const space = { limitBytes: () => 2 ** 34, spareBytes: () => spareBytes };
+  const uploads = new UploadFiles(directory, undefined, space);
+  const put = async (totalBytes: number, text = "", offset = 0) => {
+    const chunk = { hash: hashOf(""), totalBytes, offset, data: Buffer.from(text) };
+    const taken = await uploads.put(chunk, { user: "ann", limitBytes: 2 ** 32 });
+    return taken.ok ? "accepted" : taken.error.message;
+  };
+
+  expect(await put(2 ** 35)).toContain("16.0 GiB (upload-limit)");
+  expect(await put(2 ** 34)).toContain("min-free");
+  expect(await put(2 ** 33)).toContain("per user");
+  expect(await put(2 ** 31, "a")).toBe("accepted");
+  spareBytes = 2 ** 30;
+  expect(await put(2 ** 31, "b", 1)).toContain("min-free");
+  expect(readdirSync(directory)).toEqual([]);
+});

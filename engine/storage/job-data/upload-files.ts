@@ -1,10 +1,15 @@
 import { mkdir, open, rename, rm, utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { formatBytes } from "../../lib/format-bytes.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { PATCH_BYTES_MAX, PATCH_STEPS_MAX } from "../../model/blobs/store-limits.ts";
+import {
+  LARGE_BYTES,
+  lackOfSpace,
+  PATCH_BYTES_MAX,
+  PATCH_STEPS_MAX,
+} from "../../model/blobs/store-limits.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import {
-  UPLOAD_BYTES_MAX,
   UPLOAD_CHUNK_BYTES,
   type UploadChunk,
   type Uploader,
@@ -13,7 +18,9 @@ import {
 } from "../../platform/upload-store.ts";
 import { syncDirectory } from "../small-files/sync-directory.ts";
 import { applyPatch, patchedBytes } from "./apply-patch.ts";
+import { ChunkOrder } from "./chunk-order.ts";
 import { chargedBytes, UploadDirectory } from "./upload-directory.ts";
+import { WriteBack } from "./write-back.ts";
 
 /** Of one uploader at the same time; the one that began first was most likely abandoned. */
 const UNFINISHED_MAX = 32;
@@ -35,17 +42,28 @@ type Unfinished = {
   /** Never reused, so that a writer that was dropped cannot touch the bytes of another. */
   readonly path: string;
   readonly hasher: Bun.CryptoHasher;
+  readonly order: ChunkOrder;
+  readonly writeBack: WriteBack;
   bytes: number;
   writtenAt: number;
   writing: Promise<unknown>;
 };
 
-type Listener = {
+type Options = {
+  /** Of one upload. */
+  readonly limitBytes: () => number;
+  /** Of the disk. */
+  readonly spareBytes: () => number;
   readonly onStored: (hash: string, sizeBytes: number) => void;
   readonly onEvicted: (hash: string) => void;
 };
 
-const NO_LISTENER: Listener = { onStored: () => {}, onEvicted: () => {} };
+const DEFAULTS: Options = {
+  limitBytes: () => Infinity,
+  spareBytes: () => Infinity,
+  onStored: () => {},
+  onEvicted: () => {},
+};
 
 type Taking = Promise<Result<UploadTaken, NlError>>;
 
@@ -53,7 +71,7 @@ type Taking = Promise<Result<UploadTaken, NlError>>;
 export class UploadFiles implements UploadStore {
   readonly #path: string;
   readonly #directory: UploadDirectory;
-  readonly #listener: Listener;
+  readonly #options: Options;
   readonly #unfinished = new Map<string, Unfinished>();
   #beginning: Promise<unknown> = Promise.resolve();
   #sweepTimer: Timer | undefined;
@@ -62,12 +80,16 @@ export class UploadFiles implements UploadStore {
   constructor(
     directory: string,
     needed: () => ReadonlySet<string> = () => new Set(),
-    listener = NO_LISTENER,
+    options: Partial<Options> = {},
   ) {
-    this.#listener = listener;
+    this.#options = { ...DEFAULTS, ...options };
     this.#path = directory;
-    this.#directory = new UploadDirectory(directory, needed, listener.onEvicted);
+    this.#directory = new UploadDirectory(directory, needed, this.#options.onEvicted);
     this.#sweepLater();
+  }
+
+  get limitBytes(): number {
+    return this.#options.limitBytes();
   }
 
   /** Removes the files of uploads that were abandoned, failed, or were cut off by a restart. */
@@ -105,22 +127,55 @@ export class UploadFiles implements UploadStore {
       return ok({ offset: this.#unfinished.get(key)?.bytes ?? 0, complete: false });
     }
     try {
-      if (isFirst(chunk) && !this.#unfinished.has(key)) {
-        // One at a time, or concurrent uploads would all see the same free space.
-        const begun = this.#beginning.then(() => this.#begin(key, chunk, uploader));
-        this.#beginning = begun.catch(() => undefined);
-        if (!(await begun)) return err(overLimit(uploader));
-      }
-      const unfinished = this.#unfinished.get(key);
-      if (unfinished === undefined) return ok({ offset: 0, complete: false });
-      // One after the other: two clients may send the same directory.
-      const taken = unfinished.writing.then(() => this.#append(unfinished, chunk));
-      unfinished.writing = taken.catch(() => undefined);
-      return await taken;
+      return await this.#take(key, chunk, uploader);
     } catch (error) {
-      this.#unfinished.delete(key);
-      return invalid(`cannot write the upload: ${String(error)}`);
+      return this.#abandon(key, invalid(`cannot write the upload: ${String(error)}`));
     }
+  }
+
+  async #take(key: string, chunk: UploadChunk, uploader: Uploader): Taking {
+    const { totalBytes, offset } = chunk;
+    if (offset === 0 && !this.#unfinished.has(key)) {
+      const rejection = await this.#rejection(totalBytes, uploader);
+      if (rejection !== null) return err(rejection);
+    }
+    if (isFirst(chunk) && !this.#unfinished.has(key)) {
+      // One at a time, or concurrent uploads would all see the same free space.
+      const begun = this.#beginning.then(() => this.#begin(key, chunk, uploader));
+      this.#beginning = begun.catch(() => undefined);
+      if (!(await begun)) return err(overLimit(uploader));
+    }
+    const unfinished = this.#unfinished.get(key);
+    if (unfinished === undefined) return ok({ offset: 0, complete: false });
+    if (chunk.isPipelined) await unfinished.order.turnOf(offset);
+    // One after the other: two clients may send the same directory.
+    const taken = unfinished.writing.then(() => this.#append(unfinished, chunk));
+    unfinished.writing = taken.catch(() => undefined);
+    return taken;
+  }
+
+  /** Why an upload of this size cannot fit, or null. A client asks before it knows the hash. */
+  async #rejection(totalBytes: number, uploader: Uploader): Promise<NlError | null> {
+    if (totalBytes > this.limitBytes) return tooLarge(totalBytes, this.limitBytes);
+    if (totalBytes <= LARGE_BYTES) return null;
+    const { sizes, neededBytes } = await this.#directory.usage(uploader.user);
+    const begun = this.#unfinished.values().filter(({ user }) => user === uploader.user);
+    const mayBeHere = [...sizes, ...begun.map((one) => one.totalBytes)].includes(totalBytes);
+    if (mayBeHere) return null;
+    const exceedsLimit = neededBytes + totalBytes > uploader.limitBytes;
+    return this.#lowDisk(totalBytes, 0) ?? (exceedsLimit ? overLimit(uploader) : null);
+  }
+
+  #lowDisk(totalBytes: number, writtenBytes: number): NlError | null {
+    const lack = lackOfSpace(totalBytes, writtenBytes, this.#options.spareBytes);
+    return lack === null ? null : nlError("low_disk", lack, "free some space, or upload less");
+  }
+
+  /** Frees the space at once, before a low disk costs other data. */
+  async #abandon(key: string, failure: Awaited<Taking>): Taking {
+    this.#unfinished.delete(key);
+    await this.sweep();
+    return failure;
   }
 
   async has(hash: string, user: string): Promise<boolean> {
@@ -185,6 +240,8 @@ export class UploadFiles implements UploadStore {
       totalBytes,
       path,
       hasher: new Bun.CryptoHasher("sha256"),
+      order: new ChunkOrder(),
+      writeBack: new WriteBack(path),
       bytes: 0,
       writtenAt: Date.now(),
       writing: Promise.resolve(),
@@ -209,23 +266,43 @@ export class UploadFiles implements UploadStore {
 
   async #append(unfinished: Unfinished, chunk: UploadChunk): Taking {
     const { hash, totalBytes, offset, patch } = chunk;
-    const { key, user, path } = unfinished;
+    const { key, user } = unfinished;
     if (this.#unfinished.get(key) !== unfinished) {
       const complete = await this.has(hash, user);
       return ok({ offset: complete ? totalBytes : 0, complete });
     }
-    if (offset !== unfinished.bytes) return ok({ offset: unfinished.bytes, complete: false });
-    const data = patch ? await applyPatch(this.#directory.archive(patch.base), patch) : chunk.data;
-    if (data === null) return ok({ offset, complete: false });
+    const { bytes } = unfinished;
+    const end = offset + (patch ? patchedBytes(patch) : chunk.data.length);
+    // The chunks of another client may end inside this one.
+    const isNext = offset === bytes || (offset < bytes && bytes < end);
+    if (!isNext) return ok({ offset: bytes, complete: false });
+    const lowDisk = this.#lowDisk(totalBytes, bytes);
+    if (lowDisk !== null) return this.#abandon(key, err(lowDisk));
+    const whole = patch ? await applyPatch(this.#directory.archive(patch.base), patch) : chunk.data;
+    if (whole === null) return ok({ offset: bytes, complete: false });
+    return this.#write(unfinished, whole.subarray(bytes - offset));
+  }
+
+  async #write(unfinished: Unfinished, data: Uint8Array): Taking {
+    const { key, hash, path, bytes, totalBytes } = unfinished;
+    const end = bytes + data.length;
     const file = await open(path, "r+");
     try {
-      const { bytesWritten } = await file.write(data, 0, data.length, offset);
-      if (bytesWritten < data.length) throw new Error("the disk is full");
+      // Another thread writes while this one hashes.
+      const writing = file.write(data, 0, data.length, bytes);
       unfinished.hasher.update(data);
-      unfinished.bytes += data.length;
+      if ((await writing).bytesWritten < data.length) throw new Error("the disk is full");
+      await unfinished.writeBack.onWritten(end);
+      unfinished.bytes = end;
+      unfinished.order.advance(end);
       unfinished.writtenAt = Date.now();
       if (unfinished.bytes < totalBytes) return ok({ offset: unfinished.bytes, complete: false });
+      await unfinished.writeBack.settled();
       await file.sync();
+    } catch (error) {
+      // The hash includes this chunk, so no queued one may continue.
+      this.#unfinished.delete(key);
+      throw error;
     } finally {
       await file.close();
     }
@@ -239,7 +316,7 @@ export class UploadFiles implements UploadStore {
     if (isIntact && user !== THIS_NODE.user) await writeFile(this.#directory.claim(hash, user), "");
     await (isIntact ? rename(path, this.#directory.archive(hash)) : rm(path, { force: true }));
     await syncDirectory(this.#path);
-    if (isIntact) this.#listener.onStored(hash, totalBytes);
+    if (isIntact) this.#options.onStored(hash, totalBytes);
     this.#unfinished.delete(key);
     return isIntact
       ? ok({ offset: totalBytes, complete: true })
@@ -249,7 +326,6 @@ export class UploadFiles implements UploadStore {
 
 function chunkError({ hash, totalBytes, offset, data, patch }: UploadChunk): string | null {
   if (!HASH.test(hash)) return "an upload must be identified by its SHA-256";
-  if (totalBytes > UPLOAD_BYTES_MAX) return "an upload cannot exceed 1 GiB";
   if (patch === undefined) return null;
   if (data.length > 0) return "a chunk cannot have both data and a patch";
   const fits = patchedBytes(patch) <= Math.min(PATCH_BYTES_MAX, totalBytes - offset);
@@ -270,6 +346,13 @@ function touch(path: string): Promise<boolean> {
 
 const invalid = (sentence: string): Result<never, NlError> =>
   failWith("invalid_argument", sentence, "try again, or upload less");
+
+const tooLarge = (totalBytes: number, limitBytes: number): NlError =>
+  nlError(
+    "invalid_argument",
+    `an upload of ${formatBytes(totalBytes)} exceeds the limit of ${formatBytes(limitBytes)} (upload-limit)`,
+    "add files that the job does not need to a .gitignore, or raise upload-limit on the servers",
+  );
 
 const overLimit = ({ limitBytes }: Uploader): NlError =>
   nlError(

@@ -106,7 +106,7 @@ test("skips and reports files over the limit", async () => {
   leave(spec, ["/work/small"]);
   const work = makeArtifactDirectories(spec, directory)[0]?.source ?? "";
 
-  Bun.spawnSync(["truncate", "-s", "1025M", join(work, "large")]);
+  Bun.spawnSync(["truncate", "-s", "11G", join(work, "large")]);
   linkSync(join(work, "small"), join(work, "same"));
 
   const output = await collect(spec);
@@ -167,9 +167,51 @@ test.each([
 test("an omission is reported first, because a long detail is cut off", async () => {
   const spec = specOf({ artifacts: ["none", "large"] });
   leave(spec, ["/work/large"]);
-  truncateSync(join(makeArtifactDirectories(spec, directory)[0]?.source ?? "", "large"), 2 ** 31);
+  truncateSync(join(makeArtifactDirectories(spec, directory)[0]?.source ?? "", "large"), 2 ** 34);
 
   const detail = await collect(spec);
 
   expect(detail).toStartWith(`${omissionNote(detail)}; `);
+});
+
+test.each([
+  [
+    "its size",
+    { artifactLimitBytes: 2 ** 20, minFreeBytes: 0 },
+    "limit",
+    "1.0 MiB (artifact-limit)",
+  ],
+  ["lack of space", { artifactLimitBytes: 2 ** 30, minFreeBytes: 2 ** 52 }, "unsaved", "min-free"],
+] as const)("a file that is dropped for %s is a failure", async (_, limits, failure, words) => {
+  const spec = specOf({ artifacts: ["*"] });
+  leave(spec, ["/work/large", "/work/small"]);
+  truncateSync(join(directory, "artifacts-work/large"), 2 ** 27);
+
+  const collected = await collectArtifacts(spec, {
+    directory,
+    target: join(directory, "output"),
+    limits,
+  });
+
+  expect(collected).toEqual({ failure, note: expect.stringContaining(words) });
+  expect(Object.keys(await kept())).toEqual(["small"]);
+});
+
+test("too many artifacts are a failure, but a name that is not UTF-8 is only noted", async () => {
+  const spec = specOf({ artifacts: ["*"] });
+  const [work, task] = [
+    join(directory, "artifacts-work"),
+    { directory, target: join(directory, "output") },
+  ];
+  leave(spec, []);
+  writeFileSync(Buffer.from(`${work}/\xff`, "latin1"), "");
+  const misnamed = await collectArtifacts(spec, task);
+  leave(spec, []);
+  symlinkSync("x", `${work}/0`);
+  for (let name = 1; name <= 10_000; name++) linkSync(`${work}/0`, `${work}/${name}`);
+
+  const many = await collectArtifacts(spec, task);
+
+  expect(misnamed).toEqual({ failure: null, note: expect.stringContaining("UTF-8") });
+  expect(many).toEqual({ failure: "limit", note: expect.stringContaining("10000") });
 });

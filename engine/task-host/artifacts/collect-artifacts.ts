@@ -1,8 +1,9 @@
 import { isUtf8 } from "node:buffer";
-import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, statfsSync, writeFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { cleanLine } from "../../lib/clean-text.ts";
+import { formatBytes } from "../../lib/format-bytes.ts";
 import { succeeds } from "../../lib/result.ts";
 import {
   artifactName,
@@ -12,18 +13,27 @@ import {
   STDOUT_RESULT_NAME,
 } from "../../model/artifact-paths.ts";
 import { skippedNote, unsavedNote } from "../../model/blobs/omitted-artifacts.ts";
+import {
+  defaultSizeLimit,
+  lackOfSpace,
+  STORE_LIMIT_BYTES,
+} from "../../model/blobs/store-limits.ts";
 import { type JobSpec, RESULT_VARIABLE_BYTES_MAX } from "../../model/job-spec.ts";
 import { type FoundEntry, JobDirectory } from "../files/job-directory.ts";
+import type { HostSettings } from "../server/host-settings.ts";
 import { artifactDirectories } from "./artifact-directories.ts";
 import { ARTIFACTS_INDEX, type ArtifactFile, ENTRIES_INDEX } from "./artifact-index.ts";
 
-const BYTES_MAX = 1024 ** 3;
 const FILES_MAX = 10_000;
 /** Limit on the entries scanned, so that a task cannot keep its host busy. */
 const SCANNED_MAX = 1_000_000;
 const NAMES_MAX = 3;
+const NAME_LENGTH_MAX = 100;
+
+export type ArtifactLimits = Pick<HostSettings, "artifactLimitBytes" | "minFreeBytes">;
 
 type FinishedTask = {
+  readonly limits?: ArtifactLimits | undefined;
   /** The task's directory. */
   readonly directory: string;
   /** The task's output directory. Artifacts count towards the output quota. */
@@ -40,8 +50,8 @@ type FinishedTask = {
 export type Collected = {
   /** A message about missing artifacts, or empty. The jobs that need them fail. */
   readonly note: string;
-  /** An artifact exists but cannot be read, which fails the job itself. */
-  readonly hasUnreadable: boolean;
+  /** Why the job itself fails. Only `unsaved` may be different in another attempt. */
+  readonly failure: "limit" | "unsaved" | null;
 };
 
 /**
@@ -53,7 +63,7 @@ export async function collectArtifacts(
   task: FinishedTask,
   printedResult: string | null = null,
 ): Promise<Collected> {
-  if (!leavesFiles(spec)) return { note: "", hasUnreadable: false };
+  if (!leavesFiles(spec)) return { note: "", failure: null };
   try {
     mkdirSync(task.target, { recursive: true, mode: 0o700 });
     const collected = await collect(spec, task, printedResult);
@@ -63,7 +73,7 @@ export async function collectArtifacts(
     }
     return collected;
   } catch (error) {
-    return { note: unsavedNote(String(error)), hasUnreadable: false };
+    return { note: unsavedNote(String(error)), failure: "unsaved" };
   }
 }
 
@@ -73,31 +83,41 @@ async function collect(
   printedResult: string | null,
 ): Promise<Collected> {
   const { target, hasFailed } = task;
-  const kept: Kept = { files: [], others: [], bytes: 0 };
+  const limitBytes = task.limits?.artifactLimitBytes ?? defaultSizeLimit(STORE_LIMIT_BYTES);
+  const kept: Kept = { files: [], others: [], bytes: 0, allocatedBytes: 0, limitBytes };
   if (printedResult !== null) kept.files.push(await writeResult(target, printedResult));
   const gaps: Gaps = {
     unused: new Set(spec.artifacts),
     unreadable: [],
     foreign: [],
-    leftOut: 0,
+    leftOut: new Map(),
     unsearched: 0,
   };
   for await (const { entry, name } of readableMatches(spec, task, gaps)) {
-    if (!(await keep(kept, entry, { name, target }))) gaps.leftOut += 1;
+    const cause = await keep(kept, { entry, name }, task);
+    if (cause !== null) gaps.leftOut.getOrInsert(cause, { count: 0, name }).count += 1;
   }
   if (kept.others.length > 0) writeIndex(join(target, ENTRIES_INDEX), kept.others);
   writeIndex(join(target, ARTIFACTS_INDEX), kept.files);
   if (hasFailed) gaps.unused.clear();
-  const notes = [...whatIsMissing(gaps), ...largeResult(spec, kept.files)];
-  return {
-    note: notes.join("; "),
-    hasUnreadable: gaps.unreadable.length + gaps.foreign.length > 0,
-  };
+  const notes = [
+    ...leftOutNotes(gaps, kept),
+    ...whatIsMissing(gaps),
+    ...largeResult(spec, kept.files),
+  ];
+  return { note: notes.join("; "), failure: failureOf(gaps) };
+}
+
+function failureOf({ leftOut, unreadable, foreign }: Gaps): Collected["failure"] {
+  if (leftOut.has("size") || leftOut.has("count")) return "limit";
+  return leftOut.has("space") || unreadable.length + foreign.length > 0 ? "unsaved" : null;
 }
 
 /** Handing a small write to another thread would cost more than the write. */
 const writeIndex = (path: string, entries: readonly ArtifactFile[]): void =>
   writeFileSync(path, JSON.stringify(entries), { mode: 0o600 });
+
+type Cause = "size" | "count" | "space" | "other";
 
 /** What a collection lacks. */
 type Gaps = {
@@ -105,7 +125,8 @@ type Gaps = {
   readonly unused: Set<string>;
   readonly unreadable: string[];
   readonly foreign: string[];
-  leftOut: number;
+  /** With the name of the first. */
+  readonly leftOut: Map<Cause, { count: number; readonly name: string }>;
   unsearched: number;
 };
 
@@ -149,7 +170,14 @@ function unreadableNote(names: readonly string[], remedy: string): readonly stri
   return [skippedNote(names.length, `nl cannot read ${cleanLine(listed.join(", "))}: ${remedy}`)];
 }
 
-type Kept = { readonly files: ArtifactFile[]; readonly others: ArtifactFile[]; bytes: number };
+type Kept = {
+  readonly files: ArtifactFile[];
+  readonly others: ArtifactFile[];
+  readonly limitBytes: number;
+  bytes: number;
+  /** Less than `bytes` for sparse files, whose holes take up space in a pack. */
+  allocatedBytes: number;
+};
 
 async function writeResult(target: string, json: string): Promise<ArtifactFile> {
   const file = "artifact-0";
@@ -158,25 +186,35 @@ async function writeResult(target: string, json: string): Promise<ArtifactFile> 
   return { ...head, file, sizeBytes: Buffer.byteLength(json) };
 }
 
-/** Returns false if the entry is left out. A link is kept as a link, and never followed. */
+/** Returns why the entry is left out, or null. A link is kept as a link, and never followed. */
 async function keep(
   kept: Kept,
-  entry: Match["entry"],
-  { name: path, target }: { readonly name: string; readonly target: string },
-): Promise<boolean> {
-  const { size, mode, mtimeMs } = entry.stats;
+  { entry, name: path }: Match,
+  task: FinishedTask,
+): Promise<Cause | null> {
+  const { size, blocks, mode, mtimeMs } = entry.stats;
   const modifiedAt = Math.max(0, Math.floor(mtimeMs));
   const head = { path, executable: (mode & 0o100) !== 0, mode: mode & 0o777, modifiedAt };
-  if (!isUtf8(entry.path)) return false;
+  if (!isUtf8(entry.path)) return "other";
   if (entry.kind !== "file") {
     return keepOther(kept, head, entry.kind === "link" ? entry.target : null);
   }
   const file = `artifact-${kept.files.length}`;
-  const fits = kept.bytes + size <= BYTES_MAX && kept.files.length < FILES_MAX;
-  if (!fits || !(await entry.moveTo(join(target, file)))) return false;
-  kept.bytes += size;
+  const bytes = kept.bytes + size;
+  const allocatedBytes = kept.allocatedBytes + Math.min(size, blocks * 512);
+  if (bytes > kept.limitBytes) return "size";
+  if (kept.files.length >= FILES_MAX) return "count";
+  // The store would make space by deleting these files, or those of other jobs.
+  if (lackOfSpace(bytes, allocatedBytes, () => spareBytes(task)) !== null) return "space";
+  if (!(await entry.moveTo(join(task.target, file)))) return "other";
+  Object.assign(kept, { bytes, allocatedBytes });
   kept.files.push({ ...head, file, sizeBytes: size });
-  return true;
+  return null;
+}
+
+function spareBytes({ target, limits }: FinishedTask): number {
+  const { bavail, bsize } = statfsSync(target);
+  return bavail * bsize - (limits?.minFreeBytes ?? 0);
 }
 
 /** A directory, or a link to `target`. */
@@ -184,12 +222,13 @@ function keepOther(
   { others }: Kept,
   head: Omit<ArtifactFile, "file" | "sizeBytes">,
   target: Buffer | null,
-): boolean {
-  if (others.length >= FILES_MAX || (target !== null && !isUtf8(target))) return false;
+): Cause | null {
+  if (others.length >= FILES_MAX) return "count";
+  if (target !== null && !isUtf8(target)) return "other";
   const other = { ...head, file: "", sizeBytes: 0 };
   if (target === null) others.push({ ...other, kind: "directory" });
   else others.push({ ...other, kind: "link", target: target.toString() });
-  return true;
+  return null;
 }
 
 function largeResult(spec: JobSpec, kept: readonly ArtifactFile[]): readonly string[] {
@@ -201,20 +240,27 @@ function largeResult(spec: JobSpec, kept: readonly ArtifactFile[]): readonly str
     : [];
 }
 
-function whatIsMissing({
-  unused,
-  unreadable,
-  foreign,
-  leftOut,
-  unsearched,
-}: Gaps): readonly string[] {
+function leftOutNotes({ leftOut }: Gaps, { limitBytes }: Kept): readonly string[] {
+  const reasons: Record<Cause, string> = {
+    size: `over the node's limit of ${formatBytes(limitBytes)} (artifact-limit): raise it, or write to a volume`,
+    count: `over the limit of ${FILES_MAX} files: put them in an archive`,
+    space: "not enough disk space for the node to stay above min-free: free some space",
+    other: "the name is not UTF-8, or the file was replaced",
+  };
+  return [...leftOut].map(([cause, { count, name }]) =>
+    skippedNote(
+      count,
+      `${cleanLine(name).slice(-NAME_LENGTH_MAX).toWellFormed()}${count > 1 ? ", …" : ""}: ${reasons[cause]}`,
+    ),
+  );
+}
+
+function whatIsMissing({ unused, unreadable, foreign, unsearched }: Gaps): readonly string[] {
   // Omissions come first, because a long detail is cut off.
   const notes = [
     ...unreadableNote(unreadable, "make artifacts readable with chmod a+rX"),
     ...unreadableNote(foreign, "copy the files of other users instead of linking or moving them"),
   ];
-  const why = `over 1 GiB or ${FILES_MAX} files, or a name that is not UTF-8`;
-  if (leftOut > 0) notes.push(skippedNote(leftOut, why));
   if (unsearched > 0) {
     notes.push(skippedNote(unsearched, "directories that are unreadable, too deep or too large"));
   }

@@ -130,6 +130,7 @@ export class TaskHostClient implements TaskHost, OutputReader, TaskControl {
   #spawnedAt = Number.NEGATIVE_INFINITY;
   /** The host that this agent started last. */
   #host: Bun.Subprocess | null = null;
+  #writtenSettings = "";
 
   constructor(options: TaskHostClientOptions) {
     this.#options = options;
@@ -139,16 +140,23 @@ export class TaskHostClient implements TaskHost, OutputReader, TaskControl {
     this.#onEvent = (event) => {
       if (!this.#stopped.signal.aborted) onEvent(event);
     };
-    const { directory, permissions, settings, logger } = this.#options;
-    const written = [writePermissions(directory, permissions)];
-    if (settings !== undefined) written.push(writeSettings(directory, settings));
-    for (const one of written) {
-      if (one.ok) continue;
-      logger.log("warn", "cannot update the driver settings and permissions of the task host", {
-        why: one.error,
-      });
-    }
+    this.#checkHandoff(writePermissions(this.#options.directory, this.#options.permissions));
+    this.#updateSettings();
     void this.#stayConnected();
+  }
+
+  /** A reload may have changed them since the last task. */
+  #updateSettings(): void {
+    const { directory, settings } = this.#options;
+    const json = JSON.stringify(settings);
+    if (settings === undefined || json === this.#writtenSettings) return;
+    if (this.#checkHandoff(writeSettings(directory, settings))) this.#writtenSettings = json;
+  }
+
+  #checkHandoff(written: ReturnType<typeof writeSettings>): boolean {
+    const message = "cannot update the driver settings and permissions of the task host";
+    if (!written.ok) this.#options.logger.log("warn", message, { why: written.error });
+    return written.ok;
   }
 
   startTask(
@@ -156,6 +164,7 @@ export class TaskHostClient implements TaskHost, OutputReader, TaskControl {
     done: Done<void, TaskHostError>,
     secrets?: readonly TaskSecret[],
   ): void {
+    this.#updateSettings();
     const { message, bytes } = startMessage(request, secrets);
     if (this.#session !== null && bytes.length <= SESSION_START_BYTES_MAX) {
       this.#session.start(asBuffer(bytes), done);

@@ -9,6 +9,8 @@ export type HostSettings = DriverPolicy & {
   readonly defaultImage: string;
   /** With less free disk space, new output is not stored. */
   readonly minFreeBytes: number;
+  /** Of the artifacts of one task; absent = the default. */
+  readonly artifactLimitBytes?: number | undefined;
 };
 
 const FILE = "settings.json";
@@ -35,6 +37,9 @@ export function currentSettings(
     },
     get defaultImage() {
       return now().defaultImage;
+    },
+    get artifactLimitBytes() {
+      return now().artifactLimitBytes;
     },
     get minFreeBytes() {
       return now().minFreeBytes;

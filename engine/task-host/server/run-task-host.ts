@@ -96,7 +96,14 @@ async function serve({ options, directory, lock, journal }: Serving): Promise<nu
   const ladder = ladderOf(settings, { directory, hostKey, cgroups });
   const leaseFile = new LeaseFile(join(directory, LEASE_FILE));
   const outputRetention = new OutputRetention({ directory, settings });
-  const tasks = new Tasks({ directory, journal, ladder, leaseFile, outputRetention });
+  const tasks = new Tasks({
+    directory,
+    journal,
+    ladder,
+    leaseFile,
+    outputRetention,
+    limits: settings,
+  });
   tasks.recover();
   const { ended, end } = ending();
   const idle = new IdleEnd(options.idleMillis ?? IDLE_MILLIS, () => tasks.liveCount === 0, end);

@@ -1,11 +1,13 @@
 import { unreachable } from "../../lib/assert.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
+import { OVER_LIMIT_DETAIL } from "../../model/blobs/omitted-artifacts.ts";
 import { EXIT_KILLED } from "../../model/failure-exit-code.ts";
 import { enforcedLimit } from "../../model/here.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { SHUTDOWN_DETAIL } from "../../model/node/shutdown.ts";
 import { type MeasuredUse, measuredUseOf, NOT_MEASURED } from "../../model/usage/measured-use.ts";
 import type { StopReason, TaskStatus } from "../../platform/task-host.ts";
+import type { Collected } from "../artifacts/collect-artifacts.ts";
 import type { StartFailure, TaskExit } from "../drivers/task-driver.ts";
 
 type End = NonNullable<TaskStatus["end"]>;
@@ -65,10 +67,11 @@ export function withUnsavedOutput(outcome: Outcome, cause: string): Outcome {
   return { ...outcome, exitCode: null, end: "agent-fault", detail };
 }
 
-/** A command that succeeded fails if nl cannot read one of its artifacts. */
-export function withoutArtifact(outcome: Outcome): Outcome {
-  if (outcome.end !== "exited" || outcome.exitCode !== 0) return outcome;
-  return { ...outcome, exitCode: 1, detail: "the command exited with 0" };
+/** A command that succeeded fails if nl cannot keep one of its artifacts. */
+export function withArtifacts(outcome: Outcome, { failure }: Collected): Outcome {
+  if (failure === null || outcome.end !== "exited" || outcome.exitCode !== 0) return outcome;
+  const detail = failure === "limit" ? OVER_LIMIT_DETAIL : "the command exited with 0";
+  return { ...outcome, exitCode: 1, detail };
 }
 
 /** Reports the processes that were killed without deciding the outcome. */

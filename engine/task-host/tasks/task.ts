@@ -12,7 +12,7 @@ import type { TaskUsage } from "../../model/usage/local-usage.ts";
 import type { StopReason, TaskRequest, TaskStatus } from "../../platform/task-host.ts";
 import { afterAwakeMillis, afterMillis } from "../after-millis.ts";
 import { hasArtifacts } from "../artifacts/artifact-index.ts";
-import { collectArtifacts } from "../artifacts/collect-artifacts.ts";
+import { type ArtifactLimits, collectArtifacts } from "../artifacts/collect-artifacts.ts";
 import { stdoutResult } from "../artifacts/stdout-result.ts";
 import { watchDisk } from "../artifacts/watch-disk.ts";
 import type { DriverLadder } from "../drivers/driver-ladder.ts";
@@ -46,7 +46,7 @@ import {
   type Outcome,
   outcomeOfFailure,
   taskOutcome,
-  withoutArtifact,
+  withArtifacts,
   withoutResult,
   withUnsavedOutput,
 } from "./task-end.ts";
@@ -79,6 +79,7 @@ export type TaskWorld = {
   readonly leaseHolds: () => boolean;
   /** Returns false if the disk is low on space. */
   readonly hasFreeSpace: () => boolean;
+  readonly limits?: ArtifactLimits | undefined;
   /** Prepares the task's sandbox in its directory. */
   readonly prepare: (
     request: TaskRequest,
@@ -348,10 +349,15 @@ export class Task {
     });
     const hasFailed = outcome.end !== "exited" || outcome.exitCode !== 0;
     const source = this.#externalFiles ?? { directory: this.#directory };
-    const files = { ...source, target: this.output.directory, hasFailed };
+    const files = {
+      ...source,
+      target: this.output.directory,
+      hasFailed,
+      limits: this.#world.limits,
+    };
     const printed = await this.#printedResult();
     const collected = await collectArtifacts(spec, files, printed?.ok ? printed.value : null);
-    const checked = collected.hasUnreadable ? withoutArtifact(outcome) : outcome;
+    const checked = withArtifacts(outcome, collected);
     const final = printed?.ok === false ? withoutResult(checked, printed.error) : checked;
     const notes = [
       hint || final.detail,

@@ -63,7 +63,7 @@ type Entry =
   | { readonly kind: "live"; readonly task: Task }
   | { readonly kind: "finished"; readonly status: TaskStatus };
 
-type Options = {
+type Options = Pick<TaskWorld, "limits"> & {
   readonly directory: string;
   readonly journal: Journal;
   readonly ladder: DriverLadder;
@@ -352,6 +352,7 @@ export class Tasks {
       nodeKey: hostKeyOf(dirname(this.#options.directory)),
       leaseHolds: () => this.#lease.mayRun(task()),
       hasFreeSpace: this.#options.outputRetention.hasFreeSpace,
+      limits: this.#options.limits,
       prepare: (...args) => this.#prepare(...args),
       onStarted: (attemptId, driver, began) => {
         const record = { kind: "started", attemptId, driver, ...began } as const;

@@ -114,13 +114,13 @@ describe("a node's gRPC server", () => {
       () => clock.mockRestore(),
       () => session.destroy(),
     );
-    const request = { nodeId: "n".repeat(1024 * 1024), deadlineMillis: 0, message: "" };
+    const request = { nodeId: "n".repeat(64 * 1024), deadlineMillis: 0, message: "" };
     const message = NodesService.drainNode.requestSerialize(request);
     const frame = Buffer.concat([Buffer.alloc(5), message]);
     frame.writeUInt32BE(message.length, 1);
     const headers = { ":method": "POST", "content-type": "application/grpc" };
     const windowAfterCalls = async (millisEach: number) => {
-      for (let call = 0; call < 5; call++, now += millisEach) {
+      for (let call = 0; call < 8; call++, now += millisEach) {
         const stream = session.request({ ...headers, ":path": NodesService.drainNode.path });
         await once(stream.end(frame).resume(), "close");
       }
@@ -128,7 +128,7 @@ describe("a node's gRPC server", () => {
     };
 
     expect(await windowAfterCalls(600)).toBe(65_535);
-    expect(await windowAfterCalls(100)).toBe(1024 * 1024);
+    expect(await windowAfterCalls(50)).toBeWithin(2 ** 17, 2 ** 21);
   });
 
   test("changes its CA even while a connection is closing", async () => {

@@ -4,6 +4,7 @@ import type { Socket } from "node:net";
 import { type ChannelCredentials, Client, type ClientOptions } from "@grpc/grpc-js";
 import { type PingTimes, SilenceWatch } from "./silence-watch.ts";
 import { observingSockets } from "./socket-credentials.ts";
+import { widenFastSessions } from "./widen-fast-sessions.ts";
 
 /** What a client's current connection shows about the link to its peer. */
 export type LinkState = {
@@ -39,6 +40,7 @@ export function watchedClient(
   credentials: ChannelCredentials,
   { ping, ...options }: Options,
 ): Client {
+  widenFastSessions();
   let link = NO_LINK;
   const observed = observingSockets(credentials, (plain) => {
     const acceptedAt = performance.now();

@@ -2,37 +2,82 @@ import { subscribe } from "node:diagnostics_channel";
 import type { Http2Session, Http2Stream } from "node:http2";
 import { WINDOW_BYTES } from "../../lib/direct-channel.ts";
 
-/** A connection is fast if it has delivered two windows in this time. */
+/** A window limits a connection that has delivered two of them in this time. */
 const PERIOD_MILLIS = 1_000;
+/** A window holds what its connection delivers in this time. */
+const WINDOW_MILLIS = 500;
+const WINDOW_BYTES_MAX = 8 * 1024 * 1024;
+/** The default of HTTP/2, with which a server starts. */
+const SERVER_WINDOW_BYTES = 65_535;
+const FILE_METHODS = /\/Read(Blobs|Artifacts|LocalArtifacts)$/;
 
-type Period = { readonly startedAt: number; readonly bytesBefore: number };
+type Created = { readonly stream: Http2Stream; readonly headers: Record<string, unknown> };
+type Period = {
+  readonly startedAt: number;
+  readonly bytesBefore: number;
+  readonly windowBytes: number;
+};
 
-/** Null once the window is wide. */
-const periods = new WeakMap<Http2Session, Period | null>();
+const periods = new WeakMap<Http2Session, Period>();
+const receivedFiles = new WeakMap<Http2Session, { bytes: number }>();
 let isSubscribed = false;
 
 /**
- * Widens the window for requests on each fast connection to a gRPC server of this process. A slow
- * one keeps 64 KiB: its pings would queue behind more, and window updates are the only sign of life
- * that the sender of a large request gets.
+ * Widens the receive window of each gRPC connection of this process as far as its rate requires. A
+ * slow one keeps a small window: its pings would queue behind more, and window updates are the only
+ * sign of life that the sender of a large request gets.
  */
 export function widenFastSessions(): void {
-  // grpc-js has no such option for servers, and does not expose its HTTP/2 sessions.
-  if (!isSubscribed) subscribe("http2.server.stream.created", onStream);
+  if (isSubscribed) return;
   isSubscribed = true;
+  // grpc-js has no such option, and does not expose its HTTP/2 sessions.
+  subscribe("http2.server.stream.created", (message) => {
+    const { session } = (message as Created).stream;
+    if (session?.destroyed !== false) return;
+    const windowBytes = widerWindow(session, session.socket.bytesRead, SERVER_WINDOW_BYTES);
+    if (windowBytes === null) return;
+    session.settings({ initialWindowSize: windowBytes });
+    session.setLocalWindowSize(windowBytes);
+  });
+  subscribe("http2.client.stream.created", (message) => {
+    const { stream, headers } = message as Created;
+    if (FILE_METHODS.test(String(headers[":path"]))) followFileStream(stream);
+  });
 }
 
-function onStream(message: unknown): void {
-  const { session } = (message as { readonly stream: Http2Stream }).stream;
-  if (session === undefined || session.destroyed) return;
+/** The runtime cannot widen a stream that is under way, so only the connection's window limits it. */
+function followFileStream(stream: Http2Stream): void {
+  const { session } = stream;
+  if (session?.destroyed !== false) return;
+  if (!receivedFiles.has(session)) session.settings({ initialWindowSize: WINDOW_BYTES_MAX });
+  const received = receivedFiles.get(session) ?? { bytes: 0 };
+  receivedFiles.set(session, received);
+  stream.on("data", ({ length }: Buffer) => {
+    received.bytes += length;
+    const windowBytes = widerWindow(session, received.bytes, WINDOW_BYTES);
+    if (windowBytes !== null && !session.destroyed) session.setLocalWindowSize(windowBytes);
+  });
+}
+
+/** Records that a session has received `bytes` in all. Null if its window stays. */
+function widerWindow(
+  session: Http2Session,
+  bytes: number,
+  firstWindowBytes: number,
+): number | null {
+  const now = performance.now();
   const period = periods.get(session);
-  if (period === null) return;
-  const [now, bytes] = [performance.now(), session.socket.bytesRead];
+  const windowBytes = period?.windowBytes ?? firstWindowBytes;
+  if (windowBytes === WINDOW_BYTES_MAX) return null;
   if (period === undefined || now - period.startedAt > PERIOD_MILLIS) {
-    periods.set(session, { startedAt: now, bytesBefore: bytes });
-  } else if (bytes - period.bytesBefore >= 2 * WINDOW_BYTES) {
-    periods.set(session, null);
-    session.settings({ initialWindowSize: WINDOW_BYTES });
-    session.setLocalWindowSize(WINDOW_BYTES);
+    periods.set(session, { startedAt: now, bytesBefore: bytes, windowBytes });
+    return null;
   }
+  const deliveredBytes = bytes - period.bytesBefore;
+  if (deliveredBytes < 2 * windowBytes) return null;
+  const wantedBytes = Math.floor((deliveredBytes * WINDOW_MILLIS) / (now - period.startedAt));
+  // A burst says little about the rate.
+  const widerBytes = Math.min(WINDOW_BYTES_MAX, 4 * deliveredBytes, wantedBytes);
+  periods.set(session, { startedAt: now, bytesBefore: bytes, windowBytes: widerBytes });
+  return widerBytes;
 }

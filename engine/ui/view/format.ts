@@ -1,3 +1,5 @@
+import { formatBytes } from "../../lib/format-bytes.ts";
+
 /** Formatting shared by the terminal and the dashboard, so that they agree. */
 
 /** 48213 → "48,213". */
@@ -26,18 +28,7 @@ export function formatAge(millis: number): string {
   return seconds < 86_400 ? `${Math.floor(seconds / 3_600)}h` : `${Math.floor(seconds / 86_400)}d`;
 }
 
-/** 1536 → "1.5 KiB". */
-export function formatBytes(bytes: number): string {
-  const units = ["B", "KiB", "MiB", "GiB", "TiB"];
-  let value = bytes;
-  let unit = 0;
-  while (value >= 1024 && unit < units.length - 1) {
-    value /= 1024;
-    unit += 1;
-  }
-  const digits = unit === 0 || value >= 100 ? 0 : 1;
-  return `${value.toFixed(digits)} ${units[unit] ?? "B"}`;
-}
+export { formatBytes };
 
 /** Wall-clock time of day, UTC. */
 export function formatTimeOfDay(unixMillis: number): string {

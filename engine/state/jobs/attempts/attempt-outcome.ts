@@ -38,6 +38,8 @@ export type Charges = {
   readonly wasShutDown: boolean;
   /** From feature level 4: the full backoff applies, and every failure has an exit code. */
   readonly hasExactRetries: boolean;
+  /** From feature level 9: its artifacts exceed a limit, as those of a retry would. */
+  readonly exceedsLimit: boolean;
   /** The attempt ran out of memory, and the next one can have more. */
   readonly getsMoreMemory: boolean;
 };
@@ -107,7 +109,7 @@ function exitOutcome(
   const { losses, hasExactRetries } = charges;
   const reason = reasonFor(ending);
   const exitCode = hasExactRetries ? failureExitCode({ ...ending, reason }) : ending.exitCode;
-  if (spec.once || !mayRetry(spec.retries, failures, exitCode)) {
+  if (spec.once || charges.exceedsLimit || !mayRetry(spec.retries, failures, exitCode)) {
     return { kind: "failed", reason, failures, losses };
   }
   const delayOf = hasExactRetries ? retryDelayMillis : fullJitterDelayMillis;

@@ -42,3 +42,17 @@ test.each<[End, number]>([
 
   expect(states).toEqual(["pending", "failed", "failed", "pending"]);
 });
+
+test.each([
+  [8, "pending"],
+  [9, "failed"],
+] as const)("at level %d, a job whose artifacts exceed a limit is %s", (featureLevel, state) => {
+  const cluster = new TestCluster({ nodes: 1, featureLevel });
+  cluster.start(1, { retries: { ...SPEC_DEFAULTS.retries, count: 1 } });
+  const detail =
+    "the command exited with 0, but its artifacts exceed a limit; artifacts: 1 skipped";
+
+  cluster.report(1, { phase: "exited", end: "exited", exitCode: 1, detail });
+
+  expect(cluster.job(1).state).toBe(state);
+});

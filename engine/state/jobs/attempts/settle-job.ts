@@ -1,5 +1,11 @@
 import { assert, unreachable } from "../../../lib/assert.ts";
-import { ACCESS_LEVEL, RETENTION_LEVEL, V1_LEVEL } from "../../../model/feature-level.ts";
+import { OVER_LIMIT_DETAIL } from "../../../model/blobs/omitted-artifacts.ts";
+import {
+  ACCESS_LEVEL,
+  LARGE_FILES_LEVEL,
+  RETENTION_LEVEL,
+  V1_LEVEL,
+} from "../../../model/feature-level.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
 import { SHUTDOWN_DETAIL } from "../../../model/node/shutdown.ts";
 import type { Applying } from "../../applying.ts";
@@ -31,6 +37,9 @@ export function settleJob(applying: Applying, attempt: Attempt, ending: Ending):
     drainsCount: applying.state.featureLevel < RETENTION_LEVEL,
     wasShutDown: applying.state.featureLevel >= V1_LEVEL && wasShutDown(attempt),
     hasExactRetries: applying.state.featureLevel >= ACCESS_LEVEL,
+    exceedsLimit:
+      applying.state.featureLevel >= LARGE_FILES_LEVEL &&
+      attempt.detail.startsWith(OVER_LIMIT_DETAIL),
     getsMoreMemory: grown !== null,
   };
   const verdict = attemptOutcome(specOf(job.spec), charges, ending);

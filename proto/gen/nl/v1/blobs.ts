@@ -52,7 +52,11 @@ export interface SyncBlobsRequest {
   /** Own copies that do not match their hash, but are partly readable. */
   damaged: string[];
   /** The `ticket` of the previous response. Absent for a node of an earlier version. */
-  ticket?: string | undefined;
+  ticket?:
+    | string
+    | undefined;
+  /** The large blob that the caller is copying. It takes only small ones meanwhile. */
+  largeCopy?: string | undefined;
 }
 
 export interface SuspectCopy {
@@ -205,6 +209,7 @@ function createBaseSyncBlobsRequest(): SyncBlobsRequest {
     space: undefined,
     damaged: [],
     ticket: undefined,
+    largeCopy: undefined,
   };
 }
 
@@ -251,6 +256,9 @@ export const SyncBlobsRequest: MessageFns<SyncBlobsRequest> = {
     }
     if (message.ticket !== undefined) {
       writer.uint32(138).string(message.ticket);
+    }
+    if (message.largeCopy !== undefined) {
+      writer.uint32(146).string(message.largeCopy);
     }
     return writer;
   },
@@ -380,6 +388,14 @@ export const SyncBlobsRequest: MessageFns<SyncBlobsRequest> = {
             message.ticket = reader.string();
             continue;
           }
+          case 18: {
+            if (tag !== 146) {
+              break;
+            }
+
+            message.largeCopy = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -415,6 +431,7 @@ export const SyncBlobsRequest: MessageFns<SyncBlobsRequest> = {
       : undefined;
     message.damaged = object.damaged?.map((e) => e) || [];
     message.ticket = object.ticket ?? undefined;
+    message.largeCopy = object.largeCopy ?? undefined;
     return message;
   },
 };

@@ -573,13 +573,17 @@ export interface ArtifactPiece {
     | number
     | undefined;
   /** The number of the attempt. Absent from an older node. */
-  attempt?: number | undefined;
+  attempt?:
+    | number
+    | undefined;
+  /** During a long relayed read: a server that has the files, where the caller can resume. */
+  holderAddress?: string | undefined;
 }
 
 export interface PutUploadRequest {
   /** SHA-256 of the whole tar archive, in hex: the value of `upload` in a spec. */
   hash: string;
-  /** At most 1 GiB. */
+  /** At most the server's upload-limit. A request without data fails if the upload cannot fit. */
   totalBytes: number;
   offset: number;
   /** At most 1 MiB. */
@@ -588,7 +592,11 @@ export interface PutUploadRequest {
    * In place of `data`. If no server can use the base, or the server is too old for this field,
    * the offset in the response does not advance: send `data` instead.
    */
-  patch?: UploadPatch | undefined;
+  patch?:
+    | UploadPatch
+    | undefined;
+  /** Earlier chunks may still be in flight, so the server waits briefly for them. */
+  isPipelined?: boolean | undefined;
 }
 
 /** A chunk of at most 8 MiB, described in terms of an earlier upload. */
@@ -622,7 +630,11 @@ export interface PutUploadResponse {
     | number
     | undefined;
   /** With `copies`: false in a cluster of one server, where a single copy is no news. */
-  hasOtherServers?: boolean | undefined;
+  hasOtherServers?:
+    | boolean
+    | undefined;
+  /** For an upload of more than one chunk: every server knows `is_pipelined`. */
+  mayPipeline?: boolean | undefined;
 }
 
 export interface WriteInputRequest {
@@ -5161,6 +5173,7 @@ function createBaseArtifactPiece(): ArtifactPiece {
     mode: undefined,
     modifiedAt: undefined,
     attempt: undefined,
+    holderAddress: undefined,
   };
 }
 
@@ -5195,6 +5208,9 @@ export const ArtifactPiece: MessageFns<ArtifactPiece> = {
     }
     if (message.attempt !== undefined) {
       writer.uint32(80).uint32(message.attempt);
+    }
+    if (message.holderAddress !== undefined) {
+      writer.uint32(90).string(message.holderAddress);
     }
     return writer;
   },
@@ -5292,6 +5308,14 @@ export const ArtifactPiece: MessageFns<ArtifactPiece> = {
             message.attempt = reader.uint32();
             continue;
           }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.holderAddress = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5319,12 +5343,13 @@ export const ArtifactPiece: MessageFns<ArtifactPiece> = {
     message.mode = object.mode ?? undefined;
     message.modifiedAt = object.modifiedAt ?? undefined;
     message.attempt = object.attempt ?? undefined;
+    message.holderAddress = object.holderAddress ?? undefined;
     return message;
   },
 };
 
 function createBasePutUploadRequest(): PutUploadRequest {
-  return { hash: "", totalBytes: 0, offset: 0, data: new Uint8Array(0), patch: undefined };
+  return { hash: "", totalBytes: 0, offset: 0, data: new Uint8Array(0), patch: undefined, isPipelined: undefined };
 }
 
 export const PutUploadRequest: MessageFns<PutUploadRequest> = {
@@ -5343,6 +5368,9 @@ export const PutUploadRequest: MessageFns<PutUploadRequest> = {
     }
     if (message.patch !== undefined) {
       UploadPatch.encode(message.patch, writer.uint32(42).fork()).join();
+    }
+    if (message.isPipelined !== undefined) {
+      writer.uint32(48).bool(message.isPipelined);
     }
     return writer;
   },
@@ -5400,6 +5428,14 @@ export const PutUploadRequest: MessageFns<PutUploadRequest> = {
             message.patch = UploadPatch.decode(reader, reader.uint32());
             continue;
           }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.isPipelined = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5424,6 +5460,7 @@ export const PutUploadRequest: MessageFns<PutUploadRequest> = {
     message.patch = (object.patch !== undefined && object.patch !== null)
       ? UploadPatch.fromPartial(object.patch)
       : undefined;
+    message.isPipelined = object.isPipelined ?? undefined;
     return message;
   },
 };
@@ -5575,7 +5612,14 @@ export const PatchStep: MessageFns<PatchStep> = {
 };
 
 function createBasePutUploadResponse(): PutUploadResponse {
-  return { offset: 0, complete: false, perUser: undefined, copies: undefined, hasOtherServers: undefined };
+  return {
+    offset: 0,
+    complete: false,
+    perUser: undefined,
+    copies: undefined,
+    hasOtherServers: undefined,
+    mayPipeline: undefined,
+  };
 }
 
 export const PutUploadResponse: MessageFns<PutUploadResponse> = {
@@ -5594,6 +5638,9 @@ export const PutUploadResponse: MessageFns<PutUploadResponse> = {
     }
     if (message.hasOtherServers !== undefined) {
       writer.uint32(40).bool(message.hasOtherServers);
+    }
+    if (message.mayPipeline !== undefined) {
+      writer.uint32(48).bool(message.mayPipeline);
     }
     return writer;
   },
@@ -5651,6 +5698,14 @@ export const PutUploadResponse: MessageFns<PutUploadResponse> = {
             message.hasOtherServers = reader.bool();
             continue;
           }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.mayPipeline = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5673,6 +5728,7 @@ export const PutUploadResponse: MessageFns<PutUploadResponse> = {
     message.perUser = object.perUser ?? undefined;
     message.copies = object.copies ?? undefined;
     message.hasOtherServers = object.hasOtherServers ?? undefined;
+    message.mayPipeline = object.mayPipeline ?? undefined;
     return message;
   },
 };
