@@ -6,6 +6,7 @@ import { benchHistory } from "./bench/history.ts";
 import { reportJobRates } from "./bench/job-rate.ts";
 import { Lab } from "./bench/lab/lab.ts";
 import { runLoadProgram } from "./bench/lab/load-program.ts";
+import { benchLargeFile } from "./bench/large-file.ts";
 import { benchMap } from "./bench/map.ts";
 import { benchMeasuring } from "./bench/measuring.ts";
 import { benchMemory } from "./bench/memory.ts";
@@ -22,10 +23,11 @@ import { benchSoak } from "./bench/soak.ts";
 import { benchUp } from "./bench/startup.ts";
 import { benchSubmit } from "./bench/submit.ts";
 import { benchTop } from "./bench/top.ts";
+import { benchTransfers } from "./bench/transfers.ts";
 
 /** `bun run bench submit`, `bun run bench up`, …: see scripts/bench/README.md. */
 
-const USAGE = `usage: bun run bench release|submit|raft|up|jobs|map|data|nodes|workers|measuring|memory|snapshot|failover|soak|slow-disk|top|history|schedules|records [options]
+const USAGE = `usage: bun run bench release|submit|raft|up|jobs|map|data|transfers|large-file|nodes|workers|measuring|memory|snapshot|failover|soak|slow-disk|top|history|schedules|records [options]
 options: --rounds N --seconds S --only TEXT --no-etcd --distinct --binary PATH
          --baseline PATH --profile DIR --data DIR --kills N --minutes N --jobs N --workers N`;
 
@@ -36,6 +38,8 @@ const BENCHES = new Map([
   ["jobs", reportJobRates],
   ["map", benchMap],
   ["data", benchData],
+  ["transfers", benchTransfers],
+  ["large-file", benchLargeFile],
   ["nodes", benchNodes],
   ["workers", benchWorkers],
   ["measuring", benchMeasuring],
@@ -55,6 +59,7 @@ const BENCHES = new Map([
 const ROUNDS = new Map([
   ["map", "1"],
   ["data", "3"],
+  ["transfers", "3"],
   ["nodes", "3"],
   ["release", "6"],
 ]);

@@ -21,7 +21,7 @@ type Sample = { readonly millis: number; readonly cpuMillis: number; readonly pl
 const MEGABYTES = Number(process.env["NL_BENCH_MEGABYTES"] ?? 400);
 const RELEASE_MEGABYTES = 100;
 
-const RANDOM = 'head -c "$BYTES" /dev/urandom';
+export const RANDOM = 'head -c "$BYTES" /dev/urandom';
 const DIRECTORY = `mkdir in; ${RANDOM} >in/file; echo 1 >in/small`;
 const UPLOAD = "run --upload in -- cat small >read";
 const PLAIN_UPLOAD = "tar -cf tar -C in .; sha256sum tar; mkdir out; tar -xf tar -C out; sync tar";
@@ -114,7 +114,7 @@ async function measure(nl: Nl, one: DataCase, megabytes: number): Promise<Sample
 }
 
 /** Empties the scratch directory, and returns a function that times scripts in it. */
-async function newShell({ cluster, command, directory }: Nl, megabytes: number) {
+export async function newShell({ cluster, command, directory }: Nl, megabytes: number) {
   const [first, second] = cluster.addresses;
   const work = `'${directory}/data'`;
   await timeScript(`rm -rf ${work} && mkdir ${work}`);

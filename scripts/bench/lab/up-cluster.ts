@@ -1,4 +1,5 @@
 import { readdirSync, readFileSync } from "node:fs";
+import type { Server } from "node:net";
 import { join } from "node:path";
 import { selfCommand } from "../../../cmd/cli/process/self-command.ts";
 import {
@@ -14,6 +15,7 @@ import type { Client } from "../../../engine/client/client.ts";
 import { connect } from "../../../engine/client/grpc-client.ts";
 import { isHostDirectory } from "../../../engine/model/node/host-directories.ts";
 import { CERTIFICATE_FILES } from "../../../engine/security/certificates/certificate-files.ts";
+import { DELAYED_HOST, delayPort } from "./delay-port.ts";
 import type { Lab } from "./lab.ts";
 import { need } from "./running-cluster.ts";
 
@@ -60,21 +62,39 @@ export async function run(argv: readonly string[], millisMax = COMMAND_MILLIS_MA
 /** Runs `nl up` in the lab's directory; stopped with the lab, or by `down`. */
 export async function up(
   lab: Lab,
-  options: { readonly name: string; readonly binary: string | null; readonly driver: string },
+  options: {
+    readonly name: string;
+    readonly binary: string | null;
+    readonly driver: string;
+    /** Of every connection to a node. */
+    readonly roundTripMillis?: number;
+    /** Node settings, as NAME=VALUE. */
+    readonly variables?: readonly string[];
+  },
 ): Promise<UpCluster> {
   const root = join(lab.directory, options.name);
   const port = await findFreePorts(FIRST_PORT, PORT_COUNT, PORT_STEP);
   if (port === null) throw new Error("no free ports for nl up");
+  const proxies: Server[] = [];
   const down = async () => {
     await stopCluster(root, { graceMillis: 0 });
+    for (const proxy of proxies) proxy.close();
   };
   lab.onClose(down);
   const words = ["up", "--data", root, "--port-base", `${port}`, "--driver", options.driver];
-  const { millis, exitCode, output } = await run(nlCommand(options.binary, ...words));
+  const { roundTripMillis = 0, variables = [] } = options;
+  const isDelayed = roundTripMillis > 0;
+  if (isDelayed)
+    for (const at of [0, 1, 2]) proxies.push(await delayPort(lab, port + at, roundTripMillis));
+  const argv = [...variables, ...nlCommand(options.binary, ...words)];
+  const delayed = ["NL_BIND=127.0.0.1", ...argv, "--listen", DELAYED_HOST];
+  const { millis, exitCode, output } = await run(["env", ...(isDelayed ? delayed : argv)]);
   if (exitCode !== 0) throw new Error(`nl up failed (${exitCode}):\n${output}`);
   const cluster = need(readClusterFile(root));
   const nodes = await Promise.all((cluster?.nodes ?? []).map(({ id }) => processesOf(root, id)));
-  const addresses = (cluster?.nodes ?? []).map(({ rpcPort }) => `127.0.0.1:${rpcPort}`);
+  const addresses = (cluster?.nodes ?? []).map(
+    ({ rpcPort }) => `${isDelayed ? DELAYED_HOST : "127.0.0.1"}:${rpcPort}`,
+  );
   return { root, upMillis: millis, addresses, nodes, down };
 }
 
