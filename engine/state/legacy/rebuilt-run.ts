@@ -160,8 +160,10 @@ function isLastSuccess(view: ClusterView, run: ScheduledRun): boolean {
   const schedule = presentSchedule(view, historyKey(run));
   if (schedule === undefined || succeededFor(view, schedule) !== run.at) return false;
   if (run.at >= schedule.lastAt) return true;
-  const jobIds = rememberedFiring(view, schedule, run.at)?.jobIds ?? [];
-  if (run.cause === "backfill" || jobIds.some((id) => hasFailedRerun(view, id))) return false;
+  const jobIds = rememberedFiring(view, schedule, run.at)?.jobIds;
+  // Nothing leads from this time to its reruns.
+  if (jobIds === undefined && !view.scheduledJobs(schedule).byTime.has(run.at)) return false;
+  if (run.cause === "backfill" || jobIds?.some((id) => hasFailedRerun(view, id))) return false;
   return !mayReplaceFiring(view, { ...run, state: "completed" });
 }
 
