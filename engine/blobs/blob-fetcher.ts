@@ -29,21 +29,23 @@ export class BlobFetcher {
     this.#options = options;
   }
 
-  /** The caller pins the blobs first. */
+  /** The caller pins the blobs first. `onStored` gets each as soon as it is here. */
   fetch(
     blobs: readonly BlobLocation[],
     attemptId: AttemptId | "",
     done: (failures: Failures) => void,
+    onStored?: (id: BlobId) => void,
   ): void {
     const { store, checker } = this.#options;
     const ids = blobs.map(({ id }) => id);
     checker.verify(ids, () => {
       const absent = blobs.filter(({ id }) => store.sizeOf(id) === null);
-      this.#download(absent, attemptId, done);
+      for (const { id } of new Set(blobs).difference(new Set(absent))) onStored?.(id);
+      this.#download(absent, attemptId, done, onStored);
     });
   }
 
-  #download(...[blobs, attemptId, done]: Parameters<BlobFetcher["fetch"]>): void {
+  #download(...[blobs, attemptId, done, onStored]: Parameters<BlobFetcher["fetch"]>): void {
     const failures = new Map<BlobId, string>();
     let left = blobs.length;
     if (left === 0) done(failures);
@@ -54,6 +56,7 @@ export class BlobFetcher {
       this.#waiters.set(blob.id, waiters);
       waiters.push((failure) => {
         if (failure !== null) failures.set(blob.id, failure);
+        else onStored?.(blob.id);
         left -= 1;
         if (left === 0) done(failures);
       });

@@ -5,7 +5,10 @@ import { type BlobOrders, type BlobReport, NO_ORDERS } from "../model/blobs/blob
 import type { AttemptId, Index, NodeId, UnixMillis } from "../model/ids.ts";
 import { NOTHING_RAN } from "../model/run-facts.ts";
 import type { BlobStore } from "../platform/blob-store.ts";
+import type { TaskHost, TaskRequest } from "../platform/task-host.ts";
+import { specWith } from "../state/testing/test-cluster.ts";
 import { BlobKeeper } from "./blob-keeper.ts";
+import { HostWithJobData, type JobDataOptions } from "./host-with-job-data.ts";
 import { BLOB_DEFAULTS } from "./settings.ts";
 import { TaskSealer } from "./task-sealer.ts";
 
@@ -215,4 +218,54 @@ test("small copies continue during a large one, which is requested once", () => 
 
   expect(reports.at(-1)).toMatchObject({ wantsCopies: true, largeCopy: large.id });
   expect(requested).toEqual([large.id, OUTPUT.id]);
+});
+
+test("a copy whose job is deleted does not wait for a silent source of its batch", () => {
+  const { blobs, store, sync } = startNode();
+  const from = (nodeId: string) => [{ nodeId: nodeId as NodeId, address: "" }];
+  const stalled = { id: packBlob("b".repeat(64)), sizeBytes: 1, sources: from("silent") };
+  store.receive = ({ source }, done) => {
+    if (source.nodeId === "silent") return;
+    blobs.add(OUTPUT.id);
+    done(ok(undefined));
+  };
+  sync({ copies: [{ ...OUTPUT, sources: from("n2") }, stalled] });
+  expect([...blobs]).toEqual([OUTPUT.id]);
+
+  sync({ deleted: [OUTPUT.id] });
+  sync();
+
+  expect([...blobs]).toEqual([]);
+});
+
+test.each([
+  ["running", 0],
+  ["exited", 0],
+  ["starting", 1],
+] as const)("a repeated start of a task that is %s leaves %i inputs pinned", (phase, count) => {
+  const { blobs, store, keeper } = startNode();
+  const due: (() => void)[] = [];
+  const after = (millis: number, callback: () => void) => {
+    if (millis <= BLOB_DEFAULTS.cacheMillis) due.push(callback);
+    return () => {};
+  };
+  const manifest = { upload: { ...OUTPUT, sources: [] }, inputs: [], isLastTry: false };
+  const control: JobDataOptions["control"] = {
+    getInputs: (_attemptId, done) => done(ok({ status: "ready", manifest })),
+  };
+  const inner: Partial<TaskHost> = {
+    start: (onEvent) =>
+      onEvent({ kind: "task", task: { attemptId, fence: 1, phase, ...NOTHING_RAN } }),
+    startTask: (_request, done) => done(ok(undefined)),
+  };
+  const options = { store, keeper, control, timers: { after }, settings: BLOB_DEFAULTS };
+  const host = new HostWithJobData(inner as TaskHost, options as unknown as JobDataOptions);
+  blobs.add(OUTPUT.id);
+  host.start(() => {});
+
+  host.startTask({ attemptId, spec: specWith({ upload: "a" }) } as TaskRequest, () => {});
+  for (const fire of due.splice(0)) fire();
+  keeper.inventory.remove(OUTPUT.id);
+
+  expect(blobs.size).toBe(count);
 });

@@ -14,7 +14,7 @@ import type { BlobControl, KeptBlobs, ScrubLog } from "../platform/blob-store.ts
 import type { Clock } from "../platform/clock.ts";
 import type { Logger } from "../platform/logger.ts";
 import type { Timers } from "../platform/timers.ts";
-import { BlobFetcher } from "./blob-fetcher.ts";
+import { BlobFetcher, type Failures } from "./blob-fetcher.ts";
 import { BlobInventory } from "./blob-inventory.ts";
 import { CopyChecker } from "./copy-checker.ts";
 import { Scrub } from "./scrub.ts";
@@ -301,11 +301,13 @@ export class BlobKeeper {
 
   #copy(blobs: readonly BlobLocation[], onEnd: () => void): void {
     const unpins = new Map(blobs.map(({ id }) => [id, this.inventory.pin([id])]));
-    this.fetcher.fetch(blobs, "", (failures) => {
-      for (const [id, unpin] of unpins) {
-        if (failures.has(id)) unpin();
-        else this.#changes.add("added", id, unpin);
-      }
+    // A silent source must not keep the other copies unreported and pinned.
+    const onStored = (id: BlobId): void => {
+      this.#changes.add("added", id, unpins.get(id));
+      unpins.delete(id);
+    };
+    const onFetched = (failures: Failures): void => {
+      for (const unpin of unpins.values()) unpin();
       this.#failed.push(...failures.keys());
       const [why] = failures.values();
       if (why !== undefined) {
@@ -315,7 +317,8 @@ export class BlobKeeper {
       if (suggestsBacklog(blobs) && why === undefined)
         this.#syncWithin(this.#options.settings.batchMillis / 4);
       else this.syncSoon();
-    });
+    };
+    this.fetcher.fetch(blobs, "", onFetched, onStored);
   }
 }
 

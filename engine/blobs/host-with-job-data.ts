@@ -27,6 +27,8 @@ export class HostWithJobData implements TaskHost {
   /** A start is repeated until the task appears, and the repetitions share one staging. */
   readonly #staging = new Map<AttemptId, Start[]>();
   readonly #releases = new Map<AttemptId, Release>();
+  /** The tasks that may still be unpacking their inputs. */
+  readonly #starting = new Set<AttemptId>();
   #onEvent: (event: TaskHostEvent) => void = () => {};
   #isStopped = false;
 
@@ -42,11 +44,14 @@ export class HostWithJobData implements TaskHost {
     this.#onEvent = onEvent;
     this.#host.start((event) => {
       onEvent(event);
+      if (event.kind === "connected") this.#starting.clear();
       if (event.kind !== "task") return;
       const { attemptId, phase, end } = event.task;
       // By then the task host has unpacked the inputs.
-      if (phase === "running" || phase === "exited")
+      if (phase === "running" || phase === "exited") {
+        this.#starting.delete(attemptId);
         this.#release(attemptId, end === "agent-fault");
+      } else this.#starting.add(attemptId);
       if (phase === "exited") this.#sealer.add(event.task);
     });
   }
@@ -103,19 +108,12 @@ export class HostWithJobData implements TaskHost {
     if (startRequest === undefined || this.#isStopped) return;
     const done: Start[1] = (result) => {
       if (!result.ok && result.error.kind === "refused") this.#release(attemptId);
+      else if (staged.kind === "ready") this.#releaseIfUnused(attemptId, staged.release);
       for (const [, one] of starts) one(result);
     };
     if (staged.kind === "ready") {
       this.#release(attemptId);
-      // The attempt may have been declined meanwhile, and then no event follows.
-      const { timers } = this.#options;
-      const cancel = timers.after(startRequest.spec.startTimeoutMillis, () =>
-        this.#release(attemptId),
-      );
-      this.#releases.set(attemptId, (isSuspect) => {
-        cancel();
-        staged.release(isSuspect);
-      });
+      this.#releases.set(attemptId, staged.release);
       this.#host.startTask(staged.request, done, secrets);
     } else if (staged.kind === "missing") {
       this.#host.startTask({ ...startRequest, missing: `inputs: ${staged.detail}` }, done, secrets);
@@ -141,6 +139,21 @@ export class HostWithJobData implements TaskHost {
       done(
         detail === undefined ? { kind: "ready", request, release } : { kind: "unknown", detail },
       );
+    });
+  }
+
+  /** No event follows the start of an attempt that has meanwhile been declined, or has already run. */
+  #releaseIfUnused(attemptId: AttemptId, release: Release): void {
+    const { timers, settings } = this.#options;
+    if (this.#releases.get(attemptId) !== release) return;
+    const cancel = timers.after(settings.cacheMillis, () => {
+      this.#releases.set(attemptId, release);
+      if (this.#starting.has(attemptId)) this.#releaseIfUnused(attemptId, release);
+      else this.#release(attemptId);
+    });
+    this.#releases.set(attemptId, (isSuspect) => {
+      cancel();
+      release(isSuspect);
     });
   }
 

@@ -3,6 +3,7 @@ import { until } from "../cluster/harness/until.ts";
 import { seeded } from "../support/seeded.ts";
 import { countCoverage } from "./checker/count-coverage.ts";
 import { Timeline } from "./checker/timeline.ts";
+import { emptyStores } from "./empty-stores.ts";
 import { readHistory } from "./history.ts";
 import { drainAndUndrain, injectFaults } from "./inject-faults.ts";
 import { SERVERS } from "./node-names.ts";
@@ -49,6 +50,7 @@ export async function runFaults(lab: Lab, run: FaultRun): Promise<void> {
   await readEveryJob(cluster, workload);
   await readCompletedJobs(cluster, workload);
   await recordStates(cluster);
+  await emptyStores(cluster);
 
   const coverage = countCoverage(readHistory(cluster.history.path));
   console.log(`  ${coverage.map(({ name, count }) => `${name}: ${count}`).join(", ")}`);

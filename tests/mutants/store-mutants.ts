@@ -32,7 +32,7 @@ export const STORE_MUTANTS: readonly Mutant[] = [
   mutant(
     "S4",
     "a failed copy is recorded",
-    { file: "engine/blobs/blob-keeper.ts", find: "if (failures.has(id))", replace: "if (false)" },
+    { file: "engine/blobs/blob-fetcher.ts", find: "else onStored", replace: "onStored" },
     { file: "engine/blobs/unreported-changes.ts", find: "(added).filter(has)", replace: "(added)" },
   ),
   mutant("S5", "a node that has left counts as a copy", {
