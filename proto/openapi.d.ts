@@ -66,7 +66,7 @@ export type JobDocument = {
   readonly user?: string;
   /** `none`, `bridge` (outbound, without access to the node itself) or `host` */
   readonly network?: "none" | "bridge" | "host";
-  /** Size of /tmp, in addition to `memory`; without it, /tmp has 64Mi that count toward `memory` */
+  /** Size of /tmp, in addition to `memory`; without it, /tmp is on disk or has 64Mi (nl help sandbox) */
   readonly tmp?: string | number;
   /** Size of /dev/shm, in addition to `memory`; without it, /dev/shm has 64Mi that count toward `memory` */
   readonly shm?: string | number;
@@ -464,7 +464,7 @@ export type StepDocument = {
   readonly user?: string;
   /** `none`, `bridge` (outbound, without access to the node itself) or `host` */
   readonly network?: "none" | "bridge" | "host" | Placeholder;
-  /** Size of /tmp, in addition to `memory`; without it, /tmp has 64Mi that count toward `memory` */
+  /** Size of /tmp, in addition to `memory`; without it, /tmp is on disk or has 64Mi (nl help sandbox) */
   readonly tmp?: string | Placeholder | number;
   /** Size of /dev/shm, in addition to `memory`; without it, /dev/shm has 64Mi that count toward `memory` */
   readonly shm?: string | Placeholder | number;
@@ -748,7 +748,7 @@ export type JobDefinition = {
   readonly user?: string;
   /** `none`, `bridge` (outbound, without access to the node itself) or `host` */
   readonly network?: "none" | "bridge" | "host";
-  /** Size of /tmp, in addition to `memory`; without it, /tmp has 64Mi that count toward `memory` */
+  /** Size of /tmp, in addition to `memory`; without it, /tmp is on disk or has 64Mi (nl help sandbox) */
   readonly tmp?: string | number;
   /** Size of /dev/shm, in addition to `memory`; without it, /dev/shm has 64Mi that count toward `memory` */
   readonly shm?: string | number;

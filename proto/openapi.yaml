@@ -3319,7 +3319,7 @@ components:
             - bridge
             - host
         tmp:
-          description: "Size of /tmp, in addition to `memory`; without it, /tmp has 64Mi that count toward `memory`"
+          description: "Size of /tmp, in addition to `memory`; without it, /tmp is on disk or has 64Mi (nl help sandbox)"
           anyOf:
             - type: string
               pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
@@ -4524,7 +4524,7 @@ components:
             - bridge
             - host
         tmp:
-          description: "Size of /tmp, in addition to `memory`; without it, /tmp has 64Mi that count toward `memory`"
+          description: "Size of /tmp, in addition to `memory`; without it, /tmp is on disk or has 64Mi (nl help sandbox)"
           anyOf:
             - type: string
               pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
@@ -6015,7 +6015,7 @@ components:
                 - host
             - $ref: "#/components/schemas/Placeholder"
         tmp:
-          description: "Size of /tmp, in addition to `memory`; without it, /tmp has 64Mi that count toward `memory`"
+          description: "Size of /tmp, in addition to `memory`; without it, /tmp is on disk or has 64Mi (nl help sandbox)"
           anyOf:
             - type: string
               pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
@@ -8463,7 +8463,7 @@ components:
             - bridge
             - host
         tmp:
-          description: "Size of /tmp, in addition to `memory`; without it, /tmp has 64Mi that count toward `memory`"
+          description: "Size of /tmp, in addition to `memory`; without it, /tmp is on disk or has 64Mi (nl help sandbox)"
           anyOf:
             - type: string
               pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
@@ -10660,7 +10660,7 @@ components:
                 - host
             - $ref: "#/components/schemas/Placeholder"
         tmp:
-          description: "Size of /tmp, in addition to `memory`; without it, /tmp has 64Mi that count toward `memory`"
+          description: "Size of /tmp, in addition to `memory`; without it, /tmp is on disk or has 64Mi (nl help sandbox)"
           anyOf:
             - type: string
               pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"

@@ -8,9 +8,15 @@ export const limitTable = (): string =>
     ["What", "Limit", "At the limit"],
     ...Object.entries(LIMIT_ROWS).map(([name, { counts, value, atLimit }]) => [
       counts,
-      name.endsWith("Millis") ? period(value / HOUR_MILLIS) : value.toLocaleString("en"),
+      formatLimit(name, value),
       atLimit,
     ]),
   ]);
+
+function formatLimit(name: string, value: number): string {
+  if (name.endsWith("Bytes")) return `${value / 1024 ** 3} GiB`;
+  if (!name.endsWith("Millis")) return value.toLocaleString("en");
+  return value < HOUR_MILLIS ? `${value / 60_000} min` : period(value / HOUR_MILLIS);
+}
 
 const period = (hours: number): string => (hours > 24 ? `${hours / 24} days` : `${hours} h`);

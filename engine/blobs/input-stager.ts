@@ -1,5 +1,10 @@
-import { blobHash } from "../model/blobs/blob-id.ts";
-import { blobsOf, type Manifest, withoutOptional } from "../model/blobs/manifest.ts";
+import { type BlobId, blobHash } from "../model/blobs/blob-id.ts";
+import {
+  type BlobLocation,
+  blobsOf,
+  type Manifest,
+  withoutOptional,
+} from "../model/blobs/manifest.ts";
 import type { Assembled, BlobControl, BlobStore } from "../platform/blob-store.ts";
 import type { TaskRequest } from "../platform/task-host.ts";
 import type { Timers } from "../platform/timers.ts";
@@ -34,9 +39,17 @@ type Staging = {
   readonly isSecondTry: boolean;
 };
 
+/**
+ * The task host checks every byte that it unpacks. Hashing an input beforehand only saves an attempt
+ * if the copy is damaged, so attempts that follow each other share that pass for a large one.
+ */
+const LARGE_BYTES = 16 * 1024 * 1024;
+const VERIFIED_MILLIS = 60_000;
+
 /** Gets the inputs of an attempt onto this node: all of them, or it does not start. */
 export class InputStager {
   readonly #options: InputStagerOptions;
+  readonly #verified = new Set<BlobId>();
 
   constructor(options: InputStagerOptions) {
     this.#options = options;
@@ -59,17 +72,24 @@ export class InputStager {
   }
 
   #fetch(staging: Staging, manifest: Manifest): void {
-    const { keeper, timers, settings } = this.#options;
+    const { store, keeper, timers, settings } = this.#options;
     const { request, done } = staging;
     const blobs = blobsOf(manifest);
     const ids = [...blobs.keys()].map(({ id }) => id);
     const unpin = keeper.inventory.pin(ids);
     const release: Release = (isSuspect = false) => {
-      if (isSuspect) for (const id of ids) keeper.checker.suspect(id);
+      for (const id of isSuspect ? ids : []) {
+        this.#verified.delete(id);
+        keeper.checker.suspect(id);
+      }
       unpin();
       keeper.inventory.checkLater(ids);
     };
-    keeper.fetcher.fetch([...blobs.keys()], request.attemptId, (failures) => {
+    const unverified = [...blobs.keys()].filter(
+      ({ id }) => !this.#verified.has(id) || store.sizeOf(id) === null,
+    );
+    keeper.fetcher.fetch(unverified, request.attemptId, (failures) => {
+      this.#noteFetched(unverified);
       const usable = withoutOptional(manifest, (id) => staging.isSecondTry && failures.has(id));
       const failed = blobsOf(usable)
         .entries()
@@ -87,6 +107,13 @@ export class InputStager {
         done({ kind: "missing", detail: manifest.uploadFailure });
       } else done({ kind: manifest.isLastTry ? "missing" : "unavailable", detail });
     });
+  }
+
+  #noteFetched(blobs: readonly BlobLocation[]): void {
+    for (const { id } of blobs.filter(({ sizeBytes }) => sizeBytes >= LARGE_BYTES)) {
+      this.#verified.add(id);
+      this.#options.timers.after(VERIFIED_MILLIS, () => this.#verified.delete(id));
+    }
   }
 
   #assemble({ request, done }: Staging, manifest: Manifest, releaseFetched: Release): void {

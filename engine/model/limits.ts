@@ -1,5 +1,5 @@
 type LimitRow = {
-  /** Entries, or milliseconds if the name ends in `Millis`. */
+  /** Entries, unless the name ends in `Millis` or `Bytes`. */
   readonly value: number;
   readonly counts: string;
   readonly atLimit: string;
@@ -9,6 +9,7 @@ const HOUR = 3_600_000;
 const DAY = 24 * HOUR;
 
 const REJECTS = "A new one is rejected";
+const BYPASSES = "A new input is unpacked for each attempt";
 const EVICTS = "The oldest is deleted";
 const EVICTS_FAIRLY = "The user with the most loses the oldest";
 
@@ -114,6 +115,25 @@ export const LIMIT_ROWS = {
     value: 100,
     counts: "Runs of a schedule that wait for `needs`",
     atLimit: "The oldest is skipped",
+  },
+
+  // The disk of a node.
+  cachedInputs: { value: 64, counts: "Inputs in a node's unpack cache", atLimit: BYPASSES },
+  cachedInputFiles: { value: 100_000, counts: "Files in a node's unpack cache", atLimit: BYPASSES },
+  cachedInputBytes: {
+    value: 4 * 1024 ** 3,
+    counts: "Contents of a node's unpack cache",
+    atLimit: BYPASSES,
+  },
+  cachedInputMillis: {
+    value: 5 * 60_000,
+    counts: "An unused input in a node's unpack cache",
+    atLimit: "It is deleted",
+  },
+  diskTmpBytes: {
+    value: 10 * 1024 ** 3,
+    counts: "A job's `/tmp` on disk",
+    atLimit: "The job fails",
   },
 
   // Retention periods.

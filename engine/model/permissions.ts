@@ -75,3 +75,6 @@ export const NO_PERMISSIONS: Permissions = {
   shared: [],
   sealed: [],
 };
+
+/** The per-user volume that the nodes of `nl up` offer, and its directory in the cluster's. */
+export const USER_CACHE = "user-cache";

@@ -14,7 +14,7 @@ type Libc = {
   flock(fd: number, operation: number): number;
   lockf(fd: number, command: number, length: number): number;
   fcntl(fd: number, command: number, value: number): number;
-  ioctl(fd: number, request: number): number;
+  ioctl(fd: number, request: number, argument: BigUint64Array | null): number;
   strerror(errno: number): unknown;
 };
 
@@ -26,7 +26,7 @@ const SYMBOLS = {
   flock: { args: [FFIType.i32, FFIType.i32], returns: FFIType.i32 },
   lockf: { args: [FFIType.i32, FFIType.i32, FFIType.i64], returns: FFIType.i32 },
   fcntl: { args: [FFIType.i32, FFIType.i32, FFIType.i32], returns: FFIType.i32 },
-  ioctl: { args: [FFIType.i32, FFIType.u64], returns: FFIType.i32 },
+  ioctl: { args: [FFIType.i32, FFIType.u64, FFIType.ptr], returns: FFIType.i32 },
   strerror: { args: [FFIType.i32], returns: FFIType.cstring },
 } as const;
 
@@ -44,6 +44,7 @@ const LOCK_EX_NB = 2 | 4;
 const F_TEST = 3;
 const F_SETPIPE_SZ = 1031;
 const NS_GET_PARENT = 0xb702;
+const FICLONERANGE = 0x4020940d;
 
 let loaded: Libc | null = null;
 
@@ -112,8 +113,18 @@ export function tryLock(fd: number): boolean {
 
 /** The parent user namespace as an open file, or null if this process cannot see it. */
 export function parentNamespace(fd: number): number | null {
-  const parent = libc().ioctl(fd, NS_GET_PARENT);
+  const parent = libc().ioctl(fd, NS_GET_PARENT, null);
   return parent < 0 ? null : parent;
+}
+
+/** Shares blocks with another file until either changes. False if the file system cannot. */
+export function cloneRange(
+  source: { readonly fd: number; readonly position: number; readonly length: number },
+  fd: number,
+  position: number,
+): boolean {
+  const range = [source.fd, source.position, source.length, position].map(BigInt);
+  return libc().ioctl(fd, FICLONERANGE, new BigUint64Array(range)) === 0;
 }
 
 function libc(): Libc {

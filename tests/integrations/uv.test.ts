@@ -9,7 +9,7 @@ import { isMissing, toolPath } from "../support/requirements.ts";
 /** The recipe of `nl help python`, with the real uv and a package index on loopback. */
 
 const page = readFileSync(join(import.meta.dir, "../../cmd/help/python.md"), "utf8");
-const [, variables = "", recipe = ""] = [...page.matchAll(/^```\w+\n(.*?)^```$/gms)].map(
+const [variables = "", recipe = ""] = [...page.matchAll(/^```\w+\n(.*?)^```$/gms)].map(
   ([, body = ""]) => body,
 );
 const WHEEL = "greeting-1.0-py3-none-any.whl";
@@ -56,15 +56,10 @@ async function shell(script: string, env: Readonly<Record<string, string>> = clu
   return { stdout, stderr, code: await child.exited };
 }
 
-/** A bridge does not reach the node's loopback address, and the test cannot install uv on the host. */
+/** Only the cluster's owner can mount a file that the node does not offer. */
 const runJob = (env?: Readonly<Record<string, string>>) =>
   shell(
-    recipe
-      .replace("uv lock\n", "")
-      .replace(
-        "--network bridge",
-        "--network host --volume tools:/tools:ro -e PATH=/tools:/usr/bin",
-      ),
+    recipe.replace("uv lock\n", "").replace('"$(command -v uv)":/opt/uv:ro', "tools:/opt:ro"),
     env,
   );
 
@@ -74,7 +69,7 @@ describe.skipIf(isMissing("uv", "python", "sandbox"))("a project with a lock fil
     mkdirSync(lab.path("tools"));
     copyFileSync(toolPath("uv"), lab.path("tools", "uv"));
     await installBinary(lab.path("bin", "nl"));
-    const NL_VOLUME = `cache=${lab.path("cache")}:per-user,tools=${lab.path("tools")}`;
+    const NL_VOLUME = `tools=${lab.path("tools")}`;
     const up = ["up", "--nodes", "1", "--driver", "process", "--allow", "host-network"];
     const started = await cluster.nl([...up, "--port-base", `${cluster.portBase}`], {
       env: { NL_VOLUME },

@@ -1,8 +1,13 @@
 import { existsSync } from "node:fs";
-import { dirname, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { unreachable } from "../../../engine/lib/assert.ts";
 import { OWN_ETC_FILES } from "../../../engine/model/node/etc-paths.ts";
-import { NO_PERMISSIONS, type Owner, type Permissions } from "../../../engine/model/permissions.ts";
+import {
+  NO_PERMISSIONS,
+  type Owner,
+  type Permissions,
+  USER_CACHE,
+} from "../../../engine/model/permissions.ts";
 import { isUserId, USER_ID_MAX } from "../../../engine/model/users/user-ids.ts";
 import { isUserName } from "../../../engine/security/user-name.ts";
 import type { Invocation } from "../../cli/invocation.ts";
@@ -26,7 +31,7 @@ export function allowFlag(invocation: Invocation): readonly string[] {
 
 export function permissionFlags(invocation: Invocation): Permissions {
   const declared = { ...NO_PERMISSIONS, gpus: gpuFlag(invocation).length > 0 };
-  const volumes = invocation.list("volume").map(parseVolume);
+  const volumes = withUserCache(invocation.list("volume").map(parseVolume), invocation);
   return {
     ...allowFlag(invocation).reduce(allow, declared),
     volumes: Object.fromEntries(volumes.map(({ name, path }) => [name, path])),
@@ -38,6 +43,18 @@ export function permissionFlags(invocation: Invocation): Permissions {
     etcPaths: invocation.list("sandbox-etc").map(parseEtcPath),
     owner: readOwner(invocation),
   };
+}
+
+function withUserCache(
+  given: readonly NodeVolume[],
+  invocation: Invocation,
+): readonly NodeVolume[] {
+  const directory = invocation.text("dir");
+  if (directory === null || invocation.text("owner") === null) return given;
+  const root = dirname(resolve(directory));
+  if (!existsSync(clientDirectory(root)) || given.some(({ name }) => name === USER_CACHE))
+    return given;
+  return [...given, { name: USER_CACHE, path: join(root, USER_CACHE), isPerUser: true }];
 }
 
 const ALLOWED = ["root-user", "host-network", "gpus", "plain", "plain-as-root", "none"] as const;

@@ -318,7 +318,7 @@ export const JOB_FIELDS = {
     hint: () => "tmp: 1Gi",
     level: 2,
     description:
-      "Size of /tmp, in addition to `memory`; without it, /tmp has 64Mi that count toward `memory`",
+      "Size of /tmp, in addition to `memory`; without it, /tmp is on disk or has 64Mi (nl help sandbox)",
     flag: { name: "tmp", description: "Size of /tmp, in addition to --memory" },
   },
   shmBytes: {

@@ -1,9 +1,10 @@
-import { chmodSync, mkdirSync } from "node:fs";
+import { chmodSync, existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { artifactPath, artifactPattern, WORK_DIRECTORY } from "../../model/artifact-paths.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { plainPath } from "../../model/plain-path.ts";
 import type { Mount } from "../drivers/task-driver.ts";
+import { diskTmpPath, wantsDiskTmp } from "../files/disk-tmp.ts";
 import { UPLOAD_DIRECTORY } from "../files/unpack-upload.ts";
 
 /**
@@ -21,11 +22,12 @@ export function artifactDirectories(spec: JobSpec, directory: string): readonly 
   });
 }
 
-/** The host directories that a task can fill: its upload and those of its artifacts. */
+/** The host directories that a task can fill: its upload, its /tmp and those of its artifacts. */
 export function workDirectories(spec: JobSpec, directory: string): readonly string[] {
   const upload = spec.upload === "" ? [] : [join(directory, UPLOAD_DIRECTORY)];
   const artifacts = artifactDirectories(spec, directory).map(({ source }) => source);
-  return [...new Set([...upload, ...artifacts])];
+  const tmp = wantsDiskTmp({ spec }) ? [diskTmpPath(directory)].filter(existsSync) : [];
+  return [...new Set([...upload, ...artifacts, ...tmp])];
 }
 
 /** Writable by any user, like /tmp. The parent directories keep other users out. */

@@ -1,4 +1,7 @@
+import { statfsSync } from "node:fs";
 import type { JobSpec } from "../../model/job-spec.ts";
+import { LIMITS } from "../../model/limits.ts";
+import { diskTmpPath } from "../files/disk-tmp.ts";
 import { JobDirectory } from "../files/job-directory.ts";
 import { workDirectories } from "./artifact-directories.ts";
 
@@ -13,38 +16,59 @@ type Watched = {
   readonly hasFreeSpace: () => boolean;
   /** Called once, when this task has to release its disk space. */
   readonly onFull: () => void;
+  /** Called instead if its /tmp on disk is over the limit. */
+  readonly onTmpFull: () => void;
 };
 
 /**
- * A task's directories on the node's disk have no size limit, but that disk also holds the Raft
+ * The kernel does not limit a task's directories on the node's disk, which also holds the Raft
  * log. When it is low on space, the tasks that fill it are terminated. Returns a function that
  * stops watching.
  */
-export function watchDisk({ spec, directory, hasFreeSpace, onFull }: Watched): () => void {
+export function watchDisk({
+  spec,
+  directory,
+  hasFreeSpace,
+  onFull,
+  onTmpFull,
+}: Watched): () => void {
   const own = workDirectories(spec, directory);
   if (own.length === 0) return () => undefined;
+  const tmp = diskTmpPath(directory);
+  const isTmpFull = own.includes(tmp) ? createTmpCheck(tmp) : null;
   let isPolling = false;
   const check = async (): Promise<void> => {
-    if (isPolling || hasFreeSpace()) return;
+    if (isPolling) return;
     isPolling = true;
-    if (await holdsMuch(own).catch(() => false)) {
-      clearInterval(timer);
-      onFull();
-    }
-    isPolling = false;
+    if (!hasFreeSpace() && (await holdsMore(own, HELD_BYTES_MAX).catch(() => false))) onFull();
+    else if (await isTmpFull?.().catch(() => false)) onTmpFull();
+    else isPolling = false;
   };
   const timer = setInterval(() => void check(), POLL_MILLIS);
   return () => clearInterval(timer);
 }
 
-async function holdsMuch(directories: readonly string[]): Promise<boolean> {
+/** Measuring visits every file, so it waits until the disk has lost a tenth of the limit. */
+function createTmpCheck(tmp: string): () => Promise<boolean> {
+  let mostFreeBytes = Number.POSITIVE_INFINITY;
+  return async () => {
+    const { bfree, bsize } = statfsSync(tmp);
+    mostFreeBytes = Math.max(mostFreeBytes, bfree * bsize);
+    if (mostFreeBytes - bfree * bsize < LIMITS.diskTmpBytes / 10) return false;
+    mostFreeBytes = bfree * bsize;
+    return await holdsMore([tmp], LIMITS.diskTmpBytes);
+  };
+}
+
+async function holdsMore(directories: readonly string[], bytesMax: number): Promise<boolean> {
   let bytes = 0;
   for (const parent of directories) {
     using directory = JobDirectory.open(parent);
     for await (const entry of directory.files()) {
-      if (entry.kind === "file") bytes += entry.stats.blocks * 512;
+      if (entry.kind === "file")
+        bytes += (entry.stats.blocks * 512) / Math.max(1, entry.stats.nlink);
       // Nesting must not be a way to hide data.
-      if (bytes > HELD_BYTES_MAX || entry.kind === "too-deep") return true;
+      if (bytes > bytesMax || entry.kind === "too-deep") return true;
     }
   }
   return false;

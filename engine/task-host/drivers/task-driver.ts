@@ -188,6 +188,8 @@ export interface TaskDriver {
    * Whether its tasks keep running when the host dies, so that the next host must look for them.
    */
   readonly outlivesHost: boolean;
+  /** A mount would fail or weaken the isolation, so a task that needs none gets none. */
+  readonly avoidsMounts?: boolean;
 
   /** Runs the probe job (`probe-job.ts`). Never throws: an unusable driver reports the cause. */
   probe(): Promise<DriverProbe>;

@@ -1,4 +1,5 @@
 import { realpathSync } from "node:fs";
+import { resolve } from "node:path";
 import { assert } from "../../lib/assert.ts";
 import { err, ok, orNull, type Result } from "../../lib/result.ts";
 import { startDirectory, WORK_DIRECTORY } from "../../model/artifact-paths.ts";
@@ -12,7 +13,7 @@ import {
 import { hereLabels, hereNeeds } from "../../model/here.ts";
 import type { JobSpec, Volume } from "../../model/job-spec.ts";
 import { RUNTIME_PATH } from "../../model/node/runtime-path.ts";
-import type { Owner, Permissions } from "../../model/permissions.ts";
+import { type Owner, type Permissions, USER_CACHE } from "../../model/permissions.ts";
 import { plainPath } from "../../model/plain-path.ts";
 import { privilegedPrincipal } from "../../model/restricted.ts";
 import { hasIdOutOfRange, USER_ID_MAX } from "../../model/users/user-ids.ts";
@@ -28,11 +29,12 @@ import {
 } from "../drivers/task-driver.ts";
 import { mountableExecutable } from "../executable.ts";
 import { withOwnGpus } from "../gpus/assigned-gpus.ts";
+import { makeDiskTmp } from "./disk-tmp.ts";
 import { hasLinkBelow } from "./job-directory.ts";
 import { sealedWithin } from "./sealed.ts";
 import type { GivenSecrets, SecretFiles } from "./secret-files.ts";
-import { unpackInputs } from "./unpack-inputs.ts";
-import { unpackUpload } from "./unpack-upload.ts";
+import type { Unpacking } from "./unpack-upload.ts";
+import { unpackWork } from "./unpack-work.ts";
 import { createUserVolume } from "./user-volume.ts";
 import { writeFiles } from "./write-files.ts";
 
@@ -47,7 +49,9 @@ export type PreparedSandbox = Pick<
 /** The upload and artifacts of a task, if they are outside the task's directory. */
 export type ExternalFiles = { readonly directory: string; readonly ownerId: number };
 
-export type Preparing = {
+export type Preparing = Pick<Unpacking, "cache" | "onUnpacked"> & {
+  /** Whether /tmp is on disk, unless a mount prevents that. */
+  readonly hasDiskTmp?: boolean;
   readonly request: TaskRequest;
   /** The task host's directory. */
   readonly hostDirectory: string;
@@ -104,7 +108,9 @@ async function prepare(preparing: Preparing): Promise<Result<PreparedSandbox, St
   if (!upload.ok) return upload;
   const secrets = preparing.secrets.give(request.attemptId, spec);
   if (!secrets.ok) return secrets;
-  const artifacts = makeArtifactDirectories(spec, directory);
+  const kept = makeArtifactDirectories(spec, directory);
+  const tmp = preparing.hasDiskTmp ? makeDiskTmp(directory, [...mounts.value, ...kept]) : [];
+  const artifacts = [...kept, ...tmp];
   const sources = { upload: upload.value, artifacts, volumes: mounts.value };
   const written = writeFiles(spec.files, { ...sources, directory, user: fileOwner });
   if (!written.ok) return err({ kind: "not-started", detail: `files: ${written.error}` });
@@ -248,7 +254,12 @@ function volumeSource(
       "create the directory on the node first",
     );
   }
-  const secret = sealedWithin(real, sealed);
+  // The cache lies in the cluster's directory, but a user's part of it holds nothing of nl's.
+  const isCacheOf = (root: string): boolean => isPerUser && path === resolve(root, USER_CACHE);
+  const secret = sealedWithin(
+    real,
+    sealed.filter((root) => !isCacheOf(root)),
+  );
   if (secret === null) return ok(real);
   const why = `${path} would expose ${secret} and let the job take over this machine or nl`;
   return rejected("volumes", why, "mount a directory that does not contain it");
@@ -284,8 +295,8 @@ async function uploadOf(
   const { upload: hash } = preparing.request.spec;
   if (hash === "") return ok([]);
   const { inputs } = preparing.request;
-  const unpacking = { ...preparing, hash, user };
-  const source = await (inputs ? unpackInputs(unpacking, inputs) : unpackUpload(unpacking));
+  const unpacking = { ...preparing, hash, user, isShared: Boolean(preparing.request.array) };
+  const source = await unpackWork(unpacking, inputs);
   if (!source.ok) {
     return err({ kind: "not-started", detail: `${inputs ? "" : "upload: "}${source.error}` });
   }

@@ -1,4 +1,4 @@
-import { closeSync, futimesSync, writeFileSync } from "node:fs";
+import { closeSync, futimesSync } from "node:fs";
 import { dirname } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { type PackedFile, packedFiles } from "../../blobs/formats/files-pack.ts";
@@ -7,8 +7,15 @@ import { err, type Result } from "../../lib/result.ts";
 import { type BlobId, blobHash } from "../../model/blobs/blob-id.ts";
 import type { StagedInputs, StagedPart } from "../../model/blobs/manifest.ts";
 import { blobPath } from "../../model/node/host-directories.ts";
+import type { Member } from "./cached-input.ts";
 import { type Creation, JobDirectory, JobPathError, pathError } from "./job-directory.ts";
-import { createWorkDirectory, type Unpacking, unpackUpload } from "./unpack-upload.ts";
+import {
+  createWorkDirectory,
+  type Unpacking,
+  unpackUpload,
+  watchWrites,
+  writeChunks,
+} from "./unpack-upload.ts";
 
 const CHUNK_BYTES = 1024 * 1024;
 
@@ -20,8 +27,8 @@ export async function unpackInputs(
   unpacking: Unpacking,
   inputs: BlobId,
 ): Promise<Result<string, string>> {
-  const open = (id: BlobId): PackReader => openFile(blobPath(dirname(unpacking.hostDirectory), id));
-  const { upload, parts } = (await open(inputs).index<StagedInputs>()).index;
+  const pathOf = (id: BlobId): string => blobPath(dirname(unpacking.hostDirectory), id);
+  const { upload, parts } = (await openFile(pathOf(inputs)).index<StagedInputs>()).index;
   const target =
     upload === null
       ? createWorkDirectory(unpacking)
@@ -29,7 +36,7 @@ export async function unpackInputs(
   if (!target.ok) return err(`upload: ${target.error}`);
   using directory = JobDirectory.open(target.value);
   for (const part of parts) {
-    const error = await unpackPart({ ...unpacking, directory, pack: open(part.files) }, part);
+    const error = await unpackPart({ ...unpacking, directory, packPath: pathOf(part.files) }, part);
     if (error !== null) return err(`inputs: ${error}: rename the file or the job`);
   }
   return target;
@@ -37,7 +44,7 @@ export async function unpackInputs(
 
 type Part = Omit<Unpacking, "directory"> & {
   readonly directory: JobDirectory;
-  readonly pack: PackReader;
+  readonly packPath: string;
 };
 
 /** Returns what is in the way, or null. */
@@ -45,12 +52,9 @@ async function unpackPart(
   part: Part,
   { directory: prefix, isOptional }: StagedPart,
 ): Promise<string | null> {
-  const files = (await packedFiles(part.pack)).map((file) => ({
-    ...file,
-    path: `${prefix}/${file.path.replace(/^\/+/, "")}`,
-  }));
   const unpacked: PackedFile[] = [];
-  for (const file of files) {
+  for await (const member of membersOf(part)) {
+    const file = { ...member, path: `${prefix}/${member.path.replace(/^\/+/, "")}` };
     try {
       await unpack(part, file);
       unpacked.push(file);
@@ -67,7 +71,39 @@ async function unpackPart(
   return null;
 }
 
-async function unpack({ directory, pack, user, hasFreeSpace, signal }: Part, file: PackedFile) {
+async function* membersOf(part: Part): AsyncGenerator<Member<PackedFile>> {
+  const { onUnpacked: _, ...silent } = part;
+  const [pack, onBytes] = [openFile(part.packPath), watchWrites(part)];
+  using cached = await part.cache?.open<PackedFile>({
+    id: part.packPath,
+    storedBytes: Bun.file(part.packPath).size,
+    isShared: part.isShared ?? false,
+    onWait: () => onBytes(0),
+    async decode(add) {
+      const onCached = watchWrites(silent);
+      for (const file of await packedFiles(pack)) {
+        const { sizeBytes, path, target = "" } = file;
+        const chunks = contentOf(pack, file, onCached);
+        await add(file, { sizeBytes, nameBytes: path.length + target.length, chunks });
+      }
+    },
+  });
+  if (cached) return yield* cached.input.members(onBytes);
+  for (const file of await packedFiles(pack)) {
+    yield { ...file, writeTo: (fd) => writeChunks(fd, contentOf(pack, file, onBytes)) };
+  }
+}
+
+async function* contentOf(pack: PackReader, file: PackedFile, onBytes: (bytes: number) => void) {
+  for await (const chunk of pack.chunks(file.position, file.sizeBytes, CHUNK_BYTES)) {
+    onBytes(chunk.length);
+    yield chunk;
+    // The lease and other tasks must not wait for all files.
+    await setImmediate();
+  }
+}
+
+async function unpack({ directory, user }: Part, file: Member<PackedFile>) {
   const creation: Creation = { owner: user, directoryMode: 0o755 };
   const { path, kind, target = "", executable, mode = executable ? 0o755 : 0o644 } = file;
   if (kind === "directory") return directory.makeDirectory(path, creation);
@@ -77,15 +113,7 @@ async function unpack({ directory, pack, user, hasFreeSpace, signal }: Part, fil
   if (kind === "link") return directory.createSymlink(path, creation, Buffer.from(target));
   const fd = directory.createFile(path, creation, mode);
   try {
-    for await (const chunk of pack.chunks(file.position, file.sizeBytes, CHUNK_BYTES)) {
-      signal.throwIfAborted();
-      const isLarge = file.sizeBytes > CHUNK_BYTES;
-      if (isLarge && !hasFreeSpace())
-        throw new Error("the disk of this node is too full for the inputs");
-      writeFileSync(fd, chunk);
-      // The lease and other tasks must not wait for all files.
-      await setImmediate();
-    }
+    await file.writeTo(fd);
     const modifiedSeconds = (file.modifiedAt ?? 0) / 1000;
     futimesSync(fd, modifiedSeconds, modifiedSeconds);
   } finally {

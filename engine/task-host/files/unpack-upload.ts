@@ -18,20 +18,30 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { isGzip, isZlibError } from "../../lib/tar-header.ts";
 import { UPLOADS_DIRECTORY } from "../../model/node/host-directories.ts";
 import { UNDATED_MILLIS } from "../../model/undated-files.ts";
+import type { Member } from "./cached-input.ts";
+import type { InputCache } from "./input-cache.ts";
 import { type Creation, type Ids, JobDirectory, JobPathError, pathError } from "./job-directory.ts";
 
 /** Relative to the task's directory. */
 export const UPLOAD_DIRECTORY = "upload";
 
-/** An upload has at most 1 GiB, but a compressed one can expand a thousandfold. */
+/** A compressed upload can expand a thousandfold. The larger of these limits applies. */
 const UNPACKED_BYTES_MAX = 4 * 1024 ** 3;
+const EXPANSION_MAX = 4;
 const MEMBERS_MAX = 1_000_000;
 /** The node's disk is checked whenever this much more has been unpacked. */
-const DISK_CHECK_BYTES = 64 * 1024 ** 2;
+const DISK_CHECK_BYTES = 1024 ** 2;
 const CHUNK_BYTES = 128 * 1024;
 const NAME_QUOTED_MAX = 200;
 
+type Header = Omit<TarMember, "content">;
+
 export type Unpacking = {
+  readonly cache?: InputCache;
+  /** Whether other attempts have the same inputs. */
+  readonly isShared?: boolean;
+  /** Called whenever the work advances, with the bytes that the task's directory has gained. */
+  readonly onUnpacked?: (bytes: number) => void;
   /** The task host's directory. */
   readonly hostDirectory: string;
   /** The task's directory. */
@@ -56,20 +66,81 @@ export async function unpackUpload(unpacking: Unpacking): Promise<Result<string,
   }
   const { value: target } = createWorkDirectory(unpacking);
   using directory = JobDirectory.open(target);
+  const nowSeconds = Date.now() / 1000;
+  const write = (member: Member<Header>): Promise<void> => {
+    const isUndated = member.modifiedSeconds * 1000 === UNDATED_MILLIS;
+    const modifiedSeconds = isUndated ? nowSeconds : member.modifiedSeconds;
+    return extract({ ...member, modifiedSeconds }, directory, {
+      owner: user,
+      directoryMode: 0o755,
+    });
+  };
+  using cached = await openCached(archive, unpacking);
+  const error = await (cached
+    ? visitAll(cached.input.members(watchWrites(unpacking)), write)
+    : readArchive(archive, unpacking, (member) =>
+        write({ ...member, writeTo: (fd) => writeChunks(fd, member.content()) }),
+      ));
+  return error === null ? ok(target) : err(`${error}: correct the archive and upload it again`);
+}
+
+/** The returned function reports progress. It throws if the task is stopped or the disk is low. */
+export function watchWrites({ signal, hasFreeSpace, onUnpacked }: Omit<Unpacking, "directory">) {
+  let uncheckedBytes = 0;
+  return (bytes: number): void => {
+    signal.throwIfAborted();
+    onUnpacked?.(bytes);
+    uncheckedBytes += bytes;
+    if (uncheckedBytes < DISK_CHECK_BYTES) return;
+    uncheckedBytes = 0;
+    if (!hasFreeSpace())
+      throw new Error("the disk of this node is too full to unpack the job's files");
+  };
+}
+
+export async function writeChunks(fd: number, chunks: AsyncIterable<Buffer>): Promise<void> {
+  for await (const chunk of chunks) writeFileSync(fd, chunk);
+}
+
+function openCached(archive: string, unpacking: Unpacking) {
+  const { onUnpacked: _, ...silent } = unpacking;
+  return unpacking.cache?.open<Header>({
+    id: archive,
+    storedBytes: Bun.file(archive).size,
+    isShared: unpacking.isShared ?? false,
+    onWait: () => watchWrites(unpacking)(0),
+    async decode(add) {
+      const error = await readArchive(archive, silent, ({ content, ...header }) => {
+        const nameBytes = header.name.length + header.target.length;
+        return add(header, { sizeBytes: header.sizeBytes, nameBytes, chunks: content() });
+      });
+      if (error !== null) throw new Error(error);
+    },
+  });
+}
+
+/** Returns what is wrong with the archive, or null. Throws if this copy is damaged. */
+async function readArchive(
+  archive: string,
+  unpacking: Unpacking,
+  visit: (member: TarMember) => Promise<void>,
+): Promise<string | null> {
   const isCompressed = isGzip(await Bun.file(archive).slice(0, 3).bytes());
   // The agent has verified the copy, but the task may have waited long for a slot since.
   const hasher = new Bun.CryptoHasher("sha256");
   const stored = hashedChunks(archive, hasher);
   const chunks = archiveChunks(
     isCompressed ? gunzip(keptOpen(stored)) : keptOpen(stored),
+    Math.max(UNPACKED_BYTES_MAX, EXPANSION_MAX * Bun.file(archive).size),
     unpacking,
   );
   try {
-    const error = await extractAll(chunks, directory, { owner: user, directoryMode: 0o755 });
+    const error = await visitAll(readTar(chunks), visit);
     // Damage can look like an invalid archive, so the rest is hashed after an error too.
     for await (const _chunk of stored) unpacking.signal.throwIfAborted();
-    if (hasher.digest("hex") !== hash) throw new Error("the upload on this node is damaged");
-    return error === null ? ok(target) : err(`${error}: correct the archive and upload it again`);
+    if (hasher.digest("hex") !== unpacking.hash)
+      throw new Error("the upload on this node is damaged");
+    return error;
   } finally {
     await chunks.return(undefined);
     await stored.return(undefined);
@@ -102,19 +173,16 @@ const gunzip = (chunks: AsyncIterable<Buffer>): AsyncIterable<Buffer> =>
 
 async function* archiveChunks(
   tar: AsyncIterable<Buffer>,
-  { hasFreeSpace, signal }: Unpacking,
+  bytesMax: number,
+  unpacking: Unpacking,
 ): AsyncGenerator<Buffer> {
+  const onBytes = watchWrites(unpacking);
   let bytes = 0;
-  let checkedAt = 0;
   for await (const chunk of tar) {
-    signal.throwIfAborted();
     bytes += chunk.length;
-    if (bytes > UNPACKED_BYTES_MAX) throw new JobPathError("it expands to more than 4 GiB");
-    if (bytes - checkedAt > DISK_CHECK_BYTES) {
-      checkedAt = bytes;
-      if (!hasFreeSpace())
-        throw new Error("the disk of this node is too full to unpack the upload");
-    }
+    if (bytes > bytesMax)
+      throw new JobPathError("it expands to more than 4 GiB, and to more than four times its size");
+    onBytes(chunk.length);
     yield chunk;
     // Files are written synchronously, and the lease and other tasks must not wait for all of them.
     await setImmediate();
@@ -122,22 +190,18 @@ async function* archiveChunks(
 }
 
 /** Returns what is wrong with the archive, or null. */
-async function extractAll(
-  chunks: AsyncIterable<Buffer>,
-  directory: JobDirectory,
-  creation: Creation,
+async function visitAll<One extends Header>(
+  members: AsyncIterable<One>,
+  visit: (member: One) => Promise<void>,
 ): Promise<string | null> {
   let subject = "the archive";
   let count = 0;
-  const nowSeconds = Date.now() / 1000;
   try {
-    for await (const member of readTar(chunks)) {
+    for await (const member of members) {
       count += 1;
       if (count > MEMBERS_MAX) throw new JobPathError(`it has more than ${MEMBERS_MAX} entries`);
       subject = JSON.stringify(member.name.toString().slice(0, NAME_QUOTED_MAX));
-      const isUndated = member.modifiedSeconds * 1000 === UNDATED_MILLIS;
-      const modifiedSeconds = isUndated ? nowSeconds : member.modifiedSeconds;
-      await extract({ ...member, modifiedSeconds }, directory, creation);
+      await visit(member);
       subject = "the archive";
     }
     return null;
@@ -149,7 +213,7 @@ async function extractAll(
   }
 }
 
-async function extract(member: TarMember, directory: JobDirectory, creation: Creation) {
+async function extract(member: Member<Header>, directory: JobDirectory, creation: Creation) {
   const { kind, name, target, mode, modifiedSeconds } = member;
   switch (kind) {
     case "directory":
@@ -168,7 +232,7 @@ async function extract(member: TarMember, directory: JobDirectory, creation: Cre
   }
   const fd = directory.createFile(name, creation, mode);
   try {
-    for await (const chunk of member.content()) writeFileSync(fd, chunk);
+    await member.writeTo(fd);
     futimesSync(fd, modifiedSeconds, modifiedSeconds);
   } finally {
     closeSync(fd);

@@ -70,6 +70,18 @@ test.each<[string, Run, string]>([
   ["Too many open files in system", {}, ""],
   ["", { end: "timeout", exit: { hasHitPids: true } }, `still running; ${PIDS}`],
   ["Connection refused", { end: "timeout" }, ""],
+  [
+    "ERROR: Could not find a version of dbt (from versions: none)",
+    {},
+    expect.stringContaining("--network"),
+  ],
+  ["sh: 1: uv: not found", { exitCode: 127 }, expect.stringContaining("nl help python")],
+  [
+    "unable to open image `a.png': No such file or directory",
+    {},
+    expect.stringContaining("--upload"),
+  ],
+  ["cat: a.csv: No such file or directory", { upload: "a" }, expect.stringContaining(".gitignore")],
   ["no such table", {}, ""],
   [
     "unshare: unshare failed: Operation not permitted",
@@ -89,7 +101,7 @@ test.each<[string, Run, string]>([
   ["cat: /etc/shells: No such file or directory", {}, expect.stringContaining("--sandbox-etc")],
   ["java.nio.file.NoSuchFileException: /etc/shells", {}, expect.stringContaining("--sandbox-etc")],
   ["cat: /etc/nowhere: No such file or directory", {}, ""],
-  ["cat: data/etc/shells: No such file or directory", {}, ""],
+  ["cat: data/etc/shells: No such file or directory", {}, expect.stringContaining("--upload")],
   ["alice not found in /etc/passwd", {}, ""],
 ])("the hint for %p with %j", async (printed, run, hint) => {
   expect(await hintFor(printed, run)).toEqual(hint);

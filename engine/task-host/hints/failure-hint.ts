@@ -27,10 +27,12 @@ const NO_DESCRIPTOR = /Too many open files(?! in system)|EMFILE/i;
 const NO_SPACE = /No space left on device|ENOSPC/i;
 const READ_ONLY = /Read-only file system|EROFS/;
 const NO_NETWORK =
-  /Temporary failure in name resolution|Network is unreachable|Could not resolve host|bad address|Temporary failure resolving|EAI_AGAIN|ENETUNREACH|could not translate host name/i;
+  /Temporary failure in name resolution|Network is unreachable|Could not resolve host|bad address|Temporary failure resolving|EAI_AGAIN|ENETUNREACH|could not translate host name|Failed to establish a new connection: \[Errno -|\(from versions: none\)|dns error/i;
 const CONNECTION_FAILED =
   /Connection refused|ECONNREFUSED|Failed to connect to (?:localhost|127\.)/i;
 const NOT_FOUND = /not found|No ?such ?file|ENOENT|can(?:no|')t (?:open|find)|does not exist/i;
+const NO_UV = /\buvx?\W{0,2}(?: failed)?: (?:command |executable file )?(?:not found|No such file)/;
+const NO_FILE = /No such file or directory/;
 
 const LAST_BYTES = 4096;
 
@@ -52,10 +54,11 @@ export async function failureHint(ended: Ended): Promise<string> {
   if (ended.driver === "plain") return workHint(spec, lines);
   if (exit.hasFilledTmp) return limited("/tmp", tmpBytesOf(spec), "--tmp");
   return (
-    writeHint(spec, matching) ||
+    writeHint(ended, matching) ||
     networkHint(spec, matching) ||
     filterHint(outcome, lines) ||
-    (await missingFileHint(ended, matching(NOT_FOUND)))
+    (await missingFileHint(ended, matching(NOT_FOUND))) ||
+    absenceHint(ended, matching)
   );
 }
 
@@ -64,10 +67,25 @@ const workHint = (spec: JobSpec, lines: readonly string[]): string =>
     ? "a job without a sandbox has its files in its working directory, not in /work: use relative paths"
     : "";
 
-function writeHint(spec: JobSpec, matching: (sign: RegExp) => string[]): string {
+/** Quotes nothing, because users who may not read the output see it too. */
+function absenceHint({ spec, outcome }: Ended, matching: (sign: RegExp) => string[]): string {
+  if (matching(NO_UV).length > 0)
+    return "the sandbox has no uv: install it in the job or on the node (nl help python)";
+  // An absolute path does not name a file of the submitter's directory, and 127 means a program.
+  const isRelative = matching(NO_FILE).some((line) => !/[\s'"`‘]\/(?!work\/|tmp\/)/.test(line));
+  if (!isRelative || outcome.exitCode === 127 || spec.after.length + spec.volumes.length > 0)
+    return "";
+  return spec.upload === ""
+    ? "a sandbox does not see your files: if the job needs them, use --upload DIR or --here"
+    : "if the missing file is in your directory, check .gitignore: an upload leaves out ignored files";
+}
+
+function writeHint({ spec, sandbox }: Ended, matching: (sign: RegExp) => string[]): string {
   const readOnly =
     "a job can write only to /tmp and its volumes: use --tmp SIZE or --volume SOURCE:DIR";
-  return spaceHint(spec, matching(NO_SPACE)) || (matching(READ_ONLY).length > 0 ? readOnly : "");
+  const isTmpOnDisk = sandbox?.mounts.some(({ target }) => target === "/tmp");
+  const full = matching(NO_SPACE).filter((line) => !isTmpOnDisk || line.includes("/dev/shm"));
+  return spaceHint(spec, full) || (matching(READ_ONLY).length > 0 ? readOnly : "");
 }
 
 async function missingFileHint(

@@ -5,6 +5,7 @@ import { enforcedLimit } from "../../model/here.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
 import { parseAttemptId } from "../../model/ids.ts";
 import { STDOUT_RESULT } from "../../model/job-spec.ts";
+import { LIMITS } from "../../model/limits.ts";
 import { NOTHING_RAN } from "../../model/run-facts.ts";
 import type { TaskSignal } from "../../model/task-signals.ts";
 import { TRACE_VARIABLE, traceIdOf, traceParentOf } from "../../model/trace-ids.ts";
@@ -28,8 +29,9 @@ import {
   type TaskExit,
   type TaskLaunch,
 } from "../drivers/task-driver.ts";
+import { diskTmpPath, wantsDiskTmp } from "../files/disk-tmp.ts";
 import { JobDirectory } from "../files/job-directory.ts";
-import type { ExternalFiles, PreparedSandbox } from "../files/prepare-sandbox.ts";
+import type { ExternalFiles, PreparedSandbox, Preparing } from "../files/prepare-sandbox.ts";
 import { UPLOAD_DIRECTORY } from "../files/unpack-upload.ts";
 import { failureHint } from "../hints/failure-hint.ts";
 import type { SandboxView } from "../hints/link-hint.ts";
@@ -38,6 +40,7 @@ import { type InlineFiles, makeDurable } from "../output/durable-output.ts";
 import type { TaskOutput } from "../output/task-output.ts";
 import { type Began, beganNow } from "./journal.ts";
 import { withInterpreter } from "./script-command.ts";
+import { StartDeadline } from "./start-deadline.ts";
 import {
   type Ending,
   endingOf,
@@ -83,7 +86,9 @@ export type TaskWorld = {
   /** Prepares the task's sandbox in its directory. */
   readonly prepare: (
     request: TaskRequest,
-    task: { readonly directory: string; readonly hasSandbox: boolean },
+    task: Pick<Preparing, "directory" | "hasDiskTmp" | "onUnpacked"> & {
+      readonly hasSandbox: boolean;
+    },
     signal: AbortSignal,
   ) => Promise<Result<PreparedSandbox, StartFailure>>;
   /** Records the task's driver and start time. Returns false on a disk error. */
@@ -109,6 +114,11 @@ const SENDER_DISCONNECTED: Ending = {
 const DISK_FULL: Ending = {
   end: "output-limit",
   detail: "the node's disk is nearly full, and the job's /work or /tmp used much of it",
+};
+
+const TMP_FULL: Ending = {
+  end: "output-limit",
+  detail: `/tmp is limited to ${LIMITS.diskTmpBytes / 1024 ** 3}Gi: write larger files to /work or a volume`,
 };
 
 type Parts = {
@@ -161,10 +171,13 @@ export class Task {
   }
 
   async run(): Promise<void> {
-    const { startTimeoutMillis } = this.request.spec;
-    const cancelTimer = afterAwakeMillis(startTimeoutMillis, () => this.#giveUpStarting());
-    const started = await this.#start();
-    cancelTimer();
+    const deadline = new StartDeadline({
+      timeoutMillis: this.request.spec.startTimeoutMillis,
+      onTimeout: () => this.#giveUpStarting(),
+      onProgress: (detail) => this.#change({ detail }),
+    });
+    const started = await this.#start(deadline);
+    deadline.cancel();
     if (!started.ok) {
       if (started.error.kind === "aborted") await this.#pause(SHORTAGE_MILLIS);
       return this.#end(outcomeOfFailure(started.error, this.#ending));
@@ -235,7 +248,7 @@ export class Task {
       : null;
   }
 
-  async #start(): Promise<Result<RunningTask, StartFailure>> {
+  async #start(deadline: StartDeadline): Promise<Result<RunningTask, StartFailure>> {
     const chosen = await this.#world.ladder.choose(this.request, this.#abort.signal);
     if (!chosen.ok) return chosen;
     if (this.#ending !== null) return err({ kind: "aborted", detail: "" });
@@ -248,7 +261,14 @@ export class Task {
       onProgress: (detail) => this.#change({ detail }),
     };
     return startWith(driver, gate, async () => {
-      const task = { directory: this.#directory, hasSandbox: driver.name !== "plain" };
+      const mayMount =
+        driver.name !== "plain" && !(driver.avoidsMounts && this.request.spec.upload === "");
+      const task = {
+        directory: this.#directory,
+        hasSandbox: driver.name !== "plain",
+        hasDiskTmp: wantsDiskTmp(this.request) && mayMount,
+        onUnpacked: (bytes: number) => deadline.noteUnpacked(bytes),
+      };
       const sandbox = await this.#world.prepare(this.request, task, gate.signal);
       if (!sandbox.ok) return sandbox;
       const { variables, externalFiles, ...found } = sandbox.value;
@@ -329,6 +349,7 @@ export class Task {
       directory: this.#filesDirectory,
       hasFreeSpace: this.#world.hasFreeSpace,
       onFull: () => this.#stop(DISK_FULL, 0),
+      onTmpFull: () => this.#stop(TMP_FULL, 0),
     });
     const exit = await running.exited;
     cancelWatch();
@@ -420,8 +441,10 @@ export class Task {
     this.#world.onChange();
   }
 
-  /** The unpacked upload may be large, and is not needed once the artifacts are collected. */
-  async #removeUpload(): Promise<void> {
+  /** The upload and /tmp may be large, and are not needed once the artifacts are collected. */
+  async #removeFiles(): Promise<void> {
+    if (wantsDiskTmp(this.request))
+      await JobDirectory.remove(diskTmpPath(this.#directory)).catch(() => undefined);
     if (this.request.spec.upload === "" && this.#externalFiles === undefined) return;
     const path = this.#externalFiles?.directory ?? join(this.#directory, UPLOAD_DIRECTORY);
     // Anything that cannot be removed now is removed with the task, or by the next host.
@@ -447,7 +470,7 @@ export class Task {
     await this.#world.onEnd(status, saved.ok ? saved.value : undefined);
     this.#status = status;
     this.#world.onChange();
-    await this.#removeUpload();
+    await this.#removeFiles();
     this.#resolveEnded();
   }
 }

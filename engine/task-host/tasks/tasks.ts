@@ -25,6 +25,7 @@ import { afterMillis } from "../after-millis.ts";
 import type { DriverLadder } from "../drivers/driver-ladder.ts";
 import type { TaskDriver } from "../drivers/task-driver.ts";
 import { ExecSessions } from "../exec/exec-sessions.ts";
+import { InputCache } from "../files/input-cache.ts";
 import { JobDirectory } from "../files/job-directory.ts";
 import { preparePlain, sweepExternalFiles } from "../files/prepare-plain.ts";
 import { prepareSandbox } from "../files/prepare-sandbox.ts";
@@ -80,6 +81,7 @@ export class Tasks {
   readonly #listeners = new Set<(status: TaskStatus) => void>();
   readonly #leftovers = new Leftovers();
   readonly #secrets: SecretFiles;
+  readonly #inputCache: InputCache;
   readonly #lease: LeaseGuard;
   /** Accepted but not yet in the journal. They are not reported, as they may still be rejected. */
   readonly #unwritten = new Map<AttemptId, Promise<boolean>>();
@@ -96,6 +98,7 @@ export class Tasks {
   constructor(options: Options) {
     this.#options = options;
     this.#secrets = new SecretFiles(options.directory);
+    this.#inputCache = new InputCache(options.directory, options.outputRetention.hasFreeSpace);
     this.#lease = new LeaseGuard({
       file: options.leaseFile,
       // `taskSpec` sends `on_lost: fail` as `rerun`, so only `wait` tasks outlive the lease.
@@ -367,7 +370,7 @@ export class Tasks {
   }
 
   #prepare(...args: Parameters<TaskWorld["prepare"]>): ReturnType<TaskWorld["prepare"]> {
-    const [request, { directory, hasSandbox }, signal] = args;
+    const [request, { hasSandbox, ...task }, signal] = args;
     const { directory: hostDirectory } = this.#options;
     const permissions = readPermissions(hostDirectory);
     const secrets = this.#secrets;
@@ -375,8 +378,9 @@ export class Tasks {
     const sealed = sealedPaths(own, process.env);
     const { hasFreeSpace } = this.#options.outputRetention;
     return (hasSandbox ? prepareSandbox : preparePlain)({
+      ...task,
       request,
-      directory,
+      cache: this.#inputCache,
       permissions,
       sealed,
       hostDirectory,

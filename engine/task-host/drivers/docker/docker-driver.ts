@@ -231,6 +231,10 @@ export class DockerDriver implements TaskDriver {
     return this.#unseenFiles() || outcome.detail;
   }
 
+  get avoidsMounts(): boolean {
+    return this.#proof?.capabilities.hostsFile === null;
+  }
+
   /** Empty unless the daemon rejected the mount of the hosts file, which SELinux rules out anyway. */
   #unseenFiles(): string {
     const capabilities = this.#proof?.capabilities;
