@@ -23,6 +23,7 @@ const NODE_WORDS: Synonyms = {
 const WORDS: Synonyms = {
   aliases: { list: "ps", kill: "cancel", server: "agent" },
   guesses: {
+    backfill: "schedule backfill",
     jobs: "ps",
     ls: "ps",
     nodes: "node ls",

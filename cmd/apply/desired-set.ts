@@ -6,6 +6,7 @@ import type { CommandContext } from "../cli/world.ts";
 import { inputName, lineSuffix } from "../jobs/submit/locate-error.ts";
 import { clusterTemplates } from "../templates/typed-jobs.ts";
 import { Uploads } from "../uploads/uploads.ts";
+import { readEach } from "../validate/all-errors.ts";
 import { type NamedResource, type Section, subjectOf } from "./desired-resource.ts";
 import {
   type FileDocument,
@@ -34,7 +35,7 @@ export type DesiredFiles = DesiredSet & {
   readonly isSingleFile: boolean;
 };
 
-/** Reads all files of the command line. Throws the first error with its location. */
+/** Reads all files of the command line. Throws their errors with the locations. */
 export async function readDesiredFiles(context: CommandContext): Promise<DesiredFiles> {
   const { invocation, world } = context;
   const files = inputFiles(context);
@@ -50,8 +51,7 @@ export async function readDesiredFiles(context: CommandContext): Promise<Desired
     throw nlFailure("invalid_spec", `${files[0]?.file} and any other files are empty`, hint);
   }
   const find = templatesIn(sources, clusterTemplates(context));
-  const resources: NamedResource[] = [];
-  for (const source of sources) resources.push(...(await resourcesIn(source, find)));
+  const resources = (await readEach(sources, (source) => resourcesIn(source, find))).flat();
   const set = desiredSet(sources, resources, invocation.text("project"));
   const isOne = sources.length === 1 && !files.some(({ isInDirectory }) => isInDirectory);
   const directories = inputDirectories(context);

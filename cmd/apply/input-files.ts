@@ -51,11 +51,19 @@ function filesIn(directory: string): readonly string[] {
   const files = readdirSync(directory)
     .filter((name) => DOCUMENT_NAME.test(name))
     .map((name) => join(directory, name))
-    .filter((file) => !isDirectory(file));
+    .filter((file) => !isDirectory(file) && !isJsonSchema(file));
   if (files.length > 0) return files.sort();
   const hint = "subdirectories are not read: name each with -f";
   throw nlFailure("invalid_argument", `${directory} has no .yaml, .yml or .json file`, hint);
 }
+
+/** Editors want the output of `nl schema` next to the files that it describes. */
+const isJsonSchema = (file: string): boolean =>
+  file.endsWith(".json") &&
+  Bun.file(file).size < STREAM_BYTES_MAX &&
+  /^https?:\/\/json-schema\.org\//.test(
+    orNull(() => JSON.parse(readFileSync(file, "utf8")).$schema),
+  );
 
 const NESTED_FILES_MAX = 200;
 

@@ -18,6 +18,7 @@ import {
 import { checkParameters } from "../templates/check-parameters.ts";
 import { orLocate } from "../templates/typed-jobs.ts";
 import type { Uploads } from "../uploads/uploads.ts";
+import { readEach, withAllErrors } from "../validate/all-errors.ts";
 import type { NamedResource, Section } from "./desired-resource.ts";
 import type { FileDocument } from "./input-files.ts";
 import { schedules } from "./schedules.ts";
@@ -55,14 +56,18 @@ export function templatesIn(sources: readonly FileDocument[], others: FindTempla
   };
 }
 
-/** Reads every resource of a document. Throws the first error with its location. */
+/** Reads every resource of a document. Throws its errors with their locations. */
 export async function resourcesIn(
   source: FileDocument,
   find: FindTemplate,
 ): Promise<NamedResource[]> {
-  const resources: NamedResource[] = [];
-  for (const entry of entriesOf(source)) resources.push(await readEntry(entry, source, find));
-  return resources;
+  return await readEach(entriesOf(source), (entry) =>
+    withAllErrors(
+      entry.value,
+      (value) => readEntry({ ...entry, value }, source, find),
+      entry.keyPath.length,
+    ),
+  );
 }
 
 type Entry = {

@@ -4,10 +4,15 @@ import { type NlError, nlError } from "../../engine/model/error-code.ts";
 /** Carries an expected failure to `report`, which prints it and picks the exit code. */
 export class NlFailure extends Error {
   readonly error: NlError;
+  /** Further errors in the same input. */
+  readonly others: NlError[] = [];
+  /** The path of the invalid field in its document; otherwise empty. */
+  readonly path: readonly string[];
 
-  constructor(error: NlError) {
+  constructor(error: NlError, path: readonly string[] = []) {
     super(error.message);
     this.error = error;
+    this.path = path;
   }
 }
 

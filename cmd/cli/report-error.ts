@@ -44,7 +44,7 @@ export function report(error: unknown, world: World, reporting: Reporting): numb
     printBug(error, world);
     return exitsAsJob ? EXIT_NL_ERROR : EXIT_BUG;
   }
-  reportError(failure.error, world, format);
+  reportAll(failure, world, format);
   return exitsAsJob ? EXIT_NL_ERROR : ERROR_CODES[failure.error.code].exit;
 }
 
@@ -52,6 +52,14 @@ export function report(error: unknown, world: World, reporting: Reporting): numb
 export function reportError(error: NlError, world: World, format: string | null): void {
   printError(error, world, format);
 }
+
+function reportAll(failure: NlFailure, world: World, format: string | null): void {
+  reportError(failure.error, world, format);
+  // Programs parse one object.
+  for (const other of isJson(format) ? [] : failure.others) reportError(other, world, format);
+}
+
+const isJson = (format: string | null): boolean => format === "json" || format === "jsonl";
 
 type ErrorText = { readonly code: string; readonly message: string; readonly hint: string };
 
@@ -61,7 +69,7 @@ function printError(
   format: string | null,
 ): void {
   const hint = asTyped(rest.hint, world.env);
-  if (format === "json" || format === "jsonl") {
+  if (isJson(format)) {
     world.err(`${JSON.stringify({ error: { code, message, hint } })}\n`);
     return;
   }

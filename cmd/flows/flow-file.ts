@@ -1,6 +1,9 @@
+import { statSync } from "node:fs";
 import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import { JOB_PARTS } from "../../engine/documents/flows/each-job.ts";
 import type { RunDocument } from "../../engine/documents/flows/read-run.ts";
+import { orNull } from "../../engine/lib/result.ts";
+import { nlFailure } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { inputName } from "../jobs/submit/locate-error.ts";
@@ -9,6 +12,7 @@ import { checkParameters } from "../templates/check-parameters.ts";
 import { readParameters } from "../templates/type-flags.ts";
 import { clusterTemplates, orLocate } from "../templates/typed-jobs.ts";
 import { Uploads } from "../uploads/uploads.ts";
+import { withAllErrors } from "../validate/all-errors.ts";
 
 /** `uploads` must be sent before the steps are submitted. */
 export type FlowFile = RunDocument & Pick<Source, "uploads" | "whole">;
@@ -54,8 +58,11 @@ async function readSource(
 ): Promise<FlowFile> {
   const { readRun } = await import("../../engine/documents/flows/read-run.ts");
   const { value, written } = document;
-  const run = await readRun(value, { ...values, written, find: clusterTemplates(context) });
-  return { ...orLocate(run, document, { where }), uploads, whole };
+  const options = { ...values, written, find: clusterTemplates(context) };
+  const run = await withAllErrors(value, async (one) =>
+    orLocate(await readRun(one, options), document, { where }),
+  );
+  return { ...run, uploads, whole };
 }
 
 function templateSource(context: CommandContext): Source {
@@ -73,6 +80,10 @@ function templateSource(context: CommandContext): Source {
 async function fileSource(file: string, context: CommandContext, flow: string): Promise<Source> {
   const { hasSchedules, selectSchedule } = await import("../../engine/documents/flows/read-run.ts");
   const where = inputName(file);
+  if (orNull(() => statSync(file).isDirectory())) {
+    const hint = "name the flow's own file; to rerun with what nl apply has stored, use --current";
+    throw nlFailure("invalid_argument", `${where} is a directory`, hint);
+  }
   const read = await readDocumentFile(file, context.world);
   const schedule = context.invocation.text("schedule");
   if (!hasSchedules(read.value)) {

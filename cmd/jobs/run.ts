@@ -1,4 +1,4 @@
-import { command, switchFlag } from "../cli/command.ts";
+import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { TYPE_ARGS, TYPE_REPEAT } from "../templates/type-flags.ts";
 import { runJob } from "./submit/run-job.ts";
@@ -36,6 +36,10 @@ export const run = command({
   ],
   args: {
     ...SPEC_ARGS,
+    array: valueFlag(
+      "N",
+      "Submit an array of N elements; needs --detach (nl map streams the output)",
+    ),
     ...TYPE_ARGS,
     interactive: switchFlag("Forward standard input to the job", "i"),
     detach: switchFlag("Print the job id and return without waiting", "d"),

@@ -15,7 +15,12 @@ export const undrain = command({
     const answers = await Promise.all(ids.map((id) => client.undrainNode(id)));
     for (const [at, { ok }] of answers.entries())
       if (ok) world.err(`${ids[at]} accepts jobs again\n`);
-    for (const answer of answers) orFail(answer);
+    const hasChanged = answers.some(({ ok }) => ok);
+    for (const [at, answer] of answers.entries()) {
+      if (hasChanged && !answer.ok && answer.error.code === "wrong_state")
+        world.err(`${ids[at]} was not drained\n`);
+      else orFail(answer);
+    }
     return 0;
   }),
 });

@@ -121,6 +121,8 @@ function readLogOptions(invocation: Invocation, world: World): LogOptions {
   if (lines !== null && tailBytes !== null) {
     throw new UsageError("--lines and --tail cannot be used together", "--tail counts bytes");
   }
+  if (tailBytes !== null && world.errIsTerminal)
+    world.err(`nl: --tail counts bytes; for lines, use -n ${tailBytes}\n`);
   return {
     follow: invocation.isSet("follow"),
     attempt: invocation.integer("attempt", 1, 1_000_000),

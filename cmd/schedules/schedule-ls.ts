@@ -16,6 +16,11 @@ export const scheduleLs = command({
   run: usingClient(async (client, { invocation, world }) => {
     const { schedules } = orFail(await client.listSchedules());
     printRows(schedules, PRINTING, { invocation, world });
+    if (schedules.some(({ nextAt }) => nextAt > 0)) {
+      const status = await client.getStatus();
+      if (status.ok && status.value.pause)
+        world.err("nl: the cluster is paused, so no run starts until nl cluster resume\n");
+    }
     return 0;
   }),
 });

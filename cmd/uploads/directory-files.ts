@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { lstatSync, readdirSync, readlinkSync } from "node:fs";
-import { basename, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { describeSystemError } from "../cli/fs-failure.ts";
 import type { World } from "../cli/world.ts";
 import { isRepositoryRoot, type Repository, readRepository } from "./git-repository.ts";
@@ -13,6 +13,8 @@ export type Listing = {
   readonly names: readonly string[];
   /** Entries that an ignore rule or being `.git` excludes; a directory counts once. */
   readonly ignored: readonly string[];
+  /** Links whose relative target is outside the directory. */
+  readonly outwardLinks: readonly string[];
   /** What is left out for any other reason. */
   readonly omitted: readonly Omission[];
 };
@@ -95,6 +97,7 @@ class Walk {
   readonly #names: string[] = [];
   readonly #ignored: string[] = [];
   readonly #links = new Set<string>();
+  readonly #outwardLinks: string[] = [];
   readonly #omitted: Omission[] = [];
   readonly #top: string;
   readonly #env: World["env"];
@@ -110,6 +113,7 @@ class Walk {
     return {
       names: this.#names.filter((name) => !own.has(name)).sort(),
       ignored: this.#ignored,
+      outwardLinks: this.#outwardLinks,
       omitted: [...this.#omitted, ...[...own].sort().map((name) => ({ name, reason: OWN_DATA }))],
     };
   }
@@ -159,7 +163,10 @@ class Walk {
   }
 
   #link(path: string): void {
-    if (isUtf8(readlinkSync(path, "buffer"))) {
+    const target = readlinkSync(path, "buffer");
+    if (isUtf8(target)) {
+      if (join(dirname(this.#nameOf(path)), `${target}/`).startsWith("../"))
+        this.#outwardLinks.push(this.#nameOf(path));
       this.#names.push(this.#nameOf(path));
       this.#links.add(this.#nameOf(path));
     } else this.#omit(path, "the target is not UTF-8");

@@ -21,7 +21,11 @@ export type TarPart = {
 };
 
 export const changedFile = (path: string): NlFailure =>
-  nlFailure("invalid_argument", `${path} changed during the upload`, "try again");
+  nlFailure(
+    "invalid_argument",
+    `${path} changed during the upload`,
+    "try again, or list the file in .gitignore if the job does not need it",
+  );
 
 /** The entry of a file as it is now, with its own modification time. */
 export function tarEntry(directory: string, name: string): TarEntry {

@@ -17,6 +17,7 @@ import { inputName, locateError } from "../jobs/submit/locate-error.ts";
 import { batchFields, isBatchScript, parseSpec, readDocument } from "../jobs/submit/spec-file.ts";
 import { orLocate } from "../templates/typed-jobs.ts";
 import { Uploads } from "../uploads/uploads.ts";
+import { withAllErrors } from "./all-errors.ts";
 import { detectFileKind, type FileKind } from "./file-kind.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -83,12 +84,13 @@ const CHECKS: Readonly<Record<Exclude<FileKind, "node" | "apply">, Check>> = {
     });
     await parseSpec(value, written, (error) => locateError(document, [], { where, error }));
   },
-  flow: async (document, file) => {
-    const { value, written } = document;
-    const sample = await readSampleFlow(value, { written, find: builtInTemplates });
-    const checked = sample.ok ? ((await rejectDependencies(sample.value)) ?? sample) : sample;
-    orLocate(checked, document, { where: inputName(file) });
-  },
+  flow: (document, file) =>
+    withAllErrors(document.value, async (value) => {
+      const { written } = document;
+      const sample = await readSampleFlow(value, { written, find: builtInTemplates });
+      const checked = sample.ok ? ((await rejectDependencies(sample.value)) ?? sample) : sample;
+      orLocate(checked, document, { where: inputName(file) });
+    }),
   template: async (document, file) => {
     const read = await templates.read("", document.value, {
       written: document.written,

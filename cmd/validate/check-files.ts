@@ -6,6 +6,7 @@ import { type FileDocument, type InputFile, inputFiles } from "../apply/input-fi
 import { resourcesIn, templatesIn, templatesOf } from "../apply/read-resources.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import type { CommandContext } from "../cli/world.ts";
+import { readEach } from "./all-errors.ts";
 import { builtInTemplates, checkFile, withoutCluster } from "./check-file.ts";
 import type { FileKind } from "./file-kind.ts";
 
@@ -70,7 +71,7 @@ async function readOffline(
 
 async function resourcesOf({ sources }: Read, shared: FindTemplate): Promise<NamedResource[]> {
   const find = templatesIn(sources, shared);
-  const resources = (await Array.fromAsync(sources, (one) => resourcesIn(one, find))).flat();
+  const resources = (await readEach(sources, (one) => resourcesIn(one, find))).flat();
   desiredSet(sources, resources);
   return resources;
 }

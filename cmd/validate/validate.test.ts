@@ -88,3 +88,21 @@ test("does not search the lines of an items_file for placeholders", async () => 
   rmSync(directory, { recursive: true });
   expect(result).toMatchObject({ code: 0, err: "" });
 });
+
+test.each([
+  ["run: x\nmemory: 1Gi\nenv_file: a\ntimeout: soon", [2, 3, 4]],
+  ["jobs:\n  a: {run: x, imge: y}\n  b: {run: x, after: a, retries: many}", [2, 3]],
+  [
+    "schedules:\n  s:\n    cron: 61 * * * *\n    run: x\n    mem: 1\n  t: {every: x, run: y}",
+    [3, 5, 6],
+  ],
+  ["schedules:\n  s:\n    cron: 61 * * * *\n    timezone: UTC\n    run: x", [3]],
+  ["rnu: x\nname: a", [1]],
+])("reports every error of %j, and no consequence of one", async (text, lines) => {
+  const { err } = await validate(text);
+  const json = await validate(text, "-o", "json");
+
+  const found = [...err.matchAll(/^error: (?:.*?line (\d+))?/gm)].map(([, line]) => Number(line));
+  expect(found.sort(), err).toEqual(lines);
+  expect(JSON.parse(json.err).error.code).toBe("invalid_spec");
+});

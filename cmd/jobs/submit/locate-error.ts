@@ -12,7 +12,7 @@ export function locateError(
   const { field, message, suggestion } = error;
   const path = field === "" ? keyPath : [...keyPath, ...field.split(".")];
   const sentence = `${locationOf(document, path, where)}: ${message}`;
-  return new NlFailure(nlError("invalid_spec", sentence, suggestion));
+  return new NlFailure(nlError("invalid_spec", sentence, suggestion), path);
 }
 
 export const inputName = (file: string): string => (file === "-" ? "standard input" : file);

@@ -18,6 +18,7 @@ import { NlFailure } from "../../cli/nl-failure.ts";
 import type { CommandContext, World } from "../../cli/world.ts";
 import { withTypes } from "../../templates/typed-jobs.ts";
 import type { Uploads } from "../../uploads/uploads.ts";
+import { withAllErrors } from "../../validate/all-errors.ts";
 import { readBatchScript } from "./batch/batch-script.ts";
 import { hasDirectives } from "./batch/directives.ts";
 import { callerProxies, writtenVariables } from "./caller-proxies.ts";
@@ -154,9 +155,11 @@ export async function parseSpec(
   toFailure: SpecFields["toFailure"] = rejection,
 ): Promise<JobSpec> {
   const { parseJobSpec } = await import("../../../engine/documents/jobs/parse-job-spec.ts");
-  const spec = parseJobSpec(fields, written);
-  if (spec.ok) return spec.value;
-  throw toFailure(spec.error);
+  return withAllErrors(fields, (value) => {
+    const spec = parseJobSpec(value, written);
+    if (spec.ok) return spec.value;
+    throw toFailure(spec.error);
+  });
 }
 
 /** The text of a file, or of standard input with `-`. */

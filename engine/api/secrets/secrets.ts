@@ -73,7 +73,7 @@ export const removeSecret: Handler<"removeSecret"> = async (context, caller, { n
 const NO_NAME = nlError(
   "invalid_argument",
   "invalid secret name",
-  "use at most 63 characters from a-z 0-9 _ . -",
+  "use at most 63 characters from a-z 0-9 _ . -; a job chooses the variable: --secret db-password:PGPASSWORD",
 );
 
 /** Whether the caller may use, and also change, the secrets of all users. */

@@ -209,6 +209,11 @@ function unknownKey(path: readonly string[], key: string): SpecError {
     const hint = "use nl run -i, POST /v1/jobs?interactive, or stdin: TEXT";
     return specError(field, "cannot be set in a job file", hint);
   }
+  if (field === "env_file") {
+    const hint =
+      'list the variables under env or secrets, or start run with "set -a; . ./FILE" for an uploaded file';
+    return specError(field, "is not a field of a job spec", hint);
+  }
   const synonym = parent === "" && Object.hasOwn(SYNONYMS, key) ? SYNONYMS[key] : undefined;
   const suggestion = synonym ?? nearest(key, known);
   return specError(

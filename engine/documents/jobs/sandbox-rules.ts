@@ -142,7 +142,11 @@ function checkSecrets({ secrets, env }: JobSpec): SpecError | null {
   if (secrets.length > LIST_MAX) return tooMany("secrets", LIST_MAX);
   for (const { name, variable } of secrets) {
     if (!isSecretName(name)) {
-      return specError("secrets", `"${name}" is not a valid secret name`, "a-z 0-9 _ . -");
+      return specError(
+        "secrets",
+        `"${name}" is not a valid secret name`,
+        "use a-z 0-9 _ . -, and put the variable after a colon: db-password:PGPASSWORD",
+      );
     }
     if (variable === "") continue;
     if (!VARIABLE.test(variable)) {
