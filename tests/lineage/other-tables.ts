@@ -1,12 +1,14 @@
 import type { UnixMillis } from "../../engine/model/ids.ts";
 import type { LimitName } from "../../engine/model/limits.ts";
 import { CREDENTIAL } from "../../engine/state/access/credential.ts";
+import { TEAM } from "../../engine/state/access/team.ts";
 import { USER } from "../../engine/state/access/user.ts";
 import { FORMER_NODE } from "../../engine/state/cluster/former-node.ts";
 import { JOIN_TOKEN } from "../../engine/state/cluster/join-token.ts";
 import type { ClusterView } from "../../engine/state/cluster-state.ts";
 import type { CommandBody, Outcome } from "../../engine/state/command.ts";
 import { CLUSTER_EVENT } from "../../engine/state/events/cluster-event.ts";
+import { DEFAULT_RECEIVERS } from "../../engine/state/notifications/default-receivers.ts";
 import { FAILING_RECEIVER } from "../../engine/state/notifications/failing-receiver.ts";
 import { NOTIFICATION } from "../../engine/state/notifications/notification.ts";
 import { QUOTA } from "../../engine/state/quotas/quota.ts";
@@ -46,6 +48,15 @@ export const OTHER_TABLES = {
   jobs: { add: (cluster, i) => cluster.submit(i), keys: ({ jobs }) => [...jobs.keys()] },
   schedules: table(SCHEDULE, (name) => ({ ...putNightly(), name })),
   users: table(USER, (name) => ({ kind: "set-user", name, role: "viewer", disabled: null })),
+  teams: table(TEAM, (name) => ({ kind: "set-team", name, members: [] })),
+  defaultReceivers: {
+    add(cluster, i) {
+      const receivers = [{ to: "mailto:ops@example.com", format: "", secret: "", output: 5 }];
+      const command = { kind: "set-default-receivers", receivers, mayUseAll: false } as const;
+      return cluster.change(command, { principal: `user/x${i}` }).outcomes[0];
+    },
+    keys: keysOf(DEFAULT_RECEIVERS),
+  },
   credentials: table(CREDENTIAL, (credentialId) => ({
     kind: "add-credential",
     credentialId,
