@@ -16,8 +16,8 @@ const lab = new Lab();
 const cluster = await LocalCluster.allocate(lab, "dev");
 afterAll(() => lab.close());
 
-/** The runbook stops and removes nodes, so it has a cluster of its own. */
-const OTHERS = ["README.md", "runbook.md"];
+/** The runbook removes nodes and `git.md` sends email, so each has a cluster of its own. */
+const OTHERS = ["README.md", "runbook.md", "git.md"];
 /** The pages share a cluster, so their order must not depend on the file system. */
 const pages = readdirSync(MANUAL)
   .filter((name) => name.endsWith(".md") && !OTHERS.includes(name))

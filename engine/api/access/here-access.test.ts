@@ -48,6 +48,7 @@ test.each<[string, Partial<JobSpec>, boolean]>([
   ["alice", {}, true],
   ["alice", restricted(HERE), true],
   ["bob", {}, false],
+  ["team:alice", {}, false],
   ["root", {}, true],
   ["root", restricted(HERE), false],
   ["alice", { machine: "laptop" }, false],
