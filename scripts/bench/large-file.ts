@@ -73,7 +73,7 @@ export async function benchLargeFile(lab: Lab, { binary }: BenchOptions): Promis
 }
 
 const on = (node: string, script: string): readonly string[] => [
-  ...["--require", `node=${node}`, "--timeout", "1h", "--cpus", "2"],
+  ...["--require", `node=${node}`, "--timeout", "1h", "--cpu", "1"],
   ...["--", "sh", "-c", script],
 ];
 

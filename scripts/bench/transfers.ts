@@ -1,12 +1,15 @@
 import { rm } from "node:fs/promises";
+import { NodesService } from "../../proto/gen/nl/v1/nodes.ts";
 import { newShell, RANDOM } from "./data.ts";
 import { awaitHolders } from "./lab/await-holders.ts";
 import { DELAYED_HOST, delayPort } from "./lab/delay-port.ts";
 import type { Lab } from "./lab/lab.ts";
+import { need } from "./lab/running-cluster.ts";
 import { startSshd } from "./lab/start-sshd.ts";
 import { median, rate, ratio, table } from "./lab/statistics.ts";
 import { requireTargets, type TargetResult, targetTable } from "./lab/targets.ts";
 import { type Nl, startCluster } from "./lab/timed-row.ts";
+import { connectClient } from "./lab/up-cluster.ts";
 import { type BenchOptions, isSelected } from "./options.ts";
 
 /** Milliseconds by row. */
@@ -27,6 +30,7 @@ const SCP = `scp, ${MEGABYTES} MB`;
 const DELAYED_UPLOAD = `50 ms: upload with two copies, ${DELAYED_UPLOAD_MEGABYTES} MB`;
 const DELAYED_COPY = `50 ms: nl cp, ${DELAYED_MEGABYTES} MB`;
 const DELAYED_STEP = `50 ms: input from another node, ${DELAYED_MEGABYTES} MB`;
+const DELAYED_REPLICA = `50 ms: copy between servers, ${DELAYED_MEGABYTES} MB`;
 const DELAYED_SCP = `50 ms: scp, ${DELAYED_MEGABYTES} MB`;
 
 const NEW_DIRECTORY = `rm -rf in cache; mkdir in; ${RANDOM} >in/file; sync -f .`;
@@ -93,8 +97,24 @@ async function timeDelayed({ nl, scp }: Round): Promise<Times> {
     [DELAYED_COPY]: await timeDownload(shell, 'nl --addr $FIRST cp "$(cat job):file"'),
     [DELAYED_STEP]: await shell(`${step} | cmp - sum`),
     [DELAYED_SCP]: await timeDownload(shell, `${scp} "${DELAYED_HOST}:$PWD/file"`),
+    [DELAYED_REPLICA]: await timeReplica(nl, shell),
   };
 }
+
+/** A drain makes either build copy an artifact. The earlier one is in the cache of n2. */
+async function timeReplica(nl: Nl, shell: Shell): Promise<number> {
+  await shell('nl rm "$(cat job)"');
+  await withArtifact(nl, DELAYED_MEGABYTES);
+  const client = connectClient(nl.cluster);
+  need(await client.call(NodesService.drainNode, { nodeId: "n1", deadlineMillis: 0, message: "" }));
+  client.close();
+  const start = performance.now();
+  await awaitHolders(nl.cluster, await jobOf(nl), 2);
+  return performance.now() - start;
+}
+
+const jobOf = async ({ directory }: Nl): Promise<string> =>
+  (await Bun.file(`${directory}/data/job`).text()).trim();
 
 type Shell = Awaited<ReturnType<typeof newShell>>;
 
@@ -104,7 +124,7 @@ async function withArtifact(nl: Nl, megabytes: number): Promise<Shell> {
   await shell(`nl submit -q --wait --require node=n1 --artifact file \\
       -- sh -c "head -c $BYTES /dev/urandom >file; cksum <file" >job
     nl logs "$(cat job)" >sum`);
-  await awaitHolders(nl.cluster, (await Bun.file(`${nl.directory}/data/job`).text()).trim(), 1);
+  await awaitHolders(nl.cluster, await jobOf(nl), 1);
   return shell;
 }
 
@@ -140,7 +160,7 @@ function report(before: Times, after: Times): void {
   };
   const aims = [...compare(COPY, "scp", 1), ...compare(UPLOAD, "scp", 3)];
   if (aims.length > 0) console.log(`\nAims, which do not fail the run:\n${targetTable(aims)}`);
-  const delayed = [DELAYED_UPLOAD, DELAYED_COPY, DELAYED_STEP].flatMap((name) =>
+  const delayed = [DELAYED_UPLOAD, DELAYED_COPY, DELAYED_REPLICA, DELAYED_STEP].flatMap((name) =>
     compare(name, "baseline", 0.5),
   );
   requireTargets([...compare(MAP, "baseline", 0.6), ...delayed]);
