@@ -7,7 +7,7 @@ export type Interpreter = {
 };
 
 /** dash and ash are what sh is on Debian and Alpine. */
-const SHELL = /(?:^|\/)(?:ba|da|a)?sh$/;
+export const SHELL = /(?:^|\/)(?:ba|da|a)?sh$/;
 const ENV = /(?:^|\/)env$/;
 
 /** Null if the script does not start with `#!` and a program. */

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { until } from "../cluster/harness/until.ts";
 import { type DriverLab, firstOutput } from "./driver-lab.ts";
 
 const sh = (script: string): readonly string[] => ["sh", "-c", script];
@@ -6,11 +7,34 @@ const sh = (script: string): readonly string[] => ["sh", "-c", script];
 /** Runs in the background until the main process has exited and been reaped. */
 const AFTER_EXIT = "while kill -0 $$ 2>/dev/null; do sleep 0.01; done";
 
-/** What a process driver does with the processes that outlive the main one. */
+/** What a driver does with the processes that outlive the main one. */
 export function waitsForBackground(
   lab: DriverLab,
   traits: { readonly isAdoptable: boolean },
 ): void {
+  test("after TERM, a script's child can finish, also if it does not hold the output", async () => {
+    const child = `trap 'sleep 1; exit' TERM; echo up; exec >/dev/null 2>&1; while :; do sleep 0.1; done`;
+    const started = await lab.start(sh(`(${child}); echo next`), { killGraceMillis: 60_000 });
+    await firstOutput(started);
+
+    expect(await started.task.terminate()).toBe(true);
+
+    const { exit, stdout } = await lab.end(started);
+    expect([stdout, exit.signal, exit.killedProcesses ?? []]).toEqual(["up\n", "SIGTERM", []]);
+  });
+
+  test("after TERM, KILL ends a child that has outlived its script", async () => {
+    const child = `trap 'sleep 0.3; echo saving' TERM; echo up; while :; do sleep 0.1; done`;
+    const started = await lab.start(sh(`(${child}); echo next`), { killGraceMillis: 3_600_000 });
+    await firstOutput(started);
+    await started.task.terminate();
+    await until("the child saves", () => started.output.stdout.length > 1);
+
+    await started.task.kill();
+
+    expect((await lab.end(started)).stdout).toBe("up\nsaving\n");
+  });
+
   // A container ends with its main process.
   if (traits.isAdoptable) return;
 

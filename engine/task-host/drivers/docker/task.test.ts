@@ -22,7 +22,8 @@ test("a daemon that keeps running retains no promise of a finished container", a
       stats: () => Promise.reject(new Error("no statistics")),
     } as unknown as Dockerode.Container;
     const output = { ended: Promise.resolve(), isShort: false } as unknown as ContainerOutput;
-    const parts = { docker, container, output, launch: { mounts: [] }, outputAtLeast: false };
+    const launch = { mounts: [], spec: { command: [] } };
+    const parts = { docker, container, output, launch, outputAtLeast: false };
     return containerTask({ ...parts, life: () => watch.life(docker), wasDaemonDown: false }).exited;
   };
 

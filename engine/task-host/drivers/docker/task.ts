@@ -1,4 +1,5 @@
 import type Dockerode from "dockerode";
+import type { JobSpec } from "../../../model/job-spec.ts";
 import type { TaskSignal } from "../../../model/task-signals.ts";
 import { NOT_MEASURED } from "../../../model/usage/measured-use.ts";
 import { watchTmp } from "../../hints/watch-tmp.ts";
@@ -11,6 +12,7 @@ import { unlessAborted } from "../unless-aborted.ts";
 import { openInContainer } from "./exec.ts";
 import { errorText, httpStatus, isAlreadySo, isNotFound } from "./failure.ts";
 import type { ContainerOutput } from "./output.ts";
+import { signalInit, terminateContainer } from "./terminate.ts";
 import type { DaemonLife } from "./watch.ts";
 import { hasOomEvent, watchOomKills, watchPids } from "./watch-limits.ts";
 
@@ -23,7 +25,7 @@ const LATE_END_MILLIS = 10_000;
 type Parts = {
   readonly docker: Dockerode;
   readonly container: Dockerode.Container;
-  readonly launch: Pick<TaskLaunch, "mounts">;
+  readonly launch: Pick<TaskLaunch, "mounts"> & { readonly spec: Pick<JobSpec, "command"> };
   readonly life: () => DaemonLife;
   readonly output: ContainerOutput;
   readonly outputAtLeast: boolean;
@@ -62,10 +64,10 @@ export function containerTask(parts: Parts): RunningTask {
     exited: exited(),
     outputAtLeast,
     usage: () => meter.live(),
-    terminate: () => end(container, "SIGTERM"),
+    terminate: () => terminateContainer(container, parts.launch.spec.command),
     kill: () => {
       wasKilled = true;
-      return end(container, "SIGKILL");
+      return signalInit(container, "SIGKILL");
     },
     signal: (name) => signal(container, name),
     open: (program) => openInContainer(container, program),
@@ -153,16 +155,6 @@ const lost = (lostDetail: string): TaskExit => ({
 
 const VANISHED = lost("its container was removed by another program");
 const TAKEN_ALONG = lost("its container exited while the Docker daemon was stopped");
-
-async function end(container: Dockerode.Container, name: "SIGTERM" | "SIGKILL"): Promise<boolean> {
-  try {
-    await container.kill({ signal: name });
-    return true;
-  } catch (error) {
-    // Stopped or gone means that it had exited. Without a daemon, the pending wait decides.
-    return !isAlreadySo(error);
-  }
-}
 
 /** A container's init process forwards all signals except the two that cannot be caught. */
 async function signal(container: Dockerode.Container, name: TaskSignal): Promise<boolean> {

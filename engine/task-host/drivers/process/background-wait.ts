@@ -17,12 +17,13 @@ const PAUSE_MILLIS_MAX = 50;
  * pipe does (ADR-0051). The caller kills what remains.
  */
 export class BackgroundWait {
-  readonly #limitMillis: number;
+  readonly #graceMillis: number;
+  #isTerminated = false;
   #isCancelled = false;
   #isWaiting = false;
 
   constructor(graceMillis: number) {
-    this.#limitMillis = Math.min(graceMillis, WAIT_MILLIS_MAX);
+    this.#graceMillis = graceMillis;
   }
 
   /** Returns the names of the processes that are still running when the wait ends. */
@@ -30,17 +31,24 @@ export class BackgroundWait {
     // A scan misses a process whose parent forks and exits during it.
     const isEmpty = (): boolean => processes().length === 0 && processes().length === 0;
     let heldAt = performance.now();
-    const deadline = heldAt + this.#limitMillis;
+    const deadline = heldAt + Math.min(this.#graceMillis, WAIT_MILLIS_MAX);
+    const graceEnd = heldAt + this.#graceMillis;
     this.#isWaiting = true;
     for (let pause = 1; !this.#isCancelled; pause = Math.min(2 * pause, PAUSE_MILLIS_MAX)) {
       if (holdsOutput()) heldAt = performance.now();
       else if (isEmpty()) break;
-      const leftMillis = Math.min(deadline, heldAt + EXIT_MILLIS) - performance.now();
+      const end = this.#isTerminated ? graceEnd : Math.min(deadline, heldAt + EXIT_MILLIS);
+      const leftMillis = end - performance.now();
       if (leftMillis <= 0) break;
       await Bun.sleep(Math.min(pause, leftMillis));
     }
     this.#isWaiting = false;
     return processes().flatMap((pid) => processName(pid) ?? []);
+  }
+
+  /** A shell exits at once on TERM, but the programs that it started have the whole grace period. */
+  onTerminated(): void {
+    this.#isTerminated = true;
   }
 
   /** Ends the wait, or skips one that has not begun. Returns whether it was in progress. */

@@ -404,7 +404,8 @@ function runningTask(
     usage: meter.live,
     terminate: async () => {
       const wasRunning = !hasEnded() && tree.terminate();
-      if (!wasRunning) wait.cancel();
+      if (wasRunning) wait.onTerminated();
+      else wait.cancel();
       return wasRunning;
     },
     kill: async () => !wait.cancel() && !hasEnded() && tree.kill(),

@@ -37,6 +37,10 @@ export class ElementBackground {
     });
   }
 
+  onTerminated(): void {
+    this.#wait.onTerminated();
+  }
+
   /** Releases the element even before the starter's report, which backpressure can delay. */
   cancel(): void {
     this.#wait.cancel();

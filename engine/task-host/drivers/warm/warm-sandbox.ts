@@ -233,7 +233,8 @@ export class WarmSandbox {
       usage: meter.live,
       terminate: async () => {
         const wasRunning = spend() && tree.terminate();
-        if (!wasRunning && !hasEnded) background.cancel();
+        if (wasRunning) background.onTerminated();
+        else if (!hasEnded) background.cancel();
         return wasRunning;
       },
       kill: async () => {
