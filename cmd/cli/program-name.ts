@@ -1,7 +1,15 @@
 import { basename } from "node:path";
 import type { World } from "./world.ts";
 
-export const SLURM_COMMANDS = ["sbatch", "squeue", "sacct", "scancel", "srun", "sinfo"] as const;
+export const SLURM_COMMANDS = [
+  "sbatch",
+  "squeue",
+  "sacct",
+  "scancel",
+  "srun",
+  "sinfo",
+  "scontrol",
+] as const;
 export type SlurmCommand = (typeof SLURM_COMMANDS)[number];
 
 /** The words that the name of a link to nl stands for. */

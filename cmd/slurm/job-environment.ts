@@ -13,12 +13,10 @@ type Variables = Readonly<Record<string, string>>;
 
 export const PARTITION = "nl";
 
-/** Describes a request that the job does not meet, so that `srun` does not run a part of its tasks. */
-export const IGNORED_TASKS = "SBATCH_IGNORED_TASKS";
-
 /** For `srun`. Snakemake removes the variables of Slurm before it calls that. */
 export const GRANTED_CPUS = "NL_SLURM_CPUS";
 export const REQUESTED_CPUS = "NL_SLURM_REQUESTED_CPUS";
+export const REQUEST = "NL_SLURM_REQUEST";
 
 /** A job's variables are stored in the cluster and its backups, so these are passed only by name. */
 const CREDENTIAL_NAME =
@@ -33,6 +31,7 @@ const CONNECTION = ["NL_ADDR", "NL_CONTEXT", "NL_DATA_DIR", "NL_CA", "NL_CERT", 
 
 const ON_NODE: Variables = {
   SLURMD_NODENAME: `\${nl_host%%.*}`,
+  HOSTNAME: `\${nl_host%%.*}`,
   SLURM_JOB_USER: "$USER",
   SLURM_JOB_UID: "$(id -u)",
   SLURM_JOB_GID: "$(id -g)",

@@ -1,7 +1,9 @@
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
+import { IGNORED_TASKS } from "../jobs/submit/batch/batch-job.ts";
 import { parseCount } from "../jobs/submit/batch/batch-script.ts";
-import { GRANTED_CPUS, IGNORED_TASKS, REQUESTED_CPUS } from "./job-environment.ts";
+import { GRANTED_CPUS, REQUESTED_CPUS } from "./job-environment.ts";
+import { checkRepeated, REPEATED_OPTIONS } from "./repeated-options.ts";
 import { declareOptions, SlurmOptions, unsupported } from "./slurm-options.ts";
 
 export type StepPlan = {
@@ -9,6 +11,8 @@ export type StepPlan = {
   /** How many of the job's CPUs it waits for and holds; 0 if it overlaps other steps. */
   readonly heldCpus: number;
   readonly jobCpus: number;
+  /** How long the other tasks may run after the first has exited; null for no limit. */
+  readonly waitSeconds: number | null;
   /** The same for all of its tasks. */
   readonly variables: Readonly<Record<string, string>>;
 };
@@ -23,23 +27,25 @@ type Shape = {
   readonly requestedCpus: number;
 };
 
-/** Steps share the job's memory and are not bound to CPUs, so those options change nothing. */
+/** Steps share the job's memory and are not bound to hardware, so those options change nothing. */
 const OPTIONS = declareOptions(
   `exact exclusive kill-on-bad-exit:K label:l overcommit:O overlap quiet:Q unbuffered:u
 verbose:v`,
-  `chdir:D cpu-bind cpu_bind cpus-per-gpu cpus-per-task:c error:e export gpus:G job-name:J mem
-mem-per-cpu mpi nodes:N ntasks:n ntasks-per-node open-mode output:o`,
+  `chdir:D cpu-bind cpu_bind cpus-per-gpu cpus-per-task:c distribution:m error:e export gpu-bind
+hint job-name:J mem mem-bind mem-per-cpu mpi nodes:N ntasks:n ntasks-per-node open-mode output:o
+wait:W`,
 );
 
 export const readSrunOptions = (words: readonly string[]): SlurmOptions =>
-  new SlurmOptions(words, { options: OPTIONS, takesCommand: true });
+  new SlurmOptions(words, { options: [...OPTIONS, ...REPEATED_OPTIONS], takesCommand: true });
 
 /** Decides how `srun` runs in a job with these variables, or throws why it does not. */
 export function planStep(options: SlurmOptions, env: World["env"]): StepPlan {
   checkNodes(options, env);
-  checkValues(options, env);
+  checkValues(options);
   const shape = readShape(options, env);
   const { tasks, perTask, cpus, jobCpus, requestedCpus } = shape;
+  checkRepeated(options, env, tasks);
   const isOvercommitted = options.has("overcommit") || env["SLURM_OVERCOMMIT"] !== undefined;
   if (tasks > 1 && cpus > requestedCpus && !isOvercommitted) {
     const message = `${tasks} tasks need ${cpus} CPUs, but the job requested ${requestedCpus}`;
@@ -53,7 +59,9 @@ export function planStep(options: SlurmOptions, env: World["env"]): StepPlan {
     ...(countOf(options, "ntasks-per-node") === tasks && { SLURM_NTASKS_PER_NODE: `${tasks}` }),
     ...(isOvercommitted && { SLURM_OVERCOMMIT: "1" }),
   };
-  return { tasks, heldCpus: Math.min(heldCpus(options, env, shape), jobCpus), jobCpus, variables };
+  const waitSeconds = options.last("wait") === "0" ? null : countOf(options, "wait");
+  const held = Math.min(heldCpus(options, env, shape), jobCpus);
+  return { tasks, heldCpus: held, jobCpus, waitSeconds, variables };
 }
 
 function readShape(options: SlurmOptions, env: World["env"]): Shape {
@@ -82,20 +90,23 @@ function heldCpus(options: SlurmOptions, env: World["env"], shape: Shape): numbe
 
 function checkNodes(options: SlurmOptions, env: World["env"]): void {
   const nodes = options.last("nodes") ?? "1";
-  if (!/^1(?:-\d+)?$/.test(nodes)) throw unsupported(`--nodes=${nodes}`, ONE_NODE);
+  if (!/^1(?:-\d+)?$/.test(nodes) && nodes !== env["SLURM_JOB_NUM_NODES"]) {
+    throw unsupported(`--nodes=${nodes}`, ONE_NODE);
+  }
   // Any other step may expect its tasks to be spread over the nodes.
   if (env[IGNORED_TASKS] !== undefined && countOf(options, "ntasks") !== 1) {
-    throw unsupported(`srun in a job with ${env[IGNORED_TASKS]}`, ONE_NODE);
+    throw unsupported(
+      `srun in a job with ${env[IGNORED_TASKS]}`,
+      "submit it with sbatch --nodes=1 --ntasks=N, or use an array",
+    );
   }
 }
 
 /** Each of these options is supported only with the value that changes nothing. */
-function checkValues(options: SlurmOptions, env: World["env"]): void {
-  const gpus = env["CUDA_VISIBLE_DEVICES"]?.split(",").length ?? env["SLURM_GPUS"];
+function checkValues(options: SlurmOptions): void {
   const rules = [
     ["mpi", "none", "use mpirun"],
     ["export", "ALL", "use srun env NAME=VALUE COMMAND"],
-    ["gpus", `${gpus}`, "remove it: every task has all of the job's GPUs"],
   ] as const;
   for (const [name, supported, hint] of rules) {
     const value = options.last(name) ?? supported;
@@ -117,6 +128,8 @@ function stepVariables(tasks: number): StepPlan["variables"] {
   return {
     ...Object.fromEntries(counts.map((name) => [`SLURM_${name}`, `${tasks}`])),
     SLURM_GTIDS: Array.from({ length: tasks }, (_, rank) => rank).join(),
+    SLURM_NNODES: "1",
+    SLURM_JOB_NUM_NODES: "1",
     SLURM_STEP_NUM_NODES: "1",
     SLURM_STEP_NODELIST: "localhost",
   };

@@ -165,6 +165,16 @@ test.each([
   ["-N2 -n4", "srun -N $SLURM_JOB_NUM_NODES -n $SLURM_NTASKS solve", 1],
   ["-N2 -n4", 'srun --ntasks="${SLURM_NTASKS}" solve', 1],
   ["-N2 -n4", "srun -N1 -n2 solve", 1],
+  ["-N2", "srun -n $SLURM_NNODES solve", 1],
+  ["-N2", "srun -N $SLURM_NNODES -n1 solve", 0],
+  ["--gres=gpu:1", "srun --gres=gpu:1 --gpus-per-node=1 --gpus-per-task=1 -G1 train", 0],
+  ["-G2 -n2", "srun --gres=gpu:a100:2 --gpus-per-task=1 train", 0],
+  ["--gres=gpu:2", "srun --gres=gpu:1 train", 1],
+  ["-n1", "srun --gres=gpu:1 train", 1],
+  ["-t 60 -p gpu", "srun -t 1:00:00 -p gpu --jobid $SLURM_JOB_ID -w $head train", 0],
+  ["-t 60", "srun -t 5 train", 1],
+  ["-p gpu", "srun -p other train", 1],
+  ["-n1", "srun --jobid=77 train", 1],
   ["-N2 -n4", "srun -N1 -n1 solve", 0],
   ["-N1 -n4", "srun -N $SLURM_JOB_NUM_NODES -n $SLURM_NTASKS solve", 0],
 ])("with %s, `%s` has %d warnings that it will fail", async (line, body, count) => {
@@ -199,4 +209,33 @@ test("the hint for a large script names no option of nl submit", async () => {
       hint: expect.not.stringMatching(/--upload|--here/),
     },
   });
+});
+
+test.each(["--tasks-per-node=4", "--tasks 4", "--gpus=2 --ntasks-per-gpu=2"])(
+  "%s requests four tasks",
+  async (directive) => {
+    const { spec, warnings } = await read("", [directive], {}, "srun solve");
+
+    expect([spec.env["SLURM_NTASKS"], ...warnings]).toEqual(["4"]);
+  },
+);
+
+test.each(["--ntask=4", "--n-tasks=4", "--ntasks_per_node=4", "--node=2", "--ntasks-per-gpu=2"])(
+  "srun fails if %s was ignored",
+  async (directive) => {
+    const { warnings } = await read("", [directive], {}, "srun solve");
+
+    expect(warnings.at(-1)).toContain(`srun in a job with ${directive} is not supported`);
+  },
+);
+
+test("warns about each use of scontrol but show hostnames", async () => {
+  const { warnings } = await read(
+    "",
+    [],
+    {},
+    "a=$(scontrol show hostnames $b); scontrol requeue 7",
+  );
+
+  expect(warnings).toEqual([expect.stringContaining("scontrol requeue 7 is not supported")]);
 });

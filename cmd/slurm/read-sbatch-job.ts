@@ -20,11 +20,13 @@ import {
   GRANTED_CPUS,
   isSetLater,
   PARTITION,
+  REQUEST,
   REQUESTED_CPUS,
   withheldVariables,
 } from "./job-environment.ts";
+import { encodeRequest } from "./repeated-options.ts";
+import { scriptWarnings } from "./script-warnings.ts";
 import { SlurmOptions } from "./slurm-options.ts";
-import { srunWarnings } from "./srun-warnings.ts";
 import { readTaskRequest, type Size, taskOptionsIn } from "./task-request.ts";
 
 type Cluster = {
@@ -102,12 +104,16 @@ export async function readSbatchJob(
     gpus: granted.gpus === 0 ? "" : `${granted.gpus}`,
     env: { ...oneTask.env, ...request.variables },
   });
-  const reserved = { [GRANTED_CPUS]: `${granted.cpus}`, [REQUESTED_CPUS]: `${total.cpus}` };
+  const reserved = {
+    [GRANTED_CPUS]: `${granted.cpus}`,
+    [REQUESTED_CPUS]: `${total.cpus}`,
+    [REQUEST]: encodeRequest(all),
+  };
   const warnings = [
     ...left,
     ...request.warnings,
     ...reductionWarnings(total, granted),
-    ...srunWarnings(text, { ...spec.env, ...reserved }),
+    ...scriptWarnings(text, { ...spec.env, ...reserved }),
     ...variableWarnings(spec, all, world.env),
   ];
   const switches = new Set(SWITCHES.filter((option) => all.has(option)));
@@ -182,6 +188,7 @@ const neutralOptionsIn = (options: Options): readonly string[] =>
 
 function jobVariables(options: Options, own: World["env"]): Fields {
   return {
+    ENVIRONMENT: "BATCH",
     ...exportedVariables(options.get("export") ?? "ALL", own),
     SLURM_JOB_PARTITION: PARTITION,
     SLURM_SUBMIT_HOST: hostname(),

@@ -13,6 +13,7 @@ const COMMANDS: Readonly<Record<SlurmCommand, () => Promise<SlurmRun>>> = {
   squeue: async () => (await import("./squeue.ts")).squeue,
   sacct: async () => (await import("./sacct.ts")).sacct,
   scancel: async () => (await import("./scancel.ts")).scancel,
+  scontrol: async () => (await import("./scontrol.ts")).scontrol,
   sinfo: async () => (await import("./sinfo.ts")).sinfo,
   srun: async () => (await import("./srun.ts")).srun,
 };
@@ -28,6 +29,6 @@ export async function runSlurmCommand(
   }
   requireUtf8Arguments(words);
   const empty = new Invocation({ flags: new Map(), positionals: [], command: [] });
-  const invocation = name === "srun" ? empty : inContext(empty, world.env);
+  const invocation = name === "srun" || name === "scontrol" ? empty : inContext(empty, world.env);
   return (await COMMANDS[name]())(words, { invocation, world });
 }

@@ -16,6 +16,7 @@ export type StepTask = {
 type Running = {
   readonly command: readonly string[];
   readonly killsOnBadExit: boolean;
+  readonly waitSeconds: number | null;
   readonly world: Pick<World, "input" | "err">;
 };
 
@@ -27,7 +28,7 @@ const LINE_BYTES_MAX = 1024 * 1024;
 
 /** Returns the highest exit code. That of a task that a signal ended is 128 plus the signal. */
 export async function runTasks(tasks: readonly StepTask[], running: Running): Promise<number> {
-  const { command, killsOnBadExit, world } = running;
+  const { command, killsOnBadExit, waitSeconds, world } = running;
   const children: Child[] = [];
   const signalAll = (signal: NodeJS.Signals): void => {
     for (const { pid } of children) succeeds(() => process.kill(-pid, signal));
@@ -41,6 +42,7 @@ export async function runTasks(tasks: readonly StepTask[], running: Running): Pr
     const exited = child.exited.then((code) => {
       if (code !== 0) world.err(`srun: error: task ${rank} exited with code ${code}\n`);
       if (code !== 0 && killsOnBadExit) signalAll("SIGKILL");
+      if (waitSeconds !== null) setTimeout(signalAll, waitSeconds * 1000, "SIGKILL").unref();
       return code;
     });
     return (await Promise.all([exited, ...copies]))[0];

@@ -20,7 +20,7 @@ function link(directory: string, PATH: string): Promise<number> {
   return slurmLink.start(invocation, { env: { PATH }, out() {}, err() {} } as unknown as World);
 }
 
-test("creates the six links, also a second time with them on the PATH", async () => {
+test("creates the links, also a second time with them on the PATH", async () => {
   const directory = join(root, "new");
 
   expect([await link(directory, root), await link(directory, directory)]).toEqual([0, 0]);
@@ -28,6 +28,7 @@ test("creates the six links, also a second time with them on the PATH", async ()
     "sacct",
     "sbatch",
     "scancel",
+    "scontrol",
     "sinfo",
     "squeue",
     "srun",

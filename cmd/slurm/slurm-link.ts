@@ -7,7 +7,7 @@ import { SLURM_COMMANDS, shellWord } from "../cli/program-name.ts";
 
 export const slurmLink = command({
   name: "link",
-  summary: "Create sbatch, squeue, sacct, scancel, srun and sinfo as links to nl",
+  summary: "Create sbatch, squeue and other commands of Slurm as links to nl",
   operation: "local",
   examples: ["nl slurm link ~/.local/bin"],
   positionals: { name: "DIR", min: 1, max: 1 },
@@ -21,8 +21,10 @@ export const slurmLink = command({
       throw nlFailure("refused", `another sbatch is on the PATH: ${slurm}`, hint);
     }
     const all = SLURM_COMMANDS.map((name) => join(directory, name));
-    // Some users have written their own, and the other commands do not depend on it.
-    const links = all.filter((link) => basename(link) !== "sinfo" || !isAnotherProgram(link));
+    // Some users have written their own, and the other commands do not depend on them.
+    const links = all.filter(
+      (link) => !/\/(?:sinfo|scontrol)$/.test(link) || !isAnotherProgram(link),
+    );
     const taken = links.find(isAnotherProgram);
     if (taken !== undefined) {
       throw nlFailure(

@@ -47,7 +47,7 @@ export const srun: SlurmRun = async (words, { world }) => {
   });
   const command = ["/bin/sh", "-c", 'exec "$@"', "srun", ...options.operands];
   const killsOnBadExit = (options.last("kill-on-bad-exit") ?? "0") !== "0";
-  return runTasks(tasks, { command, killsOnBadExit, world });
+  return runTasks(tasks, { command, killsOnBadExit, waitSeconds: step.waitSeconds, world });
 };
 
 /** The script's exit code may hide a rejection, so it also becomes a note on the job. */

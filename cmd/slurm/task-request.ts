@@ -1,7 +1,6 @@
 import type { JobSpec } from "../../engine/model/job-spec.ts";
-import { taskVariables } from "../jobs/submit/batch/batch-job.ts";
+import { IGNORED_TASKS, taskVariables } from "../jobs/submit/batch/batch-job.ts";
 import { GPU_OPTIONS, parseCount } from "../jobs/submit/batch/batch-script.ts";
-import { IGNORED_TASKS } from "./job-environment.ts";
 
 /** The tasks that a job from `sbatch` requests on one node, and their resources. */
 
@@ -26,34 +25,40 @@ const countOf = (options: Options, name: string): number | null =>
 export const taskOptionsIn = (options: Options): readonly string[] => [
   "overcommit",
   ...COUNT_OPTIONS.filter((name) => countOf(options, name) !== null),
+  ...(tasksPerGpu(options) > 0 ? ["ntasks-per-gpu"] : []),
 ];
+
+const hasNodeGpus = (options: Options): boolean =>
+  [...GPU_OPTIONS, "gres"].some((name) => name !== "gpus-per-task" && options.has(name));
+
+const tasksPerGpu = (options: Options): number =>
+  hasNodeGpus(options) ? (countOf(options, "ntasks-per-gpu") ?? 0) : 0;
 
 /** `spec` has the resources of one task. */
 export function readTaskRequest(options: Options, spec: JobSpec): TaskRequest {
   const { resources, gpus } = spec;
   const { cpuMillis, memoryBytes } = resources;
   const oneTask = { cpus: cpuMillis / 1_000, memoryBytes, gpus: Number(gpus) };
-  const { nodes, tasks, perNode, nodeTasks } = readCounts(options);
+  const { nodes, tasks, perNode, nodeTasks } = readCounts(options, oneTask.gpus);
   const total = totalSize(options, oneTask, { tasks: nodeTasks, env: spec.env });
   const slots = nodes > 1 ? tasks : (perNode ?? tasks);
-  const invalid = ["ntasks", "nodes", "ntasks-per-node"].find(
-    (name) => options.has(name) && countOf(options, name) === null,
-  );
-  const ignored = nodes > 1 ? `${nodes} nodes` : invalid && `--${invalid}=${options.get(invalid)}`;
   const variables = {
     ...taskVariables(tasks, perNode),
     SLURM_CPUS_PER_TASK: `${oneTask.cpus}`,
     SLURM_TASKS_PER_NODE: `${slots ?? Math.floor(total.cpus / oneTask.cpus)}`,
     ...(options.has("overcommit") && { SLURM_OVERCOMMIT: "1" }),
-    ...(ignored && { [IGNORED_TASKS]: ignored }),
+    SLURM_NNODES: `${nodes}`,
+    SLURM_JOB_NUM_NODES: `${nodes}`,
+    ...(nodes > 1 && { [IGNORED_TASKS]: `${nodes} nodes` }),
   };
   const warning = `the job requests ${nodes} nodes, but runs on one, with that node's resources`;
   return { oneTask, total, variables, warnings: nodes > 1 ? [warning] : [] };
 }
 
-/** `tasks` counts those of all nodes, or a script that starts this many would run only a part. */
-function readCounts(options: Options) {
-  const [ntasks, perNode] = [countOf(options, "ntasks"), countOf(options, "ntasks-per-node")];
+/** `nodes` and `tasks` count the whole request, or a script that starts this many would run a part. */
+function readCounts(options: Options, gpus: number) {
+  const ntasks = countOf(options, "ntasks");
+  const perNode = countOf(options, "ntasks-per-node") ?? (tasksPerGpu(options) * gpus || null);
   const needed = ntasks !== null && perNode !== null ? Math.ceil(ntasks / perNode) : 1;
   const nodes = Math.max(needed, Math.min(countOf(options, "nodes") ?? 1, ntasks ?? Infinity));
   const nodeTasks = perNode ?? Math.ceil((ntasks ?? 1) / nodes);
@@ -66,10 +71,7 @@ function totalSize(
   one: Size,
   { tasks, env }: { readonly tasks: number; readonly env: JobSpec["env"] },
 ): Size {
-  const hasNodeGpus = [...GPU_OPTIONS, "gres"].some(
-    (name) => name !== "gpus-per-task" && options.has(name),
-  );
-  const gpuFactor = hasNodeGpus ? 1 : tasks;
+  const gpuFactor = hasNodeGpus(options) ? 1 : tasks;
   const cpuFactor = options.has("overcommit") ? 1 : tasks;
   const ofTasks =
     one.gpus > 0 && options.has("cpus-per-gpu") && !options.has("cpus-per-task")

@@ -15,6 +15,7 @@ type Side = "slurm" | "nl";
 
 /** Slurm's scripts mostly wait for its accounting. */
 const AT_ONCE: Readonly<Record<Side, number>> = { slurm: 16, nl: 4 };
+const OBSERVE = join(import.meta.dir, "../support/observe.sh");
 const SCRIPT_SECONDS_MAX = 120;
 
 const lab = new Lab();
@@ -80,7 +81,7 @@ function runAll(
     const run = async (): Promise<readonly string[]> => {
       await runs[at - AT_ONCE[side]];
       const child = Bun.spawn([...enter, ...shell], {
-        env: { ...env, SIDE: side, USER: "root", LANG: "C" },
+        env: { ...env, OBSERVE, SIDE: side, USER: "root", LANG: "C" },
         stderr: "ignore",
       });
       const lines = comparable(await child.stdout.text(), directory);

@@ -135,11 +135,19 @@ function mappingAt(value: unknown, [name, ...rest]: readonly string[]): Fields {
 /** Names the private directory of a batch script, where `srun` keeps its state. */
 export const SCRIPT_DIRECTORY = "NL_SLURM_DIR";
 
+/** As in Slurm, a given directory counts if it is usable. That of another job ends with that job. */
+const SET_TMPDIR = `case $TMPDIR in /tmp/nl-task-*) TMPDIR= ;; esac
+[ -n "$TMPDIR" ] && mkdir -p -m 700 -- "$TMPDIR" && [ -w "$TMPDIR" ] || {
+  [ -z "$TMPDIR" ] || printf 'nl: cannot write to %s, so TMPDIR is a private directory\\n' "$TMPDIR" >&2
+  export TMPDIR="$nl_directory/tmp"; mkdir -p -m 700 "$TMPDIR" || exit 126
+}`;
+
 /** A shell that saves the script from its variable, and runs it. */
 function scriptRunner(script: string): readonly string[] {
   const code = runScriptFile({
     directory: PRIVATE_DIRECTORY,
     print: `export ${SCRIPT_DIRECTORY}="$nl_directory"
+${SET_TMPDIR}
 printf %s "$SBATCH_SCRIPT" | base64 -d && unset SBATCH_SCRIPT`,
     interpreter: readInterpreter(script)?.words ?? ["sh"],
   });

@@ -17,6 +17,9 @@ job job.sh
 ## --ntasks-per-node
 script '-N 1' --ntasks-per-node=3 <<<./vars
 job job.sh
+## --tasks-per-node
+script --tasks-per-node=3 <<<'srun ./vars'
+job job.sh; job --tasks 2 --wrap 'srun --tasks-per-node=2 echo task'
 ## fewer tasks than --ntasks-per-node
 job -n2 --ntasks-per-node 3 --wrap ./vars
 ## -N1 alone
@@ -99,6 +102,37 @@ job --wrap 'env | grep -o "^SLURM[A-Z_]*" | sed s/^SLURM_//' | grep -v '|'
 #< TOPOLOGY_ADDR_PATTERN
 #< WORKING_CLUSTER
 #> CPUS_PER_TASK
+## all else that a script and its steps observe [Variables]
+echo 'sh "$OBSERVE" 2>/dev/null | grep -vE "^(SLURM|NL_)" | sed "/^TRACEPARENT/s/=.*//" | sort' >observe
+sh observe >shell
+job --wrap 'sh observe >script; srun sh observe >step'
+changes() { comm -3 "$1" "$2" | sed "s/^\t/$2 has /; t; s/^/$2 lacks /" | sed 's|/nl-task-[^/]*|/PRIVATE|'; }
+changes shell script; changes script step
+#< script has TMPDIR=/tmp
+#> script has TMPDIR=/tmp/PRIVATE/tmp
+#> script has PYTHONUNBUFFERED=1
+#> script has TRACEPARENT
+#> script has LOGNAME=root
+#> script lacks SHLVL=1
+#< step has SRUN_DEBUG=3
+## a missing TMPDIR [Temporary files]
+TMPDIR=$PWD/scratch job --wrap 'cd "$TMPDIR" && basename "$PWD"'
+#< scratch
+#> tmp
+## the caller's TMPDIR is kept if it is usable
+mkdir scratch
+TMPDIR=$PWD/scratch job --wrap 'cd "$TMPDIR" && pwd'
+TMPDIR=/proc/none job --wrap 'rm "$(mktemp)" && echo usable' | grep -x usable
+## a job within a job has a TMPDIR after the outer job has ended
+script <<'END'
+sbatch --parsable -o inner --wrap 'touch started; until [ -e go ]; do sleep 0.1; done; sleep 1
+  rm "$(mktemp -p "${TMPDIR:?}")" && echo usable' >inner.id 2>/dev/null
+until [ -e started ]; do sleep 0.1; done
+END
+job job.sh; touch go; finish "$(cat inner.id)"; show inner
+## scontrol show hostnames
+job --wrap 'scontrol show hostnames | wc -l; [ "$(scontrol show hostname $SLURM_NODELIST)" = $SLURM_NODELIST ]'
+scontrol show hostnames 'a[08-10,3],b,r[1-2]c[1-2]'
 ## the list of nodes [Variables]
 job --wrap 'echo $SLURM_JOB_NODELIST $SLURM_NODELIST'
 #< n1 n1
@@ -132,7 +166,8 @@ if [ "$SIDE" = nl ]; then finish "$id"; cat slurm-*; else squeue -h -j "$id" -o 
 #< PENDING
 #> 65 on 64
 ## several nodes [One node]
-submit -N2 --ntasks-per-node=1 --wrap 'srun touch ran || srun -n $SLURM_NTASKS touch ran'
+submit -N2 --ntasks-per-node=1 --wrap 'srun touch ran || srun -n $SLURM_NTASKS touch ran ||
+  srun -n $SLURM_NNODES touch ran || srun -N $SLURM_JOB_NUM_NODES -n $SLURM_JOB_NUM_NODES touch ran'
 if [ "$SIDE" = nl ]; then finish "$id"; fi
 squeue -h -t all -j "$id" -o %T; scancel "$id"; ls ran 2>/dev/null
 #< PENDING

@@ -82,6 +82,14 @@ END
 job job.sh
 ## the script's exit code decides, not that of a step
 job -n2 --wrap 'srun false; srun --bogus true 2>/dev/null; echo after'
+## srun repeats the job's request
+script '-n 2' --time=5 '-A root' <<'END'
+srun --time=5 -p nl --account=root --jobid=$SLURM_JOB_ID -w $SLURM_JOB_NODELIST echo a
+srun -t 00:05:00 --hint=nomultithread --distribution=block:block --wait=0 --gres=none echo b
+END
+job job.sh
+## srun --wait
+job -n2 --wrap 'srun --wait=1 sh -c "echo task; [ \$SLURM_PROCID = 0 ] || sleep 600"; echo ended'
 ## srun --chdir and --export=ALL
 mkdir sub
 job -n2 --wrap 'srun --chdir=sub --export=ALL pwd; srun -n1 -D sub --mpi=none pwd'

@@ -18,6 +18,9 @@ type Submission = { readonly jobId: string; readonly cluster?: ClusterDefaults |
 /** Slurm's name for the copy of the script that it runs. */
 export const SCRIPT_PATH = "/tmp/slurm_script";
 
+/** Describes a request that the job does not meet, so that `srun` does not run a part of its tasks. */
+export const IGNORED_TASKS = "SBATCH_IGNORED_TASKS";
+
 /** Sets the variables that are known only on the node. */
 const START = `${SLURM_ID_FUNCTION}
 export SLURM_JOB_ID="$(number "$NL_JOB_ID")" SLURM_SUBMIT_DIR="\${SLURM_SUBMIT_DIR:-$PWD}"
@@ -58,7 +61,8 @@ export function completeBatchJob(
   } else if (spec.artifacts.length === 0 && spec.volumes.length === 0 && spec.driver !== "plain") {
     world.err("the files that it writes are deleted; keep them with --artifact GLOB\n");
   }
-  return { ...withVariables(spec, world), artifacts: keepsAll ? ["**"] : spec.artifacts };
+  const whole = withVariables({ ...spec, env: { TMPDIR: "/tmp", ...spec.env } }, world);
+  return { ...whole, artifacts: keepsAll ? ["**"] : spec.artifacts };
 }
 
 /** `prefix` is a command that runs its arguments, and sees the job's variables first. */
@@ -125,6 +129,7 @@ export function missingVariables(spec: JobSpec, callerEnv: World["env"]): readon
       : new RegExp(`\\b${name}=(?![^\\s;]*\\$\\{?${name}\\b)`).test(code);
   const isSet = (name: string): boolean =>
     name in env ||
+    name === "TMPDIR" ||
     isAssigned(name) ||
     (START.includes(` ${name}=`) && (spec.array !== null || !name.includes("_ARRAY_")));
   // `${NAME:-…}` has a default.

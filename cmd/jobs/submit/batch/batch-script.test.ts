@@ -402,3 +402,13 @@ test.each([
   expect(output).toBe("ready\nsaved\n");
   expect(await child.exited).toBe(5);
 });
+
+test("with --here, TMPDIR is private, and emptying it leaves the script", async () => {
+  const { child } = await startHere("", 'stat -c %a "$TMPDIR" && rm -r "$TMPDIR"; head -n 1 "$0"');
+
+  expect(await child.stdout.text()).toBe("700\n#!/bin/sh\n");
+});
+
+test("in a sandbox, TMPDIR is its /tmp", async () => {
+  expect((await submit("#!/bin/sh\ntrue\n", {})).job.env["TMPDIR"]).toBe("/tmp");
+});

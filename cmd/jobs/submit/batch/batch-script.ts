@@ -3,7 +3,7 @@ import { nearest } from "../../../../engine/lib/nearest.ts";
 import { err, ok, type Result } from "../../../../engine/lib/result.ts";
 import { encodeLossless } from "../../../cli/input/decode-text.ts";
 import { parseArrayIndexes } from "../array-indexes.ts";
-import { batchCommand, SCRIPT_PATH, taskVariables } from "./batch-job.ts";
+import { batchCommand, IGNORED_TASKS, SCRIPT_PATH, taskVariables } from "./batch-job.ts";
 import { STREAM_VARIABLES } from "./batch-output.ts";
 import {
   type Directives,
@@ -44,6 +44,8 @@ const DECISIVE = [
 
 /** The words after these options are probably the rest of an unquoted value. */
 const FREE_TEXT = ["job-name", "comment"];
+
+const COUNT_OPTION = /^(?:n|num)?[-_]?(?:tasks?(?:[-_]per[-_](?:node|gpu)s?)?|nodes?)$/;
 
 const OTHER_DIRECTIVE = /^(#(?:PBS|BSUB|MSUB|OAR|PJM|COBALT|SLURM|flux:|\$))[ \t]+-/m;
 
@@ -88,6 +90,7 @@ export function readBatchScript(
     files: { [SCRIPT_PATH]: { ...content, executable: true } },
     env: {
       ...tasks,
+      ...ignoredTasks(options),
       ...memoryVariables,
       ...take("export", (value) => parseExport(value, notes)),
       ...(isHere && takeStreams(take)),
@@ -107,6 +110,14 @@ export function readBatchScript(
   const ignored = directiveWarnings(text, directives, hints);
   const left = [...notes, ...ignored, ...(lacksSrun ? [SRUN] : [])];
   return ok({ fields, directory, left });
+}
+
+/** Marks a job whose count of tasks or nodes was not applied, also because it is misspelled. */
+function ignoredTasks(left: Directives["options"]): Fields {
+  const ignored = [...left].find(
+    ([option, value]) => COUNT_OPTION.test(option) && !/^1(?:-\d+)?$/.test(value),
+  );
+  return ignored === undefined ? {} : { [IGNORED_TASKS]: asWritten(...ignored) };
 }
 
 /** A carriage return within a line is data, and so is any in a script with an appended archive. */
@@ -273,7 +284,7 @@ function parseMebibytes(text: string): number | null {
 }
 
 /** Minutes, `minutes:seconds`, `hours:minutes:seconds`, or `days-hours` and so on. */
-function parseSlurmDuration(text: string): string | null {
+export function parseSlurmDuration(text: string): string | null {
   const [, days, first = "", second = "0", third] =
     /^(?:(\d+)-)?(\d+)(?::(\d+))?(?::(\d+))?$/.exec(text) ?? [];
   const beginsWithHours = days !== undefined || third !== undefined;

@@ -122,6 +122,10 @@ export const splitExport = (text: string): readonly string[] =>
 
 /** As with getopt_long, an unambiguous prefix stands for the option. */
 export function expandOption(prefix: string, options: readonly Option[]): Option | undefined {
-  const matches = options.filter(({ name }) => name.startsWith(prefix));
+  // Slurm still accepts --tasks-per-node, the former name of --ntasks-per-node.
+  const isFormer = prefix.length > 1 && "tasks-per-node".startsWith(prefix);
+  const matches = options.filter(({ name }) =>
+    name.startsWith(isFormer ? "ntasks-per-node" : prefix),
+  );
   return matches.length === 1 ? matches[0] : matches.find(({ name }) => name === prefix);
 }

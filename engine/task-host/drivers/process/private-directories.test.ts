@@ -72,3 +72,9 @@ test("a host removes the directories of its crashed predecessor, and no others",
   expect(hosts.map((host) => existsSync(host.pathOf(ATTEMPT)))).toEqual([false, true, true]);
   for (const host of hosts) await host.remove(ATTEMPT);
 });
+
+test("the socket of Python's multiprocessing fits in the TMPDIR of any attempt", () => {
+  const path = new PrivateDirectories("k".repeat(13)).pathOf(`${"j".repeat(32)}.1` as AttemptId);
+
+  expect(`${path}/tmp/pymp-12345678/listener-12345678`.length).toBeLessThan(108);
+});

@@ -26,15 +26,18 @@ const REMOVE = 'rm -rf -- "$0" || { chmod -R u+rwX -- "$0"; rm -rf -- "$0"; }';
  */
 export class PrivateDirectories {
   readonly #secret = randomBytes(32);
+  /** Distinguishes this host from earlier ones with its key. */
+  readonly #instance = randomBytes(3).toString("hex");
   readonly #hostKey: string;
 
   constructor(hostKey: string) {
     this.#hostKey = hostKey;
   }
 
+  /** Short, because programs create sockets in `TMPDIR`, whose paths have at most 107 bytes. */
   pathOf(attemptId: AttemptId): string {
     const digest = createHmac("sha256", this.#secret).update(attemptId).digest("hex");
-    return join(PARENT, `${PREFIX}${attemptId}-${this.#hostKey}-${digest.slice(0, 16)}`);
+    return join(PARENT, `${PREFIX}${this.#instance}-${this.#hostKey}-${digest.slice(0, 16)}`);
   }
 
   /** Throws if the name exists. Without `owner`, it belongs to nl's own user. */
@@ -52,10 +55,9 @@ export class PrivateDirectories {
   async sweep(): Promise<void> {
     const pattern = new RegExp(`^${PREFIX}(.+)-${this.#hostKey}-[0-9a-f]+$`);
     for (const name of readdirSync(PARENT)) {
-      const [, attemptId] = pattern.exec(name) ?? [];
-      const path = join(PARENT, name);
-      if (attemptId === undefined || path === this.pathOf(attemptId as AttemptId)) continue;
-      await removeAsOwner(path);
+      const [, instance] = pattern.exec(name) ?? [];
+      if (instance === undefined || instance === this.#instance) continue;
+      await removeAsOwner(join(PARENT, name));
     }
   }
 }
