@@ -33,7 +33,7 @@ const LONG_CLUSTER_TESTS = [
   ...["recover", "recovered-by-mistake", "rolling-restart", "saved-snapshot", "snapshots"],
   ...["late-address", "nat", "node-status", "runbook", "slow-links"],
   ...["temporary-workers", "up-and-down", "upgrade", "upgrade-aged"],
-  ...["job-data", "limits", "monitoring", "replaced-binary"],
+  ...["job-data", "limits", "monitoring", "replaced-binary", "surroundings"],
 ].map((name) => `tests/cluster/${name}.test.ts`);
 
 const ONLY_LONG = [
