@@ -3,4 +3,4 @@
  * hash. A node replaces it with the time of unpacking, or a changed file would not look newer
  * than its last version. Stored uploads contain this value.
  */
-export const UNDATED_MILLIS = Date.UTC(1980, 1, 1);
+export const UNDATED_MILLIS = 318_211_200_000; // 1980-02-01T00:00Z

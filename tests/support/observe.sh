@@ -18,9 +18,10 @@ writable() { file=$(mktemp -p "$1" 2>/dev/null) && rm "$file" && echo yes || ech
 echo "writable directory=$(writable .)"
 echo "writable home=$(writable "$HOME")"
 echo "writable TMPDIR=$(writable "${TMPDIR:-/tmp}")"
-for path in /tmp /var/tmp /dev/shm; do
-  echo "$path=$(writable $path) $(stat -f -c '%b*%S' $path 2>/dev/null)"
-done
+space() { echo "$1=$(writable "$1") $(stat -f -c '%b*%S' "$1" 2>/dev/null)"; }
+echo "$(space /tmp) $([ -z "$(ls /tmp)" ] && echo empty || echo shared)"
+space /var/tmp
+space /dev/shm
 
 [ $# = 1 ] || exit 0
 trap 'echo SIGTERM=received; sleep "$1"; echo grace period=used; exit' TERM
