@@ -13,6 +13,27 @@ const BYPASSES = "A new input is unpacked for each attempt";
 const EVICTS = "The oldest is deleted";
 const EVICTS_FAIRLY = "The user with the most loses the oldest";
 
+/** What a task host keeps on its disk. None of it is in the replicated state. */
+export const DISK_ROWS = {
+  cachedInputs: { value: 64, counts: "Inputs in a node's unpack cache", atLimit: BYPASSES },
+  cachedInputFiles: { value: 100_000, counts: "Files in a node's unpack cache", atLimit: BYPASSES },
+  cachedInputBytes: {
+    value: 4 * 1024 ** 3,
+    counts: "Contents of a node's unpack cache",
+    atLimit: BYPASSES,
+  },
+  cachedInputMillis: {
+    value: 5 * 60_000,
+    counts: "An unused input in a node's unpack cache",
+    atLimit: "It is deleted",
+  },
+  diskTmpBytes: {
+    value: 10 * 1024 ** 3,
+    counts: "A job's `/tmp` on disk",
+    atLimit: "The job fails",
+  },
+} satisfies Record<string, LimitRow>;
+
 /**
  * Every bounded table and retention period of a cluster. A value that `apply` reads is part of its
  * feature level, so a released one never changes.
@@ -117,24 +138,7 @@ export const LIMIT_ROWS = {
     atLimit: "The oldest is skipped",
   },
 
-  // The disk of a node.
-  cachedInputs: { value: 64, counts: "Inputs in a node's unpack cache", atLimit: BYPASSES },
-  cachedInputFiles: { value: 100_000, counts: "Files in a node's unpack cache", atLimit: BYPASSES },
-  cachedInputBytes: {
-    value: 4 * 1024 ** 3,
-    counts: "Contents of a node's unpack cache",
-    atLimit: BYPASSES,
-  },
-  cachedInputMillis: {
-    value: 5 * 60_000,
-    counts: "An unused input in a node's unpack cache",
-    atLimit: "It is deleted",
-  },
-  diskTmpBytes: {
-    value: 10 * 1024 ** 3,
-    counts: "A job's `/tmp` on disk",
-    atLimit: "The job fails",
-  },
+  ...DISK_ROWS,
 
   // Retention periods.
   jobsKeptMillis: {

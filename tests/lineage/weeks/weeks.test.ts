@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { LIMITS } from "../../../engine/model/limits.ts";
+import { DISK_ROWS, LIMITS } from "../../../engine/model/limits.ts";
 import { CPU_BOUND_MILLIS } from "../../support/cpu-bound.ts";
 import { OTHER_TABLES } from "../other-tables.ts";
 import { runSequence } from "./sequence.ts";
@@ -12,7 +12,9 @@ test(
   "time, unrelated work and edits never change what happened, and every table is filled",
   async () => {
     const neverFull = new Set(
-      Object.keys(LIMITS).filter((name) => !name.endsWith("Millis") && !(name in OTHER_TABLES)),
+      Object.keys(LIMITS).filter(
+        (name) => !name.endsWith("Millis") && !(name in OTHER_TABLES || name in DISK_ROWS),
+      ),
     );
 
     const failed: number[] = [];
