@@ -25,7 +25,7 @@ import { until } from "./harness/until.ts";
 
 const HTTP_OFFSET = 10;
 const WORKER_OFFSET = 5;
-/** Above the default limit for second copies. */
+/** Above the servers' limit for second copies. */
 const LARGE_BYTES = 70_000_000;
 
 type Joining = {
@@ -41,7 +41,13 @@ const workers = new Map<string, Bun.Subprocess>();
 
 beforeAll(async () => {
   const network = isIsolated ? await Network.create(lab) : null;
-  cluster = await LocalCluster.serving(lab, "dev", isIsolated ? HUB_ADDRESS : undefined);
+  cluster = await LocalCluster.serving(
+    lab,
+    "dev",
+    isIsolated ? HUB_ADDRESS : undefined,
+    "--copy-limit",
+    "64Mi",
+  );
   client = cluster.client();
   const request = { lifetimeMillis: 0, uses: 2, role: "worker" } as const;
   const token = await until("a join token is issued", async () => {

@@ -59,11 +59,16 @@ export class LocalCluster {
   }
 
   /** Creates and starts three server-only nodes. */
-  static async serving(lab: Lab, name: string, host?: string): Promise<LocalCluster> {
+  static async serving(
+    lab: Lab,
+    name: string,
+    host?: string,
+    ...flags: readonly string[]
+  ): Promise<LocalCluster> {
     const how = { portBase: await freePorts(), program: currentProgram(), host };
     const cluster = new LocalCluster(lab, lab.path(name), how);
     await cluster.found();
-    for (const id of cluster.nodeIds) cluster.serve(id);
+    for (const id of cluster.nodeIds) cluster.serve(id, ...flags);
     await cluster.leader();
     return cluster;
   }
