@@ -1,16 +1,17 @@
 import { X509Certificate } from "node:crypto";
 import type { Client } from "../../../engine/client/client.ts";
 import { command, switchFlag, valueFlag } from "../../cli/command.ts";
-import type { Invocation } from "../../cli/invocation.ts";
 import { nlFailure, orFail } from "../../cli/nl-failure.ts";
-import { asTyped } from "../../cli/program-name.ts";
+import { asTyped, shellWord } from "../../cli/program-name.ts";
 import { UsageError } from "../../cli/usage-error.ts";
-import type { World } from "../../cli/world.ts";
+import type { CommandContext, World } from "../../cli/world.ts";
 import { credentialPaths, readPem } from "../../connection/connect.ts";
 import { withClient } from "../../connection/with-client.ts";
 import { dataRoot } from "../../data-root/data-root.ts";
 import { resolveNodeId } from "../../nodes/resolve-node-id.ts";
 import { type Printing, printRows } from "../../print/print.ts";
+import { saveOrigin, teamContextWith } from "../teams/team-context.ts";
+import { obtainTeamCertificate } from "../teams/team-use.ts";
 
 export const certsRotate = command({
   name: "rotate",
@@ -46,7 +47,7 @@ export const certsRotate = command({
         rows.push({ holder: `node/${nodeId}`, id: serial, expiresAt });
       }
       // Also rotate the caller's certificate with the CA, or they would be locked out first.
-      if (nodes.length === 0) rows.push(await rotateOwn(client, invocation, world));
+      if (nodes.length === 0) rows.push(...(await rotateSelected(client, { invocation, world })));
       printRows(rows, PRINTING, { invocation, world });
       return 0;
     });
@@ -85,10 +86,39 @@ async function rotateAuthority(
   return { holder: "authority", id: fingerprint, expiresAt };
 }
 
-/** Overwrites the credential files that were used for the request. */
-async function rotateOwn(client: Client, invocation: Invocation, world: World): Promise<Row> {
-  const root = dataRoot(invocation.text("data"), world.env);
-  const { ca, cert: certificate, key } = credentialPaths(invocation, world, root);
+/** A team's context also rotates the personal certificate, which would end with the old CA. */
+async function rotateSelected(client: Client, io: CommandContext): Promise<readonly Row[]> {
+  const { invocation, world } = io;
+  const selected = teamContextWith(pathsOf(io).cert, world.env);
+  if (selected === null) return [await rotateOwn(client, io, [])];
+  const { name, team, directory, origin } = selected;
+  const flags = Object.entries(origin.context);
+  const personal = { invocation: invocation.with(new Map(flags)), world };
+  const words = origin.name
+    ? ["--context", origin.name]
+    : flags.flatMap(([flag, value]) => [`--${flag}`, value]);
+  const own = await withClient(personal, (old) => rotateOwn(old, personal, words));
+  await withClient(personal, (renewed) => obtainTeamCertificate(renewed, team, directory));
+  saveOrigin(name, { ...origin, serial: own.id }, world.env);
+  const {
+    user,
+    shownId: id,
+    expiresAt,
+  } = orFail(await withClient(io, (asTeam) => asTeam.whoAmI()));
+  return [own, { holder: `user/${user}`, id, expiresAt }];
+}
+
+const pathsOf = ({ invocation, world }: CommandContext) =>
+  credentialPaths(invocation, world, dataRoot(invocation.text("data"), world.env));
+
+/** Overwrites the credential files that were used for the request. In a hint, `flags` select them. */
+async function rotateOwn(
+  client: Client,
+  io: CommandContext,
+  flags: readonly string[],
+): Promise<Row> {
+  const { invocation, world } = io;
+  const { ca, cert: certificate, key } = pathsOf(io);
   const before = new X509Certificate(await readPem(certificate)).serialNumber.toLowerCase();
   const { createKeyRequest } = await import(
     "../../../engine/security/certificates/certificates.ts"
@@ -107,7 +137,10 @@ async function rotateOwn(client: Client, invocation: Invocation, world: World): 
     throw nlFailure("refused", sentence, "free some disk space, then run the command again");
   }
   if (!invocation.isSet("authority")) {
-    const revoke = asTyped(`nl certs revoke ${before}`, world.env);
+    const revoke = asTyped(
+      ["nl certs revoke", before, ...flags.map(shellWord)].join(" "),
+      world.env,
+    );
     world.err(`the previous certificate remains valid until you run: ${revoke}\n`);
   }
   const { user } = orFail(await client.whoAmI());

@@ -1,4 +1,4 @@
-import { dirname, join, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { tryParseJson } from "../../../engine/lib/try-parse-json.ts";
 import { replaceFile } from "../../../engine/storage/small-files/replace-file.ts";
 import { tryReadFile } from "../../../engine/storage/small-files/try-read-file.ts";
@@ -49,6 +49,16 @@ export function readOrigin(name: string, env: Env): Origin | null {
   return read.context === undefined ? null : (read as Origin);
 }
 
+/** The team's context that has this certificate file, or null. */
+export function teamContextWith(cert: string, env: Env) {
+  const directory = dirname(resolve(cert));
+  const name = basename(directory);
+  const origin = readOrigin(name, env);
+  if (origin === null || directory !== resolve(directoryOf(name, env))) return null;
+  const team = origin.name === "" ? name : name.slice(`${origin.name}.`.length);
+  return { name, team, directory, origin };
+}
+
 /** The directory for the certificate of a team's context. Throws if another context has the name. */
 export function teamDirectory(name: string, env: Env): string {
   if (isTeamContext(name, env) || !Object.hasOwn(readContexts(env).contexts, name)) {
@@ -58,8 +68,12 @@ export function teamDirectory(name: string, env: Env): string {
   throw nlFailure("wrong_state", `the context ${name} exists, and is not that of a team`, hint);
 }
 
+export function saveOrigin(name: string, origin: Origin, env: Env): void {
+  replaceFile(originPath(name, env), `${JSON.stringify(origin, null, 2)}\n`);
+}
+
 export function saveTeamContext(name: string, origin: Origin, world: World): Promise<void> {
-  replaceFile(originPath(name, world.env), `${JSON.stringify(origin, null, 2)}\n`);
+  saveOrigin(name, origin, world.env);
   const context = { ...origin.context, ...certificateIn(directoryOf(name, world.env)) };
   return changeContexts(world, (known) => ({
     ...known,

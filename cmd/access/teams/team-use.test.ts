@@ -85,3 +85,16 @@ test.each(["team set web --members ann", "user disable bea", "user rm bea", "tea
     );
   },
 );
+
+test("a rotation in a team's context keeps both certificates valid under a new CA", async () => {
+  await nl("team use data");
+  value(await (await cluster.client()).rotateAuthority({ finish: false }));
+
+  const { err } = await nl("certs rotate");
+  const revoked = await nl(/run: nl (.*)/.exec(err)?.[1] ?? "");
+  const finished = await nl("--context prod certs rotate --authority --finish");
+
+  expect(finished.err).toContain("the old CA was removed");
+  expect(revoked.code).toBe(0);
+  expect(await whoami()).toMatchObject({ user: "team:data", person: "ann" });
+});

@@ -39,7 +39,7 @@ export const teamUse = command({
         const hint = "specify another directory: --out DIR";
         throw nlFailure("wrong_state", `${out} already contains a certificate`, hint);
       }
-      await obtain(client, team, out);
+      await obtainTeamCertificate(client, team, out);
       world.out(`${resolve(out)}\n`);
     });
     return 0;
@@ -64,7 +64,7 @@ async function select(
   const isValid =
     readOrigin(name, env)?.serial === serial &&
     (await withClient(saved, (asTeam) => asTeam.whoAmI()).catch(() => null))?.ok;
-  if (!isValid) await obtain(client, team, directory);
+  if (!isValid) await obtainTeamCertificate(client, team, directory);
   await saveTeamContext(name, { ...personal, serial }, world);
   const hiding = hidingVariable(env);
   const back = asTyped(`nl context use ${personal.name || "-"}`, env);
@@ -75,7 +75,11 @@ async function select(
   );
 }
 
-async function obtain(client: Client, team: string, directory: string): Promise<void> {
+export async function obtainTeamCertificate(
+  client: Client,
+  team: string,
+  directory: string,
+): Promise<void> {
   const { createKeyRequest } = await import(
     "../../../engine/security/certificates/certificates.ts"
   );
