@@ -108,5 +108,9 @@ export function printRepairHint(
 ): void {
   const words = `${schedule} --date ${date}`;
   const hint = `to read it: nl logs ${words} --state failed; to resume it: nl flow rerun ${words} --failed`;
-  world.err(`hint: ${asTyped(withVersions(hint, flow?.runChanges), world.env)}\n`);
+  const changes = flow?.runChanges;
+  const whole = changes
+    ? withVersions(hint, changes)
+    : `${hint} (after applying a fix, add --current)`;
+  world.err(`hint: ${asTyped(whole, world.env)}\n`);
 }

@@ -196,7 +196,9 @@ test("hints offer a fix that was applied, and a rerun in a replaced run says so"
   await nl(backfill);
   const replaced = await nl(`rerun ${step.stdout.trim()}`);
 
-  expect(unchanged.stderr).toEndWith(`nl flow rerun etl --date ${DAY} --failed\n`);
+  expect(unchanged.stderr).toEndWith(
+    `nl flow rerun etl --date ${DAY} --failed (after applying a fix, add --current)\n`,
+  );
   expect(hinted.stderr).toMatch(/--failed \(uses the earlier definition; .* add --current\)/);
   expect(step.stderr).toMatch(/another definition \(send\); .* --only send --current/);
   expect(repaired.code).toBe(0);
