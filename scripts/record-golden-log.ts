@@ -1,5 +1,10 @@
 import { existsSync } from "node:fs";
-import { FLOWS_LEVEL, LINEAGE_LEVEL, V1_LEVEL } from "../engine/model/feature-level.ts";
+import {
+  FLOWS_LEVEL,
+  LINEAGE_LEVEL,
+  TEAMS_LEVEL,
+  V1_LEVEL,
+} from "../engine/model/feature-level.ts";
 import type { CommandBody } from "../engine/state/command.ts";
 import { declarationOf } from "../engine/state/command-table.ts";
 import { encodeState } from "../engine/state/snapshot/state-walk.ts";
@@ -16,6 +21,7 @@ import { type Generator, JOB_GENERATORS } from "../tests/golden/logs/random-job-
 import { LEVEL_8_GENERATORS } from "../tests/golden/logs/random-level-8-commands.ts";
 import { PIPELINE_GENERATORS } from "../tests/golden/logs/random-pipeline-commands.ts";
 import { STORE_GENERATORS } from "../tests/golden/logs/random-store-commands.ts";
+import { TEAM_GENERATORS } from "../tests/golden/logs/random-team-commands.ts";
 import { V1_CLUSTER_GENERATORS } from "../tests/golden/logs/random-v1-cluster-commands.ts";
 import { V1_JOB_GENERATORS } from "../tests/golden/logs/random-v1-job-commands.ts";
 import { SimRandom } from "../tests/sim/world/sim-random.ts";
@@ -42,6 +48,7 @@ const generators = [
   { level: 1, rows: [JOB_GENERATORS, CLUSTER_GENERATORS, PIPELINE_GENERATORS, STORE_GENERATORS] },
   { level: V1_LEVEL, rows: [V1_JOB_GENERATORS, V1_CLUSTER_GENERATORS] },
   { level: LINEAGE_LEVEL, rows: [LEVEL_8_GENERATORS] },
+  { level: TEAMS_LEVEL, rows: [TEAM_GENERATORS] },
 ].map(({ level, rows }) => ({ level, weighted: rows.flat().flatMap(repeatByWeight) }));
 const cluster = new TestCluster({ nodes: 3, featureLevel: FLOWS_LEVEL });
 const { state } = cluster;

@@ -68,6 +68,7 @@ const CASES: Readonly<Record<number, readonly string[]>> = {
     ...fields("template", ["project"]),
     ...fields("resource", ["project"]),
   ],
+  9: ["rejection not-a-member", ...fields("credential", ["member"])],
 };
 
 /** What a golden log has exercised. A command counts only if it had an effect at the log's level. */
