@@ -9249,6 +9249,11 @@ components:
           type: string
         nodeId:
           type: string
+        status:
+          description: the HTTP or SMTP status of the receiver
+          type: integer
+          minimum: -9007199254740991
+          maximum: 9007199254740991
       required:
         - format
         - nodeId

@@ -29,19 +29,28 @@ export const notifyTest = command({
       format: invocation.text("format") ?? "",
       secret: invocation.text("secret") ?? "",
     };
-    const { format, nodeId } = orFail(await client.testNotification(request));
-    printRows([{ result: "delivered", format, node: nodeId }], PRINTING, { invocation, world });
+    const { format, nodeId, status = null } = orFail(await client.testNotification(request));
+    printRows([{ result: "delivered", format, node: nodeId, status }], PRINTING, {
+      invocation,
+      world,
+    });
     return 0;
   }),
 });
 
-type Row = { readonly result: string; readonly format: string; readonly node: string };
+type Row = {
+  readonly result: string;
+  readonly format: string;
+  readonly node: string;
+  readonly status: number | null;
+};
 
 const PRINTING: Printing<Row> = {
   columns: [
     { title: "RESULT", value: ({ result }) => result },
     { title: "FORMAT", value: ({ format }) => format },
     { title: "SENT BY", value: ({ node }) => node },
+    { title: "STATUS", value: ({ status }) => `${status ?? "-"}` },
   ],
   name: ({ result }) => result,
 };

@@ -67,11 +67,15 @@ export class NotificationSender implements Notifier {
     this.#options = options;
   }
 
-  send(message: Message, done: (error: DeliveryError | null) => void): void {
-    this.#send(message).then(done, (cause) => done(temporaryError(connectionProblem(cause))));
+  send(message: Message, done: (error: DeliveryError | null, status?: number) => void): void {
+    this.#send(message).then(
+      (result) => (typeof result === "number" ? done(null, result) : done(result)),
+      (cause) => done(temporaryError(connectionProblem(cause))),
+    );
   }
 
-  async #send(message: Message): Promise<DeliveryError | null> {
+  /** A success is the status of the receiver, or null for a command. */
+  async #send(message: Message): Promise<DeliveryError | number | null> {
     const settings = this.#options.settings();
     const to = await this.#resolve(message, settings);
     if (!to.ok) return temporaryError(to.error);
@@ -116,7 +120,7 @@ export class NotificationSender implements Notifier {
     return { ...message, jobs, dashboard, excerptByJob, changesByJob };
   }
 
-  async #post(report: Report, url: URL, timeoutMillis: number): Promise<DeliveryError | null> {
+  async #post(report: Report, url: URL, timeoutMillis: number): Promise<DeliveryError | number> {
     const body = bodyOf(report);
     const signature = await this.#sign(report, body);
     if (!signature.ok) return temporaryError(signature.error);
@@ -128,7 +132,7 @@ export class NotificationSender implements Notifier {
       signal: AbortSignal.timeout(timeoutMillis),
     });
     await response.body?.cancel();
-    if (response.ok) return null;
+    if (response.ok) return response.status;
     const error = statusError(response, this.#options.now());
     if (!isDiscord(report)) return error;
     return {

@@ -18,7 +18,7 @@ function send({ port }: { readonly port: number }, change: Change = {}) {
 test("line breaks in a job's name add no header or recipient, and output stays text", async () => {
   await using server = await startMailServer();
 
-  expect(await send(server, { line: "größe\r\nBcc: eve@example.org\r\n.\r\nfailed" })).toBeNull();
+  expect(await send(server, { line: "größe\r\nBcc: eve@example.org\r\n.\r\nfailed" })).toBe(250);
 
   const subject = "größe Bcc: eve@example.org . failed";
   const text = `${subject}\n\na <b> *c*\n.\nQUIT\n\nhttps://nl/jobs\n`;
@@ -64,7 +64,7 @@ test.each([
 test("smtps starts with TLS", async () => {
   await using server = await startMailServer({ secure: true });
 
-  expect(await send(server, { hasImplicitTls: true })).toBeNull();
+  expect(await send(server, { hasImplicitTls: true })).toBe(250);
 });
 
 test("a server that is silent or down is a temporary failure", async () => {

@@ -25,23 +25,23 @@ const REJECTED: Readonly<Record<string, string>> = {
   DATA: "the message",
 };
 
-/** Sends one plain-text message over a connection of its own. Null on success. */
+/** Sends one plain-text message over a connection of its own. Returns the status on success. */
 export async function sendMail(
   summary: Summary,
   { to, settings, timeoutMillis }: MailOptions,
-): Promise<DeliveryError | null> {
+): Promise<DeliveryError | number> {
   const { login, from } = settings;
   const password = login ? await readFile(login.passwordFile, "utf8").catch(() => null) : "";
   if (password === null) return temporaryError("cannot read notify-smtp-password-file");
   const message = await compose(summary, { from, to });
   const connection = createConnection(settings);
-  const { promise, resolve } = Promise.withResolvers<DeliveryError | null>();
+  const { promise, resolve } = Promise.withResolvers<DeliveryError | number>();
   const timer = setTimeout(resolve, timeoutMillis, temporaryError("the mail server timed out"));
   const onSuccess = (next: () => void) => (error?: SMTPError | null) =>
     error ? resolve(deliveryError(error)) : next();
   const onSent = onSuccess(() => {
     connection.quit();
-    resolve(null);
+    resolve(Number.parseInt(`${connection.lastServerResponse}`, 10));
   });
   const send = onSuccess(() => connection.send({ from, to }, message, onSent));
   const auth = login && { user: login.user, pass: password.replace(/\r?\n$/, "") };

@@ -67,7 +67,7 @@ export const temporaryError = (problem: string): DeliveryError => ({
   retryAfterMillis: 0,
 });
 
-/** Sends notifications outside the cluster. The result is null on success. */
+/** Sends notifications outside the cluster. A success has no error, and its HTTP or SMTP status. */
 export interface Notifier {
-  send(message: Message, done: (error: DeliveryError | null) => void): void;
+  send(message: Message, done: (error: DeliveryError | null, status?: number) => void): void;
 }

@@ -64,7 +64,7 @@ test(
     writeFileSync(lab.path("node.yaml"), settings);
     await nl("config reload");
 
-    expect(await nl(line)).toMatchObject({ code: 0 });
+    expect(await nl(line)).toMatchObject({ code: 0, stdout: expect.stringMatching(/ 200\n$/) });
     expect(chat.displayed.splice(0)).toEqual([
       "dev: this is a test notification from nl\nhttps://nl.example.com/",
     ]);
@@ -218,7 +218,7 @@ test(
     expect(wrong.stderr).toContain("rejected the user name or password with status 535");
     expect(wrong.stderr).not.toContain("private text");
     expect(foreign.stderr).toContain("does not allow email to badexample.com");
-    expect(right.stdout).toMatch(/delivered +email/);
+    expect(right.stdout).toMatch(/delivered +email +n\d +250/);
     expect(mail.received.splice(0)).toMatchObject([{ isEncrypted: true }]);
   },
   LIMIT_MILLIS,

@@ -32,7 +32,11 @@ export const NOTIFICATION_OPERATIONS: readonly Operation[] = [
     summary: "Send a test notification to an allowed receiver",
     body: target,
     request: ({ body }) => ({ ...body, format: body.format ?? "" }),
-    response: z.looseObject({ format: z.string(), nodeId: z.string() }),
+    response: z.looseObject({
+      format: z.string(),
+      nodeId: z.string(),
+      status: z.int().optional().describe("the HTTP or SMTP status of the receiver"),
+    }),
   }),
   idempotentWrite(NotificationsService.setNodeReceiver, setNodeReceiver, {
     roles: ADMINS,

@@ -27,9 +27,11 @@ export const testNotification: Handler<"testNotification"> = async (context, cal
     jobs: [],
     alerts: [],
   };
-  const error = await new Promise<DeliveryError | null>((done) => {
-    context.notifier.send(message, done);
-  });
+  const [error, status] = await new Promise<[DeliveryError | null, (number | undefined)?]>(
+    (done) => {
+      context.notifier.send(message, (...result) => done(result));
+    },
+  );
   if (error !== null) {
     const hint =
       format === "email"
@@ -44,7 +46,7 @@ export const testNotification: Handler<"testNotification"> = async (context, cal
   const id = receiverId(authorOf(caller.principal), target);
   const failing = view.records(FAILING_RECEIVER).get(id);
   if (failing !== undefined) await propose(context, caller, successfulDelivery(failing));
-  return ok({ format, nodeId: context.nodeId });
+  return ok({ format, nodeId: context.nodeId, status });
 };
 
 function commandHint(caller: Caller, { stderr = "" }: DeliveryError): string {

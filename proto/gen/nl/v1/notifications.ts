@@ -35,6 +35,8 @@ export interface TestNotificationResponse {
   format: string;
   /** The node that sent the message. */
   nodeId: string;
+  /** The HTTP or SMTP status of the receiver. Absent for a command. */
+  status?: number | undefined;
 }
 
 export interface SetNodeReceiverRequest {
@@ -173,7 +175,7 @@ export const TestNotificationRequest: MessageFns<TestNotificationRequest> = {
 };
 
 function createBaseTestNotificationResponse(): TestNotificationResponse {
-  return { format: "", nodeId: "" };
+  return { format: "", nodeId: "", status: undefined };
 }
 
 export const TestNotificationResponse: MessageFns<TestNotificationResponse> = {
@@ -183,6 +185,9 @@ export const TestNotificationResponse: MessageFns<TestNotificationResponse> = {
     }
     if (message.nodeId !== "") {
       writer.uint32(18).string(message.nodeId);
+    }
+    if (message.status !== undefined) {
+      writer.uint32(24).uint32(message.status);
     }
     return writer;
   },
@@ -216,6 +221,14 @@ export const TestNotificationResponse: MessageFns<TestNotificationResponse> = {
             message.nodeId = reader.string();
             continue;
           }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.status = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -235,6 +248,7 @@ export const TestNotificationResponse: MessageFns<TestNotificationResponse> = {
     const message = createBaseTestNotificationResponse();
     message.format = object.format ?? "";
     message.nodeId = object.nodeId ?? "";
+    message.status = object.status ?? undefined;
     return message;
   },
 };
