@@ -67,9 +67,7 @@ function compareEntry(world: World, ledger: Ledger, entry: ScheduleFiring): void
   if (ledger.owed.delete(instant))
     expect("a time runs or waits", ["started", "waiting"].includes(outcome), true);
   if (run === undefined) {
-    if (state === "unknown" && mayHaveBeenBackfilled(world, ledger, instant)) return;
-    expect("a time has started", outcome === "started", false);
-    if (outcome === "skipped") expect("a skipped time has a reason", entry.detail !== "", true);
+    if (!mayHaveBeenBackfilled(world, ledger, entry)) compareUnstarted(expect, entry);
     return;
   }
   if (run.mayBeUnknown && state === "unknown") return;
@@ -85,8 +83,19 @@ function compareEntry(world: World, ledger: Ledger, entry: ScheduleFiring): void
 }
 
 /** A cluster without records does not know which times the deleted runs of a backfill had. */
-const mayHaveBeenBackfilled = ({ recordsSince }: World, { runs }: Ledger, at: number): boolean =>
-  at <= recordsSince && runs.values().some((run) => run.cause === "backfill" && run.mayBeUnknown);
+const mayHaveBeenBackfilled = (
+  { recordsSince }: World,
+  { runs }: Ledger,
+  entry: ScheduleFiring,
+): boolean =>
+  entry.state === "unknown" &&
+  entry.instant <= recordsSince &&
+  runs.values().some((run) => run.cause === "backfill" && run.mayBeUnknown);
+
+function compareUnstarted(expect: Expect, { outcome, detail }: ScheduleFiring): void {
+  expect("a time has started", outcome === "started", false);
+  if (outcome === "skipped") expect("a skipped time has a reason", detail !== "", true);
+}
 
 function compareDetails(expect: Expect, entry: ScheduleFiring, run: SeenRun): void {
   const { steps } = run.definition;
