@@ -11,6 +11,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { Lab, TEST_MILLIS } from "../cluster/harness/lab.ts";
+import { MANUAL, runSteps, stepsIn } from "../cluster/harness/manual-page.ts";
 import { HUB_ADDRESS } from "../cluster/harness/network.ts";
 import { installBinary } from "../cluster/harness/program.ts";
 import { until } from "../cluster/harness/until.ts";
@@ -18,10 +19,14 @@ import { isMissing } from "../support/requirements.ts";
 import { SshFleet } from "./ssh-fleet.ts";
 import type { SshHost } from "./ssh-host.ts";
 
-/** Rolling changes under one map. NL_TEST_ROLLING=all injects every fault on every host. */
+/**
+ * Rolling changes while maps run. NL_TEST_ROLLING=all injects every fault on every host, and runs the
+ * runbook in every condition.
+ */
 
 setDefaultTimeout(TEST_MILLIS);
 
+const IS_ALL = process.env["NL_TEST_ROLLING"] === "all";
 const HOSTS = ["work", "two", "three"];
 const CONDITIONS = ["healthy", "paused", "degraded"];
 /** The replies of a host. A fault strikes instead of one. */
@@ -30,20 +35,35 @@ const FAULTS = ["disconnect", "INT", "KILL"];
 
 const MATRIX = CONDITIONS.flatMap((condition) =>
   (condition === "degraded" ? ["work"] : HOSTS).flatMap((host) =>
-    STEPS.flatMap((step) => FAULTS.map((fault) => [condition, host, step, fault] as const)),
+    STEPS.map((step) => [condition, host, step, FAULTS] as const),
   ),
 );
 const SAMPLE: typeof MATRIX = [
-  ["healthy", "work", "started", "KILL"],
-  ["paused", "three", "started", "disconnect"],
+  ["healthy", "work", "started", ["KILL"]],
+  ["paused", "three", "started", ["disconnect"]],
 ];
+
+const RECIPES = readFileSync(`${MANUAL}/runbook.md`, "utf8")
+  .replaceAll(/\bn2\b/g, "work")
+  .replaceAll(/\bn3\b/g, "three")
+  .split(/^## /m)
+  .slice(1);
+/** The recipes from this one on lose a server. */
+const LOSS = RECIPES.findIndex((recipe) => recipe.includes("$ nl node kill"));
+const NL = 'nl() { ./nl "$@"; }';
+/** Some recipes first run the job that they examine, for which the pause must end. */
+const PAUSED_NL = `nl() {
+  [ "$1" = run ] || { ./nl "$@"; return; }
+  ./nl cluster resume; code=0; ./nl "$@" || code=$?; ./nl cluster pause; return $code
+}`;
 
 describe.skipIf(isMissing("root", "ip", "nft", "ssh", "sshd"))("three servers and a worker", () => {
   let lab: Lab;
   let fleet: SshFleet;
-  let finishMap: ReturnType<SshFleet["startMap"]>;
+  let finishMaps: Awaited<ReturnType<SshFleet["startMaps"]>>;
   const hosts = new Map<string, SshHost>();
   let round = 0;
+  let current = "healthy";
 
   const path = (host: string, file: string): string => hosts.get(host)?.path(file) ?? "";
   const unitOf = (host: string) => hosts.get(host)?.read("units/nl.service");
@@ -55,20 +75,33 @@ describe.skipIf(isMissing("root", "ip", "nft", "ssh", "sshd"))("three servers an
       .slice(1)
       .map((row) => row.split(/ +/).slice(1).join(" "));
 
-  async function under(condition: string, work: () => Promise<void>): Promise<void> {
-    if (condition === "paused") await fleet.nl("cluster", "pause");
-    if (condition === "degraded") {
-      await fleet.nl("drain", "three");
-      hosts.get("three")?.run(`kill -KILL ${pidOf("three")}`);
-      writeFileSync(path("three", "authorized_keys"), "");
-    }
-    await work();
-    if (condition === "paused") await fleet.nl("cluster", "resume");
-    if (condition === "degraded") {
+  /** The drain keeps the items of the maps away from it. */
+  async function killThree(): Promise<void> {
+    await fleet.nl("drain", "three");
+    hosts.get("three")?.run(`kill -KILL ${pidOf("three")}`);
+  }
+
+  /** The condition lasts until a test needs another. */
+  async function enter(condition: string): Promise<void> {
+    if (condition === current) return;
+    if (current === "paused") await fleet.nl("cluster", "resume");
+    if (current === "degraded") {
       writeFileSync(path("three", "authorized_keys"), fleet.publicKey);
       await fleet.nl("cluster", "restart", "three");
       await fleet.nl("undrain", "three");
     }
+    current = condition;
+    if (condition === "paused") await fleet.nl("cluster", "pause");
+    if (condition === "degraded") {
+      await killThree();
+      writeFileSync(path("three", "authorized_keys"), "");
+    }
+  }
+
+  async function runRecipe(recipe: string): Promise<void> {
+    const nl = { command: current === "paused" ? PAUSED_NL : NL, expected: [] };
+    await runSteps([nl, ...stepsIn(recipe)], fleet.shell);
+    if (current === "paused" && recipe.includes("resume")) await fleet.nl("cluster", "pause");
   }
 
   /** Has the host hold back a reply once, and strikes then. Returns when the command has ended. */
@@ -109,6 +142,10 @@ describe.skipIf(isMissing("root", "ip", "nft", "ssh", "sshd"))("three servers an
     await installBinary(lab.path("nl"));
     fleet = await SshFleet.create(lab);
     for (const name of HOSTS) hosts.set(name, await fleet.startHost(name));
+    // Each login hashes the binary. With coreutils, that is half the cost of all faults.
+    for (const name of IS_ALL && existsSync("/usr/bin/openssl") ? HOSTS : []) {
+      writeFileSync(path(name, "bin/sha256sum"), "exec openssl sha256 -r\n", { mode: 0o755 });
+    }
     await fleet.nl("up", "--nodes", "1", "--driver", "process", "--listen", HUB_ADDRESS);
     const add = (name: string) =>
       fleet.nl(
@@ -120,7 +157,7 @@ describe.skipIf(isMissing("root", "ip", "nft", "ssh", "sshd"))("three servers an
         ...(name === "work" ? ["--no-campaign"] : ["--server"]),
       );
     await Promise.all(HOSTS.map(add));
-    finishMap = fleet.startMap();
+    finishMaps = await fleet.startMaps();
   });
 
   afterAll(() => lab.close());
@@ -151,10 +188,12 @@ describe.skipIf(isMissing("root", "ip", "nft", "ssh", "sshd"))("three servers an
     writeFileSync(path("work", "bin/uname"), "#!/bin/sh\necho Linux riscv64\n", { mode: 0o755 });
 
     const plan = await fleet.run("cluster", "upgrade", "--dry-run");
+    const without = await fleet.nl("cluster", "upgrade", "--skip", "work");
     rmSync(path("work", "bin/uname"));
 
     expect(results(plan).filter((row) => row.endsWith("skipped"))).toEqual(["work skipped"]);
     expect(plan.stderr).toContain("the host is Linux riscv64");
+    expect(results(without)).toContain("work skipped");
   });
 
   test("a host that must not be rebooted is skipped, so that it stops no restart", async () => {
@@ -169,27 +208,28 @@ describe.skipIf(isMissing("root", "ip", "nft", "ssh", "sshd"))("three servers an
     expect(plan.stderr).toContain("nothing would start the node after a reboot");
   });
 
-  test("a node that cannot run jobs gets its binary and settings back, also in a pause", () =>
-    under("paused", async () => {
-      await installBinary(lab.path("other"));
-      const servers = ["two", "three"].map(pidOf);
+  test("a node that cannot run jobs gets its binary and settings back, also in a pause", async () => {
+    await enter("paused");
+    await installBinary(lab.path("other"));
+    const servers = ["two", "three"].map(pidOf);
 
-      const { stderr } = await fleet.run(
-        "cluster",
-        "add",
-        "--binary=other",
-        "--driver=docker",
-        ...HOSTS,
-      );
+    const { stderr } = await fleet.run(
+      "cluster",
+      "add",
+      "--binary=other",
+      "--driver=docker",
+      ...HOSTS,
+    );
 
-      expect(stderr).toContain("work: cannot run a job: ");
-      expect(stderr.match(/copied/g)).toHaveLength(1);
-      expect(unitOf("work")).not.toContain("--driver");
-      expect(statSync(path("work", "lib/nl/nl")).size).toBe(statSync(lab.path("nl")).size);
-      expect(["two", "three"].map(pidOf)).toEqual(servers);
-    }));
+    expect(stderr).toContain("work: cannot run a job: ");
+    expect(stderr.match(/copied/g)).toHaveLength(1);
+    expect(unitOf("work")).not.toContain("--driver");
+    expect(statSync(path("work", "lib/nl/nl")).size).toBe(statSync(lab.path("nl")).size);
+    expect(["two", "three"].map(pidOf)).toEqual(servers);
+  });
 
   test("a binary that starts but cannot run jobs restarts no node", async () => {
+    await enter("healthy");
     // No process can start with a NUL character in its default PATH.
     const bytes = readFileSync(lab.path("nl"), "latin1").replaceAll(
       "/local/sbin:",
@@ -202,22 +242,26 @@ describe.skipIf(isMissing("root", "ip", "nft", "ssh", "sshd"))("three servers an
 
     expect(stderr).toContain("work: cannot prepare the host: the new binary cannot run a job");
     expect(stderr.match(/copied/g)).toHaveLength(1);
+    expect(stderr).toContain("--skip work");
     expect(HOSTS.map(pidOf)).toEqual(before);
   });
 
-  test.each(process.env["NL_TEST_ROLLING"] === "all" ? MATRIX : SAMPLE)(
-    "%s: %s is about to reply %p, then %s; repeating the command finishes",
-    (condition, host, step, fault) =>
-      under(condition, async () => {
-        const label = `round=${++round}`;
-        const words = ["cluster", "add", "--label", label, host];
+  test.each(IS_ALL ? MATRIX : SAMPLE)(
+    "%s: %s is about to reply %p, then %j; repeating the command finishes",
+    async (condition, host, step, faults) => {
+      await enter(condition);
+      const words = () => ["cluster", "add", "--label", `round=${round}`, host];
+      const hasChange = () => unitOf(host)?.includes(`round=${round}`);
 
-        expect(await inject(words, [host, step, fault])).not.toBe(0);
-        if (step !== "kept") await until("it is restored", () => !unitOf(host)?.includes(label));
-        await fleet.nl(...words);
+      for (const fault of faults) {
+        round += 1;
+        expect(await inject(words(), [host, step, fault])).not.toBe(0);
+        if (step !== "kept") await until("it is restored", () => !hasChange());
+      }
+      await fleet.nl(...words());
 
-        expect(unitOf(host)).toContain(label);
-      }),
+      expect(hasChange()).toBe(true);
+    },
   );
 
   test("an empty value removes a setting", async () => {
@@ -227,25 +271,50 @@ describe.skipIf(isMissing("root", "ip", "nft", "ssh", "sshd"))("three servers an
     expect(unitOf("work")).not.toMatch(/--label|campaign/);
   });
 
-  test("with one server down, the runbook's restart stops no other", () =>
-    under("degraded", async () => {
-      const restart = await fleet.run("cluster", "restart");
+  test("with one server down, the runbook's restart stops no other", async () => {
+    await enter("degraded");
 
-      expect(restart.code).toBe(1);
-      expect(results(restart).toSorted()).toEqual([
-        "n1 skipped",
-        "three skipped",
-        "two skipped",
-        "work restarted",
-      ]);
-      expect(restart.stderr).toContain("stopping two would lose the quorum");
-      expect(restart.stderr).toContain("three: cannot reach the node");
-    }));
+    const restart = await fleet.run("cluster", "restart");
 
-  test("each item of the map has run once", async () => {
-    const { code, stderr, lines, expected } = await finishMap();
+    expect(restart.code).toBe(1);
+    expect(results(restart).toSorted()).toEqual([
+      "n1 skipped",
+      "three skipped",
+      "two skipped",
+      "work restarted",
+    ]);
+    expect(restart.stderr).toContain("stopping two would lose the quorum");
+    expect(restart.stderr).toContain("three: cannot reach the node");
+  });
 
-    expect({ code, stderr }).toMatchObject({ code: 0 });
-    expect(lines).toEqual(expected);
+  test.each(IS_ALL ? CONDITIONS.toReversed() : [])("%s: the runbook works", async (condition) => {
+    await enter(condition);
+
+    for (const recipe of RECIPES.slice(0, LOSS)) {
+      const isRejected = condition === "degraded" && recipe.includes("$ nl cluster restart");
+      if (!isRejected) await runRecipe(recipe);
+    }
+  });
+
+  test.each(IS_ALL ? ["healthy", "paused"] : [])(
+    "%s: the runbook finds and replaces a dead server",
+    async (condition) => {
+      await enter(condition);
+      await killThree();
+      await until("it is missed", async () => (await fleet.run("status")).code === 1);
+
+      for (const recipe of RECIPES.slice(LOSS)) {
+        await runRecipe(recipe.replace("$ nl node kill three\n", ""));
+      }
+      const added = await fleet.nl("cluster", "add", "--server", "three");
+
+      expect(added.stderr).toContain("3 voters");
+    },
+  );
+
+  test("each item of every map has run once", async () => {
+    await enter("healthy");
+
+    expect(await finishMaps()).toEqual([]);
   });
 });

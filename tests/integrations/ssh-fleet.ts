@@ -1,11 +1,14 @@
 import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
+import { wasDeclined } from "../../engine/model/run-facts.ts";
 import type { Lab } from "../cluster/harness/lab.ts";
 import { Network } from "../cluster/harness/network.ts";
 import { type Outcome, runNl } from "../cluster/harness/run-nl.ts";
+import { until } from "../cluster/harness/until.ts";
 import { toolPath } from "../support/requirements.ts";
 import { createKey, SshHost } from "./ssh-host.ts";
 
-const ITEM_MILLIS = 1_000;
+const ITEMS = Array.from({ length: 16 }, (_, item) => `${item}`);
+const SCRIPT = 'sleep 3; echo "$0 $NL_ATTEMPT $NL_JOB_ID"';
 
 /** An operator's machine, which has nl in the lab's directory, and hosts that it reaches by name. */
 export class SshFleet {
@@ -30,6 +33,11 @@ export class SshFleet {
 
   static async create(lab: Lab): Promise<SshFleet> {
     return new SshFleet(lab, await Network.create(lab));
+  }
+
+  /** A shell on the operator's machine, in which nl is `./nl`. */
+  get shell() {
+    return { ...this.#options, sh: this.network.hub.command("sh") };
   }
 
   configure(lines: string): void {
@@ -58,19 +66,45 @@ export class SshFleet {
     return Bun.spawn(this.#command(...words), { ...this.#options, stdin: "pipe", stderr: "pipe" });
   }
 
-  /** Feeds a map until the returned function is called. Each item prints itself and its attempt. */
-  startMap() {
-    const map = this.spawn("map", "--", "sh", "-c", 'sleep 1.5; echo "$0 $NL_ATTEMPT"', "{}");
-    const ended = Promise.all([map.stdout.text(), map.stderr.text(), map.exited]);
-    let count = 0;
-    const feeder = setInterval(() => void map.stdin.write(`${count++}\n`), ITEM_MILLIS).unref();
-    return async () => {
-      clearInterval(feeder);
-      await map.stdin.end();
-      const [stdout, stderr, code] = await ended;
-      const expected = Array.from({ length: count }, (_, item) => `${item} 1`).sort();
-      return { code, stderr, expected, lines: stdout.trim().split("\n").sort() };
+  /** Runs one map after another, until the returned function is called. That reports what went wrong. */
+  async startMaps() {
+    const stop = new AbortController();
+    const finished = this.#runMaps(stop.signal);
+    await until("items run", async () =>
+      /^elements +[1-9]/m.test((await this.run("status")).stdout),
+    );
+    return () => {
+      stop.abort();
+      return finished;
     };
+  }
+
+  async #runMaps(stopped: AbortSignal): Promise<readonly unknown[]> {
+    const faults: unknown[] = [];
+    while (!stopped.aborted) {
+      const map = this.spawn("map", "--max-parallel=4", "--", "sh", "-c", SCRIPT, "{}");
+      // A map starts only at the end of its input.
+      map.stdin.write(ITEMS.join("\n"));
+      await map.stdin.end();
+      const [stdout, stderr] = await Promise.all([map.stdout.text(), map.stderr.text()]);
+      const rows = stdout
+        .trim()
+        .split("\n")
+        .map((line) => line.split(" "));
+      const isComplete = Bun.deepEquals(rows.map(([item]) => item).sort(), ITEMS.toSorted());
+      if ((await map.exited) !== 0 || !isComplete) return [...faults, { stdout, stderr }];
+      for (const [, attempt, id = ""] of rows) {
+        if (attempt !== "1") faults.push(...(await this.#earlierStarts(id)));
+      }
+    }
+    return faults;
+  }
+
+  /** A drained node declines the attempts that it has not started, which uses up their numbers. */
+  async #earlierStarts(jobId: string): Promise<readonly unknown[]> {
+    const { stdout } = await this.nl("inspect", jobId);
+    const attempts: Parameters<typeof wasDeclined>[0][] = JSON.parse(stdout).attempts;
+    return attempts.slice(0, -1).filter((attempt) => !wasDeclined(attempt));
   }
 
   #command(...words: readonly string[]): string[] {

@@ -11,8 +11,9 @@ type Env = Readonly<Record<string, string>>;
 type Step = { readonly command: string; readonly expected: readonly string[] };
 
 /** The commands of `console` blocks, and a command that writes each "Save this as `FILE`:" block. */
-export function stepsOf(path: string): readonly Step[] {
-  const text = readFileSync(path, "utf8");
+export const stepsOf = (path: string): readonly Step[] => stepsIn(readFileSync(path, "utf8"));
+
+export function stepsIn(text: string): readonly Step[] {
   const blocks = text.matchAll(/(?:as\s`([^`]+)`:\n\n)?```(\w+)\n(.*?)```/gs);
   return [...blocks].flatMap(([, file, language, body = ""]): readonly Step[] => {
     if (file !== undefined)
@@ -39,20 +40,26 @@ export function shellEnv(lab: Lab, cluster: LocalCluster): Env {
   return { ...cluster.env, PATH: `${lab.path("bin")}:${cluster.env["PATH"]}` };
 }
 
-/** Expects every command to succeed and to print what the page shows. Returns all output. */
-export async function runPage(
+export function runPage(
   page: string,
   { lab, env }: { readonly lab: Lab; readonly env: Env },
 ): Promise<string> {
-  const steps = stepsOf(join(MANUAL, page));
   const directory = lab.path(`page-${page}`);
   mkdirSync(directory);
+  return runSteps(stepsOf(join(MANUAL, page)), { cwd: directory, env });
+}
+
+/** Expects every command to succeed and to print what the page shows. Returns all output. */
+export async function runSteps(
+  steps: readonly Step[],
+  { cwd, env, sh = ["sh"] }: { cwd: string; env: Env; sh?: readonly string[] },
+): Promise<string> {
   const script = steps.map(
     ({ command }) => `printf '%s\\n' ${quoted(`${MARK} ${command}`)}\n${command}`,
   );
 
-  const shell = Bun.spawn(["sh", "-e", "-c", ["exec 2>&1", ...script].join("\n")], {
-    cwd: directory,
+  const shell = Bun.spawn([...sh, "-e", "-c", ["exec 2>&1", ...script].join("\n")], {
+    cwd,
     env,
     stdin: "ignore",
   });
