@@ -19,6 +19,7 @@ import {
 import { CLUSTER_GENERATORS, USERS } from "../tests/golden/logs/random-cluster-commands.ts";
 import { type Generator, JOB_GENERATORS } from "../tests/golden/logs/random-job-commands.ts";
 import { LEVEL_8_GENERATORS } from "../tests/golden/logs/random-level-8-commands.ts";
+import { LEVEL_9_GENERATORS } from "../tests/golden/logs/random-level-9-commands.ts";
 import { PIPELINE_GENERATORS } from "../tests/golden/logs/random-pipeline-commands.ts";
 import { STORE_GENERATORS } from "../tests/golden/logs/random-store-commands.ts";
 import { TEAM_GENERATORS } from "../tests/golden/logs/random-team-commands.ts";
@@ -48,7 +49,7 @@ const generators = [
   { level: 1, rows: [JOB_GENERATORS, CLUSTER_GENERATORS, PIPELINE_GENERATORS, STORE_GENERATORS] },
   { level: V1_LEVEL, rows: [V1_JOB_GENERATORS, V1_CLUSTER_GENERATORS] },
   { level: LINEAGE_LEVEL, rows: [LEVEL_8_GENERATORS] },
-  { level: TEAMS_LEVEL, rows: [TEAM_GENERATORS] },
+  { level: TEAMS_LEVEL, rows: [TEAM_GENERATORS, LEVEL_9_GENERATORS] },
 ].map(({ level, rows }) => ({ level, weighted: rows.flat().flatMap(repeatByWeight) }));
 const cluster = new TestCluster({ nodes: 3, featureLevel: FLOWS_LEVEL });
 const { state } = cluster;

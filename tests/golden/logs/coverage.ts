@@ -71,6 +71,13 @@ const CASES: Readonly<Record<number, readonly string[]>> = {
   9: ["rejection not-a-member", ...fields("credential", ["member"])],
 };
 
+/** The level from which a case is no longer written. The logs of earlier levels have it. */
+const RETIRED_FROM: Readonly<Record<string, number>> = {
+  "record unstarted-run": 9,
+  "field schedule-health.succeededFor": 9,
+  "field schedule.withOwnValues": 9,
+};
+
 /** What a golden log has exercised. A command counts only if it had an effect at the log's level. */
 export class LogCoverage {
   readonly #level: number;
@@ -108,7 +115,7 @@ export class LogCoverage {
     return [
       ...required.filter((name) => !this.#reached.has(name)),
       ...absent.map(({ name }) => `record ${name}`),
-    ];
+    ].filter((name) => this.#level < (RETIRED_FROM[name] ?? Number.POSITIVE_INFINITY));
   }
 }
 
