@@ -2,14 +2,16 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import type { BunPlugin, CompileBuildOptions } from "bun";
 import { sourceCommit } from "../cmd/cli/source-commit.ts";
+import { LIMITS } from "../engine/model/limits.ts";
 import { bundlePage } from "../engine/ui/web/bundle.ts";
 import { nativeWidth } from "../tui/native-width.ts";
-import { parseWords } from "./command-line.ts";
+import { parseWords, reject } from "./command-line.ts";
 import { fetchRuntime } from "./release/fetch-runtime.ts";
 
 /**
  * Builds a self-contained binary at dist/nl, or at the given path. `--target` and `--runtime` build
  * for another platform, and `--linux` for a container on this machine, which may be a Mac.
+ * `--limits JSON` replaces values of `LIMITS`, for a test cluster that runs only this binary.
  * Never `strip` a binary: its code is appended to the executable.
  */
 
@@ -79,8 +81,23 @@ const fixedCommit: BunPlugin = {
   },
 };
 
+/** Not a setting of the agent, because replicas with different limits would diverge. */
+const otherLimits: BunPlugin = {
+  name: "other-limits",
+  setup(build) {
+    if (values.limits === undefined) return;
+    const limits: object = JSON.parse(values.limits);
+    const unknown = Object.keys(limits).find((name) => !Object.hasOwn(LIMITS, name));
+    if (unknown !== undefined) reject(`--limits: engine/model/limits.ts has no ${unknown}`);
+    build.onLoad({ filter: /engine\/model\/limits\.ts$/ }, async ({ path }) => ({
+      contents: `${await Bun.file(path).text()}Object.assign(LIMITS, ${values.limits});`,
+      loader: "ts",
+    }));
+  },
+};
+
 const { values, positionals } = parseWords({
-  options: { target: { type: "string" }, runtime: { type: "string" }, linux: { type: "boolean" } },
+  options: { target: { type: "string" }, runtime: { type: "string" }, linux: { type: "boolean" }, limits: { type: "string" } },
   allowPositionals: true,
 });
 if (values.linux) {
@@ -115,7 +132,7 @@ async function build(outfile: string, runtime: Runtime): Promise<void> {
       __filename: '"/$bunfs/root/nl"',
     },
     compile: { outfile, autoloadDotenv: false, autoloadBunfig: false, ...runtime },
-    plugins: [withoutDevtools, nativeWidth, lightGrpc, pageIsMade, fixedCommit],
+    plugins: [withoutDevtools, nativeWidth, lightGrpc, pageIsMade, fixedCommit, otherLimits],
   });
   for (const log of result.logs) console.error(log);
   if (!result.success) process.exit(1);
