@@ -10,8 +10,9 @@ import { type NodeProfile, nodeProfile, type ScheduleWorkload } from "../node/no
 import { RepeatedCommands } from "../node/repeated-commands.ts";
 import type { SimNode } from "../node/sim-node.ts";
 import type { SimRandom } from "../world/sim-random.ts";
+import { TeamChanges } from "./team-changes.ts";
 
-/** The worlds of the `events` layer: the usual faults, few jobs, and a receiver of node alerts. */
+/** The worlds of the `events` layer: the usual faults, few jobs, a team and a receiver of node alerts. */
 export const eventsProfile = (random: SimRandom): NodeProfile => ({
   ...nodeProfile(random),
   featureLevel: EVENTS_LEVEL,
@@ -27,6 +28,7 @@ export const eventsProfile = (random: SimRandom): NodeProfile => ({
 class NodeEvents implements ScheduleWorkload {
   readonly #cluster: SimCluster<SimNode>;
   readonly #commands: RepeatedCommands;
+  readonly #teams: TeamChanges;
   readonly #events = new Set<string>();
   readonly #notifications = new Set<string>();
   /** By node for statuses, and by node and kind for alerts. */
@@ -35,19 +37,24 @@ class NodeEvents implements ScheduleWorkload {
   constructor(cluster: SimCluster<SimNode>, random: SimRandom) {
     this.#cluster = cluster;
     this.#commands = new RepeatedCommands(cluster, random);
+    this.#teams = new TeamChanges(cluster, random);
   }
 
   start(): void {
+    this.#teams.start();
     this.#commands.until(
       { kind: "set-node-receiver", to: "command", format: "", secret: "" },
       () => {},
     );
   }
 
-  stop(): void {}
+  stop(): void {
+    this.#teams.stop();
+  }
 
   onFacts(facts: readonly Fact[], view: ClusterView): void {
     if (!facts.some(({ kind }) => kind === "record-changed")) return;
+    this.#teams.onFacts(facts, view);
     for (const { id, kind, nodeId, state } of view.records(CLUSTER_EVENT).values()) {
       if (!this.#events.has(id)) this.#mustChange(`${nodeId} ${kind}`, state);
       this.#events.add(id);
@@ -67,7 +74,8 @@ class NodeEvents implements ScheduleWorkload {
     const open = [...this.#lastStates].find(([, state]) => ["firing", "down"].includes(state));
     if (open !== undefined) return `${open[0]} is still ${open[1]}`;
     if (view.records(NODE_HEALTH).size !== view.nodes.size) return "a node is not recorded";
-    return view.records(NOTIFICATION).size === 0 ? "" : "a notification is still pending";
+    if (view.records(NOTIFICATION).size > 0) return "a notification is still pending";
+    return this.#teams.unmetCondition();
   }
 
   #mustChange(key: string, state: string): void {
