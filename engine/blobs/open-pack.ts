@@ -19,6 +19,9 @@ export type BlobAccess = {
  */
 export type NextSources = (excluded: ReadonlySet<Holder>, round: number) => Promise<BlobSource[]>;
 
+/** Every source has delivered damaged data, so a retry would fail too. */
+export class DamagedPackError extends Error {}
+
 /** Reads a pack from this node, or else from any holder. */
 export function openPack(
   access: BlobAccess,
@@ -30,8 +33,10 @@ export function openPack(
   const remaining = isLocal ? [{ nodeId: access.nodeId, address: "" }, ...others] : others;
   const excluded = new Set<Holder>();
   let failure = "no node has it";
+  const outcomes = new Set<"damaged" | "unavailable">();
   const onFailure = ({ nodeId }: BlobSource, read: Result<Uint8Array | null, NlError>): void => {
     failure = read.ok ? describeBadCopy(nodeId, read.value) : read.error.message;
+    outcomes.add(read.ok && read.value !== null ? "damaged" : "unavailable");
     if (read.ok) access.onBadCopy(id, nodeId);
     if (read.ok || read.error.code !== "overloaded") excluded.add(nodeId);
   };
@@ -45,7 +50,8 @@ export function openPack(
       remaining.shift();
       if (remaining.length === 0) remaining.push(...(await nextSources(excluded, round++)));
     }
-    throw new Error(failure);
+    const isDamaged = outcomes.has("damaged") && !outcomes.has("unavailable");
+    throw isDamaged ? new DamagedPackError(failure) : new Error(failure);
   };
   // Only the oldest read gives up on a source, so that damage does not cost the data before it.
   const readAhead = async (

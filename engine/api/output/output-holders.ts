@@ -1,5 +1,5 @@
 import type { PackReader } from "../../blobs/formats/pack.ts";
-import { type NextSources, openPack } from "../../blobs/open-pack.ts";
+import { DamagedPackError, type NextSources, openPack } from "../../blobs/open-pack.ts";
 import { InvariantError } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
@@ -48,7 +48,8 @@ export async function* fromStore<T>(
     if (error instanceof InvariantError) throw error;
     const what = `the ${blob.content === "files" ? "artifacts" : "output"} of attempt ${blob.attemptId}`;
     const sentence = `cannot read ${what}: ${(error as Error).message}; no other reachable node has a copy`;
-    yield failWith(isSlow ? "overloaded" : "unreachable", sentence, COPY_HINT, 1_000);
+    const retryAfterMillis = error instanceof DamagedPackError && !isSlow ? 0 : 1_000;
+    yield failWith(isSlow ? "overloaded" : "unreachable", sentence, COPY_HINT, retryAfterMillis);
   }
 }
 
