@@ -115,7 +115,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-type World = Partial<Pick<TaskWorld, "leaseHolds" | "hasFreeSpace" | "onEnd">>;
+type World = Partial<Pick<TaskWorld, "leaseHolds" | "hasFreeSpace" | "onEnd" | "prepare">>;
 
 function prepared(spec: Partial<JobSpec> = {}, world: World = {}) {
   const driver = new FakeDriver();
@@ -135,7 +135,7 @@ function prepared(spec: Partial<JobSpec> = {}, world: World = {}) {
       nodeKey: "key",
       leaseHolds: world.leaseHolds ?? (() => true),
       hasFreeSpace: world.hasFreeSpace ?? (() => true),
-      prepare: async ({ spec: wanted }) => ok({ ...EMPTY_SANDBOX, variables: {}, spec: wanted }),
+      prepare: world.prepare ?? (async ({ spec: wanted }) => ok({ ...EMPTY_SANDBOX, variables: {}, spec: wanted })),
       onStarted: async () => true,
       onChange: () => undefined,
       mayInline: () => true,
@@ -179,6 +179,15 @@ test.each([
   await run;
 
   expect(driver.launch?.env["PYTHONUNBUFFERED"]).toBe(value);
+});
+
+test("a node's failure to prepare the files does not name the driver", async () => {
+  const detail = "the upload on this node is damaged";
+  const { task, run } = create({ driver: "plain" }, { prepare: () => Promise.reject(new Error(detail)) });
+
+  await run;
+
+  expect(task.status).toMatchObject({ end: "agent-fault", detail });
 });
 
 test("the detail of a task that succeeds has all its notes", async () => {

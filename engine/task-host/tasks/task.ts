@@ -40,6 +40,7 @@ import { type InlineFiles, makeDurable } from "../output/durable-output.ts";
 import type { TaskOutput } from "../output/task-output.ts";
 import { type Began, beganNow } from "./journal.ts";
 import { withInterpreter } from "./script-command.ts";
+import { startWith } from "./start-with.ts";
 import { StartDeadline } from "./start-deadline.ts";
 import {
   type Ending,
@@ -475,19 +476,6 @@ export class Task {
   }
 }
 
-/** An exception from a driver is a node failure, such as a full disk or no file descriptors. */
-async function startWith(
-  driver: TaskDriver,
-  gate: StartGate,
-  prepare: () => Promise<Result<TaskLaunch, StartFailure>>,
-): Promise<Result<RunningTask, StartFailure>> {
-  try {
-    const launch = await prepare();
-    return launch.ok ? await driver.start(launch.value, gate) : launch;
-  } catch (error) {
-    return err({ kind: "aborted", detail: `${driver.name}: ${String(error)}` });
-  }
-}
 
 function firstStatus({ attemptId, fence }: TaskRequest): TaskStatus {
   return {
