@@ -14,6 +14,7 @@ import { typedSpec } from "../templates/typed-spec.ts";
 import { Uploads } from "../uploads/uploads.ts";
 import { reportEnd } from "./notes/report-end.ts";
 import { completeBatchJob, isSandboxedBatchJob } from "./submit/batch/batch-job.ts";
+import { submitOrRepeat } from "./submit/batch/repeat-earlier.ts";
 import { openSource } from "./submit/job-lines.ts";
 import { reportWaiting } from "./submit/report-waiting.ts";
 import { completeSpec, idFor, printId, submitted } from "./submit/run-job.ts";
@@ -105,7 +106,8 @@ async function submitOne(invocation: Invocation, world: World): Promise<number> 
     const cluster = defaults?.ok ? defaults.value : undefined;
     const whole = completeBatchJob(spec, world, { jobId, cluster });
     await uploads.send(client, whole);
-    await submitted(client.submitJob({ jobId, spec: whole }), { jobId, world, graceMillis: 0 });
+    const answer = submitOrRepeat(whole, (sent) => client.submitJob({ jobId, spec: sent }));
+    await submitted(answer, { jobId, world, graceMillis: 0 });
     printId(jobId, format, world);
     if (!invocation.isSet("wait")) return 0;
     const hasStarted = reportWaiting(client, { jobId, world, invocation });

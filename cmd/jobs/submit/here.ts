@@ -136,7 +136,7 @@ function mappingAt(value: unknown, [name, ...rest]: readonly string[]): Fields {
 export const SCRIPT_DIRECTORY = "NL_SLURM_DIR";
 
 /** As in Slurm, a given directory counts if it is usable. That of another job ends with that job. */
-const SET_TMPDIR = `case $TMPDIR in /tmp/nl-task-*) TMPDIR= ;; esac
+export const SET_TMPDIR = `case $TMPDIR in /tmp/nl-task-*) TMPDIR= ;; esac
 [ -n "$TMPDIR" ] && mkdir -p -m 700 -- "$TMPDIR" && [ -w "$TMPDIR" ] || {
   [ -z "$TMPDIR" ] || printf 'nl: cannot write to %s, so TMPDIR is a private directory\\n' "$TMPDIR" >&2
   export TMPDIR="$nl_directory/tmp"; mkdir -p -m 700 "$TMPDIR" || exit 126

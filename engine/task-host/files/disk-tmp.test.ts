@@ -14,6 +14,7 @@ afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 test.each<[Partial<JobSpec>, string, boolean]>([
   [{}, "", false],
+  [{ env: { TMPDIR: "/tmp" } }, "array", true],
   [{ upload: "a" }, "", true],
   [{ upload: "a" }, "array", false],
   [{ network: "bridge" }, "array", true],

@@ -11,11 +11,13 @@ export const diskTmpPath = (directory: string): string => join(directory, "tmp")
 
 /**
  * Whether the job can install packages, which need more than a /tmp in memory (ADR-0093). An element
- * without a network keeps that /tmp, and with it its warm sandbox.
+ * without a network keeps that /tmp, and with it its warm sandbox. A batch script, which has /tmp as
+ * its TMPDIR, copies its data there.
  */
 export function wantsDiskTmp({ spec, array = "" }: Pick<TaskRequest, "spec" | "array">): boolean {
   const canInstall = spec.network !== "none" || (spec.upload !== "" && array === "");
-  return canInstall && spec.tmpBytes === 0 && spec.here === "";
+  const isScratch = spec.env["TMPDIR"] === "/tmp";
+  return (canInstall || isScratch) && spec.tmpBytes === 0 && spec.here === "";
 }
 
 /** Returns no mount if one of `others` is in /tmp, because a process sandbox rejects nested mounts. */

@@ -46,7 +46,7 @@ export function completeBatchJob(
   world: Pick<World, "env" | "err">,
   { jobId, cluster = { memoryBytes: 0, timeoutMillis: 0 } }: Submission,
 ): JobSpec {
-  if (spec.here !== "" && spec.command.includes(START)) {
+  if (spec.here !== "" && isBatchJob(spec)) {
     const whole = withVariables(spec, world);
     world.err(`${describeOutputFiles(whole, jobId)}\n`);
     return withOutputFiles(whole);
@@ -141,6 +141,8 @@ export function missingVariables(spec: JobSpec, callerEnv: World["env"]): readon
   const read = new Set([...ofSlurm, ...ofCaller]);
   return [...read].filter((name) => !isSet(name));
 }
+
+export const isBatchJob = ({ command }: JobSpec): boolean => command.includes(START);
 
 export const isSandboxedBatchJob = ({ command, here }: JobSpec): boolean =>
   here === "" && command[2] === START;

@@ -2,6 +2,8 @@ import { afterAll, expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { ok } from "../../../../engine/lib/result.ts";
+import { failWith } from "../../../../engine/model/error-code.ts";
 import type { JobSpec } from "../../../../engine/model/job-spec.ts";
 import { Invocation } from "../../../cli/invocation.ts";
 import type { World } from "../../../cli/world.ts";
@@ -9,6 +11,7 @@ import { Uploads } from "../../../uploads/uploads.ts";
 import { parseSpec, readSpecFile } from "../spec-file.ts";
 import { specFlags } from "../spec-flags.ts";
 import { completeBatchJob } from "./batch-job.ts";
+import { submitOrRepeat } from "./repeat-earlier.ts";
 import { slurmId } from "./slurm-id.ts";
 
 type Flags = Readonly<Record<string, string | boolean | readonly string[]>>;
@@ -411,4 +414,29 @@ test("with --here, TMPDIR is private, and emptying it leaves the script", async 
 
 test("in a sandbox, TMPDIR is its /tmp", async () => {
   expect((await submit("#!/bin/sh\ntrue\n", {})).job.env["TMPDIR"]).toBe("/tmp");
+});
+
+test.each([{}, { here: true }])("with %j, a submission of 1.1.0 can be repeated", async (flags) => {
+  const { job } = await submit(batchScript("-n 4"), flags);
+  const { TMPDIR, SBATCH_IGNORED_TASKS, ...env } = job.env;
+  const command = job.command.map((word) => word.replace(/case \$TMPDIR.*?\n\}\n/s, ""));
+  const send = async (spec: JobSpec) =>
+    Bun.deepEquals(spec, { ...job, env, command }) ? ok(0) : failWith("job_conflict", "it differs");
+
+  expect((await submitOrRepeat(job, send)).ok).toBe(true);
+  expect((await submitOrRepeat({ ...job, name: "other" }, send)).ok).toBe(false);
+});
+
+test.each([
+  ["-n 4", "srun -n $SLURM_NTASKS solve", true],
+  ["-n 4", 'time srun -c 2 -l --ntasks="$SLURM_NPROCS" solve', true],
+  ["-N 2", "srun -N $SLURM_NNODES -n$SLURM_NNODES solve", true],
+  ["-n 1", "srun -n $SLURM_NTASKS solve", false],
+  ["-n 4", "srun -n $SLURM_NNODES solve", false],
+  ["-n 4", "srun -n1 solve -n $SLURM_NTASKS", false],
+  ["-n 4", "mpirun -n $SLURM_NTASKS solve # srun -n $SLURM_NTASKS", false],
+])("with %s, `%s` is rejected for running a part of the tasks: %p", async (option, line, fails) => {
+  const answer = await submit(`${batchScript(option)}${line}\n`, { here: true }).catch(String);
+
+  expect(`${answer}`.includes("srun would start only one task")).toBe(fails);
 });

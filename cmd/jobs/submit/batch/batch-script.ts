@@ -47,6 +47,10 @@ const FREE_TEXT = ["job-name", "comment"];
 
 const COUNT_OPTION = /^(?:n|num)?[-_]?(?:tasks?(?:[-_]per[-_](?:node|gpu)s?)?|nodes?)$/;
 
+/** An `srun` that takes its number of tasks from one of Slurm's variables. */
+const COUNTED_STEP =
+  /^[^#\n]*\bsrun(?:[\s\\]+(?:[-\d]|"?\$\{?SLURM_)[^\s\\]*){0,32}?[\s\\]+(?:-n|--ntasks)[= ]*"?\$\{?SLURM_(NTASKS|NPROCS|NNODES|JOB_NUM_NODES)/gm;
+
 const OTHER_DIRECTIVE = /^(#(?:PBS|BSUB|MSUB|OAR|PJM|COBALT|SLURM|flux:|\$))[ \t]+-/m;
 
 type Reading = {
@@ -104,7 +108,7 @@ export function readBatchScript(
     ...take("dependency", (value) => parseSlurmDependency(value, name)),
   };
   const directory = isHere ? take("chdir", String) : undefined;
-  const error = errorIn(text, directives, hints);
+  const error = errorIn(text, directives, hints) ?? partialStepError(text, options, isHere);
   if (error !== null) return err(error);
   const lacksSrun = editOptions === undefined && /^[^#\n]*\bsrun\s/m.test(text);
   const ignored = directiveWarnings(text, directives, hints);
@@ -114,11 +118,29 @@ export function readBatchScript(
 
 /** Marks a job whose count of tasks or nodes was not applied, also because it is misspelled. */
 function ignoredTasks(left: Directives["options"]): Fields {
-  const ignored = [...left].find(
-    ([option, value]) => COUNT_OPTION.test(option) && !/^1(?:-\d+)?$/.test(value),
-  );
+  const ignored = [...left].find(isCountOverOne);
   return ignored === undefined ? {} : { [IGNORED_TASKS]: asWritten(...ignored) };
 }
+
+/** The variable of an ignored count is 1, which `srun` cannot tell from a step of one task. */
+function partialStepError(
+  text: string,
+  left: Directives["options"],
+  isHere: boolean,
+): SpecError | null {
+  if (!isHere) return null;
+  for (const [, variable = ""] of text.matchAll(COUNTED_STEP)) {
+    const counts = variable.endsWith("NODES") ? ["nodes"] : ["ntasks", "ntasks-per-node", "nodes"];
+    const ignored = [...left].find((one) => counts.includes(one[0]) && isCountOverOne(one));
+    if (ignored === undefined) continue;
+    const message = `${asWritten(...ignored)} is ignored, so srun would start only one task`;
+    return specError("", message, "submit it with sbatch --nodes=1 --ntasks=N (nl help slurm)");
+  }
+  return null;
+}
+
+const isCountOverOne = ([option, value]: readonly [string, string]): boolean =>
+  COUNT_OPTION.test(option) && !/^1(?:-\d+)?$/.test(value);
 
 /** A carriage return within a line is data, and so is any in a script with an appended archive. */
 const withUnixLines = (text: string): string =>

@@ -1,0 +1,24 @@
+import type { Result } from "../../../../engine/lib/result.ts";
+import type { NlError } from "../../../../engine/model/error-code.ts";
+import type { JobSpec } from "../../../../engine/model/job-spec.ts";
+import { SET_TMPDIR } from "../here.ts";
+import { IGNORED_TASKS, isBatchJob, isSandboxedBatchJob } from "./batch-job.ts";
+
+/**
+ * Repeating a submission with its id is safe, also after an upgrade. Version 1.1.0 made another spec
+ * of a batch script, so an id that is taken may belong to that spec.
+ */
+export async function submitOrRepeat<Answer>(
+  spec: JobSpec,
+  send: (spec: JobSpec) => Promise<Result<Answer, NlError>>,
+): Promise<Result<Answer, NlError>> {
+  const answer = await send(spec);
+  if (answer.ok || answer.error.code !== "job_conflict" || !isBatchJob(spec)) return answer;
+  const hasDefault = isSandboxedBatchJob(spec) && spec.env["TMPDIR"] === "/tmp";
+  const added = [IGNORED_TASKS, ...(hasDefault ? ["TMPDIR"] : [])];
+  return send({
+    ...spec,
+    command: spec.command.map((word) => word.replace(`${SET_TMPDIR}\n`, "")),
+    env: Object.fromEntries(Object.entries(spec.env).filter(([name]) => !added.includes(name))),
+  });
+}
