@@ -1,3 +1,4 @@
+import { formatBytes } from "../lib/format-bytes.ts";
 import type { BlobId, Holder } from "../model/blobs/blob-id.ts";
 import type { BlobLocation, BlobSource } from "../model/blobs/manifest.ts";
 import type { AttemptId } from "../model/ids.ts";
@@ -12,18 +13,24 @@ type Options = {
   readonly checker: Pick<CopyChecker, "verify" | "suspect">;
   /** Called with a blob that this holder should have, but does not. */
   readonly onMissing: (id: BlobId) => void;
+  /** Called as the inputs of an attempt arrive, and with null at the end. */
+  readonly onProgress: (attemptId: AttemptId, detail: string | null) => void;
 };
 
 /** The blobs that could not be fetched, each with the last reason. */
 export type Failures = ReadonlyMap<BlobId, string>;
 
+type Waiter = {
+  readonly onReceived: (bytes: number) => void;
+  readonly onEnd: (failure: string | null) => void;
+};
 type Step = { readonly source: BlobSource; readonly mayRelay: boolean };
 type Download = { readonly blob: BlobLocation; steps: readonly Step[]; failure: string };
 
 /** Gets verified blobs onto this node, trying every source. Concurrent requests share a download. */
 export class BlobFetcher {
   readonly #options: Options;
-  readonly #waiters = new Map<BlobId, ((failure: string | null) => void)[]>();
+  readonly #waiters = new Map<BlobId, Waiter[]>();
 
   constructor(options: Options) {
     this.#options = options;
@@ -49,17 +56,28 @@ export class BlobFetcher {
     const failures = new Map<BlobId, string>();
     let left = blobs.length;
     if (left === 0) done(failures);
+    const total = formatBytes(blobs.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0));
+    let receivedBytes = 0;
     const downloads: Download[] = [];
     for (const blob of blobs) {
       const waiters = this.#waiters.get(blob.id) ?? [];
       if (waiters.length === 0) downloads.push(this.#plan(blob));
       this.#waiters.set(blob.id, waiters);
-      waiters.push((failure) => {
+      let countedBytes = 0;
+      const onReceived = (bytes: number): void => {
+        receivedBytes += bytes - countedBytes;
+        countedBytes = bytes;
+        const detail = `fetching its files: ${formatBytes(receivedBytes)} of ${total}`;
+        if (attemptId !== "") this.#options.onProgress(attemptId, left === 0 ? null : detail);
+      };
+      const onEnd = (failure: string | null): void => {
         if (failure !== null) failures.set(blob.id, failure);
         else onStored?.(blob.id);
         left -= 1;
+        onReceived(failure === null ? blob.sizeBytes : 0);
         if (left === 0) done(failures);
-      });
+      };
+      waiters.push({ onReceived, onEnd });
     }
     this.#advance(downloads, attemptId);
   }
@@ -87,7 +105,10 @@ export class BlobFetcher {
       const blobs = group.map(({ blob: { id, sizeBytes } }) => ({ id, sizeBytes }));
       const isBackground = (id: BlobId): boolean =>
         attemptId === "" && this.#waiters.get(id)?.length === 1;
-      store.receive({ ...step, blobs, attemptId, isBackground }, (received) => {
+      const onReceived = (id: BlobId, bytes: number): void => {
+        for (const waiter of this.#waiters.get(id) ?? []) waiter.onReceived(bytes);
+      };
+      store.receive({ ...step, blobs, attemptId, isBackground, onReceived }, (received) => {
         if (!received.ok) this.#noteFailure(group, step, received.error);
         const missing = new Set(group.filter(({ blob }) => store.sizeOf(blob.id) === null));
         for (const download of group) {
@@ -114,6 +135,6 @@ export class BlobFetcher {
   #finish(id: BlobId, failure: string | null): void {
     const waiters = this.#waiters.get(id) ?? [];
     this.#waiters.delete(id);
-    for (const waiter of waiters) waiter(failure);
+    for (const waiter of waiters) waiter.onEnd(failure);
   }
 }

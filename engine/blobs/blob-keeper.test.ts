@@ -269,3 +269,34 @@ test.each([
 
   expect(blobs.size).toBe(count);
 });
+
+test("sealing is reported while it advances, but not while it stalls", () => {
+  const { store, sealer, reports, sync } = startNode();
+  store.seal = (_task, _done, onProgress) => onProgress?.();
+
+  sealer.add({ attemptId, fence: 1, phase: "exited", ...NOTHING_RAN });
+  sync();
+  sync();
+
+  const reported = reports.slice(-2).map(({ changes }) => changes.progress);
+  expect(reported).toEqual([[{ attemptId, detail: "" }], []]);
+});
+
+test("an attempt that joins a background copy reports how much has arrived", () => {
+  const { store, keeper, reports, sync } = startNode();
+  const blob = { ...OUTPUT, sizeBytes: 4096, sources: [{ nodeId: "n2" as NodeId, address: "" }] };
+  let receive = (_bytes: number): void => {};
+  store.receive = ({ onReceived }) => {
+    receive = (bytes) => onReceived?.(blob.id, bytes);
+  };
+  sync({ copies: [blob] });
+  receive(1024);
+
+  keeper.fetcher.fetch([blob], attemptId, () => {});
+  receive(2048);
+  receive(3072);
+  sync();
+
+  const detail = "fetching its files: 3.0 KiB of 4.0 KiB";
+  expect(reports.at(-1)?.changes.progress).toEqual([{ attemptId, detail }]);
+});

@@ -9,7 +9,7 @@ import {
   type StoreSpace,
 } from "../model/blobs/blob-sync.ts";
 import type { BlobLocation, BlobSource } from "../model/blobs/manifest.ts";
-import type { Index } from "../model/ids.ts";
+import type { AttemptId, Index } from "../model/ids.ts";
 import type { BlobControl, KeptBlobs, ScrubLog } from "../platform/blob-store.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { Logger } from "../platform/logger.ts";
@@ -88,7 +88,8 @@ export class BlobKeeper {
       onReport: () => this.syncSoon(),
     });
     this.checker = checker;
-    this.fetcher = new BlobFetcher({ ...options, checker, onMissing: onDropped });
+    const onProgress = this.noteProgress.bind(this);
+    this.fetcher = new BlobFetcher({ ...options, checker, onMissing: onDropped, onProgress });
     const { scrubLog } = options;
     const verify = checker.verify.bind(checker);
     this.#scrub = scrubLog === undefined ? null : new Scrub({ ...options, scrubLog, verify });
@@ -139,6 +140,11 @@ export class BlobKeeper {
     // Another job may be waiting for the files. A task that left nothing can wait for the next poll.
     if (hasFiles(sealed)) this.#syncWithin(this.#filesMillis);
     else if (sealed.blobs.length > 0) this.syncSoon();
+  }
+
+  /** Sent with the next report. Null ends the work, so that a short one costs no log entry. */
+  noteProgress(attemptId: AttemptId, detail: string | null): void {
+    this.#changes.setProgress(attemptId, detail);
   }
 
   noteUpload(upload: StoredBlob): void {

@@ -60,6 +60,7 @@ export class Download {
 
   async *#chunks({ data: first, sizeBytes }: BlobSlice): AsyncGenerator<Uint8Array> {
     yield first;
+    this.#transfer.onReceived?.(this.#id, first.length);
     for (let offset = first.length; offset < sizeBytes; ) {
       for await (const data of pipelined(this.#reads(offset, sizeBytes))) {
         if (data instanceof Error) {
@@ -70,6 +71,7 @@ export class Download {
         this.#logProgress(offset, sizeBytes);
         yield data;
         offset += data.length;
+        this.#transfer.onReceived?.(this.#id, offset);
         // The reads in flight would leave a gap.
         if (data.length !== CHUNK_BYTES) break;
       }

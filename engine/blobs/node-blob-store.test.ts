@@ -62,7 +62,7 @@ function node() {
     onReport: ignore,
   });
   const fetching = { holder: nodeId, store, checker, relays: () => [], onMissing: ignore };
-  const fetcher = new BlobFetcher(fetching);
+  const fetcher = new BlobFetcher({ ...fetching, onProgress: () => {} });
   const suspected = () => checker.takeReport()[0].suspects.map(({ holder }): string => holder);
   const fetch = (blob: BlobLocation) =>
     new Promise<Failures>((done) => fetcher.fetch([blob], "", done));

@@ -65,8 +65,8 @@ export class NodeBlobStore implements BlobStore {
     complete(this.#options.bytes.page(cursor), done);
   }
 
-  seal(...[task, done]: Args<"seal">): void {
-    complete(this.#seal(task), done);
+  seal(...[task, done, onProgress]: Args<"seal">): void {
+    complete(this.#seal(task, onProgress), done);
   }
 
   excerpt(...[id, attemptId, done]: Args<"excerpt">): void {
@@ -109,7 +109,7 @@ export class NodeBlobStore implements BlobStore {
     );
   }
 
-  async #seal(task: TaskStatus): Promise<readonly SealOutcome[]> {
+  async #seal(task: TaskStatus, onProgress?: () => void): Promise<readonly SealOutcome[]> {
     const { bytes, tasks } = this.#options;
     const { attemptId, stdoutBytes, stderrBytes } = task;
     const blobs: SealOutcome[] = [];
@@ -120,7 +120,7 @@ export class NodeBlobStore implements BlobStore {
       blobs.push({ ...blob, content: "output" });
     }
     try {
-      const files = await this.#sealFiles(task);
+      const files = await this.#sealFiles(task, onProgress);
       return files === null ? blobs : [...blobs, { ...files, content: "files" }];
     } catch (error) {
       if (!(error instanceof BadCopyError)) throw error;
@@ -131,7 +131,10 @@ export class NodeBlobStore implements BlobStore {
   }
 
   /** Null if none were collected. */
-  async #sealFiles({ attemptId, hasArtifacts }: TaskStatus): Promise<StoredBlob | null> {
+  async #sealFiles(
+    { attemptId, hasArtifacts }: TaskStatus,
+    onProgress?: () => void,
+  ): Promise<StoredBlob | null> {
     const { bytes, tasks } = this.#options;
     const sizes = await tasks.artifactSizes(attemptId);
     if (sizes === null && hasArtifacts) {
@@ -143,7 +146,7 @@ export class NodeBlobStore implements BlobStore {
     const all = { attemptId, path: "", list: false };
     return isSmall
       ? bytes.write(packFiles(attemptId, tasks.readArtifacts(all)), "pack", "now")
-      : bytes.link(await tasks.packArtifacts(attemptId));
+      : bytes.link(await tasks.packArtifacts(attemptId, onProgress), onProgress);
   }
 
   async #verifyAll(ids: readonly BlobId[]): Promise<Verified> {

@@ -84,10 +84,11 @@ export class TaskSealer {
   }
 
   #seal(task: TaskStatus): void {
-    const { store } = this.#options;
+    const { store, keeper } = this.#options;
     const { attemptId } = task;
     this.#sealing += 1;
-    store.seal(task, (sealed) => {
+    const done: Parameters<BlobStore["seal"]>[1] = (sealed) => {
+      keeper.noteProgress(attemptId, null);
       this.#sealing -= 1;
       // A check may have removed a blob that was not pinned yet.
       const isHere =
@@ -99,6 +100,10 @@ export class TaskSealer {
       if (isHere) this.#report(attemptId, sealed.value);
       else this.#retry(task, sealed.ok ? null : sealed.error);
       this.#next();
+    };
+    store.seal(task, done, () => {
+      // Repetitions that keep failing at their end must not hold back other jobs for ever.
+      if (!this.#failed.has(attemptId)) keeper.noteProgress(attemptId, "");
     });
   }
 

@@ -5,6 +5,7 @@ import {
   type SealedAttempt,
   type StoredBlob,
 } from "../model/blobs/blob-sync.ts";
+import type { AttemptId } from "../model/ids.ts";
 
 /** A change with what to do once it is committed. */
 type Entry<T> = { readonly value: T; readonly onCommitted: () => void };
@@ -20,6 +21,8 @@ type Lists = {
 /** The changes of a store that the leader has not confirmed. Each is reported until it is. */
 export class UnreportedChanges {
   readonly #lists: Lists = { sealed: [], uploads: [], added: [], dropped: [], trimmed: [] };
+  /** Reported only once, and never a reason for an earlier report. */
+  readonly #progress = new Map<AttemptId, string>();
 
   get isEmpty(): boolean {
     return Object.values(this.#lists).every(({ length }) => length === 0);
@@ -32,6 +35,11 @@ export class UnreportedChanges {
   ): void {
     // The compiler cannot relate the list to the value.
     (this.#lists[name] as Entry<unknown>[]).push({ value, onCommitted });
+  }
+
+  setProgress(attemptId: AttemptId, detail: string | null): void {
+    if (detail === null) this.#progress.delete(attemptId);
+    else if (this.#progress.size < REPORTED_MAX) this.#progress.set(attemptId, detail);
   }
 
   /**
@@ -53,7 +61,9 @@ export class UnreportedChanges {
       added: first(added).filter(has),
       dropped: first(dropped).filter((id) => !has(id)),
       trimmed: first(trimmed),
+      progress: [...this.#progress].map(([attemptId, detail]) => ({ attemptId, detail })),
     };
+    this.#progress.clear();
     const confirm = (): void => {
       const entries = counts.flatMap(({ list, count }): Entry<unknown>[] => list.splice(0, count));
       for (const { onCommitted } of entries) onCommitted();

@@ -102,6 +102,9 @@ export const RUN_RECORDS_LEVEL = 9;
 /** From this level on, the cluster records the SSH destinations of its nodes. */
 export const NODE_HOSTS_LEVEL = 9;
 
+/** From this level on, nodes report that they are fetching an attempt's inputs or sealing its files. */
+export const DATA_PROGRESS_LEVEL = 9;
+
 /** The highest feature level that this version supports. */
 export const FEATURE_LEVEL = 9;
 

@@ -19,6 +19,8 @@ export type Transfer = {
   readonly mayRelay: boolean;
   /** Whether no job is waiting for the blob now. */
   readonly isBackground?: (id: BlobId) => boolean;
+  /** Gets how much of a blob has arrived so far. */
+  readonly onReceived?: (id: BlobId, bytes: number) => void;
 };
 
 /** What the task host needs besides the fetched blobs. */
@@ -63,7 +65,7 @@ export interface BlobStore {
   /** Starts with the empty cursor. */
   list(cursor: string, done: Done<BlobPage, string>): void;
   /** Stores what a finished task left with the task host. The same data gives the same blobs. */
-  seal(task: TaskStatus, done: Done<readonly SealOutcome[], string>): void;
+  seal(task: TaskStatus, done: Done<readonly SealOutcome[], string>, onProgress?: () => void): void;
   /** Stores the head and tail of an output. */
   excerpt(id: BlobId, attemptId: AttemptId, done: Done<SealedBlob, string>): void;
   /** Stores as many of the blobs as the source delivers intact. The error says why not all. */
@@ -127,7 +129,7 @@ export interface BlobBytes extends Pick<BlobStore, "sizeOf" | "remove" | "excess
   /** Gives a blob that shares a file one of its own, which the task host can read. */
   unbundle(id: BlobId): Promise<void>;
   /** Adds a file without copying it, if the disk allows that. The file stays, and must not change. */
-  link(file: BlobFile): Promise<StoredBlob>;
+  link(file: BlobFile, onProgress?: () => void): Promise<StoredBlob>;
   page(cursor: string): Promise<BlobPage>;
 }
 

@@ -197,7 +197,7 @@ export function startProgress(view: ClusterView, { id, state }: Job): string | n
   const attempt = state === "assigned" ? view.attemptsOf(id).at(-1) : undefined;
   if (attempt?.state !== "assigned") return attempt?.detail || null;
   if (attempt.isRecalled) return `waits for ${attempt.nodeId} to return it to the queue`;
-  return isQueued(attempt) ? `waits for a slot on ${attempt.nodeId}` : null;
+  return isQueued(attempt) ? `waits for a slot on ${attempt.nodeId}` : attempt.detail || null;
 }
 
 /** What prevents a job from starting regardless of capacity; null if nothing does. */

@@ -31,7 +31,14 @@ export function noData(): LocalData {
   const others = { tasks: NULL_TASK_HOST, discard: ignore };
   const store = new NodeBlobStore({ ...access, ...others });
   const checker = { suspect: ignore, verify: (_ids: unknown, done: () => void) => done() };
-  const fetching = { holder: nodeId, store, checker, relays: () => [], onMissing: ignore };
+  const fetching = {
+    holder: nodeId,
+    store,
+    checker,
+    relays: () => [],
+    onMissing: ignore,
+    onProgress: ignore,
+  };
   const fetcher = new BlobFetcher(fetching);
   const inventory = new BlobInventory(store, ignore);
   return {

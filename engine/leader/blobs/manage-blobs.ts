@@ -10,7 +10,7 @@ import {
   REPORTED_MAX,
 } from "../../model/blobs/blob-sync.ts";
 import type { NlError } from "../../model/error-code.ts";
-import { STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { DATA_PROGRESS_LEVEL, STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { Done } from "../../platform/completion.ts";
 import { isReachable } from "../../scheduler/inputs/blob-holders.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
@@ -30,6 +30,7 @@ import { type GivenUp, type NodeHealth, TrimStores } from "./trim-stores.ts";
 const AUDITED_AT_ONCE = 5_000;
 /** Unused uploads are looked for once in this many garbage collection intervals. */
 const EXPIRY_INTERVAL = 2;
+const PROGRESS_LENGTH_MAX = 100;
 
 /**
  * The leader's half of the data store. Holders report what they have, and learn what to copy and
@@ -153,8 +154,10 @@ export class ManageBlobs {
     const unrecorded = checks.filter(
       ({ id }) => isUpload(id) && !records.has(id) && lifetime.isReferenced(id),
     );
+    const progress = view.featureLevel < DATA_PROGRESS_LEVEL ? [] : (changes.progress ?? []);
     return {
       ...changes,
+      progress: progress.filter(({ detail }) => detail.length <= PROGRESS_LENGTH_MAX),
       // A job that left nothing costs no log entry.
       sealed: changes.sealed.filter(({ blobs }) => blobs.length > 0),
       uploads: isServer ? [...changes.uploads, ...unrecorded] : [],

@@ -13,6 +13,9 @@ export type SealedAttempt = {
   readonly blobs: readonly SealedBlob[];
 };
 
+/** An attempt whose data has moved since the last report. `detail` is empty for sealing. */
+export type DataProgress = { readonly attemptId: AttemptId; readonly detail: string };
+
 /** What has changed in the store of one holder. Applying it twice is harmless. */
 export type BlobChanges = {
   readonly holder: Holder;
@@ -24,6 +27,7 @@ export type BlobChanges = {
   readonly dropped: readonly BlobId[];
   /** Copies given up for lack of space. They are not made again, unless a job needs them. */
   readonly trimmed: readonly BlobId[];
+  readonly progress?: readonly DataProgress[];
 };
 
 /** The space of a node's store. */
@@ -124,5 +128,7 @@ export const noChanges = (holder: Holder): BlobChanges => ({
   trimmed: [],
 });
 
-export const hasChanges = ({ sealed, uploads, added, dropped, trimmed }: BlobChanges): boolean =>
-  sealed.length + uploads.length + added.length + dropped.length + trimmed.length > 0;
+export function hasChanges(changes: BlobChanges): boolean {
+  const { sealed, uploads, added, dropped, trimmed, progress = [] } = changes;
+  return [sealed, uploads, added, dropped, trimmed, progress].some(({ length }) => length > 0);
+}

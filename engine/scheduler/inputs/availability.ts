@@ -34,7 +34,7 @@ export type Availability =
   /** The attempt's node did not keep all of the files. */
   | { readonly kind: "incomplete"; readonly note: string };
 
-/** A node that takes longer is probably out of space. The files are then read from its task host. */
+/** A node without progress for longer is probably out of space, so its task host serves the files. */
 const SEALING_MILLIS_MAX = 120_000;
 
 export function filesAvailability(situation: Situation, attempt: Attempt): Availability {

@@ -61,6 +61,7 @@ export const BLOB = recordKind<BlobRecord>({
 export type Unsealed = {
   readonly id: AttemptId;
   readonly nodeId: NodeId;
+  /** When the attempt finished, or its sealing last advanced. */
   readonly since: UnixMillis;
 };
 

@@ -6,8 +6,13 @@ import {
   OBJECT_STORE,
   SEALED_CONTENTS,
 } from "../../model/blobs/blob-id.ts";
-import type { BlobChanges, SealedAttempt, StoredBlob } from "../../model/blobs/blob-sync.ts";
-import { STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import type {
+  BlobChanges,
+  DataProgress,
+  SealedAttempt,
+  StoredBlob,
+} from "../../model/blobs/blob-sync.ts";
+import { DATA_PROGRESS_LEVEL, STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
@@ -24,8 +29,15 @@ export const RECORD_BLOBS: LogCommand<RecordBlobs, "recordBlobs"> = {
   level: STORE_LEVEL,
   encode: changesToWire,
   decode: (message) => ({ kind: "record-blobs", ...changesFromWire(message) }),
-  describe: ({ holder, sealed, uploads, added, dropped, trimmed }) => {
-    const lists = Object.entries({ sealed, uploaded: uploads, copied: added, dropped, trimmed });
+  describe: ({ holder, sealed, uploads, added, dropped, trimmed, progress = [] }) => {
+    const lists = Object.entries({
+      sealed,
+      uploaded: uploads,
+      copied: added,
+      dropped,
+      trimmed,
+      "in progress": progress,
+    });
     const counts = lists.flatMap(([what, { length }]) => (length > 0 ? `${length} ${what}` : []));
     return `record data on ${holder}: ${counts.join(", ")}`;
   },
@@ -42,7 +54,19 @@ function applyRecordBlobs(applying: Applying, changes: RecordBlobs): Outcome {
   for (const upload of changes.uploads) recordUpload(applying, holder, upload);
   for (const blob of known(changes.added)) addHolder(applying, blob, holder);
   giveUpCopies(applying, holder, changes.trimmed);
+  for (const progress of changes.progress ?? []) recordProgress(applying, holder, progress);
   return applying.done();
+}
+
+/** An attempt stays assigned while its inputs are fetched, because it can still move for free. */
+function recordProgress(applying: Applying, holder: Holder, { attemptId, detail }: DataProgress) {
+  const { state, at: since } = applying;
+  const attempt = state.attempt(attemptId);
+  if (state.featureLevel < DATA_PROGRESS_LEVEL || attempt?.nodeId !== holder) return;
+  // Without a fact, which would announce the assignment again.
+  if (attempt.state === "assigned") state.putAttempt({ ...attempt, detail });
+  const unsealed = state.records(UNSEALED).get(attemptId);
+  if (unsealed !== undefined) applying.put(UNSEALED, { ...unsealed, since });
 }
 
 /** Knowing a hash does not make a worker node a holder of another node's data. */
@@ -111,11 +135,16 @@ export function changesToWire(changes: BlobChanges): WireMessage<"recordBlobs"> 
     added: [...changes.added],
     dropped: [...changes.dropped],
     trimmed: [...changes.trimmed],
+    progress: [...(changes.progress ?? [])],
   };
 }
 
 /** Throws on an invalid id or an unknown content. */
 export function changesFromWire(message: WireMessage<"recordBlobs">): BlobChanges {
+  const progress = message.progress.map((one) => ({
+    ...one,
+    attemptId: one.attemptId as AttemptId,
+  }));
   return {
     holder: message.holder as Holder,
     sealed: message.sealed.map(({ attemptId, blobs }) => ({
@@ -129,6 +158,7 @@ export function changesFromWire(message: WireMessage<"recordBlobs">): BlobChange
     added: message.added.map(parseBlobId),
     dropped: message.dropped.map(parseBlobId),
     trimmed: message.trimmed.map(parseBlobId),
+    ...(progress.length > 0 && { progress }),
   };
 }
 

@@ -181,7 +181,7 @@ export class BlobFiles implements BlobBytes {
     }
   }
 
-  async link({ path, id, sizeBytes }: BlobFile): Promise<StoredBlob> {
+  async link({ path, id, sizeBytes }: BlobFile, onProgress?: () => void): Promise<StoredBlob> {
     const [scratch, target] = [this.#scratchFile(), this.#path(id)];
     const isNew = this.#fileSize(id) === null;
     try {
@@ -189,7 +189,7 @@ export class BlobFiles implements BlobBytes {
       await rename(scratch, join(this.#ensure(dirname(target)), id));
     } catch {
       // The store may be on another file system, or on one without hard links.
-      return await this.write(readChunks(path), id);
+      return await this.write(readChunks(path, onProgress), id);
     } finally {
       // Renaming a link to another link of the same file keeps both.
       await rm(scratch, { force: true });
@@ -300,8 +300,11 @@ function requireExpected(id: BlobId, expected: Expected): void {
 }
 
 /** Opens the file on the first read: the error of a stream that has no reader yet ends the process. */
-async function* readChunks(path: string): AsyncGenerator<Uint8Array> {
-  yield* createReadStream(path);
+async function* readChunks(path: string, onProgress?: () => void): AsyncGenerator<Uint8Array> {
+  for await (const chunk of createReadStream(path)) {
+    yield chunk;
+    onProgress?.();
+  }
 }
 
 async function writeDurably(path: string, chunks: Chunks) {

@@ -29,7 +29,11 @@ type Step = { readonly start: number; readonly parts: readonly Part[]; readonly 
  * a sparse file that is written from its end, so that each synced step can be cut off the end of the
  * files. Their lengths are the only record of progress. After an error or a crash, call it again.
  */
-export async function packArtifacts(directory: string, owner: string): Promise<BlobFile> {
+export async function packArtifacts(
+  directory: string,
+  owner: string,
+  onProgress = (): void => {},
+): Promise<BlobFile> {
   const artifacts = await readIndex(directory);
   const contentBytes = artifacts.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   const trailer = filesTrailer(
@@ -52,11 +56,12 @@ export async function packArtifacts(directory: string, owner: string): Promise<B
       }
       if (start === lastStart) bytes.push(trailer);
       yield { start, parts, stored: withChecksums(joinBytes(bytes)) };
+      onProgress();
     }
   }
   await moveSteps(directory, pack, pendingSteps());
   const sizeBytes = storedOffset(contentBytes + trailer.length);
-  return { id: packBlob(await verifiedHash(pack, sizeBytes)), sizeBytes, path };
+  return { id: packBlob(await verifiedHash(pack, sizeBytes, onProgress)), sizeBytes, path };
 }
 
 /** The next step is read while the disk syncs this one. Cutting off a step leaves earlier bytes alone. */
@@ -114,7 +119,11 @@ async function writeAt(handle: FileHandle, offset: number, bytes: Buffer): Promi
 }
 
 /** A file that something else has shortened leaves a hole, which must not get a valid name. */
-async function verifiedHash(pack: FileHandle, sizeBytes: number): Promise<string> {
+async function verifiedHash(
+  pack: FileHandle,
+  sizeBytes: number,
+  onProgress: () => void,
+): Promise<string> {
   const hasher = new Bun.CryptoHasher("sha256");
   const stepBytes = storedOffset(STEP_BYTES);
   const lengthAt = (offset: number): number => Math.min(stepBytes, sizeBytes - offset);
@@ -128,6 +137,7 @@ async function verifiedHash(pack: FileHandle, sizeBytes: number): Promise<string
     const next = offset + stepBytes;
     if (next < sizeBytes) reading = readAt(pack, next, lengthAt(next));
     hasher.update(stored);
+    onProgress();
   }
   return hasher.digest("hex");
 }

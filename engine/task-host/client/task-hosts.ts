@@ -205,8 +205,8 @@ export class TaskHosts implements TaskHost, TaskAccess {
     yield* readArtifacts(this.#requireOutput(attemptId), wanted);
   }
 
-  async packArtifacts(attemptId: AttemptId): Promise<BlobFile> {
-    return packArtifacts(this.#requireOutput(attemptId), attemptId);
+  async packArtifacts(attemptId: AttemptId, onProgress?: () => void): Promise<BlobFile> {
+    return packArtifacts(this.#requireOutput(attemptId), attemptId, onProgress);
   }
 
   async artifactSizes(attemptId: AttemptId): Promise<readonly number[] | null> {

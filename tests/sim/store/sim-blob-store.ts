@@ -73,7 +73,8 @@ export class SimBlobStore implements BlobStore {
     });
   }
 
-  seal(...[{ attemptId }, done]: Args<"seal">): void {
+  seal(...[{ attemptId }, done, onProgress]: Args<"seal">): void {
+    onProgress?.();
     this.#later(done, () => {
       const task = this.#options.taskOf(attemptId);
       const left = task === undefined ? [] : taskBlobs(task);
@@ -94,7 +95,7 @@ export class SimBlobStore implements BlobStore {
     });
   }
 
-  receive(...[{ source, blobs }, done]: Args<"receive">): void {
+  receive(...[{ source, blobs, onReceived }, done]: Args<"receive">): void {
     const { process, random, visit } = this.#options;
     let isFinished = false;
     const cancel = process.after(TRANSFER_TIMEOUT_MILLIS, () => {
@@ -107,6 +108,7 @@ export class SimBlobStore implements BlobStore {
       return () => {
         if (isFinished) return;
         cancel();
+        for (const { id, sizeBytes } of read) onReceived?.(id, sizeBytes);
         for (const { id } of bad) this.#options.onBadCopy(other, id);
         this.#later(done, () => {
           const intact = read.filter(() => !random.chance(TRANSFER_DAMAGE_CHANCE));

@@ -23,6 +23,14 @@ export interface RecordBlobs {
   dropped: string[];
   /** Copies to delete because the holder is short of space. */
   trimmed: string[];
+  /** From feature level 9. */
+  progress: DataProgress[];
+}
+
+/** An attempt whose inputs are being fetched, or whose files are being sealed. */
+export interface DataProgress {
+  attemptId: string;
+  detail: string;
 }
 
 export interface SealedAttempt {
@@ -107,7 +115,7 @@ export interface ObjectStoreState {
 }
 
 function createBaseRecordBlobs(): RecordBlobs {
-  return { holder: "", sealed: [], uploads: [], added: [], dropped: [], trimmed: [] };
+  return { holder: "", sealed: [], uploads: [], added: [], dropped: [], trimmed: [], progress: [] };
 }
 
 export const RecordBlobs: MessageFns<RecordBlobs> = {
@@ -129,6 +137,9 @@ export const RecordBlobs: MessageFns<RecordBlobs> = {
     }
     for (const v of message.trimmed) {
       writer.uint32(50).string(v!);
+    }
+    for (const v of message.progress) {
+      DataProgress.encode(v!, writer.uint32(58).fork()).join();
     }
     return writer;
   },
@@ -194,6 +205,14 @@ export const RecordBlobs: MessageFns<RecordBlobs> = {
             message.trimmed.push(reader.string());
             continue;
           }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.progress.push(DataProgress.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -217,6 +236,74 @@ export const RecordBlobs: MessageFns<RecordBlobs> = {
     message.added = object.added?.map((e) => e) || [];
     message.dropped = object.dropped?.map((e) => e) || [];
     message.trimmed = object.trimmed?.map((e) => e) || [];
+    message.progress = object.progress?.map((e) => DataProgress.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseDataProgress(): DataProgress {
+  return { attemptId: "", detail: "" };
+}
+
+export const DataProgress: MessageFns<DataProgress> = {
+  encode(message: DataProgress, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.attemptId !== "") {
+      writer.uint32(10).string(message.attemptId);
+    }
+    if (message.detail !== "") {
+      writer.uint32(18).string(message.detail);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DataProgress {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDataProgress();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.attemptId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.detail = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<DataProgress>): DataProgress {
+    return DataProgress.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<DataProgress>): DataProgress {
+    const message = createBaseDataProgress();
+    message.attemptId = object.attemptId ?? "";
+    message.detail = object.detail ?? "";
     return message;
   },
 };
