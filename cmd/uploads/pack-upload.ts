@@ -11,7 +11,14 @@ import type { ReadObserver } from "./large-upload.ts";
 import { lastUploadPath, partDigest, type UploadIndex } from "./last-upload.ts";
 import { Credentials, isDataDirectory, PEM_BYTES_MAX } from "./own-data.ts";
 import { readSmallFile } from "./read-small-file.ts";
-import { changedFile, type TarPart, tarBytes, tarEntry, tarParts } from "./tar-parts.ts";
+import {
+  changedFile,
+  PART_BYTES_MAX,
+  type TarPart,
+  tarBytes,
+  tarEntry,
+  tarParts,
+} from "./tar-parts.ts";
 
 const HEADER_BYTES = 512;
 const MAGIC_OFFSET = 257;
@@ -83,8 +90,10 @@ async function packDirectory(path: string, real: string, options: PackOptions) {
   const hasher = new Bun.CryptoHasher("sha256");
   const digests: number[] = [];
   const lengths: number[] = [];
+  // New memory for each part would add a quarter to the time of this pass.
+  const scratch = Buffer.allocUnsafe(PART_BYTES_MAX);
   for (const part of tarParts(real, stableEntries())) {
-    const bytes = part.read();
+    const bytes = part.read(scratch);
     options.observer?.onRead(bytes.length);
     hasher.update(bytes);
     digests.push(partDigest(bytes));

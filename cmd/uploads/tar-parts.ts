@@ -8,7 +8,7 @@ import {
 } from "../../engine/lib/tar-header.ts";
 import { type NlFailure, nlFailure } from "../cli/nl-failure.ts";
 
-const PART_BYTES_MAX = 256 * 1024;
+export const PART_BYTES_MAX = 256 * 1024;
 /** The time and the checksum of a header are a part of their own, because a checkout changes all. */
 const TIME_START = 136;
 const CHECKSUM_END = 156;
@@ -17,8 +17,11 @@ const CHECKSUM_END = 156;
 export type TarPart = {
   readonly path: string;
   readonly length: number;
-  readonly read: () => Uint8Array;
+  /** The result may be a view of `scratch`, which must have `PART_BYTES_MAX` bytes. */
+  readonly read: (scratch?: Buffer) => Uint8Array;
 };
+
+type FileRange = { readonly path: string; readonly offset: number; readonly size: number };
 
 export const changedFile = (path: string): NlFailure =>
   nlFailure(
@@ -59,7 +62,10 @@ export function* tarParts(directory: string, entries: Iterable<TarEntry>): Gener
     const path = join(directory, entry.name);
     for (let offset = 0; offset < entry.size; offset += PART_BYTES_MAX) {
       const size = Math.min(PART_BYTES_MAX, entry.size - offset);
-      yield { path, length: size + paddingAfter(size), read: () => readPadded(path, offset, size) };
+      const length = size + paddingAfter(size);
+      const read: TarPart["read"] = (scratch = Buffer.allocUnsafe(length)) =>
+        readPadded(scratch.subarray(0, length), { path, offset, size });
+      yield { path, length, read };
     }
   }
   yield fixed(Buffer.alloc(TAR_END_BYTES));
@@ -73,8 +79,7 @@ export const tarBytes = (entries: readonly TarEntry[]): number =>
     TAR_END_BYTES,
   );
 
-function readPadded(path: string, offset: number, size: number): Buffer {
-  const bytes = Buffer.allocUnsafe(size + paddingAfter(size));
+function readPadded(bytes: Buffer, { path, offset, size }: FileRange): Buffer {
   // A FIFO that has replaced the file must not block.
   const fd = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   try {
