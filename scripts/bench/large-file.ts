@@ -59,6 +59,11 @@ export async function benchLargeFile(lab: Lab, { binary }: BenchOptions): Promis
   );
   for (const node of cluster.nodes) if (node !== first) notePeaks(node);
   const { term } = need(await client.getStatus());
+  // The logs are deleted with the cluster, and only they can explain an election.
+  for (const { id } of term === before.term ? [] : cluster.nodes) {
+    console.error(`log of ${id}:`);
+    console.error(readFileSync(`${nodeDirectory(cluster.root, id)}/nl.log`, "utf8"));
+  }
   requireTargets([
     equal("hash in the next step", read, written),
     equal("hash of the download", downloaded, written),
