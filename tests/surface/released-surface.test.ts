@@ -19,6 +19,8 @@ test.each([
   ["nl a --x string", "nl a --x -y string repeatable", true],
   ["nl a arguments=1..1", "nl a arguments=0..9", true],
   ["nl a arguments=0..2", "nl a arguments=1..2", false],
+  ["A.B operator=own", "A.B operator=all", true],
+  ["A.B operator=all", "A.B operator=own", false],
   ["nl a --x string", "nl a b --x string", false],
   ["nl a --x string default=1h", "nl a --x string default=2h", false],
 ])("%p is kept by %p: %p", (released, current, isKept) => {
@@ -33,7 +35,7 @@ async function read(name: string): Promise<readonly (readonly string[])[]> {
     .map((line) => line.split(" "));
 }
 
-/** A line may gain words after its subject, and a range of arguments may widen. */
+/** A line may gain words after its subject, and a range of arguments or a role's scope may widen. */
 function includes(current: readonly string[], released: readonly string[]): boolean {
   const isKept = (word: string): boolean => current.some((other) => covers(other, word));
   return subjectOf(current) === subjectOf(released) && released.every(isKept);
@@ -47,6 +49,6 @@ function subjectOf(words: readonly string[]): string {
 
 function covers(current: string, released: string): boolean {
   const [now, before] = [current, released].map((word) => /^arguments=(.+)\.\.(.+)$/.exec(word));
-  if (!now || !before) return current === released;
+  if (!now || !before) return [released, released.replace(/=own$/, "=all")].includes(current);
   return Number(now[1]) <= Number(before[1]) && Number(now[2]) >= Number(before[2]);
 }
