@@ -97,7 +97,12 @@ const otherLimits: BunPlugin = {
 };
 
 const { values, positionals } = parseWords({
-  options: { target: { type: "string" }, runtime: { type: "string" }, linux: { type: "boolean" }, limits: { type: "string" } },
+  options: {
+    target: { type: "string" },
+    runtime: { type: "string" },
+    linux: { type: "boolean" },
+    limits: { type: "string" },
+  },
   allowPositionals: true,
 });
 if (values.linux) {

@@ -24,24 +24,31 @@ test.each([
   ["down", "damaged", 1_000],
   ["damaged", "down", 1_000],
   ["missing", "damaged", 1_000],
-] as const)("with copies that are %s and %s, the retry time is %i", async (first, second, retryAfterMillis) => {
-  const cluster = new StoredData();
-  cluster.start(1);
-  cluster.finish(1, 0);
-  const sealed = [{ attemptId: cluster.newest(1).id, blobs: [PACK] }];
-  cluster.run({ kind: "record-blobs", ...noChanges(node(1)), sealed });
-  cluster.run({ kind: "record-blobs", ...noChanges(node(2)), added: [PACK.id] });
-  const blob = cluster.state.records(BLOB).get(PACK.id);
-  assert(blob?.holders.length === 2, "two nodes have a copy");
-  const link: BlobLink = { read: async ({ nodeId }) => REPLIES[nodeId === node(1) ? first : second] };
-  const readBarrier = (done: (result: unknown) => void): void => done(err("no-leader"));
-  const context = {
-    replica: { view: cluster.state, readBarrier },
-    platform: { clock: { monotonicMillis: () => 0 } },
-    data: { ...noData(), nodeId: node(3), link },
-  } as unknown as ApiContext;
+] as const)(
+  "with copies that are %s and %s, the retry time is %i",
+  async (first, second, retryAfterMillis) => {
+    const cluster = new StoredData();
+    cluster.start(1);
+    cluster.finish(1, 0);
+    const sealed = [{ attemptId: cluster.newest(1).id, blobs: [PACK] }];
+    cluster.run({ kind: "record-blobs", ...noChanges(node(1)), sealed });
+    cluster.run({ kind: "record-blobs", ...noChanges(node(2)), added: [PACK.id] });
+    const blob = cluster.state.records(BLOB).get(PACK.id);
+    assert(blob?.holders.length === 2, "two nodes have a copy");
+    const link: BlobLink = {
+      read: async ({ nodeId }) => REPLIES[nodeId === node(1) ? first : second],
+    };
+    const readBarrier = (done: (result: unknown) => void): void => done(err("no-leader"));
+    const context = {
+      replica: { view: cluster.state, readBarrier },
+      platform: { clock: { monotonicMillis: () => 0 } },
+      data: { ...noData(), nodeId: node(3), link },
+    } as unknown as ApiContext;
 
-  const read = fromStore(context, blob, (pack) => unpackFiles(pack, { path: "", list: false }));
+    const read = fromStore(context, blob, (pack) => unpackFiles(pack, { path: "", list: false }));
 
-  expect(await Array.fromAsync(read)).toMatchObject([err({ code: "unreachable", retryAfterMillis })]);
-});
+    expect(await Array.fromAsync(read)).toMatchObject([
+      err({ code: "unreachable", retryAfterMillis }),
+    ]);
+  },
+);

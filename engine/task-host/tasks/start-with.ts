@@ -1,5 +1,11 @@
 import { err, type Result } from "../../lib/result.ts";
-import type { RunningTask, StartFailure, StartGate, TaskDriver, TaskLaunch } from "../drivers/task-driver.ts";
+import type {
+  RunningTask,
+  StartFailure,
+  StartGate,
+  TaskDriver,
+  TaskLaunch,
+} from "../drivers/task-driver.ts";
 
 /** An exception is a node failure, such as a full disk or no file descriptors. */
 export async function startWith(
@@ -8,7 +14,10 @@ export async function startWith(
   prepare: () => Promise<Result<TaskLaunch, StartFailure>>,
 ): Promise<Result<RunningTask, StartFailure>> {
   const launch = await prepare().catch((error: unknown) =>
-    err<StartFailure>({ kind: "aborted", detail: error instanceof Error ? error.message : String(error) }),
+    err<StartFailure>({
+      kind: "aborted",
+      detail: error instanceof Error ? error.message : String(error),
+    }),
   );
   try {
     return launch.ok ? await driver.start(launch.value, gate) : launch;

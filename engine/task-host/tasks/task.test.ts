@@ -135,7 +135,9 @@ function prepared(spec: Partial<JobSpec> = {}, world: World = {}) {
       nodeKey: "key",
       leaseHolds: world.leaseHolds ?? (() => true),
       hasFreeSpace: world.hasFreeSpace ?? (() => true),
-      prepare: world.prepare ?? (async ({ spec: wanted }) => ok({ ...EMPTY_SANDBOX, variables: {}, spec: wanted })),
+      prepare:
+        world.prepare ??
+        (async ({ spec: wanted }) => ok({ ...EMPTY_SANDBOX, variables: {}, spec: wanted })),
       onStarted: async () => true,
       onChange: () => undefined,
       mayInline: () => true,
@@ -183,7 +185,10 @@ test.each([
 
 test("a node's failure to prepare the files does not name the driver", async () => {
   const detail = "the upload on this node is damaged";
-  const { task, run } = create({ driver: "plain" }, { prepare: () => Promise.reject(new Error(detail)) });
+  const { task, run } = create(
+    { driver: "plain" },
+    { prepare: () => Promise.reject(new Error(detail)) },
+  );
 
   await run;
 

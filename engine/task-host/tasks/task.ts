@@ -40,8 +40,8 @@ import { type InlineFiles, makeDurable } from "../output/durable-output.ts";
 import type { TaskOutput } from "../output/task-output.ts";
 import { type Began, beganNow } from "./journal.ts";
 import { withInterpreter } from "./script-command.ts";
-import { startWith } from "./start-with.ts";
 import { StartDeadline } from "./start-deadline.ts";
+import { startWith } from "./start-with.ts";
 import {
   type Ending,
   endingOf,
@@ -475,7 +475,6 @@ export class Task {
     this.#resolveEnded();
   }
 }
-
 
 function firstStatus({ attemptId, fence }: TaskRequest): TaskStatus {
   return {

@@ -16,7 +16,10 @@ export async function installBinary(path: string, limits?: Partial<Limits>): Pro
   if (built !== undefined && limits === undefined) return copyFileSync(built, path);
   const script = join(import.meta.dir, "../../../scripts/build.ts");
   const flags = limits === undefined ? [] : ["--limits", JSON.stringify(limits)];
-  const build = Bun.spawn([process.execPath, script, path, ...flags], { stdout: "ignore", stderr: "pipe" });
+  const build = Bun.spawn([process.execPath, script, path, ...flags], {
+    stdout: "ignore",
+    stderr: "pipe",
+  });
   const output = await build.stderr.text();
   if ((await build.exited) !== 0 || output !== "") throw new Error(`nl cannot be built: ${output}`);
 }

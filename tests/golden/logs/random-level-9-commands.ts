@@ -1,14 +1,14 @@
 import { LIMITS } from "../../../engine/model/limits.ts";
 import { REMOVED } from "../../../engine/state/events/cluster-event.ts";
-import { historyKey, RUN_HISTORY } from "../../../engine/state/runs/run-history.ts";
-import { node } from "../../../engine/state/testing/test-cluster.ts";
-import { initialMember } from "./random-cluster-commands.ts";
 import { lastSuccess } from "../../../engine/state/runs/read-runs.ts";
+import { historyKey, RUN_HISTORY } from "../../../engine/state/runs/run-history.ts";
 import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
+import { node } from "../../../engine/state/testing/test-cluster.ts";
 import { putNightly } from "../../../engine/state/testing/test-schedule.ts";
-import { firingFields } from "./random-v1-job-commands.ts";
+import { initialMember } from "./random-cluster-commands.ts";
 import { type Generator, mint } from "./random-job-commands.ts";
 import { SECRET_NAMES } from "./random-spec.ts";
+import { firingFields } from "./random-v1-job-commands.ts";
 
 const recordEvents: Generator = (random) => {
   const status = random.pick(["ready", "down", "draining", REMOVED]);
