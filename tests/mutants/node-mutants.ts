@@ -87,7 +87,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
   {
     id: "N14",
     what: "an instant of a schedule is proposed until it is decided, and each proposal starts it",
-    detectedBy: { tests: "engine/state/schedules" },
+    detectedBy: { tests: "engine/state/schedules/schedule-commands.test.ts" },
     edits: [
       {
         file: "engine/leader/schedules/fire-schedules.ts",
