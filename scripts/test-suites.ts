@@ -145,6 +145,7 @@ export const SUITES: readonly Suite[] = [
       "qemu-system-x86_64": "qemu-system-x86",
       "qemu-system-aarch64": "qemu-system-arm",
       cpio: "cpio",
+      gcc: "gcc",
       mmdebstrap: "mmdebstrap",
       debootstrap: "debootstrap",
       "mkfs.ext4": "e2fsprogs",

@@ -3,6 +3,10 @@ import type { Ran } from "./driver-lab.ts";
 
 const HELD_BYTES = 200 * 1024 * 1024;
 
+/** Spins for 100 clock ticks of CPU time. `ulimit -t` samples, and fires early on a loaded machine. */
+const SPIN = `while read -r _ _ _ _ _ _ _ _ _ _ _ _ _ user system _ </proc/self/stat &&
+  [ $((user + system)) -lt 100 ]; do :; done`;
+
 /**
  * Holds 200 MiB for two seconds, because `dd` blocks on the pipe with its buffer filled. Burns one
  * second of CPU at the very end, where sampling loses the most. Then prints its own CPU time, which
@@ -10,7 +14,7 @@ const HELD_BYTES = 200 * 1024 * 1024;
  */
 export const KNOWN_LOAD = `
 dd if=/dev/zero bs=${HELD_BYTES} count=1 2>/dev/null | {
-  head -c 1 >/dev/null; sleep 1; sh -c 'ulimit -t 1; while :; do :; done'; :; } 2>/dev/null
+  head -c 1 >/dev/null; sleep 1; sh -c '${SPIN}'; :; } 2>/dev/null
 times`;
 
 /**

@@ -2,23 +2,37 @@ import { afterAll, beforeAll, expect, setDefaultTimeout, test } from "bun:test";
 import { chmodSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { buildCallProbe } from "../contracts/call-probe.ts";
 import { type MemoryGuest, runInGuest } from "./memory-guest.ts";
 
 setDefaultTimeout(1_800_000);
 
 /** Runs the launcher's contracts on other kernels, with cgroup v2, as an ordinary user and as root. */
 
-const TESTS = ["task-driver", "sandbox-escapes", "sandbox-boundary", "launcher", "bridge"];
+const TESTS = [
+  ...["task-driver", "sandbox-escapes", "sandbox-boundary"],
+  ...["warm-sandbox", "launcher", "bridge"],
+];
 
 /** The titles of the tests that depend most on the kernel. Emulation makes the others too slow. */
 const ISOLATION =
   "reach|network|fork bomb|limit of|CPU limit|as nobody|exec command|were mounted|exit code";
 const CORE = `the unshare driver .*(${ISOLATION})|warm unshare.*(reach out|fork bomb)|forbidden|launcher`;
+/** With `CORE`, these are all tests of escapes, boundaries, fork bombs and networks. */
+const REST = [
+  "of (the )?unshare|the unshare driver kills a task|warm unshare.*(reach|network)",
+  "an element (finds|cannot|can listen)|no escape|traces its child",
+  "stay in the job|a job of the plain",
+].join("|");
 
 const files = mkdtempSync(join(tmpdir(), "nl-kernels-"));
 
 beforeAll(async () => {
   chmodSync(files, 0o755);
+  // The guest has no compiler, so its `gcc -static -o FILE` copies the one program that is needed.
+  buildCallProbe(files);
+  await Bun.write(join(files, "usr/bin/gcc"), '#!/bin/sh\ncp /call-probe "$3"\n');
+  chmodSync(join(files, "usr/bin/gcc"), 0o755);
   for (const name of [...TESTS.map((one) => `${one}.test.ts`), "bridge-lab.ts"]) {
     const entrypoints = [join(import.meta.dir, "../contracts", name)];
     const { outputs } = await Bun.build({ entrypoints, target: "bun" });
@@ -30,7 +44,7 @@ afterAll(() => rmSync(files, { recursive: true }));
 /** The user owns the cgroups, as after a delegation. */
 const script = (titles: string): string => `
 cd /sys/fs/cgroup; chown 1000 . cgroup.procs cgroup.subtree_control; chmod u+w .; cd /contracts
-export NL_TEST_MISSING=docker,bubblewrap,gcc BUN_JSC_useDFGJIT=0 HOME=/tmp
+export NL_TEST_MISSING=docker,bubblewrap BUN_JSC_useDFGJIT=0 HOME=/tmp
 set -- bun test --timeout=60000 -t '${titles}'
 NL_TEST_MISSING=$NL_TEST_MISSING,root setpriv --reuid=1000 --regid=1000 --clear-groups "$@"
 echo "user: exit $?"
@@ -39,11 +53,7 @@ stat -c "cgroups of %u" /sys/fs/cgroup/nl
 echo "root: exit $?"`;
 
 test.each<[string, MemoryGuest, string]>([
-  [
-    "6.1 on x64",
-    { release: "bookworm", machine: "amd64" },
-    `${CORE}|of (the )?unshare|the unshare driver kills a task`,
-  ],
+  ["6.1 on x64", { release: "bookworm", machine: "amd64" }, `${CORE}|${REST}`],
   ["5.10 on arm64", { release: "bullseye", machine: "arm64" }, CORE],
 ])("the sandbox holds with Linux %s", async (_, guest, titles) => {
   const output = await runInGuest(guest, files, script(titles));
