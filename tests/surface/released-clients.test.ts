@@ -6,6 +6,7 @@ import { until } from "../cluster/harness/until.ts";
 import * as first from "./client-0f29857.ts";
 import * as fourth from "./client-1.0.0.ts";
 import * as fifth from "./client-1.1.0.ts";
+import * as sixth from "./client-1.2.0.ts";
 import * as second from "./client-a5f305d4.ts";
 import * as third from "./client-e7a266bd.ts";
 
@@ -91,5 +92,23 @@ test("a program written against the client of 1.1.0 keeps working", async () => 
     project: "reports",
     isFound: true,
     cancelledBy: "user/alice",
+  });
+});
+
+test("a program written against the client of 1.2.0 keeps working", async () => {
+  expect(await sixth.manageTeam(options)).toEqual({
+    teams: [{ name: "data", members: ["alice"] }],
+    remaining: [],
+  });
+  expect(await sixth.readRunRecord(options)).toEqual({
+    effects: ["unplaceable"],
+    keepRuns: 5,
+    runs: [{ state: "cancelled", timezone: "Europe/Paris" }],
+  });
+  expect(await sixth.administer(options)).toEqual({
+    receivers: [],
+    host: "",
+    eventCount: 1,
+    nodeCount: 1,
   });
 });

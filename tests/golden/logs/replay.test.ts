@@ -27,6 +27,7 @@ describe.each([
   { level: 6, commandCount: 54 },
   { level: 7, commandCount: 61 },
   { level: 8, commandCount: 65 },
+  { level: 9, commandCount: 72 },
 ])("the golden log of feature level $level", ({ level, commandCount }) => {
   test("replays every command and record kind to the same outcomes, hashes and snapshot", async () => {
     const log = await readGoldenLog(level);
