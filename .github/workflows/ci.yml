@@ -35,6 +35,9 @@ jobs:
         with:
           micromamba-binary-path: ${{ runner.temp }}/bin/micromamba
           init-shell: none
+      # Ubuntu's restriction also applies in a privileged container, where some tests are not root.
+      - name: Let ordinary users create namespaces
+        run: sudo sysctl --write kernel.apparmor_restrict_unprivileged_userns=0
       # The tests need root, Debian's packages and a Docker daemon that sees their files. A job with
       # `container` would get the runner's daemon.
       - name: Run .ci/run on Debian 12
