@@ -9,7 +9,7 @@ import {
   runDialog,
   transferDialog,
 } from "./dialogs.ts";
-import { drainDialog, editDrainDialog, pasteInDialog } from "./drains/drain-dialog.ts";
+import { drainDialog, editDrainDialog, pasteInDialog } from "./drain-dialog.ts";
 import { type JobSort, SORT_KEYS } from "./job-order.ts";
 import { type Action, actionForKey, OPERATIONS } from "./keymap.ts";
 import { scrollLog } from "./logs/log-scroll.ts";

@@ -1,18 +1,18 @@
-import type { Node } from "../../../client/client.ts";
-import { parseDeadline } from "../../../documents/durations.ts";
+import type { Node } from "../../client/client.ts";
+import { parseDeadline } from "../../documents/durations.ts";
 import {
   allowedMillis,
   type DrainChange,
   deadlineText,
   drainRequest,
   quorumWarning,
-} from "../../../model/node/drain-request.ts";
-import { namedNode } from "../../../model/node/named-node.ts";
-import { counted } from "../format.ts";
-import type { Model } from "../model.ts";
-import { isUp } from "../peer-rows.ts";
-import { edited } from "../typing.ts";
-import { type Dialog, DRAIN_FIELDS, type DrainFields } from "../ui-state.ts";
+} from "../../model/node/drain-request.ts";
+import { namedNode } from "../../model/node/named-node.ts";
+import { counted } from "./format.ts";
+import type { Model } from "./model.ts";
+import { isUp } from "./peer-rows.ts";
+import { edited } from "./typing.ts";
+import { type Dialog, DRAIN_FIELDS, type DrainFields } from "./ui-state.ts";
 
 /** More nodes than this share one line. */
 const NODE_LINES_MAX = 2;
