@@ -3,9 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 /**
- * Builds `alpine:latest` from Debian's static busybox, FROM scratch: the machines that test nl
- * cannot pull images. Does nothing when an image of that name is there, in which nobody has a name.
- * Needs the daemon.
+ * Builds `alpine:latest` from Debian's static busybox, so that the tests depend on no registry. An
+ * existing image of that name is kept if it has the user `nobody`. Needs the daemon.
  */
 const IMAGE = "alpine:latest";
 const BUSYBOX = "/bin/busybox";

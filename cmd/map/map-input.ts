@@ -37,7 +37,7 @@ export const INPUT_ARGS = {
     type: "string",
     alias: ["n"],
     valueHint: "N",
-    description: "Pass up to N items to each run",
+    description: "Pass up to N items to each command",
   },
   shell: {
     type: "boolean",

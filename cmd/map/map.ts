@@ -49,7 +49,7 @@ export const map = command({
     tag: { type: "boolean", description: "Prefix each line of output with its item and a tab" },
     "line-buffer": {
       type: "boolean",
-      description: "Print lines as they come, not when a run has finished",
+      description: "Print lines as they come, not when an item has finished",
     },
     attach: {
       type: "string",
