@@ -1,7 +1,6 @@
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
-import { IGNORED_TASKS } from "../jobs/submit/batch/batch-job.ts";
-import { parseCount } from "../jobs/submit/batch/batch-script.ts";
+import { IGNORED_TASKS, parseCount, REDUCED_COUNTS } from "../jobs/submit/batch/task-counts.ts";
 import { GRANTED_CPUS, REQUESTED_CPUS } from "./job-environment.ts";
 import { checkRepeated, REPEATED_OPTIONS } from "./repeated-options.ts";
 import { declareOptions, SlurmOptions, unsupported } from "./slurm-options.ts";
@@ -93,8 +92,9 @@ function checkNodes(options: SlurmOptions, env: World["env"]): void {
   if (!/^1(?:-\d+)?$/.test(nodes) && nodes !== env["SLURM_JOB_NUM_NODES"]) {
     throw unsupported(`--nodes=${nodes}`, ONE_NODE);
   }
+  const isOneTask = countOf(options, "ntasks") === 1 && env[REDUCED_COUNTS] === undefined;
   // Any other step may expect its tasks to be spread over the nodes.
-  if (env[IGNORED_TASKS] !== undefined && countOf(options, "ntasks") !== 1) {
+  if (env[IGNORED_TASKS] !== undefined && !isOneTask) {
     throw unsupported(
       `srun in a job with ${env[IGNORED_TASKS]}`,
       "submit it with sbatch --nodes=1 --ntasks=N, or use an array",

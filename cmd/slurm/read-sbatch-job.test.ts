@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import type { World } from "../cli/world.ts";
 import { isKnownOption } from "../jobs/submit/batch/directives.ts";
 import { SBATCH_HINTS } from "../jobs/submit/batch/option-hints.ts";
+import { planStep, readSrunOptions } from "./plan-step.ts";
 import { readSbatchJob } from "./read-sbatch-job.ts";
 
 const GIB = 2 ** 30;
@@ -238,4 +239,16 @@ test("warns about each use of scontrol but show hostnames", async () => {
   );
 
   expect(warnings).toEqual([expect.stringContaining("scontrol requeue 7 is not supported")]);
+});
+
+test.each([
+  ["torchrun --nnodes $SLURM_NNODES train.py # not srun", "1"],
+  ["mpirun -n $SLURM_JOB_NUM_NODES solve", "1"],
+  ["n=$SLURM_NNODES; srun -n $n solve", "2"],
+  ["./start-steps.sh", "2"],
+])("of two requested nodes, `%s` sees %s, and srun rejects that count", async (body, nodes) => {
+  const { env } = (await read("-N2", [], {}, body)).spec;
+
+  expect(env).toMatchObject({ SLURM_NNODES: nodes, SLURM_JOB_NUM_NODES: nodes });
+  expect(() => planStep(readSrunOptions(["-n", nodes, "solve"]), env)).toThrow("2 nodes");
 });

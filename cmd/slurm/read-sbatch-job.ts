@@ -11,6 +11,7 @@ import { missingVariables, withSlurmVariables } from "../jobs/submit/batch/batch
 import { STREAM_VARIABLES } from "../jobs/submit/batch/batch-output.ts";
 import { readBatchScript } from "../jobs/submit/batch/batch-script.ts";
 import { SBATCH_OPTIONS } from "../jobs/submit/batch/directives.ts";
+import { taskOptionsIn } from "../jobs/submit/batch/task-counts.ts";
 import { batchScriptHere, ownUmask } from "../jobs/submit/here.ts";
 import { parseSpec, readText } from "../jobs/submit/spec-file.ts";
 import { rejection } from "../jobs/submit/spec-values.ts";
@@ -27,7 +28,7 @@ import {
 import { encodeRequest } from "./repeated-options.ts";
 import { scriptWarnings } from "./script-warnings.ts";
 import { SlurmOptions } from "./slurm-options.ts";
-import { readTaskRequest, type Size, taskOptionsIn } from "./task-request.ts";
+import { readTaskRequest, type Size } from "./task-request.ts";
 
 type Cluster = {
   /** The job id of a Slurm id. */
@@ -90,7 +91,7 @@ export async function readSbatchJob(
   const array = withoutPlainItems(fields["array"] as ArrayFields | undefined);
   const here = batchScriptHere({ ...fields, env, after, array }, world.env, directory);
   const oneTask = { ...(await parseSpec(here, () => null, specFailure)), umask: ownUmask() };
-  const request = readTaskRequest(all, oneTask);
+  const request = readTaskRequest(all, oneTask, text);
   const { total } = request;
   const isOneTask = Bun.deepEquals(total, request.oneTask);
   const granted = isOneTask ? total : fitTasks(request, await cluster.nodeSizes(oneTask));

@@ -1,6 +1,5 @@
 import type { JobSpec } from "../../engine/model/job-spec.ts";
-import { IGNORED_TASKS, taskVariables } from "../jobs/submit/batch/batch-job.ts";
-import { GPU_OPTIONS, parseCount } from "../jobs/submit/batch/batch-script.ts";
+import { countOf, hasNodeGpus, IGNORED_TASKS, mentions, nodeVariables, REDUCED_COUNTS, readCounts, taskVariables, usesSrun } from "../jobs/submit/batch/task-counts.ts";
 
 /** The tasks that a job from `sbatch` requests on one node, and their resources. */
 
@@ -15,54 +14,27 @@ export type TaskRequest = {
   readonly warnings: readonly string[];
 };
 
-const COUNT_OPTIONS = ["ntasks", "nodes", "ntasks-per-node", "mincpus"];
-
-/** Of a range of nodes, the minimum counts. */
-const countOf = (options: Options, name: string): number | null =>
-  parseCount((options.get(name) ?? "").replace(name === "nodes" ? /-\d+$/ : /^$/, ""));
-
-/** The options that `readTaskRequest` applies. */
-export const taskOptionsIn = (options: Options): readonly string[] => [
-  "overcommit",
-  ...COUNT_OPTIONS.filter((name) => countOf(options, name) !== null),
-  ...(tasksPerGpu(options) > 0 ? ["ntasks-per-gpu"] : []),
-];
-
-const hasNodeGpus = (options: Options): boolean =>
-  [...GPU_OPTIONS, "gres"].some((name) => name !== "gpus-per-task" && options.has(name));
-
-const tasksPerGpu = (options: Options): number =>
-  hasNodeGpus(options) ? (countOf(options, "ntasks-per-gpu") ?? 0) : 0;
-
 /** `spec` has the resources of one task. */
-export function readTaskRequest(options: Options, spec: JobSpec): TaskRequest {
+export function readTaskRequest(options: Options, spec: JobSpec, script: string): TaskRequest {
   const { resources, gpus } = spec;
   const { cpuMillis, memoryBytes } = resources;
   const oneTask = { cpus: cpuMillis / 1_000, memoryBytes, gpus: Number(gpus) };
   const { nodes, tasks, perNode, nodeTasks } = readCounts(options, oneTask.gpus);
   const total = totalSize(options, oneTask, { tasks: nodeTasks, env: spec.env });
   const slots = nodes > 1 ? tasks : (perNode ?? tasks);
+  // A launcher other than srun would wait for the nodes that the job does not have.
+  const isReduced = nodes > 1 && mentions(script, /SLURM_(?:NNODES|JOB_NUM_NODES)/) && !usesSrun(script);
   const variables = {
     ...taskVariables(tasks, perNode),
     SLURM_CPUS_PER_TASK: `${oneTask.cpus}`,
     SLURM_TASKS_PER_NODE: `${slots ?? Math.floor(total.cpus / oneTask.cpus)}`,
     ...(options.has("overcommit") && { SLURM_OVERCOMMIT: "1" }),
-    SLURM_NNODES: `${nodes}`,
-    SLURM_JOB_NUM_NODES: `${nodes}`,
+    ...nodeVariables(isReduced ? 1 : nodes),
+    ...(isReduced && { [REDUCED_COUNTS]: "1" }),
     ...(nodes > 1 && { [IGNORED_TASKS]: `${nodes} nodes` }),
   };
   const warning = `the job requests ${nodes} nodes, but runs on one, with that node's resources`;
   return { oneTask, total, variables, warnings: nodes > 1 ? [warning] : [] };
-}
-
-/** `nodes` and `tasks` count the whole request, or a script that starts this many would run a part. */
-function readCounts(options: Options, gpus: number) {
-  const ntasks = countOf(options, "ntasks");
-  const perNode = countOf(options, "ntasks-per-node") ?? (tasksPerGpu(options) * gpus || null);
-  const needed = ntasks !== null && perNode !== null ? Math.ceil(ntasks / perNode) : 1;
-  const nodes = Math.max(needed, Math.min(countOf(options, "nodes") ?? 1, ntasks ?? Infinity));
-  const nodeTasks = perNode ?? Math.ceil((ntasks ?? 1) / nodes);
-  return { nodes, tasks: ntasks ?? (perNode && perNode * nodes), perNode, nodeTasks };
 }
 
 /** The variables of the job show which option for memory has been applied. */

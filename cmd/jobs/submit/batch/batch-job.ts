@@ -18,9 +18,6 @@ type Submission = { readonly jobId: string; readonly cluster?: ClusterDefaults |
 /** Slurm's name for the copy of the script that it runs. */
 export const SCRIPT_PATH = "/tmp/slurm_script";
 
-/** Describes a request that the job does not meet, so that `srun` does not run a part of its tasks. */
-export const IGNORED_TASKS = "SBATCH_IGNORED_TASKS";
-
 /** Sets the variables that are known only on the node. */
 const START = `${SLURM_ID_FUNCTION}
 export SLURM_JOB_ID="$(number "$NL_JOB_ID")" SLURM_SUBMIT_DIR="\${SLURM_SUBMIT_DIR:-$PWD}"
@@ -90,12 +87,6 @@ function withVariables(spec: JobSpec, world: Pick<World, "env" | "err">): JobSpe
 export const withSlurmVariables = (spec: JobSpec): JobSpec => ({
   ...spec,
   env: { ...slurmVariables(spec), ...spec.env, ...memoryVariables(spec) },
-});
-
-/** Slurm sets these only for a job that specifies its tasks. Null stands for an absent option. */
-export const taskVariables = (tasks: number | null, perNode: number | null): JobSpec["env"] => ({
-  ...(tasks !== null && { SLURM_NTASKS: `${tasks}`, SLURM_NPROCS: `${tasks}` }),
-  ...(perNode !== null && { SLURM_NTASKS_PER_NODE: `${perNode}` }),
 });
 
 /** Programs size their buffers by these, so each mirrors its option and never exceeds the limit. */

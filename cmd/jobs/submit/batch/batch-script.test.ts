@@ -7,6 +7,7 @@ import { failWith } from "../../../../engine/model/error-code.ts";
 import type { JobSpec } from "../../../../engine/model/job-spec.ts";
 import { Invocation } from "../../../cli/invocation.ts";
 import type { World } from "../../../cli/world.ts";
+import { planStep, readSrunOptions } from "../../../slurm/plan-step.ts";
 import { Uploads } from "../../../uploads/uploads.ts";
 import { parseSpec, readSpecFile } from "../spec-file.ts";
 import { specFlags } from "../spec-flags.ts";
@@ -416,9 +417,10 @@ test("in a sandbox, TMPDIR is its /tmp", async () => {
   expect((await submit("#!/bin/sh\ntrue\n", {})).job.env["TMPDIR"]).toBe("/tmp");
 });
 
-test.each([{}, { here: true }])("with %j, a submission of 1.1.0 can be repeated", async (flags) => {
-  const { job } = await submit(batchScript("-n 4"), flags);
-  const { TMPDIR, SBATCH_IGNORED_TASKS, ...env } = job.env;
+test.each<[Flags, string]>([[{}, ""], [{ here: true }, ""], [{ here: true }, "srun -n1 solve"]])("with %j, 1.1.0's submission of `%s` can be repeated", async (flags, line) => {
+  const { job } = await submit(`${batchScript("-N2 -n4")}${line}`, flags);
+  const { TMPDIR, ...env } = (await submit(`${batchScript("-N1 -n1")}${line}`, flags)).job.env;
+  if ("SBATCH_SCRIPT" in env) env["SBATCH_SCRIPT"] = job.env["SBATCH_SCRIPT"] ?? "";
   const command = job.command.map((word) => word.replace(/case \$TMPDIR.*?\n\}\n/s, ""));
   const send = async (spec: JobSpec) =>
     Bun.deepEquals(spec, { ...job, env, command }) ? ok(0) : failWith("job_conflict", "it differs");
@@ -438,5 +440,34 @@ test.each([
 ])("with %s, `%s` is rejected for running a part of the tasks: %p", async (option, line, fails) => {
   const answer = await submit(`${batchScript(option)}${line}\n`, { here: true }).catch(String);
 
-  expect(`${answer}`.includes("srun would start only one task")).toBe(fails);
+  expect(`${answer}`.includes("srun cannot start its tasks")).toBe(fails);
+});
+
+test.each([
+  ["-n 4", "SLURM_NTASKS"],
+  ["-n 4", "SLURM_NPROCS"],
+  ["-n 4", "SLURM_TASKS_PER_NODE"],
+  ["--ntasks-per-node=4", "SLURM_NTASKS_PER_NODE"],
+  ["-N 2 --ntasks-per-node=1", "SLURM_NTASKS"],
+  ["-G 2 --ntasks-per-gpu=1", "SLURM_NTASKS"],
+  ["-N 2", "SLURM_NNODES"],
+])("with %s, srun fails however it gets its count from %s", async (options, name) => {
+  for (const line of [`n=$${name}; srun -n $n solve`, "./start-steps.sh"]) {
+    for (const flags of [{}, { here: true }]) {
+      const { env } = (await submit(`${batchScript(options)}${line}`, flags)).job;
+
+      const step = readSrunOptions(["-n", env[name] ?? "1", "solve"]);
+
+      expect(() => planStep(step, env)).toThrow("srun in a job with");
+    }
+  }
+});
+
+test("a script can start each of its tasks with srun -n1", async () => {
+  const loop = "for i in $(seq $SLURM_NTASKS); do srun -n1 solve $i; done";
+
+  const { env } = (await submit(`${batchScript("-n 4")}${loop}`, { here: true })).job;
+
+  expect(env["SLURM_NTASKS"]).toBe("4");
+  expect(planStep(readSrunOptions(["-n1", "solve"]), env).tasks).toBe(1);
 });

@@ -3,7 +3,7 @@ import { nearest } from "../../../../engine/lib/nearest.ts";
 import { err, ok, type Result } from "../../../../engine/lib/result.ts";
 import { encodeLossless } from "../../../cli/input/decode-text.ts";
 import { parseArrayIndexes } from "../array-indexes.ts";
-import { batchCommand, IGNORED_TASKS, SCRIPT_PATH, taskVariables } from "./batch-job.ts";
+import { batchCommand, SCRIPT_PATH } from "./batch-job.ts";
 import { STREAM_VARIABLES } from "./batch-output.ts";
 import {
   type Directives,
@@ -13,6 +13,7 @@ import {
   splitExport,
 } from "./directives.ts";
 import { hintFor, type OptionHints, SBATCH_HINTS, SUBMIT_HINTS } from "./option-hints.ts";
+import { type Counts, GPU_OPTIONS, IGNORED_TASKS, nodeVariables, parseCount, REDUCED_COUNTS, readCounts, taskVariables, usesSrun } from "./task-counts.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -27,8 +28,6 @@ export type BatchScript = {
 
 /** Consumes an option, unless `read` returns null for an unsupported value. */
 type Take = <T>(option: string, read: (value: string) => T | null) => T | undefined;
-
-export const GPU_OPTIONS = ["gpus", "gpus-per-node", "gpus-per-task", "gpus-per-socket"];
 
 /** These options decide what runs, when, or whether, so they are either obeyed or rejected. */
 const DECISIVE = [
@@ -71,6 +70,7 @@ export function readBatchScript(
   const directives = readDirectives(text);
   const { options } = directives;
   editOptions?.(options);
+  const requested = new Map(options);
   const hints = editOptions === undefined ? SUBMIT_HINTS : SBATCH_HINTS;
   const take: Take = (option, read) => {
     const value = options.get(option);
@@ -94,6 +94,7 @@ export function readBatchScript(
     files: { [SCRIPT_PATH]: { ...content, executable: true } },
     env: {
       ...tasks,
+      ...unmetCounts(readCounts(requested, gpus), text),
       ...ignoredTasks(options),
       ...memoryVariables,
       ...take("export", (value) => parseExport(value, notes)),
@@ -116,13 +117,21 @@ export function readBatchScript(
   return ok({ fields, directory, left });
 }
 
+/** The job has one task. A script with `srun` sees its whole request, or it would run only a part. */
+function unmetCounts({ nodes, tasks, perNode, nodeTasks }: Counts, text: string): Fields {
+  if (nodes === 1 && nodeTasks === 1) return {};
+  const all = tasks ?? nodes;
+  const whole = { ...taskVariables(tasks, perNode), ...nodeVariables(nodes), SLURM_TASKS_PER_NODE: `${all}` };
+  return { [IGNORED_TASKS]: `${all} tasks`, ...(usesSrun(text) ? whole : { [REDUCED_COUNTS]: "1" }) };
+}
+
 /** Marks a job whose count of tasks or nodes was not applied, also because it is misspelled. */
 function ignoredTasks(left: Directives["options"]): Fields {
   const ignored = [...left].find(isCountOverOne);
   return ignored === undefined ? {} : { [IGNORED_TASKS]: asWritten(...ignored) };
 }
 
-/** The variable of an ignored count is 1, which `srun` cannot tell from a step of one task. */
+/** Such a step would fail, and the script's exit code might hide that. */
 function partialStepError(
   text: string,
   left: Directives["options"],
@@ -133,7 +142,7 @@ function partialStepError(
     const counts = variable.endsWith("NODES") ? ["nodes"] : ["ntasks", "ntasks-per-node", "nodes"];
     const ignored = [...left].find((one) => counts.includes(one[0]) && isCountOverOne(one));
     if (ignored === undefined) continue;
-    const message = `${asWritten(...ignored)} is ignored, so srun would start only one task`;
+    const message = `${asWritten(...ignored)} is ignored, so srun cannot start its tasks`;
     return specError("", message, "submit it with sbatch --nodes=1 --ntasks=N (nl help slurm)");
   }
   return null;
@@ -291,9 +300,6 @@ function parseTimeout(text: string, notes: string[]): string | null {
   notes.push(`--time=${text} becomes 720h, the longest timeout`);
   return "720h";
 }
-
-export const parseCount = (text: string): number | null =>
-  /^[1-9]\d{0,5}$/.test(text) ? Number(text) : null;
 
 const onlyOne = (text: string): true | null => (/^1(?:-1)?$/.test(text) ? true : null);
 

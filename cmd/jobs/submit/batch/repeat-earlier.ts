@@ -2,7 +2,10 @@ import type { Result } from "../../../../engine/lib/result.ts";
 import type { NlError } from "../../../../engine/model/error-code.ts";
 import type { JobSpec } from "../../../../engine/model/job-spec.ts";
 import { SET_TMPDIR } from "../here.ts";
-import { IGNORED_TASKS, isBatchJob, isSandboxedBatchJob } from "./batch-job.ts";
+import { isBatchJob, isSandboxedBatchJob } from "./batch-job.ts";
+import { IGNORED_TASKS, REDUCED_COUNTS } from "./task-counts.ts";
+
+const COUNT = /^SLURM_(?:NTASKS|NPROCS|N?TASKS_PER_NODE|NNODES|JOB_NUM_NODES)$/;
 
 /**
  * Repeating a submission with its id is safe, also after an upgrade. Version 1.1.0 made another spec
@@ -15,10 +18,14 @@ export async function submitOrRepeat<Answer>(
   const answer = await send(spec);
   if (answer.ok || answer.error.code !== "job_conflict" || !isBatchJob(spec)) return answer;
   const hasDefault = isSandboxedBatchJob(spec) && spec.env["TMPDIR"] === "/tmp";
-  const added = [IGNORED_TASKS, ...(hasDefault ? ["TMPDIR"] : [])];
+  const added = [IGNORED_TASKS, REDUCED_COUNTS, ...(hasDefault ? ["TMPDIR"] : [])];
+  const hasWholeCounts = IGNORED_TASKS in spec.env && !(REDUCED_COUNTS in spec.env);
+  const variables = Object.entries(spec.env)
+    .filter(([name]) => !added.includes(name))
+    .map(([name, value]) => [name, hasWholeCounts && COUNT.test(name) ? "1" : value] as const);
   return send({
     ...spec,
     command: spec.command.map((word) => word.replace(`${SET_TMPDIR}\n`, "")),
-    env: Object.fromEntries(Object.entries(spec.env).filter(([name]) => !added.includes(name))),
+    env: Object.fromEntries(variables),
   });
 }
