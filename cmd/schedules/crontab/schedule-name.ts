@@ -59,7 +59,7 @@ function commandWords(command: string): readonly string[] {
 
 function withoutWrappers(words: readonly string[]): readonly string[] {
   const at = words.findIndex((word) => !/^(?:\w+=.*|then|else|do|if|!)$/.test(word));
-  const [program = "", ...rest] = at < 0 ? [] : words.slice(at);
+  const [program = "", ...rest] = words.slice(Math.max(at, 0));
   if (!WRAPPERS.has(baseName(program))) return [baseName(program), ...rest];
   // Numbers are option values or timeouts.
   const begin = rest.findIndex((word) => !/^(?:-.*|\d+[a-z]?|\w+=.*)$/.test(word));
