@@ -40,7 +40,7 @@ export function watchDisk({
   const check = async (): Promise<void> => {
     if (isPolling) return;
     isPolling = true;
-    if (!hasFreeSpace() && (await holdsMore(own, HELD_BYTES_MAX).catch(() => false))) onFull();
+    if (!hasFreeSpace() && (await holdsMore(own, HELD_BYTES_MAX, "count").catch(() => false))) onFull();
     else if (await isTmpFull?.().catch(() => false)) onTmpFull();
     else isPolling = false;
   };
@@ -48,7 +48,7 @@ export function watchDisk({
   return () => clearInterval(timer);
 }
 
-/** Measuring visits every file, so it waits until the disk has lost a tenth of the limit. */
+/** Measuring visits every file, so it waits until free space has decreased by a tenth of the limit. */
 function createTmpCheck(tmp: string): () => Promise<boolean> {
   let mostFreeBytes = Number.POSITIVE_INFINITY;
   return async () => {
@@ -56,19 +56,19 @@ function createTmpCheck(tmp: string): () => Promise<boolean> {
     mostFreeBytes = Math.max(mostFreeBytes, bfree * bsize);
     if (mostFreeBytes - bfree * bsize < LIMITS.diskTmpBytes / 10) return false;
     mostFreeBytes = bfree * bsize;
-    return await holdsMore([tmp], LIMITS.diskTmpBytes);
+    return await holdsMore([tmp], LIMITS.diskTmpBytes, "ignore");
   };
 }
 
-async function holdsMore(directories: readonly string[], bytesMax: number): Promise<boolean> {
+/** A directory that is too deep to measure can count as too large, so that nesting cannot fill the disk. */
+async function holdsMore(directories: readonly string[], bytesMax: number, tooDeep: "count" | "ignore"): Promise<boolean> {
   let bytes = 0;
   for (const parent of directories) {
     using directory = JobDirectory.open(parent);
     for await (const entry of directory.files()) {
       if (entry.kind === "file")
         bytes += (entry.stats.blocks * 512) / Math.max(1, entry.stats.nlink);
-      // Nesting must not be a way to hide data.
-      if (bytes > bytesMax || entry.kind === "too-deep") return true;
+      if (bytes > bytesMax || (entry.kind === "too-deep" && tooDeep === "count")) return true;
     }
   }
   return false;

@@ -1,6 +1,6 @@
 import { afterAll, expect, test } from "bun:test";
 import { randomBytes } from "node:crypto";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { plainSpec } from "../../documents/jobs/plain-spec.ts";
@@ -8,6 +8,7 @@ import type { JobSpec } from "../../model/job-spec.ts";
 import { overrideLimits } from "../../model/limits.ts";
 import { watchDisk } from "../artifacts/watch-disk.ts";
 import { diskTmpPath, makeDiskTmp, wantsDiskTmp } from "./disk-tmp.ts";
+import { DEPTH_MAX } from "./job-directory.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "nl-tmp-"));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
@@ -42,4 +43,21 @@ test("a job is stopped when its /tmp exceeds the limit", async () => {
   });
 
   expect(await promise.finally(stop)).toBe("tmp");
+});
+
+test("a deeply nested /tmp stops its job only when the disk is low on space", async () => {
+  const { promise, resolve } = Promise.withResolvers<string>();
+  const task = join(directory, "nested");
+  mkdirSync(join(diskTmpPath(task), "a/".repeat(DEPTH_MAX + 1)), { recursive: true });
+  let checks = 0;
+
+  const stop = watchDisk({
+    spec: { ...plainSpec(["x"]), network: "bridge" },
+    directory: task,
+    hasFreeSpace: () => ++checks === 1,
+    onFull: () => resolve("disk"),
+    onTmpFull: () => resolve("tmp"),
+  });
+
+  expect(await promise.finally(stop)).toBe("disk");
 });
