@@ -1,5 +1,5 @@
 import type { JobSpec } from "../../engine/model/job-spec.ts";
-import { countOf, hasNodeGpus, IGNORED_TASKS, mentions, nodeVariables, REDUCED_COUNTS, readCounts, taskVariables, usesSrun } from "../jobs/submit/batch/task-counts.ts";
+import { countOf, hasNodeGpus, IGNORED_TASKS, mentions, nodeCountVariables, REDUCED_COUNTS, readCounts, taskVariables, usesSrun } from "../jobs/submit/batch/task-counts.ts";
 
 /** The tasks that a job from `sbatch` requests on one node, and their resources. */
 
@@ -29,7 +29,7 @@ export function readTaskRequest(options: Options, spec: JobSpec, script: string)
     SLURM_CPUS_PER_TASK: `${oneTask.cpus}`,
     SLURM_TASKS_PER_NODE: `${slots ?? Math.floor(total.cpus / oneTask.cpus)}`,
     ...(options.has("overcommit") && { SLURM_OVERCOMMIT: "1" }),
-    ...nodeVariables(isReduced ? 1 : nodes),
+    ...nodeCountVariables(isReduced ? 1 : nodes),
     ...(isReduced && { [REDUCED_COUNTS]: "1" }),
     ...(nodes > 1 && { [IGNORED_TASKS]: `${nodes} nodes` }),
   };

@@ -67,3 +67,6 @@ export const shellQuote = (text: string): string => `'${text.replaceAll("'", `'\
 /** Quotes only if a shell needs it, for commands that people read. */
 export const shellWord = (text: string): string =>
   /^[\w=,./:@%+-]+$/.test(text) ? text : shellQuote(text);
+
+/** Slurm's name for the copy of a batch script that it runs. */
+export const BATCH_SCRIPT_PATH = "/tmp/slurm_script";

@@ -8,7 +8,7 @@ const lab = new Lab();
 const cluster = await LocalCluster.allocate(lab, "dev");
 const nl = (...words: readonly string[]) => cluster.nl(words);
 beforeAll(async () => {
-  const { code, stderr } = await nl("up", "--nodes", "3", "--port-base", `${cluster.portBase}`);
+  const { code, stderr } = await cluster.nl(["up", "--nodes", "3", "--port-base", `${cluster.portBase}`], { env: { NL_ARTIFACT_LIMIT: "1Mi" } });
   expect(code, stderr).toBe(0);
 });
 afterAll(() => lab.close());
@@ -21,6 +21,22 @@ test.skipIf(isMissing("sandbox"))(
 
     expect(await nl(...run, ...fill)).toMatchObject({ code: 0, stdout: "/tmp /tmp\n" });
     expect((await nl(...run, "--tmp", "8Mi", ...fill)).stderr).toContain("limited to 8Mi");
+  },
+);
+
+test.skipIf(isMissing("sandbox"))(
+  "a batch script keeps its own files although its upload exceeds the limit on artifacts",
+  async () => {
+    await Bun.write(lab.path("data/edited"), "");
+    await Bun.write(lab.path("data/large"), "x".repeat(2 ** 21));
+    await Bun.write(lab.path("job.sh"), "#!/bin/sh\necho new >out; echo changed >edited; touch -r large edited");
+
+    const id = (await nl("submit", "-q", "-f", "job.sh", "--upload", "data")).stdout.trim();
+
+    expect(await nl("wait", id)).toMatchObject({ code: 0 });
+    expect((await nl("inspect", id)).stdout).toContain("unchanged");
+    expect(await nl("cp", `${id}:`, "kept/")).toMatchObject({ code: 0 });
+    expect(await Bun.$`cat out edited`.cwd(lab.path("kept")).text()).toBe("new\nchanged\n");
   },
 );
 

@@ -14,10 +14,13 @@ import { dirname, join } from "node:path";
 import { omissionNote } from "../../model/blobs/omitted-artifacts.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import { BATCH_SCRIPT_PATH } from "../../model/script-file.ts";
 import { DEPTH_MAX } from "../files/job-directory.ts";
+import { UPLOAD_DIRECTORY } from "../files/unpack-upload.ts";
 import { makeArtifactDirectories } from "./artifact-directories.ts";
 import { collectArtifacts } from "./collect-artifacts.ts";
 import { readArtifacts } from "./read-artifacts.ts";
+import { recordUnpackedTime } from "./unpacked-time.ts";
 
 let directory = "";
 beforeEach(() => {
@@ -214,4 +217,24 @@ test("too many artifacts are a failure, but a name that is not UTF-8 is only not
 
   expect(misnamed).toEqual({ failure: null, note: expect.stringContaining("UTF-8") });
   expect(many).toEqual({ failure: "limit", note: expect.stringContaining("10000") });
+});
+
+test.each([
+  [2, 1, ["0", "1", "out"], null],
+  [10_000, 1, ["out"], null],
+  [2, 101, [], "limit"],
+] as const)("a batch script with %d uploaded files that writes %d bytes keeps %j", async (count, bytes, names, failure) => {
+  const files = [{ path: BATCH_SCRIPT_PATH, content: "", executable: true }];
+  const spec = specOf({ artifacts: ["**"], upload: "a", files });
+  const work = join(directory, UPLOAD_DIRECTORY);
+  await Bun.write(`${work}/0`, "");
+  for (let name = 1; name < count; name++) linkSync(`${work}/0`, `${work}/${name}`);
+  await recordUnpackedTime(spec, directory);
+  writeFileSync(`${work}/out`, "x".repeat(bytes));
+  const limits = { artifactLimitBytes: 100, minFreeBytes: 0 };
+
+  const collected = await collectArtifacts(spec, { directory, target: join(directory, "output"), limits });
+
+  expect(collected.failure).toBe(failure);
+  expect(Object.keys(await kept()).sort()).toEqual([...names]);
 });

@@ -23,6 +23,7 @@ import { type FoundEntry, JobDirectory } from "../files/job-directory.ts";
 import type { HostSettings } from "../server/host-settings.ts";
 import { artifactDirectories } from "./artifact-directories.ts";
 import { ARTIFACTS_INDEX, type ArtifactFile, ENTRIES_INDEX } from "./artifact-index.ts";
+import { unpackedTime } from "./unpacked-time.ts";
 
 const FILES_MAX = 10_000;
 /** Limit on the entries scanned, so that a task cannot keep its host busy. */
@@ -93,8 +94,11 @@ async function collect(
     leftOut: new Map(),
     unsearched: 0,
   };
+  const unpackedAt = unpackedTime(spec, task.directory);
+  const omitsUpload = unpackedAt !== null && !(await fitsWhole(spec, task, kept));
   for await (const { entry, name } of readableMatches(spec, task, gaps)) {
-    const cause = await keep(kept, { entry, name }, task);
+    const isOmitted = omitsUpload && entry.stats.ctimeMs < unpackedAt;
+    const cause = isOmitted ? "unchanged" : await keep(kept, { entry, name }, task);
     if (cause !== null) gaps.leftOut.getOrInsert(cause, { count: 0, name }).count += 1;
   }
   if (kept.others.length > 0) writeIndex(join(target, ENTRIES_INDEX), kept.others);
@@ -108,6 +112,18 @@ async function collect(
   return { note: notes.join("; "), failure: failureOf(gaps) };
 }
 
+async function fitsWhole(spec: JobSpec, task: FinishedTask, kept: Kept): Promise<boolean> {
+  let [files, others, bytes] = [kept.files.length, 0, 0];
+  for await (const { entry } of entriesIn(spec, task.directory)) {
+    if (entry.kind === "file") {
+      files += 1;
+      bytes += entry.stats.size;
+    } else others += 1;
+    if (Math.max(files, others) > FILES_MAX || bytes > kept.limitBytes) return false;
+  }
+  return true;
+}
+
 function failureOf({ leftOut, unreadable, foreign }: Gaps): Collected["failure"] {
   if (leftOut.has("size") || leftOut.has("count")) return "limit";
   return leftOut.has("space") || unreadable.length + foreign.length > 0 ? "unsaved" : null;
@@ -117,7 +133,7 @@ function failureOf({ leftOut, unreadable, foreign }: Gaps): Collected["failure"]
 const writeIndex = (path: string, entries: readonly ArtifactFile[]): void =>
   writeFileSync(path, JSON.stringify(entries), { mode: 0o600 });
 
-type Cause = "size" | "count" | "space" | "other";
+type Cause = "size" | "count" | "space" | "unchanged" | "other";
 
 /** What a collection lacks. */
 type Gaps = {
@@ -245,6 +261,7 @@ function leftOutNotes({ leftOut }: Gaps, { limitBytes }: Kept): readonly string[
     size: `over the node's limit of ${formatBytes(limitBytes)} (artifact-limit): raise it, or write to a volume`,
     count: `over the limit of ${FILES_MAX} files: put them in an archive`,
     space: "not enough disk space for the node to stay above min-free: free some space",
+    unchanged: `unchanged since the upload, in a directory of over ${FILES_MAX} files or ${formatBytes(limitBytes)}`,
     other: "the name is not UTF-8, or the file was replaced",
   };
   return [...leftOut].map(([cause, { count, name }]) =>

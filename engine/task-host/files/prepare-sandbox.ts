@@ -19,6 +19,7 @@ import { privilegedPrincipal } from "../../model/restricted.ts";
 import { hasIdOutOfRange, USER_ID_MAX } from "../../model/users/user-ids.ts";
 import type { TaskRequest } from "../../platform/task-host.ts";
 import { makeArtifactDirectories } from "../artifacts/artifact-directories.ts";
+import { recordUnpackedTime } from "../artifacts/unpacked-time.ts";
 import { allowedIds } from "../drivers/allowed-ids.ts";
 import { storedInput } from "../drivers/standard-input.ts";
 import {
@@ -106,6 +107,7 @@ async function prepare(preparing: Preparing): Promise<Result<PreparedSandbox, St
   const { directory, fileOwner = ids } = preparing;
   const upload = await uploadOf(preparing, fileOwner);
   if (!upload.ok) return upload;
+  await recordUnpackedTime(spec, directory);
   const secrets = preparing.secrets.give(request.attemptId, spec);
   if (!secrets.ok) return secrets;
   const kept = makeArtifactDirectories(spec, directory);

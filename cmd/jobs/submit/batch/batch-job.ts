@@ -6,6 +6,7 @@ import {
 import { formatNumber } from "../../../../engine/model/job-fields/format-value.ts";
 import { SPEC_DEFAULTS } from "../../../../engine/model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../../../engine/model/job-spec.ts";
+import { BATCH_SCRIPT_PATH } from "../../../../engine/model/script-file.ts";
 import type { World } from "../../../cli/world.ts";
 import { describeOutputFiles, outputCommand, STREAM_VARIABLES } from "./batch-output.ts";
 import { SLURM_ID_FUNCTION } from "./slurm-id.ts";
@@ -14,9 +15,6 @@ import { SLURM_ID_FUNCTION } from "./slurm-id.ts";
 type ClusterDefaults = { readonly memoryBytes: number; readonly timeoutMillis: number };
 
 type Submission = { readonly jobId: string; readonly cluster?: ClusterDefaults | undefined };
-
-/** Slurm's name for the copy of the script that it runs. */
-export const SCRIPT_PATH = "/tmp/slurm_script";
 
 /** Sets the variables that are known only on the node. */
 const START = `${SLURM_ID_FUNCTION}
@@ -30,7 +28,7 @@ export const batchCommand = (args: readonly string[]): readonly string[] => [
   "sh",
   "-c",
   START,
-  SCRIPT_PATH,
+  BATCH_SCRIPT_PATH,
   ...args,
 ];
 
@@ -111,7 +109,7 @@ const isOmitted = (spec: JobSpec, field: Defaultable): boolean =>
 /** The variables of Slurm and of the caller that the script reads, but the job does not have. */
 export function missingVariables(spec: JobSpec, callerEnv: World["env"]): readonly string[] {
   const { env } = spec;
-  const script = spec.files.find(({ path }) => path === SCRIPT_PATH)?.content;
+  const script = spec.files.find(({ path }) => path === BATCH_SCRIPT_PATH)?.content;
   const code = atob(script ?? env["SBATCH_SCRIPT"] ?? "").replaceAll(/^[ \t]*#.*/gm, "");
   // `NAME=${NAME:-…}` still needs the caller's value.
   const isAssigned = (name: string): boolean =>

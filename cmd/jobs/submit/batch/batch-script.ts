@@ -1,9 +1,10 @@
 import { type SpecError, specError } from "../../../../engine/documents/jobs/spec-error.ts";
 import { nearest } from "../../../../engine/lib/nearest.ts";
 import { err, ok, type Result } from "../../../../engine/lib/result.ts";
+import { BATCH_SCRIPT_PATH } from "../../../../engine/model/script-file.ts";
 import { encodeLossless } from "../../../cli/input/decode-text.ts";
 import { parseArrayIndexes } from "../array-indexes.ts";
-import { batchCommand, SCRIPT_PATH } from "./batch-job.ts";
+import { batchCommand } from "./batch-job.ts";
 import { STREAM_VARIABLES } from "./batch-output.ts";
 import {
   type Directives,
@@ -13,7 +14,7 @@ import {
   splitExport,
 } from "./directives.ts";
 import { hintFor, type OptionHints, SBATCH_HINTS, SUBMIT_HINTS } from "./option-hints.ts";
-import { type Counts, GPU_OPTIONS, IGNORED_TASKS, nodeVariables, parseCount, REDUCED_COUNTS, readCounts, taskVariables, usesSrun } from "./task-counts.ts";
+import { type Counts, GPU_OPTIONS, IGNORED_TASKS, nodeCountVariables, parseCount, REDUCED_COUNTS, readCounts, taskVariables, usesSrun } from "./task-counts.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -91,7 +92,7 @@ export function readBatchScript(
   const fields = {
     name,
     command: batchCommand(args),
-    files: { [SCRIPT_PATH]: { ...content, executable: true } },
+    files: { [BATCH_SCRIPT_PATH]: { ...content, executable: true } },
     env: {
       ...tasks,
       ...unmetCounts(readCounts(requested, gpus), text),
@@ -121,7 +122,7 @@ export function readBatchScript(
 function unmetCounts({ nodes, tasks, perNode, nodeTasks }: Counts, text: string): Fields {
   if (nodes === 1 && nodeTasks === 1) return {};
   const all = tasks ?? nodes;
-  const whole = { ...taskVariables(tasks, perNode), ...nodeVariables(nodes), SLURM_TASKS_PER_NODE: `${all}` };
+  const whole = { ...taskVariables(tasks, perNode), ...nodeCountVariables(nodes), SLURM_TASKS_PER_NODE: `${all}` };
   return { [IGNORED_TASKS]: `${all} tasks`, ...(usesSrun(text) ? whole : { [REDUCED_COUNTS]: "1" }) };
 }
 

@@ -61,7 +61,7 @@ export const taskVariables = (tasks: number | null, perNode: number | null): Job
   ...(perNode !== null && { SLURM_NTASKS_PER_NODE: `${perNode}` }),
 });
 
-export const nodeVariables = (nodes: number): JobSpec["env"] => ({
+export const nodeCountVariables = (nodes: number): JobSpec["env"] => ({
   SLURM_NNODES: `${nodes}`,
   SLURM_JOB_NUM_NODES: `${nodes}`,
 });
