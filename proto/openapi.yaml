@@ -9218,8 +9218,13 @@ components:
       properties:
         index:
           type: number
+        usedBy:
+          type: array
+          items:
+            type: string
       required:
         - index
+        - usedBy
       additionalProperties: {}
     TestNotificationRequest:
       type: object

@@ -10,8 +10,11 @@ export const secretRm = command({
   positionals: { name: "NAME", min: 1, max: 1 },
   run: usingClient(async (client, { invocation, world }) => {
     const name = invocation.first();
-    orFail(await client.removeSecret(name));
+    const { usedBy } = orFail(await client.removeSecret(name));
     world.err(`secret ${name} removed; running jobs keep their copy\n`);
+    if (usedBy.length > 0) {
+      world.err(`warning: it is still used by ${usedBy.join(", ")}; to set it again: nl secret set ${name}\n`);
+    }
     return 0;
   }),
 });

@@ -246,6 +246,7 @@ test(
     const filesWith = (word: string) => Bun.$`grep -rls ${word} ${lab.path("")}`.nothrow().text();
     expect(await filesWith("secret:chat")).not.toBe("");
     expect(await filesWith("hidden-token")).toBe("");
+    expect((await nl("secret rm chat")).stderr).toContain("still used by a default receiver");
   },
   LIMIT_MILLIS,
 );

@@ -52,7 +52,7 @@ export const SECRET_OPERATIONS: readonly Operation[] = [
     route: "DELETE /v1/secrets/{id}",
     summary: "Remove a secret",
     request: ({ id }) => ({ name: id }),
-    response: done,
+    response: done.extend({ usedBy: z.array(z.string()) }),
   }),
 ];
 

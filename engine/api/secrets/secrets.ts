@@ -18,7 +18,7 @@ import { withView } from "../operations/handler.ts";
 import { actorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
-import { defaultAdminUsers, rejectReservedName } from "./shared-names.ts";
+import { defaultAdminUsers, rejectReservedName, usesOfSecret } from "./shared-names.ts";
 
 const USERS_MAX = 100;
 
@@ -64,10 +64,12 @@ export const removeSecret: Handler<"removeSecret"> = async (context, caller, { n
   if (!context.replica.view.records(SECRET).has(name)) {
     return err(rejectionError({ kind: "unknown-secret", name }));
   }
-  return proposeOne(context, caller, {
+  const removed = await proposeOne(context, caller, {
     body: { kind: "remove-secret", name, mayChangeAny: mayUseAll(caller) },
     subject: `removing secret ${name}`,
   });
+  if (!removed.ok) return removed;
+  return ok({ ...removed.value, usedBy: usesOfSecret(context.replica.view, name) });
 };
 
 const NO_NAME = nlError(

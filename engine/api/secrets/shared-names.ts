@@ -31,6 +31,12 @@ export function rejectReservedName(
   );
 }
 
+/** Describes the schedules and receivers that name a secret. */
+export function usesOfSecret(view: ClusterView, name: string): string[] {
+  const uses = secretUses(view).filter(({ names }) => names.includes(name));
+  return [...new Set(uses.map(({ subject }) => subject))];
+}
+
 type SecretUse = Record<"subject" | "principal", string> & { readonly names: readonly string[] };
 
 function* secretUses(view: ClusterView): Generator<SecretUse> {

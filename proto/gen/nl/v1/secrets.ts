@@ -59,6 +59,8 @@ export interface RemoveSecretRequest {
 
 export interface RemoveSecretResponse {
   index: number;
+  /** The schedules and receivers that still name it, such as "schedule nightly". */
+  usedBy: string[];
 }
 
 function createBaseSetSecretRequest(): SetSecretRequest {
@@ -464,13 +466,16 @@ export const RemoveSecretRequest: MessageFns<RemoveSecretRequest> = {
 };
 
 function createBaseRemoveSecretResponse(): RemoveSecretResponse {
-  return { index: 0 };
+  return { index: 0, usedBy: [] };
 }
 
 export const RemoveSecretResponse: MessageFns<RemoveSecretResponse> = {
   encode(message: RemoveSecretResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.index !== 0) {
       writer.uint32(8).uint64(message.index);
+    }
+    for (const v of message.usedBy) {
+      writer.uint32(18).string(v!);
     }
     return writer;
   },
@@ -496,6 +501,14 @@ export const RemoveSecretResponse: MessageFns<RemoveSecretResponse> = {
             message.index = longToNumber(reader.uint64());
             continue;
           }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.usedBy.push(reader.string());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -514,6 +527,7 @@ export const RemoveSecretResponse: MessageFns<RemoveSecretResponse> = {
   fromPartial(object: DeepPartial<RemoveSecretResponse>): RemoveSecretResponse {
     const message = createBaseRemoveSecretResponse();
     message.index = object.index ?? 0;
+    message.usedBy = object.usedBy?.map((e) => e) || [];
     return message;
   },
 };
