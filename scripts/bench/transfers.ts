@@ -2,7 +2,7 @@ import { rm } from "node:fs/promises";
 import { NodesService } from "../../proto/gen/nl/v1/nodes.ts";
 import { newShell, RANDOM } from "./data.ts";
 import { awaitHolders } from "./lab/await-holders.ts";
-import { DELAYED_HOST, delayPort } from "./lab/delay-port.ts";
+import { DELAYED_HOST, delayPort, requireDelayed } from "./lab/delay-port.ts";
 import type { Lab } from "./lab/lab.ts";
 import { need } from "./lab/running-cluster.ts";
 import { startSshd } from "./lab/start-sshd.ts";
@@ -89,14 +89,17 @@ async function timeDirect({ nl, scp, rounds }: Round): Promise<Times> {
 }
 
 async function timeDelayed({ nl, scp }: Round): Promise<Times> {
-  const upload = await timeUpload(await newShell(nl, DELAYED_UPLOAD_MEGABYTES));
+  const uploader = await newShell(nl, DELAYED_UPLOAD_MEGABYTES);
+  const upload = await requireDelayed(2 * DELAYED_UPLOAD_MEGABYTES, () => timeUpload(uploader));
   const shell = await withArtifact(nl, DELAYED_MEGABYTES);
   const step = `nl run --require node=n2 --after "$(cat job)" -- sh -c 'cat */file | cksum'`;
+  const download = (command: string): Promise<number> =>
+    requireDelayed(DELAYED_MEGABYTES, () => timeDownload(shell, command));
   return {
     [DELAYED_UPLOAD]: upload,
-    [DELAYED_COPY]: await timeDownload(shell, 'nl --addr $FIRST cp "$(cat job):file"'),
-    [DELAYED_STEP]: await shell(`${step} | cmp - sum`),
-    [DELAYED_SCP]: await timeDownload(shell, `${scp} "${DELAYED_HOST}:$PWD/file"`),
+    [DELAYED_COPY]: await download('nl --addr $FIRST cp "$(cat job):file"'),
+    [DELAYED_STEP]: await requireDelayed(DELAYED_MEGABYTES, () => shell(`${step} | cmp - sum`)),
+    [DELAYED_SCP]: await download(`${scp} "${DELAYED_HOST}:$PWD/file"`),
     [DELAYED_REPLICA]: await timeReplica(nl, shell),
   };
 }
@@ -105,12 +108,14 @@ async function timeDelayed({ nl, scp }: Round): Promise<Times> {
 async function timeReplica(nl: Nl, shell: Shell): Promise<number> {
   await shell('nl rm "$(cat job)"');
   await withArtifact(nl, DELAYED_MEGABYTES);
-  const client = connectClient(nl.cluster);
-  need(await client.call(NodesService.drainNode, { nodeId: "n1", deadlineMillis: 0, message: "" }));
-  client.close();
-  const start = performance.now();
-  await awaitHolders(nl.cluster, await jobOf(nl), 2);
-  return performance.now() - start;
+  return requireDelayed(DELAYED_MEGABYTES, async () => {
+    const client = connectClient(nl.cluster);
+    const start = performance.now();
+    need(await client.call(NodesService.drainNode, { nodeId: "n1", deadlineMillis: 0, message: "" }));
+    client.close();
+    await awaitHolders(nl.cluster, await jobOf(nl), 2);
+    return performance.now() - start;
+  });
 }
 
 const jobOf = async ({ directory }: Nl): Promise<string> =>

@@ -6,6 +6,7 @@ import {
   clientDirectory,
   nodeDirectory,
   readClusterFile,
+  rememberChoices,
 } from "../../../cmd/data-root/cluster-file.ts";
 import { agentPid } from "../../../cmd/data-root/node-process.ts";
 import { findFreePorts } from "../../../cmd/data-root/ports.ts";
@@ -84,13 +85,20 @@ export async function up(
   const words = ["up", "--data", root, "--port-base", `${port}`, "--driver", options.driver];
   const { roundTripMillis = 0, variables = [] } = options;
   const isDelayed = roundTripMillis > 0;
-  if (isDelayed)
-    for (const at of [0, 1, 2]) proxies.push(await delayPort(lab, port + at, roundTripMillis));
-  const argv = [...variables, ...nlCommand(options.binary, ...words)];
-  const delayed = ["NL_BIND=127.0.0.1", ...argv, "--listen", DELAYED_HOST];
-  const { millis, exitCode, output } = await run(["env", ...(isDelayed ? delayed : argv)]);
-  if (exitCode !== 0) throw new Error(`nl up failed (${exitCode}):\n${output}`);
+  const start = async (...settings: readonly string[]): Promise<number> => {
+    const ran = await run(["env", ...settings, ...nlCommand(options.binary, ...words)]);
+    if (ran.exitCode !== 0) throw new Error(`nl up failed (${ran.exitCode}):\n${ran.output}`);
+    return ran.millis;
+  };
+  const millis = await start(...variables);
   const cluster = need(readClusterFile(root));
+  if (isDelayed && cluster !== null) {
+    await stopCluster(root, { graceMillis: 0 });
+    for (const at of [0, 1, 2]) proxies.push(await delayPort(lab, port + at, roundTripMillis));
+    // `nl up --listen` replaces every loopback address with 127.0.0.1.
+    rememberChoices(root, cluster, { host: DELAYED_HOST, hasMoved: true });
+    await start(...variables, "NL_BIND=127.0.0.1");
+  }
   const nodes = await Promise.all((cluster?.nodes ?? []).map(({ id }) => processesOf(root, id)));
   const addresses = (cluster?.nodes ?? []).map(
     ({ rpcPort }) => `${isDelayed ? DELAYED_HOST : "127.0.0.1"}:${rpcPort}`,
