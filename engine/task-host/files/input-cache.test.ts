@@ -25,6 +25,7 @@ afterEach(async () => {
 });
 
 type Stored = { readonly hash: string; readonly path: string; readonly inputs?: BlobId };
+type Options = { readonly isShared?: boolean; readonly onBytes?: (bytes: number) => void };
 
 async function store(chunks: AsyncIterable<Uint8Array> | Uint8Array[], kind: string) {
   const bytes = Buffer.concat(await Array.fromAsync(chunks));
@@ -48,11 +49,12 @@ async function artifact(): Promise<Stored> {
 }
 
 /** Checks the large file of a new attempt and the reported progress, and returns the file's path. */
-async function unpack({ hash, inputs }: Stored, isShared = true): Promise<string> {
+async function unpack({ hash, inputs }: Stored, { isShared = true, onBytes }: Options = {}): Promise<string> {
   const directory = fs.mkdtempSync(join(root, "task-"));
   let reportedBytes = 0;
   const onUnpacked = (bytes: number): void => {
     reportedBytes += bytes;
+    onBytes?.(bytes);
   };
   const { signal } = new AbortController();
   const node = { hostDirectory: join(root, "host"), hasFreeSpace: () => true, cache };
@@ -86,6 +88,45 @@ test.each(INPUTS)("an %s is decoded once, and no attempt changes another's", asy
   expect(cacheFiles()).toHaveLength(1);
 });
 
+test.each(INPUTS)("attempts copy a cached %s one after another", async (_, create) => {
+  const stored = await create();
+  const writers: string[] = [];
+  const noteWriter = (name: string) => (bytes: number) => {
+    if (bytes > 0 && writers.at(-1) !== name) writers.push(name);
+  };
+
+  await Promise.all(["a", "b", "c"].map((name) => unpack(stored, { onBytes: noteWriter(name) })));
+
+  expect(writers.toSorted()).toEqual(["a", "b", "c"]);
+});
+
+const open = (onWait = (): void => {}) =>
+  cache.open({ id: "a", storedBytes: DATA.length, isShared: true, decode: async () => {}, onWait });
+
+test("an attempt that stops waiting for its turn neither blocks nor admits the next", async () => {
+  const first = await open();
+  const stopped = open(() => AbortSignal.abort(new Error("stopped")).throwIfAborted());
+  await expect(stopped).rejects.toThrow("stopped");
+  const waiting = Promise.withResolvers<string>();
+
+  const next = open(() => waiting.resolve("waiting"));
+  expect(await Promise.race([next, waiting.promise])).toBe("waiting");
+  first?.[Symbol.dispose]();
+
+  using use = await next;
+  expect(use).not.toBeNull();
+});
+
+test("an input that is dropped while an attempt waits is not used again", async () => {
+  const first = await open();
+  const next = open();
+
+  await cache.clear();
+  first?.[Symbol.dispose]();
+
+  expect(await next).toBeNull();
+});
+
 test.each(INPUTS)("a damaged cache of an %s is dropped and fails nothing", async (_, create) => {
   const stored = await create();
   await unpack(stored);
@@ -110,9 +151,9 @@ test("the input of a single job is cached at its second use, with its links and 
   const list = (path: string): string =>
     `${Bun.spawnSync(["stat", "-c", "%N %a %h %u %Y", "a", "b", "data"], { cwd: dirname(path) }).stdout}`;
 
-  const first = await unpack(stored, false);
+  const first = await unpack(stored, { isShared: false });
   expect(cacheFiles()).toEqual([]);
-  const second = await unpack(stored, false);
+  const second = await unpack(stored, { isShared: false });
 
   expect(cacheFiles()).toHaveLength(1);
   expect(list(second)).toBe(list(first));

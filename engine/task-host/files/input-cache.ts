@@ -24,13 +24,15 @@ type Input<Header> = {
   readonly isShared: boolean;
   /** Passes on every member. Throws unless the whole input is valid. */
   readonly decode: (add: (header: Header, content: Content) => Promise<void>) => Promise<void>;
-  /** Called while another attempt decodes the input. It throws to stop waiting. */
+  /** Called while another attempt decodes or copies the input. It throws to stop waiting. */
   readonly onWait: () => void;
 };
 
 type Entry = {
   /** Null if the input could not be cached. */
   filled: Promise<CachedInput<unknown> | null>;
+  /** Resolves when every user so far has finished. */
+  released: Promise<unknown>;
   bytes: number;
   members: number;
   users: number;
@@ -54,19 +56,26 @@ export class InputCache {
     this.#hasFreeSpace = hasFreeSpace;
   }
 
-  /** Null if the caller must decode the input itself. */
+  /**
+   * Null if the caller must decode the input itself. The users of an input take turns, because they
+   * share a thread: the first starts sooner, and a short job frees its copy before it reaches the disk.
+   */
   async open<Header>(wanted: Input<Header>): Promise<Use<Header> | null> {
     const entry = this.#entries.get(wanted.id) ?? this.#admit(wanted);
     if (entry === null) return null;
     using use = new DisposableStack();
+    const turn = entry.released.then(() => entry.filled);
+    const { promise: released, resolve: release } = Promise.withResolvers<void>();
+    entry.released = turn.then(() => released);
     entry.users += 1;
     use.defer(() => {
       entry.users -= 1;
+      release();
     });
-    while ((await Promise.race([entry.filled, Bun.sleep(WAIT_MILLIS)])) === undefined)
+    while ((await Promise.race([turn, Bun.sleep(WAIT_MILLIS)])) === undefined)
       wanted.onWait();
-    const input = (await entry.filled) as CachedInput<Header> | null;
-    if (input === null) return null;
+    const input = (await turn) as CachedInput<Header> | null;
+    if (input === null || this.#entries.get(wanted.id) !== entry) return null;
     entry.usedAtMillis = bootMillis();
     return Object.assign(use.move(), { input });
   }
@@ -86,7 +95,7 @@ export class InputCache {
     const fits = this.#bytes + storedBytes <= LIMITS.cachedInputBytes;
     if (!fits || this.#entries.size >= LIMITS.cachedInputs || !this.#hasFreeSpace()) return null;
     const filled = Promise.resolve(null);
-    const entry: Entry = { filled, bytes: 0, members: 0, users: 0, usedAtMillis: bootMillis() };
+    const entry: Entry = { filled, released: filled, bytes: 0, members: 0, users: 0, usedAtMillis: bootMillis() };
     entry.filled = this.#fill(entry, wanted);
     this.#entries.set(id, entry);
     this.#expire(id, entry);
