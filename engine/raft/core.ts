@@ -56,8 +56,11 @@ export type PersistState = {
   /** The next job records that the log is repaired. */
   isRepair: boolean;
   handedOut: HardState;
-  /** Outstanding jobs with fsync, oldest first, with the tick at which they were issued. */
-  underWay: { readonly seq: Seq; readonly tick: number }[];
+  /**
+   * Outstanding jobs with fsync, oldest first, with the tick at which they were issued. On a leader,
+   * `overtakenTick` is the first at which another member had stored what the leader has not.
+   */
+  underWay: { readonly seq: Seq; readonly tick: number; readonly overtakenTick?: number }[];
   /** Held until the job they depend on is durable (contract 5). */
   gated: { readonly seq: Seq; readonly message: Message }[];
   /** As above, but the job is not built yet. */

@@ -212,24 +212,52 @@ describe("durability", () => {
     expect(leader.raft.propose([bytes("b")])).toMatchObject({ ok: false, reason: "halted" });
     expect(leader.raft.take()).toBeNull();
   });
+});
 
-  test("a leader whose disk stalls for an election timeout steps down", () => {
+describe("a leader whose disk stalls", () => {
+  function stalled() {
     const cluster = new TestCluster([1, 2, 3]);
     cluster.elect(1);
     const leader = cluster.node(1);
     cluster.propose(1, "a");
-    leader.take();
-
-    for (let i = 0; i < 11; i++) {
-      leader.raft.tick();
+    const exchange = (syncing: readonly number[]): void => {
       for (const message of leader.take()) cluster.raft(Number(message.to)).step(message);
-      for (const id of [2, 3]) {
-        for (const message of cluster.node(id).take()) leader.raft.step(message);
+      const replies = () => [2, 3].flatMap((id) => cluster.node(id).take());
+      const early = replies();
+      for (const id of syncing) cluster.node(id).sync();
+      for (const message of [...early, ...replies()]) leader.raft.step(message);
+    };
+    const roleAfter = (ticks: number, syncing: readonly number[]): string => {
+      for (let i = 0; i < ticks; i++) {
+        exchange(syncing);
+        leader.raft.tick();
       }
-    }
+      return leader.raft.status().role;
+    };
+    return { leader, roleAfter };
+  }
 
-    expect(leader.raft.status().role).toBe("follower");
+  test("steps down after an election timeout, and does not campaign", () => {
+    const { leader, roleAfter } = stalled();
+
+    expect(roleAfter(11, [2, 3])).toBe("follower");
     leader.raft.input({ kind: "campaign" });
     expect(leader.raft.status().role).toBe("follower");
+  });
+
+  test("stays if the other disks stall too, and recover shortly before its own", () => {
+    const { leader, roleAfter } = stalled();
+
+    roleAfter(50, []);
+    roleAfter(10, [2, 3]);
+    leader.sync();
+
+    expect(roleAfter(20, [2, 3])).toBe("leader");
+  });
+
+  test("steps down after ten timeouts even if the others store nothing", () => {
+    const { roleAfter } = stalled();
+
+    expect([roleAfter(100, []), roleAfter(1, [])]).toEqual(["leader", "follower"]);
   });
 });

@@ -81,10 +81,7 @@ function installPersisted(core: Core): void {
   core.snapshot = install.snapshot;
 }
 
-/**
- * Whether a job has been outstanding for an election timeout. Such a node must not lead, because
- * its heartbeats would prevent a healthy node from taking over (hashicorp/raft #503).
- */
+/** Whether a job has been outstanding for an election timeout. Such a node does not campaign. */
 export function isDiskStalled(core: Core): boolean {
   const oldest = core.persist.underWay[0];
   return oldest !== undefined && core.tickCount - oldest.tick > core.options.electionTicks;

@@ -3,7 +3,6 @@ import { allVoters, isJoint, isVoter } from "./conf.ts";
 import { type Core, trace } from "./core.ts";
 import { campaign, campaignAsLastResort } from "./election.ts";
 import { leaveJointWhenDue } from "./membership.ts";
-import { isDiskStalled } from "./persist.ts";
 import { voteResult } from "./quorum.ts";
 import { expireForwardedReads } from "./read-index.ts";
 import { becomeFollower, restartElectionTimer, setLeader } from "./role.ts";
@@ -11,6 +10,8 @@ import { onTransfer, tickTransfer } from "./transfer.ts";
 
 /** Election timeouts without a leader before a member that does not vote campaigns. */
 const LAST_RESORT = 4;
+/** Election timeouts for which a leader waits for its disk if no other member is faster. */
+const SHARED_STALL = 10;
 
 export function onTick(core: Core): void {
   core.tickCount += 1;
@@ -73,8 +74,26 @@ function tickLeader(core: Core): void {
     core.heartbeatElapsed = 0;
     core.heartbeatDue = true;
   }
-  if (isDiskStalled(core)) stepDown(core, "disk-stalled");
+  noteOvertaken(core);
+  if (isDelayingOthers(core)) stepDown(core, "disk-stalled");
   else if (core.electionElapsed >= core.options.electionTicks) checkQuorum(core);
+}
+
+function noteOvertaken({ persist: { underWay }, progress, log, tickCount }: Core): void {
+  if (underWay[0] !== undefined && progress.values().some(({ match }) => match > log.durable))
+    underWay[0] = { overtakenTick: tickCount, ...underWay[0] };
+}
+
+/**
+ * The heartbeats of a leader with a stalled disk keep a healthy node from taking over (hashicorp/raft
+ * #503). If the other disks stall too, an election only adds writes. That wait is limited, because
+ * the others may lack entries that only this disk can supply.
+ */
+function isDelayingOthers({ persist, tickCount, options: { electionTicks } }: Core): boolean {
+  const { tick = tickCount, overtakenTick = tickCount } = persist.underWay[0] ?? {};
+  return (
+    tickCount - overtakenTick >= electionTicks || tickCount - tick > SHARED_STALL * electionTicks
+  );
 }
 
 /**

@@ -438,9 +438,10 @@ describe("a member that missed the log", () => {
     lab.cluster.network.heal();
     expect(lab.cluster.world.advanceUntil(() => stateOf() === "snapshot")).toBe(true);
     const third = lab.cluster.nodes.find((node) => node !== leader && node !== lost);
-    lab.cluster.network.cut(third?.peerId ?? NOBODY);
     leader.store.writeMillis = 1_500;
     lab.submit(leader, 1);
+    lab.cluster.world.advance(50);
+    lab.cluster.network.cut(third?.peerId ?? NOBODY);
     const isDeposed = () => leader.replica.status().role !== "leader";
     expect(lab.cluster.world.advanceUntil(isDeposed)).toBe(true);
     lab.cluster.world.advance(500);
