@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { crc32 } from "node:zlib";
 import { cloneRange } from "../libc.ts";
+import { syncInSteps } from "./sync-in-steps.ts";
 
 /** An entry of an archive or pack. `writeTo` fills an empty file with its content. */
 export type Member<Header> = Header & { readonly writeTo: (fd: number) => Promise<void> };
@@ -44,10 +45,12 @@ export class CachedInput<Header> {
     const gapBytes = (BLOCK_BYTES - (this.#sizeBytes % BLOCK_BYTES)) % BLOCK_BYTES;
     if (sizeBytes >= CHUNK_BYTES) this.#append(Buffer.alloc(gapBytes));
     const position = this.#sizeBytes;
+    const onWritten = syncInSteps(this.#file.fd, sizeBytes);
     let crc = 0;
     for await (const chunk of content) {
       crc = crc32(chunk, crc);
       this.#append(chunk);
+      await onWritten(chunk.length);
     }
     this.#members.push([header, { position, sizeBytes, crc }]);
   }
@@ -72,6 +75,7 @@ export class CachedInput<Header> {
   }
 
   async #copy(extent: Extent, { fd, buffer, onBytes }: Target): Promise<void> {
+    const onWritten = syncInSteps(fd, extent.sizeBytes);
     let crc = 0;
     for (let offset = 0; offset < extent.sizeBytes; offset += CHUNK_BYTES) {
       const length = Math.min(CHUNK_BYTES, extent.sizeBytes - offset);
@@ -81,6 +85,7 @@ export class CachedInput<Header> {
       const isWhole = length === CHUNK_BYTES;
       if (isWhole) this.#canClone &&= cloneRange(source, fd, offset);
       if (!(isWhole && this.#canClone)) writeAt(fd, chunk, offset);
+      if (!this.#canClone) await onWritten(length);
       onBytes(length);
       if (isWhole) await setImmediate();
     }

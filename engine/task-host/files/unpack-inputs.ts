@@ -90,7 +90,10 @@ async function* membersOf(part: Part): AsyncGenerator<Member<PackedFile>> {
   });
   if (cached) return yield* cached.input.members(onBytes);
   for (const file of await packedFiles(pack)) {
-    yield { ...file, writeTo: (fd) => writeChunks(fd, contentOf(pack, file, onBytes)) };
+    yield {
+      ...file,
+      writeTo: (fd) => writeChunks(fd, contentOf(pack, file, onBytes), file.sizeBytes),
+    };
   }
 }
 

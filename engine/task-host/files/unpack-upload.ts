@@ -21,6 +21,7 @@ import { UNDATED_MILLIS } from "../../model/undated-files.ts";
 import type { Member } from "./cached-input.ts";
 import type { InputCache } from "./input-cache.ts";
 import { type Creation, type Ids, JobDirectory, JobPathError, pathError } from "./job-directory.ts";
+import { syncInSteps } from "./sync-in-steps.ts";
 
 /** Relative to the task's directory. */
 export const UPLOAD_DIRECTORY = "upload";
@@ -79,7 +80,7 @@ export async function unpackUpload(unpacking: Unpacking): Promise<Result<string,
   const error = await (cached
     ? visitAll(cached.input.members(watchWrites(unpacking)), write)
     : readArchive(archive, unpacking, (member) =>
-        write({ ...member, writeTo: (fd) => writeChunks(fd, member.content()) }),
+        write({ ...member, writeTo: (fd) => writeChunks(fd, member.content(), member.sizeBytes) }),
       ));
   return error === null ? ok(target) : err(`${error}: correct the archive and upload it again`);
 }
@@ -98,8 +99,16 @@ export function watchWrites({ signal, hasFreeSpace, onUnpacked }: Omit<Unpacking
   };
 }
 
-export async function writeChunks(fd: number, chunks: AsyncIterable<Buffer>): Promise<void> {
-  for await (const chunk of chunks) writeFileSync(fd, chunk);
+export async function writeChunks(
+  fd: number,
+  chunks: AsyncIterable<Buffer>,
+  sizeBytes: number,
+): Promise<void> {
+  const onWritten = syncInSteps(fd, sizeBytes);
+  for await (const chunk of chunks) {
+    writeFileSync(fd, chunk);
+    await onWritten(chunk.length);
+  }
 }
 
 function openCached(archive: string, unpacking: Unpacking) {
