@@ -35,7 +35,8 @@ export function endedReport(
 export function taskReport(nodeId: NodeId, attempt: Attempt, task: TaskStatus): AttemptReport {
   assert(task.end !== null, "an exited task has an end reason");
   const { id, fence } = attempt;
-  return { ...factsOf(task), attemptId: id, nodeId, fence, phase: "exited" };
+  const { artifactBytes } = task;
+  return { ...factsOf(task), artifactBytes, attemptId: id, nodeId, fence, phase: "exited" };
 }
 
 function factsOf(task: TaskStatus): RunFacts {

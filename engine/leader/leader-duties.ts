@@ -214,7 +214,7 @@ class RunningDuties implements LeaderDuties {
     });
     new TimeOutPendingJobs(leadership, health, this.#sleeps).start();
     const heartbeats = new Heartbeats(leadership, nodes);
-    const reports = new ReportBatcher(leadership);
+    const reports = new ReportBatcher(leadership, blobs);
     const handOver = new HandOver(leadership, nodes, disks);
     const members = new ReconcileMembers(leadership);
     const level = new RaiseLevel(leadership);

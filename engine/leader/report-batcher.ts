@@ -4,6 +4,7 @@ import type { Index } from "../model/ids.ts";
 import type { Done } from "../platform/completion.ts";
 import { withAvailableMemory } from "../scheduler/available-memory.ts";
 import type { AttemptReport } from "../state/command.ts";
+import type { ManageBlobs } from "./blobs/manage-blobs.ts";
 import type { Leadership } from "./leadership.ts";
 import { proposeError } from "./propose-error.ts";
 
@@ -23,13 +24,15 @@ const REPORTS_WAITING_MAX = 20_000;
 /** Combines the reports of many nodes into one log entry. */
 export class ReportBatcher {
   readonly #leadership: Leadership;
+  readonly #blobs: ManageBlobs;
   #waiting: Waiting[] = [];
   #waitingCount = 0;
   #isFlushDue = false;
   #flushedAtMillis = Number.NEGATIVE_INFINITY;
 
-  constructor(leadership: Leadership) {
+  constructor(leadership: Leadership, blobs: ManageBlobs) {
     this.#leadership = leadership;
+    this.#blobs = blobs;
   }
 
   /** Succeeds once the reports are committed and applied on this node. */
@@ -84,7 +87,8 @@ export class ReportBatcher {
       for (const report of next.reports) reports.push(withAvailableMemory(view, report));
     }
     this.#waitingCount -= reports.length;
-    this.#leadership.propose({ kind: "report-attempts", reports }, (proposed) => {
+    const admitted = this.#blobs.admit(reports);
+    this.#leadership.propose({ kind: "report-attempts", reports: admitted }, (proposed) => {
       const answer = proposed.ok ? ok(proposed.value.index) : err(proposeError(proposed.error));
       for (const { done } of batch) done(answer);
     });

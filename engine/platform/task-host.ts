@@ -45,6 +45,8 @@ export type TaskStatus = RunFacts & {
   /** What a finished task left on disk, which reveals a later loss. Absent from older hosts. */
   readonly outputFileBytes?: number | undefined;
   readonly hasArtifacts?: boolean | undefined;
+  /** An upper bound of the size of its artifacts in the store. */
+  readonly artifactBytes?: number | undefined;
 };
 
 export type DriverStatus = {

@@ -303,7 +303,7 @@ export interface ClusterView {
   /** The job that currently holds this concurrency key. */
   keyHolder(key: string): JobId | null;
   /** An unfinished job that needs this job's files. A needed job is kept while capacity allows. */
-  neededBy(job: Job): JobId | null;
+  neededBy(job: Job, except?: ReadonlySet<JobId>): JobId | null;
   /** The jobs that are blocked until this one finishes, by `after` or by its concurrency key. */
   dependentsOf(id: JobId): readonly Job[];
   /** The element of an array with this index, while its record exists. */

@@ -70,6 +70,8 @@ export type AttemptReport = RunFacts & {
   readonly phase: "starting" | "running" | "exited" | "declined";
   /** Added by the leader to an out-of-memory kill: the most that a node can give the job. */
   readonly memoryAvailableBytes?: number | undefined;
+  /** For the leader, which checks that the artifacts can be kept. */
+  readonly artifactBytes?: number | undefined;
 };
 
 export type RegisterNode = {

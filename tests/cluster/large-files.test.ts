@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { randomBytes } from "node:crypto";
 import { cpSync, mkdirSync, readdirSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { nodeDirectory } from "../../cmd/data-root/cluster-file.ts";
@@ -82,6 +83,37 @@ describe.skipIf(isMissing("root", "sandbox"))("data that does not fit on a node"
     },
   );
 });
+
+test.skipIf(isMissing("sandbox"))(
+  "a store full of uploads fails the job whose artifact it cannot keep",
+  async () => {
+    await using stack = new AsyncDisposableStack();
+    const lab = stack.adopt(new Lab(), (one) => one.close());
+    const cluster = await LocalCluster.allocate(lab, "dev");
+    const up = ["up", "--nodes", "1", "--driver", "process", "--port-base", `${cluster.portBase}`];
+    expect(await cluster.nl(up, { env: { NL_STORE_LIMIT: "4Mi" } })).toMatchObject({ code: 0 });
+    mkdirSync(lab.path("in"));
+    writeFileSync(lab.path("in", "data"), randomBytes(3 * MIB));
+    const produce = (size: string) =>
+      cluster.nl([
+        "run",
+        "--upload",
+        lab.path("in"),
+        "--artifact",
+        "file",
+        "--",
+        "truncate",
+        "-s",
+        size,
+        "file",
+      ]);
+
+    const [small, large] = [await produce("512K"), await produce("2M")];
+
+    expect([small.code, large.code]).toEqual([0, 1]);
+    expect(large.stderr).toContain("4.0 MiB (store-limit)");
+  },
+);
 
 const disk = (): string => nodeDirectory(cluster.root, "n1");
 

@@ -48,7 +48,7 @@ export const STORE_MUTANTS: readonly Mutant[] = [
   }),
   mutant("S7", "files that a step needs are trimmed", {
     file: "engine/state/blobs/blob-lifetime.ts",
-    find: "job !== undefined && view.neededBy(job) !== null",
+    find: "job !== undefined && view.neededBy(job, this.#finishing) !== null",
     replace: "false",
   }),
   mutant("S8", "a task is released before its data is recorded", {

@@ -2,7 +2,7 @@ import { Heap } from "../../lib/heap.ts";
 import type { BlobId } from "../../model/blobs/blob-id.ts";
 import { BUNDLED_BYTES_MAX, bytesOnDisk } from "../../model/blobs/store-limits.ts";
 import { V1_LEVEL } from "../../model/feature-level.ts";
-import type { NodeId, UnixMillis } from "../../model/ids.ts";
+import type { JobId, NodeId, UnixMillis } from "../../model/ids.ts";
 import type { BlobRecord } from "../../state/blobs/blob.ts";
 import { BlobLifetime } from "../../state/blobs/blob-lifetime.ts";
 import { type OtherCopies, otherCopies } from "../../state/blobs/other-copies.ts";
@@ -25,7 +25,7 @@ export type TrimInput = {
   readonly excessBytes: number;
   /** How much the disk lacks until the node accepts jobs again. */
   readonly lackingDiskBytes: number;
-  /** Whether the blob is due for a second copy that a holder can make now. */
+  /** Whether the blob waits for its admission, or for a second copy that a holder can make now. */
   readonly isCopyDue: (blob: BlobRecord) => boolean;
   /** The free capacity of the other servers that take copies. */
   readonly spareBytes: ReadonlyMap<NodeId, number>;
@@ -71,6 +71,24 @@ export function chooseTrimmed(input: TrimInput): Trimming {
   return new Draft(input, excessBytes).trimming();
 }
 
+/** What all decisions together will take from a store over its limit, once these jobs have finished. */
+export function forecastTrimmed(
+  store: Pick<TrimInput, "view" | "now" | "suspects" | "holdings" | "excessBytes">,
+  finishing: ReadonlySet<JobId>,
+): ReadonlySet<BlobRecord> {
+  const input: TrimInput = {
+    ...store,
+    lackingDiskBytes: 0,
+    isCopyDue: () => false,
+    spareBytes: new Map(),
+    moving: new Set(),
+    mayMove: () => false,
+  };
+  return new Draft(input, store.excessBytes, { finishing }).taken;
+}
+
+type Forecast = { readonly finishing: ReadonlySet<JobId> };
+
 /** One user's turn: what is left of the holdings, and the blobs that could be taken next. */
 type Share = {
   readonly principal: string;
@@ -82,6 +100,7 @@ type Share = {
 
 class Draft {
   readonly #input: TrimInput;
+  readonly #isForecast: boolean;
   readonly #lifetime: BlobLifetime;
   readonly #redundant = new Set<BlobRecord>();
   readonly #taken = new Set<BlobRecord>();
@@ -91,9 +110,10 @@ class Draft {
   /** Needed data that counts as freed, so that nothing is deleted in its place. */
   #exemptBytes = 0;
 
-  constructor(input: TrimInput, lackingBytes: number) {
+  constructor(input: TrimInput, lackingBytes: number, forecast?: Forecast) {
+    this.#isForecast = forecast !== undefined;
     this.#input = input;
-    this.#lifetime = new BlobLifetime(input.view, input.now);
+    this.#lifetime = new BlobLifetime(input.view, input.now, forecast?.finishing);
     this.#lackingBytes = lackingBytes;
     this.#dropRedundant((blob) => !this.#lifetime.isNeeded(blob));
     // A job can fetch files again. A needed upload stays, because its node records who has sent it.
@@ -101,6 +121,10 @@ class Draft {
       this.#dropRedundant(({ content }) => content === "files");
     if (this.#wantsMore) this.#takeFromLargestUsers();
     this.#keepSurplus();
+  }
+
+  get taken(): ReadonlySet<BlobRecord> {
+    return this.#taken;
   }
 
   get endsShortage(): boolean {
@@ -124,6 +148,7 @@ class Draft {
   }
 
   get #isFull(): boolean {
+    if (this.#isForecast) return false;
     return this.#redundant.size === TRIMMED_MAX || this.#taken.size === CANDIDATES_MAX;
   }
 
@@ -265,7 +290,10 @@ const freedBytes = (blob: BlobRecord): number =>
   bytesOnDisk(blob.sizeBytes) - (isLargeOutput(blob) ? EXCERPT_BYTES : 0);
 
 /** Takes space for the blob from the first server that has enough, and returns that server. */
-function reserveSpace(spareBytes: Map<NodeId, number>, blob: BlobRecord): NodeId | undefined {
+export function reserveSpace(
+  spareBytes: Map<NodeId, number>,
+  blob: BlobRecord,
+): NodeId | undefined {
   for (const [target, bytes] of spareBytes) {
     const leftBytes = bytes - bytesOnDisk(blob.sizeBytes);
     if (leftBytes < 0 || blob.holders.includes(target)) continue;

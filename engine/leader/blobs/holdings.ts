@@ -71,6 +71,14 @@ export class Holdings {
     else this.#remove(id);
   }
 
+  /** Calls `read` as if the node also held these blobs. */
+  assuming<T>(view: ClusterView, blobs: readonly BlobRecord[], read: () => T): T {
+    for (const blob of blobs) this.#put(view, blob);
+    const result = read();
+    for (const { id } of blobs) this.update(view, id);
+    return result;
+  }
+
   /** An attempt's end, which dates its data, may be reported after that data is recorded. */
   updateAges(view: ClusterView, attemptId: AttemptId): void {
     for (const content of SEALED_CONTENTS) {

@@ -15,10 +15,12 @@ import type { Done } from "../../platform/completion.ts";
 import { isReachable } from "../../scheduler/inputs/blob-holders.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
 import { BlobLifetime } from "../../state/blobs/blob-lifetime.ts";
+import type { AttemptReport } from "../../state/command.ts";
 import type { Fact } from "../../state/fact.ts";
 import { noLeader } from "../heartbeats.ts";
 import type { Leadership } from "../leadership.ts";
 import { proposeError } from "../propose-error.ts";
+import { admitArtifacts } from "./admit-artifacts.ts";
 import { DeletedBlobs } from "./deleted-blobs.ts";
 import { EvacuateNodes } from "./evacuate-nodes.ts";
 import { RepairQueue } from "./repair-queue.ts";
@@ -83,6 +85,10 @@ export class ManageBlobs {
     this.#recording.delete(holder);
     this.#tickets.forget(holder);
     this.#suspectCopies.forget(holder);
+  }
+
+  admit(reports: readonly AttemptReport[]): readonly AttemptReport[] {
+    return admitArtifacts(this.#leadership.options.replica.view, reports, this.#trimming);
   }
 
   /** A deposed leader must not answer: it would order the removal of blobs that it does not know. */

@@ -1,6 +1,6 @@
-import { expect, test } from "bun:test";
+import { describe, expect, test } from "bun:test";
 import { shortageWarnings } from "../../api/blobs/shortage-warnings.ts";
-import { OBJECT_STORE } from "../../model/blobs/blob-id.ts";
+import { blobHash, OBJECT_STORE, uploadBlob } from "../../model/blobs/blob-id.ts";
 import { type BlobOrders, type BlobReport, noChanges } from "../../model/blobs/blob-sync.ts";
 import { FEATURE_LEVEL, STORE_LEVEL } from "../../model/feature-level.ts";
 import { attemptId, type Index, type UnixMillis } from "../../model/ids.ts";
@@ -70,7 +70,7 @@ function startCluster(featureLevel = FEATURE_LEVEL) {
   const holders = (number: number) => view.records(BLOB).get(blobId(number))?.holders;
   for (const number of [1, 2, 3]) sync(number);
   expect(view.featureLevel).toBe(featureLevel);
-  return { cluster, view, run, send, sync, submit, produce, holders };
+  return { cluster, duties, view, run, send, sync, submit, produce, holders };
 }
 
 test("deletes a last copy as the last resort, logs it, and warns for a day", () => {
@@ -233,4 +233,92 @@ test("below feature level 7, three nodes that report at once do not all drop the
   cluster.world.advance(500);
 
   expect(holders(1)).toHaveLength(2);
+});
+
+describe("a job that exits with 0 on a node with a store of 200 MiB", () => {
+  const space = { ...NO_SPACE, usedBytes: 2 * LARGE, limitBytes: 2 * LARGE };
+  const retries = { ...specWith({}).retries, count: 1 };
+  const after = (number: number) => ({ after: [{ job: job(number), when: "success" } as const] });
+
+  function withStore(content: "uploads" | "files", sizeBytes = 2 * LARGE) {
+    const started = startCluster();
+    const { cluster, duties, view, sync, submit, produce } = started;
+    const uploads = [{ id: uploadBlob(blobHash(blobId(1))), sizeBytes }];
+    const changes =
+      content === "files" ? produce(1, sizeBytes) : { ...noChanges(node(1)), uploads };
+    sync(1, { changes, space });
+    const start = (change: Partial<JobSpec> = {}): void => {
+      const upload = content === "uploads" ? blobHash(blobId(1)) : "";
+      submit(2, { artifacts: ["*"], require: ["node=n1"], retries, upload, ...change });
+    };
+    const finish = (artifactBytes: number) => {
+      const attempt = view.attempt(attemptId(job(2), 1)) ?? expect.unreachable();
+      duties.report([reportOf(attempt, { end: "exited", exitCode: 0, artifactBytes })], () => {});
+      cluster.world.advance(100);
+      return view.jobs.get(job(2))?.state;
+    };
+    return { ...started, start, finish };
+  }
+
+  test.each([
+    ["uploads", 2 * LARGE, 10, "failed"],
+    ["uploads", LARGE, LARGE + 1, "failed"],
+    ["uploads", LARGE, LARGE, "completed"],
+    ["files", 2 * LARGE, 2 * LARGE, "completed"],
+    ["files", MIB, 2 * LARGE + 1, "failed"],
+  ] as const)("with %s of %d bytes and artifacts of %d has %s", (content, used, bytes, state) => {
+    const { view, start, finish } = withStore(content, used);
+    start();
+
+    expect(finish(bytes)).toBe(state);
+    const detail = view.jobs.get(job(2))?.run?.detail;
+    expect(detail?.includes("200 MiB (store-limit)")).toBe(state === "failed");
+  });
+
+  test("completes if another job waits for its artifacts", () => {
+    const { start, submit, finish } = withStore("uploads");
+    start();
+    submit(3, after(2));
+
+    expect(finish(3 * LARGE)).toBe("completed");
+  });
+
+  test("completes if object storage or another server takes its artifacts", () => {
+    const [bucket, spacious, copying] = [
+      withStore("uploads"),
+      withStore("uploads"),
+      withStore("uploads"),
+    ];
+    for (const { start } of [bucket, spacious, copying]) start();
+    const state = { ...UNUSED_OBJECT_STORE, location: "s3://jobs/nl" };
+    bucket.run({ kind: "set-object-store", state });
+    spacious.sync(2, { space: { ...NO_SPACE, spareBytes: LARGE } });
+    for (const number of [2, 3]) copying.sync(number, { space });
+
+    expect(bucket.finish(LARGE)).toBe("completed");
+    expect(spacious.finish(LARGE)).toBe("completed");
+    expect(copying.finish(MIB)).toBe("completed");
+  });
+
+  test("gets the space of its inputs, unless another job needs them too", () => {
+    const [alone, shared] = [withStore("files"), withStore("files")];
+    for (const { start } of [alone, shared]) start(after(1));
+    shared.submit(3, after(1));
+
+    expect([alone.finish(LARGE), shared.finish(LARGE)]).toEqual(["completed", "failed"]);
+  });
+
+  test.each([
+    ["uploads", {}, "failed"],
+    ["files", after(1), "completed"],
+  ] as const)("has the same outcome next to %s if it is sealed first", (content, spec, state) => {
+    const { start, sync, finish } = withStore(content);
+    start(spec);
+    const blobs = [{ id: blobId(2), sizeBytes: LARGE, content: "files" } as const];
+    const changes = { ...noChanges(node(1)), sealed: [{ attemptId: attemptId(job(2), 1), blobs }] };
+
+    const { remove } = sync(1, { changes, space, excessBytes: LARGE });
+
+    expect([remove, finish(LARGE)]).toEqual([[], state]);
+  });
 });

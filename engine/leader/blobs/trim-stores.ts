@@ -1,18 +1,20 @@
 import { type BlobId, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
-import { type BlobReport, noChanges } from "../../model/blobs/blob-sync.ts";
+import { type BlobReport, noChanges, type StoreSpace } from "../../model/blobs/blob-sync.ts";
 import type { BlobLocation } from "../../model/blobs/manifest.ts";
 import { bytesOnDisk } from "../../model/blobs/store-limits.ts";
 import { V1_LEVEL } from "../../model/feature-level.ts";
-import type { AttemptId, NodeId } from "../../model/ids.ts";
+import type { AttemptId, JobId, NodeId } from "../../model/ids.ts";
 import { isReachable, locationOf } from "../../scheduler/inputs/blob-holders.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
 import { isObjectMissing, isObjectStoreWritable } from "../../state/blobs/object-store.ts";
 import { otherCopies } from "../../state/blobs/other-copies.ts";
 import { storeShortage } from "../../state/blobs/store-shortage.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
 import type { CommandBody } from "../../state/command.ts";
 import type { Fact } from "../../state/fact.ts";
+import { isFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import type { Leadership } from "../leadership.ts";
-import { chooseTrimmed, type Trimming } from "./choose-trimmed.ts";
+import { chooseTrimmed, forecastTrimmed, reserveSpace, type Trimming } from "./choose-trimmed.ts";
 import { takesCopies } from "./copy-need.ts";
 import { Holdings, isLargeOutput } from "./holdings.ts";
 import type { RepairQueue } from "./repair-queue.ts";
@@ -24,6 +26,7 @@ const LOW_DISK_DELAY = 2;
 /** What is freed after each such delay on a node of an earlier version, which reports no amount. */
 const LOW_DISK_STEP_BYTES = 64 * 1024 * 1024;
 
+const NO_SPACE: StoreSpace = { usedBytes: 0, spareBytes: 0, lackingDiskBytes: 0 };
 const NOTHING: Trimming = { redundant: [], trimmed: [], moves: [], heldBack: [] };
 
 export type NodeHealth = {
@@ -43,7 +46,7 @@ export class TrimStores {
   readonly #health: NodeHealth;
   /** Only for the nodes that have been short of space. */
   readonly #holdings = new Map<NodeId, Holdings>();
-  readonly #spareBytes = new Map<NodeId, number>();
+  readonly #spaces = new Map<NodeId, StoreSpace>();
   readonly #reportedAtMillis = new Map<NodeId, number>();
   readonly #startedAtMillis: number;
   readonly #lowSinceMillis = new Map<NodeId, number>();
@@ -139,9 +142,65 @@ export class TrimStores {
     return order;
   }
 
+  /** Undefined until the node has reported it to this leader. */
+  limitBytes(holder: NodeId): number | undefined {
+    return this.#spaces.get(holder)?.limitBytes;
+  }
+
+  /** Those of a node's new blobs that trimming would leave without a copy once these jobs finish. */
+  forecastLosses(
+    holder: NodeId,
+    blobs: readonly BlobRecord[],
+    finishing: ReadonlySet<JobId>,
+  ): readonly BlobRecord[] {
+    if (isObjectStoreWritable(this.#leadership.options.replica.view)) return [];
+    const taken = this.#forecast(holder, blobs, finishing) ?? [];
+    if (taken.length === 0) return [];
+    const servers = this.#serversWithDiskSpace();
+    const spareBytes = new Map(this.#spareBytesOn(servers));
+    const unmoved = taken.filter((blob) => reserveSpace(spareBytes, blob) === undefined);
+    const others = servers.filter((id) => id !== holder);
+    const takenOn = new Map(others.map((id) => [id, this.#forecast(id, unmoved, finishing)]));
+    return unmoved.filter((blob) => {
+      const keeps = (id: NodeId): boolean => takenOn.get(id)?.includes(blob) === false;
+      // Any server may make a required copy, also a full one.
+      const isCopied = this.#repairs.need(blob) === "second" && others.length > 0;
+      if (isCopied) return !others.every(keeps);
+      return !others.some((id) => blob.holders.includes(id) && keeps(id));
+    });
+  }
+
+  /** Those of the blobs that the node would give up if it held them. Null if that is unknown. */
+  #forecast(
+    holder: NodeId,
+    blobs: readonly BlobRecord[],
+    finishing: ReadonlySet<JobId>,
+  ): readonly BlobRecord[] | null {
+    const { replica } = this.#leadership.options;
+    const { view } = replica;
+    const { usedBytes, limitBytes } = this.#spaces.get(holder) ?? NO_SPACE;
+    if (limitBytes === undefined) return null;
+    const addedBytes = blobs.reduce((sum, { sizeBytes }) => sum + bytesOnDisk(sizeBytes), 0);
+    if (addedBytes === 0 || usedBytes + addedBytes <= limitBytes) return [];
+    const holdings = this.#holdingsOf(holder);
+    const store = { view, now: replica.time(), suspects: this.#health.suspects(), holdings };
+    const taken = holdings.assuming(view, blobs, () =>
+      forecastTrimmed({ ...store, excessBytes: holdings.bytes - limitBytes }, finishing),
+    );
+    return blobs.filter((blob) => taken.has(blob));
+  }
+
+  #holdingsOf(holder: NodeId): Holdings {
+    const { view } = this.#leadership.options.replica;
+    const holdings = this.#holdings.get(holder) ?? new Holdings(view, holder);
+    this.#holdings.set(holder, holdings);
+    holdings.updateOwners(view);
+    return holdings;
+  }
+
   #forget(id: NodeId): void {
     const times = [this.#reportedAtMillis, this.#lowSinceMillis, this.#dueAtMillis];
-    for (const table of [this.#holdings, this.#spareBytes, ...times]) table.delete(id);
+    for (const table of [this.#holdings, this.#spaces, ...times]) table.delete(id);
   }
 
   #updateAges(attemptId: AttemptId): void {
@@ -154,15 +213,13 @@ export class TrimStores {
     const { replica, clock, settings } = this.#leadership.options;
     const { view } = replica;
     const nowMillis = clock.monotonicMillis();
-    this.#spareBytes.set(holder, report.space?.spareBytes ?? 0);
+    this.#spaces.set(holder, report.space ?? NO_SPACE);
     this.#reportedAtMillis.set(holder, nowMillis);
     const lackingDiskBytes = this.#lackingDiskBytes(holder, report);
     if (this.#isProposing || !view.nodes.has(holder)) return null;
     if (report.excessBytes === 0 && lackingDiskBytes === 0) return NOTHING;
     if (nowMillis < (this.#dueAtMillis.get(holder) ?? 0)) return null;
-    const holdings = this.#holdings.get(holder) ?? new Holdings(view, holder);
-    this.#holdings.set(holder, holdings);
-    holdings.updateOwners(view);
+    const holdings = this.#holdingsOf(holder);
     // Cached inputs, and blobs that are being removed, leave the store without a decision.
     const passingBytes = Math.max(0, (report.space?.usedBytes ?? 0) - holdings.bytes);
     const servers = this.#serversWithDiskSpace();
@@ -173,7 +230,7 @@ export class TrimStores {
       holdings,
       excessBytes: report.excessBytes - passingBytes,
       lackingDiskBytes: lackingDiskBytes - passingBytes,
-      isCopyDue: (blob) => this.#isCopyDue(blob, holder, servers),
+      isCopyDue: (blob) => awaitsAdmission(view, blob) || this.#isCopyDue(blob, holder, servers),
       spareBytes: this.#spareBytesOn(servers),
       moving: this.#moves,
       mayMove: (blob) => this.#failureCount(blob) < FAILURES_MAX,
@@ -251,7 +308,7 @@ export class TrimStores {
   #spareBytesOn(servers: readonly NodeId[]): ReadonlyMap<NodeId, number> {
     const records = this.#leadership.options.replica.view.records(BLOB);
     // A server that has not reported to this leader yet may have space.
-    const spare = new Map(servers.map((id) => [id, this.#spareBytes.get(id) ?? Infinity]));
+    const spare = new Map(servers.map((id) => [id, this.#spaces.get(id)?.spareBytes ?? Infinity]));
     for (const [id, target] of this.#moves) {
       const bytes = spare.get(target);
       if (bytes === undefined) this.#moves.delete(id);
@@ -300,6 +357,12 @@ export class TrimStores {
       });
     }
   }
+}
+
+/** Files can be recorded before the report of their attempt, whose outcome depends on them. */
+function awaitsAdmission(view: ClusterView, { content, attemptId }: BlobRecord): boolean {
+  const attempt = content === "files" && attemptId !== "" ? view.attempt(attemptId) : undefined;
+  return attempt !== undefined && !isFinished(attempt);
 }
 
 const ids = (blobs: readonly BlobRecord[]): readonly BlobId[] => blobs.map(({ id }) => id);

@@ -38,6 +38,8 @@ export type StoreSpace = {
   readonly spareBytes: number;
   /** How much must be freed until the disk is no longer low. */
   readonly lackingDiskBytes: number;
+  /** Absent for a node of an earlier version. */
+  readonly limitBytes?: number | undefined;
 };
 /** A copy that a reader found damaged or missing. */
 export type SuspectCopy = { readonly id: BlobId; readonly holder: Holder };

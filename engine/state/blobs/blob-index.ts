@@ -49,8 +49,8 @@ export class BlobIndex {
     return this.#keptJobs.has(upload);
   }
 
-  hasUnfinishedJob(upload: BlobId): boolean {
-    return this.#unfinishedJobs.has(upload);
+  unfinishedJobCount(upload: BlobId): number {
+    return this.#unfinishedJobs.get(upload) ?? 0;
   }
 
   /** One of the users whose jobs have named this upload. Nodes may differ, so `apply` must not use it. */

@@ -1,9 +1,10 @@
 import { type BlobId, blobHash } from "../../model/blobs/blob-id.ts";
-import { parseAttemptId, type UnixMillis } from "../../model/ids.ts";
+import { type JobId, parseAttemptId, type UnixMillis } from "../../model/ids.ts";
 import { LIMITS } from "../../model/limits.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { pinnedUploads } from "../uploads/pinned-uploads.ts";
 import type { BlobRecord } from "./blob.ts";
+import { uploadsOfRecord } from "./upload-references.ts";
 
 /**
  * The lifetime rule of all job data, at one point in time. Output and files stay until their job is
@@ -12,9 +13,12 @@ import type { BlobRecord } from "./blob.ts";
 export class BlobLifetime {
   readonly #view: ClusterView;
   readonly #now: UnixMillis;
+  readonly #finishing: ReadonlySet<JobId>;
   #pinned: ReadonlySet<string> | null = null;
 
-  constructor(view: ClusterView, now: UnixMillis) {
+  /** The jobs in `finishing` count as finished. */
+  constructor(view: ClusterView, now: UnixMillis, finishing: ReadonlySet<JobId> = new Set()) {
+    this.#finishing = finishing;
     this.#view = view;
     this.#now = now;
   }
@@ -33,10 +37,17 @@ export class BlobLifetime {
     const { id, content, attemptId } = blob;
     const view = this.#view;
     if (attemptId === "") {
-      return this.#isNew(blob) || view.blobs.hasUnfinishedJob(id) || this.#isPinned(id);
+      return this.#isNew(blob) || this.#hasUnfinishedJob(id) || this.#isPinned(id);
     }
     const job = content === "files" ? view.jobs.get(parseAttemptId(attemptId).jobId) : undefined;
-    return job !== undefined && view.neededBy(job) !== null;
+    return job !== undefined && view.neededBy(job, this.#finishing) !== null;
+  }
+
+  #hasUnfinishedJob(upload: BlobId): boolean {
+    const { jobs, blobs } = this.#view;
+    const finishing = [...this.#finishing].flatMap((id) => jobs.get(id) ?? []);
+    const readers = finishing.filter(({ spec }) => uploadsOfRecord(spec).includes(upload));
+    return blobs.unfinishedJobCount(upload) > readers.length;
   }
 
   #isNew({ sentAt }: BlobRecord): boolean {

@@ -75,9 +75,9 @@ export class JobRelations {
   }
 
   /** An unfinished job of this user that depends on the given job. */
-  followerOf(id: JobId, principal: string): JobId | undefined {
-    const [first] = this.#followers.get(`${id} ${principal}`) ?? NONE;
-    return first;
+  followerOf(id: JobId, principal: string, except?: ReadonlySet<JobId>): JobId | undefined {
+    const followers = this.#followers.get(`${id} ${principal}`);
+    return followers?.values().find((one) => !except?.has(one));
   }
 
   /** The job that currently holds this key. */

@@ -21,11 +21,14 @@ const lastEnds = perState(() => new WeakMap<Lineage, number>());
  * record, so without it the dependent would start with no inputs. Files are never staged for
  * another user's job, so such a job does not count.
  */
-export function neededBy(state: StateStore, job: Job): JobId | null {
+export function neededBy(state: StateStore, job: Job, except?: ReadonlySet<JobId>): JobId | null {
   if (state.featureLevel < LINEAGE_LEVEL) return neededByBefore8(state, job);
   if (!state.relations.hasFollowers) return null;
   const follower = standsAlone(state, job) ? undefined : followerOfLineage(state, job);
-  const id = follower ?? state.relations.followerOf(job.id, job.principal);
+  const id =
+    follower && !except?.has(follower)
+      ? follower
+      : state.relations.followerOf(job.id, job.principal, except);
   return id !== undefined && leavesFiles(specOf(job.spec)) ? id : null;
 }
 

@@ -278,8 +278,8 @@ export class StateStore implements ClusterView {
     return this.relations.holderOf(key);
   }
 
-  neededBy(job: Job): JobId | null {
-    return neededBy(this, job);
+  neededBy(job: Job, except?: ReadonlySet<JobId>): JobId | null {
+    return neededBy(this, job, except);
   }
 
   dependentsOf(id: JobId): readonly Job[] {

@@ -79,6 +79,7 @@ export class BlobFiles implements BlobBytes {
       usedBytes: this.#storedBytes + this.#deletingBytes + this.#bundles.removedBytes,
       spareBytes: Math.max(0, Math.min(belowLimitBytes, spareDiskBytes)),
       lackingDiskBytes: Math.max(0, -spareDiskBytes),
+      limitBytes: this.#options.limitBytes(),
     };
   }
 

@@ -196,7 +196,7 @@ test.each([
     limits,
   });
 
-  expect(collected).toEqual({ failure, note: expect.stringContaining(words) });
+  expect(collected).toMatchObject({ failure, note: expect.stringContaining(words) });
   expect(Object.keys(await kept())).toEqual(["small"]);
 });
 
@@ -215,8 +215,8 @@ test("too many artifacts are a failure, but a name that is not UTF-8 is only not
 
   const many = await collectArtifacts(spec, task);
 
-  expect(misnamed).toEqual({ failure: null, note: expect.stringContaining("UTF-8") });
-  expect(many).toEqual({ failure: "limit", note: expect.stringContaining("10000") });
+  expect(misnamed).toMatchObject({ failure: null, note: expect.stringContaining("UTF-8") });
+  expect(many).toMatchObject({ failure: "limit", note: expect.stringContaining("10000") });
 });
 
 test.each([

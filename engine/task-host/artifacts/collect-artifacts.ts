@@ -2,6 +2,8 @@ import { isUtf8 } from "node:buffer";
 import { chmodSync, mkdirSync, statfsSync, writeFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { filesTrailer } from "../../blobs/formats/files-pack.ts";
+import { storedOffset } from "../../blobs/formats/pack.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
 import { formatBytes } from "../../lib/format-bytes.ts";
 import { succeeds } from "../../lib/result.ts";
@@ -28,6 +30,8 @@ import { unpackedTime } from "./unpacked-time.ts";
 const FILES_MAX = 10_000;
 /** Limit on the entries scanned, so that a task cannot keep its host busy. */
 const SCANNED_MAX = 1_000_000;
+/** A pack names its attempt. */
+const OWNER_BYTES_MAX = 128;
 const NAMES_MAX = 3;
 const NAME_LENGTH_MAX = 100;
 
@@ -53,6 +57,8 @@ export type Collected = {
   readonly note: string;
   /** Why the job itself fails. Only `unsaved` may be different in another attempt. */
   readonly failure: "limit" | "unsaved" | null;
+  /** An upper bound of the size of their pack. Absent if there is none. */
+  readonly artifactBytes?: number | undefined;
 };
 
 /**
@@ -109,7 +115,15 @@ async function collect(
     ...whatIsMissing(gaps),
     ...largeResult(spec, kept.files),
   ];
-  return { note: notes.join("; "), failure: failureOf(gaps) };
+  return { note: notes.join("; "), failure: failureOf(gaps), artifactBytes: packedBytes(kept) };
+}
+
+function packedBytes({ files, others }: Kept): number | undefined {
+  const entries = [...files, ...others];
+  if (entries.length === 0) return undefined;
+  const position = files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  const index = entries.map((entry) => ({ ...entry, position }));
+  return storedOffset(position + filesTrailer("", index).length + OWNER_BYTES_MAX);
 }
 
 async function fitsWhole(spec: JobSpec, task: FinishedTask, kept: Kept): Promise<boolean> {

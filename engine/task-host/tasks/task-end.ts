@@ -16,7 +16,7 @@ type End = NonNullable<TaskStatus["end"]>;
 export type Ending = { readonly end: End; readonly detail: string };
 
 /** The outcome of an attempt, as reported to the cluster. */
-export type Outcome = Pick<TaskStatus, "exitCode" | "signal" | "detail"> &
+export type Outcome = Pick<TaskStatus, "exitCode" | "signal" | "detail" | "artifactBytes"> &
   MeasuredUse & {
     readonly end: End;
   };
@@ -68,8 +68,9 @@ export function withUnsavedOutput(outcome: Outcome, cause: string): Outcome {
 }
 
 /** A command that succeeded fails if nl cannot keep one of its artifacts. */
-export function withArtifacts(outcome: Outcome, { failure }: Collected): Outcome {
-  if (failure === null || outcome.end !== "exited" || outcome.exitCode !== 0) return outcome;
+export function withArtifacts(outcome: Outcome, { failure, artifactBytes }: Collected): Outcome {
+  if (outcome.end !== "exited" || outcome.exitCode !== 0) return outcome;
+  if (failure === null) return { ...outcome, artifactBytes };
   const detail = failure === "limit" ? OVER_LIMIT_DETAIL : "the command exited with 0";
   return { ...outcome, exitCode: 1, detail };
 }

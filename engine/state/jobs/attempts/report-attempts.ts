@@ -218,6 +218,7 @@ export const reportToWire = (report: AttemptReport): WireReport => ({
   imageDigest: report.imageDigest,
   receivedInput: report.receivedInput,
   memoryAvailableBytes: report.memoryAvailableBytes,
+  artifactBytes: report.artifactBytes,
 });
 
 export const reportFromWire = (report: WireReport): AttemptReport => ({
@@ -241,6 +242,7 @@ export const reportFromWire = (report: WireReport): AttemptReport => ({
   imageDigest: report.imageDigest,
   receivedInput: report.receivedInput,
   memoryAvailableBytes: report.memoryAvailableBytes,
+  artifactBytes: report.artifactBytes,
 });
 
 const PHASES = ["starting", "running", "exited", "declined"] as const;

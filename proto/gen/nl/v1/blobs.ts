@@ -71,6 +71,8 @@ export interface StoreSpace {
   spareBytes: number;
   /** How much must be freed until the disk is no longer low. */
   lackingDiskBytes: number;
+  /** The node's store-limit. */
+  limitBytes?: number | undefined;
 }
 
 export interface SyncBlobsResponse {
@@ -504,7 +506,7 @@ export const SuspectCopy: MessageFns<SuspectCopy> = {
 };
 
 function createBaseStoreSpace(): StoreSpace {
-  return { usedBytes: 0, spareBytes: 0, lackingDiskBytes: 0 };
+  return { usedBytes: 0, spareBytes: 0, lackingDiskBytes: 0, limitBytes: undefined };
 }
 
 export const StoreSpace: MessageFns<StoreSpace> = {
@@ -517,6 +519,9 @@ export const StoreSpace: MessageFns<StoreSpace> = {
     }
     if (message.lackingDiskBytes !== 0) {
       writer.uint32(24).uint64(message.lackingDiskBytes);
+    }
+    if (message.limitBytes !== undefined) {
+      writer.uint32(32).uint64(message.limitBytes);
     }
     return writer;
   },
@@ -558,6 +563,14 @@ export const StoreSpace: MessageFns<StoreSpace> = {
             message.lackingDiskBytes = longToNumber(reader.uint64());
             continue;
           }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.limitBytes = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -578,6 +591,7 @@ export const StoreSpace: MessageFns<StoreSpace> = {
     message.usedBytes = object.usedBytes ?? 0;
     message.spareBytes = object.spareBytes ?? 0;
     message.lackingDiskBytes = object.lackingDiskBytes ?? 0;
+    message.limitBytes = object.limitBytes ?? undefined;
     return message;
   },
 };

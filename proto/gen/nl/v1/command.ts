@@ -397,7 +397,11 @@ export interface AttemptReport {
     | string
     | undefined;
   /** Recorded from feature level 8 on. */
-  receivedInput?: string | undefined;
+  receivedInput?:
+    | string
+    | undefined;
+  /** For the leader, which checks that the artifacts can be kept. Not recorded. */
+  artifactBytes?: number | undefined;
 }
 
 export interface RegisterNode {
@@ -4504,6 +4508,7 @@ function createBaseAttemptReport(): AttemptReport {
     memoryAvailableBytes: undefined,
     imageDigest: undefined,
     receivedInput: undefined,
+    artifactBytes: undefined,
   };
 }
 
@@ -4568,6 +4573,9 @@ export const AttemptReport: MessageFns<AttemptReport> = {
     }
     if (message.receivedInput !== undefined) {
       writer.uint32(162).string(message.receivedInput);
+    }
+    if (message.artifactBytes !== undefined) {
+      writer.uint32(168).uint64(message.artifactBytes);
     }
     return writer;
   },
@@ -4745,6 +4753,14 @@ export const AttemptReport: MessageFns<AttemptReport> = {
             message.receivedInput = reader.string();
             continue;
           }
+          case 21: {
+            if (tag !== 168) {
+              break;
+            }
+
+            message.artifactBytes = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4782,6 +4798,7 @@ export const AttemptReport: MessageFns<AttemptReport> = {
     message.memoryAvailableBytes = object.memoryAvailableBytes ?? undefined;
     message.imageDigest = object.imageDigest ?? undefined;
     message.receivedInput = object.receivedInput ?? undefined;
+    message.artifactBytes = object.artifactBytes ?? undefined;
     return message;
   },
 };

@@ -190,7 +190,11 @@ export interface TaskStatus {
     | undefined;
   /** What a finished task left on disk: the size of its output files, and an index of artifacts. */
   outputFileBytes?: number | undefined;
-  hasArtifacts?: boolean | undefined;
+  hasArtifacts?:
+    | boolean
+    | undefined;
+  /** An upper bound of the size of its artifacts in the store. */
+  artifactBytes?: number | undefined;
 }
 
 export interface RenewLeaseRequest {
@@ -1789,6 +1793,7 @@ function createBaseTaskStatus(): TaskStatus {
     receivedInput: undefined,
     outputFileBytes: undefined,
     hasArtifacts: undefined,
+    artifactBytes: undefined,
   };
 }
 
@@ -1856,6 +1861,9 @@ export const TaskStatus: MessageFns<TaskStatus> = {
     }
     if (message.hasArtifacts !== undefined) {
       writer.uint32(1048).bool(message.hasArtifacts);
+    }
+    if (message.artifactBytes !== undefined) {
+      writer.uint32(1056).uint64(message.artifactBytes);
     }
     return writer;
   },
@@ -2041,6 +2049,14 @@ export const TaskStatus: MessageFns<TaskStatus> = {
             message.hasArtifacts = reader.bool();
             continue;
           }
+          case 132: {
+            if (tag !== 1056) {
+              break;
+            }
+
+            message.artifactBytes = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2079,6 +2095,7 @@ export const TaskStatus: MessageFns<TaskStatus> = {
     message.receivedInput = object.receivedInput ?? undefined;
     message.outputFileBytes = object.outputFileBytes ?? undefined;
     message.hasArtifacts = object.hasArtifacts ?? undefined;
+    message.artifactBytes = object.artifactBytes ?? undefined;
     return message;
   },
 };
