@@ -223,18 +223,25 @@ test.each([
   [2, 1, ["0", "1", "out"], null],
   [10_000, 1, ["out"], null],
   [2, 101, [], "limit"],
-] as const)("a batch script with %d uploaded files that writes %d bytes keeps %j", async (count, bytes, names, failure) => {
-  const files = [{ path: BATCH_SCRIPT_PATH, content: "", executable: true }];
-  const spec = specOf({ artifacts: ["**"], upload: "a", files });
-  const work = join(directory, UPLOAD_DIRECTORY);
-  await Bun.write(`${work}/0`, "");
-  for (let name = 1; name < count; name++) linkSync(`${work}/0`, `${work}/${name}`);
-  await recordUnpackedTime(spec, directory);
-  writeFileSync(`${work}/out`, "x".repeat(bytes));
-  const limits = { artifactLimitBytes: 100, minFreeBytes: 0 };
+] as const)(
+  "a batch script with %d uploaded files that writes %d bytes keeps %j",
+  async (count, bytes, names, failure) => {
+    const files = [{ path: BATCH_SCRIPT_PATH, content: "", executable: true }];
+    const spec = specOf({ artifacts: ["**"], upload: "a", files });
+    const work = join(directory, UPLOAD_DIRECTORY);
+    await Bun.write(`${work}/0`, "");
+    for (let name = 1; name < count; name++) linkSync(`${work}/0`, `${work}/${name}`);
+    await recordUnpackedTime(spec, directory);
+    writeFileSync(`${work}/out`, "x".repeat(bytes));
+    const limits = { artifactLimitBytes: 100, minFreeBytes: 0 };
 
-  const collected = await collectArtifacts(spec, { directory, target: join(directory, "output"), limits });
+    const collected = await collectArtifacts(spec, {
+      directory,
+      target: join(directory, "output"),
+      limits,
+    });
 
-  expect(collected.failure).toBe(failure);
-  expect(Object.keys(await kept()).sort()).toEqual([...names]);
-});
+    expect(collected.failure).toBe(failure);
+    expect(Object.keys(await kept()).sort()).toEqual([...names]);
+  },
+);
