@@ -66,15 +66,16 @@ type Draft = {
   readonly inFlight: ReadonlySet<JobId>;
   readonly shares: FairShare;
   readonly units: CountedUnits;
-  /** The kinds whose held-back jobs fit on none of the other nodes. */
+  /** The kinds whose jobs with excluded nodes fit on none of the others. */
   readonly unplaceable: Set<Head["others"]>;
   readonly avoided: AvoidedNodes;
+  readonly heldBack: HeldBackJobs;
   keptCount: number;
-  passedRetries: number;
+  passedCount: number;
 };
 
-/** How many waiting retries a plan passes to reach similar jobs that can use the avoided nodes. */
-const PASSED_RETRIES_MAX = 1_024;
+/** How many waiting jobs a plan passes to reach similar jobs that can use the avoided nodes. */
+const PASSED_MAX = 1_024;
 
 /**
  * Decides which pending jobs start where, by priority, then submission, except for `Turns`. A job that
@@ -90,13 +91,14 @@ export function plan(input: PlanInput): Plan {
     shares: new FairShare(input.view, capacities, input.inFlight),
     units: new CountedUnits(input.view, input.inFlight),
     avoided: new AvoidedNodes(input, capacities, heldBack),
+    heldBack,
     unplaceable: new Set(),
     assignments: [],
     placed: new Map(),
     queued: new QueuedAttempts(input.view),
     inFlight: new Set(input.inFlight.map(({ jobId }) => jobId)),
     keptCount: 0,
-    passedRetries: 0,
+    passedCount: 0,
   };
   do fill(draft);
   while (draft.shares.giveTheRest());
@@ -169,21 +171,27 @@ const mayKeep = ({ keptCount, input }: Draft): boolean => keptCount < input.limi
 function settle(draft: Draft, { job, demand, others }: Head, position: QueuedJob): boolean {
   if (draft.inFlight.has(job.id) || draft.placed.has(job.id)) return true;
   if (draft.input.hasInputs?.(job) === false) return true;
-  const isHeldBack = draft.avoided.excluded(job).length > 0;
-  if (isHeldBack && draft.unplaceable.has(others)) return true;
+  const isExcluded = draft.avoided.excluded(job).length > 0;
+  if (isExcluded && draft.unplaceable.has(others)) return passExcluded(draft, job);
   draft.queued.reserveBefore(position, (earlier) => reserve(draft, earlier));
   if (!draft.shares.mayHaveMore(job)) return false;
   if (tryAssign(draft, job, demand) || keep(draft, job, demand)) return true;
-  if (isHeldBack) draft.unplaceable.add(others);
+  if (isExcluded) draft.unplaceable.add(others);
   // A similar job behind it may be exempt.
-  return isHeldBack || passRetry(draft, job);
+  return isExcluded || passRetry(draft, job);
 }
 
+/** Held-back jobs are passed without a limit, because a job behind them may be what frees the store. */
+const passExcluded = (draft: Draft, job: QueuedJob): boolean =>
+  draft.heldBack.closedNodes(job).length > 0 || countPass(draft);
+
 /** A similar job behind a retry may use a node that the retry avoids, or be a trial there. */
-function passRetry(draft: Draft, job: QueuedJob): boolean {
-  if (!job.run?.failures || draft.passedRetries >= PASSED_RETRIES_MAX) return false;
-  draft.passedRetries += 1;
-  return closedNodes(draft, job).length > 0;
+const passRetry = (draft: Draft, job: QueuedJob): boolean =>
+  Boolean(job.run?.failures) && countPass(draft) && closedNodes(draft, job).length > 0;
+
+function countPass(draft: Draft): boolean {
+  draft.passedCount += 1;
+  return draft.passedCount <= PASSED_MAX;
 }
 
 const closedNodes = (draft: Draft, job: QueuedJob): readonly NodeId[] =>

@@ -142,19 +142,19 @@ export class WhyWaiting {
     return { ...reasons, words: `waits for another node: ${why}`, nodes };
   }
 
-  #withOutdated(job: Job, reasons: Reasons): Reasons {
-    const outdated = this.#avoidedNodes().outdated(job);
-    if (outdated.length === 0) return reasons;
-    const reason = "needs an upgrade to run a job with files without a sandbox";
+  #withUnable(job: Job, reasons: Reasons): Reasons {
+    const unable = this.#avoidedNodes().unable(job);
+    if (unable === null) return reasons;
+    const { nodeIds, reason } = unable;
     const nodes = reasons.nodes.map((one) =>
-      outdated.includes(one.nodeId) ? { ...one, reason } : one,
+      nodeIds.includes(one.nodeId) ? { ...one, reason } : one,
     );
     return { ...reasons, nodes };
   }
 
   #reasonsForJob(job: Job): Reasons {
     const demand = demandOf(job);
-    const reasons = this.#withOutdated(job, this.#reasonsFor(demand));
+    const reasons = this.#withUnable(job, this.#reasonsFor(demand));
     const closed = this.#heldBack.closedNodes(job);
     if (closed.length === 0) return reasons;
     const suitable = (this.#capacities ?? [])

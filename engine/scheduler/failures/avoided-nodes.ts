@@ -7,7 +7,7 @@ import { permanentObstacle } from "../feasibility.ts";
 import type { HeldBackJobs } from "../inputs/held-back-jobs.ts";
 import { MissingUnits } from "../missing-units.ts";
 import { programScope, startScope } from "./failure-scope.ts";
-import { OutdatedNodes } from "./outdated-nodes.ts";
+import { PlainNodes, type Unable } from "./plain-nodes.ts";
 
 /** A node that keeps failing the jobs of one scope. */
 export type Avoidance = {
@@ -50,7 +50,7 @@ export class AvoidedNodes {
   readonly #input: AvoidInput;
   readonly #capacities: readonly Capacity[];
   readonly #heldBack: HeldBackJobs;
-  readonly #outdated: OutdatedNodes;
+  readonly #plain: PlainNodes;
   readonly #units: MissingUnits;
   readonly #byScope: ReadonlyMap<string, readonly Avoidance[]>;
   readonly #suitable = new Map<Demand, readonly NodeId[]>();
@@ -60,7 +60,7 @@ export class AvoidedNodes {
     this.#input = input;
     this.#capacities = capacities;
     this.#heldBack = heldBack;
-    this.#outdated = new OutdatedNodes(input.view);
+    this.#plain = new PlainNodes(input.view);
     this.#units = new MissingUnits(input.view);
     this.#byScope = Map.groupBy(input.avoidances ?? NONE, ({ scope }) => scope);
   }
@@ -75,18 +75,19 @@ export class AvoidedNodes {
     return { failing, tried: isWaiting ? this.#triedAmong(healthy, job) : NONE };
   }
 
-  /** The nodes whose version cannot run the job, if another node can. */
-  outdated(job: Job): readonly NodeId[] {
-    const outdated = this.#outdated.for(job);
-    if (outdated.length === 0) return NONE;
-    return leavingOne(this.#fitting(demandOf(job)), (id) => outdated.includes(id));
+  /** The nodes whose driver cannot run the job, if another node can. */
+  unable(job: Job): Unable | null {
+    const unable = this.#plain.unableToRun(job);
+    if (unable === null) return null;
+    const nodeIds = leavingOne(this.#fitting(demandOf(job)), (id) => unable.nodeIds.includes(id));
+    return { ...unable, nodeIds };
   }
 
   /** The nodes that are closed to this job, though perhaps not to others with its demand. */
   excluded(job: Job): readonly NodeId[] {
     const heldBack = this.#heldBack.closedNodes(job);
-    const outdated = this.outdated(job);
-    return outdated.length === 0 ? heldBack : [...heldBack, ...outdated];
+    const unable = this.unable(job);
+    return unable === null ? heldBack : [...heldBack, ...unable.nodeIds];
   }
 
   /** The nodes on which the job may not start now. A trial is no job's second failure. */

@@ -5,7 +5,7 @@ import { mayRunPlain, type PlainAccess } from "../../model/node/plain-access.ts"
 import { RUNTIME_PATH } from "../../model/node/runtime-path.ts";
 import { privilegedPrincipal } from "../../model/restricted.ts";
 import type { DriverStatus, TaskRequest } from "../../platform/task-host.ts";
-import { sandboxRemedy } from "../files/needs-sandbox.ts";
+import { sandboxRemedy } from "../../model/needs-sandbox.ts";
 import type { DriverProbe, StartFailure, TaskDriver } from "./task-driver.ts";
 
 type DriverName = DriverStatus["name"];

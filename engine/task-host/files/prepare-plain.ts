@@ -15,7 +15,7 @@ import { plainPath } from "../../model/plain-path.ts";
 import type { StartFailure } from "../drivers/task-driver.ts";
 import { hostKeyOf } from "../server/host-key.ts";
 import { JobDirectory } from "./job-directory.ts";
-import { needsSandbox } from "./needs-sandbox.ts";
+import { needsSandbox } from "../../model/needs-sandbox.ts";
 import { type PreparedSandbox, type Preparing, prepareSandbox } from "./prepare-sandbox.ts";
 
 type Prepared = Result<PreparedSandbox, StartFailure>;

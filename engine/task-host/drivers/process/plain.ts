@@ -6,7 +6,7 @@ import {
   REJECTED_STEP_FILE,
   withPrivateDirectory,
 } from "../../../model/script-file.ts";
-import { sandboxRemedy } from "../../files/needs-sandbox.ts";
+import { sandboxOption, sandboxRemedy } from "../../../model/needs-sandbox.ts";
 import { becomeUser } from "../launcher/privileges.ts";
 import { closeLauncherFiles, dieWithParent } from "../launcher/processes.ts";
 import type { TaskLaunch } from "../task-driver.ts";
@@ -93,10 +93,8 @@ function withDirectory(launch: TaskLaunch, directories: PrivateDirectories): Tas
 function plainError({ spec, mounts, uid }: TaskLaunch): string | null {
   if (mounts.length > 0)
     return "a job without a sandbox cannot mount directories, files or secrets";
-  if (spec.network === "bridge") return "a job without a sandbox always uses the host network";
-  if (spec.tmpBytes > 0) return "a job without a sandbox has no private /tmp";
-  if (spec.shmBytes > 0) return "a job without a sandbox has no private /dev/shm";
-  if (spec.devices.length > 0) return "devices are available only in containers";
+  const option = sandboxOption(spec);
+  if (option !== null) return option;
   if (isRoot() && uid === 0) return "a job without a sandbox cannot run as root";
   if (isImageUser(spec.user)) return "a job without a sandbox needs a numeric user ID";
   return !isRoot() && spec.user !== "" ? "a job without a sandbox runs as nl's own user" : null;

@@ -4,8 +4,8 @@ import {
   mentionsWork,
   startDirectory,
   usesWork,
-} from "../../model/artifact-paths.ts";
-import type { JobSpec } from "../../model/job-spec.ts";
+} from "./artifact-paths.ts";
+import type { JobSpec } from "./job-spec.ts";
 
 /** Why the files of a job cannot be provided without mounts, with the remedy; otherwise null. */
 export function needsSandbox(spec: JobSpec): string | null {
@@ -13,6 +13,14 @@ export function needsSandbox(spec: JobSpec): string | null {
   if (found === null) return null;
   const [field, why, remedy] = found;
   return `${field}: a job without a sandbox ${why}: ${remedy}, or ${sandboxRemedy(spec)}`;
+}
+
+/** Describes an option, other than files and the user, that needs a sandbox; otherwise null. */
+export function sandboxOption(spec: JobSpec): string | null {
+  if (spec.network === "bridge") return "a job without a sandbox always uses the host network";
+  if (spec.tmpBytes > 0) return "a job without a sandbox has no private /tmp";
+  if (spec.shmBytes > 0) return "a job without a sandbox has no private /dev/shm";
+  return spec.devices.length > 0 ? "devices are available only in containers" : null;
 }
 
 /** Names no driver, because the node may not have it. */

@@ -1,4 +1,4 @@
-import { expect, test } from "bun:test";
+import { expect, mock, test } from "bun:test";
 import { PLAIN_FILES_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
@@ -9,6 +9,7 @@ import { WhyWaiting } from "../why-waiting.ts";
 const NONE = new Set<NodeId>();
 const EARLIER = PLAIN_FILES_LEVEL - 1;
 const FILES = { artifacts: ["out"] };
+const BRIDGE = { network: "bridge" } as const;
 
 /** n1 has an earlier version and is idle, and n2 is full. Job 1 has completed with artifacts. */
 function createCluster(drivers: readonly string[], secondLevel = PLAIN_FILES_LEVEL): TestCluster {
@@ -59,4 +60,56 @@ test.each([
   cluster.submit(3, FILES);
 
   expect(assigned(cluster)).toEqual(["3 on n1"]);
+});
+
+/** Like `createCluster`, but n1 is up to date and only n2 has a sandbox. */
+function createMixedCluster(): TestCluster {
+  const cluster = createCluster(["unshare", "plain"]);
+  const node = nodeInfo(1, { drivers: ["plain"], featureLevel: PLAIN_FILES_LEVEL });
+  cluster.run({ kind: "register-node", node });
+  return cluster;
+}
+
+test.each<[string, Partial<JobSpec>]>([
+  ["a network of its own", BRIDGE],
+  ["a secret file", { secrets: [{ name: "key", variable: "" }] }],
+  ["a size for /tmp", { tmpBytes: 1024 }],
+  ["a size for /dev/shm", { shmBytes: 1024 }],
+  ["a user", { user: "1234" }],
+  ["an artifact in /tmp", { artifacts: ["/tmp/out"] }],
+  ["an artifact in /work", { ...FILES, command: ["touch", "/work/out"] }],
+  ["inputs in /work", { after: [{ job: job(1), when: "success" }], command: ["ls", "/work"] }],
+])("a job with %s waits for the node with a sandbox, and others pass it", (_, spec) => {
+  const cluster = createMixedCluster();
+  for (const number of [3, 4]) cluster.submit(number, spec);
+  cluster.submit(5, FILES);
+  cluster.submit(6, { command: ["ls", "/work"] });
+
+  expect(assigned(cluster)).toEqual(["5 on n1", "6 on n1"]);
+});
+
+test("the explanation names the missing sandbox", () => {
+  const cluster = createMixedCluster();
+
+  cluster.submit(3, BRIDGE);
+
+  expect(new WhyWaiting(situation(cluster)).of(job(3))?.nodes[0]?.reason).toContain("no sandbox");
+});
+
+test("a job that fits no node with a sandbox is assigned, so that it fails with the reason", () => {
+  const cluster = createMixedCluster();
+
+  cluster.submit(3, { ...BRIDGE, require: ["node=n1"] });
+
+  expect(assigned(cluster)).toEqual(["3 on n1"]);
+});
+
+test("an idle node without a sandbox does not make a plan read the whole queue", () => {
+  const cluster = createMixedCluster();
+  for (let number = 3; number < 2_000; number++) cluster.submit(number, BRIDGE);
+  const hasInputs = mock(() => true);
+
+  plan({ ...situation(cluster), policy: "least-loaded", limits: PLAN_LIMITS, hasInputs });
+
+  expect(hasInputs.mock.calls.length).toBeLessThan(1_100);
 });
