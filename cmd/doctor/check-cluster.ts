@@ -36,7 +36,7 @@ export function findCluster(
           `"${clusterName}" has no leader: writes wait`,
           here.length > 0 ? "nl up" : "",
         )
-      : fine("cluster", `"${clusterName}", led by ${leaderId}, ${counted(peers.length, "node")}`);
+      : fine("cluster", `"${clusterName}", led by ${leaderId}, ${counted(peers.length, "server")}`);
   return [
     leader,
     ...(pause ? [warning("cluster", pauseText(pause, Date.now()), "nl cluster resume")] : []),

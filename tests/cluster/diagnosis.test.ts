@@ -79,7 +79,7 @@ test("on a joined machine, nl doctor finds its node and the cluster", async () =
 
   expect(stdout).toContain(`w1 is running in ${lab.path("w1")}`);
   expect(stdout).toMatch(/space .* in w1: /);
-  expect(stdout).toContain('"dev", led by');
+  expect(stdout).toMatch(/"dev", led by \w+, \d servers?$/m);
 });
 
 test("given a worker's address, calls and watches continue with its servers", async () => {
