@@ -188,12 +188,21 @@ describe.skipIf(isMissing("root", "ip", "nft", "ssh", "sshd"))("three servers an
     writeFileSync(path("work", "bin/uname"), "#!/bin/sh\necho Linux riscv64\n", { mode: 0o755 });
 
     const plan = await fleet.run("cluster", "upgrade", "--dry-run");
+    const named = await fleet.run("cluster", "upgrade", "root@work");
     const without = await fleet.nl("cluster", "upgrade", "--skip", "work");
     rmSync(path("work", "bin/uname"));
 
     expect(results(plan).filter((row) => row.endsWith("skipped"))).toEqual(["work skipped"]);
     expect(plan.stderr).toContain("the host is Linux riscv64");
-    expect(results(without)).toContain("work skipped");
+    expect(results(named).filter((row) => row.endsWith("skipped"))).toEqual(["work skipped"]);
+    expect(without.stdout).toMatch(/^root@work +work +skipped$/m);
+  });
+
+  test("a host whose node is in another directory gets the hint to name that", async () => {
+    const { stderr } = await fleet.run("cluster", "upgrade", "--dry-run", "--dir=other", "work");
+
+    expect(stderr).toContain("nl cluster upgrade --dir DIR HOST");
+    expect(stderr).not.toContain("remove it");
   });
 
   test("a host that must not be rebooted is skipped, so that it stops no restart", async () => {

@@ -35,6 +35,9 @@ type Search = RemoteChange & {
 
 type Found = RollingHost | HostResult;
 
+/** `host` is set once the node is identified, even if the change must skip it. */
+type Visit = { readonly found: Found; readonly host: RemoteHost | null };
+
 const OWN_MACHINE = nlError(
   "wrong_state",
   "this command runs on its machine",
@@ -47,8 +50,9 @@ export async function findHosts(search: Search) {
   const visit = (address: HostAddress) => turns.take(() => findRemote(address, search));
   const { skipped } = search;
   const visited = await Promise.all(search.given.map(visit));
-  const given = visited.filter((one) => !(isHost(one) && skipped.has(one.nodeId)));
-  const covered = new Set(given.filter(isHost).map(({ nodeId }) => nodeId));
+  const given = visited.filter(({ host }) => host === null || !skipped.has(host.nodeId));
+  const named = given.flatMap(({ host }) => host ?? []);
+  const covered = new Set(named.map(({ nodeId }) => nodeId));
   const records = new Map((await recordedHosts(search.client)).map((one) => [one.nodeId, one]));
   const others = await Promise.all(
     search.nodes
@@ -57,38 +61,45 @@ export async function findHosts(search: Search) {
         const record = records.get(id);
         if (skipped.has(id))
           return { host: record?.destination ?? "-", node: id, result: "skipped" };
-        return record === undefined ? findLocal(id, search) : visit(record);
+        return record === undefined ? findLocal(id, search) : (await visit(record)).found;
       }),
   );
-  const all = [...given, ...others];
-  return { hosts: all.filter(isHost), unreached: all.flatMap((one) => (isHost(one) ? [] : one)) };
+  const all = [...given.map(({ found }) => found), ...others];
+  return { named, hosts: all.filter(isHost), unreached: all.flatMap((one) => (isHost(one) ? [] : one)) };
 }
 
 const isHost = (found: Found): found is RollingHost => !("result" in found);
 
-async function findRemote(address: HostAddress, search: Search): Promise<Found> {
+async function findRemote(address: HostAddress, search: Search): Promise<Visit> {
   const { destination, nodeId } = address;
+  let open: OpenNode | null = null;
+  let host: RemoteHost | null = null;
   search.progress.show(destination, "connect");
   try {
-    return await inspectRemote(address, search);
+    open = await openInstalled(address, search);
+    host = identify(open, address, search);
+    await requireSuitable(open, search);
+    return { host, found: host };
   } catch (cause) {
-    return unreached(destination, nodeId, asFailure(cause).error);
+    return { host, found: unreached(destination, host?.nodeId ?? nodeId, asFailure(cause).error) };
   } finally {
+    await open?.session.close();
     search.progress.end(destination);
   }
 }
 
-async function inspectRemote(address: HostAddress, search: Search): Promise<RemoteHost> {
-  const { destination, directory: dir } = address;
+async function openInstalled(address: HostAddress, search: Search): Promise<OpenNode> {
+  const { destination, directory: dir, nodeId } = address;
   const request = { flags: dir === null ? {} : { dir }, servers: search.servers };
   const signal = search.world.interrupted;
-  const open = await openNode(destination, { ...search, binary: null, request, signal });
   try {
-    const host = identify(open, address, search);
-    await requireSuitable(open, search);
-    return host;
-  } finally {
-    await open.session.close();
+    return await openNode(destination, { ...search, binary: null, request, signal });
+  } catch (cause) {
+    const { code, message, hint } = asFailure(cause).error;
+    if (nodeId !== null || code !== "refused" || !hint) throw cause;
+    // The host's hint is for adding a node, and can advise removing the one that it has.
+    const remedy = "if its node is in another directory: nl cluster upgrade --dir DIR HOST";
+    throw nlFailure(code, message, remedy);
   }
 }
 

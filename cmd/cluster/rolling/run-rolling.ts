@@ -25,7 +25,6 @@ import { findHosts, type HostAddress } from "./find-hosts.ts";
 import { recordHosts } from "./node-hosts.ts";
 import { observeNodes } from "./observe-nodes.ts";
 import { listServers } from "./open-node.ts";
-import { RemoteHost } from "./remote-host.ts";
 import { reportResults } from "./report-results.ts";
 import { type HostResult, previewRoll, type Rolling, roll } from "./roll.ts";
 import { RollingLock } from "./rolling-lock.ts";
@@ -105,8 +104,8 @@ async function preview(run: Run): Promise<readonly HostResult[]> {
 }
 
 async function change(run: Run, lock: RollingLock): Promise<readonly HostResult[]> {
-  const { goal, given, progress, world } = run;
-  const { hosts, unreached } = await findHosts(run);
+  const { goal, progress, world } = run;
+  const { hosts, named, unreached } = await findHosts(run);
   for (const { host, node, error } of unreached) {
     if (error !== undefined) progress.warn(node ?? host, `skipped: cannot ${error.step}`);
   }
@@ -118,13 +117,6 @@ async function change(run: Run, lock: RollingLock): Promise<readonly HostResult[
     const how = goal === "upgraded" ? `add --skip ${failed.node}` : "name the other nodes";
     progress.warn(failed.host, `if only this host is at fault, ${how} to continue`);
   }
-  if (results.every(({ error }) => error === undefined)) {
-    const names = new Set(given.map(({ destination }) => destination));
-    const remote = hosts.filter((host) => host instanceof RemoteHost);
-    await recordHosts(
-      remote.filter(({ name }) => names.has(name)),
-      run,
-    );
-  }
+  if (results.every(({ error }) => error === undefined)) await recordHosts(named, run);
   return [...results, ...unreached];
 }
