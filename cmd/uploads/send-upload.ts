@@ -79,7 +79,7 @@ async function trySend(sending: Sending, base: UploadIndex | null): Promise<bool
   }
   const progress = new ProgressLine(world);
   try {
-    for await (const sent of pipelined(taken.complete ? [] : requests(), mayOverlap)) {
+    for await (const sent of pipelined(taken.complete ? [] : requests(), { mayOverlap })) {
       const answer = await repeatIfEarly(sending, sent);
       if (mayMismatch && !answer.ok && answer.error.code === "invalid_argument") return false;
       taken = orFail(answer);

@@ -2,6 +2,7 @@ import { BadCopyError } from "../model/blobs/bad-copy-error.ts";
 import type { BlobId } from "../model/blobs/blob-id.ts";
 import { LARGE_BYTES, READ_BYTES_MAX } from "../model/blobs/store-limits.ts";
 import type { BlobBytes, BlobLink, BlobSlice, Transfer } from "../platform/blob-store.ts";
+import type { Clock } from "../platform/clock.ts";
 import type { Logger } from "../platform/logger.ts";
 import { pipelined } from "../platform/pipelined.ts";
 
@@ -17,6 +18,7 @@ export type DownloadPorts = {
   readonly bytes: Pick<BlobBytes, "write">;
   readonly requireSpace?: BlobBytes["requireSpace"];
   readonly link: BlobLink;
+  readonly clock?: Clock | undefined;
   /** The interrupted downloads, oldest first. Without it, an interruption discards the data. */
   readonly suspended?: Map<BlobId, Download>;
   /** Gets the progress of long downloads. */
@@ -62,7 +64,7 @@ export class Download {
     yield first;
     this.#transfer.onReceived?.(this.#id, first.length);
     for (let offset = first.length; offset < sizeBytes; ) {
-      for await (const data of pipelined(this.#reads(offset, sizeBytes))) {
+      for await (const data of pipelined(this.#reads(offset, sizeBytes), this.#ports)) {
         if (data instanceof Error) {
           await this.#suspend(data);
           break;

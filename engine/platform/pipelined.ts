@@ -1,3 +1,5 @@
+import type { Clock } from "./clock.ts";
+
 export const IN_FLIGHT_MAX = 8;
 /** How long a request may queue behind others, which Raft's messages on the same link do too. */
 const QUEUE_MILLIS = 200;
@@ -6,6 +8,12 @@ const SLOW_MILLIS = 1_000;
 
 type Request<T> = () => Promise<T>;
 
+type Options = {
+  readonly mayOverlap?: () => boolean;
+  /** Absent = real time, which code that runs in the simulator must not read. */
+  readonly clock?: Clock | undefined;
+};
+
 /**
  * Yields the results of the requests in order. The number in flight grows while they do not queue, so
  * a long link is filled and a slow one is not flooded. While `mayOverlap` is false, the next request
@@ -13,8 +21,9 @@ type Request<T> = () => Promise<T>;
  */
 export async function* pipelined<T>(
   requests: Iterable<Request<T>> | AsyncIterable<Request<T>>,
-  mayOverlap = (): boolean => true,
+  { mayOverlap = () => true, clock }: Options = {},
 ): AsyncGenerator<T> {
+  const now = (): number => clock?.monotonicMillis() ?? performance.now();
   const pending: Promise<T>[] = [];
   let [depth, fastestMillis] = [1, Number.POSITIVE_INFINITY];
   const adapt = (millis: number): void => {
@@ -23,10 +32,10 @@ export async function* pipelined<T>(
     depth = isPrompt ? Math.min(IN_FLIGHT_MAX, depth + 1) : Math.max(1, depth - 1);
   };
   for await (const request of requests) {
-    const [startedAt, result] = [performance.now(), request()];
+    const [startedAt, result] = [now(), request()];
     // A failure is thrown in its turn, or never if the consumer has stopped.
     result.then(
-      () => adapt(performance.now() - startedAt),
+      () => adapt(now() - startedAt),
       () => {},
     );
     pending.push(result);

@@ -11,6 +11,7 @@ import type {
   StoredObject,
   Verified,
 } from "../../platform/blob-store.ts";
+import type { Clock } from "../../platform/clock.ts";
 import { receiveBlobs } from "../receive-blobs.ts";
 import { type Hasher, verifyCopy } from "../verify-copy.ts";
 import { objectChunks } from "./read-objects.ts";
@@ -20,6 +21,7 @@ type Options = {
   /** The only directory that is written to, or deleted from. */
   readonly location: string;
   readonly link: BlobLink;
+  readonly clock?: Clock;
   /** The size that the replicated state has for a blob; null if it has no record. */
   readonly recordedSize: (id: BlobId) => number | null;
   /** Computes the SHA-256 of a blob that is being written or verified. */
@@ -117,14 +119,14 @@ export class ObjectBlobStore implements KeptBlobs {
   }
 
   receive(...[transfer, done]: Args<"receive">): void {
-    const { link, onError } = this.#options;
+    const { link, clock, onError } = this.#options;
     const sizes = new Map(transfer.blobs.map(({ id, sizeBytes }) => [id, sizeBytes]));
     const write = (chunks: AsyncIterable<Uint8Array>, id: string) =>
       this.#write(id as BlobId, chunks, sizes.get(id as BlobId) ?? 0).catch((error: Error) => {
         onError(error.message);
         throw error;
       });
-    void receiveBlobs({ bytes: { write }, link }, transfer).then((failure) =>
+    void receiveBlobs({ bytes: { write }, link, clock }, transfer).then((failure) =>
       done(failure === null ? ok(undefined) : err(failure)),
     );
   }
