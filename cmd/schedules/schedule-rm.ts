@@ -1,3 +1,4 @@
+import { effectLines } from "../apply/run-effects.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
@@ -10,8 +11,11 @@ export const scheduleRm = command({
   positionals: { name: "NAME", min: 1, max: 1 },
   run: usingClient(async (client, { invocation, world }) => {
     const name = invocation.first();
+    const request = { nextCount: 0, after: 0, withRemovalEffects: true };
+    const { removalEffects } = orFail(await client.getSchedule(name, request));
     orFail(await client.removeSchedule(name));
     world.err(`schedule ${name} removed\n`);
+    world.err(effectLines(removalEffects.filter(({ kind }) => kind === "expiring")));
     return 0;
   }),
 });

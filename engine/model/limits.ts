@@ -146,6 +146,11 @@ export const LIMIT_ROWS = {
     counts: "A finished job, unless `--keep-jobs` or `keep` is set",
     atLimit: "It is deleted with its output and files",
   },
+  removedJobsMillis: {
+    value: DAY,
+    counts: "The older jobs of a removed schedule, unless `--keep-jobs` is shorter",
+    atLimit: "They are deleted",
+  },
   removedScheduleMillis: {
     value: 90 * DAY,
     counts: "The run records of a removed schedule",

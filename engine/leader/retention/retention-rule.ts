@@ -1,6 +1,8 @@
 import type { UnixMillis } from "../../model/ids.ts";
+import { LIMITS } from "../../model/limits.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { finishTime, mayExpire } from "../../state/lineage/retention.ts";
+import { historyOf } from "../../state/runs/run-history.ts";
 import type { JobSource } from "../../state/schedules/job-source.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import type { LeaderSettings } from "../settings.ts";
@@ -26,6 +28,7 @@ export function clusterRule(input: RetentionInput, source: JobSource): Retention
 
 /** With `keep`, nothing is deleted from a run that has not finished. */
 export function retentionRule(input: RetentionInput, source: JobSource): RetentionRule {
+  if (isJustRemoved(input, source)) return { before: -Infinity, hasExpired: () => false };
   const schedule = keepingSchedule(input.view, source);
   if (schedule === undefined || !hasKeep(schedule)) return clusterRule(input, source);
   const { keepRuns, keepMillis = 0 } = schedule;
@@ -39,6 +42,12 @@ export function retentionRule(input: RetentionInput, source: JobSource): Retenti
 
 export const hasKeep = ({ keepRuns, keepMillis }: Schedule): boolean =>
   (keepRuns ?? keepMillis) !== undefined;
+
+/** A removal or a rename can be a mistake, and the schedule may have kept runs for years. */
+function isJustRemoved({ view, now, settings }: RetentionInput, source: JobSource): boolean {
+  const removedAt = (source && historyOf(view, source)?.removedAt) ?? -Infinity;
+  return now - removedAt < Math.min(LIMITS.removedJobsMillis, settings.jobsKeptMillis);
+}
 
 function ageRule(
   { view, now, settings }: RetentionInput,

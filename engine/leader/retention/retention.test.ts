@@ -128,13 +128,29 @@ describe("a schedule", () => {
     expect(runs.kept(OPERATOR)).toEqual([8, 9]);
   });
 
-  test("keeps nothing from nl rm, or after its own removal", () => {
+  test("keeps nothing from nl rm, or a day after its own removal", () => {
     const runs = monthly({ keepRuns: 9 });
 
     runs.run({ kind: "remove-job", jobId: job(7) });
     expect(runs.kept()).toEqual(range(1, 6));
     runs.run({ kind: "remove-schedule", name: "monthly", mayChangeAny: true });
+    runs.wait(DAY);
     expect(runs.kept()).toEqual([]);
+  });
+
+  test.each([
+    [{ keepRuns: 9 }, OPERATOR, range(1, 7)],
+    [{}, {}, [2, 5, 6, 7]],
+    [{}, { jobsKeptMillis: MINUTE }, []],
+  ])("with %j and the settings %j returns from a removal with %j", (keep, settings, expected) => {
+    const runs = monthly(keep);
+
+    runs.run({ kind: "remove-schedule", name: "monthly", mayChangeAny: true });
+    runs.wait(DAY - 10 * MINUTE);
+    runs.kept(settings);
+    runs.put("monthly", keep);
+
+    expect(runs.kept(settings)).toEqual(expected);
   });
 
   test("loses no more runs once keep is raised in the middle of a pass", () => {

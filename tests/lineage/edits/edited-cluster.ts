@@ -42,10 +42,11 @@ export class EditedCluster extends ApiCluster {
   }
 
   /** Returns the effects, which must be those of the dry run. */
-  async put(name: string, fields: object): Promise<string[]> {
+  async put(name: string, fields: object, owner = "alice"): Promise<string[]> {
+    const caller = { ...ALICE, principal: { kind: "user", name: owner, role: "admin" } } as const;
     const schedule = scheduleToMessage(value(parseSchedule(name, { run: "true", ...fields })));
     const call = async (dryRun: boolean) =>
-      value(await putSchedule(this.context, ALICE, { schedule, dryRun, takeOver: false })).effects;
+      value(await putSchedule(this.context, caller, { schedule, dryRun, takeOver: true })).effects;
     const preview = await call(true);
     expect(await call(false)).toEqual(preview);
     this.work();

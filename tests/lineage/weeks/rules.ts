@@ -1,6 +1,6 @@
 import { LIMITS } from "../../../engine/model/limits.ts";
 import { BACKFILL } from "../../../engine/state/schedules/backfill.ts";
-import { dateIn } from "./definition.ts";
+import { DAY, dateIn } from "./definition.ts";
 import { hasCompleted, type Ledger, outcomeOf, type SeenJob, type SeenRun } from "./ledger.ts";
 import type { World } from "./world.ts";
 
@@ -39,11 +39,14 @@ export function leavesNoTrace({ nl, runs, isStored }: World, run: SeenRun): bool
 }
 
 /** Whether retention may delete this job for its age. */
-export function mayExpire({ nl, setup }: World, { run, endedAt }: SeenJob): boolean {
+export function mayExpire({ nl, setup, recordsSince }: World, { run, endedAt }: SeenJob): boolean {
   const { jobsKeptMillis = LIMITS.jobsKeptMillis, keepsLastRuns = true } = setup.settings;
   const { ledger } = run;
   const age = nl.now - endedAt;
-  if (ledger.removedAt !== null) return age >= jobsKeptMillis;
+  if (ledger.removedAt !== null) {
+    const isUndoable = ledger.removedAt > recordsSince && nl.now - ledger.removedAt < DAY;
+    return age >= jobsKeptMillis && !isUndoable;
+  }
   const { keepRuns, keepMillis = jobsKeptMillis } = ledger.definition.keep;
   if (keepRuns === undefined && age < keepMillis) return false;
   if (ledger.runs.get(run.at) !== run || run.mayBeUnknown) return true;

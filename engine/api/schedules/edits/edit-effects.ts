@@ -7,6 +7,7 @@ import { allHeirs, isSameTiming } from "../../../state/schedules/needs-graph.ts"
 import type { PutSchedule } from "../../../state/schedules/put-schedule.ts";
 import { SCHEDULE, type Schedule } from "../../../state/schedules/schedule.ts";
 import { keepEffects } from "./keep-effects.ts";
+import { ownerEffects } from "./owner-effects.ts";
 import { type Edit, effectOn } from "./run-effect.ts";
 import { type Effects, timeEffects } from "./time-effects.ts";
 import { unplaceableJobs } from "./unplaceable-jobs.ts";
@@ -26,7 +27,8 @@ export function editEffects(view: ClusterView, request: Request): Required<Effec
   const { body, principal, now, planned } = request;
   const unplaceable = unplaceableJobs(view, body, principal);
   const before = view.records(SCHEDULE).get(body.name);
-  if (before === undefined) return { dropped: [], effects: unplaceable };
+  const ofOwner = ownerEffects(view, { ...body.order, id: body.name, principal }, before);
+  if (before === undefined) return { dropped: [], effects: [...ofOwner, ...unplaceable] };
   const edit = { view, now, before, after: scheduleAfter(view, before, request) };
   const times = timeEffects([edit, ...heirEdits(edit, planned)]);
   return {
@@ -37,6 +39,7 @@ export function editEffects(view: ClusterView, request: Request): Required<Effec
       ...leftRunning(edit),
       ...keepEffects(view, before, { keep: body.order, now }),
       ...(before.paused && body.paused === null ? [staysPaused(before)] : []),
+      ...ofOwner,
       ...unplaceable,
     ],
   };
@@ -51,7 +54,7 @@ export function removalEffects(view: ClusterView, of: Schedule): RunEffect[] {
       "running",
       "will keep running, and can overlap runs under another name",
     ),
-    ...keepEffects(view, of, { keep: {}, now: view.appliedAt }),
+    ...keepEffects(view, of, { keep: null, now: view.appliedAt }),
   ];
 }
 

@@ -9,12 +9,13 @@ type Keep = Pick<Schedule, "keepRuns" | "keepMillis">;
 
 const LISTED_MAX = 100;
 
-/** The stored runs that a new `keep`, or its removal, exposes to deletion. */
+/** The stored runs that a new `keep` exposes to deletion. It is null if the schedule is removed. */
 export function keepEffects(
   view: ClusterView,
   of: Schedule,
-  { keep, now }: { readonly keep: Keep; readonly now: UnixMillis },
+  { keep: wanted, now }: { readonly keep: Keep | null; readonly now: UnixMillis },
 ): RunEffect[] {
+  const keep = wanted ?? {};
   if (keep.keepRuns === of.keepRuns && keep.keepMillis === of.keepMillis) return [];
   const finished = [...view.scheduledJobs(of).byTime.keys()]
     .sort((a, b) => b - a)
@@ -25,12 +26,13 @@ export function keepEffects(
       keepMillis === undefined ? newer < keepRuns : now - (finishedAt ?? at) < keepMillis;
     return (!isSet(of) || isWithin(of)) && !isWithin(keep);
   });
+  const delay = wanted === null ? "a day, unless the schedule is applied again" : "minutes";
   return effectOn(
     { of, instants: exposed.slice(-LISTED_MAX).map(({ at }) => at), count: exposed.length },
     "expiring",
     isSet(keep)
       ? "will be beyond keep; jobs and output can be deleted within minutes"
-      : "will no longer have keep; jobs and output older than the cluster's period can be deleted within minutes",
+      : `will no longer have keep; jobs and output older than the cluster's period can be deleted within ${delay}`,
   );
 }
 

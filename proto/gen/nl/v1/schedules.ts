@@ -143,7 +143,7 @@ export interface PutScheduleResponse {
 export interface RunEffect {
   /**
    * "dropped", "owed", "repeated", "released", "held", "stale", "running", "paused", "unplaceable",
-   * "expiring"
+   * "expiring", "unreported"
    */
   kind: string;
   /** The schedule of the runs, which may be one that needs the changed one. */
