@@ -45,7 +45,9 @@ function startCluster(featureLevel = FEATURE_LEVEL) {
       space: NO_SPACE,
       ...change,
     };
-    duties.syncBlobs(report, (orders) => orders.ok && received.push(orders.value));
+    cluster
+      .leading()
+      .duties.syncBlobs(report, (orders) => orders.ok && received.push(orders.value));
     return received;
   };
   const sync = (number: number, change: Partial<BlobReport> = {}): BlobOrders => {
@@ -182,6 +184,24 @@ test("spares a last copy through a brief failure of object storage, but not a lo
   const early = sync(1, { excessBytes: MIB });
   cluster.world.advance(20_000);
 
+  expect([early.remove, sync(1, { excessBytes: MIB }).remove]).toEqual([[], [blobId(1)]]);
+});
+
+test("a new leader also spares a last copy through a brief failure of object storage", () => {
+  const { cluster, run, send, sync, produce } = startCluster();
+  const state = { ...UNUSED_OBJECT_STORE, location: "s3://b/c" };
+  run({ kind: "set-object-store", state });
+  sync(1, { changes: produce(1, LARGE) });
+  run({ kind: "set-object-store", state: { ...state, error: "SlowDown" } });
+  const next = cluster.nodes.find((one) => one !== cluster.leader()) ?? expect.unreachable();
+  cluster.leader().replica.transferLeader(next.peerId, () => {});
+  cluster.world.advance(200);
+  for (const number of [2, 3]) send(number);
+
+  const early = sync(1, { excessBytes: MIB });
+  cluster.world.advance(20_000);
+
+  expect(cluster.leader()).toBe(next);
   expect([early.remove, sync(1, { excessBytes: MIB }).remove]).toEqual([[], [blobId(1)]]);
 });
 

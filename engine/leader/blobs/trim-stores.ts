@@ -6,7 +6,11 @@ import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { AttemptId, JobId, NodeId } from "../../model/ids.ts";
 import { isReachable, locationOf } from "../../scheduler/inputs/blob-holders.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
-import { isObjectMissing, isObjectStoreWritable } from "../../state/blobs/object-store.ts";
+import {
+  isObjectMissing,
+  isObjectStoreWritable,
+  objectStoreOf,
+} from "../../state/blobs/object-store.ts";
 import { otherCopies } from "../../state/blobs/other-copies.ts";
 import { storeShortage } from "../../state/blobs/store-shortage.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
@@ -59,7 +63,7 @@ export class TrimStores {
   /** One decision at a time, so that each sees the copies that the one before it has left. */
   #isProposing = false;
   #wasWritable: boolean;
-  /** When object storage stopped being writable, if it has in this term. */
+  /** When this leader first saw the present outage of object storage. */
   #failedAtMillis = Number.NEGATIVE_INFINITY;
 
   constructor(leadership: Leadership, repairs: RepairQueue, health: NodeHealth) {
@@ -67,7 +71,9 @@ export class TrimStores {
     this.#repairs = repairs;
     this.#health = health;
     this.#startedAtMillis = leadership.options.clock.monotonicMillis();
-    this.#wasWritable = isObjectStoreWritable(leadership.options.replica.view);
+    // A new leader does not know how long an outage has lasted, and assumes that it has just begun.
+    this.#wasWritable = Boolean(objectStoreOf(leadership.options.replica.view)?.location);
+    this.#noteObjectStore();
   }
 
   onFacts(facts: readonly Fact[]): void {
