@@ -5,7 +5,7 @@ import { ENVIRONMENTS, findTool, TOOLS, type Tool } from "../tests/support/requi
 /** Installs the outside programs that tests run. `scripts/test` reports what is still missing. */
 
 /** Needed by the harness, the benchmarks and this script rather than by one test. */
-const DEBIAN_BASE = ["curl", "etcd-server", "mmdebstrap", "procps", "python3-venv"];
+const DEBIAN_BASE = ["etcd-server", "mmdebstrap", "procps", "python3-venv"];
 
 const tools: readonly Tool[] = Object.values(TOOLS);
 const results = [installDebian(), unpackDebian(), installPython(), installConda()];

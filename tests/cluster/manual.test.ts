@@ -8,7 +8,7 @@ import { isLongRun } from "../support/long-run.ts";
 import { isMissing } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
-import { MANUAL, runPage, shellEnv } from "./harness/manual-page.ts";
+import { MANUAL, runPage, shellEnv, stepsOf } from "./harness/manual-page.ts";
 
 /** Runs the examples of each manual page in a shell, against a real cluster. See cmd/help/README.md. */
 
@@ -43,11 +43,14 @@ describe.skipIf(isMissing("sandbox"))("the manual", () => {
     await cluster.up("--driver", isLongRun ? "auto" : "process");
   });
 
-  test.each(pages)(
-    "%s: every command succeeds and prints what the page shows",
-    async (page) => void (await runPage(page, { lab, env })),
-    240_000,
-  );
+  for (const page of pages) {
+    const usesCurl = stepsOf(join(MANUAL, page)).some(({ command }) => /\bcurl\b/.test(command));
+    test.skipIf(usesCurl && isMissing("curl"))(
+      `${page}: every command succeeds and prints what the page shows`,
+      async () => void (await runPage(page, { lab, env })),
+      240_000,
+    );
+  }
 
   test("the examples of the commands that run jobs succeed, given the files that they name", async () => {
     const examples = [run, map, submit]

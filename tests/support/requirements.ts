@@ -24,6 +24,7 @@ export const TOOLS = {
   bubblewrap: debian("bwrap", "bubblewrap"),
   pasta: debian("pasta", "passt"),
   perl: debian("perl", "perl-base"),
+  curl: debian("curl", "curl"),
   tmux: debian("tmux", "tmux"),
   strace: debian("strace", "strace"),
   chromium: debian("chromium", "chromium"),
