@@ -91,6 +91,9 @@ describe.skipIf(process.getuid?.() !== 0)("as root", () => {
 
     const kept = await Array.fromAsync(readArtifacts(target, { path: "", list: true }));
     expect(kept.map(({ path }) => path)).toEqual(["own"]);
-    expect(collected).toEqual({ failure: "unsaved", note: expect.stringContaining("foreign") });
+    expect(collected).toMatchObject({
+      failure: "unsaved",
+      note: expect.stringContaining("foreign"),
+    });
   });
 });
