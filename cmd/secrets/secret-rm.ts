@@ -13,7 +13,9 @@ export const secretRm = command({
     const { usedBy } = orFail(await client.removeSecret(name));
     world.err(`secret ${name} removed; running jobs keep their copy\n`);
     if (usedBy.length > 0) {
-      world.err(`warning: it is still used by ${usedBy.join(", ")}; to set it again: nl secret set ${name}\n`);
+      world.err(
+        `warning: it is still used by ${usedBy.join(", ")}; to set it again: nl secret set ${name}\n`,
+      );
     }
     return 0;
   }),

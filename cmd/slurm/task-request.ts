@@ -1,5 +1,15 @@
 import type { JobSpec } from "../../engine/model/job-spec.ts";
-import { countOf, hasNodeGpus, IGNORED_TASKS, mentions, nodeCountVariables, REDUCED_COUNTS, readCounts, taskVariables, usesSrun } from "../jobs/submit/batch/task-counts.ts";
+import {
+  countOf,
+  hasNodeGpus,
+  IGNORED_TASKS,
+  mentions,
+  nodeCountVariables,
+  REDUCED_COUNTS,
+  readCounts,
+  taskVariables,
+  usesSrun,
+} from "../jobs/submit/batch/task-counts.ts";
 
 /** The tasks that a job from `sbatch` requests on one node, and their resources. */
 
@@ -23,7 +33,8 @@ export function readTaskRequest(options: Options, spec: JobSpec, script: string)
   const total = totalSize(options, oneTask, { tasks: nodeTasks, env: spec.env });
   const slots = nodes > 1 ? tasks : (perNode ?? tasks);
   // A launcher other than srun would wait for the nodes that the job does not have.
-  const isReduced = nodes > 1 && mentions(script, /SLURM_(?:NNODES|JOB_NUM_NODES)/) && !usesSrun(script);
+  const isReduced =
+    nodes > 1 && mentions(script, /SLURM_(?:NNODES|JOB_NUM_NODES)/) && !usesSrun(script);
   const variables = {
     ...taskVariables(tasks, perNode),
     SLURM_CPUS_PER_TASK: `${oneTask.cpus}`,

@@ -111,7 +111,9 @@ async function timeReplica(nl: Nl, shell: Shell): Promise<number> {
   return requireDelayed(DELAYED_MEGABYTES, async () => {
     const client = connectClient(nl.cluster);
     const start = performance.now();
-    need(await client.call(NodesService.drainNode, { nodeId: "n1", deadlineMillis: 0, message: "" }));
+    need(
+      await client.call(NodesService.drainNode, { nodeId: "n1", deadlineMillis: 0, message: "" }),
+    );
     client.close();
     await awaitHolders(nl.cluster, await jobOf(nl), 2);
     return performance.now() - start;

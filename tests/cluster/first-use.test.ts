@@ -8,7 +8,10 @@ const lab = new Lab();
 const cluster = await LocalCluster.allocate(lab, "dev");
 const nl = (...words: readonly string[]) => cluster.nl(words);
 beforeAll(async () => {
-  const { code, stderr } = await cluster.nl(["up", "--nodes", "3", "--port-base", `${cluster.portBase}`], { env: { NL_ARTIFACT_LIMIT: "1Mi" } });
+  const { code, stderr } = await cluster.nl(
+    ["up", "--nodes", "3", "--port-base", `${cluster.portBase}`],
+    { env: { NL_ARTIFACT_LIMIT: "1Mi" } },
+  );
   expect(code, stderr).toBe(0);
 });
 afterAll(() => lab.close());
@@ -29,7 +32,10 @@ test.skipIf(isMissing("sandbox"))(
   async () => {
     await Bun.write(lab.path("data/edited"), "");
     await Bun.write(lab.path("data/large"), "x".repeat(2 ** 21));
-    await Bun.write(lab.path("job.sh"), "#!/bin/sh\necho new >out; echo changed >edited; touch -r large edited");
+    await Bun.write(
+      lab.path("job.sh"),
+      "#!/bin/sh\necho new >out; echo changed >edited; touch -r large edited",
+    );
 
     const id = (await nl("submit", "-q", "-f", "job.sh", "--upload", "data")).stdout.trim();
 

@@ -65,7 +65,11 @@ export async function findHosts(search: Search) {
       }),
   );
   const all = [...given.map(({ found }) => found), ...others];
-  return { named, hosts: all.filter(isHost), unreached: all.flatMap((one) => (isHost(one) ? [] : one)) };
+  return {
+    named,
+    hosts: all.filter(isHost),
+    unreached: all.flatMap((one) => (isHost(one) ? [] : one)),
+  };
 }
 
 const isHost = (found: Found): found is RollingHost => !("result" in found);

@@ -3,8 +3,8 @@ import { PLAIN_FILES_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { needsSandbox, sandboxOption } from "../../model/needs-sandbox.ts";
-import { SpecCache } from "../../state/jobs/spec-cache.ts";
 import type { ClusterView, Job, NodeRecord } from "../../state/cluster-state.ts";
+import { SpecCache } from "../../state/jobs/spec-cache.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { jobSources, producerJob } from "../inputs/job-inputs.ts";
 

@@ -14,7 +14,9 @@ const MARK = "unpacked";
 const TICK_MILLIS_MAX = 50;
 
 const keepsUploadByDefault = ({ artifacts, files, upload }: JobSpec): boolean =>
-  upload !== "" && artifacts.join() === "**" && files.some(({ path }) => path === BATCH_SCRIPT_PATH);
+  upload !== "" &&
+  artifacts.join() === "**" &&
+  files.some(({ path }) => path === BATCH_SCRIPT_PATH);
 
 /** `directory` is the task's directory. */
 export async function recordUnpackedTime(spec: JobSpec, directory: string): Promise<void> {

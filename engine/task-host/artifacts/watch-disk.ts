@@ -40,7 +40,8 @@ export function watchDisk({
   const check = async (): Promise<void> => {
     if (isPolling) return;
     isPolling = true;
-    if (!hasFreeSpace() && (await holdsMore(own, HELD_BYTES_MAX, "count").catch(() => false))) onFull();
+    if (!hasFreeSpace() && (await holdsMore(own, HELD_BYTES_MAX, "count").catch(() => false)))
+      onFull();
     else if (await isTmpFull?.().catch(() => false)) onTmpFull();
     else isPolling = false;
   };
@@ -61,7 +62,11 @@ function createTmpCheck(tmp: string): () => Promise<boolean> {
 }
 
 /** A directory that is too deep to measure can count as too large, so that nesting cannot fill the disk. */
-async function holdsMore(directories: readonly string[], bytesMax: number, tooDeep: "count" | "ignore"): Promise<boolean> {
+async function holdsMore(
+  directories: readonly string[],
+  bytesMax: number,
+  tooDeep: "count" | "ignore",
+): Promise<boolean> {
   let bytes = 0;
   for (const parent of directories) {
     using directory = JobDirectory.open(parent);

@@ -1,11 +1,11 @@
 import { unreachable } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { DEFAULT_IMAGE, type DriverChoice, type JobSpec } from "../../model/job-spec.ts";
+import { sandboxRemedy } from "../../model/needs-sandbox.ts";
 import { mayRunPlain, type PlainAccess } from "../../model/node/plain-access.ts";
 import { RUNTIME_PATH } from "../../model/node/runtime-path.ts";
 import { privilegedPrincipal } from "../../model/restricted.ts";
 import type { DriverStatus, TaskRequest } from "../../platform/task-host.ts";
-import { sandboxRemedy } from "../../model/needs-sandbox.ts";
 import type { DriverProbe, StartFailure, TaskDriver } from "./task-driver.ts";
 
 type DriverName = DriverStatus["name"];

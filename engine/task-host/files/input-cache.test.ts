@@ -49,7 +49,10 @@ async function artifact(): Promise<Stored> {
 }
 
 /** Checks the large file of a new attempt and the reported progress, and returns the file's path. */
-async function unpack({ hash, inputs }: Stored, { isShared = true, onBytes }: Options = {}): Promise<string> {
+async function unpack(
+  { hash, inputs }: Stored,
+  { isShared = true, onBytes }: Options = {},
+): Promise<string> {
   const directory = fs.mkdtempSync(join(root, "task-"));
   let reportedBytes = 0;
   const onUnpacked = (bytes: number): void => {

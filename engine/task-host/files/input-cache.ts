@@ -72,8 +72,7 @@ export class InputCache {
       entry.users -= 1;
       release();
     });
-    while ((await Promise.race([turn, Bun.sleep(WAIT_MILLIS)])) === undefined)
-      wanted.onWait();
+    while ((await Promise.race([turn, Bun.sleep(WAIT_MILLIS)])) === undefined) wanted.onWait();
     const input = (await turn) as CachedInput<Header> | null;
     if (input === null || this.#entries.get(wanted.id) !== entry) return null;
     entry.usedAtMillis = bootMillis();
@@ -95,7 +94,14 @@ export class InputCache {
     const fits = this.#bytes + storedBytes <= LIMITS.cachedInputBytes;
     if (!fits || this.#entries.size >= LIMITS.cachedInputs || !this.#hasFreeSpace()) return null;
     const filled = Promise.resolve(null);
-    const entry: Entry = { filled, released: filled, bytes: 0, members: 0, users: 0, usedAtMillis: bootMillis() };
+    const entry: Entry = {
+      filled,
+      released: filled,
+      bytes: 0,
+      members: 0,
+      users: 0,
+      usedAtMillis: bootMillis(),
+    };
     entry.filled = this.#fill(entry, wanted);
     this.#entries.set(id, entry);
     this.#expire(id, entry);

@@ -11,11 +11,11 @@ import { join } from "node:path";
 import { assert } from "../../lib/assert.ts";
 import { err, ok, orNull, type Result, succeeds } from "../../lib/result.ts";
 import { usesWork, WORK_DIRECTORY } from "../../model/artifact-paths.ts";
+import { needsSandbox } from "../../model/needs-sandbox.ts";
 import { plainPath } from "../../model/plain-path.ts";
 import type { StartFailure } from "../drivers/task-driver.ts";
 import { hostKeyOf } from "../server/host-key.ts";
 import { JobDirectory } from "./job-directory.ts";
-import { needsSandbox } from "../../model/needs-sandbox.ts";
 import { type PreparedSandbox, type Preparing, prepareSandbox } from "./prepare-sandbox.ts";
 
 type Prepared = Result<PreparedSandbox, StartFailure>;

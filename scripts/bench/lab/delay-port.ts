@@ -31,7 +31,10 @@ export async function delayPort(lab: Lab, port: number, roundTripMillis: number)
 }
 
 /** Throws if the data took another route, or was sent before or after `time` ran. */
-export async function requireDelayed(megabytes: number, time: () => Promise<number>): Promise<number> {
+export async function requireDelayed(
+  megabytes: number,
+  time: () => Promise<number>,
+): Promise<number> {
   const bytesBefore = delayedBytes;
   const millis = await time();
   const delayed = (delayedBytes - bytesBefore) / 1e6;

@@ -417,9 +417,14 @@ test("in a sandbox, TMPDIR is its /tmp", async () => {
   expect((await submit("#!/bin/sh\ntrue\n", {})).job.env["TMPDIR"]).toBe("/tmp");
 });
 
-test.each<[Flags, string]>([[{}, ""], [{ here: true }, ""], [{ here: true }, "srun -n1 solve"]])("with %j, 1.1.0's submission of `%s` can be repeated", async (flags, line) => {
+test.each<[Flags, string]>([
+  [{}, ""],
+  [{ here: true }, ""],
+  [{ here: true }, "srun -n1 solve"],
+])("with %j, 1.1.0's submission of `%s` can be repeated", async (flags, line) => {
   const { job } = await submit(`${batchScript("-N2 -n4")}${line}`, flags);
-  const { TMPDIR, ...ofOneTask } = (await submit(`${batchScript("-N1 -n1")}${line}`, flags)).job.env;
+  const { TMPDIR, ...ofOneTask } = (await submit(`${batchScript("-N1 -n1")}${line}`, flags)).job
+    .env;
   const env = { ...ofOneTask, SBATCH_SCRIPT: job.env["SBATCH_SCRIPT"] };
   const command = job.command.map((word) => word.replace(/case \$TMPDIR.*?\n\}\n/s, ""));
   const send = async (spec: JobSpec) =>

@@ -14,7 +14,17 @@ import {
   splitExport,
 } from "./directives.ts";
 import { hintFor, type OptionHints, SBATCH_HINTS, SUBMIT_HINTS } from "./option-hints.ts";
-import { type Counts, GPU_OPTIONS, IGNORED_TASKS, nodeCountVariables, parseCount, REDUCED_COUNTS, readCounts, taskVariables, usesSrun } from "./task-counts.ts";
+import {
+  type Counts,
+  GPU_OPTIONS,
+  IGNORED_TASKS,
+  nodeCountVariables,
+  parseCount,
+  REDUCED_COUNTS,
+  readCounts,
+  taskVariables,
+  usesSrun,
+} from "./task-counts.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -122,8 +132,15 @@ export function readBatchScript(
 function unmetCounts({ nodes, tasks, perNode, nodeTasks }: Counts, text: string): Fields {
   if (nodes === 1 && nodeTasks === 1) return {};
   const all = tasks ?? nodes;
-  const whole = { ...taskVariables(tasks, perNode), ...nodeCountVariables(nodes), SLURM_TASKS_PER_NODE: `${all}` };
-  return { [IGNORED_TASKS]: `${all} tasks`, ...(usesSrun(text) ? whole : { [REDUCED_COUNTS]: "1" }) };
+  const whole = {
+    ...taskVariables(tasks, perNode),
+    ...nodeCountVariables(nodes),
+    SLURM_TASKS_PER_NODE: `${all}`,
+  };
+  return {
+    [IGNORED_TASKS]: `${all} tasks`,
+    ...(usesSrun(text) ? whole : { [REDUCED_COUNTS]: "1" }),
+  };
 }
 
 /** Marks a job whose count of tasks or nodes was not applied, also because it is misspelled. */
