@@ -22,6 +22,9 @@ afterEach(async () => {
   for (const lab of labs.splice(0)) await lab.tearDown();
 });
 
+/** The first agent must connect within this time, and waits up to a second between its attempts. */
+const IDLE_MILLIS = 4000;
+
 async function world(driver: DriverChoice = processDriver(), options = {}) {
   const lab = new HostLab(driver, options);
   labs.push(lab);
@@ -422,7 +425,7 @@ describe("a task host", () => {
   });
 
   test("exits without tasks and without an agent", async () => {
-    const { lab, agent } = await world(processDriver(), { idleMillis: 1500 });
+    const { lab, agent } = await world(processDriver(), { idleMillis: IDLE_MILLIS });
 
     agent.disconnect();
 
@@ -430,8 +433,8 @@ describe("a task host", () => {
   });
 
   test("does not exit while a task runs", async () => {
-    const { lab, agent } = await world(processDriver(), { idleMillis: 1500 });
-    const request = taskRequest(sh("sleep 3; echo done"));
+    const { lab, agent } = await world(processDriver(), { idleMillis: IDLE_MILLIS });
+    const request = taskRequest(sh(`sleep ${IDLE_MILLIS / 1000 + 1}; echo done`));
     await agent.start(request);
     await agent.phase(request.attemptId, "running");
     agent.disconnect();

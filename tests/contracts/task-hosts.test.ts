@@ -90,7 +90,7 @@ test("a host that missed its scope is replaced once that is available, and its t
 
 async function readOutputText(hosts: TaskHosts, attemptId: AttemptId): Promise<string> {
   const request = { attemptId, offset: 0, tailBytes: 0, follow: false, holds: false };
-  const signal = AbortSignal.timeout(10_000);
+  const signal = AbortSignal.timeout(30_000);
   let text = "";
   for await (const { data } of hosts.read({ ...request, signal })) text += Buffer.from(data);
   return text;

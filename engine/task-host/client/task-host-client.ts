@@ -93,8 +93,8 @@ const REDIAL_MILLIS_MAX = 1000;
 /** Delay before starting another host after one that exited immediately. */
 const SPAWN_PAUSE_MILLIS = 3000;
 
-/** How long a reader waits for a disconnected host. */
-const READ_TIMEOUT_MILLIS = 5000;
+/** How long a reader waits for a disconnected host, which may have to start on a busy machine. */
+const READ_TIMEOUT_MILLIS = 15_000;
 
 const CHANNEL: ChannelOptions = {
   ...WIDE_WINDOW,
