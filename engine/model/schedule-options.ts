@@ -48,6 +48,19 @@ export function groupOptions(options: ScheduleOptions) {
 export const changedOptions = (one: WithOptions, other: WithOptions): readonly OptionRow[] =>
   OPTION_ROWS.filter((row) => (one[row.key] ?? row.default) !== (other[row.key] ?? row.default));
 
+/** The stored options that a client omits only because they are newer than it is. */
+export function preservedOptions(
+  stored: WithOptions,
+  sent: WithOptions,
+  clientLevel: number,
+): Partial<ScheduleOptions> {
+  const sentFields = new Set(changedOptions(sent, {}).map((row) => row.field));
+  const rows = changedOptions(stored, {}).filter(
+    (row) => row.level > clientLevel && !sentFields.has(row.field),
+  );
+  return Object.fromEntries(rows.map((row) => [row.key, stored[row.key]]));
+}
+
 /** The options as a file writes them, without defaults. */
 export function optionFields(source: WithOptions): Readonly<Record<string, unknown>> {
   const options = pickOptions(source);

@@ -99,6 +99,32 @@ describe("after the upgrade", () => {
 
     expect(await output(cluster.now, ["schedule", "ls", "-q"])).toBe("etl\ntidy\n");
   });
+
+  test("only a client that knows keep can remove it", async () => {
+    const { old, now, lab } = cluster;
+    const get = ["schedule", "get", "dump", "-o", "yaml"];
+    const apply = ["apply", "--yes", "-f", lab.path("dump.yaml")];
+    await output(now, [
+      "schedule",
+      "add",
+      "dump",
+      "--cron",
+      "@yearly",
+      "--keep",
+      "30",
+      "--",
+      "true",
+    ]);
+    writeFileSync(lab.path("dump.yaml"), (await output(old, get)).replace("@yearly", "@monthly"));
+
+    await output(old, apply);
+    const edited = await output(now, get);
+    await output(now, apply);
+
+    expect(edited).toContain("@monthly");
+    expect(edited).toContain("keepRuns: 30");
+    expect(await output(now, get)).not.toContain("keepRuns: 30");
+  });
 });
 
 /** Returns the file's path. A run fails until `provideSource` is called for its date. */

@@ -9,7 +9,7 @@ import { readSchedule } from "../../documents/schedules/read-schedule.ts";
 import { givenTexts } from "../../documents/templates/typed-jobs.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
-import { V1_LEVEL } from "../../model/feature-level.ts";
+import { FEATURE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import { BACKFILL_PARALLEL_MAX, HISTORY_PAGE_MAX } from "../../model/schedule.ts";
 import { hasTriggers } from "../../model/triggers/triggers.ts";
 import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
@@ -229,7 +229,11 @@ async function handlePut(call: Call): Promise<Response> {
   if (!parsed.ok) return problemResponse(documentError(parsed.error));
   const tooOld = await requireLevel(call, hasTriggers(parsed.value) ? V1_LEVEL : 0);
   if (tooOld !== null) return problemResponse(tooOld);
-  const request = { schedule: scheduleToMessage(parsed.value), ...query.value };
+  const request = {
+    schedule: scheduleToMessage(parsed.value),
+    clientLevel: FEATURE_LEVEL,
+    ...query.value,
+  };
   const answer = await callApi(call, SchedulesService.putSchedule, request);
   if (!answer.ok) return problemResponse(answer.error);
   const { nextAt, effects, preview: _, ...rest } = answer.value;

@@ -10,10 +10,15 @@ import { rejectSchedule } from "../../documents/schedules/schedule-rules.ts";
 import { parseTriggers } from "../../documents/schedules/trigger-fields.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
-import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { DEFAULT_CLIENT_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { ScheduleOptions } from "../../model/schedule.ts";
-import { changedOptions, groupOptions, pickOptions } from "../../model/schedule-options.ts";
+import {
+  changedOptions,
+  groupOptions,
+  pickOptions,
+  preservedOptions,
+} from "../../model/schedule-options.ts";
 import { changedTriggers, hasTriggers, pickTriggers } from "../../model/triggers/triggers.ts";
 import { whenFromWire } from "../../model/wire/schedule-message.ts";
 import { mayAccess } from "../../security/ownership.ts";
@@ -55,7 +60,7 @@ import { renderJobs } from "./schedule-parameters.ts";
 export const putSchedule: Handler<"putSchedule"> = async (
   context,
   caller,
-  { schedule, dryRun, takeOver, planned: others, together },
+  { schedule, dryRun, takeOver, planned: others, together, clientLevel = DEFAULT_CLIENT_LEVEL },
 ) => {
   const { view } = context.replica;
   const tooOld = needsLevel(view, "scheduling jobs");
@@ -68,7 +73,8 @@ export const putSchedule: Handler<"putSchedule"> = async (
   const undeliverable = await rejectSecretUrls(context, caller, targets);
   const known = view.records(SCHEDULE).get(schedule.name);
   const companions = companionsOf(view, schedule.name, together?.names);
-  const planned = commandFor(context, caller, { ...rendered.value, known, takeOver, companions });
+  const wanted = { ...rendered.value, known, takeOver, companions, clientLevel };
+  const planned = commandFor(context, caller, wanted);
   if (!planned.ok) return planned;
   const { owner, body } = planned.value;
   const earlier = new Set(dryRun ? others?.names : []);
@@ -197,6 +203,7 @@ type Wanted = {
   readonly parameters: string;
   readonly known: Schedule | undefined;
   readonly takeOver: boolean;
+  readonly clientLevel: number;
   /** The stored schedules that are applied together with this one. */
   readonly companions: readonly Schedule[];
 };
@@ -205,13 +212,14 @@ type Wanted = {
 function commandFor(
   context: ApiContext,
   caller: Caller,
-  { message, parameters, known, takeOver, companions }: Wanted,
+  { message, parameters, known, takeOver, companions, clientLevel }: Wanted,
 ): Result<{ readonly owner: Caller; readonly body: PutSchedule }, NlError> {
   const { view } = context.replica;
   const isTakeOver = takeOver && known !== undefined && !isOwner(caller, known);
   const denied = known === undefined ? null : rejectChange(view, caller, { known, isTakeOver });
   if (denied !== null) return err(denied);
-  const ordered = orderOf(context, message, { known, companions });
+  const preserved = preservedOptions(known ?? {}, message, clientLevel);
+  const ordered = orderOf(context, { ...message, ...preserved }, { known, companions });
   if (!ordered.ok) return ordered;
   const { order } = ordered.value;
   const { source, project } = message;

@@ -4,6 +4,7 @@ import {
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { err } from "../../lib/result.ts";
 import {
+  FEATURE_LEVEL,
   FLOWS_LEVEL,
   NEEDS_LEVEL,
   PIPELINES_LEVEL,
@@ -46,22 +47,14 @@ export const scheduleCalls = (calls: UnaryCalls) => ({
   ) => {
     const jobs = submitted.jobs.map((job) => ({ ...job, spec: withDefaults(job.spec) }));
     const schedule = { ...submitted, jobs };
-    const isNewer = takeOver || schedule.source !== undefined;
-    const level = isNewer ? PIPELINES_LEVEL : 0;
-    const options = changedOptions({ ...schedule, ...schedule.alert }, {});
-    const tooOld = await requireLevel(
-      calls,
-      Math.max(
-        level,
-        // Every version with schedules has the options of their first level.
-        ...options.map((option) => (option.level > FLOWS_LEVEL ? option.level : 0)),
-        hasTriggers(schedule) ? V1_LEVEL : 0,
-        schedule.project ? PROJECTS_LEVEL : 0,
-        levelOfJobs(schedule.jobs),
-      ),
-    );
+    const tooOld = await requireLevel(calls, levelOfPut(schedule, takeOver));
     if (tooOld !== null) return err(tooOld);
-    const request = { schedule: scheduleToMessage(schedule), dryRun, takeOver };
+    const request = {
+      schedule: scheduleToMessage(schedule),
+      dryRun,
+      takeOver,
+      clientLevel: FEATURE_LEVEL,
+    };
     const others = planned.length > 0 && { planned: { names: [...planned] } };
     const interval = schedule.when.kind === "every" && { together: { names: [...together] } };
     return calls.call(SchedulesService.putSchedule, { ...request, ...others, ...interval });
@@ -118,3 +111,15 @@ export const scheduleCalls = (calls: UnaryCalls) => ({
     return calls.call(SchedulesService.runSchedule, { name, jobId, parameters: { ...parameters } });
   },
 });
+
+function levelOfPut(schedule: ScheduleDefinition, takeOver: boolean): number {
+  const options = changedOptions({ ...schedule, ...schedule.alert }, {});
+  return Math.max(
+    takeOver || schedule.source !== undefined ? PIPELINES_LEVEL : 0,
+    // Every version with schedules has the options of their first level.
+    ...options.map((option) => (option.level > FLOWS_LEVEL ? option.level : 0)),
+    hasTriggers(schedule) ? V1_LEVEL : 0,
+    schedule.project ? PROJECTS_LEVEL : 0,
+    levelOfJobs(schedule.jobs),
+  );
+}

@@ -5,6 +5,7 @@ import { waitingRun } from "../../../engine/api/schedules/waiting-run.ts";
 import { parseSchedule } from "../../../engine/documents/schedules/schedule-document.ts";
 import { assert } from "../../../engine/lib/assert.ts";
 import type { Result } from "../../../engine/lib/result.ts";
+import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { scheduleToMessage } from "../../../engine/model/wire/schedule-message.ts";
 import { currentPause } from "../../../engine/state/cluster/pause.ts";
 import { runsBefore } from "../../../engine/state/runs/read-runs.ts";
@@ -46,7 +47,14 @@ export class EditedCluster extends ApiCluster {
     const caller = { ...ALICE, principal: { kind: "user", name: owner, role: "admin" } } as const;
     const schedule = scheduleToMessage(value(parseSchedule(name, { run: "true", ...fields })));
     const call = async (dryRun: boolean) =>
-      value(await putSchedule(this.context, caller, { schedule, dryRun, takeOver: true })).effects;
+      value(
+        await putSchedule(this.context, caller, {
+          schedule,
+          dryRun,
+          takeOver: true,
+          clientLevel: FEATURE_LEVEL,
+        }),
+      ).effects;
     const preview = await call(true);
     expect(await call(false)).toEqual(preview);
     this.work();

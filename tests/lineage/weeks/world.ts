@@ -4,7 +4,7 @@ import type { LeaderSettings } from "../../../engine/leader/settings.ts";
 import { assert } from "../../../engine/lib/assert.ts";
 import type { Result } from "../../../engine/lib/result.ts";
 import type { NlError } from "../../../engine/model/error-code.ts";
-import { RUN_RECORDS_LEVEL } from "../../../engine/model/feature-level.ts";
+import { FEATURE_LEVEL, RUN_RECORDS_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { JobId } from "../../../engine/model/ids.ts";
 import { LIMITS } from "../../../engine/model/limits.ts";
 import type { Job } from "../../../engine/state/cluster-state.ts";
@@ -104,7 +104,7 @@ export class World {
       this.hasRecords && !this.setup.ignoresKeep ? written : { ...written, keep: {} };
     const { name, owner } = definition;
     const request = {
-      ...PutScheduleRequest.fromPartial({ takeOver: true }),
+      ...PutScheduleRequest.fromPartial({ takeOver: true, clientLevel: FEATURE_LEVEL }),
       schedule: definitionMessage(definition),
     };
     const preview =

@@ -115,7 +115,14 @@ export interface PutScheduleRequest {
     | ScheduleNames
     | undefined;
   /** The schedules that are applied together with this one. A new interval starts in step with theirs. */
-  together?: ScheduleNames | undefined;
+  together?:
+    | ScheduleNames
+    | undefined;
+  /**
+   * The highest feature level that the client knows; 8 if absent. A field of a later level, such as
+   * keep_runs at level 9, keeps its stored value unless the request sets it.
+   */
+  clientLevel?: number | undefined;
 }
 
 export interface ScheduleNames {
@@ -1006,7 +1013,14 @@ export const ScheduledJob: MessageFns<ScheduledJob> = {
 };
 
 function createBasePutScheduleRequest(): PutScheduleRequest {
-  return { schedule: undefined, dryRun: false, takeOver: false, planned: undefined, together: undefined };
+  return {
+    schedule: undefined,
+    dryRun: false,
+    takeOver: false,
+    planned: undefined,
+    together: undefined,
+    clientLevel: undefined,
+  };
 }
 
 export const PutScheduleRequest: MessageFns<PutScheduleRequest> = {
@@ -1025,6 +1039,9 @@ export const PutScheduleRequest: MessageFns<PutScheduleRequest> = {
     }
     if (message.together !== undefined) {
       ScheduleNames.encode(message.together, writer.uint32(42).fork()).join();
+    }
+    if (message.clientLevel !== undefined) {
+      writer.uint32(48).uint32(message.clientLevel);
     }
     return writer;
   },
@@ -1082,6 +1099,14 @@ export const PutScheduleRequest: MessageFns<PutScheduleRequest> = {
             message.together = ScheduleNames.decode(reader, reader.uint32());
             continue;
           }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.clientLevel = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1110,6 +1135,7 @@ export const PutScheduleRequest: MessageFns<PutScheduleRequest> = {
     message.together = (object.together !== undefined && object.together !== null)
       ? ScheduleNames.fromPartial(object.together)
       : undefined;
+    message.clientLevel = object.clientLevel ?? undefined;
     return message;
   },
 };
