@@ -230,6 +230,33 @@ test.each(["--ntask=4", "--n-tasks=4", "--ntasks_per_node=4", "--node=2", "--nta
   },
 );
 
+test.each(["ntasks", "nodes", "ntasks-per-node", "tasks-per-node"])(
+  "no typing error in --%s lets srun run one task of several",
+  async (name) => {
+    const typos = [...name].flatMap((letter, at) => {
+      const [before, after] = [name.slice(0, at), name.slice(at + 1)];
+      const swapped = after.slice(0, 1) + letter + after.slice(1);
+      return [after, swapped, `x${after}`, letter + letter + after].map((rest) => before + rest);
+    });
+
+    for (const typo of typos) {
+      const { spec, warnings } = await read("", [`--${typo}=4`], {}, "srun solve");
+
+      const isRejected = warnings.some((warning) => warning.includes("srun will fail"));
+      expect(isRejected || spec.env["SLURM_NTASKS"] === "4", typo).toBe(true);
+    }
+  },
+);
+
+test.each(["--notes=draft", "--nice=4", "--ntasks-per-core=2", "--nodse=1"])(
+  "srun runs although %s was ignored",
+  async (directive) => {
+    const { warnings } = await read("", [directive], {}, "srun solve");
+
+    expect(warnings.join()).not.toContain("srun will fail");
+  },
+);
+
 test("warns about each use of scontrol but show hostnames", async () => {
   const { warnings } = await read(
     "",

@@ -1,4 +1,5 @@
 import { UsageError } from "../cli/usage-error.ts";
+import { parseCount } from "../jobs/submit/batch/task-counts.ts";
 import type { SlurmRun } from "./run-slurm-command.ts";
 import { splitList, unsupported } from "./slurm-options.ts";
 
@@ -10,7 +11,11 @@ export const scontrol: SlurmRun = async (words, { world }) => {
   if (!list) throw new UsageError("the list of hosts is empty", "name one, or run this in a job");
   if (words.length > 3) throw unsupported(`the argument ${words[3]}`, "join hosts with commas");
   const hosts = splitList(list).flatMap(expandRanges);
-  world.out(hosts.map((host) => `${host}\n`).join(""));
+  // One node stands for all that the job counts, so a loop over its hosts does the whole work.
+  const nodes = parseCount(world.env["SLURM_JOB_NUM_NODES"] ?? "") ?? 1;
+  const isOwnNode = hosts.length === 1 && list === world.env["SLURM_JOB_NODELIST"];
+  const lines = hosts.map((host) => `${host}\n`).join("");
+  world.out(isOwnNode ? lines.repeat(nodes) : lines);
   return 0;
 };
 

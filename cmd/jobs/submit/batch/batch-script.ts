@@ -167,7 +167,12 @@ function partialStepError(
 }
 
 const isCountOverOne = ([option, value]: readonly [string, string]): boolean =>
-  COUNT_OPTION.test(option) && !/^1(?:-\d+)?$/.test(value);
+  (COUNT_OPTION.test(option) || isMistypedCount(option, value)) && !/^1(?:-\d+)?$/.test(value);
+
+const isMistypedCount = (option: string, value: string): boolean =>
+  !isKnownOption(option) &&
+  /^\d+(?:-\d+)?$/.test(value) &&
+  nearest(option, ["ntasks", "nodes", "ntasks-per-node"]) !== null;
 
 /** A carriage return within a line is data, and so is any in a script with an appended archive. */
 const withUnixLines = (text: string): string =>
