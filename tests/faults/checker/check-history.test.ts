@@ -1,111 +1,53 @@
 import { describe, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import type {
-  AttemptView,
-  DriverEvent,
-  Fault,
-  HistoryEvent,
-  JobView,
-  Operation,
-  Reply,
-  TaskEvent,
-  TaskStart,
-} from "../history.ts";
+import type { Fault, HistoryEvent, Reply, TaskStart } from "../history.ts";
 import { CHECKS, checkHistory, type Violation } from "./check-history.ts";
 import { countCoverage } from "./count-coverage.ts";
-
-type Lines = readonly (DriverEvent | TaskEvent)[];
+import {
+  act,
+  CANCELLED,
+  COMPLETED,
+  call,
+  DAMAGED,
+  EVERY_SECOND,
+  end,
+  exit,
+  FLOW_FINISHED,
+  failureWithFile,
+  fault,
+  finished,
+  flowWithFiles,
+  GAP,
+  idle,
+  type Lines,
+  LOST,
+  OK,
+  OTHER,
+  OVERLOAD,
+  output,
+  RUN_WITH_FILE,
+  RUNNING,
+  read,
+  readFile,
+  readNothing,
+  readStale,
+  readTrimmed,
+  rejected,
+  run,
+  SECOND,
+  SUCCESS,
+  start,
+  submit,
+  submitFragile,
+  timed,
+  UNEXPLAINED_GAP,
+  UNKNOWN,
+  view,
+} from "./history-lines.ts";
 
 /** Two histories that differ as little as possible. Only `spoiled` breaks a guarantee. */
 type Pair = { readonly title: string; readonly sound: Lines[]; readonly spoiled: Lines[] };
-
-const OK = { outcome: "ok" } as const;
-const UNKNOWN = { outcome: "unknown", message: "timed out" } as const;
-const GAP = "\n[nl: 4 bytes of this output are missing]\n";
-const UNEXPLAINED_GAP = "\n[nl: parts of this output are missing]\n";
-
-let calls = 0;
-
-const rejected = (code: string, retryAfterMillis = 0): Reply => ({
-  ...{ outcome: "rejected", code, message: code },
-  retryAfterMillis,
-});
-
-const DAMAGED: Reply = {
-  outcome: "rejected",
-  code: "unreachable",
-  message: "the copy on node n1 is damaged; no other reachable node has a copy",
-  retryAfterMillis: 1_000,
-};
-
-function call(operation: Operation, reply: Reply = OK): Lines {
-  calls += 1;
-  return [
-    { kind: "call", call: calls, operation },
-    { kind: "reply", call: calls, reply },
-  ];
-}
-
-const start = (task: string, fields: Partial<TaskStart> = {}): Lines => [
-  {
-    ...{ kind: "start", task, job: "j", attempt: 1, fence: 1, node: "n1", request: "r", unit: "r" },
-    ...{ repeats: "job", group: "", limit: 1, after: "", needs: "", needsApproval: false },
-    ...fields,
-  },
-];
-const end = (task: string, code = 0): Lines => [{ kind: "end", task, code, lines: 1 }];
-const run = (task: string, fields: Partial<TaskStart> = {}, code = 0): Lines => [
-  ...start(task, fields),
-  ...end(task, code),
-];
-const SECOND: Partial<TaskStart> = { attempt: 2, fence: 2 };
-const OTHER = { job: "k", request: "s", unit: "s" };
-
-const submit = (reply: Reply = { outcome: "ok", id: "j" }, mayFail = false): Lines =>
-  call({ name: "submit", request: "r", units: ["r"], mayFail }, reply);
-const finished = (state = "completed"): Lines => [{ kind: "finished", request: "r", state }];
-const submitFragile = (): Lines => submit({ outcome: "ok", id: "j" }, true);
-const SUCCESS = [submit(), run("a"), finished()].flat();
-
-function view(state: string, ...attempts: readonly Partial<AttemptView>[]): JobView {
-  const first = { nodeId: "n1", state: "running", cause: "first", end: "", exitCode: null };
-  return {
-    ...{ state, reason: "", detail: "", exitCode: null, finishedAt: null },
-    attempts: attempts.map((attempt, at) => ({ ...first, number: at + 1, ...attempt })),
-  };
-}
-const RUNNING = view("running", {});
-const COMPLETED = view("completed", { state: "exited", end: "exited", exitCode: 0 });
-const LOST = view("failed", { state: "lost" });
-const CANCELLED = view("cancelled");
-const read = (job: JobView): Lines => call({ name: "read", job: "j" }, { outcome: "ok", job });
-const readTrimmed = (isTrimmed: boolean): Lines =>
-  call({ name: "read", job: "j" }, { outcome: "ok", job: COMPLETED, isTrimmed });
-const RUN_WITH_FILE: Lines[] = [
-  start("a"),
-  [{ kind: "end", task: "a", code: 0, lines: 1, hash: "written" }],
-];
-const readFile = (reply: Reply): Lines => call({ name: "read-file", job: "j" }, reply);
-const readNothing = (): Lines => call({ name: "read", job: "j" }, rejected("not_found"));
-const readStale = (reply: Reply): Lines => call({ name: "read-stale", job: "j" }, reply);
-const output = (text: string): Lines =>
-  call({ name: "read-output", job: "j" }, { outcome: "ok", text });
-const act = (name: "cancel" | "remove", reply: Reply = OK): Lines =>
-  call({ name, job: "j" }, reply);
-
-const fault = (name: Fault, node = "n1", meanwhile: Lines = []): Lines => [
-  { kind: "inject", node, fault: name },
-  ...meanwhile,
-  { kind: "heal", node, fault: name },
-];
-const idle = (seconds: number): Lines =>
-  Array.from({ length: seconds }, () => ({ kind: "printed", text: "", expected: "" }));
-const OVERLOAD: Lines = [{ kind: "overload" }];
-const exit = (code: number, error: string): Lines => [{ kind: "exit", node: "n1", code, error }];
-const timed = (second: number, job: string): Lines =>
-  run(job, { job, unit: `r@2026-01-01T00:00:0${second}Z` });
-const EVERY_SECOND: Lines = [{ kind: "scheduled", request: "r", everyMillis: 1_000 }];
 
 const pair = (title: string, sound: Lines[], spoiled: Lines[]): Pair => ({ title, sound, spoiled });
 
@@ -125,6 +67,20 @@ const PAIRS: Record<Violation["check"], readonly Pair[]> = {
       submit(),
       run("a", {}, code),
       finished("failed"),
+    ]),
+    vary("a failure at store-limit while the store has space", [4, 3], (count) => [
+      ...flowWithFiles(count),
+      ...failureWithFile("(store-limit)"),
+      FLOW_FINISHED,
+    ]),
+    vary("another failure while the store is full", ["(store-limit)", ""], (detail) => [
+      ...flowWithFiles(4),
+      ...failureWithFile(detail),
+      FLOW_FINISHED,
+    ]),
+    swap("a failure at store-limit after the files were released", flowWithFiles(4), [
+      failureWithFile("(store-limit)").flat(),
+      FLOW_FINISHED,
     ]),
     vary<Reply>("a job that is cancelled by nobody", [UNKNOWN, rejected("no_leader")], (reply) => [
       submit(),

@@ -7,6 +7,7 @@ import {
   isFinished,
   REACH_MILLIS,
   repeatedUnits,
+  type Task,
   type Timeline,
 } from "./timeline.ts";
 
@@ -15,6 +16,9 @@ const AGE_TOLERANCE_MILLIS = 50;
 
 /** Of `task.sh`. Its other failures always have a retry left. */
 const DISK_FULL_EXIT_CODE = 2;
+
+/** The workload's files that fit into a node's store, next to its uploads. */
+const STORE_FILES = 4;
 
 const MISSING_CODES = ["not_found", "expired"];
 
@@ -40,10 +44,28 @@ export const submissionsSurvive: Check = (timeline) => {
         ? cancels.some(({ operation }) => operation.job === id)
         : tasks.at(-1)?.end?.code === DISK_FULL_EXIT_CODE ||
           [id, ...tasks.map(({ job }) => job)].some((job) => lostTooOften.has(job)) ||
+          tasks.some((task) => hasFailedAtFullStore(timeline, task, end.position)) ||
           (mayFail && wasDisturbed(timeline, call, end.atMillis));
     return hasCause ? [] : [`${request} is ${state} without a cause`];
   });
 };
+
+/** nl's reason counts only if the files of unfinished requests could fill a store. */
+function hasFailedAtFullStore(timeline: Timeline, task: Task, finishedAt: number): boolean {
+  const isReported = timeline.reads.some(
+    ({ id, job }) => id === task.job && job.detail.includes("(store-limit)"),
+  );
+  if (!isReported) return false;
+  const earlier = timeline.events("finished").filter(({ position }) => position < task.to);
+  const finished = new Set(earlier.map(({ request }) => request));
+  const units = timeline
+    .calls("submit")
+    .filter(({ operation, from }) => from < finishedAt && !finished.has(operation.request))
+    .flatMap(({ operation }) => operation.units);
+  const hasFile = (unit: string): boolean =>
+    (timeline.tasksByUnit.get(unit) ?? []).some(({ end, to }) => end?.hash && to < finishedAt);
+  return new Set(units.filter((unit) => unit !== task.unit && hasFile(unit))).size >= STORE_FILES;
+}
 
 export const idsAreStable: Check = (timeline) => {
   const byRequest = Map.groupBy(timeline.calls("submit"), ({ operation }) => operation.request);
