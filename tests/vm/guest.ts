@@ -10,6 +10,16 @@ type Output = { readonly code: number; readonly stdout: string; readonly stderr:
 const WAIT_MILLIS = 300_000;
 const POLL_MILLIS = 3_000;
 
+/**
+ * QEMU translates each piece of compiled JavaScript again, so the interpreter is several times
+ * faster. `useJIT` stays on, because bun:ffi needs it.
+ */
+const NO_COMPILERS = ["Baseline", "DFG", "RegExp"].map((tier) => `BUN_JSC_use${tier}JIT=0`);
+const KERNEL_OPTIONS = [
+  "root=/dev/vda rw mitigations=off cryptomgr.notests",
+  ...NO_COMPILERS.map((variable) => `systemd.setenv=${variable}`),
+];
+
 /** A virtual machine without a route to the outside. Its changes to the disk end with it. */
 export class Guest {
   readonly #directory = mkdtempSync(join(tmpdir(), "nl-guest-"));
@@ -39,8 +49,8 @@ export class Guest {
     this.#qemu = Bun.spawn([
       ...this.#enter,
       ...["setpriv", "--pdeathsig=KILL", "qemu-system-x86_64", "-nodefaults", "-display", "none"],
-      ...["-accel", "tcg", "-cpu", "max", "-smp", "2", "-m", "4G", "-device", "virtio-rng-pci"],
-      ...["-kernel", kernel, "-initrd", initrd, "-append", "root=/dev/vda rw mitigations=off"],
+      ...["-accel", "tcg", "-cpu", "Nehalem", "-smp", "2", "-m", "4G", "-device", "virtio-rng-pci"],
+      ...["-kernel", kernel, "-initrd", initrd, "-append", KERNEL_OPTIONS.join(" ")],
       ...[disk, archive].flatMap((file) => ["-drive", `file=${file},format=raw,if=virtio`]),
       ...[
         "-snapshot",
@@ -50,6 +60,7 @@ export class Guest {
     ]);
     await this.until("root", "true");
     await this.run("root", "tar -xf /dev/vdb -C /opt");
+    await this.run("root", `printf '%s\\n' ${NO_COMPILERS.join(" ")} >>/etc/environment`);
   }
 
   /** Runs a script in a login session of its own, prints the exchange, and fails if it does. */
