@@ -165,6 +165,16 @@ submit -n 65 --wrap 'echo $SLURM_NTASKS on $SLURM_CPUS_ON_NODE'
 if [ "$SIDE" = nl ]; then finish "$id"; cat slurm-*; else squeue -h -j "$id" -o %T; scancel "$id"; fi
 #< PENDING
 #> 65 on 64
+## the hosts of several nodes [Hosts]
+SLURM_JOB_NODELIST=own SLURM_JOB_NUM_NODES=2 scontrol show hostnames own | xargs
+#< own
+#> own own
+## a misspelled count of tasks [Ignored options]
+script --ntaks=2 <<<'srun touch ran'
+if submit job.sh; then finish "$id"; squeue -h -t all -j "$id" -o %T; else echo rejected; fi
+ls ran 2>/dev/null
+#< rejected
+#> FAILED
 ## several nodes [One node]
 submit -N2 --ntasks-per-node=1 --wrap 'srun touch ran || srun -n $SLURM_NTASKS touch ran ||
   srun -n $SLURM_NNODES touch ran || srun -N $SLURM_JOB_NUM_NODES -n $SLURM_JOB_NUM_NODES touch ran'
