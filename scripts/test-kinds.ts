@@ -23,7 +23,8 @@ const TIMED_CODE = [
   /\b(performance\.now|Date\.now|process\.hrtime)\b/,
 ];
 /** A test or hook with a timeout of its own, which the runner cannot raise. */
-const OWN_TIMEOUT = /^ *\}, (?!CPU_BOUND_MILLIS)\w+\);$|setDefaultTimeout\((?!CPU_BOUND_MILLIS)/m;
+const OWN_TIMEOUT =
+  /^ *\},\s+(?!CPU_BOUND_MILLIS)\w+,?\s*\);$|setDefaultTimeout\((?!CPU_BOUND_MILLIS)/m;
 
 /** Returns the function that classifies a file, given its path below `root`. */
 export function createClassifier(root: string): (path: string) => TestKind {

@@ -23,6 +23,7 @@ test.each([
   ["can load timers on demand", 'await import("./harness.ts");', "timed"],
   ["starts a process", 'import "node:child_process";', "timed"],
   ["has a timeout of its own", 'test("a", () => {\n}, 60_000);', "timed"],
+  ["has that timeout on its own line", 'test(\n  "a",\n  () => {\n  },\n  60_000,\n);', "timed"],
   ["computes for long", 'test("a", () => {\n}, CPU_BOUND_MILLIS);', "pure"],
 ] as const)("classifies a test file that %s", (_, source, kind) => {
   write("a.test.ts", source);

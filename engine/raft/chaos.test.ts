@@ -4,8 +4,6 @@ import type { Status } from "./types.ts";
 
 const SEEDS = 40;
 const STEPS = 15_000;
-/** Takes two seconds on an idle machine; the timeout is not a performance check. */
-const TEST_MILLIS_MAX = 120_000;
 /** Long enough for a last resort to be needed, taken, and followed by an ordinary election. */
 const CALM_TICKS = 300;
 
@@ -18,50 +16,42 @@ const canElect = (statuses: readonly Status[]): boolean =>
     }),
   );
 
-test(
-  `membership, snapshots and damage: ${SEEDS} runs agree and come to rest`,
-  () => {
-    const restored: number[] = [];
-    for (let seed = 0; seed < SEEDS; seed++) {
-      const chaos = new Chaos(seed);
+test(`membership, snapshots and damage: ${SEEDS} runs agree and come to rest`, () => {
+  const restored: number[] = [];
+  for (let seed = 0; seed < SEEDS; seed++) {
+    const chaos = new Chaos(seed);
 
-      chaos.run(STEPS);
-      chaos.calm(CALM_TICKS);
+    chaos.run(STEPS);
+    chaos.calm(CALM_TICKS);
 
-      const statuses = [...chaos.nodes.values()].map(({ raft }) => raft.status());
-      const leader = statuses.find(({ role }) => role === "leader");
-      const why = `seed ${seed}`;
-      if (leader === undefined) {
-        expect(canElect(statuses), why).toBe(false);
-        continue;
-      }
-      expect(leader.conf.votersOutgoing, why).toEqual([]);
-      for (const id of [...leader.conf.voters, ...leader.conf.learners]) {
-        const member = statuses.find((each) => each.id === id);
-        expect(member?.commit, why).toBe(leader.commit);
-        expect(member?.applied, why).toBe(leader.commit);
-        expect(member?.conf, why).toEqual(leader.conf);
-      }
-      restored.push(chaos.counts.restores);
+    const statuses = [...chaos.nodes.values()].map(({ raft }) => raft.status());
+    const leader = statuses.find(({ role }) => role === "leader");
+    const why = `seed ${seed}`;
+    if (leader === undefined) {
+      expect(canElect(statuses), why).toBe(false);
+      continue;
     }
-    expect(restored.length).toBeGreaterThan(SEEDS / 2);
-    expect(Math.max(...restored)).toBeGreaterThan(0);
-  },
-  TEST_MILLIS_MAX,
-);
-
-test(
-  "a tick that is called quiet changes nothing",
-  () => {
-    for (let seed = 0; seed < SEEDS / 2; seed++) {
-      const chaos = new Chaos(seed);
-      chaos.checksQuiet = true;
-
-      chaos.run(STEPS / 3);
-      chaos.calm(CALM_TICKS / 3);
-
-      expect(chaos.counts.quiet, `seed ${seed}`).toBeGreaterThan(100);
+    expect(leader.conf.votersOutgoing, why).toEqual([]);
+    for (const id of [...leader.conf.voters, ...leader.conf.learners]) {
+      const member = statuses.find((each) => each.id === id);
+      expect(member?.commit, why).toBe(leader.commit);
+      expect(member?.applied, why).toBe(leader.commit);
+      expect(member?.conf, why).toEqual(leader.conf);
     }
-  },
-  TEST_MILLIS_MAX,
-);
+    restored.push(chaos.counts.restores);
+  }
+  expect(restored.length).toBeGreaterThan(SEEDS / 2);
+  expect(Math.max(...restored)).toBeGreaterThan(0);
+});
+
+test("a tick that is called quiet changes nothing", () => {
+  for (let seed = 0; seed < SEEDS / 2; seed++) {
+    const chaos = new Chaos(seed);
+    chaos.checksQuiet = true;
+
+    chaos.run(STEPS / 3);
+    chaos.calm(CALM_TICKS / 3);
+
+    expect(chaos.counts.quiet, `seed ${seed}`).toBeGreaterThan(100);
+  }
+});

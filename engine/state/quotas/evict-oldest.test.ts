@@ -44,5 +44,4 @@ test.each([
     expect(letters.size).toBeLessThanOrEqual(LIMITS.deadLetters);
     expect(notifications.size).toBeLessThanOrEqual(LIMITS.notifications);
   },
-  30_000,
 );
