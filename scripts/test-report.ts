@@ -32,8 +32,10 @@ export function parseClosingLine(output: string, exitCode: number): Tally {
 
 /** From the closing lines of `bun test`: ` 9 pass`, ` 1 skip`, ` 0 fail`. */
 export function parseTally(output: string): Tally {
+  // A test can print the closing lines of another run, as the tests in a guest do.
+  const closing = output.split(/^(?= *\d+ pass$)/m).at(-1) ?? "";
   const count = (word: string) =>
-    Number(new RegExp(`^ *(\\d+) ${word}$`, "m").exec(output)?.[1] ?? 0);
+    Number(new RegExp(`^ *(\\d+) ${word}$`, "m").exec(closing)?.[1] ?? 0);
   return { passed: count("pass"), failed: count("fail"), flaky: 0, skipped: count("skip") };
 }
 

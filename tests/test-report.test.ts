@@ -23,6 +23,12 @@ function rerunPassed(isCi: boolean, known: Record<string, string>): string {
   return formatTally(tally);
 }
 
+test("a run is counted by its own closing lines, not by those that a test printed", () => {
+  const printed = " 50 pass\n 174 skip\n 0 fail";
+
+  expect(formatTally(parseTally(`${printed}\n${OUTPUT}`))).toBe("9 passed, 1 failed");
+});
+
 describe("a test that fails and then passes alone", () => {
   test("is reported as flaky, not as passed", () => {
     expect(rerunPassed(false, {})).toBe("9 passed, 0 failed, 1 flaky");
