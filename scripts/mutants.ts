@@ -6,6 +6,7 @@ import knownSeeds from "../tests/mutants/known-seeds.json";
 import { applyEdit, type Mutant } from "../tests/mutants/mutant.ts";
 import { MUTANTS } from "../tests/mutants/mutants.ts";
 import { TEST_MILLIS } from "../tests/support/test-settings.ts";
+import { BRIEF_RUN_SETTINGS } from "./brief-run.ts";
 import { parseCount, parseWords } from "./command-line.ts";
 
 /**
@@ -40,6 +41,7 @@ const starts = Array.from(
   (_, i) => i * STARTS_APART,
 );
 const seeds = parseCount("seeds", values.seeds);
+const env = { ...process.env, ...BRIEF_RUN_SETTINGS };
 const outcomes: Outcome[] = [];
 const queue = [...wanted];
 console.log("id   median  seeds to kill      what, and what noticed it");
@@ -54,25 +56,27 @@ const failedCount = survivors.length + baselineFailures.length;
 console.log(`${wanted.length - survivors.length} passed, ${failedCount} failed`);
 process.exit(failedCount === 0 && wanted.length > 0 ? 0 : 1);
 
+/** Each worker has one copy of the source, and restores the edited files after each mutant. */
 async function work(): Promise<void> {
-  for (let mutant = queue.shift(); mutant !== undefined; mutant = queue.shift()) {
-    const directory = mkdtempSync(join(tmpdir(), "nl-mutant-"));
-    try {
-      await prepare(directory, mutant);
+  const directory = mkdtempSync(join(tmpdir(), "nl-mutant-"));
+  const copy = (path: string): void =>
+    cpSync(join(root, path), join(directory, path), { recursive: true });
+  try {
+    for (const part of COPIED) copy(part);
+    symlinkSync(join(root, "node_modules"), join(directory, "node_modules"));
+    for (let mutant = queue.shift(); mutant !== undefined; mutant = queue.shift()) {
+      await mutate(directory, mutant);
       const outcome = { mutant, catches: await catchesOf(directory, mutant) };
+      for (const { file } of mutant.edits) copy(file);
       outcomes.push(outcome);
       print(outcome);
-    } finally {
-      rmSync(directory, { recursive: true, force: true });
     }
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
   }
 }
 
-async function prepare(directory: string, mutant: Mutant): Promise<void> {
-  for (const part of COPIED) {
-    cpSync(join(root, part), join(directory, part), { recursive: true });
-  }
-  symlinkSync(join(root, "node_modules"), join(directory, "node_modules"));
+async function mutate(directory: string, mutant: Mutant): Promise<void> {
   for (const edit of mutant.edits) {
     const path = join(directory, edit.file);
     await Bun.write(path, applyEdit(await Bun.file(path).text(), edit));
@@ -88,9 +92,14 @@ async function catchesOf(directory: string, { id, detectedBy }: Mutant): Promise
   // A mutant can make the tests after the first failure very slow.
   // With the default timeout, a busy machine would fail a test that the mutant passes.
   const words = ["test", "--bail", `--timeout=${TEST_MILLIS}`, `./${detectedBy.tests}`];
-  const child = Bun.spawnSync([process.execPath, ...words], { cwd: directory });
-  const failed = /^\(fail\) (.*)$/m.exec(child.stderr.toString());
-  const isKilled = child.exitCode !== 0 && failed !== null;
+  const child = Bun.spawn([process.execPath, ...words], {
+    cwd: directory,
+    env,
+    stdout: "ignore",
+    stderr: "pipe",
+  });
+  const failed = /^\(fail\) (.*)$/m.exec(await child.stderr.text());
+  const isKilled = (await child.exited) !== 0 && failed !== null;
   return [{ from: 0, tried: 1, seed: isKilled ? 0 : null, why: failed?.[1] ?? "" }];
 }
 
@@ -101,6 +110,7 @@ async function hunt(
 ): Promise<readonly Catch[]> {
   const child = Bun.spawn([process.execPath, "tests/mutants/hunt.ts", ...range], {
     cwd: directory,
+    env,
     stdout: "pipe",
     stderr: "pipe",
     timeout: TIMEOUT_MILLIS,
@@ -120,17 +130,13 @@ async function hunt(
 
 /** A kill counts only if the unmodified source passes the same seed. */
 async function failingWithout(all: readonly Outcome[]): Promise<readonly Catch[]> {
-  const found: Catch[] = [];
-  for (const layer of ["core", "node", "store", "bucket", "lease", "triggers"]) {
-    const seeds = all
-      .filter(({ mutant }) => mutant.detectedBy === layer)
-      .flatMap(({ catches }) => catches.flatMap(({ seed }) => seed ?? []));
-    const unique = [...new Set(seeds)].map(String);
-    if (unique.length === 0) continue;
-    const catches = await hunt("the unmodified source", root, [layer, "1", ...unique]);
-    found.push(...catches.filter(({ seed }) => seed !== null));
-  }
-  return found;
+  const byLayer = Map.groupBy(all, ({ mutant }) => mutant.detectedBy);
+  const hunts = [...byLayer].map(([layer, killed]) => {
+    const seeds = killed.flatMap(({ catches }) => catches.flatMap(({ seed }) => seed ?? []));
+    if (typeof layer !== "string" || seeds.length === 0) return [];
+    return hunt("the unmodified source", root, [layer, "1", ...new Set(seeds.map(String))]);
+  });
+  return (await Promise.all(hunts)).flat().filter(({ seed }) => seed !== null);
 }
 
 /** Prints one row of the table as soon as it is known. */
