@@ -27,6 +27,9 @@ const GROUPS: readonly Group[] = [
   { names: SUBMISSION_NAMES, start: startSubmissions },
 ];
 
+/** The default of 1.1.0. Without it, only the newer build would replicate the large artifacts. */
+const EQUAL_COPIES = "NL_COPY_LIMIT=64Mi";
+
 const IDLE_POLL_MILLIS = 200;
 const IDLE_POLLS_MAX = 15;
 /** Of all processes in one poll: a fifth of a core. */
@@ -58,7 +61,7 @@ export async function benchRelease(lab: Lab, options: BenchOptions): Promise<voi
 
 function commandGroup(rows: readonly TimedRow[]): Group {
   const start: Group["start"] = async (lab, build) => {
-    const nl = await startCluster(lab, { ...build, driver: "process" });
+    const nl = await startCluster(lab, { ...build, driver: "process", variables: [EQUAL_COPIES] });
     await leadFromFirstNode(nl.cluster);
     return {
       pids: nl.cluster.nodes.flatMap(({ agent, host }) => [agent, host]),
