@@ -130,10 +130,12 @@ function checkSwitch(word: string, { name }: Flag, { strict }: NlCommand): strin
 
 function checkValue({ name, written, word, next }: ValueFlagUse, { strict }: NlCommand): string[] {
   const isEmpty = next === "" || word === `${written}=`;
+  const isRemovable = strict.removable.includes(name);
   // An empty value usually comes from an unset shell variable, so few flags accept it.
-  const mayBeEmpty = name === "entrypoint" || strict.removable.includes(name);
+  const mayBeEmpty = name === "entrypoint" || (isRemovable && next === null);
   if (next === undefined || next === "--" || (isEmpty && !mayBeEmpty)) {
-    throw missingValue(written, name, strict.foreign[written]);
+    const removal = `to remove the saved value, use --${name}=`;
+    throw missingValue(written, name, isRemovable && isEmpty ? removal : strict.foreign[written]);
   }
   // citty keeps the `=` of `-o=json`, and takes a separate value such as `--no-op` for a flag.
   if (next === null) return [word.replace(/^-\w=/, `--${name}=`)];

@@ -32,7 +32,7 @@ export type CommandOptions = {
   readonly args?: ArgsDef;
   /** Flags of `args` that may be given more than once. */
   readonly repeat?: readonly string[];
-  /** Flags whose empty value removes a saved one. */
+  /** Flags for which `--flag=` removes a saved value. */
   readonly removable?: readonly string[];
   readonly positionals?: Positionals;
   /** Short flags that mean a boolean flag unless an address follows: `-a` is `--all` in `nl ps`. */

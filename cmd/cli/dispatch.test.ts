@@ -121,6 +121,17 @@ test("an empty value removes a setting, if the command allows that", async () =>
   expect(found.kind === "run" && found.invocation.toggle("follow")).toBe(false);
 });
 
+test("an unset shell variable after a flag removes no setting", async () => {
+  const add = leaf("add", { removable: ["image"] });
+
+  const found = dispatch(group({ subCommands: { add } }), ["add", "--image", ""]);
+
+  await expect(found).rejects.toMatchObject({
+    message: "--image needs a value",
+    hint: "to remove the saved value, use --image=",
+  });
+});
+
 test("a boolean can be switched off", async () => {
   expect((await parse("logs", "--no-color")).toggle("color")).toBe(false);
 });
