@@ -406,7 +406,7 @@ function damageOf(replica: Replica): readonly string[] {
 
 /** A stalled disk is not an error yet, because it may recover. */
 const STALLED =
-  "a disk write is taking longer than an election timeout: this node cannot be the leader for now";
+  "a disk write is taking longer than an election timeout: this node cannot be elected for now";
 
 function diskWarnings({ disk }: NodeParts, replica: Replica): readonly string[] {
   const shortage = disk.shortage();

@@ -341,7 +341,7 @@ export type Status = RoleChange &
     /** Index of the newest snapshot that can be sent; 0 = none. */
     readonly snapshotIndex: Index;
     /**
-     * A job has been outstanding for longer than an election timeout, so this node does not lead.
+     * A job has been outstanding for longer than an election timeout, so this node does not campaign.
      */
     readonly diskStalled: boolean;
     readonly conf: ConfState;
