@@ -98,9 +98,9 @@ test(
     await until("all have ended", async () => (await jobsIn("completed")).length === JOBS + 3);
     expect(nodes.size).toBe(3);
     for (const { jobId } of long) {
-      expect(witness.starts(jobId)).toBe(1);
       const found = await client.getJob(jobId);
-      expect(found.ok && found.value.job?.attempts.length).toBe(1);
+      expect(found.ok && found.value.job?.attempts.length, Bun.inspect(found)).toBe(1);
+      expect(witness.starts(jobId)).toBe(1);
     }
   },
   TEST_MILLIS,
