@@ -8,8 +8,9 @@ import { runTool } from "./run-tool.ts";
 
 const ownUid = (): string => `${process.getuid?.()}`;
 
+/** `list-users` also queries each user, and can fail while one logs out. */
 export const hasLoginManager = (env: World["env"]): boolean =>
-  runTool(["loginctl", "list-users"], env).ok;
+  runTool(["loginctl", "list-seats"], env).ok;
 
 export function isLingering(env: World["env"]): boolean {
   const output = runTool(["loginctl", "show-user", ownUid(), "--property=Linger", "--value"], env);

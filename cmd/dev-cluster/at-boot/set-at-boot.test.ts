@@ -122,7 +122,8 @@ describe("with systemd", () => {
 describe("with cron", () => {
   const TOOLS = {
     systemctl: SYSTEMCTL,
-    loginctl: `[ "$1" = list-users ] || { ${DENIED}; }`,
+    // Listing the users fails too, as it can while one logs out.
+    loginctl: `[ "$1" = list-seats ] || { ${DENIED}; }`,
     crontab: CRONTAB,
   };
 
