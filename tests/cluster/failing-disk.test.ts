@@ -70,7 +70,7 @@ describe.skipIf(isMissing("strace"))("a leader whose disk", () => {
       await injection.stop();
 
       expect(next).not.toBe(leader);
-      expect(warning).toMatch(/a disk write is taking longer .*: this node cannot be the leader/);
+      expect(warning).toMatch(/a disk write is taking longer .*: this node cannot be elected/);
       expect(agents.get(leader)?.exitCode).toBeNull();
       await untilBack(leader);
     },
