@@ -40,18 +40,17 @@ beforeAll(async () => {
   const burst = Array.from({ length: BURST }, () => newJob({ run: "true" }));
   // Freeze the leader too until the burst has arrived, since sending speed depends on the machine.
   for (const id of cluster.nodeIds) cluster.signal(id, "SIGSTOP");
-  const shortTimeoutFlags = ["--addr", cluster.addressOf(leader), "--request-timeout", "6s"];
   const all = burst.map(async (job, at) => {
     const channel = channels[at % CONNECTIONS] as Channel;
     answers.set(job, await submitOnce(channel, job, TIMEOUT_MILLIS));
   });
   const port = Number(cluster.addressOf(leader).split(":")[1]);
   await until("the burst waits at the leader", () => unreadBytes(port) > BURST_BYTES);
-  // Not earlier: the client gives up on a node that does not complete the handshake.
-  const output = cluster.nl(["submit", ...shortTimeoutFlags, "--", "true"]);
   cluster.signal(leader, "SIGCONT");
   await Promise.all(all);
-  cli = await output;
+  // Not during the burst: on a slow machine, it delays the handshake until the client gives up.
+  const shortTimeoutFlags = ["--addr", cluster.addressOf(leader), "--request-timeout", "6s"];
+  cli = await cluster.nl(["submit", ...shortTimeoutFlags, "--", "true"]);
   for (const id of followers) cluster.signal(id, "SIGCONT");
 });
 
@@ -85,9 +84,8 @@ describe("a leader that cannot commit", () => {
     expect(open.every(({ message }) => /may still (happen|take effect)/.test(message))).toBe(true);
   });
 
-  test("the command line reports the same error and exits 5", () => {
-    // The code depends on whether it arrived before or after the leader stepped down.
-    expect(cli.stderr).toMatch(/code: (indefinite|no_leader)/);
+  test("the command line then reports that there is no leader, and exits 5", () => {
+    expect(cli.stderr).toContain("code: no_leader");
     expect(cli.code).toBe(5);
     expect(cli.stdout).toBe("");
   });
@@ -104,8 +102,8 @@ describe("once the followers resume", () => {
     expect(new Set(ids).size).toBe(ids.length);
     const known = new Set(ids);
     expect([...answers.keys()].filter(({ jobId }) => !known.has(jobId))).toEqual([]);
-    // In addition to the burst: the first submission, and perhaps that of the command line.
-    expect(ids.length - BURST).toBeOneOf([1, 2]);
+    // In addition to the burst: the first submission.
+    expect(ids.length - BURST).toBe(1);
   });
 });
 
