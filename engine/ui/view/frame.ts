@@ -142,7 +142,10 @@ function connectionSpan(model: Model, now: number) {
     case "connecting":
       return span(`◌ connecting ${connection.address}`, "warn");
     case "loading":
-      return span(loadingWords(model.jobs.size, connection.total), "warn");
+      return span(
+        loadingWords(model.jobs.size - model.unconfirmedJobs.size, connection.total),
+        "warn",
+      );
     case "attached":
       return attachedSpan(model, connection, now);
     case "reconnecting":

@@ -50,6 +50,8 @@ export type Model = {
   clusterName: string;
   status: ClusterStatus | null;
   readonly jobs: Map<string, Job>;
+  /** Jobs that the incoming snapshot has not listed yet. They stay, so that lists do not jump. */
+  readonly unconfirmedJobs: Set<string>;
   readonly nodes: Map<string, Node>;
   readonly events: ClusterEvent[];
   totalJobs: number;
@@ -71,6 +73,7 @@ export const createModel = (now: number, finishedMax = FINISHED_MAX): Model => (
   clusterName: "",
   status: null,
   jobs: new Map(),
+  unconfirmedJobs: new Set(),
   nodes: new Map(),
   events: [],
   totalJobs: 0,
@@ -145,10 +148,17 @@ function lost(before: Connection, reason: string, now: number): Connection {
 
 function applySnapshot(model: Model, event: Extract<WatchEvent, { kind: "snapshot" }>): void {
   if (event.first) {
-    model.jobs.clear();
+    for (const id of model.jobs.keys()) model.unconfirmedJobs.add(id);
     model.nodes.clear();
   }
-  for (const job of event.jobs) model.jobs.set(job.id, job);
+  for (const job of event.jobs) {
+    model.jobs.set(job.id, job);
+    model.unconfirmedJobs.delete(job.id);
+  }
+  if (event.done) {
+    for (const id of model.unconfirmedJobs) model.jobs.delete(id);
+    model.unconfirmedJobs.clear();
+  }
   for (const node of event.nodes) model.nodes.set(node.id, node);
   model.totalJobs = event.totalJobs;
   const { connection } = model;
