@@ -31,6 +31,8 @@ const QUIET = ["--disable-quic", "--no-first-run", "--disable-background-network
 
 async function open(): Promise<void> {
   const args = [...QUIET, "--disable-component-update", "--disable-sync"];
+  // On a busy machine, Chromium sometimes drops an animated scroll.
+  args.push("--disable-smooth-scrolling");
   browser = await chromium.launch({ executablePath: CHROMIUM, args });
   page = await (await browser.newContext({ viewport: SCREEN })).newPage();
   page.on("console", (message) => {
