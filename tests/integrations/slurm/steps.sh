@@ -74,7 +74,7 @@ job -n3 --wrap 'srun sh -c "exit \$SLURM_PROCID"'
 job -n2 --wrap 'srun sh -c "[ \$SLURM_PROCID = 0 ] || kill -9 \$\$"; echo $?'
 ## --kill-on-bad-exit
 script '-n 2' <<'END'
-task='[ $SLURM_PROCID = 0 ] || exit 4; sleep 600'
+task='[ $SLURM_PROCID = 0 ] || exit 4; exec sleep 600'
 srun -K sh -c "$task" 2>/dev/null || echo a
 srun -K1 sh -c "$task" 2>/dev/null || echo b
 srun --kill-on-bad-exit=0 sh -c '[ $SLURM_PROCID = 0 ] || exit 4; sleep 1; echo c' || echo d
@@ -89,7 +89,7 @@ srun -t 00:05:00 --hint=nomultithread --distribution=block:block --wait=0 --gres
 END
 job job.sh
 ## srun --wait
-job -n2 --wrap 'srun --wait=1 sh -c "echo task; [ \$SLURM_PROCID = 0 ] || sleep 600"; echo ended'
+job -n2 --wrap 'srun --wait=1 sh -c "echo task; [ \$SLURM_PROCID = 0 ] || exec sleep 600"; echo ended'
 ## srun --chdir and --export=ALL
 mkdir sub
 job -n2 --wrap 'srun --chdir=sub --export=ALL pwd; srun -n1 -D sub --mpi=none pwd'
