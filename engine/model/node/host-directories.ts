@@ -1,10 +1,10 @@
 import { type BlobId, isUpload } from "../blobs/blob-id.ts";
 
 /**
- * Increases with every field of a spec or start request that a task host must obey. A host of an
- * earlier version would silently drop the field, so each version has its own directory.
+ * Rises after each release, and covers the new fields of a spec or start request that a task host
+ * must obey. An earlier host would silently drop them, so each version has its own directory.
  */
-export const HOST_PROTOCOL = 8;
+export const HOST_PROTOCOL = 9;
 
 /** The first protocol version whose hosts renew the lease while their agent is down. */
 export const LEASE_PROXY_SINCE = 3;

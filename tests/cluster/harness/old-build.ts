@@ -5,6 +5,7 @@ import type { Lab } from "./lab.ts";
 export type Release = {
   readonly commit: string;
   readonly featureLevel: number;
+  readonly hostProtocol: number;
   /** Let a node run jobs without a sandbox and, if the release has artifacts, also with one. */
   readonly driverFlags: readonly string[];
 };
@@ -14,22 +15,31 @@ export const RELEASES = [
   {
     commit: "0f29857e22a1cd54baf285f2311779f99d212dbf",
     featureLevel: 1,
+    hostProtocol: 1,
     driverFlags: ["--driver", "plain"],
   },
-  { commit: "a5f305d43cb1440c21569e88d0268554d102f9cd", featureLevel: 3, driverFlags: [] },
+  {
+    commit: "a5f305d43cb1440c21569e88d0268554d102f9cd",
+    featureLevel: 3,
+    hostProtocol: 3,
+    driverFlags: [],
+  },
   {
     commit: "e7a266bdc5849d444ed1f80a454f728f772e2e21",
     featureLevel: 6,
+    hostProtocol: 5,
     driverFlags: ["--allow", "plain"],
   },
   {
     commit: "9ac9ab76da406961e4651bea3f5a66dbf7201ebc",
     featureLevel: 7,
+    hostProtocol: 6,
     driverFlags: ["--allow", "plain"],
   },
   {
     commit: "a5135ec8d30b68ead7eb2b04f91b1e857026495f",
     featureLevel: 8,
+    hostProtocol: 7,
     driverFlags: ["--allow", "plain"],
   },
 ] as const satisfies readonly Release[];

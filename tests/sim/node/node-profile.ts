@@ -43,6 +43,8 @@ export type NodeProfile = Pick<CoreProfile, "disk" | "network"> & {
   readonly featureLevel: number;
   /** Versions are mixed: all but one node come back as newer ones. */
   readonly isUpgraded: boolean;
+  /** The level that an upgraded node supports; by default the next one. */
+  readonly upgradedLevel?: number;
   readonly nodeCount: number;
   readonly tickMillis: number;
   readonly heartbeatTicks: number;

@@ -31,6 +31,7 @@ import { SimRandom } from "../world/sim-random.ts";
 import { VirtualTime } from "../world/virtual-time.ts";
 import { AlertReceiver } from "./alert-receiver.ts";
 import { Machine } from "./machine.ts";
+import { newestLevel } from "./newest-level.ts";
 import { CLOCK_JUMP_MILLIS_MAX, nodeFaults } from "./node-faults.ts";
 import { NodeOperator } from "./node-operator.ts";
 import { type NodeProfile, nodeProfile, type ScheduleWorkload } from "./node-profile.ts";
@@ -255,14 +256,14 @@ export class NodeSimulation implements World {
   }
 
   #operatorOf(random: SimRandom): NodeOperator | null {
-    const { changeMillisMax, isUpgraded, featureLevel } = this.#profile;
+    const { changeMillisMax } = this.#profile;
     if (changeMillisMax === null) return null;
     return new NodeOperator({
       cluster: this.#cluster,
       quorums: this.#quorums,
       random,
       changeMillisMax,
-      featureLevel: featureLevel + (isUpgraded ? 1 : 0),
+      featureLevel: newestLevel(this.#profile),
       addMachine: () => this.#addMachine(),
     });
   }
@@ -370,11 +371,10 @@ export class NodeSimulation implements World {
     this.#time.after(0, () => this.#cluster.retire(peerId));
   }
 
-  /** In a rolling upgrade, a node that restarts reports the next version. */
+  /** In a rolling upgrade, a node that restarts reports the newer version. */
   #levelOf(peer: PeerId, life: number): number {
     const isNewer = life > 1 || peer > this.#profile.nodeCount;
-    const isNext = this.#profile.isUpgraded && isNewer;
-    return this.#profile.featureLevel + (isNext ? 1 : 0);
+    return isNewer ? newestLevel(this.#profile) : this.#profile.featureLevel;
   }
 
   /** Proposes the next feature level, which not every node supports. */

@@ -1,4 +1,4 @@
-import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
+import { FEATURE_LEVEL, RUN_RECORDS_LEVEL } from "../../../engine/model/feature-level.ts";
 import { overrideLimits } from "../../../engine/model/limits.ts";
 import { SMALL_LIMITS, SMALL_QUEUES } from "../../lineage/small-limits.ts";
 import type { NodeProfile } from "../node/node-profile.ts";
@@ -30,8 +30,10 @@ function recordsProfile(random: SimRandom): NodeProfile {
     ...profile,
     // A node is upgraded when it restarts.
     theme: isUpgraded ? { ...profile.theme, menu: ["power", "kill", "transfer"] } : profile.theme,
-    featureLevel: FEATURE_LEVEL - Number(isUpgraded),
+    // The upgrade builds the run records.
+    featureLevel: isUpgraded ? RUN_RECORDS_LEVEL - 1 : FEATURE_LEVEL,
     isUpgraded,
+    upgradedLevel: FEATURE_LEVEL,
     jobCount: 0,
     jobsKeptMillis: 1_000,
     hasPauses: random.chance(0.3),

@@ -1,0 +1,103 @@
+import { describe, expect, test } from "bun:test";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import * as levels from "../engine/model/feature-level.ts";
+import { ALL_FIELDS } from "../engine/model/job-fields/field-list.ts";
+import * as hosts from "../engine/model/node/host-directories.ts";
+import { OPTION_ROWS } from "../engine/model/schedule-options.ts";
+import { COMMANDS } from "../engine/state/command-table.ts";
+import { RECORD_KINDS } from "../engine/state/store/record-kinds.ts";
+import { LAST_RELEASE } from "./cluster/harness/old-build.ts";
+
+/** No cluster reaches a level above the open one, so whatever requires it could never be used. */
+
+type Declared = { readonly name: string; readonly level: number };
+/** `expression` is a number or a constant, possibly with a number added to it. */
+type Mention = { readonly where: string; readonly expression: string };
+
+const { FEATURE_LEVEL } = levels;
+const { HOST_PROTOCOL } = hosts;
+
+const root = join(import.meta.dir, "..");
+const read = (path: string): string => readFileSync(join(root, path), "utf8");
+
+const sources = [...new Bun.Glob("{cmd,engine,tui}/**/*.{ts,tsx}").scanSync(root)]
+  .filter((path) => !/\.test\.|\/testing\//.test(path))
+  .map((path) => ({ path, text: read(path) }));
+
+const EXPRESSION = /\s*(\d+\b|[A-Z][A-Z\d_]*\b(?![.(])(?: \+ \d+)?)/;
+/** What precedes the level of a row, a constant, a stored field, or a gate of the API or client. */
+const DECLARES =
+  /\b(?:level|belowLevel):|_LEVEL =|\b(?:later|omittable)(?:<.*>)?\(|\brequireLevel\(\w+,/;
+const COMPARES = /[lL]evel (?:[<>]=?|[!=]==)/;
+const NAMES_PROTOCOL = /_SINCE =|\b[pP]rotocol (?:[<>]=?|[!=]==)/;
+
+const TABLES: Readonly<Record<string, readonly Declared[]>> = {
+  "job field": ALL_FIELDS.map(({ path, field }) => ({ name: path, level: field.level ?? 1 })),
+  "schedule field": OPTION_ROWS.map(({ path, level }) => ({ name: path, level })),
+  "log command": Object.values(COMMANDS).map(({ kind, level }) => ({ name: kind, level })),
+  "record kind": RECORD_KINDS.map(({ name, level }) => ({ name, level })),
+};
+
+describe("the open feature level", () => {
+  test("is above that of the newest release", () => {
+    expect(FEATURE_LEVEL).toBeGreaterThan(LAST_RELEASE.featureLevel);
+  });
+
+  test.each(Object.entries(TABLES))("is the highest that a %s has", (_, declared) => {
+    expect(declared.length).toBeGreaterThan(5);
+    expect(declared.filter(({ level }) => level > FEATURE_LEVEL)).toEqual([]);
+  });
+
+  test("is the highest that a constant, stored field, gate or condition names", () => {
+    const named = [...mentions(DECLARES), ...mentions(COMPARES)];
+
+    expect(named.length).toBeGreaterThan(300);
+    expect(named.filter((one) => evaluate(one, levels) > FEATURE_LEVEL)).toEqual([]);
+  });
+
+  test("is declared by its number, which stays when the next level is opened", () => {
+    const moving = mentions(DECLARES).filter(({ expression }) =>
+      /^FEATURE_LEVEL\b/.test(expression),
+    );
+
+    expect(moving).toEqual([]);
+  });
+});
+
+describe("the open task host protocol", () => {
+  test("is above that of the newest release", () => {
+    expect(HOST_PROTOCOL).toBeGreaterThan(LAST_RELEASE.hostProtocol);
+  });
+
+  test("is the highest that a constant or condition names", () => {
+    const named = mentions(NAMES_PROTOCOL).filter(({ where }) =>
+      /^engine\/(task-host|model\/node)\//.test(where),
+    );
+
+    expect(named.length).toBeGreaterThan(1);
+    expect(named.filter((one) => evaluate(one, hosts) > HOST_PROTOCOL)).toEqual([]);
+  });
+});
+
+test.each(["CHANGELOG.md", "cmd/help/upgrades.md"])("%s states what is open", (path) => {
+  const [first] = /(?<=[fF]eature )level \d+ and task host protocol \d+/.exec(read(path)) ?? [];
+
+  expect(first).toBe(`level ${FEATURE_LEVEL} and task host protocol ${HOST_PROTOCOL}`);
+});
+
+function mentions(before: RegExp): readonly Mention[] {
+  const pattern = new RegExp(`(?:${before.source})${EXPRESSION.source}`, "g");
+  return sources.flatMap(({ path, text }) =>
+    [...text.matchAll(pattern)].map(([found, expression = ""]) => ({
+      where: `${path}: ${found}`,
+      expression,
+    })),
+  );
+}
+
+/** A constant of another module counts as 0, because it is checked where it is defined. */
+function evaluate({ expression }: Mention, constants: Readonly<Record<string, unknown>>): number {
+  const terms = expression.split(" + ").map((term) => Number(constants[term] ?? term) || 0);
+  return terms.reduce((sum, term) => sum + term);
+}
