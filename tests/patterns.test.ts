@@ -2,7 +2,6 @@ import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { isSuperlinear } from "./support/cost-growth.ts";
-import { CPU_BOUND_MILLIS } from "./support/cpu-bound.ts";
 
 /** Stored text reaches patterns that no request reaches at once, also in other users' clients. */
 
@@ -41,22 +40,18 @@ function repeatingPatterns(path: string): readonly RegExp[] {
   );
 }
 
-test(
-  "no regular expression takes quadratic time for a repeated character",
-  async () => {
-    const patterns = DIRECTORIES.flatMap((one) => [
-      ...new Bun.Glob(`${one}/**/*.{ts,tsx}`).scanSync(ROOT),
-    ])
-      .filter((path) => !/\.test\.|\/testing\//.test(path) && !EXEMPT.includes(path))
-      .flatMap((path) => repeatingPatterns(path).map((pattern) => ({ path, pattern })));
+test("no regular expression takes quadratic time for a repeated character", async () => {
+  const patterns = DIRECTORIES.flatMap((one) => [
+    ...new Bun.Glob(`${one}/**/*.{ts,tsx}`).scanSync(ROOT),
+  ])
+    .filter((path) => !/\.test\.|\/testing\//.test(path) && !EXEMPT.includes(path))
+    .flatMap((path) => repeatingPatterns(path).map((pattern) => ({ path, pattern })));
 
-    const slow = new Set<string>();
-    for (const { path, pattern } of patterns) {
-      for (const unit of UNITS) if (await isSlow(pattern, unit)) slow.add(`${path}: ${pattern}`);
-    }
+  const slow = new Set<string>();
+  for (const { path, pattern } of patterns) {
+    for (const unit of UNITS) if (await isSlow(pattern, unit)) slow.add(`${path}: ${pattern}`);
+  }
 
-    expect(patterns.length).toBeGreaterThan(100);
-    expect([...slow]).toEqual([]);
-  },
-  CPU_BOUND_MILLIS,
-);
+  expect(patterns.length).toBeGreaterThan(100);
+  expect([...slow]).toEqual([]);
+});

@@ -20,7 +20,7 @@ beforeAll(async () => {
   const identity = { ...client, caPem: cluster.authority.certificatePem };
   value(await saveIdentity(join(directory, "client"), "client", identity));
   await cluster.leader();
-}, 60_000);
+});
 
 afterAll(async () => {
   await cluster.stop();
@@ -59,7 +59,7 @@ test("a rejected schedule is not reported as created, and those before it are", 
 
   expect(err).toContain("you have not uploaded");
   expect(out.match(/created.*(first|second|third)/g)).toEqual([expect.stringContaining("first")]);
-}, 60_000);
+});
 
 test("--prune changes nothing if it would remove a schedule that a kept one needs", async () => {
   const report = { ...plain, needs: ["load"] };
@@ -69,7 +69,7 @@ test("--prune changes nothing if it would remove a schedule that a kept one need
   expect(await apply({ report }, "--prune", "--dry-run")).toEqual(rejected);
   expect(await apply({ report }, "--prune")).toEqual(rejected);
   expect((await apply({ report: plain }, "--prune")).out).toMatch(/removed +schedule +load/);
-}, 60_000);
+});
 
 test("a schedule that is or stays paused has no next time", async () => {
   expect((await apply({ idle: { ...plain, paused: true } })).out).toMatch(/idle +paused$/m);
@@ -77,7 +77,7 @@ test("a schedule that is or stays paused has no next time", async () => {
   const added = await nl("schedule", "add", "idle", "--replace", "--every", "1h", "--", "true");
   expect(added.out).toMatch(/idle +paused$/m);
   expect((await apply({ idle: { ...plain, paused: false } })).out).toContain("next ");
-}, 60_000);
+});
 
 test("after a schedule is cut to one job, its flow's name notes the newer run", async () => {
   const step = { run: "true" };
@@ -103,4 +103,4 @@ test("after a schedule is cut to one job, its flow's name notes the newer run", 
     const { err } = await nl(...command.split(" "), "etl");
     expect(err, command).toContain(`schedule etl has a newer run without a flow: job ${id}`);
   }
-}, 60_000);
+});

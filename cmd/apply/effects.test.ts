@@ -5,7 +5,7 @@ let repository: Repository;
 
 beforeAll(async () => {
   repository = await Repository.start();
-}, 60_000);
+});
 
 afterAll(() => repository.stop());
 

@@ -9,7 +9,7 @@ beforeAll(async () => {
   await repository.call(async (client) => {
     value(await client.setSecret({ name: "hook", value: Buffer.from("x"), users: [] }));
   });
-}, 60_000);
+});
 
 afterAll(() => repository.stop());
 

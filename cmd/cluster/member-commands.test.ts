@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -12,8 +12,6 @@ import type { World } from "../cli/world.ts";
 import { tree } from "../tree.ts";
 
 /** Tests the membership commands against complete nodes that run in this process. */
-
-setDefaultTimeout(60_000);
 
 const directory = mkdtempSync(join(tmpdir(), "nl-members-"));
 let cluster: LiveCluster;

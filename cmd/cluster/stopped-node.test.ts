@@ -1,4 +1,4 @@
-import { afterEach, expect, setDefaultTimeout, test } from "bun:test";
+import { afterEach, expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -16,9 +16,6 @@ import { ClusterStatus } from "../../proto/gen/nl/v1/cluster.ts";
 import { value } from "../../tests/contracts/loopback-lab.ts";
 import { isMissing } from "../../tests/support/requirements.ts";
 import { queryMembers, requireNodeData, requireNoLeaderAt } from "./stopped-node.ts";
-
-/** Generating certificates is slow on a busy machine. */
-setDefaultTimeout(60_000);
 
 const directory = mkdtempSync(join(tmpdir(), "nl-stopped-node-"));
 const servers = new FakeServers();

@@ -17,7 +17,7 @@ beforeAll(async () => {
   cluster = await LiveCluster.start(1);
   client = await cluster.client();
   await cluster.leader(client);
-}, 60_000);
+});
 afterAll(() => cluster.stop());
 
 async function status(id: string, stubs: Partial<Client> = {}) {

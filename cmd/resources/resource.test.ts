@@ -20,7 +20,7 @@ beforeAll(async () => {
   const identity = { ...client, caPem: cluster.authority.certificatePem };
   value(await saveIdentity(join(directory, "client"), "client", identity));
   await cluster.leader();
-}, 60_000);
+});
 
 afterAll(async () => {
   await cluster.stop();

@@ -9,7 +9,7 @@ beforeAll(async () => {
   repository = await Repository.start();
   await nl("schedule add invoices --cron @yearly --keep 400d -- true");
   await nl("schedule add tidy --cron @yearly -- true");
-}, 60_000);
+});
 
 afterAll(() => repository.stop());
 

@@ -40,7 +40,7 @@ beforeAll(async () => {
   sam = await login("sam", "submitter");
   olga = await login("olga", "operator");
   alice = await login("alice", "admin");
-}, 60_000);
+});
 
 afterAll(async () => {
   await cluster.stop();

@@ -27,7 +27,7 @@ const at = (name = ""): string => join(home, "source", name);
 beforeAll(async () => {
   cluster = await LiveCluster.start(3);
   await cluster.leader();
-}, 60_000);
+});
 afterAll(async () => {
   await cluster.stop();
   fs.rmSync(root, { recursive: true });

@@ -82,7 +82,7 @@ describe("a call", () => {
     const answer = await client.submitJob({ jobId, spec });
 
     expect(answer.ok).toBe(true);
-  }, 60_000);
+  });
 
   test("fails quickly with the addresses and the connection error if no node is reachable", async () => {
     const address = await deadAddress();
@@ -457,7 +457,7 @@ describe("a watch", () => {
     watching.stop();
 
     expect(events.some((event) => event.kind === "lost")).toBe(true);
-  }, 60_000);
+  });
 
   test("restarts with a first snapshot frame after a resync", async () => {
     const node = await servers.start({

@@ -96,7 +96,7 @@ describe("output", () => {
 
     const [first] = await Array.fromAsync(reading);
     expect(first).toMatchObject({ ok: true, value: { data: Buffer.from("at last") } });
-  }, 60_000);
+  });
 
   test("is not followed if the read is aborted while connecting", async () => {
     const node = await servers.start({ readOutput: () => {} });

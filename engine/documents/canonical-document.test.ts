@@ -97,7 +97,7 @@ test("a number means the text that was written, wherever that text is accepted",
     "jobs.a.labels.a",
     "parameters.0.choices.0",
   ]);
-}, 60_000);
+});
 
 test("one value means a list of it, except for arguments", async () => {
   const values = ["a", "1", "3.10", "2026-12-25", "/dev/a", "/a:/b", "command"];
@@ -122,7 +122,7 @@ test("one value means a list of it, except for arguments", async () => {
   ]);
   expect(await read(["command"], "ls")).toBeNull();
   expect(await read(["entrypoint"], "ls")).toBeNull();
-}, 60_000);
+});
 
 test.each([
   [

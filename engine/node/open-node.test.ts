@@ -1,4 +1,4 @@
-import { afterAll, expect, setDefaultTimeout, test } from "bun:test";
+import { afterAll, expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -8,9 +8,6 @@ import { createCluster } from "./create-cluster.ts";
 import { checkSettings, openNode } from "./open-node.ts";
 
 const root = mkdtempSync(join(tmpdir(), "nl-open-node-"));
-
-/** Creating certificates is slow on a busy machine. */
-setDefaultTimeout(60_000);
 
 afterAll(() => rmSync(root, { recursive: true }));
 

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { afterEach, beforeEach, describe, expect, test } from "bun:test";
 import {
   cpSync,
   mkdirSync,
@@ -27,9 +27,6 @@ import { SqliteLog } from "../storage/sqlite-log.ts";
 import { examineNode } from "./examine-node.ts";
 import { recoverNode } from "./recover-node.ts";
 import { openStoppedNode } from "./stopped-node.ts";
-
-/** Every examination syncs a copy to a shared disk. */
-setDefaultTimeout(60_000);
 
 const NOW = 1_800_000_000_000 as UnixMillis;
 const SELF = { nodeId: "n1" as NodeId, peerId: 1 as PeerId };

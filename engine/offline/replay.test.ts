@@ -1,4 +1,4 @@
-import { describe, expect, setDefaultTimeout, test } from "bun:test";
+import { describe, expect, test } from "bun:test";
 import type { NodeId } from "../model/ids.ts";
 import { createRaft, restoreRaft } from "../raft/raft.ts";
 import { recordedRaft } from "../raft/recorded-raft.ts";
@@ -9,9 +9,6 @@ import type { RaftConfig } from "../raft/types.ts";
 import { FakeCluster } from "../replica/testing/fake-cluster.ts";
 import { type Kept, RecordingWriter, readRecording } from "../storage/recording/recording-codec.ts";
 import { type Makers, replay } from "./replay.ts";
-
-/** Allows for a busy machine. */
-setDefaultTimeout(60_000);
 
 const STEPS = 6_000;
 

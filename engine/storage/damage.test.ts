@@ -259,7 +259,7 @@ test("a misdirected page write is detected, and no wrong data is read", () => {
   }
 
   expect([...verdicts].sort()).toEqual(["damaged", "refused"]);
-}, 60_000);
+});
 
 /** Throws if the log returns wrong data, or has lost data without reporting damage. */
 function verdictOn(directory: string): "whole" | "damaged" | "refused" {

@@ -47,7 +47,7 @@ test("kill -9 of a writing process loses nothing that was acked", async () => {
     expect(boot.hardState?.term).toBeGreaterThanOrEqual(last.term);
     expect(boot.hardState?.votedFor).toBe(1 as never);
   }
-}, 60_000);
+});
 
 test("kill -9 of a process that compacts its log costs nothing but the compaction", async () => {
   const covered = 24_000;
@@ -76,7 +76,7 @@ test("kill -9 of a process that compacts its log costs nothing but the compactio
   expect(firsts).toEqual([...firsts].sort((x, y) => x - y));
   expect(firsts.at(-1)).toBeGreaterThan(2);
   expect(firsts.at(-1)).toBeLessThanOrEqual(covered - 10);
-}, 60_000);
+});
 
 test("a second process is rejected with the pid of the holder, until that dies", async () => {
   const writer = startWriter([process.execPath, WRITER, scratch.directory]);
@@ -92,7 +92,7 @@ test("a second process is rejected with the pid of the holder, until that dies",
   });
   await writer.kill();
   must(openLogIn(scratch.directory).close());
-}, 60_000);
+});
 
 describe("a disk that is full", () => {
   test("fails the log with an error and keeps what was acked", async () => {
@@ -110,7 +110,7 @@ describe("a disk that is full", () => {
     expect(last.index).toBeGreaterThan(10);
     expect(boot.lastIndex).toBeGreaterThanOrEqual(last.index);
     must(log.close());
-  }, 60_000);
+  });
 });
 
 describe("the worker", () => {

@@ -1,5 +1,5 @@
 import { Database } from "bun:sqlite";
-import { afterEach, beforeEach, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { afterEach, beforeEach, describe, expect, test } from "bun:test";
 import {
   chmodSync,
   closeSync,
@@ -27,9 +27,6 @@ import {
   openLogIn,
   Scratch,
 } from "./testing/scratch-log.ts";
-
-/** Allows for syncing a full WAL to a shared disk. */
-setDefaultTimeout(60_000);
 
 let scratch: Scratch;
 let clock: HandClock;

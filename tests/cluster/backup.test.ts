@@ -10,7 +10,6 @@ import { LocalCluster } from "./harness/local-cluster.ts";
 const lab = new Lab();
 afterAll(() => lab.close());
 
-const LIMIT_MILLIS = 180_000;
 const PASSPHRASE = ["--passphrase-file", "-"];
 const stdin = "correct horse\n";
 
@@ -67,70 +66,58 @@ describe.skipIf(isMissing("sandbox"))("after the loss of every node", () => {
     await nl("certs rotate --authority --finish");
     copyFileSync(join(cluster.root, "n1", "certs", "ca-key.pem"), lab.path("rotated-key.pem"));
     await destroy();
-  }, LIMIT_MILLIS);
+  });
 
-  test(
-    "a backup without its key, or with a damaged end, creates nothing",
-    async () => {
-      writeFileSync(lab.path("cut.age"), readFileSync(lab.path("complete.age")).subarray(0, -1));
-      const restore = (...words: string[]) =>
-        cluster.nl(["snapshot", "restore", ...words, ...target()], { stdin });
+  test("a backup without its key, or with a damaged end, creates nothing", async () => {
+    writeFileSync(lab.path("cut.age"), readFileSync(lab.path("complete.age")).subarray(0, -1));
+    const restore = (...words: string[]) =>
+      cluster.nl(["snapshot", "restore", ...words, ...target()], { stdin });
 
-      expect((await restore("complete.age")).stderr).toContain("is an encrypted backup");
-      expect((await restore("plain.snap", ...PASSPHRASE)).stderr).toContain("is not an encrypted");
-      expect((await restore("cut.age", ...PASSPHRASE)).stderr).toContain("damaged or incomplete");
-      expect(existsSync(cluster.root)).toBe(false);
-    },
-    LIMIT_MILLIS,
-  );
+    expect((await restore("complete.age")).stderr).toContain("is an encrypted backup");
+    expect((await restore("plain.snap", ...PASSPHRASE)).stderr).toContain("is not an encrypted");
+    expect((await restore("cut.age", ...PASSPHRASE)).stderr).toContain("damaged or incomplete");
+    expect(existsSync(cluster.root)).toBe(false);
+  });
 
-  test(
-    "a complete backup restores users, secrets, uploads and settings, and waits to be resumed",
-    async () => {
-      const { stderr } = await nl("snapshot restore complete.age", ...PASSPHRASE, ...target());
-      const [, config = ""] = /NL_CONFIG=(\S+) /.exec(stderr) ?? [];
-      const [resume = ""] = /snapshot resume .*/.exec(stderr) ?? [];
-      expect(
-        (await cluster.nl(["up"], { env: { NL_CONFIG: config, NL_LABEL: "restored=yes" } })).code,
-      ).toBe(0);
+  test("a complete backup restores users, secrets, uploads and settings, and waits to be resumed", async () => {
+    const { stderr } = await nl("snapshot restore complete.age", ...PASSPHRASE, ...target());
+    const [, config = ""] = /NL_CONFIG=(\S+) /.exec(stderr) ?? [];
+    const [resume = ""] = /snapshot resume .*/.exec(stderr) ?? [];
+    expect(
+      (await cluster.nl(["up"], { env: { NL_CONFIG: config, NL_LABEL: "restored=yes" } })).code,
+    ).toBe(0);
 
-      expect(stderr).toMatch(/completed jobs will run again.*\n +\w+ build\n/);
-      expect(readFileSync(config, "utf8")).toContain('label: ["gpu=yes"]');
-      expect((await nl("ps")).stdout.match(/\(held\)/g)).toHaveLength(5);
-      expect((await nl("schedule ls")).stdout).toContain("paused");
-      expect((await whoami("ann")).code).toBe(0);
-      expect((await whoami("bob")).stderr).toContain("disabled");
-      const secret = await nl("run --secret key:KEY -- printenv KEY");
-      expect(secret.stdout).toContain(stdin);
+    expect(stderr).toMatch(/completed jobs will run again.*\n +\w+ build\n/);
+    expect(readFileSync(config, "utf8")).toContain('label: ["gpu=yes"]');
+    expect((await nl("ps")).stdout.match(/\(held\)/g)).toHaveLength(5);
+    expect((await nl("schedule ls")).stdout).toContain("paused");
+    expect((await whoami("ann")).code).toBe(0);
+    expect((await whoami("bob")).stderr).toContain("disabled");
+    const secret = await nl("run --secret key:KEY -- printenv KEY");
+    expect(secret.stdout).toContain(stdin);
 
-      await nl(resume);
+    await nl(resume);
 
-      expect((await nl("schedule ls")).stdout).not.toContain("paused");
-      await nl("wait publish bundle");
-      expect((await nl("logs publish")).stdout).toBe("built\n");
-      await nl("schedule run tick");
-      await nl("wait tick");
-      expect((await nl("logs tick")).stdout).toBe("uploaded\n");
-      await destroy();
-    },
-    LIMIT_MILLIS,
-  );
+    expect((await nl("schedule ls")).stdout).not.toContain("paused");
+    await nl("wait publish bundle");
+    expect((await nl("logs publish")).stdout).toBe("built\n");
+    await nl("schedule run tick");
+    await nl("wait tick");
+    expect((await nl("logs tick")).stdout).toBe("uploaded\n");
+    await destroy();
+  });
 
-  test(
-    "a plain snapshot opens with the rotated CA key, and its half-done flow ends",
-    async () => {
-      await nl("snapshot restore plain.snap --ca-key rotated-key.pem", ...target());
-      const up = await cluster.nl(["up", "--driver", "process"], {
-        env: { NL_LABEL: "restored=yes" },
-      });
-      expect(up.code).toBe(0);
+  test("a plain snapshot opens with the rotated CA key, and its half-done flow ends", async () => {
+    await nl("snapshot restore plain.snap --ca-key rotated-key.pem", ...target());
+    const up = await cluster.nl(["up", "--driver", "process"], {
+      env: { NL_LABEL: "restored=yes" },
+    });
+    expect(up.code).toBe(0);
 
-      expect((await nl("run --secret key:KEY -- printenv KEY")).stdout).toContain(stdin);
-      await nl("wait publish");
-      const failed = await cluster.nl(["wait", "announce", "bundle", "--timeout", "30s"]);
-      expect(failed.stderr).toContain("cannot read the files of sign");
-      expect(failed.stderr).toContain("its upload was not restored");
-    },
-    LIMIT_MILLIS,
-  );
+    expect((await nl("run --secret key:KEY -- printenv KEY")).stdout).toContain(stdin);
+    await nl("wait publish");
+    const failed = await cluster.nl(["wait", "announce", "bundle", "--timeout", "30s"]);
+    expect(failed.stderr).toContain("cannot read the files of sign");
+    expect(failed.stderr).toContain("its upload was not restored");
+  });
 });

@@ -12,8 +12,6 @@ import { Terminal } from "./harness/terminal.ts";
 
 /** Tests the binary in an empty directory, without the repository and without Bun on the PATH. */
 
-const BUILD_MILLIS = 120_000;
-
 const lab = new Lab();
 const binary = lab.path("bin", "nl");
 const empty = lab.path("empty");
@@ -22,7 +20,7 @@ const cluster = await LocalCluster.allocate(lab, "dev", [binary]);
 beforeAll(async () => {
   mkdirSync(empty);
   await installBinary(binary);
-}, BUILD_MILLIS);
+});
 afterAll(() => lab.close());
 
 const nl = (...words: readonly string[]) =>

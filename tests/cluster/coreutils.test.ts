@@ -18,7 +18,7 @@ beforeAll(async () => {
   symlinkSync(join(import.meta.dir, "../../scripts/nl"), join(LINK, "nl"));
   for (const name of ["text", "-dash", "version", "list"])
     writeFileSync(lab.path(name), "a\n\nb\n");
-}, 120_000);
+});
 afterAll(() => lab.close());
 
 function shell(script: string, directory: string) {

@@ -27,7 +27,6 @@ const SEED = Number(process.env["NL_SEED"] ?? 20_261_128);
 const FLIPS = 10;
 /** `tests/contracts/corrupted-files.test.ts` flips many more bits in the log's files. */
 const LOG_FLIPS = 4;
-const FILE_MILLIS = 120_000;
 
 const lab = new Lab();
 const acked: string[] = [];
@@ -78,20 +77,16 @@ describe("flipped bits in a full node", () => {
 
   for (const file of FILES) {
     const flips = LOG_FILES.includes(file) ? LOG_FLIPS : FLIPS;
-    test(
-      `in ${file}: the node repairs itself or exits with a message`,
-      async () => {
-        const outcomes = { started: 0, rejected: 0 };
-        for (let at = 0; at < flips; at++)
-          outcomes[await flipOnce(file, file !== "log.sqlite" || at % 2 === 1)] += 1;
+    test(`in ${file}: the node repairs itself or exits with a message`, async () => {
+      const outcomes = { started: 0, rejected: 0 };
+      for (let at = 0; at < flips; at++)
+        outcomes[await flipOnce(file, file !== "log.sqlite" || at % 2 === 1)] += 1;
 
-        if (process.env["NL_TALLY"] === "1") console.log(file, outcomes);
-        expect(outcomes.started + outcomes.rejected).toBe(flips);
-        // The other nodes have the snapshot.
-        if (file.startsWith("snapshots/")) expect(outcomes.started).toBe(flips);
-      },
-      FILE_MILLIS,
-    );
+      if (process.env["NL_TALLY"] === "1") console.log(file, outcomes);
+      expect(outcomes.started + outcomes.rejected).toBe(flips);
+      // The other nodes have the snapshot.
+      if (file.startsWith("snapshots/")) expect(outcomes.started).toBe(flips);
+    });
   }
 
   /** The directory looks intact; only the leader's record of the node's acks shows the rollback. */

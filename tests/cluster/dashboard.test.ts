@@ -194,7 +194,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
       expect(await tab.locator(".line").allTextContents()).toEqual(["first", "second"]);
     }
     await Promise.all(tabs.map((tab) => tab.close()));
-  }, 120_000);
+  });
 
   test("a schedule is run, paused and resumed", async () => {
     // Twelve hours from now, so that the schedule does not fire during the test.
@@ -272,7 +272,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     }
 
     expect(found).toEqual([]);
-  }, 180_000);
+  });
 
   test("a schedule with parameters is run from a form", async () => {
     const parameters = [{ name: "region", type: "choice", choices: ["eu", "us"], default: "eu" }];

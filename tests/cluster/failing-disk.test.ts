@@ -18,7 +18,6 @@ import { until } from "./harness/until.ts";
 
 const SYNCS = ["fsync", "fdatasync"];
 const WRITERS = 4;
-const LIMIT_MILLIS = 120_000;
 
 const acked: string[] = [];
 const agents = new Map<string, Bun.Subprocess>();
@@ -38,7 +37,7 @@ describe.skipIf(isMissing("strace"))("a leader whose disk", () => {
     client = cluster.client();
     writers = Array.from({ length: WRITERS }, () => keepSubmitting());
     await until("clients are answered", () => acked.length > 20);
-  }, LIMIT_MILLIS);
+  });
 
   afterAll(async () => {
     isFinished = true;
@@ -47,102 +46,82 @@ describe.skipIf(isMissing("strace"))("a leader whose disk", () => {
     await lab.close();
   });
 
-  test(
-    "hangs steps down, reports it and keeps running; the others continue",
-    async () => {
-      const leader = await cluster.leader();
-      const injection = await Syscalls.inject(cluster.agentPid(leader), {
-        calls: SYNCS,
-        effect: "delay_enter=2500000",
-      });
+  test("hangs steps down, reports it and keeps running; the others continue", async () => {
+    const leader = await cluster.leader();
+    const injection = await Syscalls.inject(cluster.agentPid(leader), {
+      calls: SYNCS,
+      effect: "delay_enter=2500000",
+    });
 
-      const next = await until("another node leads", async () => {
-        const status = await otherThan(leader).getStatus();
-        return status.ok && status.value.leaderId !== leader && status.value.leaderId;
-      });
-      await untilAcked(20);
-      const warning = await until(`${leader} says what is the matter`, async () => {
-        const status = await cluster.client([cluster.addressOf(leader)]).getStatus();
-        return (
-          status.ok && (status.value.warnings.find((message) => /disk/.test(message)) ?? false)
-        );
-      });
-      await injection.stop();
+    const next = await until("another node leads", async () => {
+      const status = await otherThan(leader).getStatus();
+      return status.ok && status.value.leaderId !== leader && status.value.leaderId;
+    });
+    await untilAcked(20);
+    const warning = await until(`${leader} says what is the matter`, async () => {
+      const status = await cluster.client([cluster.addressOf(leader)]).getStatus();
+      return status.ok && (status.value.warnings.find((message) => /disk/.test(message)) ?? false);
+    });
+    await injection.stop();
 
-      expect(next).not.toBe(leader);
-      expect(warning).toMatch(/a disk write is taking longer .*: this node cannot be elected/);
-      expect(agents.get(leader)?.exitCode).toBeNull();
-      await untilBack(leader);
-    },
-    LIMIT_MILLIS,
-  );
+    expect(next).not.toBe(leader);
+    expect(warning).toMatch(/a disk write is taking longer .*: this node cannot be elected/);
+    expect(agents.get(leader)?.exitCode).toBeNull();
+    await untilBack(leader);
+  });
 
-  test(
-    "fails exits with code 74 and a message; its tasks and the others continue",
-    async () => {
-      const leader = await cluster.leader();
-      const task = await runningOn(leader);
-      const host = cluster.taskHostPid(leader);
-      const from = logBytes(cluster.root, leader);
+  test("fails exits with code 74 and a message; its tasks and the others continue", async () => {
+    const leader = await cluster.leader();
+    const task = await runningOn(leader);
+    const host = cluster.taskHostPid(leader);
+    const from = logBytes(cluster.root, leader);
 
-      await Syscalls.inject(cluster.agentPid(leader), { calls: SYNCS, effect: "error=EIO" });
-      const code = await agents.get(leader)?.exited;
-      const output = logSince(cluster.root, leader, from).filter((line) =>
-        line.startsWith("error:"),
-      );
-      await untilAcked(20);
+    await Syscalls.inject(cluster.agentPid(leader), { calls: SYNCS, effect: "error=EIO" });
+    const code = await agents.get(leader)?.exited;
+    const output = logSince(cluster.root, leader, from).filter((line) => line.startsWith("error:"));
+    await untilAcked(20);
 
-      expect(code).toBe(74);
-      expect(output).toHaveLength(1);
-      expect(output[0]).toMatch(
-        /^error: the log store failed .*(log\.sqlite|mark) failed: .*start the node again/,
-      );
-      expect(isAlive(host)).toBe(true);
-      startAgent(leader);
-      await untilBack(leader);
-      const found = await client.getJob(task);
-      const job = found.ok ? found.value.job : undefined;
-      expect({ state: job?.state, attempts: job?.attempts.length }).toEqual({
-        state: "running",
-        attempts: 1,
-      });
-    },
-    LIMIT_MILLIS,
-  );
+    expect(code).toBe(74);
+    expect(output).toHaveLength(1);
+    expect(output[0]).toMatch(
+      /^error: the log store failed .*(log\.sqlite|mark) failed: .*start the node again/,
+    );
+    expect(isAlive(host)).toBe(true);
+    startAgent(leader);
+    await untilBack(leader);
+    const found = await client.getJob(task);
+    const job = found.ok ? found.value.job : undefined;
+    expect({ state: job?.state, attempts: job?.attempts.length }).toEqual({
+      state: "running",
+      attempts: 1,
+    });
+  });
 
-  test(
-    "failed has lost no acked job",
-    async () => {
-      isFinished = true;
-      await Promise.all(writers);
+  test("failed has lost no acked job", async () => {
+    isFinished = true;
+    await Promise.all(writers);
 
-      const known = new Set((await listAll(client)).map(({ id }) => id));
+    const known = new Set((await listAll(client)).map(({ id }) => id));
 
-      expect(acked.filter((id) => !known.has(id))).toEqual([]);
-    },
-    LIMIT_MILLIS,
-  );
+    expect(acked.filter((id) => !known.has(id))).toEqual([]);
+  });
 
-  test(
-    "fails during startup exits with the same code",
-    async () => {
-      const id = await cluster.leader();
-      agents.get(id)?.kill("SIGTERM");
-      await agents.get(id)?.exited;
-      const from = logBytes(cluster.root, id);
-      const calls = SYNCS.join(",");
+  test("fails during startup exits with the same code", async () => {
+    const id = await cluster.leader();
+    agents.get(id)?.kill("SIGTERM");
+    await agents.get(id)?.exited;
+    const from = logBytes(cluster.root, id);
+    const calls = SYNCS.join(",");
 
-      startAgent(id, [
-        ...["strace", "-f", "-q", "-o", "/dev/null"],
-        ...["-e", `trace=${calls}`, "-e", `inject=${calls}:error=EIO`],
-      ]);
+    startAgent(id, [
+      ...["strace", "-f", "-q", "-o", "/dev/null"],
+      ...["-e", `trace=${calls}`, "-e", `inject=${calls}:error=EIO`],
+    ]);
 
-      expect(await agents.get(id)?.exited).toBe(74);
-      const output = logSince(cluster.root, id, from).filter((line) => /^(error|code):/.test(line));
-      expect(output).toEqual([expect.stringContaining(" failed: "), "code: disk_failed"]);
-    },
-    LIMIT_MILLIS,
-  );
+    expect(await agents.get(id)?.exited).toBe(74);
+    const output = logSince(cluster.root, id, from).filter((line) => /^(error|code):/.test(line));
+    expect(output).toEqual([expect.stringContaining(" failed: "), "code: disk_failed"]);
+  });
 });
 
 /** Starts the agent as `nl up` does, but as a child process, to get its exit code. */

@@ -37,7 +37,7 @@ const buildRelease = (out: string): Promise<string> =>
 beforeAll(async () => {
   await buildRelease(release);
   await $`gzip -dc ${release}/nl-linux-x64.gz > ${binary} && chmod 755 ${binary}`;
-}, 300_000);
+});
 afterAll(async () => {
   if (!isMissing("docker")) await attempt("docker", "rm", "-f", IMAGE);
   if (!isMissing("docker")) await attempt("docker", "rmi", IMAGE, BASE);
@@ -55,7 +55,7 @@ describe("a release", () => {
     ]);
     expect(readFileSync(lab.path("again", "SHA256SUMS"), "utf8")).toBe(sums);
     expect(readFileSync(binary).includes(join(root, "node_modules"))).toBe(false);
-  }, 300_000);
+  });
 
   test("has the licences of the runtime, and of direct and indirect dependencies", () => {
     const text = readFileSync(join(release, "THIRD-PARTY-LICENSES.txt"), "utf8");

@@ -15,7 +15,6 @@ import { Witness } from "./harness/witness.ts";
 
 /** The task of a cancelled job exits within its grace period + 5 s. */
 const EXIT_MILLIS = 5_000;
-const LOSS_TEST_MILLIS = 120_000;
 
 const lab = new Lab();
 const witness = new Witness(lab.path("witness"));
@@ -210,24 +209,20 @@ describe("a drain", () => {
 });
 
 describe("lost nodes", () => {
-  test(
-    "their jobs run again elsewhere, once each, and the reason is in the record",
-    async () => {
-      const { dead, headless, before, after } = await losing;
-      const again = before.filter(({ spec }) => spec?.name === "again");
+  test("their jobs run again elsewhere, once each, and the reason is in the record", async () => {
+    const { dead, headless, before, after } = await losing;
+    const again = before.filter(({ spec }) => spec?.name === "again");
 
-      expect(again.length).toBeGreaterThan(1);
-      for (const { id } of again) {
-        const job = after.get(id);
-        expect(job?.state).toBe("running");
-        expect([dead, headless]).not.toContain(job?.nodeId);
-        expect(job?.attempts).toHaveLength(2);
-        expect(job?.attempts[1]?.cause).toBe("node-lost");
-      }
-      expect(losers.startedTwice()).toEqual([]);
-    },
-    LOSS_TEST_MILLIS,
-  );
+    expect(again.length).toBeGreaterThan(1);
+    for (const { id } of again) {
+      const job = after.get(id);
+      expect(job?.state).toBe("running");
+      expect([dead, headless]).not.toContain(job?.nodeId);
+      expect(job?.attempts).toHaveLength(2);
+      expect(job?.attempts[1]?.cause).toBe("node-lost");
+    }
+    expect(losers.startedTwice()).toEqual([]);
+  });
 
   test("a job that may start only once is failed instead", async () => {
     const { before, after } = await losing;

@@ -22,7 +22,7 @@ beforeAll(async () => {
     },
   );
   expect(up.code).toBe(0);
-}, 120_000);
+});
 afterAll(async () => {
   await lab.close();
   issuer.stop();
@@ -57,4 +57,4 @@ test("single sign-on admits a user with the role that the cluster assigns", asyn
   const { portBase } = await LocalCluster.allocate(lab, "ports");
   expect(await nl("up", "--nodes", "1", "--port-base", `${portBase}`)).toMatchObject({ code: 0 });
   expect((await nl("whoami")).stdout).not.toContain("alice");
-}, 120_000);
+});

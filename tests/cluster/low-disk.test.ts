@@ -17,7 +17,6 @@ const DISK_MIB = 256;
 const BALLAST_MIB = 64;
 /** The low-disk threshold; about 190 MiB are free at the start, after the ballast file. */
 const MIN_FREE_MIB = 100;
-const LIMIT_MILLIS = 120_000;
 
 let lab: Lab;
 let cluster: LocalCluster;
@@ -37,7 +36,7 @@ describe.skipIf(isMissing("root"))("a leader whose disk", () => {
       await cluster.nl(["transfer-leader", "--to", small]);
       return (await cluster.leader()) === small;
     });
-  }, LIMIT_MILLIS);
+  });
 
   afterAll(async () => {
     cluster.closeClients();
@@ -45,103 +44,83 @@ describe.skipIf(isMissing("root"))("a leader whose disk", () => {
     await lab.close();
   });
 
-  test(
-    "has free space allocates a ballast file with real blocks",
-    async () => {
-      await until("the ballast is there", () => existsSync(ballast()));
+  test("has free space allocates a ballast file with real blocks", async () => {
+    await until("the ballast is there", () => existsSync(ballast()));
 
-      expect(statSync(ballast()).blocks * 512).toBe(BALLAST_MIB * MIB);
-    },
-    LIMIT_MILLIS,
-  );
+    expect(statSync(ballast()).blocks * 512).toBe(BALLAST_MIB * MIB);
+  });
 
-  test(
-    "runs low transfers leadership and warns, and jobs are still accepted",
-    async () => {
-      fillTo(MIN_FREE_MIB - 20);
+  test("runs low transfers leadership and warns, and jobs are still accepted", async () => {
+    fillTo(MIN_FREE_MIB - 20);
 
-      const next = await until("another node leads", async () => {
-        const leader = await cluster.leader();
-        return leader !== small && leader;
-      });
-      const submitted = await cluster.nl(["submit", "--", "true"]);
-      const [warning] = await warningsOf(small);
+    const next = await until("another node leads", async () => {
+      const leader = await cluster.leader();
+      return leader !== small && leader;
+    });
+    const submitted = await cluster.nl(["submit", "--", "true"]);
+    const [warning] = await warningsOf(small);
 
-      expect(next).not.toBe(small);
-      expect(submitted.code).toBe(0);
-      expect(warning).toMatch(/^only \d+ MiB free on the disk of .*: the node accepts no new jobs/);
-      expect(existsSync(ballast())).toBe(true);
-    },
-    LIMIT_MILLIS,
-  );
+    expect(next).not.toBe(small);
+    expect(submitted.code).toBe(0);
+    expect(warning).toMatch(/^only \d+ MiB free on the disk of .*: the node accepts no new jobs/);
+    expect(existsSync(ballast())).toBe(true);
+  });
 
-  test(
-    "is full at startup releases its ballast and runs as a follower",
-    async () => {
-      await end(small);
-      fillTo(0);
-      expect(freeMib()).toBe(0);
+  test("is full at startup releases its ballast and runs as a follower", async () => {
+    await end(small);
+    fillTo(0);
+    expect(freeMib()).toBe(0);
 
-      serve(small);
-      await cluster.nl(["submit", "--", "true"]);
-      await untilSame(small);
+    serve(small);
+    await cluster.nl(["submit", "--", "true"]);
+    await untilSame(small);
 
-      expect(existsSync(ballast())).toBe(false);
-      expect(freeMib()).toBeGreaterThan(BALLAST_MIB / 2);
-    },
-    LIMIT_MILLIS,
-  );
+    expect(existsSync(ballast())).toBe(false);
+    expect(freeMib()).toBeGreaterThan(BALLAST_MIB / 2);
+  });
 
-  test(
-    "has free space again stops warning and restores its ballast",
-    async () => {
-      rmSync(filler());
+  test("has free space again stops warning and restores its ballast", async () => {
+    rmSync(filler());
 
-      await until("it does not warn any more", async () => (await warningsOf(small)).length === 0);
-      await until("the ballast is there again", () => existsSync(ballast()));
-    },
-    LIMIT_MILLIS,
-  );
+    await until("it does not warn any more", async () => (await warningsOf(small)).length === 0);
+    await until("the ballast is there again", () => existsSync(ballast()));
+  });
 });
 
 describe("a cluster in which every node is low on disk", () => {
-  test(
-    "rejects jobs with a message and code 7, serves reads, and keeps its leader",
-    async () => {
-      const own = new Lab();
-      const dry = await LocalCluster.allocate(own, "dry");
-      await dry.found();
-      for (const id of dry.nodeIds) {
-        dry.serve(id, "--min-free", "1000Ti");
-      }
-      await dry.leader();
-      const client = dry.client();
-      await until("every node knows of its disk and of the leader", async () => {
-        const all = await Promise.all(
-          dry.nodeIds.map((id) => dry.client([dry.addressOf(id)]).getStatus()),
-        );
-        return all.every(
-          (status) => status.ok && status.value.warnings.length > 0 && status.value.leaderId !== "",
-        );
-      });
-      const before = await client.getStatus();
+  test("rejects jobs with a message and code 7, serves reads, and keeps its leader", async () => {
+    const own = new Lab();
+    const dry = await LocalCluster.allocate(own, "dry");
+    await dry.found();
+    for (const id of dry.nodeIds) {
+      dry.serve(id, "--min-free", "1000Ti");
+    }
+    await dry.leader();
+    const client = dry.client();
+    await until("every node knows of its disk and of the leader", async () => {
+      const all = await Promise.all(
+        dry.nodeIds.map((id) => dry.client([dry.addressOf(id)]).getStatus()),
+      );
+      return all.every(
+        (status) => status.ok && status.value.warnings.length > 0 && status.value.leaderId !== "",
+      );
+    });
+    const before = await client.getStatus();
 
-      const submitted = await dry.nl(["submit", "--", "true"]);
-      const jobs = await listAll(client);
-      const after = await client.getStatus();
-      dry.closeClients();
-      await own.close();
+    const submitted = await dry.nl(["submit", "--", "true"]);
+    const jobs = await listAll(client);
+    const after = await client.getStatus();
+    dry.closeClients();
+    await own.close();
 
-      expect(submitted.code).toBe(7);
-      expect(submitted.stderr).toMatch(/^error: only \d+ MiB free .*\nhint: .*\ncode: low_disk\n$/);
-      expect(jobs).toEqual([]);
-      const termOf = (status: typeof before) => (status.ok ? status.value.term : 0);
-      const leaderOf = (status: typeof before) => (status.ok ? status.value.leaderId : "nobody");
-      expect(leaderOf(after)).toBe(leaderOf(before));
-      expect(termOf(after)).toBe(termOf(before));
-    },
-    LIMIT_MILLIS,
-  );
+    expect(submitted.code).toBe(7);
+    expect(submitted.stderr).toMatch(/^error: only \d+ MiB free .*\nhint: .*\ncode: low_disk\n$/);
+    expect(jobs).toEqual([]);
+    const termOf = (status: typeof before) => (status.ok ? status.value.term : 0);
+    const leaderOf = (status: typeof before) => (status.ok ? status.value.leaderId : "nobody");
+    expect(leaderOf(after)).toBe(leaderOf(before));
+    expect(termOf(after)).toBe(termOf(before));
+  });
 });
 
 const directory = (): string => nodeDirectory(cluster.root, small);

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { existsSync, rmSync } from "node:fs";
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
 import { newJob } from "./harness/jobs.ts";
@@ -16,8 +16,6 @@ import { until } from "./harness/until.ts";
 
 const CHANGE_MILLIS = 60_000;
 const HTTP_OFFSET = 10;
-
-setDefaultTimeout(4 * CHANGE_MILLIS);
 
 const lab = new Lab();
 let cluster: LocalCluster;

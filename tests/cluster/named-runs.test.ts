@@ -64,7 +64,7 @@ describe.skipIf(isMissing("sandbox"))("the runs of schedules", () => {
       const headers = { authorization: `Bearer ${token}`, ...more };
       return fetch(`${webAddress}/v1${path}`, { method, headers });
     };
-  }, 120_000);
+  });
 
   describe("--date selects that day's run", () => {
     test.each([

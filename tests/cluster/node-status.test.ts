@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -31,8 +31,6 @@ import { LiveWorkers } from "./harness/live-workers.ts";
 import { until } from "./harness/until.ts";
 
 /** One cluster with a node in every status. The screens are opened before any node has a problem. */
-
-setDefaultTimeout(300_000);
 
 type Row = {
   readonly id: string;

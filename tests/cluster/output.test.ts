@@ -74,7 +74,7 @@ test("REST returns an array's output, results and artifacts, and names missing e
   for (const part of ["output", "result?partial", "artifacts?partial", "artifacts/3/a"]) {
     expect(await get(`${id}/${part}`, { user: "eve" })).toStartWith("403 ");
   }
-}, 120_000);
+});
 
 test("a slow reader on another node gets every byte, with bounded memory", async () => {
   const expected = new Bun.CryptoHasher("sha1");
@@ -95,7 +95,7 @@ test("a slow reader on another node gets every byte, with bounded memory", async
   for (const id of ["n2", "n3"])
     expect(residentBytes(cluster.taskHostPid(id))).toBeLessThan(HOST_BYTES_MAX);
   await cluster.nl(["undrain", "n1"]);
-}, 120_000);
+});
 
 test("a new attempt replaces the earlier output in a file; with a pipe the run fails", async () => {
   const [file, piped] = [lab.path("file"), lab.path("piped")];
@@ -119,7 +119,7 @@ test("a new attempt replaces the earlier output in a file; with a pipe the run f
   expect(readText(file)).toBe("before\nattempt 2\n");
   expect(await intoPipe.stdout.text()).toBe("attempt 1\nexit 125\n");
   expect(await intoPipe.stderr.text()).toContain("code: output_incomplete");
-}, 120_000);
+});
 
 function readText(path: string): string {
   try {

@@ -27,7 +27,7 @@ test("nodes that were repaired one after the other elect a leader after a restar
   for (const id of cluster.nodeIds) cluster.serve(id);
 
   expect(cluster.nodeIds).toContain(await cluster.leader());
-}, 120_000);
+});
 
 async function termOf(cluster: LocalCluster): Promise<number> {
   const client = cluster.client();

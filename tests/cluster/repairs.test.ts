@@ -1,13 +1,11 @@
-import { afterAll, beforeAll, expect, setDefaultTimeout, test } from "bun:test";
+import { afterAll, beforeAll, expect, test } from "bun:test";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { processDriver } from "../support/requirements.ts";
-import { Lab, TEST_MILLIS } from "./harness/lab.ts";
+import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import type { Outcome } from "./harness/run-nl.ts";
 
 /** What the commands say about a run that is partly repaired. The model test judges the rules. */
-
-setDefaultTimeout(TEST_MILLIS);
 
 const lab = new Lab();
 const cluster = await LocalCluster.allocate(lab, "repairs");

@@ -43,89 +43,77 @@ beforeAll(async () => {
   runningId = running.stdout.trim();
   acked.push(runningId);
   await until("the job runs", async () => (await fetchState(old, runningId)) === "running");
-}, LIMIT_MILLIS);
+});
 
 describe("nl snapshot save", () => {
-  test(
-    "contains every job acked before it, while others are being submitted",
-    async () => {
-      const client = old.client();
-      const load = submitting(client);
-      await until("some jobs are in", () => load.ids.length > 50);
-      const before = [...load.ids];
+  test("contains every job acked before it, while others are being submitted", async () => {
+    const client = old.client();
+    const load = submitting(client);
+    await until("some jobs are in", () => load.ids.length > 50);
+    const before = [...load.ids];
 
-      const saved = await old.nl(["snapshot", "save", file]);
+    const saved = await old.nl(["snapshot", "save", file]);
 
-      await load.stop();
-      acked.push(...before);
-      expect(saved.stderr).toContain("all acknowledged writes");
-      expect(saved.code).toBe(0);
-      const inspected = await old.nl(["snapshot", "inspect", file, "-o", "json"]);
-      const found = JSON.parse(inspected.stdout);
-      expect(found).toMatchObject({ verified: true, nodes: ["n1", "n2", "n3"] });
-      expect(found.jobs).toBeGreaterThanOrEqual(acked.length);
-      expect(found.counts.running).toBeGreaterThanOrEqual(1);
-    },
-    LIMIT_MILLIS,
-  );
+    await load.stop();
+    acked.push(...before);
+    expect(saved.stderr).toContain("all acknowledged writes");
+    expect(saved.code).toBe(0);
+    const inspected = await old.nl(["snapshot", "inspect", file, "-o", "json"]);
+    const found = JSON.parse(inspected.stdout);
+    expect(found).toMatchObject({ verified: true, nodes: ["n1", "n2", "n3"] });
+    expect(found.jobs).toBeGreaterThanOrEqual(acked.length);
+    expect(found.counts.running).toBeGreaterThanOrEqual(1);
+  });
 
-  test(
-    "does not overwrite a file without --force",
-    async () => {
-      const path = join(lab.directory, "mine");
-      writeFileSync(path, "mine");
+  test("does not overwrite a file without --force", async () => {
+    const path = join(lab.directory, "mine");
+    writeFileSync(path, "mine");
 
-      const rejected = await old.nl(["snapshot", "save", path]);
-      const forced = await old.nl(["snapshot", "save", path, "--force"]);
+    const rejected = await old.nl(["snapshot", "save", path]);
+    const forced = await old.nl(["snapshot", "save", path, "--force"]);
 
-      expect(rejected).toMatchObject({
-        code: 1,
-        stderr: expect.stringContaining("already exists"),
-      });
-      expect(forced.code).toBe(0);
-      expect((await old.nl(["snapshot", "inspect", path])).code).toBe(0);
-    },
-    LIMIT_MILLIS,
-  );
+    expect(rejected).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining("already exists"),
+    });
+    expect(forced.code).toBe(0);
+    expect((await old.nl(["snapshot", "inspect", path])).code).toBe(0);
+  });
 });
 
 describe("nl snapshot restore", () => {
-  test(
-    "reports an error in one message and creates nothing",
-    async () => {
-      const full = join(lab.directory, "full");
-      mkdirSync(full);
-      writeFileSync(join(full, "file"), "");
-      const damaged = join(lab.directory, "damaged.snap");
-      const bytes = readFileSync(file);
-      bytes[bytes.length >> 1] = (bytes[bytes.length >> 1] ?? 0) ^ 4;
-      writeFileSync(damaged, bytes);
-      const to = join(lab.directory, "nothing");
-      const cases = [
-        { words: ["restore", file], code: 2, expected: "--dir is missing" },
-        { words: ["restore", file, "--dir", full], code: 1, expected: "is not empty" },
-        { words: ["restore", damaged, "--dir", to], code: 1, expected: "damaged" },
-        { words: ["restore", "nowhere", "--dir", to], code: 1, expected: "does not exist" },
-        {
-          words: ["restore", file, "--dir", to, "--node", "n1"],
-          code: 2,
-          expected: "ID=HOST:PORT",
-        },
-        { words: ["inspect", damaged], code: 1, expected: "damaged" },
-      ];
+  test("reports an error in one message and creates nothing", async () => {
+    const full = join(lab.directory, "full");
+    mkdirSync(full);
+    writeFileSync(join(full, "file"), "");
+    const damaged = join(lab.directory, "damaged.snap");
+    const bytes = readFileSync(file);
+    bytes[bytes.length >> 1] = (bytes[bytes.length >> 1] ?? 0) ^ 4;
+    writeFileSync(damaged, bytes);
+    const to = join(lab.directory, "nothing");
+    const cases = [
+      { words: ["restore", file], code: 2, expected: "--dir is missing" },
+      { words: ["restore", file, "--dir", full], code: 1, expected: "is not empty" },
+      { words: ["restore", damaged, "--dir", to], code: 1, expected: "damaged" },
+      { words: ["restore", "nowhere", "--dir", to], code: 1, expected: "does not exist" },
+      {
+        words: ["restore", file, "--dir", to, "--node", "n1"],
+        code: 2,
+        expected: "ID=HOST:PORT",
+      },
+      { words: ["inspect", damaged], code: 1, expected: "damaged" },
+    ];
 
-      for (const { words, code, expected } of cases) {
-        const ended = await old.nl(["snapshot", ...words]);
-        expect({ words, code: ended.code, stderr: ended.stderr }).toEqual({
-          words,
-          code,
-          stderr: expect.stringContaining(expected),
-        });
-      }
-      expect(await Bun.file(join(to, "cluster.json")).exists()).toBe(false);
-    },
-    LIMIT_MILLIS,
-  );
+    for (const { words, code, expected } of cases) {
+      const ended = await old.nl(["snapshot", ...words]);
+      expect({ words, code: ended.code, stderr: ended.stderr }).toEqual({
+        words,
+        code,
+        stderr: expect.stringContaining(expected),
+      });
+    }
+    expect(await Bun.file(join(to, "cluster.json")).exists()).toBe(false);
+  });
 
   test(
     "creates a separate cluster that has every job and reruns the running ones",

@@ -18,7 +18,6 @@ const FLAGS = ["--snapshot-entries", "300", "--snapshot-keep", "50"];
 const FIRST = 200;
 const MISSED = 1_500;
 const CLIENTS = 32;
-const LIMIT_MILLIS = 120_000;
 
 const lab = new Lab();
 const cluster = await LocalCluster.allocate(lab, "dev");
@@ -30,7 +29,7 @@ beforeAll(async () => {
   for (const id of cluster.nodeIds) cluster.serve(id, ...FLAGS);
   await cluster.leader();
   await submit(cluster.client(), FIRST);
-}, LIMIT_MILLIS);
+});
 
 afterAll(() => lab.close());
 
@@ -83,7 +82,7 @@ describe("a node that is killed", () => {
     cluster.serve(victim, ...FLAGS);
 
     await untilConverged();
-  }, 120_000);
+  });
 
   test("together with all others restarts with every acked job", async () => {
     for (const id of cluster.nodeIds) await cluster.kill(id);
@@ -93,7 +92,7 @@ describe("a node that is killed", () => {
     await untilConverged();
     const status = await cluster.client().getStatus();
     expect(status.ok && status.value.counts?.pending).toBe(acked.length);
-  }, 120_000);
+  });
 });
 
 /** Submits `count` jobs concurrently and waits until all are acked. */

@@ -43,5 +43,4 @@ test.skipIf(isMissing("sandbox"))(
     expect(mail.received[0]?.recipients).toEqual(["data@example.com"]);
     expect(output).not.toContain("private-path");
   },
-  240_000,
 );

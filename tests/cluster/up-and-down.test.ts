@@ -253,7 +253,7 @@ describe("nl up and nl down", () => {
     expect(moved).toMatchObject({ code: 0, stdout: "moved\n" });
     expect(moved.stderr).toContain(`rpc    127.0.0.1:${there.portBase} `);
     expect(listed.stdout.trim().split("\n")).toHaveLength(2);
-  }, 120_000);
+  });
 
   test("two clusters that start at the same time do not take each other's ports", async () => {
     const both = [
@@ -297,7 +297,7 @@ describe("nl up and nl down", () => {
     expect(missing.code).toBe(0);
     expect(alone.stderr).toContain("Cluster is up, without n2, n3.");
     expect(alone.code).toBe(0);
-  }, 120_000);
+  });
 
   test("a node started alone does not wait for an election that cannot succeed", async () => {
     const started = await cluster.nl(["node", "start", "n1"]);

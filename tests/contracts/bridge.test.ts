@@ -1,8 +1,6 @@
-import { expect, setDefaultTimeout, test } from "bun:test";
+import { expect, test } from "bun:test";
 import { join } from "node:path";
 import { isMissing } from "../support/requirements.ts";
-
-setDefaultTimeout(60_000);
 
 const UNREACHABLE = "RTNETLINK answers: Network is unreachable\n";
 

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -6,8 +6,6 @@ import { freePorts } from "../../engine/api/testing/live-cluster.ts";
 import { DockerDriver } from "../../engine/task-host/drivers/docker/docker-driver.ts";
 import { isMissing } from "../support/requirements.ts";
 import { DriverLab } from "./driver-lab.ts";
-
-setDefaultTimeout(60_000);
 
 const USER = "team";
 const PASSWORD = "only:here";

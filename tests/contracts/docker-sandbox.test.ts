@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,8 +7,6 @@ import type { TaskLaunch } from "../../engine/task-host/drivers/task-driver.ts";
 import { isMissing } from "../support/requirements.ts";
 import { ALLOWED_BY_PROBE, buildCallProbe, CALL_PROBE_TITLE } from "./call-probe.ts";
 import { DriverLab, type Ran } from "./driver-lab.ts";
-
-setDefaultTimeout(60_000);
 
 const hostKey = `place-${process.pid}`;
 const madeImages: string[] = [];

@@ -1,4 +1,4 @@
-import { afterAll, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { afterAll, describe, expect, test } from "bun:test";
 import { existsSync, mkdtempSync, readdirSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { ok } from "../../engine/lib/result.ts";
@@ -24,8 +24,6 @@ import { unshareSandbox } from "../../engine/task-host/drivers/process/unshare.t
 import { isMissing } from "../support/requirements.ts";
 import { DriverLab } from "./driver-lab.ts";
 import { SANDBOX_VIEW } from "./sandboxes.ts";
-
-setDefaultTimeout(60_000);
 
 function labOf(sandbox: Sandbox): DriverLab {
   const lab = new DriverLab(

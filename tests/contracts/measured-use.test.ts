@@ -1,4 +1,4 @@
-import { afterAll, expect, setDefaultTimeout, test } from "bun:test";
+import { afterAll, expect, test } from "bun:test";
 import { homedir, userInfo } from "node:os";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
 import { DockerDriver } from "../../engine/task-host/drivers/docker/docker-driver.ts";
@@ -12,8 +12,6 @@ import type { TaskLaunch } from "../../engine/task-host/drivers/task-driver.ts";
 import { isMissing } from "../support/requirements.ts";
 import { DriverLab, firstOutput } from "./driver-lab.ts";
 import { expectKnownLoad, KNOWN_LOAD } from "./known-load.ts";
-
-setDefaultTimeout(60_000);
 
 /** `task-driver-user.test.ts` runs the same load as an ordinary user, without a cgroup. */
 

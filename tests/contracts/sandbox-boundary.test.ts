@@ -1,4 +1,4 @@
-import { afterAll, expect, setDefaultTimeout, test } from "bun:test";
+import { afterAll, expect, test } from "bun:test";
 import {
   chmodSync,
   lstatSync,
@@ -28,8 +28,6 @@ import { SecretFiles } from "../../engine/task-host/files/secret-files.ts";
 import { isMissing } from "../support/requirements.ts";
 import { DriverLab } from "./driver-lab.ts";
 import { SANDBOXES } from "./sandboxes.ts";
-
-setDefaultTimeout(180_000);
 
 /** Random uploads, files, artifact patterns and users never reach anything outside the job's directory. */
 

@@ -1,4 +1,4 @@
-import { afterAll, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { afterAll, describe, expect, test } from "bun:test";
 import { ProcessDriver } from "../../engine/task-host/drivers/process/process-driver.ts";
 import type { Sandbox } from "../../engine/task-host/drivers/process/sandbox.ts";
 import { isMissing } from "../support/requirements.ts";
@@ -6,8 +6,6 @@ import { ALLOWED_BY_PROBE, buildCallProbe, CALL_PROBE_TITLE } from "./call-probe
 import { DriverLab } from "./driver-lab.ts";
 import { FORBIDDEN_CALLS_PROGRAM } from "./escapes.ts";
 import { SANDBOXES } from "./sandboxes.ts";
-
-setDefaultTimeout(60_000);
 
 for (const [name, sandbox] of SANDBOXES) {
   describe.skipIf(isMissing(name, "perl") || process.arch !== "x64")(name, () => filters(sandbox));

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import {
   chmodSync,
   copyFileSync,
@@ -22,8 +22,6 @@ import { expectKnownLoad, KNOWN_LOAD } from "./known-load.ts";
 import { commandLines } from "./process-list.ts";
 import { SANDBOX_VIEW, SANDBOXES } from "./sandboxes.ts";
 import { ownWorkContract, warmSandboxContract } from "./warm-sandbox.ts";
-
-setDefaultTimeout(60_000);
 
 /** Tests the process drivers without root, so without cgroups or user switching. */
 

@@ -1,4 +1,4 @@
-import { afterAll, describe, setDefaultTimeout } from "bun:test";
+import { afterAll, describe } from "bun:test";
 import { readdirSync, rmdirSync } from "node:fs";
 import { join } from "node:path";
 import { DockerDriver } from "../../engine/task-host/drivers/docker/docker-driver.ts";
@@ -9,9 +9,6 @@ import { isRoot, type Sandbox } from "../../engine/task-host/drivers/process/san
 import { isMissing } from "../support/requirements.ts";
 import { SANDBOXES } from "./sandboxes.ts";
 import { type DriverTraits, taskDriverContract } from "./task-driver.ts";
-
-// These tests start real processes and containers, which is slow on a busy machine.
-setDefaultTimeout(60_000);
 
 const CGROUPS = "/sys/fs/cgroup";
 const hostKey = `contract-${process.pid}`;

@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { afterEach, describe, expect, test } from "bun:test";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { AttemptId } from "../../engine/model/ids.ts";
@@ -11,9 +11,6 @@ import { commandLines } from "./process-list.ts";
 import { Agent, taskRequest } from "./task-host.ts";
 import { HostLab, isProcessRunning } from "./task-host-lab.ts";
 import { SANDBOX_ID } from "./warm-sandbox.ts";
-
-// These tests start real processes and containers, which is slow on a busy machine.
-setDefaultTimeout(60_000);
 
 /** What only the real task host can show: real processes, files, crashes. */
 

@@ -42,5 +42,4 @@ test.each([SCOPE_STOP_SIGNAL, "SIGTERM"] as const)(
       await lab.tearDown();
     }
   },
-  60_000,
 );

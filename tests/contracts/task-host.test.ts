@@ -1,4 +1,3 @@
-import { setDefaultTimeout } from "bun:test";
 import type { NodeId } from "../../engine/model/ids.ts";
 import { scriptCommand } from "../sim/node/sim-task.ts";
 import { SimTaskHost } from "../sim/node/sim-task-host.ts";
@@ -7,9 +6,6 @@ import { SimRandom } from "../sim/world/sim-random.ts";
 import { VirtualTime } from "../sim/world/virtual-time.ts";
 import { type TaskHostWorld, taskHostContract } from "./task-host.ts";
 import { UpgradedNode } from "./upgraded-node.ts";
-
-// These tests start real processes and containers, which is slow on a busy machine.
-setDefaultTimeout(60_000);
 
 taskHostContract("real", UpgradedNode.create);
 taskHostContract("simulated", async () => simulatedWorld());

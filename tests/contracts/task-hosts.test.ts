@@ -1,4 +1,4 @@
-import { expect, setDefaultTimeout, test } from "bun:test";
+import { expect, test } from "bun:test";
 import { existsSync } from "node:fs";
 import { ok, type Result } from "../../engine/lib/result.ts";
 import type { AttemptId } from "../../engine/model/ids.ts";
@@ -6,9 +6,6 @@ import type { TaskHosts } from "../../engine/task-host/client/task-hosts.ts";
 import { Agent, taskRequest } from "./task-host.ts";
 import { isProcessRunning } from "./task-host-lab.ts";
 import { UpgradedNode } from "./upgraded-node.ts";
-
-// These tests start real processes, which is slow on a busy machine.
-setDefaultTimeout(60_000);
 
 test("a task of an older host runs to completion and never starts twice", async () => {
   const node = await UpgradedNode.create();

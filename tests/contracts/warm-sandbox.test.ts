@@ -1,4 +1,4 @@
-import { afterAll, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { afterAll, describe, expect, test } from "bun:test";
 import {
   chmodSync,
   mkdirSync,
@@ -21,8 +21,6 @@ import { isMissing } from "../support/requirements.ts";
 import { DriverLab, firstOutput, type Ran } from "./driver-lab.ts";
 import { commandLines } from "./process-list.ts";
 import { ownWorkContract, SANDBOX_ID, warmSandboxContract } from "./warm-sandbox.ts";
-
-setDefaultTimeout(60_000);
 
 const cgroups = Cgroups.open(`warm-${process.pid}`);
 const labs: DriverLab[] = [];

@@ -1,16 +1,14 @@
-import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { appendFileSync, mkdirSync, statSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { $ } from "bun";
-import { Lab, TEST_MILLIS } from "../cluster/harness/lab.ts";
+import { Lab } from "../cluster/harness/lab.ts";
 import { installBinary } from "../cluster/harness/program.ts";
 import { until } from "../cluster/harness/until.ts";
 import { isMissing } from "../support/requirements.ts";
 import { DockerMachine, type DockerSetting } from "./docker-machine.ts";
 
 /** Every way to reach Docker, with every kind of user that an image can have. */
-
-setDefaultTimeout(TEST_MILLIS);
 
 const SETTINGS: readonly DockerSetting[] = ["root", "group", "rootless"];
 const IMAGE_USERS = { none: "", numeric: "4321", named: "app" } as const;

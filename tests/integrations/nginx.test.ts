@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtemp, rm } from "node:fs/promises";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
@@ -17,7 +17,6 @@ const QUIET = ["--no-first-run", "--disable-background-networking", "--disable-c
 
 /** Starting Chromium and bundling the dashboard take most of a minute on a busy machine. */
 const STEP_MILLIS = 120_000;
-setDefaultTimeout(2 * STEP_MILLIS);
 
 let directory = "";
 let cluster: LiveCluster;

@@ -379,7 +379,7 @@ Host *-dropping\nProxyCommand ${SHORT_PROXY}\n`,
         "@reboot /usr/local/lib/nl/nl agent",
       );
       expect(systemd.read("units/nl.service")).toContain("ExecStart=/usr/local/lib/nl/nl agent");
-    }, 200_000);
+    });
 
     test("repeating the command restarts servers with new settings", async () => {
       const { stdout } = await nl("cluster", "add", "--slots", "3", "root@cron", "root@systemd");

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import {
   appendFileSync,
   copyFileSync,
@@ -10,7 +10,7 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
-import { Lab, TEST_MILLIS } from "../cluster/harness/lab.ts";
+import { Lab } from "../cluster/harness/lab.ts";
 import { MANUAL, runSteps, stepsIn } from "../cluster/harness/manual-page.ts";
 import { HUB_ADDRESS } from "../cluster/harness/network.ts";
 import { installBinary } from "../cluster/harness/program.ts";
@@ -23,8 +23,6 @@ import type { SshHost } from "./ssh-host.ts";
  * Rolling changes while maps run. NL_TEST_ROLLING=all injects every fault on every host, and runs the
  * runbook in every condition.
  */
-
-setDefaultTimeout(TEST_MILLIS);
 
 const IS_ALL = process.env["NL_TEST_ROLLING"] === "all";
 const HOSTS = ["work", "two", "three"];

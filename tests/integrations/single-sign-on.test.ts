@@ -42,7 +42,7 @@ beforeAll(async () => {
   );
   expect(up).toMatchObject({ code: 0 });
   ({ fingerprint } = JSON.parse((await cluster.nl(["certs", "show", "-o", "json"])).stdout));
-}, 120_000);
+});
 afterAll(async () => {
   await lab.close();
   provider.stop();

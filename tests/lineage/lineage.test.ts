@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { CPU_BOUND_MILLIS } from "../support/cpu-bound.ts";
 import { advance, compareRerun, startRun, timeOut } from "./operations.ts";
 import { compareReaders } from "./readers.ts";
 import { runSequence } from "./sequence.ts";
@@ -33,23 +32,19 @@ test("a flow that timed out completes once each step has been rerun", async () =
   expect(states).toContain("completed");
 });
 
-test(
-  "every reader agrees with the model after each operation of random sequences",
-  async () => {
-    const reached = { forced: 0, outOfDate: 0, repaired: 0 };
+test("every reader agrees with the model after each operation of random sequences", async () => {
+  const reached = { forced: 0, outOfDate: 0, repaired: 0 };
 
-    for (let seed = FIRST_SEED; seed < FIRST_SEED + SEQUENCES; seed++) {
-      for (const { model } of (await runSequence(seed)).subjects) {
-        const hasFailed = model.works.some(({ end }) => end === "failed");
-        reached.forced += Number(model.works.some(({ isForced }) => isForced));
-        reached.outOfDate += Number(model.steps.some((step) => model.outOfDate(step).length > 0));
-        reached.repaired += Number(hasFailed && model.state === "completed");
-      }
+  for (let seed = FIRST_SEED; seed < FIRST_SEED + SEQUENCES; seed++) {
+    for (const { model } of (await runSequence(seed)).subjects) {
+      const hasFailed = model.works.some(({ end }) => end === "failed");
+      reached.forced += Number(model.works.some(({ isForced }) => isForced));
+      reached.outOfDate += Number(model.steps.some((step) => model.outOfDate(step).length > 0));
+      reached.repaired += Number(hasFailed && model.state === "completed");
     }
+  }
 
-    // A sequence that is replayed alone need not reach them.
-    const expected = Math.floor(SEQUENCES / 50);
-    expect(Math.min(...Object.values(reached))).toBeGreaterThanOrEqual(expected);
-  },
-  CPU_BOUND_MILLIS,
-);
+  // A sequence that is replayed alone need not reach them.
+  const expected = Math.floor(SEQUENCES / 50);
+  expect(Math.min(...Object.values(reached))).toBeGreaterThanOrEqual(expected);
+});

@@ -7,7 +7,6 @@ import { InputsCluster, shards } from "../../engine/scheduler/inputs/testing/inp
 import { elementId } from "../../engine/state/arrays/element-id.ts";
 import { dependenciesOfRerun } from "../../engine/state/lineage/dependency-runs.ts";
 import { job } from "../../engine/state/testing/test-cluster.ts";
-import { CPU_BOUND_MILLIS } from "../support/cpu-bound.ts";
 
 /**
  * A step of a flow names one run of each dependency, but `--after` can name any runs of one job.
@@ -229,50 +228,34 @@ function expectNone(faults: readonly string[]): void {
   expect({ count: faults.length, first: faults.slice(0, 5) }).toEqual({ count: 0, first: [] });
 }
 
-test(
-  "a job and its reruns receive every element whose success the job needs",
-  () =>
-    expectNone(
-      [...histories([])].flatMap((history) => [
-        ...faultsOf(history, history.length - 1),
-        ...faultsOf(history, history.length),
-      ]),
-    ),
-  CPU_BOUND_MILLIS,
-);
+test("a job and its reruns receive every element whose success the job needs", () =>
+  expectNone(
+    [...histories([])].flatMap((history) => [
+      ...faultsOf(history, history.length - 1),
+      ...faultsOf(history, history.length),
+    ]),
+  ));
 
-test(
-  "after a run is deleted, they receive each such element from a completed run, or do not start",
-  () =>
-    expectNone(
-      [...histories([])].flatMap((history) =>
-        history.flatMap((_, position) => faultsOf(history, history.length, position + 1)),
-      ),
+test("after a run is deleted, they receive each such element from a completed run, or do not start", () =>
+  expectNone(
+    [...histories([])].flatMap((history) =>
+      history.flatMap((_, position) => faultsOf(history, history.length, position + 1)),
     ),
-  CPU_BOUND_MILLIS,
-);
+  ));
 
-test(
-  "a job that got a whole array gets a whole array after a run is deleted, or says why not",
-  () =>
-    expectNone(
-      [...histories([])].flatMap((history) =>
-        history.flatMap((_, position) => [...faultsAfterWhole(history, position + 1)]),
-      ),
+test("a job that got a whole array gets a whole array after a run is deleted, or says why not", () =>
+  expectNone(
+    [...histories([])].flatMap((history) =>
+      history.flatMap((_, position) => [...faultsAfterWhole(history, position + 1)]),
     ),
-  CPU_BOUND_MILLIS,
-);
+  ));
 
-test(
-  "after a run is deleted, the rerun of a job that followed it gets no older elements",
-  () =>
-    expectNone(
-      [...histories([])].flatMap((history) =>
-        history.flatMap((_, position) => [...olderElements(history, position + 1)]),
-      ),
+test("after a run is deleted, the rerun of a job that followed it gets no older elements", () =>
+  expectNone(
+    [...histories([])].flatMap((history) =>
+      history.flatMap((_, position) => [...olderElements(history, position + 1)]),
     ),
-  CPU_BOUND_MILLIS,
-);
+  ));
 
 test.each([[[1]], [[1, 2]]])(
   "the reruns of a job after one element get only that element, if they began during a rerun of %j",

@@ -1,14 +1,10 @@
-import { describe, expect, setDefaultTimeout, test } from "bun:test";
-import { CPU_BOUND_MILLIS } from "../support/cpu-bound.ts";
+import { describe, expect, test } from "bun:test";
 import { createWorld } from "./layers.ts";
 import { runBatch, seedsFrom } from "./run.ts";
 
 const SEEDS = 20;
 /** In one seed of ten, no disk loses an entry that matters. */
 const DETECTED_MIN = 14;
-
-/** Virtual time is quick; a machine with other things to do is not. */
-setDefaultTimeout(CPU_BOUND_MILLIS);
 
 describe("disks that acknowledge writes before they are durable", () => {
   test("violate Raft's assumptions, and nearly every seed detects it", () => {

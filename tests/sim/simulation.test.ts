@@ -1,14 +1,10 @@
-import { describe, expect, setDefaultTimeout, test } from "bun:test";
-import { CPU_BOUND_MILLIS } from "../support/cpu-bound.ts";
+import { describe, expect, test } from "bun:test";
 import { reportDifferences, runInParallel } from "./batch.ts";
 import { noCoverage } from "./coverage.ts";
 import { shortfalls } from "./shortfalls.ts";
 
 const SEEDS = 30;
 const BUCKET_SEEDS = 3;
-
-/** Virtual time is quick; a machine with other things to do is not. */
-setDefaultTimeout(CPU_BOUND_MILLIS);
 
 describe("whole nodes", () => {
   test(`keep every property in ${SEEDS} bad worlds that were bad enough`, async () => {

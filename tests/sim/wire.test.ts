@@ -1,8 +1,7 @@
-import { expect, setDefaultTimeout, test } from "bun:test";
+import { expect, test } from "bun:test";
 import type { UnixMillis } from "../../engine/model/ids.ts";
 import type { Message } from "../../engine/raft/types.ts";
 import { decodeFrame, encodeBatch } from "../../engine/transport/frame-codec.ts";
-import { CPU_BOUND_MILLIS } from "../support/cpu-bound.ts";
 import { fromNewerVersion } from "../support/newer-version.ts";
 import { type Checker, must } from "./checker.ts";
 import { createWorld } from "./layers.ts";
@@ -18,9 +17,6 @@ const EXPECTED: readonly Message["kind"][] = [
 /** Numbers of the fields of `RaftFrame` that are messages, and of theirs. */
 const KINDS = Object.fromEntries([4, 5, 7, 8, 9, 10, 11, 12, 13].map((kind) => [kind, {}]));
 const FRAME = { 2: { 1: { ...KINDS, 6: { 4: {} } } } };
-
-/** Virtual time is quick; a machine with other things to do is not. */
-setDefaultTimeout(CPU_BOUND_MILLIS);
 
 test("every message of a run with faults survives encoding, also from a newer version", () => {
   const seen = new Set<Message["kind"]>();

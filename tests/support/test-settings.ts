@@ -1,5 +1,5 @@
-/** Bun's default of 5 s is too short on a busy machine. */
-export const TEST_MILLIS = 60_000;
+/** The timeout of every test and hook. Only one that hangs may reach it, even on a busy machine. */
+export const TEST_MILLIS = 300_000;
 
 /** A proxy that the machine names does not lead to what a test has started here. */
 export const TEST_ENVIRONMENT = {

@@ -28,7 +28,7 @@ beforeAll(async () => {
   await nl(`context add prod --addr ${addresses} --data ${HOME}`);
   await nl("context use prod");
   for (const team of ["data", "web", "ops"]) await nl(`team set ${team} --members ann`);
-}, 60_000);
+});
 afterAll(async () => {
   await cluster.stop();
   rmSync(HOME, { recursive: true });

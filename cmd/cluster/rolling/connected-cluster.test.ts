@@ -13,7 +13,7 @@ let client: Client;
 beforeAll(async () => {
   live = await LiveCluster.start(1);
   client = await live.client();
-}, 60_000);
+});
 afterAll(() => live.stop());
 
 test("a second command is rejected until the first has ended", async () => {

@@ -95,7 +95,7 @@ describe.each([ACCESS_LEVEL - 1, FEATURE_LEVEL])("at feature level %d", (holdLev
     cluster = await LiveCluster.start(1, { node: { holdLevel, notifications } });
     root = await cluster.client({ user: "root" });
     await cluster.leader(root);
-  }, 60_000);
+  });
   afterAll(() => cluster.stop());
 
   // Below its level, a field is rejected before any access check.

@@ -70,8 +70,6 @@ type Caller = (typeof USERS | typeof AROUND_TEAM)[number];
 const TARGETS = ["own", "other"] as const;
 type Target = (typeof TARGETS)[number];
 
-/** The test makes thousands of calls, possibly on a busy machine. */
-const LIMIT_MILLIS = 240_000;
 const DAY = 24 * 3_600_000;
 const now = Date.now() as UnixMillis;
 const longAgo = (now - 20 * 365 * DAY) as UnixMillis;
@@ -102,7 +100,7 @@ beforeAll(async () => {
   const admin = await cluster.client({ addresses: [follower.address] });
   address = value(await admin.getStatus()).webAddress;
   stranger = value(await createAuthority({ clusterId: "live-cluster", now }));
-}, 60_000);
+});
 afterAll(async () => {
   for (const channel of channels) channel.close();
   await cluster.stop();
@@ -179,69 +177,61 @@ function compare(
 describe.each(OWNERS)("access to the work of %s matches the role table", (owner, callers) => {
   beforeAll(() => void Object.assign(callCounts, { grpc: 0, rest: 0, session: 0 }));
 
-  test(
-    "over gRPC, by certificate",
-    async () => {
-      const services = [
-        ...[AccessService, ClusterService, FlowsService, ForwardService, JobsService, NodesService],
-        ...[SchedulesService, SecretsService, SharesService, TemplatesService, UpkeepService],
-        ...[HistoryService, NotificationsService, ProgramsService, WatchService, WorkerService],
-      ];
-      const methods = [...services, CallsService, DiagnosisService, SlurmService].flatMap(
-        (service) => Object.values<Rpc>({ ...service }),
-      );
-      await keepThings(owner);
-      for (const caller of callers) {
-        const channel = openChannel(await certificateOf(caller));
-        for (const target of TARGETS) {
-          const answers = methods.map(async (rpc) => {
-            const reported = await callBy(channel, rpc, requestFor(rpc.path, target));
-            const question = { caller, what: rpc.path, target };
-            const rejected =
-              reported === "forbidden" || reported === "unauthenticated" || reported === "bare 14";
-            compare("grpc", question, {
-              may: mayDo(caller, rpc.path, target),
-              isRejected: rejected,
-              code: reported,
-            });
+  test("over gRPC, by certificate", async () => {
+    const services = [
+      ...[AccessService, ClusterService, FlowsService, ForwardService, JobsService, NodesService],
+      ...[SchedulesService, SecretsService, SharesService, TemplatesService, UpkeepService],
+      ...[HistoryService, NotificationsService, ProgramsService, WatchService, WorkerService],
+    ];
+    const methods = [...services, CallsService, DiagnosisService, SlurmService].flatMap((service) =>
+      Object.values<Rpc>({ ...service }),
+    );
+    await keepThings(owner);
+    for (const caller of callers) {
+      const channel = openChannel(await certificateOf(caller));
+      for (const target of TARGETS) {
+        const answers = methods.map(async (rpc) => {
+          const reported = await callBy(channel, rpc, requestFor(rpc.path, target));
+          const question = { caller, what: rpc.path, target };
+          const rejected =
+            reported === "forbidden" || reported === "unauthenticated" || reported === "bare 14";
+          compare("grpc", question, {
+            may: mayDo(caller, rpc.path, target),
+            isRejected: rejected,
+            code: reported,
           });
-          await Promise.all(answers);
-        }
+        });
+        await Promise.all(answers);
       }
-      expect(wrong).toEqual([]);
-    },
-    LIMIT_MILLIS,
-  );
+    }
+    expect(wrong).toEqual([]);
+  });
 
   test.each([
     ["rest", "api"],
     ["session", "session"],
-  ] as const)(
-    "over HTTP, by %s",
-    async (way, use) => {
-      await keepThings(owner);
-      for (const caller of callers) {
-        const headers = await headersOf(caller, use);
-        for (const target of TARGETS) {
-          const answers = ROUTES.map(async (route) => {
-            const [path, init] = questionFor(route, target);
-            // Without the admin role a token revokes only itself, not the others of its user.
-            const whose = route.path === "/v1/credentials/revoke" ? "other" : target;
-            const may = route.serves.every((method) => mayDo(caller, method, whose));
-            let status = await statusOf(path, { ...init, headers });
-            // A `no_leader` error says nothing about permissions, so retry.
-            while (!may && status === 503) status = await statusOf(path, { ...init, headers });
-            const question = { caller, what: `${route.verb} ${route.path}`, target };
-            const rejected = status === 401 || status === 403;
-            compare(way, question, { may, isRejected: rejected, code: String(status) });
-          });
-          await Promise.all(answers);
-        }
+  ] as const)("over HTTP, by %s", async (way, use) => {
+    await keepThings(owner);
+    for (const caller of callers) {
+      const headers = await headersOf(caller, use);
+      for (const target of TARGETS) {
+        const answers = ROUTES.map(async (route) => {
+          const [path, init] = questionFor(route, target);
+          // Without the admin role a token revokes only itself, not the others of its user.
+          const whose = route.path === "/v1/credentials/revoke" ? "other" : target;
+          const may = route.serves.every((method) => mayDo(caller, method, whose));
+          let status = await statusOf(path, { ...init, headers });
+          // A `no_leader` error says nothing about permissions, so retry.
+          while (!may && status === 503) status = await statusOf(path, { ...init, headers });
+          const question = { caller, what: `${route.verb} ${route.path}`, target };
+          const rejected = status === 401 || status === 403;
+          compare(way, question, { may, isRejected: rejected, code: String(status) });
+        });
+        await Promise.all(answers);
       }
-      expect(wrong).toEqual([]);
-    },
-    LIMIT_MILLIS,
-  );
+    }
+    expect(wrong).toEqual([]);
+  });
 
   test("for every operation", () => {
     const total = Object.values(callCounts).reduce((sum, count) => sum + count, 0);

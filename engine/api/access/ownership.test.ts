@@ -76,7 +76,7 @@ describe.each([ACCESS_LEVEL - 1, ACCESS_LEVEL])("at feature level %d", (level) =
     cluster = await LiveCluster.start(1, { node: { holdLevel: level } });
     root = await cluster.client({ user: "root" });
     await cluster.leader(root);
-  }, 60_000);
+  });
   afterAll(() => cluster.stop());
 
   describe("a rerun", () => {

@@ -18,7 +18,7 @@ beforeAll(async () => {
   root = await cluster.client({ user: "root" });
   await cluster.leader(root);
   web = value(await root.getStatus()).webAddress;
-}, 60_000);
+});
 afterAll(() => cluster.stop());
 
 const TOKEN = { user: "", role: "", lifetimeMillis: 0 };

@@ -47,7 +47,7 @@ beforeAll(async () => {
   });
   registration = RegisterNode.encode(node).finish();
   expect(await call(WorkerService.register, registration)).toBe("");
-}, 60_000);
+});
 afterAll(async () => {
   worker.close();
   await cluster.stop();
@@ -104,7 +104,7 @@ test("a worker reads the upload of an attempt that is assigned to it, and no oth
   }
 
   expect([await readUpload(own), await readUpload(other)]).toEqual(["", "forbidden"]);
-}, 60_000);
+});
 
 test("a worker cannot read another node's jobs, act for another node, or do what servers do", async () => {
   const jobId = newJobId();
@@ -134,4 +134,4 @@ test("a worker cannot read another node's jobs, act for another node, or do what
   );
 
   expect(answers).toEqual(calls.map(([rpc]) => `${rpc.path} forbidden`));
-}, 60_000);
+});

@@ -9,7 +9,7 @@ let alice: Client;
 beforeAll(async () => {
   cluster = await LiveCluster.start(1);
   alice = await cluster.client({ user: "alice", role: "submitter" });
-}, 60_000);
+});
 afterAll(() => cluster.stop());
 
 const DEPLOY = { ...specOf("exit", "1"), name: "deploy", approve: "Deploy?" };

@@ -46,7 +46,7 @@ beforeAll(async () => {
   expect(await third.read(hash, 0)).toBeNull();
   const chunks = await save(await cluster.client({ addresses: cluster.addresses.slice(2) }));
   archive = Buffer.concat(chunks.map((chunk) => value(chunk).data));
-}, 60_000);
+});
 afterAll(() => cluster.stop());
 
 const save = (client: GrpcClient) =>

@@ -43,7 +43,6 @@ test.each([EVENTS_LEVEL - 1, EVENTS_LEVEL])(
     const { events } = value(await client.listEvents({ limit: 1, nodeId: leader.id }));
     expect(events).toMatchObject([{ nodeId: leader.id, state: "down" }]);
   },
-  60_000,
 );
 
 test("the status warns when the user that set the receiver of node alerts is disabled", async () => {
@@ -59,4 +58,4 @@ test("the status warns when the user that set the receiver of node alerts is dis
   value(await root.call(AccessService.setUser, { name: "olga", role: "", disabled: true }));
 
   expect(value(await root.getStatus()).warnings.join()).toContain("user/olga has lost access");
-}, 60_000);
+});

@@ -11,7 +11,7 @@ let client: Client;
 beforeAll(async () => {
   cluster = await LiveCluster.start(1);
   client = await cluster.client();
-}, 60_000);
+});
 afterAll(() => cluster.stop());
 
 const SUCCEEDS = specOf("echo");

@@ -8,7 +8,7 @@ let client: Client;
 beforeAll(async () => {
   cluster = await LiveCluster.start(1);
   client = await cluster.client();
-}, 60_000);
+});
 afterAll(() => cluster.stop());
 
 const specWith = (words: readonly string[], change: Partial<JobSpec>): JobSpec => ({

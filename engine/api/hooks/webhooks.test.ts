@@ -30,7 +30,7 @@ beforeAll(async () => {
   ] as const) {
     value(await admin.setSecret({ name, value: Buffer.from(`${SECRET}\n`), users: [...users] }));
   }
-}, 60_000);
+});
 afterAll(() => cluster.stop());
 
 const hooked = (verify: string, secret = "hook"): ScheduleDefinition => ({

@@ -6,7 +6,7 @@ const COUNT = 1_500;
 let cluster: LiveCluster;
 beforeAll(async () => {
   cluster = await LiveCluster.start(2);
-}, 60_000);
+});
 afterAll(() => cluster.stop());
 
 test("thousands of jobs are listed, cancelled and waited for through a follower, each once", async () => {
@@ -39,4 +39,4 @@ test("thousands of jobs are listed, cancelled and waited for through a follower,
   expect(queue).toEqual(ids);
   expect(cancelled.map((answer) => value(answer).state)).toEqual(ids.map(() => "cancelled"));
   expect(ended.sort()).toEqual([...ids].sort());
-}, 240_000);
+});

@@ -5,7 +5,7 @@ import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts
 let cluster: LiveCluster;
 beforeAll(async () => {
   cluster = await LiveCluster.start(1);
-}, 60_000);
+});
 afterAll(() => cluster.stop());
 
 test("a job is found by its owner and its UUID, and names the user who cancelled it", async () => {

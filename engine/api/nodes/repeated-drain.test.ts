@@ -11,7 +11,7 @@ let admin: GrpcClient;
 beforeAll(async () => {
   cluster = await LiveCluster.start(1);
   admin = await cluster.client();
-}, 60_000);
+});
 afterAll(() => cluster.stop());
 
 async function onlyNode() {

@@ -13,7 +13,7 @@ beforeAll(async () => {
   ann = await cluster.client({ user: "ann", role: "submitter" });
   bob = await cluster.client({ user: "bob", role: "submitter" });
   await cluster.leader();
-}, 60_000);
+});
 afterAll(() => cluster.stop());
 
 const receiver = (to: string) => ({ to, format: "", secret: "", output: 0 });

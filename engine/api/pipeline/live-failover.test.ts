@@ -185,7 +185,7 @@ describe("three nodes", () => {
     expect(events.findLast((event) => event.kind === "attached")).toMatchObject({ resumed: true });
     value(await client.cancelJob(waited));
     expect(value(await waiting).state).toBe("cancelled");
-  }, 60_000);
+  });
 });
 
 const submit = (stream: ReturnType<GrpcClient["submitStream"]>) =>

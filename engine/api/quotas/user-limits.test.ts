@@ -10,7 +10,7 @@ let cluster: LiveCluster;
 beforeAll(async () => {
   cluster = await LiveCluster.start(1);
   await cluster.leader();
-}, 60_000);
+});
 afterAll(() => cluster.stop());
 
 const scheduleOf = (name: string, word: string): ScheduleDefinition => ({
@@ -53,7 +53,6 @@ test.each(["secrets", "schedules", "templates"] as const)(
     });
     expect(await put(bob, "more", "two")).toMatchObject({ ok: true });
   },
-  60_000,
 );
 
 test("a dry run reports the limit", async () => {
@@ -65,7 +64,7 @@ test("a dry run reports the limit", async () => {
   const planned = await carol.putSchedule(scheduleOf("carol-more", "one"), true);
 
   expect(planned).toMatchObject({ error: { code: "refused" } });
-}, 60_000);
+});
 
 test("a user's open streams are limited, and a closed one frees its slot", async () => {
   const admin = await cluster.client();
@@ -87,7 +86,7 @@ test("a user's open streams are limited, and a closed one frees its slot", async
     again.socket.destroy();
     status = again.status;
   }
-}, 60_000);
+});
 
 /** On a socket of its own: `fetch` queues requests beyond 256. */
 function openWatch(webAddress: string, token: string): Promise<{ status: number; socket: Socket }> {

@@ -21,7 +21,7 @@ beforeAll(async () => {
   root = await cluster.client({ user: "root" });
   operator = await cluster.client({ user: "olga", role: "operator" });
   await cluster.leader(root);
-}, 60_000);
+});
 afterAll(() => cluster.stop());
 
 const backfill = (client: GrpcClient, name: string) =>

@@ -6,7 +6,7 @@ let cluster: LiveCluster;
 
 beforeAll(async () => {
   cluster = await LiveCluster.start(3);
-}, 60_000);
+});
 afterAll(() => cluster.stop());
 
 test("a backfill continues under the next leader, and a second one skips what succeeded", async () => {

@@ -25,7 +25,7 @@ beforeAll(async () => {
   );
   await call("templates/greet", "{parameters: [{name: who}], run: 'echo ${who}'}");
   await call("schedules/first", "{cron: '@yearly', timezone: Asia/Tokyo, run: a}");
-}, 60_000);
+});
 afterAll(() => cluster.stop());
 
 type Reply = Record<string, unknown>;

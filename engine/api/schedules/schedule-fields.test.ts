@@ -46,7 +46,7 @@ beforeAll(async () => {
   client = await cluster.client();
   value(await client.setSecret({ name: "hook", value: Buffer.from("x"), users: [] }));
   await put("first", BASE);
-}, 60_000);
+});
 afterAll(() => cluster.stop());
 
 const find = () => Promise.reject(new Error("no example uses a template"));

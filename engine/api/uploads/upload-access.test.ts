@@ -29,7 +29,7 @@ beforeAll(async () => {
   alice = await cluster.client({ user: "alice", role: "submitter" });
   bob = await cluster.client({ user: "bob", role: "submitter" });
   olga = await cluster.client({ user: "olga", role: "operator" });
-}, 60_000);
+});
 afterAll(() => cluster.stop());
 
 async function upload(client: GrpcClient, text: string): Promise<string> {

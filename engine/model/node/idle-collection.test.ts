@@ -19,4 +19,4 @@ test("a quiet process with a node's settings frees the garbage of a burst", asyn
   });
 
   expect(await child.exited).toBe(0);
-}, 30_000);
+});

@@ -1,5 +1,4 @@
 import { describe, expect, test } from "bun:test";
-import { CPU_BOUND_MILLIS } from "../../../tests/support/cpu-bound.ts";
 import type { Result } from "../../lib/result.ts";
 import { type Index, type JobId, NOBODY, type NodeId, type PeerId } from "../../model/ids.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
@@ -123,21 +122,17 @@ describe("snapshot creation", () => {
     expect(firstIndexOf(leader)).toBe(snapshot.index + 1 - POLICY.keepEntries);
   });
 
-  test(
-    "retains just under 128 MiB of large entries, fewer than configured",
-    () => {
-      const lab = new Lab(1, { snapshots: { ...POLICY, entries: 1e6, keepEntries: 10_000 } });
-      const spec = large("x");
-      const leader = lab.grow(1_500, spec);
+  test("retains just under 128 MiB of large entries, fewer than configured", () => {
+    const lab = new Lab(1, { snapshots: { ...POLICY, entries: 1e6, keepEntries: 10_000 } });
+    const spec = large("x");
+    const leader = lab.grow(1_500, spec);
 
-      const { snapshot } = lab.hold(leader, leader.replica.view.appliedIndex);
-      lab.cluster.world.advance(10);
+    const { snapshot } = lab.hold(leader, leader.replica.view.appliedIndex);
+    lab.cluster.world.advance(10);
 
-      const keptBytes = (snapshot.index + 1 - firstIndexOf(leader)) * spec.length;
-      expect(keptBytes).toBeWithin(115 * 2 ** 20, 128 * 2 ** 20);
-    },
-    CPU_BOUND_MILLIS,
-  );
+    const keptBytes = (snapshot.index + 1 - firstIndexOf(leader)) * spec.length;
+    expect(keptBytes).toBeWithin(115 * 2 ** 20, 128 * 2 ** 20);
+  });
 
   test("never starts before a threshold is reached", () => {
     const lab = new Lab(1, { snapshots: { ...POLICY, entries: 1_000 } });

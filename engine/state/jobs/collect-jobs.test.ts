@@ -1,6 +1,5 @@
 import { heapStats } from "bun:jsc";
 import { describe, expect, test } from "bun:test";
-import { CPU_BOUND_MILLIS } from "../../../tests/support/cpu-bound.ts";
 import { overrideLimits } from "../../model/limits.ts";
 import { decodeState } from "../snapshot/state-loader.ts";
 import { encodeState } from "../snapshot/state-walk.ts";
@@ -161,19 +160,15 @@ function passThrough(jobCount: number, kept: number) {
 
 const BATCH = 100;
 
-test(
-  "memory stays constant while many times the job limit passes through",
-  () => {
-    const kept = 5_000;
-    using _ = overrideLimits({ jobs: 2 * kept, tombstones: 2 * kept });
+test("memory stays constant while many times the job limit passes through", () => {
+  const kept = 5_000;
+  using _ = overrideLimits({ jobs: 2 * kept, tombstones: 2 * kept });
 
-    const { cluster, heapBytes } = passThrough(100_000, kept);
+  const { cluster, heapBytes } = passThrough(100_000, kept);
 
-    const loaded = decodeState(encodeState(cluster.state));
-    expect(cluster.state.jobs.size).toBe(kept);
-    expect(loaded.ok && loaded.value.contents()).toEqual(cluster.state.contents());
-    const [, second = 0, , last = 0] = heapBytes;
-    expect(last - second).toBeLessThan(2 * 1024 * 1024);
-  },
-  CPU_BOUND_MILLIS,
-);
+  const loaded = decodeState(encodeState(cluster.state));
+  expect(cluster.state.jobs.size).toBe(kept);
+  expect(loaded.ok && loaded.value.contents()).toEqual(cluster.state.contents());
+  const [, second = 0, , last = 0] = heapBytes;
+  expect(last - second).toBeLessThan(2 * 1024 * 1024);
+});

@@ -1,7 +1,6 @@
 import { heapStats } from "bun:jsc";
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
-import { CPU_BOUND_MILLIS } from "../../../tests/support/cpu-bound.ts";
 import { attemptId, type JobId } from "../../model/ids.ts";
 import { overrideLimits } from "../../model/limits.ts";
 import type { JobState } from "../cluster-state.ts";
@@ -74,43 +73,37 @@ function walkDuring(
 }
 
 describe("a job that is removed", () => {
-  test(
-    "leaves no trace in the state, and does not affect an active walk",
-    () => {
-      let kept = 0;
-      const before = fc.array(step, { minLength: 10, maxLength: 40 });
-      const during = fc.array(step, { minLength: 10, maxLength: 60, size: "max" });
-      fc.assert(
-        fc.property(before, during, (first, then) => {
-          const cluster = new TestCluster({ nodes: 1 });
-          const model = new Map<JobId, JobState>();
-          for (const one of first) take(cluster, model, one);
-          const atStart = encodeState(cluster.state);
+  test("leaves no trace in the state, and does not affect an active walk", () => {
+    let kept = 0;
+    const before = fc.array(step, { minLength: 10, maxLength: 40 });
+    const during = fc.array(step, { minLength: 10, maxLength: 60, size: "max" });
+    fc.assert(
+      fc.property(before, during, (first, then) => {
+        const cluster = new TestCluster({ nodes: 1 });
+        const model = new Map<JobId, JobState>();
+        for (const one of first) take(cluster, model, one);
+        const atStart = encodeState(cluster.state);
 
-          const { bytes, keptCount } = walkDuring(cluster, then, (one) =>
-            take(cluster, model, one),
-          );
-          kept += keptCount;
+        const { bytes, keptCount } = walkDuring(cluster, then, (one) => take(cluster, model, one));
+        kept += keptCount;
 
-          const { state } = cluster;
-          expect(rewritten(bytes)).toEqual(atStart);
-          expect([...state.jobs.values()].map((one) => [one.id, one.state])).toEqual([...model]);
-          expect([...state.jobs.keys()]).toEqual([...model.keys()]);
-          expect(ids(state.newestFirst())).toEqual([...model.keys()].reverse());
-          expect(ids(state.findByPrefix("", 99)).toSorted()).toEqual([...model.keys()].toSorted());
-          expect(ids(state.pending())).toEqual(
-            [...model].filter(([, is]) => is === "pending").map(([id]) => id),
-          );
-          expect(state.jobs.size).toBe(model.size);
-          expect(rewritten(encodeState(state))).toEqual(encodeState(state));
-        }),
-        // The count below must not depend on luck.
-        { numRuns: 150, seed: 1 },
-      );
-      expect(kept).toBeGreaterThan(500);
-    },
-    CPU_BOUND_MILLIS,
-  );
+        const { state } = cluster;
+        expect(rewritten(bytes)).toEqual(atStart);
+        expect([...state.jobs.values()].map((one) => [one.id, one.state])).toEqual([...model]);
+        expect([...state.jobs.keys()]).toEqual([...model.keys()]);
+        expect(ids(state.newestFirst())).toEqual([...model.keys()].reverse());
+        expect(ids(state.findByPrefix("", 99)).toSorted()).toEqual([...model.keys()].toSorted());
+        expect(ids(state.pending())).toEqual(
+          [...model].filter(([, is]) => is === "pending").map(([id]) => id),
+        );
+        expect(state.jobs.size).toBe(model.size);
+        expect(rewritten(encodeState(state))).toEqual(encodeState(state));
+      }),
+      // The count below must not depend on luck.
+      { numRuns: 150, seed: 1 },
+    );
+    expect(kept).toBeGreaterThan(500);
+  });
 
   test("is deleted with its attempts, and frees its id", () => {
     const cluster = new TestCluster({ nodes: 1 });
@@ -203,10 +196,6 @@ function heapBytes(): number {
   return heapStats().heapSize;
 }
 
-test(
-  "memory stays constant while 300,000 jobs are submitted and removed",
-  () => {
-    expect(growth(300_000)).toBeLessThan(1024 * 1024);
-  },
-  CPU_BOUND_MILLIS,
-);
+test("memory stays constant while 300,000 jobs are submitted and removed", () => {
+  expect(growth(300_000)).toBeLessThan(1024 * 1024);
+});

@@ -1,6 +1,5 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
-import { CPU_BOUND_MILLIS } from "../../../tests/support/cpu-bound.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { PeerId, UnixMillis } from "../../model/ids.ts";
 import { apply } from "../apply.ts";
@@ -65,48 +64,44 @@ function rejectionOf(bytes: Uint8Array): string {
 }
 
 describe("a snapshot", () => {
-  test(
-    "of a changing state equals the state at its start, and behaves the same",
-    () => {
-      const slices = fc.array(fc.nat({ max: 1 }), { minLength: 1, maxLength: 30 });
-      const reading = fc.record({
-        chunkBytes: fc.integer({ min: 1, max: 400 }),
-        records: fc.integer({ min: 1, max: 5 }),
-      });
-      let sawKept = 0;
-      fc.assert(
-        fc.property(wantedJobs, steps, fc.nat({ max: 30 }), slices, reading, (...values) => {
-          const [wanted, all, begin, records, how] = values;
-          const cluster = clusterWith(wanted);
-          for (const step of all.slice(0, begin)) take(cluster, step);
-          const start = seen(cluster.state);
-          const afterStart = cluster.entries.length;
+  test("of a changing state equals the state at its start, and behaves the same", () => {
+    const slices = fc.array(fc.nat({ max: 1 }), { minLength: 1, maxLength: 30 });
+    const reading = fc.record({
+      chunkBytes: fc.integer({ min: 1, max: 400 }),
+      records: fc.integer({ min: 1, max: 5 }),
+    });
+    let sawKept = 0;
+    fc.assert(
+      fc.property(wantedJobs, steps, fc.nat({ max: 30 }), slices, reading, (...values) => {
+        const [wanted, all, begin, records, how] = values;
+        const cluster = clusterWith(wanted);
+        for (const step of all.slice(0, begin)) take(cluster, step);
+        const start = seen(cluster.state);
+        const afterStart = cluster.entries.length;
 
-          const walk = new StateWalk(cluster.state);
-          const chunks: Uint8Array[] = [];
-          all.slice(begin).forEach((step, i) => {
-            const count = records[i % records.length] ?? 0;
-            const chunk = count === 0 ? null : walk.next(count);
-            if (chunk !== null) chunks.push(chunk);
-            take(cluster, step);
-            sawKept += walk.keptCount;
-          });
-          for (let chunk = walk.next(2); chunk !== null; chunk = walk.next(2)) chunks.push(chunk);
-          const loaded = load(joined(chunks), how);
+        const walk = new StateWalk(cluster.state);
+        const chunks: Uint8Array[] = [];
+        all.slice(begin).forEach((step, i) => {
+          const count = records[i % records.length] ?? 0;
+          const chunk = count === 0 ? null : walk.next(count);
+          if (chunk !== null) chunks.push(chunk);
+          take(cluster, step);
+          sawKept += walk.keptCount;
+        });
+        for (let chunk = walk.next(2); chunk !== null; chunk = walk.next(2)) chunks.push(chunk);
+        const loaded = load(joined(chunks), how);
 
-          expect(seen(loaded)).toEqual(start);
-          for (const entry of cluster.entries.slice(afterStart)) {
-            expect(apply(loaded, entry).ok).toBe(true);
-          }
-          expect(seen(loaded)).toEqual(seen(cluster.state));
-        }),
-        // The count below must not depend on luck.
-        { numRuns: 120, seed: 1 },
-      );
-      expect(sawKept).toBeGreaterThan(500);
-    },
-    CPU_BOUND_MILLIS,
-  );
+        expect(seen(loaded)).toEqual(start);
+        for (const entry of cluster.entries.slice(afterStart)) {
+          expect(apply(loaded, entry).ok).toBe(true);
+        }
+        expect(seen(loaded)).toEqual(seen(cluster.state));
+      }),
+      // The count below must not depend on luck.
+      { numRuns: 120, seed: 1 },
+    );
+    expect(sawKept).toBeGreaterThan(500);
+  });
 
   test("of a bootstrap state starts a new cluster", () => {
     const members = [nodeInfo(1), nodeInfo(2)];

@@ -1,6 +1,5 @@
 import { heapStats } from "bun:jsc";
 import { expect, test } from "bun:test";
-import { CPU_BOUND_MILLIS } from "../../../tests/support/cpu-bound.ts";
 import { mintJobId } from "../../model/ids.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
 import { specWith, TestCluster } from "../testing/test-cluster.ts";
@@ -24,25 +23,21 @@ function heapBytes(): number {
   return heapStats().heapSize;
 }
 
-test(
-  `a pending job with a unique spec uses at most ${BYTES_MAX} B at ${JOBS} jobs`,
-  () => {
-    const cluster = new TestCluster();
-    const random = sequence();
-    const before = heapBytes();
+test(`a pending job with a unique spec uses at most ${BYTES_MAX} B at ${JOBS} jobs`, () => {
+  const cluster = new TestCluster();
+  const random = sequence();
+  const before = heapBytes();
 
-    for (let first = 0; first < JOBS; first += BATCH) {
-      const jobs = Array.from({ length: BATCH }, (_, i) => ({
-        jobId: mintJobId(random),
-        spec: encodeSpec(specWith({ command: ["sh", "-ec", `echo ${first + i}`] })),
-      }));
-      cluster.change({ kind: "submit-jobs", jobs });
-      cluster.entries.length = 0;
-    }
+  for (let first = 0; first < JOBS; first += BATCH) {
+    const jobs = Array.from({ length: BATCH }, (_, i) => ({
+      jobId: mintJobId(random),
+      spec: encodeSpec(specWith({ command: ["sh", "-ec", `echo ${first + i}`] })),
+    }));
+    cluster.change({ kind: "submit-jobs", jobs });
+    cluster.entries.length = 0;
+  }
 
-    const bytesPerJob = Math.round((heapBytes() - before) / JOBS);
-    expect(cluster.state.counts.pending).toBe(JOBS);
-    expect(bytesPerJob).toBeLessThanOrEqual(BYTES_MAX);
-  },
-  CPU_BOUND_MILLIS,
-);
+  const bytesPerJob = Math.round((heapBytes() - before) / JOBS);
+  expect(cluster.state.counts.pending).toBe(JOBS);
+  expect(bytesPerJob).toBeLessThanOrEqual(BYTES_MAX);
+});

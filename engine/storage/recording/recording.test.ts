@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { afterEach, beforeEach, describe, expect, test } from "bun:test";
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { Index } from "../../model/ids.ts";
@@ -11,9 +11,6 @@ import { Scratch } from "../testing/scratch-log.ts";
 import { LastInputs } from "./last-inputs.ts";
 import { readRecording } from "./recording-codec.ts";
 import { previousOf, RecordingFile } from "./recording-file.ts";
-
-/** Allows for a busy machine. */
-setDefaultTimeout(60_000);
 
 const MAX_BYTES = 600_000;
 const VERSION = "1.2.3";

@@ -1,4 +1,3 @@
-import { setDefaultTimeout } from "bun:test";
 import { chmodSync, mkdirSync, mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -17,8 +16,6 @@ export class Lab {
   #isClosed = false;
 
   constructor() {
-    // Applies only to the file that opens the lab.
-    setDefaultTimeout(TEST_MILLIS);
     this.directory = mkdtempSync(join(tmpdir(), "nl-lab-"));
     // Under root, plain tasks run as nobody and must be able to write here.
     chmodSync(this.directory, 0o777);

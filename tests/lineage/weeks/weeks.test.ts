@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { DISK_ROWS, LIMITS } from "../../../engine/model/limits.ts";
-import { CPU_BOUND_MILLIS } from "../../support/cpu-bound.ts";
+import { TEST_MILLIS } from "../../support/test-settings.ts";
 import { OTHER_TABLES } from "../other-tables.ts";
 import { runSequence } from "./sequence.ts";
 
@@ -29,7 +29,7 @@ test(
     // A sequence that is replayed alone need not fill them.
     if (SEQUENCES >= USUAL_SEQUENCES) expect([...neverFull]).toEqual([]);
   },
-  CPU_BOUND_MILLIS * Math.ceil(SEQUENCES / 1_000),
+  TEST_MILLIS * Math.ceil(SEQUENCES / 250),
 );
 
 test.each([
@@ -47,13 +47,9 @@ test.each([
   ["a queued manual run shares its date with another", 17_164],
   ["a skipped time of an earlier definition is within a deleted backfill", 17_614],
   ["a deleted rerun failed after the last success", 19_574],
-])(
-  "the answers are right when %s",
-  async (_, seed) => {
-    expect(await runSequence(seed)).toBeInstanceOf(Set);
-  },
-  CPU_BOUND_MILLIS,
-);
+])("the answers are right when %s", async (_, seed) => {
+  expect(await runSequence(seed)).toBeInstanceOf(Set);
+});
 
 /** A long run continues after a failure, so that it finds all of them. */
 async function runOrReport(seed: number, failed: number[]): Promise<Iterable<string>> {

@@ -6,7 +6,7 @@ import { overrideLimits } from "../../../engine/model/limits.ts";
 import { encodeState } from "../../../engine/state/snapshot/state-walk.ts";
 import { putNightly, scheduledJob } from "../../../engine/state/testing/test-schedule.ts";
 import { SimRandom } from "../../sim/world/sim-random.ts";
-import { CPU_BOUND_MILLIS } from "../../support/cpu-bound.ts";
+import { TEST_MILLIS } from "../../support/test-settings.ts";
 import { rerunByDate } from "./actions.ts";
 import { DAILY, DAY, HOUR, MINUTE, ZONES, type Zone } from "./definition.ts";
 import { hasCompleted, outcomeOf } from "./ledger.ts";
@@ -58,7 +58,7 @@ test(
     expect(end?.snapshotBytes).toBeLessThan(1.1 * (middle?.snapshotBytes ?? 0));
     expect(end?.heapBytes).toBeLessThan(1.2 * (middle?.heapBytes ?? 0));
   },
-  CPU_BOUND_MILLIS * (IS_YEAR ? 20 : 1),
+  TEST_MILLIS * (IS_YEAR ? 80 : 1),
 );
 
 /** Of each four schedules, one is monthly, and one needs the one before it. */

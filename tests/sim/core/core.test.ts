@@ -1,13 +1,9 @@
-import { describe, expect, setDefaultTimeout, test } from "bun:test";
-import { CPU_BOUND_MILLIS } from "../../support/cpu-bound.ts";
+import { describe, expect, test } from "bun:test";
 import { runInParallel } from "../batch.ts";
 import { shortfalls } from "../shortfalls.ts";
 
 /** CI runs thousands of seeds. */
 const SEEDS = 80;
-
-/** Virtual time is quick; a machine with other things to do is not. */
-setDefaultTimeout(CPU_BOUND_MILLIS);
 
 describe("the raft core alone", () => {
   test(`keeps every property in ${SEEDS} bad worlds that were bad enough`, async () => {

@@ -1,6 +1,5 @@
-import { describe, expect, setDefaultTimeout, test } from "bun:test";
+import { describe, expect, test } from "bun:test";
 import type { Index, PeerId, Term } from "../../../engine/model/ids.ts";
-import { CPU_BOUND_MILLIS } from "../../support/cpu-bound.ts";
 import { bootstrapSnapshot } from "../bootstrap.ts";
 import { createWorld } from "../layers.ts";
 import { runBatch, seedsFrom, total } from "../run.ts";
@@ -8,9 +7,6 @@ import { mustAgree } from "../world/disk-backing.ts";
 import { LogImage } from "../world/log-image.ts";
 
 const SEEDS = 3;
-
-/** Virtual time is quick; a real disk is not. */
-setDefaultTimeout(CPU_BOUND_MILLIS);
 
 describe("the core on the real log store", () => {
   test(`keeps its properties in ${SEEDS} bad worlds`, () => {

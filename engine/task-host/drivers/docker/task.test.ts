@@ -37,4 +37,4 @@ test("a daemon that keeps running retains no promise of a finished container", a
 
   expect(isCollected()).toBe(true);
   events.end();
-}, 60_000);
+});
