@@ -2,8 +2,12 @@ import { cpSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { BRIEF_RUN_SETTINGS } from "./brief-run.ts";
+import { parseWords, reject } from "./command-line.ts";
 
-/** The static checks: format, lint, types, dead code and generated code. */
+/**
+ * The static checks: format, lint, types, dead code and generated code. `--changed FILE…` instead
+ * formats and lints these files, and checks the types.
+ */
 
 const root = join(import.meta.dir, "..");
 const bin = (name: string) => join(root, "node_modules/.bin", name);
@@ -11,14 +15,24 @@ const bun = process.execPath;
 
 type Check = { readonly name: string; readonly run: () => string | Promise<string> };
 
-const checks: readonly Check[] = [
-  { name: "dead code", run: () => output([bun, "--bun", bin("knip"), "--no-progress"]) },
-  { name: "format and lint", run: () => output([bun, "--bun", bin("biome"), "check", "."]) },
+const { values, positionals } = parseWords({
+  options: { changed: { type: "boolean", default: false } },
+  allowPositionals: true,
+});
+if (!values.changed && positionals.length > 0) reject("only --changed takes files");
+
+const TYPES: readonly Check[] = [
   { name: "types", run: () => output([bun, "--bun", bin("tsc"), "--noEmit"]) },
   {
     name: "types of the dashboard",
     run: () => output([bun, "--bun", bin("tsc"), "-p", "engine/ui/web"]),
   },
+];
+
+const ALL: readonly Check[] = [
+  { name: "dead code", run: () => output([bun, "--bun", bin("knip"), "--no-progress"]) },
+  { name: "format and lint", run: () => output([bun, "--bun", bin("biome"), "check", "."]) },
+  ...TYPES,
   { name: "generated code is current", run: generatedIsCurrent },
   {
     name: "the gRPC API is compatible with the last release",
@@ -27,10 +41,12 @@ const checks: readonly Check[] = [
   { name: "the lock file names no host", run: lockNamesNoHost },
 ];
 
+const checks = values.changed ? [{ name: "format and lint", run: fixChanged }, ...TYPES] : ALL;
 let failed = 0;
 const waiting = [...checks];
 // Two at a time: some checks use only one core, and all at once would need too much memory.
 await Promise.all([checkOn(), checkOn()]);
+console.log(`${checks.length - failed} passed, ${failed} failed`);
 process.exit(failed === 0 ? 0 : 1);
 
 async function checkOn(): Promise<void> {
@@ -52,6 +68,13 @@ async function output(command: readonly string[]): Promise<string> {
   const [stdout, stderr] = await Promise.all([child.stdout.text(), child.stderr.text()]);
   const exitCode = await child.exited;
   return exitCode === 0 ? "" : `${stdout}${stderr}`.trim() || `exit ${exitCode}`;
+}
+
+function fixChanged(): string | Promise<string> {
+  // Without paths, Biome would rewrite the whole tree.
+  if (positionals.length === 0) return "";
+  const flags = ["--write", "--no-errors-on-unmatched"];
+  return output([bun, "--bun", bin("biome"), "check", ...flags, ...positionals]);
 }
 
 async function generatedIsCurrent(): Promise<string> {

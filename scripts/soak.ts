@@ -36,4 +36,5 @@ const run = { kind: "soak", seed, seconds, program } as const;
 const hasPassed = await launch(run, (text) => process.stdout.write(text));
 await lab.close();
 console.log(hasPassed ? "✓ usage levelled off" : "✗ the soak failed");
+console.log(hasPassed ? "1 passed, 0 failed" : "0 passed, 1 failed");
 process.exit(hasPassed ? 0 : 1);

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { value } from "../../engine/api/testing/live-cluster.ts";
-import { isLongRun } from "../../tests/support/long-run.ts";
+import { runsTier } from "../../tests/support/tier.ts";
 import { Repository } from "./testing/repository.ts";
 
 /** Edits a directory at random and applies it. A model of the files is the reference. */
@@ -23,7 +23,7 @@ type State = Record<string, { value: number; needs: string[]; project: string; s
 
 const KINDS = ["schedule", "schedule", "schedule", "template", "resource"];
 const ROUNDS = 10;
-const SEEDS = Array.from({ length: isLongRun ? 20 : 3 }, (_, at) => at + 1);
+const SEEDS = Array.from({ length: runsTier("release") ? 20 : 3 }, (_, at) => at + 1);
 
 let repository: Repository;
 let bystanders: State;
@@ -35,7 +35,7 @@ beforeAll(async () => {
   await json(["apply", "-f", repository.write("unnamed", all("unnamed"))]);
   await json(["apply", "-f", repository.write("ann", all("ann")), "--project", "main"], "ann");
   bystanders = await clusterState();
-}, 60_000);
+});
 
 afterAll(() => repository.stop());
 
@@ -71,7 +71,6 @@ test.each(SEEDS)(
       before = after;
     }
   },
-  120_000,
 );
 
 function expectValues({ kind, name, values }: Row, ...states: readonly State[]): void {

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { chmodSync, mkdirSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { isLongRun } from "../support/long-run.ts";
 import { isMissing } from "../support/requirements.ts";
+import { runsTier } from "../support/tier.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { until } from "./harness/until.ts";
@@ -264,7 +264,7 @@ test.skipIf(isMissing("sandbox"))(
   async () => {
     const shared = lab.path("shared");
     const write = (name: string, text: string) => writeFileSync(join(shared, name), text);
-    const driver = isLongRun ? "auto" : "process";
+    const driver = runsTier("release") ? "auto" : "process";
     const common = { driver, volumes: [`${shared}:/shared:ro`], resources: { cpu: 0.1 } };
     const jobs = {
       list: { ...common, run: "cp /shared/list .", result: "./list" },
@@ -341,10 +341,9 @@ test.skipIf(drivers.length === 0)(
     await cluster.nl(["rm", id, ...addr]);
     await until("the copies are gone with their job", () => copies().length === 0);
   },
-  120_000,
 );
 
-const environments = [...drivers.slice(0, isLongRun ? drivers.length : 1), "here"];
+const environments = [...drivers.slice(0, runsTier("release") ? drivers.length : 1), "here"];
 
 describe.each(environments)("a result from standard output, with %s", (driver) => {
   const location = driver === "here" ? { here: lab.path("shared") } : { driver };

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import type { Job } from "../../engine/client/client.ts";
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
-import { isLongRun } from "../support/long-run.ts";
+import { runsTier } from "../support/tier.ts";
 import { newJob } from "./harness/jobs.ts";
 import { Lab } from "./harness/lab.ts";
 import { listAll } from "./harness/list-all.ts";
@@ -14,7 +14,7 @@ import { Witness } from "./harness/witness.ts";
 /** The leader is repeatedly killed with -9 while clients submit and jobs run (S1, S3, S5, S9). */
 
 /** `KILLS=50 scripts/bun test ./tests/cluster/leader-kills.test.ts` takes some five minutes. */
-const KILLS = Number(process.env["KILLS"] ?? (isLongRun ? 12 : 4));
+const KILLS = Number(process.env["KILLS"] ?? (runsTier("release") ? 12 : 4));
 const CLIENTS = 16;
 /** A client submits this many jobs, waits for the last one, and repeats. */
 const ROW = 3;

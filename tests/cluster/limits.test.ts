@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { readFileSync, writeFileSync } from "node:fs";
 import { z } from "zod";
-import { isLongRun } from "../support/long-run.ts";
+import { runsTier } from "../support/tier.ts";
 import { Lab } from "./harness/lab.ts";
 import {
   type LimitDocument,
@@ -18,7 +18,7 @@ import { until } from "./harness/until.ts";
  * `NL_TEST_SEED` the seed of the first.
  */
 
-const COUNT = Number(process.env["NL_TEST_DOCUMENTS"] ?? (isLongRun ? 200 : 24));
+const COUNT = Number(process.env["NL_TEST_DOCUMENTS"] ?? (runsTier("release") ? 200 : 24));
 const FIRST_SEED = Number(process.env["NL_TEST_SEED"] ?? 1);
 
 /** CPU time of the agent's event loop from one response to the next, so that load does not count. */

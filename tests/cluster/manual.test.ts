@@ -4,8 +4,8 @@ import { dirname, join } from "node:path";
 import { run } from "../../cmd/jobs/run.ts";
 import { submit } from "../../cmd/jobs/submit.ts";
 import { map } from "../../cmd/map/map.ts";
-import { isLongRun } from "../support/long-run.ts";
 import { isMissing } from "../support/requirements.ts";
+import { runsTier } from "../support/tier.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { MANUAL, runPage, shellEnv, stepsOf } from "./harness/manual-page.ts";
@@ -40,7 +40,7 @@ describe.skipIf(isMissing("sandbox"))("the manual", () => {
   beforeAll(async () => {
     env = shellEnv(lab, cluster);
     // A container costs far more CPU time than a process sandbox.
-    await cluster.up("--driver", isLongRun ? "auto" : "process");
+    await cluster.up("--driver", runsTier("release") ? "auto" : "process");
   });
 
   for (const page of pages) {
@@ -48,7 +48,6 @@ describe.skipIf(isMissing("sandbox"))("the manual", () => {
     test.skipIf(usesCurl && isMissing("curl"))(
       `${page}: every command succeeds and prints what the page shows`,
       async () => void (await runPage(page, { lab, env })),
-      240_000,
     );
   }
 
@@ -76,5 +75,5 @@ describe.skipIf(isMissing("sandbox"))("the manual", () => {
 
     expect(examples.length).toBeGreaterThan(10);
     expect(failures.flat()).toEqual([]);
-  }, 120_000);
+  });
 });

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { isLongRun } from "../support/long-run.ts";
 import { isMissing, processDriver } from "../support/requirements.ts";
+import { runsTier } from "../support/tier.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { until } from "./harness/until.ts";
@@ -57,7 +57,7 @@ describe.skipIf(isMissing("docker"))("the pipeline of the manual", () => {
     await Bun.$`docker build -q -t ${IMAGE} ${directory}`.quiet();
     const up = ["up", "--nodes", "1", "--port-base", `${cluster.portBase}`];
     await cluster.nl(up, { env: { NL_NOTIFY_HOST: `127.0.0.1:${webhook.port}` } });
-  }, LIMIT_MILLIS);
+  });
 
   afterAll(async () => {
     await Bun.$`docker rmi --force ${IMAGE} ${IMAGE}-old`.quiet().nothrow();
@@ -67,50 +67,42 @@ describe.skipIf(isMissing("docker"))("the pipeline of the manual", () => {
     ["in the image", `image: ${IMAGE}`],
     [
       "in an upload",
-      `${isLongRun ? "image: alpine:latest" : `driver: ${processDriver()}`}, upload: .`,
+      `${runsTier("release") ? "image: alpine:latest" : `driver: ${processDriver()}`}, upload: .`,
     ],
-  ])(
-    "runs with its scripts %s",
-    async (_, defaults) => {
-      const file = EXAMPLE.replace("image: etl:3", defaults).replace(
-        "https://hooks.example.com",
-        `http://127.0.0.1:${webhook.port}`,
-      );
-      writeFileSync(join(directory, "etl.yaml"), file);
-      await nl("apply", "etl.yaml");
+  ])("runs with its scripts %s", async (_, defaults) => {
+    const file = EXAMPLE.replace("image: etl:3", defaults).replace(
+      "https://hooks.example.com",
+      `http://127.0.0.1:${webhook.port}`,
+    );
+    writeFileSync(join(directory, "etl.yaml"), file);
+    await nl("apply", "etl.yaml");
 
-      await nl("schedule", "run", "etl", "-p", "region=us");
-      await nl("flow", "wait", "etl");
-      const logs = await nl("logs", "--flow", "etl");
+    await nl("schedule", "run", "etl", "-p", "region=us");
+    await nl("flow", "wait", "etl");
+    const logs = await nl("logs", "--flow", "etl");
 
-      expect(logs.match(/loaded us-\d{4}-\d\d-\d\d-[ab]/g)).toHaveLength(2);
-      expect(logs).toMatch(/loaded us.*merged us.*cleaned completed/s);
-      expect(notifications).toEqual([]);
-    },
-    LIMIT_MILLIS,
-  );
+    expect(logs.match(/loaded us-\d{4}-\d\d-\d\d-[ab]/g)).toHaveLength(2);
+    expect(logs).toMatch(/loaded us.*merged us.*cleaned completed/s);
+    expect(notifications).toEqual([]);
+  });
 
-  test(
-    "reports that a rebuilt image and a changed upload preceded a failure",
-    async () => {
-      const notify = `http://127.0.0.1:${webhook.port}`;
-      const jobs = { check: { run: "sh merge.sh", image: IMAGE, upload: ".", notify } };
-      writeFileSync(lab.path("pipeline", "check.json"), JSON.stringify({ name: "checks", jobs }));
-      await nl("flow", "run", "--wait", "check.json");
-      writeFileSync(join(directory, "merge.sh"), "exit 1\n");
-      // The second tag lets `afterAll` remove the first image.
-      await Bun.$`docker tag ${IMAGE} ${IMAGE}-old`.quiet();
-      await Bun.$`docker build -q -t ${IMAGE} ${directory}`.quiet();
+  test("reports that a rebuilt image and a changed upload preceded a failure", async () => {
+    const notify = `http://127.0.0.1:${webhook.port}`;
+    const jobs = { check: { run: "sh merge.sh", image: IMAGE, upload: ".", notify } };
+    writeFileSync(lab.path("pipeline", "check.json"), JSON.stringify({ name: "checks", jobs }));
+    await nl("flow", "run", "--wait", "check.json");
+    writeFileSync(join(directory, "merge.sh"), "exit 1\n");
+    // The second tag lets `afterAll` remove the first image.
+    await Bun.$`docker tag ${IMAGE} ${IMAGE}-old`.quiet();
+    await Bun.$`docker build -q -t ${IMAGE} ${directory}`.quiet();
 
-      await nl("flow", "run", "check.json");
-      const message = await until("a message arrives", () => notifications[0] ?? null);
+    await nl("flow", "run", "check.json");
+    const message = await until("a message arrives", () => notifications[0] ?? null);
 
-      expect(message).toContain("changed since the last success: 1 uploaded file, image digest");
-      expect(message).not.toContain("merge.sh");
-      const changes = /of check \(.*\):\n- 1 uploaded file: merge.sh\n- image digest\n$/;
-      expect(await nl("flow", "show", "checks")).toMatch(changes);
-      expect(await nl("history", "checks")).toMatch(changes);
-    },
-    LIMIT_MILLIS,
-  );
+    expect(message).toContain("changed since the last success: 1 uploaded file, image digest");
+    expect(message).not.toContain("merge.sh");
+    const changes = /of check \(.*\):\n- 1 uploaded file: merge.sh\n- image digest\n$/;
+    expect(await nl("flow", "show", "checks")).toMatch(changes);
+    expect(await nl("history", "checks")).toMatch(changes);
+  });
 });

@@ -1,15 +1,13 @@
-import { afterAll, beforeAll, expect, setDefaultTimeout, test } from "bun:test";
+import { afterAll, beforeAll, expect, test } from "bun:test";
 import { appendFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { isLongRun } from "../support/long-run.ts";
-import { Lab, TEST_MILLIS } from "./harness/lab.ts";
+import { runsTier } from "../support/tier.ts";
+import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { isAlive } from "./harness/processes.ts";
 import { installBinary } from "./harness/program.ts";
 import { until } from "./harness/until.ts";
 
 /** A running cluster whose binary is replaced. Each test continues from the one before. */
-
-setDefaultTimeout(TEST_MILLIS);
 
 const lab = new Lab();
 const binary = lab.path("bin/nl");
@@ -19,7 +17,7 @@ beforeAll(async () => {
   await installBinary(binary);
   writeFileSync(lab.path("data.csv"), "a,b\n1,2\n");
   cluster = await LocalCluster.allocate(lab, "dev", [binary]);
-  expect(await cluster.up("--nodes", isLongRun ? "3" : "1")).toMatchObject({ code: 0 });
+  expect(await cluster.up("--nodes", runsTier("release") ? "3" : "1")).toMatchObject({ code: 0 });
 });
 afterAll(() => lab.close());
 

@@ -26,8 +26,8 @@ import {
   zeroedPage,
   zeroedSector,
 } from "../support/corruption.ts";
-import { isLongRun } from "../support/long-run.ts";
 import { type Draw, seeded } from "../support/seeded.ts";
+import { runsTier } from "../support/tier.ts";
 
 /**
  * Flips any single byte of any file of a stopped node. The log must open intact and equal, open as
@@ -36,12 +36,10 @@ import { type Draw, seeded } from "../support/seeded.ts";
  */
 
 const SEED = Number(process.env["NL_SEED"] ?? 20_261_128);
-const FLIPS = isLongRun ? 200 : 50;
-const OTHERS = isLongRun ? 25 : 8;
+const FLIPS = runsTier("release") ? 200 : 50;
+const OTHERS = runsTier("release") ? 25 : 8;
 /** A file system without a disk: nothing here depends on what an fsync does. */
 const MEMORY = "/dev/shm";
-/** The timeout of each test below. On an idle machine they take about two seconds. */
-const LIMIT_MILLIS = 30_000;
 
 /** The files of a node's directory at one moment, by name. */
 type Image = ReadonlyMap<string, Uint8Array>;
@@ -138,30 +136,22 @@ describe("a file of a stopped node", () => {
   ] as const;
 
   for (const { name, file, image } of locations) {
-    test(
-      `${name}: ${FLIPS} flipped bits never pass for a shorter or another log`,
-      () => {
-        const { outcomes, failures } = tally(repeated(FLIPS, () => corruptedBy(flipped)));
+    test(`${name}: ${FLIPS} flipped bits never pass for a shorter or another log`, () => {
+      const { outcomes, failures } = tally(repeated(FLIPS, () => corruptedBy(flipped)));
 
-        expect(failures).toEqual([]);
-        if (file.startsWith("log.sqlite")) expect(outcomes.damaged).toBeGreaterThan(FLIPS / 5);
-        if (file === SNAPSHOT_FILE) expect(outcomes.damaged).toBe(FLIPS);
-      },
-      LIMIT_MILLIS,
-    );
+      expect(failures).toEqual([]);
+      if (file.startsWith("log.sqlite")) expect(outcomes.damaged).toBeGreaterThan(FLIPS / 5);
+      if (file === SNAPSHOT_FILE) expect(outcomes.damaged).toBe(FLIPS);
+    });
 
-    test(
-      `${name}: cut off, zeroed or deleted is noticed as well`,
-      () => {
-        const corruptions = [cutOff, zeroedSector, zeroedPage].flatMap((corrupt) =>
-          repeated(OTHERS, () => corruptedBy(corrupt)),
-        );
-        const { failures } = tally([...corruptions, corruptedBy(() => deleted)]);
+    test(`${name}: cut off, zeroed or deleted is noticed as well`, () => {
+      const corruptions = [cutOff, zeroedSector, zeroedPage].flatMap((corrupt) =>
+        repeated(OTHERS, () => corruptedBy(corrupt)),
+      );
+      const { failures } = tally([...corruptions, corruptedBy(() => deleted)]);
 
-        expect(failures).toEqual([]);
-      },
-      LIMIT_MILLIS,
-    );
+      expect(failures).toEqual([]);
+    });
 
     const corruptedBy = (corrupt: (bytes: Uint8Array, draw: Draw) => Corruption): Case => {
       const bytes = image().get(file);
@@ -173,28 +163,20 @@ describe("a file of a stopped node", () => {
 });
 
 describe("a bit that SQLite reads only when it writes", () => {
-  test(
-    `in the free page list: after ${FLIPS} flips the log is intact and writable`,
-    () => {
-      const { outcomes, failures } = tally(flippedIn(freeListOf), outcomeAfterWrites);
+  test(`in the free page list: after ${FLIPS} flips the log is intact and writable`, () => {
+    const { outcomes, failures } = tally(flippedIn(freeListOf), outcomeAfterWrites);
 
-      expect(failures).toEqual([]);
-      expect(outcomes.whole).toBe(FLIPS);
-    },
-    LIMIT_MILLIS,
-  );
+    expect(failures).toEqual([]);
+    expect(outcomes.whole).toBe(FLIPS);
+  });
 
-  test(
-    `in the file header: after ${FLIPS} flips the log works or is rejected immediately`,
-    () => {
-      const header = () => ({ from: 0, to: 100 });
-      const { outcomes, failures } = tally(flippedIn(header), outcomeAfterWrites);
+  test(`in the file header: after ${FLIPS} flips the log works or is rejected immediately`, () => {
+    const header = () => ({ from: 0, to: 100 });
+    const { outcomes, failures } = tally(flippedIn(header), outcomeAfterWrites);
 
-      expect(failures).toEqual([]);
-      expect(outcomes.whole).toBeGreaterThan(FLIPS / 2);
-    },
-    LIMIT_MILLIS,
-  );
+    expect(failures).toEqual([]);
+    expect(outcomes.whole).toBeGreaterThan(FLIPS / 2);
+  });
 
   type Range = { readonly from: number; readonly to: number };
 

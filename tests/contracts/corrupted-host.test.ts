@@ -6,8 +6,8 @@ import type { OutputChunk } from "../../engine/platform/output-reader.ts";
 import type { TaskRequest } from "../../engine/platform/task-host.ts";
 import type { TaskHostClient } from "../../engine/task-host/client/task-host-client.ts";
 import { flipped } from "../support/corruption.ts";
-import { isLongRun } from "../support/long-run.ts";
 import { type Draw, seeded } from "../support/seeded.ts";
+import { runsTier } from "../support/tier.ts";
 import { Agent, taskRequest } from "./task-host.ts";
 import { HostLab } from "./task-host-lab.ts";
 
@@ -19,9 +19,8 @@ import { HostLab } from "./task-host-lab.ts";
 
 const SEED = Number(process.env["NL_SEED"] ?? 20_261_128);
 /** Flips in the journal, which decides what starts again. Each one costs a host start. */
-const FLIPS = isLongRun ? 10 : 5;
-const OTHER_FLIPS = isLongRun ? 3 : 1;
-const FILE_MILLIS = 300_000;
+const FLIPS = runsTier("release") ? 10 : 5;
+const OTHER_FLIPS = runsTier("release") ? 3 : 1;
 const EXIT_DAMAGED = 74;
 const JOURNAL = "tasks.journal";
 
@@ -71,24 +70,20 @@ const filesUnder = (directory: string): readonly string[] =>
     .filter((name) => readFileSync(join(directory, name)).length > 0);
 
 describe("flipped bits in each file of a task host", () => {
-  test(
-    "are survived, or rejected with a message",
-    async () => {
-      const outcomes = new Map<string, string>();
-      for (const file of filesUnder(image)) {
-        const counts = await flipOften(file, file === JOURNAL ? FLIPS : OTHER_FLIPS);
-        outcomes.set(file, JSON.stringify(counts));
-        if (file !== JOURNAL) expect([file, counts.rejects]).toEqual([file, 0]);
-      }
+  test("are survived, or rejected with a message", async () => {
+    const outcomes = new Map<string, string>();
+    for (const file of filesUnder(image)) {
+      const counts = await flipOften(file, file === JOURNAL ? FLIPS : OTHER_FLIPS);
+      outcomes.set(file, JSON.stringify(counts));
+      if (file !== JOURNAL) expect([file, counts.rejects]).toEqual([file, 0]);
+    }
 
-      if (process.env["NL_TALLY"] === "1") console.log(outcomes);
-      const names = [...outcomes.keys()].map((name) => name.split("/").at(-1));
-      for (const name of [JOURNAL, "lease.json", "task-host.pid", "stdout.head", "stderr.head"]) {
-        expect(names).toContain(name);
-      }
-    },
-    FILE_MILLIS,
-  );
+    if (process.env["NL_TALLY"] === "1") console.log(outcomes);
+    const names = [...outcomes.keys()].map((name) => name.split("/").at(-1));
+    for (const name of [JOURNAL, "lease.json", "task-host.pid", "stdout.head", "stderr.head"]) {
+      expect(names).toContain(name);
+    }
+  });
 });
 
 async function flipOften(file: string, flips: number) {

@@ -1,4 +1,4 @@
-import { afterEach, expect, setDefaultTimeout, test } from "bun:test";
+import { afterEach, expect, test } from "bun:test";
 import { dirname } from "node:path";
 import type { DriverChoice, JobSpec } from "../../engine/model/job-spec.ts";
 import { hostDirectory } from "../../engine/model/node/host-directories.ts";
@@ -6,17 +6,14 @@ import { NO_PERMISSIONS } from "../../engine/model/permissions.ts";
 import type { TaskRequest } from "../../engine/platform/task-host.ts";
 import { TaskHosts } from "../../engine/task-host/client/task-hosts.ts";
 import { sendSignal } from "../../engine/task-host/drivers/process/process-table.ts";
-import { isLongRun } from "../support/long-run.ts";
 import { isMissing } from "../support/requirements.ts";
+import { runsTier } from "../support/tier.ts";
 import { commandLines } from "./process-list.ts";
 import { Agent, taskRequest } from "./task-host.ts";
 import { HostLab } from "./task-host-lab.ts";
 
-// These tests start real processes and containers, which is slow on a busy machine.
-setDefaultTimeout(60_000);
-
 const DRIVERS: DriverChoice[] =
-  isLongRun && !isMissing("docker") ? ["process", "docker"] : ["process"];
+  runsTier("release") && !isMissing("docker") ? ["process", "docker"] : ["process"];
 
 let lab: HostLab;
 let agent: Agent;

@@ -3,8 +3,8 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { Lab } from "../cluster/harness/lab.ts";
 import { LocalCluster } from "../cluster/harness/local-cluster.ts";
-import { isLongRun } from "../support/long-run.ts";
 import { isMissing } from "../support/requirements.ts";
+import { runsTier } from "../support/tier.ts";
 import { runProgram } from "./run-program.ts";
 
 /** Command lines for GNU parallel and `nl map` that must print the same and leave the same files. */
@@ -138,11 +138,14 @@ describe.skipIf(isMissing("parallel"))("nl map", async () => {
     expect(await cluster.up("--nodes", "1", "--driver", "process")).toMatchObject({ code: 0 });
   });
 
-  test.each([...ALWAYS, ...(isLongRun ? LONG : [])])("does the same as %s", async (peer, nl) => {
-    const [expected, actual] = await Promise.all([outcome(peer), outcome(nl)]);
+  test.each([...ALWAYS, ...(runsTier("release") ? LONG : [])])(
+    "does the same as %s",
+    async (peer, nl) => {
+      const [expected, actual] = await Promise.all([outcome(peer), outcome(nl)]);
 
-    expect(actual).toEqual(expected);
-  });
+      expect(actual).toEqual(expected);
+    },
+  );
 
   test("with --line-buffer prints a line before its run has finished", async () => {
     const waiting = "echo {} waits; printf 'to '; until [ -e seen ]; do sleep 0.05; done; echo end";

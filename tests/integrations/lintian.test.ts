@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { $ } from "bun";
 import { Lab } from "../cluster/harness/lab.ts";
 import { installBinary } from "../cluster/harness/program.ts";
-import { isLongRun } from "../support/long-run.ts";
 import { isMissing, toolPath } from "../support/requirements.ts";
+import { runsTier } from "../support/tier.ts";
 
 const lab = new Lab();
 afterAll(() => lab.close());
@@ -14,7 +14,7 @@ test.skipIf(isMissing("lintian"))(
   async () => {
     const [binary, file] = [lab.path("nl"), lab.path("nl.deb")];
     // lintian needs much longer for the real program than for a small one.
-    if (isLongRun) await installBinary(binary);
+    if (runsTier("release")) await installBinary(binary);
     else await Bun.write(binary, Bun.file("/bin/true"));
     await $`${join(import.meta.dir, "../../scripts/debian/build")} ${binary} amd64 ${file}`.quiet();
 
@@ -25,5 +25,4 @@ test.skipIf(isMissing("lintian"))(
     expect([exitCode, stdout.toString().match(/^E: .*/gm)]).toEqual([0, null]);
     expect(await $`dpkg-deb --contents ${file}`.text()).toContain("/usr/share/man/man7/nl.7.gz");
   },
-  300_000,
 );

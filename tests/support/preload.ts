@@ -11,7 +11,7 @@ const words = process.platform === "linux" ? testArguments(process.pid) : null;
 
 Object.assign(process.env, TEST_ENVIRONMENT);
 if (!words?.some((word) => word.startsWith("--timeout"))) raiseTimeouts();
-if (words?.every((word) => word.startsWith("-"))) await skipOptionalSuites();
+if (words?.every((word) => word.startsWith("-"))) await skipOtherTiers();
 
 /** Bun leaves the arguments of `bun test` out of `process.argv`. */
 function testArguments(pid: number): readonly string[] {
@@ -31,17 +31,18 @@ function raiseTimeouts(): void {
 }
 
 /** `pathIgnorePatterns` would also hide a file that the command names. */
-async function skipOptionalSuites(): Promise<void> {
-  const { SUITES } = await import("../../scripts/test-suites.ts");
+async function skipOtherTiers(): Promise<void> {
+  const { tierOf } = await import("../../scripts/testing/tiers.ts");
   const load = ({ path }: Bun.OnLoadArgs): Bun.OnLoadResult => {
-    const suite = SUITES.find(({ paths }) => paths.includes(relative(root, path)));
-    const contents = suite?.isOptional
-      ? `import { test } from "bun:test"; test.skipIf(true)("runs in scripts/test ${suite.name}", () => {});`
-      : readFileSync(path, "utf8");
+    const tier = tierOf(relative(root, path));
+    const contents =
+      tier === "ci" || tier === "release"
+        ? `import { test } from "bun:test"; test.skipIf(true)("runs in scripts/test ${tier}", () => {});`
+        : readFileSync(path, "utf8");
     return { contents, loader: path.endsWith("x") ? "tsx" : "ts" };
   };
   Bun.plugin({
-    name: "optional suites",
+    name: "other tiers",
     setup: (build) => void build.onLoad({ filter: TEST_FILE }, load),
   });
 }

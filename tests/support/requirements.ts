@@ -97,11 +97,11 @@ export const ENVIRONMENTS = {
 let missingNames = process.env["NL_TEST_MISSING"]?.split(",");
 
 /**
- * `scripts/test` lists the missing requirements in NL_TEST_MISSING (in CI any is a failure).
+ * `scripts/test` lists the missing requirements in NL_TEST_MISSING (above the default tier, any is a failure).
  * Without that variable, the first call probes the machine.
  */
 export function isMissing(...needed: readonly Requirement[]): boolean {
-  missingNames ??= reportMissing();
+  missingNames ??= Object.keys(findMissing());
   return needed.some((one) =>
     one === "sandbox"
       ? isMissing("bubblewrap") && isMissing("unshare")
@@ -113,15 +113,11 @@ export function isMissing(...needed: readonly Requirement[]): boolean {
 export const processDriver = (): "process" | "plain" =>
   isMissing("sandbox") ? "plain" : "process";
 
-/** Probes the machine, prints each missing requirement with its reason, and returns their names. */
-export function reportMissing(): string[] {
+/** Probes the machine in a process of its own, because the probe loads every driver. */
+export function findMissing(): MissingRequirements {
   const probe = Bun.spawnSync([process.execPath, join(import.meta.dir, "find-missing.ts")]);
   if (!probe.success) throw new Error(`cannot probe this machine: ${probe.stderr}`);
-  const missing: MissingRequirements = JSON.parse(probe.stdout.toString());
-  for (const [name, why] of Object.entries(missing)) {
-    console.log(`! skipping the tests that need ${name}: ${why}`);
-  }
-  return Object.keys(missing);
+  return JSON.parse(probe.stdout.toString());
 }
 
 /** The program to run. The name of a missing one is returned as it is, so that running it fails. */

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { AccessService } from "../../../proto/gen/nl/v1/access.ts";
-import { isLongRun } from "../../../tests/support/long-run.ts";
 import { type Draw, seeded } from "../../../tests/support/seeded.ts";
+import { runsTier } from "../../../tests/support/tier.ts";
 import { atMost, ROLES, type Role } from "../../security/identity.ts";
 import { credentialOf } from "../../security/presented-credential.ts";
 import {
@@ -197,7 +197,7 @@ test("random grants, renewals, revocations, removals and restores agree with a m
     Array.from({ length: weight }, () => ({ name, act })),
   );
   const seen = new Set<string>();
-  for (let seed = 1; seed <= (isLongRun ? 120 : 12); seed++) {
+  for (let seed = 1; seed <= (runsTier("release") ? 120 : 12); seed++) {
     const world = new World(seed);
     for (let step = 0; step < STEPS; step++) {
       const { name, act } = world.pick(weighted);
@@ -216,4 +216,4 @@ test("random grants, renewals, revocations, removals and restores agree with a m
   }
   // Certificates and tokens, each as a submitter, as a viewer and without access.
   expect(seen.size).toBe(6);
-}, 120_000);
+});

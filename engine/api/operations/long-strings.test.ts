@@ -5,8 +5,7 @@ import { join } from "node:path";
 import { ReadArtifactsRequest, ReadOutputRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { WatchRequest } from "../../../proto/gen/nl/v1/watch.ts";
 import { isSuperlinear } from "../../../tests/support/cost-growth.ts";
-import { CPU_BOUND_MILLIS } from "../../../tests/support/cpu-bound.ts";
-import { isLongRun } from "../../../tests/support/long-run.ts";
+import { runsTier } from "../../../tests/support/tier.ts";
 import { ok } from "../../lib/result.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
@@ -35,11 +34,11 @@ import { DECLARED_POLICIES, METHODS, ROUTES } from "./registry.ts";
 
 /** Fits into the smallest REST body. */
 const LENGTH = 14_400;
-const UNITS = [" ", "1", ...(isLongRun ? ["/", ",", "-"] : [])];
+const UNITS = [" ", "1", ...(runsTier("release") ? ["/", ",", "-"] : [])];
 
 /** Many requests embed the fields of a job, and all read them with the same code. */
 const EMBEDDED = /^\..*\.spec\.|\.(?:jobs\.a|finally\.a|defaults)\./;
-const EMBEDDED_UNITS = isLongRun ? [" ", "1", "/"] : [];
+const EMBEDDED_UNITS = runsTier("release") ? [" ", "1", "/"] : [];
 
 /** The last character makes a pattern fail after it has matched the run. */
 const textOf = (unit: string, length: number): string => `1${unit.repeat(length / unit.length)}x`;
@@ -155,7 +154,6 @@ test.each(operations)(
 
     expect(await superlinearFields(fields, (request) => server.call(name, request))).toEqual([]);
   },
-  CPU_BOUND_MILLIS,
 );
 
 test.each(routes)(
@@ -165,7 +163,6 @@ test.each(routes)(
 
     expect(await superlinearFields(fields, (parts) => server.fetch(route, parts))).toEqual([]);
   },
-  CPU_BOUND_MILLIS,
 );
 
 test("no unary operation reads a string that exceeds its limit", async () => {

@@ -2,14 +2,14 @@ import { expect, test } from "bun:test";
 import { join } from "node:path";
 import { dispatch } from "../../../cmd/cli/dispatch.ts";
 import { tree } from "../../../cmd/tree.ts";
-import { isLongRun } from "../../support/long-run.ts";
+import { runsTier } from "../../support/tier.ts";
 import { treeOf } from "./declaration.ts";
 import { type Reading, type Recording, readingOf } from "./reading.ts";
 
 const compressed = await Bun.file(join(import.meta.dir, "1.1.0.json.gz")).bytes();
 const recording: Recording = JSON.parse(new TextDecoder().decode(Bun.gunzipSync(compressed)));
 /** The lines that cover every flag come first. */
-const lines = isLongRun ? recording.lines : recording.lines.slice(0, 2000);
+const lines = runsTier("release") ? recording.lines : recording.lines.slice(0, 2000);
 
 /** A line with conflicting values can have a second mistake, and either may be reported. */
 const isConflict = (reading: Reading): boolean =>

@@ -1,0 +1,169 @@
+import { existsSync } from "node:fs";
+import { CURRENT_TIER, TIERS, type Tier } from "../../tests/support/tier.ts";
+import { filesOfTier, testFiles } from "./tiers.ts";
+
+/** A unit of work with one result. The release tier continues at the first that has not passed. */
+export type Part = {
+  readonly name: string;
+  readonly tier: Tier;
+  readonly summary: string;
+  /** Programs without which it does not start, each with its Debian package. */
+  readonly programs?: Readonly<Record<string, string>>;
+} & (
+  | { readonly kind: "files"; readonly paths: () => readonly string[]; readonly isSerial: boolean }
+  /** Its last line is `N passed, N failed`. */
+  | { readonly kind: "script"; readonly words: readonly string[]; readonly skipReason?: string }
+);
+
+/** A part is stopped after this time. */
+export const PART_MINUTES_MAX = 60;
+
+/** etcd's scenario data is not part of this repository (CONTRIBUTING.md). */
+const ETCD_SCENARIOS = process.env["NL_ETCD_SCENARIOS"] ?? "";
+
+const VM_PROGRAMS = {
+  "qemu-system-x86_64": "qemu-system-x86",
+  "qemu-system-aarch64": "qemu-system-arm",
+  cpio: "cpio",
+  gcc: "gcc",
+  mmdebstrap: "mmdebstrap",
+  debootstrap: "debootstrap",
+  "mkfs.ext4": "e2fsprogs",
+  ssh: "openssh-client",
+};
+
+/** The files that need the whole machine, and therefore have parts of their own. */
+const SERIAL = /^tests\/(faults\/seeds\.|systems\/|vm\/)/;
+const INTEGRATION = /^tests\/integrations\//;
+const CLUSTER = /^tests\/cluster\//;
+
+export const PARTS: readonly Part[] = [
+  {
+    name: "default",
+    tier: "default",
+    summary: "The tests of the default tier",
+    ...files("default"),
+  },
+
+  { name: "checks", tier: "ci", summary: "Format, lint, types and API", ...script("check.ts") },
+  {
+    name: "launcher",
+    tier: "ci",
+    summary: "The launcher's builds match its source",
+    ...script("build-launcher.ts --check"),
+  },
+  {
+    name: "etcd",
+    tier: "ci",
+    summary: "etcd's Raft scenarios",
+    kind: "script",
+    words: ["scripts/scenarios.ts", ETCD_SCENARIOS],
+    ...(!existsSync(ETCD_SCENARIOS) && { skipReason: "NL_ETCD_SCENARIOS names no file" }),
+  },
+  { name: "extended", tier: "ci", summary: "The tests of the CI tier", ...files("ci") },
+  {
+    name: "faults",
+    tier: "ci",
+    summary: "Random faults during an upgrade from the newest release",
+    ...serial("tests/faults/seeds.test.ts"),
+  },
+
+  {
+    name: "long",
+    tier: "release",
+    summary: "Long forms of unit tests, models and contracts",
+    ...files("release", (path) => !CLUSTER.test(path) && !INTEGRATION.test(path)),
+  },
+  {
+    name: "long-cluster",
+    tier: "release",
+    summary: "Rare operations on real nodes, and all earlier releases",
+    ...files("release", (path) => CLUSTER.test(path)),
+  },
+  {
+    name: "integrations",
+    tier: "release",
+    summary: "The remaining real programs",
+    ...files("release", (path) => INTEGRATION.test(path)),
+  },
+  {
+    name: "simulator",
+    tier: "release",
+    summary: "Simulator seeds that the tests do not use",
+    ...script("sim.ts --layer all --seeds 3000 --from 10000 --shrink"),
+  },
+  {
+    name: "simulator-sqlite",
+    tier: "release",
+    summary: "The same on the real log store",
+    ...script("sim.ts --layer sqlite --seeds 40 --from 10000 --shrink"),
+  },
+  {
+    name: "mutants",
+    tier: "release",
+    summary: "Every deliberate bug is detected",
+    ...script("mutants.ts --starts 1 --seeds 5000 --known"),
+  },
+  {
+    name: "fault-seeds",
+    tier: "release",
+    summary: "More seeds of random faults, with and without an upgrade",
+    ...script("faults.ts --seed 2 --count 4"),
+  },
+  {
+    name: "systems",
+    tier: "release",
+    summary: "Other Linux systems",
+    programs: { mmdebstrap: "mmdebstrap", docker: "docker.io" },
+    ...serial("tests/systems/systems.test.ts"),
+  },
+  ...testFiles()
+    .filter((path) => path.startsWith("tests/vm/"))
+    .map(
+      (path): Part => ({
+        name: path.replace(/^tests\/vm\/(.*)\.test\.ts$/, "vm-$1"),
+        tier: "release",
+        summary: "In a virtual machine",
+        programs: VM_PROGRAMS,
+        ...serial(path),
+      }),
+    ),
+  {
+    name: "soak",
+    tier: "release",
+    summary: "Usage levels off during 50 minutes of jobs",
+    ...script("soak.ts --minutes 50"),
+  },
+  {
+    name: "soak-small",
+    tier: "release",
+    summary: "The same for 8 minutes, with small tables",
+    ...script("soak.ts --minutes 8 --small-limits"),
+  },
+];
+
+/** The parts of a tier, after those of the tiers that it includes. */
+export const partsOf = (tier: Tier): readonly Part[] =>
+  PARTS.filter((part) => TIERS.indexOf(part.tier) <= TIERS.indexOf(tier));
+
+export const isSerialFile = (path: string): boolean => SERIAL.test(path);
+
+/** A part of chosen files, in the form that NL_TEST_TIER names. */
+export function filesPart(name: string, paths: readonly string[]): Part {
+  const isSerial = paths.some(isSerialFile);
+  return { name, tier: CURRENT_TIER, summary: name, kind: "files", paths: () => paths, isSerial };
+}
+
+function files(tier: Tier, includes: (path: string) => boolean = () => true) {
+  const paths = (): readonly string[] =>
+    filesOfTier(tier).filter((path) => !isSerialFile(path) && includes(path));
+  return { kind: "files", paths, isSerial: false } as const;
+}
+
+function serial(path: string) {
+  return { kind: "files", paths: (): readonly string[] => [path], isSerial: true } as const;
+}
+
+function script(command: string) {
+  return { kind: "script", words: `scripts/${command}`.split(" ") } as const;
+}
