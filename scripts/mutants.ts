@@ -41,7 +41,7 @@ const starts = Array.from(
   (_, i) => i * STARTS_APART,
 );
 const seeds = parseCount("seeds", values.seeds);
-const env = { ...process.env, ...BRIEF_RUN_SETTINGS };
+const env = { ...process.env, ...BRIEF_RUN_SETTINGS, NL_TEST_TIER: "ci" };
 const outcomes: Outcome[] = [];
 const queue = [...wanted];
 console.log("id   median  seeds to kill      what, and what noticed it");

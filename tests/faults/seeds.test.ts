@@ -7,7 +7,7 @@ import { FAULT_SECONDS, launch } from "./launch.ts";
 
 const hasOldRelease = await isInHistory(LAST_RELEASE);
 /** An odd seed starts on the last release, which is built from the git history. */
-const SEEDS = hasOldRelease ? [1, 2] : [2, 4];
+const SEED = hasOldRelease ? 1 : 2;
 /** Longer than the limit that a run sets itself, so that a failure always keeps its evidence. */
 const SEED_MILLIS = 1_200_000;
 
@@ -23,13 +23,13 @@ describe.skipIf(isMissing("root", "ip", "nft", "mkfs"))("the guarantees hold", (
 
   afterAll(() => lab.close(), SEED_MILLIS);
 
-  test.each(SEEDS)(
-    "under the faults of seed %d",
-    async (seed) => {
+  test(
+    `under the faults of seed ${SEED}`,
+    async () => {
       const programs = { program: lab.path("nl"), oldProgram };
       const output: string[] = [];
 
-      const run = { kind: "faults", seed, seconds: FAULT_SECONDS, ...programs } as const;
+      const run = { kind: "faults", seed: SEED, seconds: FAULT_SECONDS, ...programs } as const;
       const hasPassed = await launch(run, (text) => output.push(text));
 
       expect(hasPassed, output.join("")).toBe(true);

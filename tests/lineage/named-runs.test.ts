@@ -7,6 +7,7 @@ import { InputsCluster, shards } from "../../engine/scheduler/inputs/testing/inp
 import { elementId } from "../../engine/state/arrays/element-id.ts";
 import { dependenciesOfRerun } from "../../engine/state/lineage/dependency-runs.ts";
 import { job } from "../../engine/state/testing/test-cluster.ts";
+import { runsTier } from "../support/tier.ts";
 
 /**
  * A step of a flow names one run of each dependency, but `--after` can name any runs of one job.
@@ -32,7 +33,7 @@ const FULL_RUNS: readonly Run[] = [
   { 0: 1, 1: 1, 2: 0 },
 ];
 const RERUNS: readonly Run[] = [...FULL_RUNS, { 0: 0 }, { 0: 1 }, { 1: 0 }, { 0: 0, 1: 1 }];
-const RUNS_MAX = Number(process.env["NL_NAMED_RUNS"] ?? 3);
+const RUNS_MAX = Number(process.env["NL_NAMED_RUNS"] ?? (runsTier("ci") ? 3 : 2));
 
 const indexesIn = (run: Run): number[] => Object.keys(run).map(Number);
 

@@ -38,7 +38,7 @@ export async function runInParallel(
       failed += batch.failures.length;
       onProgress(done, failed);
     }
-    worker.stop();
+    await worker.stop();
   };
   await Promise.all(Array.from({ length: processes }, work));
   return joined(batches.slice(0, chunks.length), batches[chunks.length]);
@@ -102,7 +102,8 @@ class BatchWorker {
     return this.#pending.promise;
   }
 
-  stop(): void {
+  async stop(): Promise<void> {
     this.#process.disconnect();
+    await this.#process.exited;
   }
 }

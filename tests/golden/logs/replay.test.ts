@@ -7,6 +7,7 @@ import { COMMANDS } from "../../../engine/state/command-table.ts";
 import type { ClusterState } from "../../../engine/state/create-state.ts";
 import { decodeState } from "../../../engine/state/snapshot/state-loader.ts";
 import { encodeState } from "../../../engine/state/snapshot/state-walk.ts";
+import { runsTier } from "../../support/tier.ts";
 import { LogCoverage } from "./coverage.ts";
 import { describeOutcomes, readGoldenLog } from "./golden-log.ts";
 
@@ -19,7 +20,7 @@ function load(snapshot: string): ClusterState {
   return loaded.value;
 }
 
-describe.each([
+const LOGS = [
   { level: 2, commandCount: 24 },
   { level: 3, commandCount: 37 },
   { level: 4, commandCount: 37 },
@@ -28,7 +29,12 @@ describe.each([
   { level: 7, commandCount: 61 },
   { level: 8, commandCount: 65 },
   { level: 9, commandCount: 72 },
-])("the golden log of feature level $level", ({ level, commandCount }) => {
+];
+
+/** Hashing the state after every entry takes over a second for each log. */
+const replayed = runsTier("ci") ? LOGS : LOGS.slice(-1);
+
+describe.each(replayed)("the golden log of feature level $level", ({ level, commandCount }) => {
   test("replays every command and record kind to the same outcomes, hashes and snapshot", async () => {
     const log = await readGoldenLog(level);
     const state = load(log.before);

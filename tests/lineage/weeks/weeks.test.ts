@@ -1,12 +1,14 @@
 import { expect, test } from "bun:test";
 import { DISK_ROWS, LIMITS } from "../../../engine/model/limits.ts";
 import { TEST_MILLIS } from "../../support/test-settings.ts";
+import { runsTier } from "../../support/tier.ts";
 import { OTHER_TABLES } from "../other-tables.ts";
 import { runSequence } from "./sequence.ts";
 
-const USUAL_SEQUENCES = 120;
+/** So many sequences fill every table. */
+const FILLING_SEQUENCES = 120;
 const FIRST_SEED = Number(process.env["NL_LINEAGE_FROM"] ?? 1);
-const SEQUENCES = Number(process.env["NL_LINEAGE_SEQUENCES"] ?? USUAL_SEQUENCES);
+const SEQUENCES = Number(process.env["NL_LINEAGE_SEQUENCES"] ?? (runsTier("ci") ? FILLING_SEQUENCES : 20));
 
 test(
   "time, unrelated work and edits never change what happened, and every table is filled",
@@ -26,8 +28,7 @@ test(
     }
 
     expect(failed).toEqual([]);
-    // A sequence that is replayed alone need not fill them.
-    if (SEQUENCES >= USUAL_SEQUENCES) expect([...neverFull]).toEqual([]);
+    if (SEQUENCES >= FILLING_SEQUENCES) expect([...neverFull]).toEqual([]);
   },
   TEST_MILLIS * Math.ceil(SEQUENCES / 250),
 );
@@ -56,7 +57,7 @@ async function runOrReport(seed: number, failed: number[]): Promise<Iterable<str
   try {
     return await runSequence(seed);
   } catch (error) {
-    if (SEQUENCES <= USUAL_SEQUENCES) throw error;
+    if (SEQUENCES <= FILLING_SEQUENCES) throw error;
     console.error(String(error));
     failed.push(seed);
     return [];

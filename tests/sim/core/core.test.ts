@@ -1,9 +1,9 @@
 import { describe, expect, test } from "bun:test";
+import { runsTier } from "../../support/tier.ts";
 import { runInParallel } from "../batch.ts";
 import { shortfalls } from "../shortfalls.ts";
 
-/** CI runs thousands of seeds. */
-const SEEDS = 80;
+const SEEDS = runsTier("ci") ? 600 : 80;
 
 describe("the raft core alone", () => {
   test(`keeps every property in ${SEEDS} bad worlds that were bad enough`, async () => {
