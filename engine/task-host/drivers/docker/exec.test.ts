@@ -24,3 +24,26 @@ test("repeated errors on a terminal connection do not crash the host", async () 
 
   expect(await opened.value.exited).toBe(137);
 });
+
+test("kills a command that the daemon had not yet started", async () => {
+  await using command = Bun.spawn(["sleep", "1000"]);
+  const states = [
+    { Running: false, ExitCode: null, Pid: 0 },
+    { Running: true, ExitCode: null, Pid: 0 },
+    { Running: true, ExitCode: null, Pid: command.pid },
+  ];
+  const exec = {
+    start: async () => new PassThrough(),
+    inspect: async () => states.shift() ?? { Running: false, ExitCode: 137 },
+  };
+  // The path of every cgroup contains this id.
+  const container = { id: "/", exec: async () => exec } as unknown as Dockerode.Container;
+  const launch = { command: ["sleep"], terminal: null, onOutput: () => undefined };
+  const opened = await openInContainer(container, { ...launch, stdin: new ReadableStream() });
+  if (!opened.ok) throw new Error(opened.error);
+
+  await opened.value.kill();
+
+  command.kill("SIGTERM");
+  expect(await command.exited).toBe(137);
+});

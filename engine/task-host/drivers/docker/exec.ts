@@ -6,8 +6,10 @@ import type { ExecLaunch, RunningExec, TerminalSize } from "../task-driver.ts";
 import { errorText } from "./failure.ts";
 import { readStream } from "./stream.ts";
 
-/** The daemon learns an exec's pid shortly after its start, and its exit code after its output. */
+/** The daemon learns an exec's exit code shortly after the end of its output. */
 const ROUNDS_MAX = 100;
+/** It accepts an exec before it starts it, which takes seconds on a busy machine. */
+const START_ROUNDS_MAX = 1_500;
 const PAUSE_MILLIS = 20;
 
 /** Runs a command in a container. Docker applies the container's user, limits and filter. */
@@ -78,7 +80,7 @@ async function execExitCode(exec: Dockerode.Exec): Promise<number> {
 }
 
 /** The exit code of an exec that was killed with its container. */
-const REMOVED = { Running: false, ExitCode: 137 };
+const REMOVED = { Running: false, ExitCode: 137, Pid: 0 };
 
 /** Docker has no call to kill an exec. With a remote daemon, closing the input has to suffice. */
 async function end(
@@ -91,11 +93,12 @@ async function end(
   stream.end();
 }
 
-/** Returns 0 if the exec has exited. One that is starting has no pid for a moment. */
+/** Returns 0 if the exec has exited. One that is starting has neither a pid nor an exit code. */
 async function pidOf(exec: Dockerode.Exec): Promise<number> {
-  for (let round = 0; round < ROUNDS_MAX; round++) {
-    const { Running: runs, Pid: pid } = await exec.inspect().catch(() => ({ ...REMOVED, Pid: 0 }));
-    if (!runs || pid > 0) return runs ? pid : 0;
+  for (let round = 0; round < START_ROUNDS_MAX; round++) {
+    const { ExitCode: code, Running: runs, Pid: pid } = await exec.inspect().catch(() => REMOVED);
+    if (runs && pid > 0) return pid;
+    if (!runs && code !== null) return 0;
     await Bun.sleep(PAUSE_MILLIS);
   }
   return 0;
