@@ -1,18 +1,26 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { ENVIRONMENTS, findTool, TOOLS, type Tool } from "../tests/support/requirements.ts";
+import { PARTS } from "./testing/parts.ts";
 
-/** Installs the outside programs that tests run. `scripts/test` reports what is still missing. */
+/**
+ * Installs the outside programs that tests run. With `release [PART…]`, it adds those of the release
+ * tier's parts, such as QEMU. `scripts/test skipped` reports what is still missing.
+ */
 
 /** Needed by the harness, the benchmarks and this script rather than by one test. */
 const DEBIAN_BASE = ["etcd-server", "mmdebstrap", "procps", "python3-venv"];
 
+const [tier, ...names] = process.argv.slice(2);
+const partPackages = PARTS.filter(
+  ({ name }) => tier === "release" && (names.length === 0 || names.includes(name)),
+).flatMap(({ programs = {} }) => Object.values(programs));
 const tools: readonly Tool[] = Object.values(TOOLS);
 const results = [installDebian(), unpackDebian(), installPython(), installConda()];
 process.exit(results.includes(false) ? 1 : 0);
 
 function installDebian(): boolean {
-  const lacking = [...DEBIAN_BASE, ...packagesFrom("debian")].filter(
+  const lacking = [...new Set([...DEBIAN_BASE, ...packagesFrom("debian"), ...partPackages])].filter(
     (name) => Bun.which("dpkg") === null || Bun.spawnSync(["dpkg", "-s", name]).exitCode !== 0,
   );
   if (lacking.length === 0) return true;

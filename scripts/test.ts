@@ -25,6 +25,10 @@ const skips = new Skips(resultPath("skipped.txt"));
 const record = new ReleaseRecord(resultPath("release.jsonl"));
 const isCi = process.env["CI"] === "true";
 
+// Without a handler, a signal would leave the built binary and the running tests behind.
+process.on("SIGINT", () => process.exit(130));
+process.on("SIGTERM", () => process.exit(143));
+
 if (action === "--help" || action === "-h") console.log(USAGE);
 else if (action === "parts") listParts();
 else if (action === "skipped") listSkipped();

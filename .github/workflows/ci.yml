@@ -4,12 +4,15 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 3 * * 0"
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
@@ -22,9 +25,35 @@ jobs:
           persist-credentials: false
       - run: scripts/bun run check
 
-  test:
+  # A change runs the CI tier. The weekly run, and one started by hand, has a job for each part of
+  # the release tier.
+  plan:
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 15
+    outputs:
+      runs: ${{ steps.list.outputs.runs }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - id: list
+        shell: bash
+        run: |
+          case "$GITHUB_EVENT_NAME" in
+            push | pull_request) runs='["ci"]' ;;
+            # The data of etcd's scenarios is not in the repository.
+            *) runs=$(scripts/test parts | jq -Rnc '[inputs | split(" ")[0] | select(. != "etcd") | "release " + .]') ;;
+          esac
+          echo "runs=$runs" >>"$GITHUB_OUTPUT"
+
+  test:
+    needs: plan
+    strategy:
+      fail-fast: false
+      matrix:
+        run: ${{ fromJSON(needs.plan.outputs.runs) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
         with:
@@ -41,9 +70,11 @@ jobs:
       # The tests need root, Debian's packages and a Docker daemon that sees their files. A job with
       # `container` would get the runner's daemon.
       - name: Run .ci/run on Debian 12
+        env:
+          RUN: ${{ matrix.run }}
         run: >-
-          docker run --rm --init --privileged --cgroupns host --env CI
+          docker run --rm --init --privileged --cgroupns host --env CI --env RUN
           --volume /var/lib/docker --volume /tmp
           --volume "$RUNNER_TEMP/bin/micromamba:/usr/local/bin/micromamba:ro"
           --volume "$PWD:/checkout:ro"
-          node:20-bookworm sh -c 'cp -R /checkout /nl && /nl/.ci/run'
+          node:20-bookworm sh -c 'cp -R /checkout /nl && /nl/.ci/run $RUN'

@@ -1,6 +1,5 @@
-import { readFileSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
-import { findImporters, withImporters } from "./import-graph.ts";
+import { basename, dirname } from "node:path";
+import { findImporters, readSources, type Sources } from "./import-graph.ts";
 import { repositoryFiles } from "./repository.ts";
 import { isTestFile } from "./tiers.ts";
 
@@ -16,30 +15,43 @@ const GLOBAL_INPUTS = [
 ];
 
 /**
- * The test files that depend on the changed paths through imports. A file that is opened by name
- * counts as part of each module that names it. A file of unknown use affects every test.
+ * The test files that depend on the changed paths. A file that nothing imports counts as part of
+ * each module that names it. A changed file of unknown use affects every test.
  */
 export function affectedTests(root: string, changed: readonly string[]): readonly string[] {
   const paths = repositoryFiles(root);
   const tests = paths.filter(isTestFile);
   const modules = paths.filter((path) => MODULE.test(path));
-  const importers = findImporters(root, modules);
-  const users = changed.map((path) => {
-    if (GLOBAL_INPUTS.includes(path)) return null;
-    if (MODULE.test(path) && (isTestFile(path) || importers.has(path))) return [];
-    const readers = modules.filter((one) => names(readFileSync(join(root, one), "utf8"), path));
-    // Comments in the source cite documents, but only tests read them.
-    if (path.endsWith(".md")) return readers.filter((one) => isTestFile(one) || /^tests/.test(one));
-    return readers.length > 0 || MODULE.test(path) || importers.has(path) ? readers : null;
-  });
-  if (users.includes(null)) return tests;
-  const reached = withImporters(importers, [...changed, ...users.flatMap((one) => one ?? [])]);
+  const sources = readSources(root, modules);
+  const importers = findImporters(sources);
+  const reached = new Set(changed);
+  // Iterating over a set also visits what is added meanwhile.
+  for (const path of reached) {
+    const isImported = importers.has(path) && MODULE.test(path);
+    const users = [
+      ...(importers.get(path) ?? []),
+      ...(isImported || isTestFile(path) ? [] : readersOf(path, sources)),
+    ];
+    const isUnknown = users.length === 0 && !MODULE.test(path) && !path.endsWith(".md");
+    if (isUnknown || (GLOBAL_INPUTS.includes(path) && changed.includes(path))) return tests;
+    for (const user of users) reached.add(user);
+  }
   return tests.filter((path) => reached.has(path) || TREE_RULES.test(path));
 }
 
-/** A module names a data file, or the directory in which it finds it. */
+function readersOf(path: string, sources: Sources): readonly string[] {
+  return [...sources.keys()].filter((reader) => {
+    // Comments in the source cite documents, but only tests read them.
+    if (path.endsWith(".md") && !isTestFile(reader) && !reader.startsWith("tests/")) return false;
+    return names(sources.get(reader) ?? "", path);
+  });
+}
+
+/** Whether a module has a string that ends with the file's name, or with a data file's directory. */
 function names(source: string, path: string): boolean {
   const directory = dirname(path).split("/").slice(-2).join("/");
   const isData = !MODULE.test(path) && !path.endsWith(".md") && directory.includes("/");
-  return source.includes(basename(path)) || (isData && source.includes(`${directory}"`));
+  return [basename(path), ...(isData ? [directory] : [])].some((name) =>
+    [`"${name}"`, `/${name}"`].some((text) => source.includes(text)),
+  );
 }

@@ -5,15 +5,20 @@ import { orNull } from "../../engine/lib/result.ts";
 /** Maps a file to the modules that import it, statically or on demand. Types do not count. */
 export type Importers = ReadonlyMap<string, readonly string[]>;
 
-export function findImporters(root: string, paths: readonly string[]): Importers {
+/** The text of each module, by its path. */
+export type Sources = ReadonlyMap<string, string>;
+
+export const readSources = (root: string, modules: readonly string[]): Sources =>
+  new Map(modules.map((path) => [path, readFileSync(join(root, path), "utf8")]));
+
+export function findImporters(sources: Sources): Importers {
   const transpilers = {
     ts: new Bun.Transpiler({ loader: "ts" }),
     tsx: new Bun.Transpiler({ loader: "tsx" }),
   };
   const importers = new Map<string, string[]>();
-  for (const path of paths.filter((one) => /\.tsx?$/.test(one))) {
+  for (const [path, source] of sources) {
     const transpiler = path.endsWith("x") ? transpilers.tsx : transpilers.ts;
-    const source = readFileSync(join(root, path), "utf8");
     // A file with a syntax error is being edited. The linter and its own tests report that.
     for (const target of orNull(() => transpiler.scanImports(source)) ?? []) {
       if (!target.path.startsWith(".")) continue;

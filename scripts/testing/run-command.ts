@@ -34,9 +34,12 @@ export async function runCommand(options: Command): Promise<Finished> {
     add("stderr", `\nerror: stopped after the limit of ${limitMinutes} minutes\n`);
     child.kill("SIGKILL");
   }, limitMinutes * 60_000);
+  const stop = (): void => child.kill();
+  process.on("exit", stop);
   const reading = Promise.all([read("stdout"), read("stderr")]);
   const exitCode = await child.exited;
   clearTimeout(limit);
+  process.off("exit", stop);
   await Promise.race([reading, Bun.sleep(DRAIN_MILLIS)]);
   return { output: `${texts.stdout}${texts.stderr}`, exitCode };
 }

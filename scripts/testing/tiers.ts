@@ -1,8 +1,12 @@
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { TIERS, type Tier } from "../../tests/support/tier.ts";
 import { TIER_FILES } from "../../tests/tier-files.ts";
-import { findImporters, withImporters } from "./import-graph.ts";
+import {
+  findImporters,
+  type Importers,
+  readSources,
+  type Sources,
+  withImporters,
+} from "./import-graph.ts";
 import { ROOT, repositoryFiles } from "./repository.ts";
 
 /** Every name that `bun test` takes for a test. */
@@ -35,10 +39,18 @@ export function filesOfTier(tier: Tier): readonly string[] {
   });
 }
 
+/** The import graph takes a second to build, and several parts need it. */
+let graph: { readonly sources: Sources; readonly importers: Importers } | undefined;
+
 function filesWithForm(tier: Tier): ReadonlySet<string> {
-  const modules = repositoryFiles().filter((path) => /\.tsx?$/.test(path));
-  const callers = modules.filter((path) =>
-    readFileSync(join(ROOT, path), "utf8").includes(`runsTier("${tier}")`),
+  if (graph === undefined) {
+    const modules = repositoryFiles().filter((path) => /\.tsx?$/.test(path));
+    const sources = readSources(ROOT, modules);
+    graph = { sources, importers: findImporters(sources) };
+  }
+  const callers = [...graph.sources].filter(([, source]) => source.includes(`runsTier("${tier}")`));
+  return withImporters(
+    graph.importers,
+    callers.map(([path]) => path),
   );
-  return withImporters(findImporters(ROOT, modules), callers);
 }
