@@ -139,7 +139,7 @@ describe("a call", () => {
     expect(await client.submitJob({ jobId, spec })).toEqual({ ok: false, error: rejection });
   });
 
-  test("is retried with the same id when the outcome is unknown", async () => {
+  test("is retried with the same id when the outcome is unknown (S11)", async () => {
     const first = accepting();
     let isFirst = true;
     const behaviour: FakeBehaviour = {
@@ -236,7 +236,7 @@ describe("a call", () => {
     expect(nowMillis).toBe(FULL_MILLIS_MAX);
   });
 
-  test("fails as indefinite if an earlier try may have succeeded", async () => {
+  test("fails as indefinite if an earlier try may have succeeded (S11)", async () => {
     let tries = 0;
     const node = await servers.start({
       unary: () => nlError(++tries === 1 ? "indefinite" : "low_disk", "nothing was done"),

@@ -11,7 +11,7 @@ const TESTED_ELSEWHERE = ["core", "lying", "sqlite", "temporary"];
 
 describe("whole nodes", () => {
   test.each(LAYER_NAMES.filter((layer) => !TESTED_ELSEWHERE.includes(layer)))(
-    "keep every property in the layer %s",
+    "keep every property in the layer %s (S1, S3, S19)",
     (layer) => {
       const seeds = seedsFrom(0, layer === "node" ? 3 : 1);
 

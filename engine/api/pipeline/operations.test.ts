@@ -136,7 +136,7 @@ describe("a submission", () => {
     expect(node.context.replica.view.appliedIndex - before).toBe(3);
   });
 
-  test("of many jobs is rejected whole, without effect, if the queue is full", async () => {
+  test("of many jobs is rejected whole, without effect, if the queue is full (S11)", async () => {
     const node = new FakeNode({ replica: { maxWaitingProposals: 1 } });
     const spec = encodeSpec(specOf("true"));
 
