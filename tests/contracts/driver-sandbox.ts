@@ -1,5 +1,15 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  accessSync,
+  chmodSync,
+  constants,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { makeArtifactDirectories } from "../../engine/task-host/artifacts/artifact-directories.ts";
@@ -214,17 +224,15 @@ export function namesEverything(lab: DriverLab): void {
     expect(stdout).toBe("own\nown\nown\n");
   });
 
-  test.if(process.getuid?.() === 0)(
-    "can read its CPU limit, but not its memory limit",
-    async () => {
-      const resources = { cpuMillis: 1500, memoryBytes: 64 * 1024 * 1024, pids: 32 };
-      const files = "cpu.max cpu/cpu.cfs_quota_us memory.max memory/memory.limit_in_bytes";
+  test("can read its CPU limit if it has one, but never its memory limit", async () => {
+    const resources = { cpuMillis: 1500, memoryBytes: 64 * 1024 * 1024, pids: 32 };
+    const files = "cpu.max cpu/cpu.cfs_quota_us memory.max memory/memory.limit_in_bytes";
+    const limitsCpu = (await lab.driver.probe()).status.limits.includes("cpu");
 
-      const { stdout } = await lab.run(sh(`cd /sys/fs/cgroup; cat ${files}`), { resources });
+    const { stdout } = await lab.run(sh(`cd /sys/fs/cgroup; cat ${files}`), { resources });
 
-      expect(stdout).toMatch(/^150000( 100000)?\n$/);
-    },
-  );
+    expect(stdout).toMatch(limitsCpu || offersCgroups() ? /^150000( 100000)?\n$/ : /^$/);
+  });
 
   test("a job's own /etc/passwd does not make it root", async () => {
     const source = join(lab.directory, "passwd");
@@ -246,6 +254,32 @@ export function namesEverything(lab: DriverLab): void {
     expect(started).toMatchObject({ ok: false, error: { kind: "not-started" } });
     expect(started.ok ? "" : started.error.detail).toContain("/nowhere/to/be");
   });
+}
+
+/**
+ * Whether this process can certainly limit its tasks. The driver's own report is not enough,
+ * because a driver that has lost its cgroups reports no limit.
+ */
+function offersCgroups(): boolean {
+  const path = (...names: readonly string[]): string => join("/sys/fs/cgroup", ...names);
+  const needed = ["cpu", "memory", "pids"];
+  if (!existsSync(path("cgroup.controllers"))) {
+    return needed.every((name) => isWritable(path(name, "cgroup.procs")));
+  }
+  // Only the machine's root cgroup has no type. Any other, such as a container's, cannot enable
+  // controllers while it holds processes.
+  if (existsSync(path("cgroup.type"))) return false;
+  const available = readFileSync(path("cgroup.controllers"), "latin1").split(/\s/);
+  return needed.every((name) => available.includes(name)) && isWritable(path("cgroup.procs"));
+}
+
+function isWritable(path: string): boolean {
+  try {
+    accessSync(path, constants.W_OK);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 export function reportsFullTmp(lab: DriverLab, isSupported = false): void {
