@@ -19,9 +19,12 @@ export type System = {
   readonly lacksPerl?: true;
 };
 
+/** A container that imitates a machine has these in addition to Docker's default capabilities. */
+export const ADDED_CAPABILITIES = ["SYS_ADMIN", "NET_ADMIN", "SYS_PTRACE", "SYS_NICE"] as const;
+
 /** Lifts the restrictions of a container that a machine does not have. */
 const machine = (seccomp = "unconfined"): readonly string[] => [
-  ...["SYS_ADMIN", "NET_ADMIN", "SYS_PTRACE", "SYS_NICE"].map((name) => `--cap-add=${name}`),
+  ...ADDED_CAPABILITIES.map((name) => `--cap-add=${name}`),
   ...["--cgroupns=private", `--security-opt=seccomp=${seccomp}`],
   ...["--security-opt=apparmor=unconfined", "--security-opt=systempaths=unconfined"],
 ];

@@ -3,6 +3,7 @@ import { chmodSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buildCallProbe } from "../contracts/call-probe.ts";
+import { addContainer, START_CONTAINER } from "./guest-container.ts";
 import { type MemoryGuest, runInGuest } from "./memory-guest.ts";
 
 setDefaultTimeout(1_800_000);
@@ -24,6 +25,8 @@ const REST = [
   "an element (finds|cannot|can listen)|no escape|traces its child",
   "stay in the job|a job of the plain",
 ].join("|");
+
+const X64: MemoryGuest = { release: "bookworm", machine: "amd64" };
 
 const files = mkdtempSync(join(tmpdir(), "nl-kernels-"));
 
@@ -53,7 +56,7 @@ stat -c "cgroups of %u" /sys/fs/cgroup/nl
 echo "root: exit $?"`;
 
 test.each<[string, MemoryGuest, string]>([
-  ["6.1 on x64", { release: "bookworm", machine: "amd64" }, `${CORE}|${REST}`],
+  ["6.1 on x64", X64, `${CORE}|${REST}`],
   ["5.10 on arm64", { release: "bullseye", machine: "arm64" }, CORE],
 ])("the sandbox holds with Linux %s", async (_, guest, titles) => {
   const output = await runInGuest(guest, files, script(titles));
@@ -61,4 +64,25 @@ test.each<[string, MemoryGuest, string]>([
   expect(output.match(/^\w+: exit \d+$/gm)).toEqual(["user: exit 0", "root: exit 0"]);
   expect(output).toContain("cgroups of 1000");
   expect(output.match(/^ [1-9]\d+ pass$/gm)).toHaveLength(2);
+});
+
+/** Unlike the shell's own `echo`, the program names the error. */
+const IN_CONTAINER = `
+echo "uid $(id -u) in $(cat /proc/self/cgroup) with $(cat /sys/fs/cgroup/cgroup.controllers)"
+echo "enabling: $(env echo +memory 2>&1 >/sys/fs/cgroup/cgroup.subtree_control)"
+cd /contracts
+export NL_TEST_MISSING=docker BUN_JSC_useDFGJIT=0 HOME=/tmp
+bun test --timeout=60000 ./task-driver.test.ts
+echo "container: exit $?"`;
+
+test("the drivers pass their contracts as root in a container that cannot enable cgroups", async () => {
+  await addContainer(files, IN_CONTAINER);
+
+  const output = await runInGuest(X64, files, START_CONTAINER);
+
+  expect(output).toMatch(/^uid 0 in 0::\/ with .*\bcpu\b.*\bmemory\b.*\bpids\b/m);
+  expect(output).toMatch(/^enabling: .*Device or resource busy$/m);
+  expect(output).toContain("container: exit 0");
+  // Both sandboxes, new and warm.
+  expect(output.match(/^\(pass\) .*CPU limit/gm)).toHaveLength(4);
 });

@@ -27,7 +27,7 @@ mv boot/vmlinuz-* ../kernel
 find . -name tun.ko -o -name veth.ko | xargs cp -t boot
 rm -rf lib/modules usr/share usr/lib/*/gconv usr/lib/linux-image-*
 ln -s /bin/busybox usr/bin/awk
-printf 'root:x:0:0::/:/bin/sh\\nnobody:x:65534:65534::/:/bin/sh\\n' >etc/passwd
+printf 'root:x:0:0::/:/bin/sh\\ndaemon:x:1:1::/:/bin/sh\\nnobody:x:65534:65534::/:/bin/sh\\n' >etc/passwd
 touch etc/shells etc/resolv.conf`;
 
 const PACK = "find . | cpio --quiet --create --format=newc";
@@ -77,8 +77,8 @@ export async function runInGuest(
 }
 
 async function baseOf({ release, machine }: MemoryGuest): Promise<string> {
-  const passt = release === "bullseye" ? [] : ["passt"];
-  const packages = [...PACKAGES, ...passt, `linux-image-cloud-${machine}`].join(",");
+  const extras = release === "bullseye" ? [] : ["passt", "bubblewrap", "runc"];
+  const packages = [...PACKAGES, ...extras, `linux-image-cloud-${machine}`].join(",");
   const recipe = Bun.hash(JSON.stringify([release, packages, TRIM, Bun.version])).toString(36);
   const directory = join(TOOL_CACHE, `memory-guest-${recipe}`);
   if (existsSync(directory)) return directory;
