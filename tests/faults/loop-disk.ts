@@ -1,5 +1,13 @@
 import { dlopen, FFIType } from "bun:ffi";
-import { closeSync, mkdirSync, openSync, truncateSync } from "node:fs";
+import {
+  closeSync,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  truncateSync,
+} from "node:fs";
 import { join } from "node:path";
 import { toolPath } from "../support/requirements.ts";
 import { mountSmallDisk } from "../support/small-disk.ts";
@@ -8,6 +16,8 @@ const SIZE = "288M";
 const EXT4_IOC_SHUTDOWN = 0x8004587d;
 /** Neither data nor the file system's journal is written out. */
 const NO_LOG_FLUSH = 2;
+/** Another process can take the free device between the creation of its node and the next mount. */
+const MOUNT_ROUNDS_MAX = 10;
 
 const ioctl = { args: [FFIType.i32, FFIType.u64, FFIType.ptr], returns: FFIType.i32 } as const;
 
@@ -47,7 +57,28 @@ export class LoopDisk {
   }
 
   #mount(): void {
-    run("mount", "-o", "loop,noinit_itable", this.#image, this.#mountPoint);
+    const mount = ["mount", "-o", "loop,noinit_itable", this.#image, this.#mountPoint];
+    for (let round = 1; round < MOUNT_ROUNDS_MAX; round++) {
+      if (Bun.spawnSync(mount).success) return;
+      createLoopNodes();
+    }
+    run(...mount);
+  }
+}
+
+/**
+ * If no loop device is free, `mount` makes the kernel add one. A container's /dev does not get its
+ * node, so that `mount` fails.
+ */
+function createLoopNodes(): void {
+  for (const name of readdirSync("/sys/block").filter((one) => one.startsWith("loop"))) {
+    const node = join("/dev", name);
+    if (existsSync(node)) continue;
+    const numbers = readFileSync(join("/sys/block", name, "dev"), "latin1")
+      .trim()
+      .split(":");
+    // This fails if another process was faster. After any other failure, the mount fails too.
+    Bun.spawnSync(["mknod", "--mode=600", node, "b", ...numbers]);
   }
 }
 
