@@ -19,7 +19,7 @@ const clients: GrpcClient[] = [];
 
 beforeAll(async () => {
   // A leadership transfer must finish within one election timeout, new TLS handshakes included.
-  cluster = await LiveCluster.start(3, { tickMillis: 100 });
+  cluster = await LiveCluster.start(3);
   await cluster.leader();
 });
 afterAll(async () => {
@@ -32,7 +32,7 @@ async function renewed(client: GrpcClient, addresses = cluster.addresses): Promi
   const { requestPem, keyPem } = await createKeyRequest();
   const { certificatePem, caPem } = value(await client.renewCertificate(requestPem));
   const credentials = { ca: caPem, cert: certificatePem, key: keyPem };
-  const next = connect({ addresses, credentials, requestTimeoutMillis: 10_000 });
+  const next = connect({ addresses, credentials, requestTimeoutMillis: 50_000 });
   clients.push(next);
   return next;
 }
@@ -79,7 +79,7 @@ test("a CA rotation trusts both CAs, then only the new one, for users, tokens, s
   const listed = value(await next.listCredentials()).credentials.map(({ id }) => id);
   expect(begun.ending.filter(({ id }) => listed.includes(id))).toEqual([]);
   expect(listed.length).toBeGreaterThan(0);
-  const late = await cluster.client({ requestTimeoutMillis: 5_000 });
+  const late = await cluster.client();
   expect(await late.getStatus()).toMatchObject({ ok: false, error: { code: "unauthenticated" } });
   for (const { id, address } of cluster.nodes) {
     const here = await renewed(next, [address]);

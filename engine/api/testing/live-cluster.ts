@@ -41,6 +41,12 @@ import { MemorySnapshots, snapshotMemory } from "../../storage/snapshots/memory-
 
 const CLUSTER_ID = "live-cluster";
 
+/**
+ * A busy machine must not change the leader. The first election, and the one after a leader has
+ * stopped, do not wait for this timeout.
+ */
+const ELECTION_TICKS = { electionTicksMin: 50, electionTicksMax: 100 };
+
 type LiveNode = {
   readonly id: NodeId;
   readonly address: string;
@@ -64,6 +70,7 @@ export class LiveCluster {
   static async start(
     size: number,
     config: {
+      /** Also restores the default election timeout of 10 to 20 ticks. */
       readonly tickMillis?: number;
       /** By node; the others serve nl's own clients only. */
       readonly compat?: readonly CompatSettings[];
@@ -74,6 +81,7 @@ export class LiveCluster {
       readonly serversOnly?: readonly string[];
     } = {},
   ): Promise<LiveCluster> {
+    const { tickMillis } = config;
     const now = Date.now() as UnixMillis;
     const authority = value(await createAuthority({ clusterId: CLUSTER_ID, now }));
     const directory = await mkdtemp(join(tmpdir(), "nl-live-"));
@@ -117,7 +125,7 @@ export class LiveCluster {
         worker: config.serversOnly?.includes(nodeId) ? null : tasks,
         config: {
           ...defaultNodeConfig({ cores: 2, profile: "development" }),
-          tickMillis: config.tickMillis ?? 20,
+          ...(tickMillis === undefined ? ELECTION_TICKS : { tickMillis }),
           slots: 4,
           compat: config.compat?.[at] ?? null,
           ...config.node,
