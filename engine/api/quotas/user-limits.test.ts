@@ -57,9 +57,8 @@ test.each(["secrets", "schedules", "templates"] as const)(
 
 test("a dry run reports the limit", async () => {
   const carol = await cluster.client({ user: "carol", role: "submitter" });
-  for (let i = 0; i < USER_LIMITS.schedules; i++) {
-    value(await PUT.schedules(carol, `carol-${i}`, "one"));
-  }
+  const names = Array.from({ length: USER_LIMITS.schedules }, (_, i) => `carol-${i}`);
+  await Promise.all(names.map(async (name) => value(await PUT.schedules(carol, name, "one"))));
 
   const planned = await carol.putSchedule(scheduleOf("carol-more", "one"), true);
 

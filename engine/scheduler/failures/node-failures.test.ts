@@ -81,12 +81,12 @@ class World {
   }
 
   /** Runs until all jobs have finished, or for `millisMax`. Returns the time that has passed. */
-  run(millisMax = 600_000): number {
-    for (let millis = 0; millis < millisMax; millis += STEP_MILLIS) {
+  run(millisMax = 600_000, stepMillis = STEP_MILLIS): number {
+    for (let millis = 0; millis < millisMax; millis += stepMillis) {
       const { counts } = this.cluster.state;
       if (counts.pending + counts.assigned + counts.running === 0) return millis;
       this.#assign();
-      this.cluster.wait(STEP_MILLIS);
+      this.cluster.wait(stepMillis);
       this.#report();
     }
     return millisMax;
@@ -179,7 +179,7 @@ describe("a node that cannot start jobs", () => {
       attempt.nodeId === "n1" && principal === "user/alice" ? NO_VOLUME : { millis: 3_600_000 },
     );
     world.submit(40, retries(2));
-    world.run(60_000);
+    world.run(60_000, 10 * STEP_MILLIS);
     return world;
   };
 

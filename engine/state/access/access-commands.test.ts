@@ -38,6 +38,18 @@ class AccessCluster extends TestCluster {
     });
   }
 
+  /** Bypasses the log, because each command scans the whole table. */
+  fill(count: number, userCount: number): void {
+    this.give("0", "user-0");
+    const first = this.state.records(CREDENTIAL).get("token/0");
+    if (first === undefined) throw new Error("the first credential is there");
+    for (let i = 1; i < count; i++) {
+      this.state
+        .table(CREDENTIAL)
+        .put({ ...first, id: `token/${i}`, user: `user-${i % userCount}` });
+    }
+  }
+
   revoke(id: string, millis = HOUR): Outcome | undefined {
     const expiresAt = (this.now + millis) as UnixMillis;
     return this.as("alice", { kind: "revoke-credential", credentialId: `token/${id}`, expiresAt });
@@ -136,7 +148,7 @@ describe("tokens and certificates", () => {
 
   test("from the access level on, no valid credential is dropped and the table is larger", () => {
     const cluster = new AccessCluster();
-    for (let i = 0; i < 4_000; i++) cluster.give(`${i}`, `user-${i % 8}`);
+    cluster.fill(4_000, 8);
     cluster.run({ kind: "raise-feature-level", featureLevel: ACCESS_LEVEL });
 
     expect(cluster.give("more", "user-0")).toMatchObject({ kind: "ok" });
@@ -145,8 +157,9 @@ describe("tokens and certificates", () => {
 
   test("issued credentials leave capacity for revocations", () => {
     const cluster = new AccessCluster();
-    for (let i = 0; i < 4_000; i++) cluster.give(`${i}`, `user-${i % 100}`);
+    cluster.fill(3_999, 100);
 
+    expect(cluster.give("last", "eve")).toMatchObject({ kind: "ok" });
     expect(cluster.give("more", "eve")).toMatchObject(rejected("too-many-credentials"));
     expect(cluster.revoke("lost")).toMatchObject({ kind: "ok" });
   });

@@ -33,10 +33,17 @@ afterEach(() => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-const hash = (chunks: readonly Uint8Array[]): string =>
-  Bun.CryptoHasher.hash("sha256", Buffer.concat(chunks), "hex");
+/** Costs a fraction of SHA-256, which only the id of a pack needs. */
+const checksum = (chunks: readonly Uint8Array[]): number =>
+  chunks.reduce((sum, chunk) => Bun.hash.crc32(chunk, sum), 0);
 
-/** Returns the hashes of the contents, and of the pack that a stream of the same files gives. */
+const hash = (chunks: readonly Uint8Array[]): string =>
+  chunks.reduce((hasher, chunk) => hasher.update(chunk), new Bun.SHA256()).digest("hex");
+
+/** By the sizes of the files, which determine their contents. */
+const packHashes = new Map<string, string>();
+
+/** Returns the checksum of the contents, and the hash of the pack that a stream of them gives. */
 async function leave(sizes: readonly number[]) {
   const contents = sizes.map((size, i) => RANDOM.subarray(i, i + size));
   const index = contents.map((content, i) => {
@@ -44,12 +51,15 @@ async function leave(sizes: readonly number[]) {
     return { path: `f${i}`, executable: false, file: `artifact-${i}`, sizeBytes: content.length };
   });
   writeFileSync(join(directory, ARTIFACTS_INDEX), JSON.stringify(index));
-  const streamed = await Array.fromAsync(packFiles("a.1", readArtifacts(directory, ALL)));
-  return { contents: hash(contents), pack: hash(streamed) };
+  const pack =
+    packHashes.get(sizes.join()) ??
+    hash(await Array.fromAsync(packFiles("a.1", readArtifacts(directory, ALL))));
+  packHashes.set(sizes.join(), pack);
+  return { contents: checksum(contents), pack };
 }
 
-const read = async (): Promise<string> =>
-  hash((await Array.fromAsync(readArtifacts(directory, ALL))).map(({ data }) => data));
+const read = async (): Promise<number> =>
+  checksum((await Array.fromAsync(readArtifacts(directory, ALL))).map(({ data }) => data));
 
 const usedBytes = (): number =>
   readdirSync(directory).reduce(
@@ -85,7 +95,7 @@ test.each([[MIXED], [[0]], [[1]], [[STEP_BYTES]], [[STEP_BYTES - 1, 2]]])(
 test("one large file needs the space of one step, and can be read at each", async () => {
   const { contents } = await leave([3 * STEP_BYTES]);
   const before = usedBytes();
-  const steps: { readonly extraBytes: number; readonly contents: string }[] = [];
+  const steps: { readonly extraBytes: number; readonly contents: number }[] = [];
   await onSync(
     async () => void steps.push({ extraBytes: usedBytes() - before, contents: await read() }),
   );
@@ -166,7 +176,7 @@ test("a reader that has begun finishes after the files are packed and removed", 
     rmSync(directory, { recursive: true });
   }
 
-  expect(hash(chunks)).toBe(contents);
+  expect(checksum(chunks)).toBe(contents);
 });
 
 test.each([0, 100, STEP_BYTES])("a file that was cut to %d bytes is not stored", async (size) => {
