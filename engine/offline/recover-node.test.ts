@@ -252,7 +252,7 @@ test.skipIf(isMissing("root"))(
   "a node on a full disk is examined and opened with the space of its ballast",
   async () => {
     const disk = join(root, "disk");
-    const tmpdirBefore = tmpdir();
+    const { TMPDIR: tmpdirBefore } = process.env;
     mkdirSync(disk);
     mountSmallDisk(disk, "size=70m");
     try {
@@ -269,7 +269,8 @@ test.skipIf(isMissing("root"))(
       expect(verdict).toBe("starts-whole");
       expect(opened).toMatchObject({ ok: true });
     } finally {
-      process.env["TMPDIR"] = tmpdirBefore;
+      if (tmpdirBefore === undefined) delete process.env["TMPDIR"];
+      else process.env["TMPDIR"] = tmpdirBefore;
       Bun.spawnSync(["umount", disk]);
     }
   },
