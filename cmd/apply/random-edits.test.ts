@@ -22,8 +22,9 @@ type Row = {
 type State = Record<string, { value: number; needs: string[]; project: string; stamp: unknown }>;
 
 const KINDS = ["schedule", "schedule", "schedule", "template", "resource"];
-const ROUNDS = 10;
-const SEEDS = Array.from({ length: runsTier("release") ? 20 : 3 }, (_, at) => at + 1);
+const ROUNDS = runsTier("ci") ? 10 : 4;
+const SEED_COUNT = runsTier("release") ? 20 : runsTier("ci") ? 3 : 1;
+const SEEDS = Array.from({ length: SEED_COUNT }, (_, at) => at + 1);
 
 let repository: Repository;
 let bystanders: State;

@@ -8,6 +8,7 @@ import type { Client } from "../../engine/client/client.ts";
 import { failWith } from "../../engine/model/error-code.ts";
 import { UploadFiles } from "../../engine/storage/job-data/upload-files.ts";
 import { JobsService, type PutUploadRequest } from "../../proto/gen/nl/v1/jobs.ts";
+import { runsTier } from "../../tests/support/tier.ts";
 import { Invocation } from "../cli/invocation.ts";
 import { realWorld } from "../cli/real-world.ts";
 import { packUpload } from "./pack-upload.ts";
@@ -128,7 +129,7 @@ function edit(below: (limit: number) => number): number {
   return Number(edits[below(edits.length)]?.() ?? 0);
 }
 
-test.each([1, 2])(
+test.each(runsTier("ci") ? [1, 2] : [1])(
   "random edits arrive through any server, and only they are sent (seed %d)",
   async (seed) => {
     let draws = 0;
@@ -136,7 +137,7 @@ test.each([1, 2])(
     const clients = await Promise.all([0, 1, 2].map((server) => connect(server)));
     await upload(await connect());
 
-    for (let step = 0; step < 20; step++) {
+    for (let step = 0; step < (runsTier("ci") ? 20 : 4); step++) {
       const count = 1 + below(3);
       let allowedBytes = 0;
       for (let i = 0; i < count; i++) allowedBytes += edit(below) + OVERHEAD_BYTES;
@@ -149,7 +150,7 @@ test.each([1, 2])(
 );
 
 test("new modification times cost a few bytes for each file", async () => {
-  const names = Array.from({ length: 1_200 }, (_, i) => at(`file-${i}`));
+  const names = Array.from({ length: runsTier("ci") ? 1_200 : 300 }, (_, i) => at(`file-${i}`));
   for (const name of names) fs.writeFileSync(name, name);
   await upload(await connect());
   for (const name of names) fs.utimesSync(name, 1_000, 1_000);
@@ -186,7 +187,8 @@ test("everything is sent if a rebuild from a damaged base was interrupted", asyn
   for (const path of archivesOf((await upload(client)).hash)) {
     fs.writeFileSync(path, randomBytes(2 * LARGE_BYTES));
   }
-  fs.writeFileSync(at("z"), randomBytes(100_000));
+  // Large enough to be interrupted even if the cluster has already found and removed the base.
+  fs.writeFileSync(at("z"), randomBytes(LARGE_BYTES));
   await expect(upload(failingAfter(client, LARGE_BYTES))).rejects.toThrow("lost");
   for (const path of cacheFiles()) fs.rmSync(path);
 

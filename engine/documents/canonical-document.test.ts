@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { z } from "zod";
+import { runsTier } from "../../tests/support/tier.ts";
 import { isMapping } from "../lib/is-mapping.ts";
 import { canonicalDocument } from "./canonical-document.ts";
 import { mapping } from "./flows/each-job.ts";
@@ -77,9 +78,8 @@ async function compared(slots: readonly Slot[], forms: readonly (readonly [strin
 }
 
 test("a number means the text that was written, wherever that text is accepted", async () => {
-  const forms = ["1", "3.10", "077", "1e3", "12345678901234567890"].map(
-    (text) => [`"${text}"`, text] as const,
-  );
+  const texts = ["1", "077", ...(runsTier("ci") ? ["3.10", "1e3", "12345678901234567890"] : [])];
+  const forms = texts.map((text) => [`"${text}"`, text] as const);
 
   const accepted = await compared(
     SLOTS.filter(({ isList }) => !isList),

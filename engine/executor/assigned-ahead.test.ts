@@ -1,4 +1,5 @@
 import { beforeEach, describe, expect, test } from "bun:test";
+import { runsTier } from "../../tests/support/tier.ts";
 import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import { type AttemptId, type JobId, type NodeId, parseAttemptId } from "../model/ids.ts";
 import { SPEC_DEFAULTS } from "../model/job-fields/spec-defaults.ts";
@@ -16,8 +17,13 @@ const SLOTS = 8;
 /** Every commit takes at least this long, so an attempt that waits for one leaves its slot idle. */
 const SYNC_MILLIS = 15;
 
+const KINDS: Kind[] = runsTier("ci") ? ["servers", "worker nodes"] : ["worker nodes"];
+/** More elements than the slots and their queues hold. */
+const MANY = runsTier("ci") ? 200 : 80;
+
 const ELEMENTS = { count: 40, maxParallel: 0, items: [], only: [] };
 
+type Kind = "servers" | "worker nodes";
 type Machine = { nodeId: NodeId; host: FakeTaskHost; isLinked: boolean };
 
 let cluster: WorkCluster;
@@ -59,7 +65,7 @@ function expectEachRanOnce(count: number): void {
   expect(indexes.toSorted((a, b) => a - b)).toEqual([...Array(count).keys()]);
 }
 
-function createMachines(kind: "servers" | "worker nodes"): void {
+function createMachines(kind: Kind): void {
   cluster = new WorkCluster(3, { featureLevel: FEATURE_LEVEL });
   cluster.settle();
   const [first, second] = cluster.work.filter((node) => node !== cluster.leadingNode());
@@ -76,7 +82,7 @@ function createMachines(kind: "servers" | "worker nodes"): void {
   restart = () => worker.restart();
 }
 
-describe.each(["servers", "worker nodes"] as const)("attempts assigned ahead on %s", (kind) => {
+describe.each(KINDS)("attempts assigned ahead on %s", (kind) => {
   beforeEach(() => {
     createMachines(kind);
     cluster.world.advance(3_000);
@@ -146,7 +152,7 @@ describe.each(["servers", "worker nodes"] as const)("attempts assigned ahead on 
   });
 
   test("are recalled for a job with a higher priority, at no cost to their jobs", () => {
-    submitArray(200);
+    submitArray(MANY);
     fillQueues();
     const before = started.length;
 
@@ -154,14 +160,14 @@ describe.each(["servers", "worker nodes"] as const)("attempts assigned ahead on 
     finish();
 
     expect(started.indexOf(`${OTHER}.1` as AttemptId) - before).toBeLessThanOrEqual(2 * SLOTS);
-    expectEachRanOnce(200);
+    expectEachRanOnce(MANY);
     const again = [...view().jobs.values()].filter(({ run }) => run?.attempt === 2);
     expect(again.length).toBeGreaterThan(0);
     for (const { run } of again) expect(run).toMatchObject({ failures: 0, losses: 0 });
   });
 
   test("stay assigned until their node has confirmed the recall", () => {
-    submitArray(200);
+    submitArray(MANY);
     fillQueues();
     machines[0].isLinked = false;
 
@@ -174,11 +180,11 @@ describe.each(["servers", "worker nodes"] as const)("attempts assigned ahead on 
     expect(recalled.length).toBeGreaterThan(0);
     machines[0].isLinked = true;
     finish();
-    expectEachRanOnce(200);
+    expectEachRanOnce(MANY);
   });
 
   test("move to an idle node from behind long jobs", () => {
-    submitArray(200);
+    submitArray(MANY);
     fillQueues();
     const { onStart } = machines[0].host;
     machines[0].host.onStart = (request) => {
@@ -186,13 +192,13 @@ describe.each(["servers", "worker nodes"] as const)("attempts assigned ahead on 
       machines[0].host.runMillis = 60_000;
     };
 
-    const millis = runUntil(() => view().elementCounts.completed === 200 - SLOTS / 2);
+    const millis = runUntil(() => view().elementCounts.completed === MANY - SLOTS / 2);
 
     expect(millis).toBeLessThan(8_000);
   });
 
   test("leave a draining node without starting there", () => {
-    submitArray(200);
+    submitArray(MANY);
     fillQueues();
     const [{ nodeId, host }] = machines;
     const before = host.starts.length;
@@ -201,11 +207,11 @@ describe.each(["servers", "worker nodes"] as const)("attempts assigned ahead on 
     finish();
 
     expect(host.starts.length - before).toBeLessThanOrEqual(SLOTS / 2);
-    expectEachRanOnce(200);
+    expectEachRanOnce(MANY);
   });
 
   test("do not start after their array is cancelled", () => {
-    submitArray(200);
+    submitArray(MANY);
     fillQueues();
     const before = started.length;
 
@@ -216,18 +222,18 @@ describe.each(["servers", "worker nodes"] as const)("attempts assigned ahead on 
   });
 
   test("survive a restart of the agent", () => {
-    submitArray(200);
+    submitArray(MANY);
     fillQueues();
 
     restart();
     finish();
 
     expect(peak.onNode).toBe(SLOTS / 2);
-    expectEachRanOnce(200);
+    expectEachRanOnce(MANY);
   });
 
   test("do not start on a node that was lost, even when a slot becomes free there", () => {
-    submitArray(200);
+    submitArray(MANY);
     fillQueues();
     runMillisOf = () => 40_000;
     cluster.world.advance(100);

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { runsTier } from "../../tests/support/tier.ts";
 import type { NodeId } from "../model/ids.ts";
 import { createRaft, restoreRaft } from "../raft/raft.ts";
 import { recordedRaft } from "../raft/recorded-raft.ts";
@@ -73,7 +74,8 @@ const otherCode: Makers = {
 describe("a recorded run", () => {
   test("is replayed bit for bit, from process start and from a later image", () => {
     const starts = { boot: 0, image: 0 };
-    for (let seed = 0; seed < 6; seed++) {
+    const seeds = runsTier("ci") ? 6 : 2;
+    for (let seed = 0; seed < seeds; seed++) {
       for (const events of chaosTapes(seed)) {
         const [first] = events;
         if (first?.kind === "start") starts[first.from.kind] += 1;
@@ -83,8 +85,8 @@ describe("a recorded run", () => {
         expect(outcome, `seed ${seed}`).toEqual({ count: events.length, end: { kind: "equal" } });
       }
     }
-    expect(starts.boot).toBeGreaterThan(30);
-    expect(starts.image).toBeGreaterThan(30);
+    expect(starts.boot).toBeGreaterThan(5 * seeds);
+    expect(starts.image).toBeGreaterThan(5 * seeds);
   });
 
   test("an image in the middle is exactly what the replay reached by then", () => {

@@ -3,6 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { isMissing } from "../../tests/support/requirements.ts";
+import { runsTier } from "../../tests/support/tier.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import { type NlError, nlError } from "../model/error-code.ts";
 import type { PeerId, Term } from "../model/ids.ts";
@@ -11,6 +12,9 @@ import { encodeState } from "../state/snapshot/state-walk.ts";
 import { job, TestCluster } from "../state/testing/test-cluster.ts";
 import { digestOf } from "../storage/snapshots/snapshot-bytes.ts";
 import { readSnapshotFile, writeSnapshotFile } from "./snapshot-file.ts";
+
+/** Odd, so that every bit of a byte is flipped somewhere. */
+const STRIDE_BYTES = runsTier("ci") ? 1 : 7;
 
 let root: string;
 let path: string;
@@ -82,7 +86,7 @@ describe("a saved snapshot", () => {
   test("is rejected with a message when any byte has changed", async () => {
     await save({});
     const bytes = readFileSync(path);
-    for (let at = 0; at < bytes.length; at++) {
+    for (let at = 0; at < bytes.length; at += STRIDE_BYTES) {
       const rotten = Uint8Array.from(bytes);
       rotten[at] = (rotten[at] ?? 0) ^ (1 << (at % 8));
       writeFileSync(path, rotten);
@@ -96,7 +100,7 @@ describe("a saved snapshot", () => {
   test("is rejected when truncated at any point, or followed by extra data", async () => {
     await save({});
     const bytes = readFileSync(path);
-    for (let length = 0; length < bytes.length; length++) {
+    for (let length = 0; length < bytes.length; length += STRIDE_BYTES) {
       writeFileSync(path, bytes.subarray(0, length));
       expect({ length, message: await rejectionOf() }).not.toEqual({ length, message: "accepted" });
     }

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
 import { statSync, truncateSync } from "node:fs";
 import { fileURLToPath } from "node:url";
+import { runsTier } from "../../tests/support/tier.ts";
 import type { Index } from "../model/ids.ts";
 import type { Done } from "../platform/completion.ts";
 import type { LogStore, StorageError } from "../platform/log-store.ts";
@@ -20,7 +21,7 @@ import { WorkerLogStore } from "./worker-log-store.ts";
 /** The effects of crashes, lock contention and a full disk on a log, with real processes. */
 
 const WRITER = fileURLToPath(import.meta.resolve("./testing/log-writer.ts"));
-const KILLS = 5;
+const KILLS = runsTier("ci") ? 5 : 2;
 const ACKS_BEFORE_KILL = 150;
 
 let scratch: Scratch;

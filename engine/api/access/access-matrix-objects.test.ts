@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { Client, credentials, type ServiceError } from "@grpc/grpc-js";
 import { Failure, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
+import { runsTier } from "../../../tests/support/tier.ts";
 import type { GrpcClient } from "../../client/grpc-client.ts";
 import { ACCESS_LEVEL, FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
@@ -86,7 +87,11 @@ test("every text field that a user without the admin role can send has a row, or
   expect(rows.filter((field) => !all.includes(field))).toEqual([]);
 });
 
-describe.each([ACCESS_LEVEL - 1, FEATURE_LEVEL])("at feature level %d", (holdLevel) => {
+const LEVELS = runsTier("ci") ? [ACCESS_LEVEL - 1, FEATURE_LEVEL] : [FEATURE_LEVEL];
+/** For a submitter, the owner of an object decides the most. */
+const STANDINGS: (Role | "disabled")[] = runsTier("ci") ? [...ROLES, "disabled"] : ["submitter"];
+
+describe.each(LEVELS)("at feature level %d", (holdLevel) => {
   let cluster: LiveCluster;
   let root: GrpcClient;
 
@@ -132,7 +137,9 @@ describe.each([ACCESS_LEVEL - 1, FEATURE_LEVEL])("at feature level %d", (holdLev
     return answers;
   }
 
-  test.each([...ROLES])("a user who is now %s names another user's objects", async (role) => {
+  const roles = STANDINGS.filter((standing) => standing !== "disabled");
+
+  test.each(roles)("a user who is now %s names another user's objects", async (role) => {
     const answers = await answersTo(role, "other");
 
     const may = ({ others }: Row) => others !== "nobody" && !isWeaker(role, others);
@@ -144,16 +151,13 @@ describe.each([ACCESS_LEVEL - 1, FEATURE_LEVEL])("at feature level %d", (holdLev
     expect(probe?.body).not.toContain('"complete":true');
   });
 
-  test.each([...ROLES])("a user who is now %s names their own objects", async (role) => {
+  test.each(STANDINGS)("a user who is now %s names their own objects", async (role) => {
     const answers = await answersTo(role, "own");
 
-    const caller = { kind: "user", name: "", role } as const;
     const pathOf = ({ rpc, field }: Row) => (field === "method" ? JobsService.cancelJob : rpc).path;
-    expect(wrongIn(answers, (row) => mayCall(caller, pathOf(row)))).toEqual([]);
-  });
-
-  test("a user who is now disabled names their own objects", async () => {
-    expect(wrongIn(await answersTo("disabled", "own"), () => false)).toEqual([]);
+    const may = (row: Row) =>
+      role !== "disabled" && mayCall({ kind: "user", name: "", role }, pathOf(row));
+    expect(wrongIn(answers, may)).toEqual([]);
   });
 });
 

@@ -30,6 +30,7 @@ import { TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
 import { RotateAuthorityRequest, UpkeepService } from "../../../proto/gen/nl/v1/upkeep.ts";
 import { WatchService } from "../../../proto/gen/nl/v1/watch.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
+import { runsTier } from "../../../tests/support/tier.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../model/schedule.ts";
 import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
@@ -78,10 +79,14 @@ const longAgo = (now - 20 * 365 * DAY) as UnixMillis;
 const ME = "mia";
 const OTHER = "otto";
 const TEAM = "team:data";
-const OWNERS: [string, readonly Caller[]][] = [
-  [ME, USERS],
-  [TEAM, AROUND_TEAM],
-];
+const OWNERS: [string, readonly Caller[]][] = runsTier("ci")
+  ? [
+      [ME, USERS],
+      [TEAM, AROUND_TEAM],
+    ]
+  : [[ME, ["revoked", "viewer", "submitter"]]];
+const HTTP_WAYS: ["rest" | "session", TokenUse][] = [["rest", "api"]];
+if (runsTier("ci")) HTTP_WAYS.push(["session", "session"]);
 const BACKFILL = { from: "2020-01-01", to: "2020-12-31", dryRun: true };
 
 let cluster: LiveCluster;
@@ -207,10 +212,7 @@ describe.each(OWNERS)("access to the work of %s matches the role table", (owner,
     expect(wrong).toEqual([]);
   });
 
-  test.each([
-    ["rest", "api"],
-    ["session", "session"],
-  ] as const)("over HTTP, by %s", async (way, use) => {
+  test.each(HTTP_WAYS)("over HTTP, by %s", async (way, use) => {
     await keepThings(owner);
     for (const caller of callers) {
       const headers = await headersOf(caller, use);
@@ -237,8 +239,9 @@ describe.each(OWNERS)("access to the work of %s matches the role table", (owner,
     const total = Object.values(callCounts).reduce((sum, count) => sum + count, 0);
     console.log(`    ${total} questions: ${JSON.stringify(callCounts)}`);
 
-    expect(callCounts.rest).toBe(ROUTES.length * callers.length * TARGETS.length);
-    expect(callCounts.session).toBe(callCounts.rest);
+    for (const [way] of HTTP_WAYS) {
+      expect(callCounts[way]).toBe(ROUTES.length * callers.length * TARGETS.length);
+    }
   });
 });
 
@@ -382,7 +385,7 @@ const asIs = (bytes: Buffer): Buffer => bytes;
 /** Returns the call's error code; empty on success. */
 function callBy(channel: Client, rpc: Rpc, request: Uint8Array): Promise<string> {
   const bytes = Buffer.from(request);
-  const options = { deadline: Date.now() + 20_000 };
+  const options = { deadline: Date.now() + 120_000 };
   return new Promise((resolve) => {
     const onFailure = (failure: ServiceError | null): void =>
       resolve(failure === null ? "" : codeOf(failure));

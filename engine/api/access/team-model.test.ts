@@ -197,7 +197,8 @@ test("random grants, renewals, revocations, removals and restores agree with a m
     Array.from({ length: weight }, () => ({ name, act })),
   );
   const seen = new Set<string>();
-  for (let seed = 1; seed <= (runsTier("release") ? 120 : 12); seed++) {
+  const seeds = runsTier("release") ? 120 : runsTier("ci") ? 12 : 4;
+  for (let seed = 1; seed <= seeds; seed++) {
     const world = new World(seed);
     for (let step = 0; step < STEPS; step++) {
       const { name, act } = world.pick(weighted);

@@ -1,12 +1,13 @@
 import { expect, test } from "bun:test";
 import { SimRandom } from "../../../tests/sim/world/sim-random.ts";
+import { runsTier } from "../../../tests/support/tier.ts";
 import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { Dependency, JobSpec } from "../../model/job-spec.ts";
 import { specWith } from "../../state/testing/test-cluster.ts";
 import type { StepSelection } from "./choose-steps.ts";
 import { RerunCluster } from "./testing/rerun-cluster.ts";
 
-const SEEDS = 80;
+const SEEDS = runsTier("ci") ? 80 : 30;
 const RERUNS = 4;
 
 type File = readonly JobSpec[];

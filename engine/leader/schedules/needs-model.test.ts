@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { SimRandom } from "../../../tests/sim/world/sim-random.ts";
+import { runsTier } from "../../../tests/support/tier.ts";
 import { NEEDS_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import { SCHEDULE_HEALTH } from "../../state/alerts/schedule-health.ts";
@@ -11,7 +12,7 @@ import { minute, putNightly } from "../../state/testing/test-schedule.ts";
 import { neededTimes } from "./needed-times.ts";
 import { WaitingRuns } from "./waiting-runs.ts";
 
-const SEEDS = Number(process.env["NL_MODEL_SEEDS"] ?? 100);
+const SEEDS = Number(process.env["NL_MODEL_SEEDS"] ?? (runsTier("ci") ? 100 : 15));
 const STEPS = 60;
 const ETL_MINUTES = 3;
 

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import fc from "fast-check";
+import { runsTier } from "../../../tests/support/tier.ts";
 import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import { type Condition, WHENS } from "../../model/job-spec.ts";
 import { decodeState } from "../snapshot/state-loader.ts";
@@ -211,5 +212,5 @@ test.each<[number, readonly Condition[]]>([
     },
   );
 
-  fc.assert(property, { seed: 1, numRuns: 1_000 });
+  fc.assert(property, { seed: 1, numRuns: runsTier("ci") ? 1_000 : 100 });
 });

@@ -1,5 +1,6 @@
 import { heapStats } from "bun:jsc";
 import { describe, expect, test } from "bun:test";
+import { runsTier } from "../../../tests/support/tier.ts";
 import { overrideLimits } from "../../model/limits.ts";
 import { decodeState } from "../snapshot/state-loader.ts";
 import { encodeState } from "../snapshot/state-walk.ts";
@@ -161,10 +162,10 @@ function passThrough(jobCount: number, kept: number) {
 const BATCH = 100;
 
 test("memory stays constant while many times the job limit passes through", () => {
-  const kept = 5_000;
+  const kept = runsTier("ci") ? 5_000 : 500;
   using _ = overrideLimits({ jobs: 2 * kept, tombstones: 2 * kept });
 
-  const { cluster, heapBytes } = passThrough(100_000, kept);
+  const { cluster, heapBytes } = passThrough(20 * kept, kept);
 
   const loaded = decodeState(encodeState(cluster.state));
   expect(cluster.state.jobs.size).toBe(kept);

@@ -1,6 +1,7 @@
 import { heapStats } from "bun:jsc";
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
+import { runsTier } from "../../../tests/support/tier.ts";
 import { attemptId, type JobId } from "../../model/ids.ts";
 import { overrideLimits } from "../../model/limits.ts";
 import type { JobState } from "../cluster-state.ts";
@@ -74,6 +75,7 @@ function walkDuring(
 
 describe("a job that is removed", () => {
   test("leaves no trace in the state, and does not affect an active walk", () => {
+    const numRuns = runsTier("ci") ? 150 : 45;
     let kept = 0;
     const before = fc.array(step, { minLength: 10, maxLength: 40 });
     const during = fc.array(step, { minLength: 10, maxLength: 60, size: "max" });
@@ -100,9 +102,9 @@ describe("a job that is removed", () => {
         expect(rewritten(encodeState(state))).toEqual(encodeState(state));
       }),
       // The count below must not depend on luck.
-      { numRuns: 150, seed: 1 },
+      { numRuns, seed: 1 },
     );
-    expect(kept).toBeGreaterThan(500);
+    expect(kept).toBeGreaterThan((numRuns * 10) / 3);
   });
 
   test("is deleted with its attempts, and frees its id", () => {
@@ -196,6 +198,6 @@ function heapBytes(): number {
   return heapStats().heapSize;
 }
 
-test("memory stays constant while 300,000 jobs are submitted and removed", () => {
-  expect(growth(300_000)).toBeLessThan(1024 * 1024);
+test("memory stays constant while many jobs are submitted and removed", () => {
+  expect(growth(runsTier("ci") ? 300_000 : 60_000)).toBeLessThan(1024 * 1024);
 });
