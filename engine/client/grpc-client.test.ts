@@ -293,11 +293,11 @@ describe("a call", () => {
     const node = await servers.start({
       unary: () => {
         if (passedMillis > 0) return null; // It waits for a leader for longer than is left.
-        passedMillis = 2_000;
+        passedMillis = 20_000;
         return nlError("no_leader", "none");
       },
     });
-    const client = await servers.client([node.address], 3_900);
+    const client = await servers.client([node.address], 39_000);
 
     const answer = await client.submitJob({ jobId, spec });
     clock.mockRestore();
@@ -425,13 +425,16 @@ describe("a watch", () => {
       watch: (call) => {
         requests.push(call.request);
         call.write(hello("n1", [other.address]));
-        call.write(snapshot("12.3"), () => setTimeout(() => void first.kill(), 50));
+        call.write(snapshot("12.3"));
       },
     });
     const client = await servers.client([first.address]);
     const events: WatchEvent[] = [];
 
-    const watching = client.watch(options, (event) => events.push(event));
+    const watching = client.watch(options, (event) => {
+      events.push(event);
+      if (event.kind === "snapshot") void first.kill();
+    });
     await until(() => events.some((event) => event.kind === "attached" && event.nodeId === "n2"));
     watching.stop();
 

@@ -30,7 +30,7 @@ describe("output", () => {
       readOutput: (call) => {
         requests.push(call.request);
         call.write(chunk(0, "one "));
-        call.write(chunk(4, "two "), () => setTimeout(() => void breaking.kill(), 50));
+        call.write(chunk(4, "two "));
       },
     });
     const other = await servers.start({
@@ -45,10 +45,13 @@ describe("output", () => {
     const client = await servers.client([breaking.address, other.address]);
 
     const request = { jobId, follow: true, tailBytes: 100 };
-    const chunks = await Array.fromAsync(client.readOutput(request, soon()));
+    let text = "";
+    for await (const one of client.readOutput(request, soon())) {
+      text += one.ok ? one.value.data.toString() : one.error.message;
+      if (text === "one two ") await breaking.kill();
+    }
 
-    const text = chunks.map((one) => (one.ok ? one.value.data.toString() : one.error.message));
-    expect(text.join("")).toBe("one two three");
+    expect(text).toBe("one two three");
     expect(requests[1]).toMatchObject({ attempt: 1, offset: 8, tailBytes: 0 });
   });
 

@@ -111,8 +111,15 @@ test.each([
   ["starts again if the server sends all of it", new Response("abcdef")],
 ])("an interrupted artifact %s", async (_, rest) => {
   responses = [stalled("abc"), rest];
+  const requestTimeoutMillis = 123_000;
+  const start = globalThis.setTimeout;
+  let waits = 0;
+  // The client waits for the headers, then for the text, and then in vain.
+  const shortened = (callback: () => void, millis: number): Timer =>
+    start(callback, millis === requestTimeoutMillis && ++waits === 3 ? 0 : millis);
+  using _timers = spyOn(globalThis, "setTimeout").mockImplementation(shortened as typeof start);
 
-  const bytes = await connect({ ...settings, requestTimeoutMillis: 2_000 }).artifact("abcd", "f");
+  const bytes = await connect({ ...settings, requestTimeoutMillis }).artifact("abcd", "f");
 
   expect(bytes.toString()).toBe("abcdef");
   expect(requests.at(-1)).toBe('/v1/jobs/abcd/artifacts/f bytes=2- "1"');

@@ -1,12 +1,19 @@
-import { expect, test } from "bun:test";
+import { afterEach, expect, jest, mock, spyOn, test } from "bun:test";
 import { afterAwakeMillis } from "./after-millis.ts";
 
-test("the time for which the process is stopped does not count toward an awake timeout", async () => {
-  const { promise: firedAt, resolve } = Promise.withResolvers<number>();
-  afterAwakeMillis(100, () => resolve(performance.now()));
+afterEach(() => jest.useRealTimers());
 
-  Bun.sleepSync(2_150);
-  const wokeAt = performance.now();
+test("the time for which the process is stopped does not count toward an awake timeout", () => {
+  jest.useFakeTimers();
+  let stoppedMillis = 0;
+  using _clock = spyOn(performance, "now").mockImplementation(() => Date.now() + stoppedMillis);
+  const onTimeout = mock();
+  afterAwakeMillis(100, onTimeout);
 
-  expect((await firedAt) - wokeAt).toBeGreaterThan(90);
+  stoppedMillis = 2_050;
+  jest.advanceTimersByTime(100 + 99);
+
+  expect(onTimeout).not.toHaveBeenCalled();
+  jest.advanceTimersByTime(1);
+  expect(onTimeout).toHaveBeenCalledTimes(1);
 });

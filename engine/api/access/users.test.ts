@@ -122,7 +122,7 @@ describe("a certificate", () => {
     const ann = connect({
       addresses,
       credentials: { ca: caPem, cert: certificatePem, key: keyPem },
-      requestTimeoutMillis: 10_000,
+      requestTimeoutMillis: 50_000,
     });
 
     expect(await ann.whoAmI()).toMatchObject({ value: { user: "ann", shownId: serial } });

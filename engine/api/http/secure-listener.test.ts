@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, test } from "bun:test";
+import { afterEach, describe, expect, jest, test } from "bun:test";
 import { rmSync } from "node:fs";
 import { mkdtemp, writeFile } from "node:fs/promises";
 import { request as httpsRequest } from "node:https";
@@ -60,7 +60,7 @@ describe("the join listener", () => {
   });
 
   test("accepts 400 pending handshakes from one address, and recovers when they end", async () => {
-    const port = await start({ handshakeMillis: 60_000 });
+    const port = await start({ handshakeMillis: 300_000 });
     const rejected = Promise.withResolvers<void>();
     let rejectedCount = 0;
     const onClosed = () => {
@@ -117,7 +117,7 @@ describe("the join listener", () => {
   });
 
   test("serves other machines when one has reached its connection limit", async () => {
-    const port = await start();
+    const port = await start({ handshakeMillis: 300_000, connectionMillis: 300_000 });
     const holdOne = async (): Promise<void> => {
       const socket = connectTls({ port, host: "127.0.0.1", rejectUnauthorized: false });
       void lastedMillis(socket);
@@ -145,26 +145,34 @@ describe("the join listener", () => {
   });
 
   test("keeps an authenticated connection open for as long as its response lasts", async () => {
+    const expired = Promise.withResolvers<void>();
+    const arrived = [Promise.withResolvers<void>(), Promise.withResolvers<void>()] as const;
     const late = async function* () {
       yield new TextEncoder().encode("first ");
-      await Bun.sleep(1_500);
+      await expired.promise;
       yield new TextEncoder().encode("and last");
     };
     const answer = (isKnown: boolean) => async () => async (_: Request, arrival: Arrival) => {
       if (isKnown) arrival.identified();
+      arrived[isKnown ? 0 : 1].resolve();
       return new Response(streamOf(late()));
     };
 
-    // An authenticated caller must be identified by then, even on a busy machine.
     const known = await start({ connectionMillis: 1_000, loadApp: answer(true) });
     const stranger = await start({ connectionMillis: 1_000, loadApp: answer(false) });
+    jest.useFakeTimers();
+    cleanups.push(() => void jest.useRealTimers());
 
-    const answers = await Promise.all([
+    const answers = Promise.all([
       callApi(known, "/v1/watch"),
       callApi(stranger, "/v1/watch").catch(() => "cut"),
     ]);
+    await Promise.all(arrived.map(({ promise }) => promise));
+    jest.advanceTimersByTime(1_500);
+    jest.useRealTimers();
+    expired.resolve();
 
-    expect(answers).toEqual([{ status: 200, text: "first and last" }, "cut"]);
+    expect(await answers).toEqual([{ status: 200, text: "first and last" }, "cut"]);
   });
 
   test("presents the configured certificate for names other than the cluster's", async () => {

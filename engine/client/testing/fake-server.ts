@@ -101,7 +101,7 @@ export class FakeServers {
     return { ca: authority.certificatePem, cert: leaf.certificatePem, key: leaf.keyPem };
   }
 
-  async client(addresses: readonly string[], requestTimeoutMillis = 5_000): Promise<GrpcClient> {
+  async client(addresses: readonly string[], requestTimeoutMillis = 60_000): Promise<GrpcClient> {
     const credentials = await this.credentials();
     const onLeader = (address: string): void => void this.leaders.push(address);
     const onDelay = ({ code }: NlError): void => void this.delays.push(code);

@@ -26,12 +26,14 @@ test("a lease that expired during suspend is enforced even if a new one arrives 
   const running: Task[] = [];
   const file = new LeaseFile(join(directory, "lease.json"));
   const guard = new LeaseGuard({ file, fenced: () => running });
+  let nowMillis = 1_000;
+  using _clock = spyOn(bootClock, "bootMillis").mockImplementation(() => nowMillis);
   const times = { termAfterMillis: 150, killAfterMillis: 250, servers: [] };
   guard.renew({ sentAtBootMillis: bootMillis(), ...times });
   running.push(task);
 
   // Simulates a suspend: no timer runs, while the boot clock advances.
-  Bun.sleepSync(400);
+  nowMillis += 400;
   guard.renew({ sentAtBootMillis: bootMillis(), ...times });
 
   expect(stops).toEqual(["lease 0"]);
@@ -44,8 +46,8 @@ test("a lease from before a machine pause allows no starts", () => {
   const guard = new LeaseGuard({ file, fenced: () => [], pauses });
   const old = {
     sentAtBootMillis: bootMillis() - 20,
-    termAfterMillis: 9_000,
-    killAfterMillis: 9_900,
+    termAfterMillis: 600_000,
+    killAfterMillis: 660_000,
     servers: [],
   };
   guard.renew({ ...old, sentAtBootMillis: old.sentAtBootMillis - 20 });

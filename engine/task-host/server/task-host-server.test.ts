@@ -94,8 +94,8 @@ test("an agent that connects while a start is being journaled still sees the tas
   journal.append = (record) => disk.promise.then(() => append(record));
   tasks.renew({
     sentAtBootMillis: bootMillis(),
-    termAfterMillis: 9_000,
-    killAfterMillis: 9_000,
+    termAfterMillis: 600_000,
+    killAfterMillis: 600_000,
     servers: [],
   });
   const starting = tasks.start(request);

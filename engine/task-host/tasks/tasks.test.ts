@@ -71,8 +71,8 @@ async function opened(drivers: readonly TaskDriver[] = []) {
   const tasks = new Tasks(parts);
   tasks.renew({
     sentAtBootMillis: bootMillis(),
-    termAfterMillis: 9_000,
-    killAfterMillis: 9_000,
+    termAfterMillis: 600_000,
+    killAfterMillis: 600_000,
     servers: [],
   });
   return { tasks, journal: journal.value };

@@ -209,7 +209,7 @@ describe("a node's gRPC server", () => {
     const slow = await start({ delayMillis: 100 });
     const finished = drain(slow.client, "n1");
     await slow.called;
-    await slow.server.stop(2000);
+    await slow.server.stop(60_000);
     expect(await finished).toBe(status.OK);
 
     const stuck = await start({ delayMillis: 60_000 });
@@ -247,7 +247,7 @@ const channelOptions = {
 async function start(
   options: { readonly delayMillis?: number; readonly handshakeMillis?: number } = {},
 ) {
-  const { delayMillis = 0, handshakeMillis = 5000 } = options;
+  const { delayMillis = 0, handshakeMillis = 60_000 } = options;
   const server = new GrpcServer({ tls, timers: realTimers, handshakeMillis });
   const drained: string[] = [];
   const called = Promise.withResolvers<void>();

@@ -187,6 +187,7 @@ function chunk(text: string): Buffer {
 }
 
 test("output resumes without duplicates after the connection to the daemon breaks", async () => {
+  const delivered = Promise.withResolvers<void>();
   const exit = Promise.withResolvers<void>();
   const State = { Running: false, ExitCode: 0, OOMKilled: false };
   answers = {
@@ -194,18 +195,19 @@ test("output resumes without duplicates after the connection to the daemon break
     "/containers/one/json": { Config: { User }, HostConfig, State },
     "/containers/one/attach": (response) => {
       response.write(chunk("one\n"));
-      setTimeout(() => response.destroy(), 50);
+      void delivered.promise.then(() => response.destroy());
     },
     "/containers/one/start": (response) => response.writeHead(204).end(),
     "/containers/one/wait": (response) => void exit.promise.then(() => response.end("{}")),
     "/containers/one/logs": (response) => {
       response.end(Buffer.concat([chunk("one\n"), chunk("two\n")]));
-      setTimeout(exit.resolve, 50);
     },
   };
   const written: string[] = [];
   const onOutput: TaskLaunch["onOutput"] = (_stream, bytes) => {
     written.push(Buffer.from(bytes).toString());
+    delivered.resolve();
+    if (written.join("").includes("two")) exit.resolve();
   };
   const gate = { mayStart: () => true, signal: new AbortController().signal };
 
@@ -214,7 +216,6 @@ test("output resumes without duplicates after the connection to the daemon break
     gate,
   );
   if (!started.ok) throw new Error(started.error.detail);
-  setTimeout(exit.resolve, 3_000);
 
   expect(await started.value.exited).toMatchObject({ exitCode: 0 });
   expect(written.join("")).toBe("one\ntwo\n");

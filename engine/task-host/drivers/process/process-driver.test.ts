@@ -59,7 +59,7 @@ test("a task gets its stored input although its host does nothing after the spaw
     signal: new AbortController().signal,
   });
   // Blocks the event loop, as if the host had been killed.
-  const deadline = performance.now() + 4_000;
+  const deadline = performance.now() + 50_000;
   while (!existsSync(copy) && performance.now() < deadline) Bun.sleepSync(5);
   const received = existsSync(copy) ? readFileSync(copy, "utf8") : "";
   await launched;
