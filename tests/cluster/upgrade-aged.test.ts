@@ -52,7 +52,7 @@ beforeAll(async () => {
   });
 }, 2 * TEST_MILLIS);
 
-afterAll(() => cluster?.lab.close());
+afterAll(() => cluster?.close());
 
 describe("after the upgrade", () => {
   test("the cluster is still paused, and runs the waiting job when it is resumed", async () => {

@@ -1,5 +1,14 @@
-import { mkdirSync, readFileSync, symlinkSync } from "node:fs";
-import { join } from "node:path";
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+} from "node:fs";
+import { dirname, join } from "node:path";
+import { TOOL_CACHE } from "../../support/requirements.ts";
 import type { Lab } from "./lab.ts";
 
 export type Release = {
@@ -42,10 +51,17 @@ export const RELEASES = [
     hostProtocol: 7,
     driverFlags: ["--allow", "plain"],
   },
+  {
+    commit: "0429140387b50cf3dcb9673d07d7ba1626a0736b",
+    featureLevel: 9,
+    hostProtocol: 8,
+    driverFlags: ["--allow", "plain"],
+  },
 ] as const satisfies readonly Release[];
 
 export const RELEASE_1_1: Release = RELEASES[4];
 export const LAST_RELEASE: Release = RELEASES.at(-1) ?? RELEASES[0];
+export const EARLIER_RELEASES: readonly Release[] = RELEASES.slice(0, -1);
 
 const repository = join(import.meta.dir, "..", "..", "..");
 
@@ -53,25 +69,52 @@ const repository = join(import.meta.dir, "..", "..", "..");
 export const isInHistory = async ({ commit }: Release): Promise<boolean> =>
   (await run(["git", "cat-file", "-e", `${commit}^{commit}`], repository)).ok;
 
-/** Builds a release from the git history in the lab, and returns its argv. */
+/** Puts a release's binary in the lab, and returns its argv. */
 export async function oldBuild(lab: Lab, release: Release): Promise<readonly string[]> {
   return [await buildRelease(release, lab.path("old-nl"))];
 }
 
-/** Builds a release in a new directory, and returns the path of its binary. */
+/**
+ * Puts a release's binary in a new directory, and returns its path. Each release is built once per
+ * machine and Bun version. Callers get a copy, because other accounts cannot read the cache.
+ */
 export async function buildRelease(release: Release, directory: string): Promise<string> {
-  const { commit } = release;
+  const key = `${release.commit}-bun-${Bun.version}-${process.platform}-${process.arch}`;
+  const cached = join(TOOL_CACHE, "releases", key);
+  const binary = join(directory, "nl");
   mkdirSync(directory);
+  if (existsSync(cached)) {
+    copyFileSync(cached, binary);
+  } else {
+    await buildFromHistory(release, binary);
+    copyAtomically(binary, cached);
+  }
+  return binary;
+}
+
+async function buildFromHistory(release: Release, binary: string): Promise<void> {
+  const { commit } = release;
   if (!(await isInHistory(release))) {
     throw new Error(`git cannot read commit ${commit} in this clone: git fetch --unshallow`);
   }
+  const directory = dirname(binary);
   const archive = join(directory, "nl.tar");
   await must(["git", "archive", "--output", archive, commit], repository);
   await must(["tar", "-xf", archive], directory);
   await addDependencies(directory);
-  const binary = join(directory, "nl");
   await must([process.execPath, "scripts/build.ts", binary], directory);
-  return binary;
+}
+
+/** Test files that run concurrently may each build a release; none may read a partial copy. */
+function copyAtomically(from: string, to: string): void {
+  const partial = `${to}.${crypto.randomUUID()}.partial`;
+  mkdirSync(dirname(to), { recursive: true });
+  try {
+    copyFileSync(from, partial);
+    renameSync(partial, to);
+  } finally {
+    rmSync(partial, { force: true });
+  }
 }
 
 /** Reuses the current dependencies if the lock file is the same; otherwise installs its own. */

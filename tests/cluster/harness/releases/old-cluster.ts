@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import type { ClusterStatus, Job } from "../../../../engine/client/client.ts";
 import type { GrpcClient } from "../../../../engine/client/grpc-client.ts";
+import { RECEIVERS_LEVEL } from "../../../../engine/model/feature-level.ts";
 import { newJob } from "../jobs.ts";
 import { Lab } from "../lab.ts";
 import { LocalCluster } from "../local-cluster.ts";
@@ -9,6 +10,7 @@ import { isAlive } from "../processes.ts";
 import { program } from "../program.ts";
 import { until } from "../until.ts";
 import { Witness } from "../witness.ts";
+import { Webhook } from "./webhook.ts";
 
 type JobFields = Readonly<Record<string, unknown>>;
 
@@ -34,14 +36,19 @@ export class OldCluster {
   readonly now: LocalCluster;
   readonly client: GrpcClient;
   readonly witness: Witness;
+  readonly webhook: Webhook;
   readonly hasWorker: boolean;
   readonly hasArtifacts: boolean;
   #worker: { readonly process: Bun.Subprocess; readonly flags: readonly string[] } | null = null;
 
-  private constructor(release: Release, parts: Pick<OldCluster, "lab" | "old" | "now">) {
+  private constructor(
+    release: Release,
+    parts: Pick<OldCluster, "lab" | "old" | "now" | "webhook">,
+  ) {
     this.lab = parts.lab;
     this.old = parts.old;
     this.now = parts.now;
+    this.webhook = parts.webhook;
     this.client = parts.now.client();
     this.witness = new Witness(parts.lab.path("witness"));
     this.hasWorker = release.featureLevel > FIRST_RELEASE_LEVEL;
@@ -53,10 +60,12 @@ export class OldCluster {
     const oldProgram = await oldBuild(lab, release);
     const old = await LocalCluster.allocate(lab, "dev", oldProgram);
     const words = ["up", "--port-base", `${old.portBase}`, ...release.driverFlags];
-    const up = await old.nl(words, { env: SNAPSHOTS });
+    const webhook = new Webhook();
+    const allowed = release.featureLevel >= RECEIVERS_LEVEL && { NL_NOTIFY_HOST: webhook.host };
+    const up = await old.nl(words, { env: { ...SNAPSHOTS, ...allowed } });
     if (up.code !== 0) throw new Error(`nl up failed: ${up.stderr}`);
     const now = await LocalCluster.allocate(lab, "dev");
-    const cluster = new OldCluster(release, { lab, old, now });
+    const cluster = new OldCluster(release, { lab, old, now, webhook });
     if (cluster.hasWorker)
       await cluster.#joinWorker([...oldProgram, "agent", ...release.driverFlags]);
     return cluster;
@@ -108,10 +117,20 @@ export class OldCluster {
     const pid = this.now.agentPid(id);
     this.now.signal(id, "SIGTERM");
     await until(`${id} has stopped`, () => !isAlive(pid));
-    this.now.startAgent(id, ...ALLOW_PLAIN);
+    this.now.startAgent(id, ...ALLOW_PLAIN, "--notify-host", this.webhook.host);
     await until(`${id} is in sync`, async () => {
       const status = await this.status(id);
       return status?.ready === true && status.appliedIndex >= status.commitIndex;
+    });
+  }
+
+  /** The server may lead already: it can win an election, and a transfer can succeed late. */
+  async makeLeader(id: string): Promise<void> {
+    await until(`${id} leads`, async () => {
+      if ((await this.status(id))?.leaderId === id) return true;
+      const transferred = await this.client.transferLeader(id);
+      if (!transferred.ok) throw new Error(transferred.error.message);
+      return true;
     });
   }
 
@@ -120,7 +139,13 @@ export class OldCluster {
     if (this.#worker === null) return;
     this.#worker.process.kill("SIGTERM");
     await this.#worker.process.exited;
-    this.#startWorker(program("agent", ...ALLOW_PLAIN), this.#worker.flags);
+    this.#startWorker("w1", program("agent", ...ALLOW_PLAIN, ...this.#worker.flags));
+  }
+
+  /** Starts w2 with this version. It takes no jobs, because no disk has the space that it requires. */
+  async addWorkerWithLowDisk(): Promise<void> {
+    const flags = [...(await this.#joinFlags(WORKER_OFFSET + 1)), "--min-free", "500Ti"];
+    this.#startWorker("w2", program("agent", "--driver", "plain", ...flags));
   }
 
   /** This server's own status; null if it does not respond. */
@@ -131,29 +156,38 @@ export class OldCluster {
     return status.ok && status.value.nodeId === id ? status.value : null;
   }
 
+  async close(): Promise<void> {
+    await this.lab.close();
+    await this.webhook.close();
+  }
+
   async #joinWorker(agent: readonly string[]): Promise<void> {
-    const { old, client } = this;
-    const token = await until("the cluster accepts worker nodes", async () => {
-      const created = await client.createJoinToken({ lifetimeMillis: 0, uses: 0, role: "worker" });
-      return created.ok && created.value.token;
-    });
-    this.#startWorker(agent, [
-      ...["--roles", "worker", "--join", token],
-      ...["--addr", `127.0.0.1:${old.portBase + HTTP_OFFSET}`],
-      ...["--listen", `127.0.0.1:${old.portBase + WORKER_OFFSET}`],
-    ]);
+    const flags = await this.#joinFlags(WORKER_OFFSET);
+    this.#worker = { process: this.#startWorker("w1", [...agent, ...flags]), flags };
     await until("the worker node has registered", async () => {
-      const listed = await client.listNodes();
+      const listed = await this.client.listNodes();
       const nodes = listed.ok ? listed.value.nodes : [];
       return nodes.some(({ id, drivers }) => id === "w1" && drivers.length > 0);
     });
   }
 
-  #startWorker(agent: readonly string[], flags: readonly string[]): void {
-    const process = Bun.spawn([...agent, "--dir", join(this.now.root, "w1"), ...flags], {
-      env: this.lab.env,
-      stdio: ["ignore", "ignore", Bun.file(this.lab.path("w1.log"))],
+  async #joinFlags(portOffset: number): Promise<readonly string[]> {
+    const { old, client } = this;
+    const token = await until("the cluster accepts worker nodes", async () => {
+      const created = await client.createJoinToken({ lifetimeMillis: 0, uses: 0, role: "worker" });
+      return created.ok && created.value.token;
     });
-    this.#worker = { process, flags };
+    return [
+      ...["--roles", "worker", "--join", token],
+      ...["--addr", `127.0.0.1:${old.portBase + HTTP_OFFSET}`],
+      ...["--listen", `127.0.0.1:${old.portBase + portOffset}`],
+    ];
+  }
+
+  #startWorker(id: string, agent: readonly string[]): Bun.Subprocess {
+    return Bun.spawn([...agent, "--dir", join(this.now.root, id)], {
+      env: this.lab.env,
+      stdio: ["ignore", "ignore", Bun.file(this.lab.path(`${id}.log`))],
+    });
   }
 }

@@ -24,8 +24,9 @@ const flows = (directory: string) => ({
 /** Enough output in small blobs for a node to start a bundle. */
 const BUNDLED = { count: 40, script: "head -c 9000 /dev/urandom | base64" };
 
-/** Long enough for a slow machine to apply the schedule first. */
-const SCHEDULED_IN_MILLIS = 10_000;
+/** Doubled while the machine is too slow to apply a schedule before its time. */
+const SCHEDULED_IN_MILLIS = { first: 2_000, max: 64_000 };
+const DAY_MILLIS = 86_400_000;
 
 const flowRecord = z.object({ id: z.string(), state: z.string() });
 
@@ -85,10 +86,11 @@ export class OldPipelines {
       return name;
     };
 
-    const at = new Date(Date.now() + SCHEDULED_IN_MILLIS).toISOString().replace(/\.\d+/, "");
-    const load = { ...defaults, at, run: "test -e $GATES/open; echo 1" };
-    const report = { needs: ["load"], driver: "plain", run: "true" };
-    await output(old, ["apply", "-f", save("c.json", { schedules: { load, report } })]);
+    await scheduleSoon(old, (at) => {
+      const load = { ...defaults, at, run: "test -e $GATES/open; echo 1" };
+      const report = { needs: ["load"], driver: "plain", run: "true" };
+      return save("c.json", { schedules: { load, report } });
+    });
 
     await old.nl([
       "flow",
@@ -149,8 +151,25 @@ export class OldPipelines {
   }
 }
 
-export async function output(cluster: LocalCluster, words: readonly string[]): Promise<string> {
-  const { code, stdout, stderr } = await cluster.nl(words);
+/** The schedules first get a distant time, so that all of them exist when it is brought forward. */
+async function scheduleSoon(cluster: LocalCluster, saveFor: (at: string) => string): Promise<void> {
+  const applyIn = (millis: number): readonly string[] => {
+    const at = new Date(Date.now() + millis).toISOString().replace(/\.\d+/, "");
+    return ["apply", "--yes", "-f", saveFor(at)];
+  };
+  await output(cluster, applyIn(DAY_MILLIS));
+  for (let millis = SCHEDULED_IN_MILLIS.first; millis < SCHEDULED_IN_MILLIS.max; millis *= 2) {
+    if ((await cluster.nl(applyIn(millis))).code === 0) return;
+  }
+  await output(cluster, applyIn(SCHEDULED_IN_MILLIS.max));
+}
+
+export async function output(
+  cluster: LocalCluster,
+  words: readonly string[],
+  env: Readonly<Record<string, string>> = {},
+): Promise<string> {
+  const { code, stdout, stderr } = await cluster.nl(words, { env });
   if (code !== 0) throw new Error(`nl ${words.join(" ")} exited with ${code}: ${stderr}`);
   return stdout;
 }

@@ -1,0 +1,34 @@
+import { until } from "../until.ts";
+
+/** A receiver of notifications on the loopback interface. */
+export class Webhook {
+  readonly #received: { readonly path: string; readonly body: string }[] = [];
+  readonly #server = Bun.serve({
+    hostname: "127.0.0.1",
+    port: 0,
+    fetch: async (request) => {
+      this.#received.push({ path: new URL(request.url).pathname, body: await request.text() });
+      return new Response();
+    },
+  });
+
+  get host(): string {
+    return this.#server.url.host;
+  }
+
+  url(path: string): string {
+    return `http://${this.host}${path}`;
+  }
+
+  /** Returns the first message to `path` that contains `text`. */
+  receive(path: string, text: string): Promise<string> {
+    return until(`${path} has a message with ${text}`, () => {
+      const found = this.#received.find((one) => one.path === path && one.body.includes(text));
+      return found?.body ?? null;
+    });
+  }
+
+  close(): Promise<void> {
+    return this.#server.stop(true);
+  }
+}
