@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import type { Job } from "../../engine/client/client.ts";
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
+import { TEST_MILLIS } from "../support/test-settings.ts";
 import { runsTier } from "../support/tier.ts";
 import { newJob } from "./harness/jobs.ts";
 import { Lab } from "./harness/lab.ts";
@@ -13,15 +14,19 @@ import { Witness } from "./harness/witness.ts";
 
 /** The leader is repeatedly killed with -9 while clients submit and jobs run (S1, S3, S5, S9). */
 
+const KILLS_BEFORE_RELEASE = runsTier("ci") ? 4 : 2;
 /** `KILLS=50 scripts/bun test ./tests/cluster/leader-kills.test.ts` takes some five minutes. */
-const KILLS = Number(process.env["KILLS"] ?? (runsTier("release") ? 12 : 4));
-const CLIENTS = 16;
+const KILLS = Number(process.env["KILLS"] ?? (runsTier("release") ? 12 : KILLS_BEFORE_RELEASE));
+const CLIENTS = runsTier("ci") ? 16 : 4;
 /** A client submits this many jobs, waits for the last one, and repeats. */
 const ROW = 3;
-const AWAY_MILLIS = 3_000;
+/** The rows of each client for one kill. A limit makes the cost independent of the machine. */
+const ROWS_MAX = runsTier("ci") ? Infinity : 3;
+/** The least time for which a killed node stays down. It always misses an election and a write. */
+const AWAY_MILLIS = runsTier("ci") ? 3_000 : 0;
 /** The maximum lag of a restarted node that counts as caught up and part of the quorum. */
 const LAG_MAX = 64;
-const LIMIT_MILLIS = 200_000 + KILLS * 20_000;
+const LIMIT_MILLIS = TEST_MILLIS + KILLS * 20_000;
 
 const lab = new Lab();
 const witness = new Witness(lab.path("witness"));
@@ -45,16 +50,22 @@ let longIds: readonly string[] = [];
 let jobs = new Map<string, Job>();
 
 beforeAll(async () => {
-  await cluster.up("--driver", "plain");
+  const up = await cluster.up("--driver", "plain");
+  expect(up.code, up.stderr).toBe(0);
   const control = cluster.client();
   longIds = await startLongJobs(control);
-  let isFinished = false;
-  const clients = Array.from({ length: CLIENTS }, () => keepSubmitting(() => isFinished));
-  await until("the clients have begun", () => acked.length > CLIENTS);
+  const clients = Array.from({ length: CLIENTS }, () => cluster.client());
 
-  for (let kill = 0; kill < KILLS; kill++) await killLeader(control);
-  isFinished = true;
-  await Promise.all(clients);
+  for (let kill = 0; kill < KILLS; kill++) {
+    const leader = await cluster.leader();
+    const before = acked.length;
+    let isFinished = false;
+    const load = clients.map((client) => keepSubmitting(client, () => isFinished));
+    await until("the clients have begun", () => acked.length >= before + CLIENTS);
+    await killLeader(leader, control);
+    isFinished = true;
+    await Promise.all(load);
+  }
   writeFileSync(stopFile, "");
   await until("every job is over", () => nothingLive(control), 120_000);
   jobs = new Map((await listAll(control)).map((job) => [job.id, job]));
@@ -68,7 +79,7 @@ describe(`kill -9 of the leader, ${KILLS} times, with ${CLIENTS} clients and run
     expect(acked.length).toBeGreaterThan(KILLS + CLIENTS);
   });
 
-  test("no acked job is lost, and each has completed", () => {
+  test("no acked job is lost, and each has completed (S1)", () => {
     expect(acked.filter((id) => !jobs.has(id))).toEqual([]);
     expect(acked.filter((id) => jobs.get(id)?.state !== "completed")).toEqual([]);
   });
@@ -82,11 +93,11 @@ describe(`kill -9 of the leader, ${KILLS} times, with ${CLIENTS} clients and run
     expect(witness.unfinished()).toEqual([]);
   });
 
-  test("no attempt starts twice", () => {
+  test("no attempt starts twice (S3)", () => {
     expect(witness.startedTwice()).toEqual([]);
   });
 
-  test("no two attempts of a job overlap", () => {
+  test("no two attempts of a job overlap (S5)", () => {
     expect(witness.overlapping()).toEqual([]);
   });
 
@@ -115,7 +126,9 @@ describe(`kill -9 of the leader, ${KILLS} times, with ${CLIENTS} clients and run
       const all = await Promise.all(clients.map((client) => client.getStatus()));
       const states = all.map((one) => (one.ok ? one.value : null));
       const indexes = new Set(states.map((state) => state?.appliedIndex));
-      return indexes.size === 1 && states.map((state) => state?.stateHash);
+      return (
+        indexes.size === 1 && !states.includes(null) && states.map((state) => state?.stateHash)
+      );
     });
 
     expect(new Set(hashes).size).toBe(1);
@@ -135,9 +148,8 @@ async function startLongJobs(client: GrpcClient): Promise<readonly string[]> {
   return ids;
 }
 
-async function keepSubmitting(isFinished: () => boolean): Promise<void> {
-  const client = cluster.client();
-  while (!isFinished()) {
+async function keepSubmitting(client: GrpcClient, isFinished: () => boolean): Promise<void> {
+  for (let row = 0; row < ROWS_MAX && !isFinished(); row++) {
     let last = "";
     for (let i = 0; i < ROW; i++) last = await submit(client);
     await client.waitJob(last, AbortSignal.timeout(LIMIT_MILLIS));
@@ -152,9 +164,8 @@ async function submit(client: GrpcClient): Promise<string> {
   return job.jobId;
 }
 
-/** Kills the leader, awaits the next acked write, and restarts it after 3 s. */
-async function killLeader(control: GrpcClient): Promise<void> {
-  const leader = await cluster.leader();
+/** Kills the leader, awaits the next acked write, and restarts it. */
+async function killLeader(leader: string, control: GrpcClient): Promise<void> {
   // Like a real client, the probe knows the previous leader.
   const probe = cluster.client();
   await submit(probe);
