@@ -7,6 +7,7 @@ import type { Tier } from "./support/tier.ts";
  */
 export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
   default: [
+    "tests/cluster/every-command.test.ts",
     "tests/cluster/first-use.test.ts",
     "tests/cluster/leader-kills.test.ts",
     "tests/contracts/blob-store.test.ts",
