@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { runsTier } from "../../../tests/support/tier.ts";
 import { frame } from "./frame.ts";
 import { NEWEST_FIRST } from "./job-order.ts";
 import { BINDINGS } from "./keymap.ts";
@@ -254,8 +255,9 @@ test("a key press is drawn without noticeable delay with 10,000 jobs", () => {
     return (user + system) / 1_000;
   });
 
-  // Median CPU time, because other processes share the machine.
-  expect(costs.sort((a, b) => a - b)[Math.floor(costs.length / 2)]).toBeLessThan(50);
+  // Median CPU time, because other processes share the machine. The default tier allows a slow one.
+  const millisMax = runsTier("ci") ? 50 : 500;
+  expect(costs.sort((a, b) => a - b)[Math.floor(costs.length / 2)]).toBeLessThan(millisMax);
 });
 
 test("copies the IDs of the marked jobs, or else of the selected job", () => {
