@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { ENVIRONMENTS, findTool, TOOLS, type Tool } from "../tests/support/requirements.ts";
-import { PARTS } from "./testing/parts.ts";
+import { PARTS, partsNamed } from "./testing/parts.ts";
 
 /**
  * Installs the outside programs that tests run. With `release [PART…]`, it adds those of the release
@@ -12,9 +12,8 @@ import { PARTS } from "./testing/parts.ts";
 const DEBIAN_BASE = ["etcd-server", "mmdebstrap", "procps", "python3-venv"];
 
 const [tier, ...names] = process.argv.slice(2);
-const partPackages = PARTS.filter(
-  ({ name }) => tier === "release" && (names.length === 0 || names.includes(name)),
-).flatMap(({ programs = {} }) => Object.values(programs));
+const parts = tier !== "release" ? [] : names.length === 0 ? PARTS : names.flatMap(partsNamed);
+const partPackages = parts.flatMap(({ programs = {} }) => Object.values(programs));
 const tools: readonly Tool[] = Object.values(TOOLS);
 const results = [installDebian(), unpackDebian(), installPython(), installConda()];
 process.exit(results.includes(false) ? 1 : 0);

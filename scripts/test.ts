@@ -1,7 +1,7 @@
 import { relative, resolve } from "node:path";
 import { reject } from "./command-line.ts";
 import { planChange } from "./testing/changed.ts";
-import { filesPart, PARTS, type Part, partsOf } from "./testing/parts.ts";
+import { filesPart, PARTS, type Part, partsNamed, partsOf } from "./testing/parts.ts";
 import { ReleaseRecord } from "./testing/release-record.ts";
 import { cleanCommit, ROOT, resultPath, uncommittedPaths } from "./testing/repository.ts";
 import { formatResult, type PartResult, PartRunner } from "./testing/run-part.ts";
@@ -49,16 +49,16 @@ function selectParts(): readonly Part[] {
   if (action === undefined) return partsOf("default");
   if (action === "measure") {
     if (rest.length === 0) reject("name the parts to measure; scripts/test parts lists them");
-    return rest.map(partNamed);
+    return rest.flatMap(requireParts);
   }
   if (action === "ci") {
     requireNoArguments();
     return partsOf("ci");
   }
   const words = [action, ...rest];
-  const paths = words.filter((word) => findPart(word) === undefined).flatMap(filesAt);
+  const paths = words.filter((word) => partsNamed(word).length === 0).flatMap(filesAt);
   const files = paths.length === 0 ? [] : [filesPart("files", [...new Set(paths)])];
-  return [...words.flatMap((word) => findPart(word) ?? []), ...files];
+  return [...words.flatMap(partsNamed), ...files];
 }
 
 async function runChanged(runner: PartRunner): Promise<readonly PartResult[]> {
@@ -76,7 +76,7 @@ async function runChanged(runner: PartRunner): Promise<readonly PartResult[]> {
 }
 
 function runRelease(runner: PartRunner): Promise<readonly PartResult[]> {
-  const parts = rest.length === 0 ? PARTS : rest.map(partNamed);
+  const parts = rest.length === 0 ? PARTS : rest.flatMap(requireParts);
   const commit =
     cleanCommit() ??
     reject("a release is tested on a commit: commit your changes, or run scripts/test PART");
@@ -132,12 +132,10 @@ function listSkipped(): void {
   process.stdout.write(skips.read() ?? reject("no tests have run in this clone; run scripts/test"));
 }
 
-function findPart(name: string): Part | undefined {
-  return PARTS.find((part) => part.name === name);
-}
-
-function partNamed(name: string): Part {
-  return findPart(name) ?? reject(`there is no part "${name}"; scripts/test parts lists them`);
+function requireParts(name: string): readonly Part[] {
+  const parts = partsNamed(name);
+  if (parts.length > 0) return parts;
+  return reject(`there is no part "${name}"; scripts/test parts lists them`);
 }
 
 function filesAt(word: string): readonly string[] {

@@ -146,6 +146,12 @@ export const PARTS: readonly Part[] = [
 export const partsOf = (tier: Tier): readonly Part[] =>
   PARTS.filter((part) => TIERS.indexOf(part.tier) <= TIERS.indexOf(tier));
 
+/** The part with this name, or else a group: `vm` stands for every `vm-…`. */
+export function partsNamed(name: string): readonly Part[] {
+  const exact = PARTS.filter((part) => part.name === name);
+  return exact.length > 0 ? exact : PARTS.filter((part) => part.name.startsWith(`${name}-`));
+}
+
 export const isSerialFile = (path: string): boolean => SERIAL.test(path);
 
 /** A part of chosen files, in the form that NL_TEST_TIER names. */

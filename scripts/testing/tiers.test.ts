@@ -1,0 +1,57 @@
+import { expect, test } from "bun:test";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { TIERS } from "../../tests/support/tier.ts";
+import { TIER_FILES } from "../../tests/tier-files.ts";
+import { PARTS } from "./parts.ts";
+import { ROOT, repositoryFiles } from "./repository.ts";
+import { testFiles, tierOf } from "./tiers.ts";
+
+const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
+
+const filesOfParts = new Map(
+  PARTS.map((part) => [part.name, part.kind === "files" ? part.paths() : []]),
+);
+
+/** The files in `scripts` that check nothing. Benchmarks need an idle machine, so no tier has them. */
+const TOOLS = [
+  ...["base-image", "bench", "brief-run", "build", "command-line", "generate", "in-system"],
+  ...["install-test-tools", "man", "record-command-lines", "record-golden-log", "release"],
+  ...["replay", "screenshots", "test", "test-image"],
+].map((name) => `scripts/${name}.ts`);
+
+/** A timeout as the last argument of a test or hook, or for the whole file. */
+const OWN_TIMEOUT =
+  /^ *\},\s+(\d{1,3}(_\d{3})+|(LIMIT|TIMEOUT)_MILLIS),?\s*\);$|setDefaultTimeout\(/m;
+
+test("every test file runs in a part of its tier; list a new one in tests/tier-files.ts", () => {
+  const isRun = (path: string): boolean =>
+    PARTS.some(({ name, tier }) => tier === tierOf(path) && filesOfParts.get(name)?.includes(path));
+
+  expect(testFiles().filter((path) => !isRun(path))).toEqual([]);
+});
+
+test("every script is a part of a tier, or a tool that checks nothing", () => {
+  const ofParts = PARTS.flatMap((part) => (part.kind === "script" ? part.words.slice(0, 1) : []));
+  const scripts = repositoryFiles().filter((path) => /^scripts\/[^/]+\.ts$/.test(path));
+
+  expect(new Set(scripts)).toEqual(new Set([...ofParts, ...TOOLS]));
+});
+
+test("each listed file exists, and is listed once", () => {
+  const listed = TIERS.flatMap((tier) => TIER_FILES[tier]);
+
+  expect(listed.toSorted()).toEqual(testFiles().filter((path) => listed.includes(path)));
+});
+
+test("a tier repeats the files that have a larger form in it", () => {
+  expect(filesOfParts.get("default")).toContain("tests/lineage/lineage.test.ts");
+  expect(filesOfParts.get("extended")).toContain("tests/lineage/lineage.test.ts");
+  expect(filesOfParts.get("extended")).not.toContain("engine/raft/election.test.ts");
+});
+
+test("no default test has a timeout of its own, which a busy machine could reach", () => {
+  const paths = (filesOfParts.get("default") ?? []).filter((path) => OWN_TIMEOUT.test(read(path)));
+
+  expect(paths).toEqual([]);
+});
