@@ -122,8 +122,7 @@ type Serving = { readonly agent: Agent; readonly client: TaskHostClient };
 
 /** An agent of a newly started host. Throws if the host rejects the directory and exits. */
 async function serving(): Promise<Serving> {
-  const script = join(import.meta.dir, "task-host-process.ts");
-  const process_ = Bun.spawn([process.execPath, script, lab.directory, "plain", "60000"], {
+  const process_ = Bun.spawn([...lab.commandFor(lab.directory)], {
     stdio: ["ignore", "ignore", "pipe"],
   });
   host = process_;

@@ -48,7 +48,7 @@ export function waitsForBackground(
   });
 
   test("a background process that does not hold the output is killed and reported", async () => {
-    const { exit } = await lab.run(sh("sleep 9 >/dev/null 2>&1 &"));
+    const { exit } = await lab.run(sh("sleep 90 >/dev/null 2>&1 &"));
 
     expect(exit.exitCode).toBe(0);
     expect(exit.killedProcesses?.join()).toMatch(/^(?:sleep|sh)$/);
@@ -57,7 +57,7 @@ export function waitsForBackground(
   test.each(["terminate", "kill"] as const)(
     "%s ends the wait for a background process, and the exit stays the task's own",
     async (stop) => {
-      const started = await lab.start(sh(`(${AFTER_EXIT}; echo alone; exec sleep 9) & exit 3`));
+      const started = await lab.start(sh(`(${AFTER_EXIT}; echo alone; exec sleep 90) & exit 3`));
       await firstOutput(started);
 
       expect(await started.task[stop]()).toBe(false);
@@ -69,7 +69,7 @@ export function waitsForBackground(
   );
 
   test("the wait for a background process ends with the grace period", async () => {
-    const { exit } = await lab.run(sh("sleep 9 &"), { killGraceMillis: 50 });
+    const { exit } = await lab.run(sh("sleep 90 &"), { killGraceMillis: 50 });
 
     expect(exit.exitCode).toBe(0);
     expect(exit.killedProcesses).toHaveLength(1);

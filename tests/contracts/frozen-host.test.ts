@@ -10,7 +10,7 @@ import { isMissing } from "../support/requirements.ts";
 import { runsTier } from "../support/tier.ts";
 import { commandLines } from "./process-list.ts";
 import { Agent, taskRequest } from "./task-host.ts";
-import { HostLab } from "./task-host-lab.ts";
+import { CURRENT_HOST, HostLab } from "./task-host-lab.ts";
 
 const DRIVERS: DriverChoice[] =
   runsTier("release") && !isMissing("docker") ? ["process", "docker"] : ["process"];
@@ -32,6 +32,7 @@ async function startNode(driver: DriverChoice): Promise<void> {
     command: (directory) => lab.commandFor(directory),
     permissions: NO_PERMISSIONS,
     logger: { log: () => undefined },
+    checks: CURRENT_HOST,
   });
   agent = new Agent(Object.assign(Object.create(lab), { connect: () => hosts }));
   await agent.listed();

@@ -7,6 +7,7 @@ import { plainSandbox } from "../../engine/task-host/drivers/process/plain.ts";
 import { ProcessDriver } from "../../engine/task-host/drivers/process/process-driver.ts";
 import { isRoot, type Sandbox } from "../../engine/task-host/drivers/process/sandbox.ts";
 import { isMissing } from "../support/requirements.ts";
+import { runsTier } from "../support/tier.ts";
 import { SANDBOXES } from "./sandboxes.ts";
 import { type DriverTraits, taskDriverContract } from "./task-driver.ts";
 
@@ -46,31 +47,43 @@ const plain: DriverTraits = {
   isImageless: false,
 };
 
-describe.skipIf(isMissing("docker"))("in a container", () => {
-  const traits = {
-    ...sandboxed,
-    limitsMemory: true,
-    isAdoptable: true,
-    isImageless: false,
-    reportsTmp: isRoot(),
-  };
-  taskDriverContract("docker", (directory) => new DockerDriver({ hostKey, directory }), traits);
-});
-for (const [name, sandbox] of SANDBOXES) {
-  describe.skipIf(isMissing(name))("in a new sandbox", () => {
+if (runsTier("ci")) testEveryDriver();
+else testBestSandbox();
+
+function testBestSandbox(): void {
+  const [name, sandbox] = SANDBOXES.find(([one]) => !isMissing(one)) ?? SANDBOXES[0];
+  describe.skipIf(isMissing("sandbox"))("in a new sandbox", () => {
     taskDriverContract(name, processDriver(sandbox), sandboxed);
   });
-  describe.skipIf(isMissing(name, "perl"))("in an array", () => {
-    taskDriverContract(`warm ${name}`, processDriver(sandbox), { ...sandboxed, array: "a" });
-  });
 }
-taskDriverContract(
-  "plain",
-  processDriver(() => plainSandbox()),
-  plain,
-);
-taskDriverContract(
-  "warm plain",
-  processDriver(() => plainSandbox()),
-  { ...plain, limitsMemory: false, array: "a" },
-);
+
+function testEveryDriver(): void {
+  describe.skipIf(isMissing("docker"))("in a container", () => {
+    const traits = {
+      ...sandboxed,
+      limitsMemory: true,
+      isAdoptable: true,
+      isImageless: false,
+      reportsTmp: isRoot(),
+    };
+    taskDriverContract("docker", (directory) => new DockerDriver({ hostKey, directory }), traits);
+  });
+  for (const [name, sandbox] of SANDBOXES) {
+    describe.skipIf(isMissing(name))("in a new sandbox", () => {
+      taskDriverContract(name, processDriver(sandbox), sandboxed);
+    });
+    describe.skipIf(isMissing(name, "perl"))("in an array", () => {
+      taskDriverContract(`warm ${name}`, processDriver(sandbox), { ...sandboxed, array: "a" });
+    });
+  }
+  taskDriverContract(
+    "plain",
+    processDriver(() => plainSandbox()),
+    plain,
+  );
+  taskDriverContract(
+    "warm plain",
+    processDriver(() => plainSandbox()),
+    { ...plain, limitsMemory: false, array: "a" },
+  );
+}

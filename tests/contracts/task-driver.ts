@@ -83,7 +83,10 @@ export function taskDriverContract(
 
 function runsCommands(lab: DriverLab): void {
   test("is usable on this machine", async () => {
-    const { status, runsUnnamed, isImpaired = false } = await lab.driver.probe();
+    let probe = await lab.driver.probe();
+    // A timeout says nothing about the driver, so a task host also probes again.
+    while (probe.hasTimedOut) probe = await lab.driver.probe();
+    const { status, runsUnnamed, isImpaired = false } = probe;
 
     expect(status).toMatchObject({ name: lab.driver.name, usable: true });
     expect({ runsUnnamed, isImpaired }).toEqual({ runsUnnamed: true, isImpaired: false });
@@ -300,7 +303,7 @@ function limitsMemory(lab: DriverLab): void {
 
   test("a fork bomb stops at the limit of processes", async () => {
     const resources = { cpuMillis: 1000, memoryBytes: 64 * 1024 * 1024, pids: 20 };
-    const script = "i=0; while [ $i -lt 100 ]; do sleep 2 & i=$((i+1)); done; wait; echo all";
+    const script = "i=0; while [ $i -lt 100 ]; do sleep 60 & i=$((i+1)); done; wait; echo all";
 
     const { stdout, stderr } = await lab.run(sh(script), { resources, ...NO_WAIT });
 

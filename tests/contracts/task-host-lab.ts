@@ -1,14 +1,26 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { ok } from "../../engine/lib/result.ts";
 import type { DriverChoice } from "../../engine/model/job-spec.ts";
 import { NO_PERMISSIONS } from "../../engine/model/permissions.ts";
 import { TaskHostClient } from "../../engine/task-host/client/task-host-client.ts";
+import type { HostChecks } from "../../engine/task-host/client/watch-host.ts";
 import { bootMillis } from "../../engine/task-host/lease/boot-clock.ts";
 import type { HostSettings } from "../../engine/task-host/server/host-settings.ts";
+import { program } from "../cluster/harness/program.ts";
 import type { TaskHostWorld } from "./task-host.ts";
 
-const UNTIL_MILLIS = 50_000;
+const UNTIL_MILLIS = 120_000;
+/** That of `nl task-host`, which has no flag for it. */
+const USUAL_IDLE_MILLIS = 60_000;
+
+/** An agent in the test process would otherwise retire the built host, as one of another build. */
+export const CURRENT_HOST: HostChecks = {
+  runsAnotherExecutable: () => false,
+  hasMissedScope: () => false,
+  tryScope: async () => ok(undefined),
+};
 
 /** Real task hosts, each in a process and a directory of its own. */
 export class HostLab implements TaskHostWorld {
@@ -30,7 +42,7 @@ export class HostLab implements TaskHostWorld {
     const parent = options.parent ?? mkdtempSync(join(tmpdir(), "nl-host-"));
     this.directory = join(parent, options.directoryName ?? "tasks");
     this.#driver = driver;
-    this.idleMillis = options.idleMillis ?? 60_000;
+    this.idleMillis = options.idleMillis ?? USUAL_IDLE_MILLIS;
   }
 
   connect(settings?: HostSettings): TaskHostClient {
@@ -48,6 +60,11 @@ export class HostLab implements TaskHostWorld {
 
   /** Starts a host that serves this directory. */
   commandFor(directory: string): readonly string[] {
+    // The built nl starts in a third of the time that the source needs.
+    if (this.idleMillis === USUAL_IDLE_MILLIS) {
+      const flags = ["--node", "n1", "--driver", this.#driver, "--allow-plain"];
+      return program("task-host", "--dir", directory, ...flags);
+    }
     const script = join(import.meta.dir, "task-host-process.ts");
     return [process.execPath, script, directory, this.#driver, `${this.idleMillis}`];
   }
@@ -63,8 +80,8 @@ export class HostLab implements TaskHostWorld {
   async until(holds: () => boolean): Promise<void> {
     const deadline = performance.now() + UNTIL_MILLIS;
     while (!holds()) {
-      if (performance.now() > deadline) throw new Error("it did not come true in 50 s");
-      await Bun.sleep(5);
+      if (performance.now() > deadline) throw new Error(`not within ${UNTIL_MILLIS} ms: ${holds}`);
+      await Bun.sleep(15);
     }
   }
 

@@ -413,9 +413,8 @@ describe("a task host", () => {
   test("a second one for the same directory exits", async () => {
     const { lab } = await world();
     const first = lab.hostPid();
-    const script = join(import.meta.dir, "task-host-process.ts");
 
-    const second = Bun.spawn([process.execPath, script, lab.directory, "process", "60000"]);
+    const second = Bun.spawn([...lab.commandFor(lab.directory)]);
 
     expect(await second.exited).toBe(0);
     expect(lab.hostPid()).toBe(first);

@@ -4,10 +4,17 @@ import { SimTaskHost } from "../sim/node/sim-task-host.ts";
 import { SimClock, SimProcess } from "../sim/world/sim-process.ts";
 import { SimRandom } from "../sim/world/sim-random.ts";
 import { VirtualTime } from "../sim/world/virtual-time.ts";
+import { processDriver } from "../support/requirements.ts";
+import { runsTier } from "../support/tier.ts";
 import { type TaskHostWorld, taskHostContract } from "./task-host.ts";
+import { HostLab } from "./task-host-lab.ts";
 import { UpgradedNode } from "./upgraded-node.ts";
 
-taskHostContract("real", UpgradedNode.create);
+// An upgraded node has two hosts, and so costs twice as much.
+taskHostContract(
+  "real",
+  runsTier("ci") ? UpgradedNode.create : async () => new HostLab(processDriver()),
+);
 taskHostContract("simulated", async () => simulatedWorld());
 
 const STEP_MILLIS = 5;

@@ -331,18 +331,30 @@ function fences(inWorld: InWorld): void {
 
   test("a lease that is renewed in time ends nothing", async () => {
     const { world, agent } = inWorld();
-    const request = taskRequest(world.runsOn);
-    await runUnderLease(agent, [request]);
-    const sentAt = world.bootMillis();
-    agent.renew({ ...SHORT, sentAtBootMillis: sentAt });
+    const { request, expiresAt } = await renewInTime(world, agent, SHORT.termAfterMillis);
 
-    agent.renew({ sentAtBootMillis: sentAt + 1 });
-    // An older answer that comes late must not shorten it.
-    agent.renew({ ...SHORT, sentAtBootMillis: sentAt - 1000 });
-    await world.until(() => world.bootMillis() > sentAt + SHORT.termAfterMillis + 200);
+    await world.until(() => world.bootMillis() > expiresAt + 200);
 
     expect(agent.tasks.get(request.attemptId)?.phase).toBe("running");
   });
+}
+
+/** Replaces a task's short lease. If the machine stalls for all of it, a longer one is needed. */
+async function renewInTime(world: TaskHostWorld, agent: Agent, termAfterMillis: number) {
+  const request = taskRequest(world.runsOn);
+  await runUnderLease(agent, [request]);
+  const sentAt = world.bootMillis();
+  const short = { termAfterMillis, killAfterMillis: termAfterMillis + 1000 };
+  agent.renew({ ...short, sentAtBootMillis: sentAt });
+
+  agent.renew({ sentAtBootMillis: sentAt + 1 });
+  // An older answer that comes late must not shorten it.
+  agent.renew({ ...short, sentAtBootMillis: sentAt - 1000 });
+  // Calls keep their order, so the host has the leases by the time that this one returns.
+  await agent.start(request);
+  const expiresAt = sentAt + termAfterMillis;
+  if (world.bootMillis() < expiresAt) return { request, expiresAt };
+  return renewInTime(world, agent, 2 * termAfterMillis);
 }
 
 /** The lease under test begins after the tasks have started, however long that takes. */

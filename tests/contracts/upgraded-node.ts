@@ -1,12 +1,11 @@
 import { dirname } from "node:path";
-import { ok } from "../../engine/lib/result.ts";
 import { hostDirectory, nextHostDirectory } from "../../engine/model/node/host-directories.ts";
 import { NO_PERMISSIONS } from "../../engine/model/permissions.ts";
 import { TaskHosts } from "../../engine/task-host/client/task-hosts.ts";
 import type { HostChecks } from "../../engine/task-host/client/watch-host.ts";
 import { processDriver } from "../support/requirements.ts";
 import { Agent, type TaskHostWorld } from "./task-host.ts";
-import { HostLab } from "./task-host-lab.ts";
+import { CURRENT_HOST, HostLab } from "./task-host-lab.ts";
 
 /** A node on which an older nl has run: its host still serves the first directory. */
 export class UpgradedNode implements TaskHostWorld {
@@ -23,11 +22,7 @@ export class UpgradedNode implements TaskHostWorld {
   });
   readonly #hosts: TaskHosts[] = [];
   /** What agents that connect from now on learn about their host's process. */
-  checks: HostChecks = {
-    runsAnotherExecutable: () => false,
-    hasMissedScope: () => false,
-    tryScope: async () => ok(undefined),
-  };
+  checks: HostChecks = CURRENT_HOST;
 
   /** The state after the older nl has run, followed by the agent of this version. */
   static async create(): Promise<UpgradedNode> {
