@@ -31,7 +31,8 @@ const MEMORY_POLL_MILLIS = 50;
 /** `USER_HZ` is 100 on every Linux platform. */
 const TICK_MILLIS = 10;
 
-const lab = new Lab();
+// The limits are meant for the runtime settings that users have.
+const lab = new Lab({ runtime: {} });
 const cluster = await LocalCluster.allocate(lab, "limits");
 const messages = lab.path("messages");
 const agent = { pid: 0, address: "", token: "", busyMillis: 0 };

@@ -1,6 +1,7 @@
 import { chmodSync, mkdirSync, mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { BRIEF_RUNTIME } from "./brief-runtime.ts";
 import { isAlive, processesNaming } from "./processes.ts";
 
 /** The test timeout; each wait in a test has its own, shorter deadline. */
@@ -12,10 +13,13 @@ export const TEST_MILLIS = 240_000;
  */
 export class Lab {
   readonly directory: string;
+  /** The runtime's settings for the processes of this lab. */
+  readonly runtime: Readonly<Record<string, string>>;
   readonly #janitor: Bun.Subprocess<"pipe", "ignore", "inherit">;
   #isClosed = false;
 
-  constructor() {
+  constructor({ runtime = BRIEF_RUNTIME } = {}) {
+    this.runtime = runtime;
     this.directory = mkdtempSync(join(tmpdir(), "nl-lab-"));
     // Under root, plain tasks run as nobody and must be able to write here.
     chmodSync(this.directory, 0o777);
@@ -39,6 +43,7 @@ export class Lab {
   get env(): Record<string, string> {
     this.requireOpen();
     return {
+      ...this.runtime,
       PATH: process.env["PATH"] ?? "/usr/bin:/bin",
       HOME: this.path("home"),
       LANG: "C.UTF-8",

@@ -154,7 +154,7 @@ export class LocalCluster {
 
   startAgent(id: string, ...flags: readonly string[]): number {
     this.#lab.requireOpen();
-    return startAgent(this.root, id, { flags, nl: this.#program });
+    return startAgent(this.root, id, { flags, settings: this.#lab.runtime, nl: this.#program });
   }
 
   agentPid(id: string): number {
