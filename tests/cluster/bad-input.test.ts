@@ -17,7 +17,7 @@ const outsider = await LocalCluster.allocate(lab, "stranger");
 beforeAll(async () => {
   // Jobs of this cluster have a sandbox but no Docker.
   await Promise.all([
-    cluster.nl(["up", "--port-base", String(cluster.portBase)], {
+    cluster.nl(["up", "--nodes", "1", "--port-base", String(cluster.portBase)], {
       env: { DOCKER_HOST: "tcp://127.0.0.1:1" },
     }),
     outsider.found(),

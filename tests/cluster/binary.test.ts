@@ -32,7 +32,14 @@ describe("the built binary", () => {
   });
 
   test("starts a cluster and runs a job", async () => {
-    const up = await nl("up", "--port-base", String(cluster.portBase), "--", "echo", "hello");
+    const up = await nl(
+      "up",
+      "--nodes=1",
+      `--port-base=${cluster.portBase}`,
+      "--",
+      "echo",
+      "hello",
+    );
 
     expect(up.stderr).toContain("Cluster is up.");
     expect(up.stdout).toBe("hello\n");
@@ -111,7 +118,7 @@ describe("the built binary", () => {
     const down = await nl("down", "--now");
 
     expect(down.code).toBe(0);
-    expect(living).toHaveLength(6);
+    expect(living).toHaveLength(2);
     expect(living.filter(isAlive)).toEqual([]);
     expect(readdirSync(empty)).toEqual([]);
   });

@@ -10,6 +10,7 @@ import { type RunningNode, startNode } from "../../engine/node/server.ts";
 import { AMPLE_DISK } from "../../engine/storage/disk/disk-watch.ts";
 import { flipped } from "../support/corruption.ts";
 import { type Draw, seeded } from "../support/seeded.ts";
+import { runsTier } from "../support/tier.ts";
 import { newJob } from "./harness/jobs.ts";
 import { Lab } from "./harness/lab.ts";
 import { listAll } from "./harness/list-all.ts";
@@ -24,9 +25,9 @@ import { until } from "./harness/until.ts";
  */
 
 const SEED = Number(process.env["NL_SEED"] ?? 20_261_128);
-const FLIPS = 10;
+const FLIPS = runsTier("release") ? 10 : 3;
 /** `tests/contracts/corrupted-files.test.ts` flips many more bits in the log's files. */
-const LOG_FLIPS = 4;
+const LOG_FLIPS = runsTier("release") ? 4 : 2;
 
 const lab = new Lab();
 const acked: string[] = [];

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { isMissing } from "../support/requirements.ts";
+import { runsTier } from "../support/tier.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { until } from "./harness/until.ts";
@@ -9,7 +10,7 @@ import { until } from "./harness/until.ts";
 /** End-to-end tests of the dashboard in Chromium, on a real three-node cluster. */
 
 const HOSTILE = "</script><img src=x onerror=alert(1)>";
-const MANY = 10_000;
+const MANY = runsTier("release") ? 10_000 : 2_000;
 const SCREEN = { width: 1280, height: 860 };
 const PHONE = 360;
 const AXE = readFileSync(require.resolve("axe-core/axe.min.js"), "utf8");

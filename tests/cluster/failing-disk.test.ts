@@ -9,6 +9,7 @@ import { newJob } from "./harness/jobs.ts";
 import { Lab } from "./harness/lab.ts";
 import { listAll } from "./harness/list-all.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
+import { paceWriter } from "./harness/pace-writer.ts";
 import { isAlive } from "./harness/processes.ts";
 import { program } from "./harness/program.ts";
 import { Syscalls } from "./harness/syscalls.ts";
@@ -143,6 +144,7 @@ async function keepSubmitting(): Promise<void> {
     const job = newJob({ run: "true", driver: "plain", resources: { cpu: 0.01 } });
     const submitted = await client.submitJob(job);
     if (submitted.ok) acked.push(job.jobId);
+    await paceWriter();
   }
 }
 

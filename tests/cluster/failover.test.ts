@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
+import { runsTier } from "../support/tier.ts";
 import { newJob } from "./harness/jobs.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
@@ -7,11 +8,11 @@ import { until } from "./harness/until.ts";
 
 /**
  * What clients see while leadership moves or a node is down. `bun run bench failover` measures
- * many rounds; here each case runs a few times and must complete without a timeout.
+ * many rounds; here each case must complete without a timeout.
  */
 
 const CLIENTS = 16;
-const ROUNDS = 3;
+const ROUNDS = runsTier("release") ? 3 : 1;
 const ELECTION_MILLIS_MIN = 1_000;
 /** Longer than an election timeout. */
 const AWAY_MILLIS = 3_000;
@@ -109,7 +110,10 @@ describe("clients that write continuously", () => {
 
     await cluster.kill(victim);
     const after = writers.acked();
-    await until("they go on", () => writers.acked() > after + 50 * CLIENTS);
+    await until(
+      "they go on",
+      () => writers.acked() > after + (runsTier("release") ? 50 : 15) * CLIENTS,
+    );
     const { failures } = await writers.stop();
     cluster.serve(victim);
     await isBack(victim);

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { symlinkSync } from "node:fs";
-import { isMissing } from "../support/requirements.ts";
+import { isMissing, processDriver } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 
@@ -9,7 +9,7 @@ const cluster = await LocalCluster.allocate(lab, "dev");
 const nl = (...words: readonly string[]) => cluster.nl(words);
 beforeAll(async () => {
   const { code, stderr } = await cluster.nl(
-    ["up", "--nodes", "3", "--port-base", `${cluster.portBase}`],
+    ["up", "--nodes", "3", "--driver", processDriver(), "--port-base", `${cluster.portBase}`],
     { env: { NL_ARTIFACT_LIMIT: "1Mi" } },
   );
   expect(code, stderr).toBe(0);

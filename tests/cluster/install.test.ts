@@ -5,6 +5,7 @@ import { $ } from "bun";
 import { parse } from "yaml";
 import { VERSION } from "../../cmd/cli/version.ts";
 import { isMissing } from "../support/requirements.ts";
+import { runsTier } from "../support/tier.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { until } from "./harness/until.ts";
@@ -45,17 +46,23 @@ afterAll(async () => {
 });
 
 describe("a release", () => {
-  test("has a checksum for every file, and a second build has the same", async () => {
-    await buildRelease(lab.path("again"));
-
+  test("has a checksum for every file, and no path of the build machine", () => {
     const sums = readFileSync(join(release, "SHA256SUMS"), "utf8");
     expect([...(sums.match(/\S+$/gm) ?? [])]).toEqual([
       ...["LICENSE", "THIRD-PARTY-LICENSES.txt", "install.sh"],
       ...[`nl-${VERSION}.tgz`, "nl-linux-x64.gz", `nl_${VERSION}_amd64.deb`],
     ]);
-    expect(readFileSync(lab.path("again", "SHA256SUMS"), "utf8")).toBe(sums);
     expect(readFileSync(binary).includes(join(root, "node_modules"))).toBe(false);
   });
+
+  if (runsTier("release")) {
+    test("has the same checksums when it is built again", async () => {
+      await buildRelease(lab.path("again"));
+
+      const sums = (directory: string) => readFileSync(join(directory, "SHA256SUMS"), "utf8");
+      expect(sums(lab.path("again"))).toBe(sums(release));
+    });
+  }
 
   test("has the licences of the runtime, and of direct and indirect dependencies", () => {
     const text = readFileSync(join(release, "THIRD-PARTY-LICENSES.txt"), "utf8");

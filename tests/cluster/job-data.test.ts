@@ -20,7 +20,7 @@ import { until } from "./harness/until.ts";
 
 /**
  * Three server-only nodes and two worker nodes. The tests run in order, and remove nodes.
- * `nat.test.ts` repeats them with each worker behind its own NAT.
+ * In the release tier, `nat.test.ts` repeats them with each worker behind its own NAT.
  */
 
 const HTTP_OFFSET = 10;

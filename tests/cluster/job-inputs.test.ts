@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { chmodSync, mkdirSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { isMissing } from "../support/requirements.ts";
+import { isMissing, processDriver } from "../support/requirements.ts";
 import { runsTier } from "../support/tier.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
@@ -27,13 +27,15 @@ beforeAll(async () => {
   chmodSync(lab.path("shared"), 0o777);
 });
 
+const CHEAP_DRIVER = ["--driver", processDriver()];
+
 const drivers = [
   ...(isMissing("docker") ? [] : ["docker"]),
   ...(isMissing("sandbox") ? [] : ["process"]),
 ];
 
 test("a repeated idempotency key accepts only the same piped input", async () => {
-  const words = ["-i", "--idempotency-key", "piped", "--", "cat"];
+  const words = ["-i", ...CHEAP_DRIVER, "--idempotency-key", "piped", "--", "cat"];
 
   const first = await run(words, "one\n");
   const inputs = ["one\n", "two\n", "one\nmore\n", "on"];
@@ -50,7 +52,7 @@ test("a repeated idempotency key accepts only the same piped input", async () =>
 
 test("REST accepts the input of a finished job again only if it is the same", async () => {
   const id = "2026samestdn";
-  await run(["-i", "--id", id, "--", "cat"], "one\n");
+  await run(["-i", ...CHEAP_DRIVER, "--id", id, "--", "cat"], "one\n");
   const token = (await cluster.nl(["token", "create"])).stdout.trim();
   const status = await cluster.client([cluster.addressOf("n1")]).getStatus();
   const url = `${status.ok ? status.value.webAddress : ""}/v1/jobs/${id}/input`;
@@ -74,7 +76,7 @@ test("REST does not continue the input of a running job with another input", asy
   await fetch(`${url}?interactive`, {
     method: "POST",
     headers: { ...headers, "content-type": "application/json" },
-    body: JSON.stringify({ id, command: ["cat"] }),
+    body: JSON.stringify({ id, command: ["cat"], driver: processDriver() }),
   });
   const start = { jobId: id, offset: 0, data: Buffer.from("one\n"), end: false };
   await until("the job has the start of its input", async () => {
@@ -92,7 +94,7 @@ test("REST does not continue the input of a running job with another input", asy
 });
 
 test("a job that read only the start of its input can be repeated", async () => {
-  const words = ["-i", "--idempotency-key", "head", "--", "head", "-n", "1"];
+  const words = ["-i", ...CHEAP_DRIVER, "--idempotency-key", "head", "--", "head", "-n", "1"];
 
   const first = await run(words, "y\n".repeat(4_000_000));
   const second = await run(words, "y\n".repeat(4_000_000));

@@ -16,7 +16,7 @@ beforeAll(async () => {
   cluster = await LocalCluster.allocate(lab, "cluster");
   const env = { NL_OIDC_ISSUER: issuer.url, NL_OIDC_AUDIENCE: "nl", NL_OIDC_REQUIRE: "aud=nl" };
   const up = await cluster.nl(
-    ["up", "--driver", processDriver(), "--port-base", `${cluster.portBase}`],
+    ["up", "--nodes", "1", "--driver", processDriver(), "--port-base", `${cluster.portBase}`],
     {
       env,
     },
@@ -55,6 +55,7 @@ test("single sign-on admits a user with the role that the cluster assigns", asyn
 
   // A local cluster can still be started, and then takes precedence over the login.
   const { portBase } = await LocalCluster.allocate(lab, "ports");
-  expect(await nl("up", "--nodes", "1", "--port-base", `${portBase}`)).toMatchObject({ code: 0 });
+  const up = await nl("up", "--nodes", "1", "--driver", "plain", "--port-base", `${portBase}`);
+  expect(up).toMatchObject({ code: 0 });
   expect((await nl("whoami")).stdout).not.toContain("alice");
 });

@@ -6,6 +6,7 @@ import { type JoiningAgent, startJoining } from "./harness/joining-agent.ts";
 import { Lab } from "./harness/lab.ts";
 import { listAll } from "./harness/list-all.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
+import { paceWriter } from "./harness/pace-writer.ts";
 import { isAlive, send } from "./harness/processes.ts";
 import { until } from "./harness/until.ts";
 
@@ -225,6 +226,7 @@ async function keepSubmitting(isFinished: () => boolean): Promise<void> {
     const answer = await writer.submitJob(job);
     if (answer.ok) acked.push(job.jobId);
     else rejected.push(`${answer.error.code}: ${answer.error.message}`);
+    await paceWriter();
   }
 }
 

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
 import { isMissing } from "../support/requirements.ts";
+import { runsTier } from "../support/tier.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import {
@@ -21,8 +22,15 @@ const MIB = 1024 * 1024;
 const HTTP_OFFSET = 10;
 /** About 60 MB, which is more than all buffers and than the output that a job keeps. */
 const DUMP_LINES = 8_000_000;
-/** Half of the artifact. The garbage collector lets about 350 MB pile up, whatever the size. */
+/** Only the larger one exceeds the limit on memory. */
+const ARTIFACT_MIB = runsTier("release") ? 1024 : 128;
+/** The garbage collector lets about 350 MB pile up, whatever the size. */
 const GROWTH_BYTES_MAX = 512 * MIB;
+
+const FILES = [
+  "nat.test.ts",
+  ...(runsTier("release") ? ["workers.test.ts", "job-data.test.ts"] : []),
+];
 
 type Worker = { readonly machine: MachineBehindNat; agent: Bun.Subprocess };
 
@@ -36,17 +44,11 @@ afterAll(() => lab.close());
 
 if (isIsolated) describe("two workers, each behind its own NAT", twoWorkers);
 else {
-  test
-    .skipIf(isMissing("root", "ip", "nft"))
-    .each(["workers.test.ts", "job-data.test.ts", "nat.test.ts"])(
-    "%s passes behind NAT",
-    async (file) => {
-      const { code, output } = await runIsolated(lab, join(import.meta.dir, file));
+  test.skipIf(isMissing("root", "ip", "nft")).each(FILES)("%s passes behind NAT", async (file) => {
+    const { code, output } = await runIsolated(lab, join(import.meta.dir, file));
 
-      expect(code, output).toBe(0);
-    },
-    600_000,
-  );
+    expect(code, output).toBe(0);
+  });
 }
 
 function twoWorkers(): void {
@@ -78,9 +80,9 @@ function twoWorkers(): void {
     expect(Buffer.from((await printed.read()).value ?? []).toString()).toBe(expected);
   });
 
-  test("an artifact of 1 GiB passes with flat memory, while heartbeats continue", async () => {
+  test(`an artifact of ${ARTIFACT_MIB} MiB passes with flat memory, while heartbeats continue`, async () => {
     // A sparse file, because writing it out would stall the disk of the tests that run meanwhile.
-    const id = await makeArtifact("truncate -s 1G made");
+    const id = await makeArtifact(`truncate -s ${ARTIFACT_MIB}M made`);
     const pids = [w1.agent.pid, ...cluster.nodeIds.map((server) => cluster.agentPid(server))];
     const before = pids.map(peakBytes);
 
@@ -97,7 +99,7 @@ function twoWorkers(): void {
     await reader.stdin.end();
 
     const rest = Buffer.from((await printed.read()).value ?? []).toString();
-    expect(Number(rest)).toBe(1024 * MIB - 1);
+    expect(Number(rest)).toBe(ARTIFACT_MIB * MIB - 1);
     const growth = pids.map((pid, at) => peakBytes(pid) - (before[at] ?? 0));
     expect(Math.max(...growth)).toBeLessThan(GROWTH_BYTES_MAX);
   });

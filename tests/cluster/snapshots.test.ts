@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { logSince } from "../../cmd/data-root/node-process.ts";
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
 import { createModel, reduce } from "../../engine/ui/view/model.ts";
+import { runsTier } from "../support/tier.ts";
 import { newJob } from "./harness/jobs.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
@@ -17,6 +18,7 @@ import { until } from "./harness/until.ts";
 const FLAGS = ["--snapshot-entries", "300", "--snapshot-keep", "50"];
 const FIRST = 200;
 const MISSED = 1_500;
+const WRITTEN_MEANWHILE = runsTier("release") ? 1_500 : 400;
 const CLIENTS = 32;
 
 const lab = new Lab();
@@ -53,7 +55,7 @@ describe("a follower that was frozen while the log was compacted past it", () =>
       return status.ok && status.value.firstIndex > FIRST + MISSED / 2;
     });
     cluster.signal(frozen, "SIGCONT");
-    await submit(control, MISSED);
+    await submit(control, WRITTEN_MEANWHILE);
 
     await until("nl top shows every job", () => model.jobs.size === acked.length);
     await untilConverged();

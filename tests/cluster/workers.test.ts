@@ -2,13 +2,14 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { mkdirSync, writeFileSync } from "node:fs";
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
 import { isMissing, processDriver } from "../support/requirements.ts";
+import { runsTier } from "../support/tier.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { HUB_ADDRESS, isIsolated, type Machine, Network } from "./harness/network.ts";
 import { program } from "./harness/program.ts";
 import { until } from "./harness/until.ts";
 
-/** Three server-only nodes and one worker node. `nat.test.ts` repeats it with the worker behind NAT. */
+/** Three server-only nodes and one worker node. `nat.test.ts` repeats it in the release tier. */
 
 const HTTP_OFFSET = 10;
 const WORKER_OFFSET = 5;
@@ -128,8 +129,9 @@ test.skipIf(isMissing("sandbox", "perl"))(
 );
 
 test("an array with queued elements survives the death of its agent and task host", async () => {
-  const items = Array.from({ length: 150 }, (_, index) => `${index}\n`).join("");
-  const command = ["sh", "-c", 'sleep 0.02; echo "$NL_ARRAY_ITEM"'];
+  const [length, seconds] = runsTier("release") ? [150, 0.02] : [60, 0.05];
+  const items = Array.from({ length }, (_, index) => `${index}\n`).join("");
+  const command = ["sh", "-c", `sleep ${seconds}; echo "$NL_ARRAY_ITEM"`];
   const mapped = await cluster.nl(["map", "-d", "-j", "2", "--", ...command], { stdin: items });
   const array = mapped.stdout.trim();
   const queued = async () => (await countElements(array, "assigned")) > 2;

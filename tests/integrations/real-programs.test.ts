@@ -4,6 +4,7 @@ import { dirname, join } from "node:path";
 import { Lab } from "../cluster/harness/lab.ts";
 import { LocalCluster } from "../cluster/harness/local-cluster.ts";
 import { ENVIRONMENTS, isMissing } from "../support/requirements.ts";
+import { runsTier } from "../support/tier.ts";
 import { REAL_PROGRAMS, type RealProgram } from "./real-programs.ts";
 import { runProgram } from "./run-program.ts";
 
@@ -54,7 +55,7 @@ describe.skipIf(isMissing("sandbox"))("the same result as in the shell", () => {
     expect(await cluster.up("--nodes", "1", "--driver", "process")).toMatchObject({ code: 0 });
   });
 
-  for (const program of REAL_PROGRAMS) {
+  for (const program of REAL_PROGRAMS.filter(({ isCostly }) => !isCostly || runsTier("release"))) {
     test.skipIf(isMissing(...program.needs))(program.name, async () => {
       const volumes = program.script.includes("$VENV") ? pythonVolumes() : [];
       const env = { ...lab.env, ...ENV };

@@ -8,6 +8,8 @@ export type RealProgram = {
   readonly script: string;
   /** Part of the output, which shows that the task was done. */
   readonly prints: string;
+  /** Only the release tier runs it. */
+  readonly isCostly?: true;
 };
 
 const TLS_JAVA = `
@@ -91,6 +93,7 @@ export const REAL_PROGRAMS: readonly RealProgram[] = [
     files: { "pom.xml": POM },
     script: "mvn --offline --batch-mode -Dmaven.repo.local=repository validate | grep BUILD",
     prints: "BUILD SUCCESS",
+    isCostly: true,
   },
   {
     name: "R",
@@ -111,6 +114,7 @@ export const REAL_PROGRAMS: readonly RealProgram[] = [
     files: { "main.go": "package main\nfunc main() { println(1 << 10) }" },
     script: 'GOCACHE="$PWD/cache" go build -o program main.go; ./program 2>&1',
     prints: "1024",
+    isCostly: true,
   },
   {
     name: "gcc with AddressSanitizer",
