@@ -7,10 +7,12 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
+import { BRIEF_RUNTIME } from "../cluster/harness/brief-runtime.ts";
 import type { Lab } from "../cluster/harness/lab.ts";
 import type { Machine } from "../cluster/harness/network.ts";
 import { until } from "../cluster/harness/until.ts";
 import { ENVIRONMENTS, toolPath } from "../support/requirements.ts";
+import { CURRENT_TIER } from "../support/tier.ts";
 
 export type HostOptions = {
   readonly name: string;
@@ -112,6 +114,7 @@ function writeFiles(directory: string, { name, publicKey, manager, home }: HostO
   chownSync(join(directory, "ann"), ANN, ANN);
   createKey(join(directory, "host-key"));
   const session = join(ENVIRONMENTS.unpacked, "usr/lib/openssh/sshd-session");
+  const runtime = Object.entries(BRIEF_RUNTIME).map(([name, value]) => `${name}=${value}`);
   const files: Record<string, string> = {
     passwd: `root:*:0:0::${directory}/root:/bin/sh
 ann:*:${ANN}:${ANN}::${home ?? join(directory, "ann")}:/bin/sh
@@ -123,9 +126,10 @@ nobody:*:65534:65534::/:/bin/false\n`,
 PidFile ${directory}/sshd.pid
 AuthorizedKeysFile ${directory}/authorized_keys
 StrictModes no
+Ciphers aes128-gcm@openssh.com
 PasswordAuthentication no
 KbdInteractiveAuthentication no
-SetEnv PATH=${directory}/bin:/usr/bin:/bin
+SetEnv PATH=${directory}/bin:/usr/bin:/bin ${runtime.join(" ")}
 ${existsSync(session) ? `SshdSessionPath ${session}` : ""}\n`,
   };
   if (manager === "systemd") {
@@ -133,6 +137,10 @@ ${existsSync(session) ? `SshdSessionPath ${session}` : ""}\n`,
       "bin/systemctl": SYSTEMCTL,
       "bin/loginctl": "#!/bin/sh\necho yes\n",
     });
+  }
+  // Each login hashes the binary, for which coreutils needs several times the CPU time.
+  if (existsSync("/usr/bin/openssl") && CURRENT_TIER !== "release") {
+    files["bin/sha256sum"] = "#!/bin/sh\nexec openssl sha256 -r\n";
   }
   if (manager === "cron") copyFileSync(toolPath("crontab"), join(directory, "bin/crontab"));
   for (const [file, text] of Object.entries(files)) {
