@@ -26,7 +26,6 @@ const ROWS_MAX = runsTier("ci") ? Infinity : 3;
 const AWAY_MILLIS = runsTier("ci") ? 3_000 : 0;
 /** The maximum lag of a restarted node that counts as caught up and part of the quorum. */
 const LAG_MAX = 64;
-const LIMIT_MILLIS = TEST_MILLIS + KILLS * 20_000;
 
 const lab = new Lab();
 const witness = new Witness(lab.path("witness"));
@@ -49,27 +48,30 @@ const rejected: string[] = [];
 let longIds: readonly string[] = [];
 let jobs = new Map<string, Job>();
 
-beforeAll(async () => {
-  const up = await cluster.up("--driver", "plain");
-  expect(up.code, up.stderr).toBe(0);
-  const control = cluster.client();
-  longIds = await startLongJobs(control);
-  const clients = Array.from({ length: CLIENTS }, () => cluster.client());
+beforeAll(
+  async () => {
+    const up = await cluster.up("--driver", "plain");
+    expect(up.code, up.stderr).toBe(0);
+    const control = cluster.client();
+    longIds = await startLongJobs(control);
+    const clients = Array.from({ length: CLIENTS }, () => cluster.client());
 
-  for (let kill = 0; kill < KILLS; kill++) {
-    const leader = await cluster.leader();
-    const before = acked.length;
-    let isFinished = false;
-    const load = clients.map((client) => keepSubmitting(client, () => isFinished));
-    await until("the clients have begun", () => acked.length >= before + CLIENTS);
-    await killLeader(leader, control);
-    isFinished = true;
-    await Promise.all(load);
-  }
-  writeFileSync(stopFile, "");
-  await until("every job is over", () => nothingLive(control), 120_000);
-  jobs = new Map((await listAll(control)).map((job) => [job.id, job]));
-}, LIMIT_MILLIS);
+    for (let kill = 0; kill < KILLS; kill++) {
+      const leader = await cluster.leader();
+      const before = acked.length;
+      let isFinished = false;
+      const load = clients.map((client) => keepSubmitting(client, () => isFinished));
+      await until("the clients have begun", () => acked.length >= before + CLIENTS);
+      await killLeader(leader, control);
+      isFinished = true;
+      await Promise.all(load);
+    }
+    writeFileSync(stopFile, "");
+    await until("every job is over", () => nothingLive(control), 120_000);
+    jobs = new Map((await listAll(control)).map((job) => [job.id, job]));
+  },
+  TEST_MILLIS + KILLS * 20_000,
+);
 
 afterAll(() => lab.close());
 
@@ -152,7 +154,7 @@ async function keepSubmitting(client: GrpcClient, isFinished: () => boolean): Pr
   for (let row = 0; row < ROWS_MAX && !isFinished(); row++) {
     let last = "";
     for (let i = 0; i < ROW; i++) last = await submit(client);
-    await client.waitJob(last, AbortSignal.timeout(LIMIT_MILLIS));
+    await client.waitJob(last, AbortSignal.timeout(TEST_MILLIS));
   }
 }
 

@@ -22,7 +22,6 @@ const PRELOAD = join(import.meta.dir, "harness", "short-leases.ts");
 /** The lease is 7.5 s, and a node that is silent for 10.5 s is lost. */
 const AWAY_MILLIS = 11_500;
 /** Three outages and three starts on a possibly busy machine. */
-const TEST_MILLIS = 240_000;
 const WAIT_MILLIS = 60_000;
 
 const lab = new Lab();
@@ -67,36 +66,32 @@ const livenessOf = async (id: string): Promise<string | undefined> => {
   return listed.ok ? listed.value.nodes.find((node) => node.id === id)?.liveness : undefined;
 };
 
-test(
-  "a rolling restart stops no job, and only a lost node repeats one, without an overlap",
-  async () => {
-    const ordinaryIds = await startOnEachNode({});
-    const lostAfterIds = await startOnEachNode({ lost_after: "1h" });
+test("a rolling restart stops no job, and only a lost node repeats one, without an overlap", async () => {
+  const ordinaryIds = await startOnEachNode({});
+  const lostAfterIds = await startOnEachNode({ lost_after: "1h" });
 
-    for (const id of cluster.nodeIds) await restart(id);
-    writeFileSync(stop, "");
+  for (const id of cluster.nodeIds) await restart(id);
+  writeFileSync(stop, "");
 
-    const ordinary = await Promise.all(ordinaryIds.map(finished));
-    const withLostAfter = await Promise.all(lostAfterIds.map(finished));
-    const jobs = [...ordinary, ...withLostAfter];
-    const history = jobs.map(describeAttempts).join("\n");
-    const isRepeated = ({ id }: Job): boolean => witness.starts(id) > 1;
-    expect(witness.overlapping(), history).toEqual([]);
-    expect(witness.startedTwice(), history).toEqual([]);
-    expect(
-      jobs.filter(({ state }) => state !== "completed").map(({ id }) => id),
-      history,
-    ).toEqual([]);
-    expect(jobs.flatMap(unexplainedStarts), history).toEqual([]);
-    expect(
-      withLostAfter.filter(isRepeated).map(({ id }) => id),
-      history,
-    ).toEqual([]);
-    // If task hosts did not report for their agents, every outage would lose its node.
-    expect(ordinary.every(isRepeated), history).toBe(false);
-  },
-  TEST_MILLIS,
-);
+  const ordinary = await Promise.all(ordinaryIds.map(finished));
+  const withLostAfter = await Promise.all(lostAfterIds.map(finished));
+  const jobs = [...ordinary, ...withLostAfter];
+  const history = jobs.map(describeAttempts).join("\n");
+  const isRepeated = ({ id }: Job): boolean => witness.starts(id) > 1;
+  expect(witness.overlapping(), history).toEqual([]);
+  expect(witness.startedTwice(), history).toEqual([]);
+  expect(
+    jobs.filter(({ state }) => state !== "completed").map(({ id }) => id),
+    history,
+  ).toEqual([]);
+  expect(jobs.flatMap(unexplainedStarts), history).toEqual([]);
+  expect(
+    withLostAfter.filter(isRepeated).map(({ id }) => id),
+    history,
+  ).toEqual([]);
+  // If task hosts did not report for their agents, every outage would lose its node.
+  expect(ordinary.every(isRepeated), history).toBe(false);
+});
 
 /** Returns jobs that run until `stop` exists. They can move, because they only prefer their node. */
 async function startOnEachNode(

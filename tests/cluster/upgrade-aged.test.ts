@@ -1,9 +1,9 @@
-import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { readFileSync, writeFileSync } from "node:fs";
 import { z } from "zod";
 import { FEATURE_LEVEL } from "../../engine/model/feature-level.ts";
+import { TEST_MILLIS } from "../support/test-settings.ts";
 import { newJob } from "./harness/jobs.ts";
-import { TEST_MILLIS } from "./harness/lab.ts";
 import type { LocalCluster } from "./harness/local-cluster.ts";
 import { RELEASE_1_1 } from "./harness/old-build.ts";
 import { OldCluster } from "./harness/releases/old-cluster.ts";
@@ -11,8 +11,6 @@ import { output } from "./harness/releases/old-pipelines.ts";
 import { until } from "./harness/until.ts";
 
 /** A paused cluster of 1.1.0 with projects, repaired days and evicted flows is upgraded. */
-
-setDefaultTimeout(TEST_MILLIS);
 
 /** 1.1.0 keeps the newest 2,000 flows. */
 const OTHER_FLOWS = 2_100;

@@ -142,7 +142,7 @@ function passesContracts(sh: Shell, system: System, account: AccountName): void 
     ...(system.lacksPerl ? ["perl"] : []),
   ];
   test("its drivers pass their contracts", async () => {
-    const run = `NL_TEST_MISSING=${missing} bun test ./tests/contracts/task-driver.test.ts`;
+    const run = `NL_TEST_TIER=ci NL_TEST_MISSING=${missing} bun test ./tests/contracts/task-driver.test.ts`;
 
     const output = await sh(`cd /srv/source; ${run}`, CONTRACTS_MILLIS);
 

@@ -4,9 +4,6 @@ import { join } from "node:path";
 import { BRIEF_RUNTIME } from "./brief-runtime.ts";
 import { isAlive, processesNaming } from "./processes.ts";
 
-/** The test timeout; each wait in a test has its own, shorter deadline. */
-export const TEST_MILLIS = 240_000;
-
 /**
  * The temporary directory of one test file. No process started from it outlives the file: the
  * janitor ensures that, even if this process is killed.

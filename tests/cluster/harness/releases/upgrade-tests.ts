@@ -9,7 +9,7 @@ import {
 } from "../../../../engine/model/feature-level.ts";
 import { hostDirectory } from "../../../../engine/model/node/host-directories.ts";
 import { isMissing } from "../../../support/requirements.ts";
-import { TEST_MILLIS } from "../lab.ts";
+import { TEST_MILLIS } from "../../../support/test-settings.ts";
 import type { Release } from "../old-build.ts";
 import { isAlive } from "../processes.ts";
 import { readAllOutput } from "../read-all-output.ts";
