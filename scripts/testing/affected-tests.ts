@@ -1,5 +1,5 @@
 import { basename, dirname } from "node:path";
-import { findImporters, readSources, type Sources } from "./import-graph.ts";
+import { findImporters, type Importers, readSources, type Sources } from "./import-graph.ts";
 import { repositoryFiles } from "./repository.ts";
 import { isTestFile } from "./tiers.ts";
 
@@ -24,19 +24,21 @@ export function affectedTests(root: string, changed: readonly string[]): readonl
   const modules = paths.filter((path) => MODULE.test(path));
   const sources = readSources(root, modules);
   const importers = findImporters(sources);
+  if (changed.some((path) => GLOBAL_INPUTS.includes(path))) return tests;
   const reached = new Set(changed);
   // Iterating over a set also visits what is added meanwhile.
   for (const path of reached) {
-    const isImported = importers.has(path) && MODULE.test(path);
-    const users = [
-      ...(importers.get(path) ?? []),
-      ...(isImported || isTestFile(path) ? [] : readersOf(path, sources)),
-    ];
-    const isUnknown = users.length === 0 && !MODULE.test(path) && !path.endsWith(".md");
-    if (isUnknown || (GLOBAL_INPUTS.includes(path) && changed.includes(path))) return tests;
+    const users = usersOf(path, sources, importers);
+    if (users.length === 0 && isData(path)) return tests;
     for (const user of users) reached.add(user);
   }
   return tests.filter((path) => reached.has(path) || TREE_RULES.test(path));
+}
+
+function usersOf(path: string, sources: Sources, importers: Importers): readonly string[] {
+  const importing = importers.get(path) ?? [];
+  const isOnlyImported = isTestFile(path) || (MODULE.test(path) && importing.length > 0);
+  return isOnlyImported ? importing : [...importing, ...readersOf(path, sources)];
 }
 
 function readersOf(path: string, sources: Sources): readonly string[] {
@@ -50,8 +52,12 @@ function readersOf(path: string, sources: Sources): readonly string[] {
 /** Whether a module has a string that ends with the file's name, or with a data file's directory. */
 function names(source: string, path: string): boolean {
   const directory = dirname(path).split("/").slice(-2).join("/");
-  const isData = !MODULE.test(path) && !path.endsWith(".md") && directory.includes("/");
-  return [basename(path), ...(isData ? [directory] : [])].some((name) =>
+  const isListed = isData(path) && directory.includes("/");
+  return [basename(path), ...(isListed ? [directory] : [])].some((name) =>
     [`"${name}"`, `/${name}"`].some((text) => source.includes(text)),
   );
+}
+
+function isData(path: string): boolean {
+  return !MODULE.test(path) && !path.endsWith(".md");
 }

@@ -54,7 +54,8 @@ test("a file that does not load is a failure", async () => {
 
 test("the CPU time of a command includes a process that has detached from it", async () => {
   const burn = "while (process.cpuUsage().user < 300_000); console.log(process.pid);";
-  const script = 'pid=$("$0" -e "$1" &); while kill -0 "$pid" 2>/dev/null; do sleep 0.1; done; exit 3';
+  const script =
+    'pid=$("$0" -e "$1" &); while kill -0 "$pid" 2>/dev/null; do sleep 0.1; done; exit 3';
   const { command, cpuSeconds } = measured(["sh", "-c", script, process.execPath, burn]);
 
   expect(await Bun.spawn([...command]).exited).toBe(3);

@@ -25,7 +25,7 @@ export type FileRun = {
 
 export type FileResults = { readonly tally: Tally; readonly cases: readonly TestCase[] };
 
-/** One `bun test`, which adds its flags to `command` and its variables to `env`. */
+/** One `bun test`, to which the common flags and variables are added. */
 export type Launch = {
   readonly command: readonly string[];
   readonly env: Readonly<Record<string, string>>;
@@ -80,7 +80,7 @@ async function runLaunch(
   const { output, exitCode } = await runCommand({
     command: [...launch.command, ...flags, `--reporter-outfile=${report}`, ...paths],
     env: {
-      ...BRIEF_RUN_SETTINGS,
+      ...(!run.isSerial && BRIEF_RUN_SETTINGS),
       ...TEST_ENVIRONMENT,
       ...launch.env,
       NL_TEST_TIER: run.tier,

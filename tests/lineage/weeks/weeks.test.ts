@@ -8,7 +8,9 @@ import { runSequence } from "./sequence.ts";
 /** So many sequences fill every table. */
 const FILLING_SEQUENCES = 120;
 const FIRST_SEED = Number(process.env["NL_LINEAGE_FROM"] ?? 1);
-const SEQUENCES = Number(process.env["NL_LINEAGE_SEQUENCES"] ?? (runsTier("ci") ? FILLING_SEQUENCES : 20));
+const SEQUENCES = Number(
+  process.env["NL_LINEAGE_SEQUENCES"] ?? (runsTier("ci") ? FILLING_SEQUENCES : 20),
+);
 
 test(
   "time, unrelated work and edits never change what happened, and every table is filled",
