@@ -41,3 +41,29 @@ test("a client reads the cluster's status once for many schedules with needs", a
 
   expect(calls.mock.calls.filter(([rpc]) => rpc === ClusterService.getStatus)).toHaveLength(1);
 });
+
+test("only a client that knows keep can remove it", async () => {
+  cluster = await LiveCluster.start(1);
+  await cluster.leader();
+  const client = await cluster.client();
+  const put = async (fields: object) =>
+    value(await client.putSchedule(value(parseSchedule("a", { run: "true", ...fields })), false));
+  await put({ cron: "@yearly", keep: 30 });
+  const { call } = UnaryCalls.prototype;
+  // A client of 1.1.0 sends no level.
+  const older = spyOn(UnaryCalls.prototype, "call").mockImplementation(function (
+    this: UnaryCalls,
+    rpc,
+    request,
+    ...rest
+  ) {
+    return call.call(this, rpc, { ...request, clientLevel: undefined }, ...rest);
+  } as typeof call);
+
+  const edited = await put({ cron: "@monthly" });
+  older.mockRestore();
+  const removed = await put({ cron: "@monthly" });
+
+  expect(edited.fields).not.toContain("keep");
+  expect(removed.fields).toEqual(["keep"]);
+});
