@@ -57,7 +57,7 @@ test("only a client that knows keep can remove it", async () => {
     request,
     ...rest
   ) {
-    return call.call(this, rpc, { ...request, clientLevel: undefined }, ...rest);
+    return Reflect.apply(call, this, [rpc, { ...request, clientLevel: undefined }, ...rest]);
   } as typeof call);
 
   const edited = await put({ cron: "@monthly" });
