@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import { until } from "../../../tests/cluster/harness/until.ts";
 import { connect, type GrpcClient } from "../../client/grpc-client.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import {
@@ -46,10 +47,14 @@ async function secretOfJob(client: GrpcClient) {
   return cluster.nodes.map(({ tasks }) => tasks.secretsOf(jobId)?.[0]).find(Boolean);
 }
 
+/** While the nodes reconnect after a rotation, a follower can reach no leader and answers 503. */
 async function statusWith(token: string, client: GrpcClient): Promise<number> {
   const { webAddress } = value(await client.getStatus());
   const headers = { authorization: `Bearer ${token}` };
-  return (await fetch(`${webAddress}/v1/whoami`, { headers })).status;
+  return await until("a node reaches the leader", async () => {
+    const { status } = await fetch(`${webAddress}/v1/whoami`, { headers });
+    return status !== 503 && status;
+  });
 }
 
 const tokenOf = async (client: GrpcClient): Promise<string> =>
