@@ -6,7 +6,7 @@ import { parseWords, reject } from "./command-line.ts";
 
 /**
  * The static checks: format, lint, types, dead code and generated code. `--changed FILE…` instead
- * formats and lints these files, and checks the types.
+ * formats and lints these files, and checks the types and any change in `proto`.
  */
 
 const root = join(import.meta.dir, "..");
@@ -29,19 +29,29 @@ const TYPES: readonly Check[] = [
   },
 ];
 
-const ALL: readonly Check[] = [
-  { name: "dead code", run: () => output([bun, "--bun", bin("knip"), "--no-progress"]) },
-  { name: "format and lint", run: () => output([bun, "--bun", bin("biome"), "check", "."]) },
-  ...TYPES,
+const PROTO: readonly Check[] = [
   { name: "generated code is current", run: generatedIsCurrent },
   {
     name: "the gRPC API is compatible with the last release",
     run: () => output([bin("buf"), "breaking", "proto", "--against", "proto/released.binpb"]),
   },
+];
+
+const ALL: readonly Check[] = [
+  { name: "dead code", run: () => output([bun, "--bun", bin("knip"), "--no-progress"]) },
+  { name: "format and lint", run: () => output([bun, "--bun", bin("biome"), "check", "."]) },
+  ...TYPES,
+  ...PROTO,
   { name: "the lock file names no host", run: lockNamesNoHost },
 ];
 
-const checks = values.changed ? [{ name: "format and lint", run: fixChanged }, ...TYPES] : ALL;
+const CHANGED: readonly Check[] = [
+  { name: "format and lint", run: fixChanged },
+  ...TYPES,
+  ...(positionals.some((path) => path.startsWith("proto/")) ? PROTO : []),
+];
+
+const checks = values.changed ? CHANGED : ALL;
 let failed = 0;
 const waiting = [...checks];
 // Two at a time: some checks use only one core, and all at once would need too much memory.

@@ -1,11 +1,19 @@
-import { relative, resolve } from "node:path";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, relative, resolve } from "node:path";
+import { orNull } from "../engine/lib/result.ts";
 import { reject } from "./command-line.ts";
 import { planChange } from "./testing/changed.ts";
 import { filesPart, PARTS, type Part, partsNamed, partsOf } from "./testing/parts.ts";
 import { ReleaseRecord } from "./testing/release-record.ts";
-import { cleanCommit, ROOT, resultPath, uncommittedPaths } from "./testing/repository.ts";
+import {
+  cleanCommit,
+  ROOT,
+  removeTemporaryPaths,
+  resultPath,
+  uncommittedPaths,
+} from "./testing/repository.ts";
 import { formatResult, type PartResult, PartRunner } from "./testing/run-part.ts";
-import { Skips } from "./testing/skips.ts";
+import { skipList, skipSummary } from "./testing/skips.ts";
 import { addTallies, EMPTY_TALLY, formatTally } from "./testing/tally.ts";
 import { testFiles } from "./testing/tiers.ts";
 
@@ -20,30 +28,29 @@ const USAGE = `usage: scripts/test                  run the default tier
        scripts/test parts            list the parts, and which have passed on this commit
        scripts/test skipped          list the tests that the last run skipped`;
 
-const [action, ...rest] = process.argv.slice(2);
-const skips = new Skips(resultPath("skipped.txt"));
-const record = new ReleaseRecord(resultPath("release.jsonl"));
-const isCi = process.env["CI"] === "true";
+/** Tests read such variables to run less, or to rewrite their golden files. */
+const CHANGES_TESTS = /^(NL_(?!ETCD_SCENARIOS$).*|KILLS|SEED|UPDATE)$/;
+const SKIP_LIST = resultPath("skipped.txt");
 
+const [action, ...rest] = process.argv.slice(2);
+const record = new ReleaseRecord(resultPath("release.jsonl"));
+const runner = new PartRunner({
+  isStrict: process.env["CI"] === "true" || action === "ci" || action === "release",
+  measures: action === "measure",
+});
+
+process.on("exit", removeTemporaryPaths);
 // Without a handler, a signal would leave the built binary and the running tests behind.
+process.on("SIGHUP", () => process.exit(129));
 process.on("SIGINT", () => process.exit(130));
 process.on("SIGTERM", () => process.exit(143));
 
 if (action === "--help" || action === "-h") console.log(USAGE);
 else if (action === "parts") listParts();
 else if (action === "skipped") listSkipped();
-else finish(await run());
-
-function run(): Promise<readonly PartResult[]> {
-  const runner = new PartRunner({
-    isStrict: isCi || action === "ci" || action === "release",
-    measures: action === "measure",
-    skips,
-  });
-  if (action === "release") return runRelease(runner);
-  if (action === "changed") return runChanged(runner);
-  return runParts(selectParts(), (part) => runner.run(part));
-}
+else if (action === "release") finish(await runRelease());
+else if (action === "changed") finish(await runChanged());
+else finish(await runParts(selectParts(), (part) => runner.run(part)));
 
 function selectParts(): readonly Part[] {
   if (action === undefined) return partsOf("default");
@@ -61,7 +68,7 @@ function selectParts(): readonly Part[] {
   return [...words.flatMap(partsNamed), ...files];
 }
 
-async function runChanged(runner: PartRunner): Promise<readonly PartResult[]> {
+async function runChanged(): Promise<readonly PartResult[]> {
   requireNoArguments();
   const changed =
     uncommittedPaths() ?? reject("git cannot list the changes here; run scripts/test");
@@ -75,11 +82,9 @@ async function runChanged(runner: PartRunner): Promise<readonly PartResult[]> {
   return results;
 }
 
-function runRelease(runner: PartRunner): Promise<readonly PartResult[]> {
+function runRelease(): Promise<readonly PartResult[]> {
   const parts = rest.length === 0 ? PARTS : rest.flatMap(requireParts);
-  const commit =
-    cleanCommit() ??
-    reject("a release is tested on a commit: commit your changes, or run scripts/test PART");
+  const commit = requireReleaseCommit();
   return runParts(parts, async (part) => {
     const earlier = record.passed(commit, part.name);
     if (earlier !== null) {
@@ -93,6 +98,17 @@ function runRelease(runner: PartRunner): Promise<readonly PartResult[]> {
     record.add(commit, result);
     return result;
   });
+}
+
+function requireReleaseCommit(): string {
+  const variable = Object.keys(process.env).find((name) => CHANGES_TESTS.test(name));
+  if (variable !== undefined) reject(`${variable} can change what a release tests: unset it`);
+  if (uncommittedPaths() === null)
+    reject("git cannot read this directory: use a clone of your own");
+  return (
+    cleanCommit() ??
+    reject("a release is tested on a commit: commit your changes, or run scripts/test PART")
+  );
 }
 
 async function runParts(
@@ -112,8 +128,15 @@ async function runParts(
 
 function finish(results: readonly PartResult[]): never {
   const total = results.map(({ tally }) => tally).reduce(addTallies, EMPTY_TALLY);
-  const skipped = skips.save();
-  if (skipped !== null) console.log(skipped);
+  const skipped = results.flatMap((result) => result.skipped);
+  const isSaved = orNull(() => {
+    mkdirSync(dirname(SKIP_LIST), { recursive: true });
+    writeFileSync(SKIP_LIST, skipList(skipped, runner.missing));
+    return true;
+  });
+  const summary = skipSummary(skipped);
+  // In a read-only clone, the list cannot wait for `scripts/test skipped`.
+  if (summary !== null) console.log(isSaved ? summary : skipList(skipped, runner.missing));
   console.log(formatTally(total));
   process.exit(total.failed === 0 && total.passed > 0 ? 0 : 1);
 }
@@ -129,7 +152,8 @@ function listParts(): void {
 
 function listSkipped(): void {
   requireNoArguments();
-  process.stdout.write(skips.read() ?? reject("no tests have run in this clone; run scripts/test"));
+  if (!existsSync(SKIP_LIST)) reject("no tests have run in this clone; run scripts/test");
+  process.stdout.write(readFileSync(SKIP_LIST));
 }
 
 function requireParts(name: string): readonly Part[] {
@@ -140,7 +164,9 @@ function requireParts(name: string): readonly Part[] {
 
 function filesAt(word: string): readonly string[] {
   const path = relative(ROOT, resolve(word));
-  const found = testFiles().filter((one) => one === path || one.startsWith(`${path}/`));
+  const found = testFiles().filter(
+    (one) => path === "" || one === path || one.startsWith(`${path}/`),
+  );
   if (found.length > 0) return found;
   return reject(`"${word}" is neither a part nor a path with tests; see scripts/test --help`);
 }

@@ -38,6 +38,7 @@ test.each<[string, string, string[]]>([
   ["a document", "cmd/guide.md", ["tests/manual/pages.test.ts"]],
   ["a file in a directory that is listed", "tests/golden/frames/one.txt", ["engine/c.test.ts"]],
   ["a file of unknown use", "engine/table.dat", ALL],
+  ["a stray file in the root", "notes.txt", []],
   ["the dependencies", "bun.lock", ALL],
 ])("a change to %s selects the tests that depend on it", (_, path, tests) => {
   expect(affectedTests(root, [path])).toEqual([...tests, RULES]);

@@ -5,6 +5,9 @@ import { isTestFile } from "./tiers.ts";
 
 const MODULE = /\.tsx?$/;
 
+/** A file elsewhere matters only to the modules that name it. */
+const SOURCE_DIRECTORY = /^(cmd|engine|proto|scripts|tests|tui)\//;
+
 /** These read the whole tree as text, so every change affects them. */
 const TREE_RULES = /^tests\/[^/]+\.test\.ts$/;
 
@@ -16,7 +19,7 @@ const GLOBAL_INPUTS = [
 
 /**
  * The test files that depend on the changed paths. A file that nothing imports counts as part of
- * each module that names it. A changed file of unknown use affects every test.
+ * each module that names it. A changed source file of unknown use affects every test.
  */
 export function affectedTests(root: string, changed: readonly string[]): readonly string[] {
   const paths = repositoryFiles(root);
@@ -29,7 +32,7 @@ export function affectedTests(root: string, changed: readonly string[]): readonl
   // Iterating over a set also visits what is added meanwhile.
   for (const path of reached) {
     const users = usersOf(path, sources, importers);
-    if (users.length === 0 && isData(path)) return tests;
+    if (users.length === 0 && isData(path) && SOURCE_DIRECTORY.test(path)) return tests;
     for (const user of users) reached.add(user);
   }
   return tests.filter((path) => reached.has(path) || TREE_RULES.test(path));
@@ -53,7 +56,9 @@ function readersOf(path: string, sources: Sources): readonly string[] {
 function names(source: string, path: string): boolean {
   const directory = dirname(path).split("/").slice(-2).join("/");
   const isListed = isData(path) && directory.includes("/");
-  return [basename(path), ...(isListed ? [directory] : [])].some((name) =>
+  // A name such as "run" is too common to identify a file.
+  const file = basename(path).includes(".") ? basename(path) : path;
+  return [file, ...(isListed ? [directory] : [])].some((name) =>
     [`"${name}"`, `/${name}"`].some((text) => source.includes(text)),
   );
 }

@@ -7,7 +7,12 @@ import { ReleaseRecord } from "./release-record.ts";
 const directory = mkdtempSync(join(tmpdir(), "nl-record-"));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-const PASSED = { name: "soak", tally: { passed: 1, failed: 0, skipped: 0 }, seconds: 3 };
+const PASSED = {
+  name: "soak",
+  tally: { passed: 1, failed: 0, skipped: 0 },
+  seconds: 3,
+  skipped: ["a.test.ts: b"],
+};
 
 test("a part that passed counts for a later run, but only on the same commit", () => {
   const file = join(directory, "commits");

@@ -1,4 +1,5 @@
-import { appendFileSync, existsSync, readFileSync } from "node:fs";
+import { appendFileSync, existsSync, mkdirSync, readFileSync } from "node:fs";
+import { dirname } from "node:path";
 import { orNull } from "../../engine/lib/result.ts";
 import type { PartResult } from "./run-part.ts";
 
@@ -13,6 +14,7 @@ export class ReleaseRecord {
   }
 
   add(commit: string, result: PartResult): void {
+    mkdirSync(dirname(this.#file), { recursive: true });
     // The leading newline ends a line that an interrupted run left incomplete.
     appendFileSync(this.#file, `\n${JSON.stringify({ commit, ...result } satisfies Entry)}`);
   }

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
@@ -14,34 +14,41 @@ export const BUN: readonly string[] = [
 let temporaryDirectory: string | undefined;
 let temporaryCount = 0;
 
-/** A path that outlasts the run, and that git ignores. */
-export function resultPath(name: string): string {
-  mkdirSync(join(ROOT, "dist/test-results"), { recursive: true });
-  return join(ROOT, "dist/test-results", name);
-}
+/** Installed and built files, and those of git. */
+const NOT_OF_PROJECT = ["node_modules", "dist", ".bun", ".git"];
 
-/** A path in a new directory, which is deleted when this process exits. */
+/** A path that outlasts the run, and that git ignores. */
+export const resultPath = (name: string): string => join(ROOT, "dist/test-results", name);
+
+/** A path in a new directory. The process must call `removeTemporaryPaths` before it exits. */
 export function temporaryPath(name: string): string {
-  if (temporaryDirectory === undefined) {
-    const created = mkdtempSync(join(tmpdir(), "nl-test-"));
-    process.on("exit", () => rmSync(created, { recursive: true, force: true }));
-    temporaryDirectory = created;
-  }
+  temporaryDirectory ??= mkdtempSync(join(tmpdir(), "nl-test-"));
   const directory = join(temporaryDirectory, String(temporaryCount++));
   mkdirSync(directory);
   return join(directory, name);
 }
 
+export function removeTemporaryPaths(): void {
+  if (temporaryDirectory !== undefined)
+    rmSync(temporaryDirectory, { recursive: true, force: true });
+  temporaryDirectory = undefined;
+}
+
 /** Every file that belongs to the project, also in a copy without git. */
 export function repositoryFiles(root: string = ROOT): readonly string[] {
-  return ["*", "{cmd,engine,proto,scripts,tests,tui}/**"]
-    .flatMap((pattern) => [...new Bun.Glob(pattern).scanSync(root)])
+  return readdirSync(root, { withFileTypes: true })
+    .filter(({ name }) => !NOT_OF_PROJECT.includes(name))
+    .flatMap((entry) =>
+      entry.isDirectory()
+        ? [...new Bun.Glob(`${entry.name}/**`).scanSync({ cwd: root, dot: true })]
+        : entry.name,
+    )
     .sort();
 }
 
 /** The paths that differ from the last commit, including new and deleted ones. Null without git. */
-export function uncommittedPaths(root: string = ROOT): readonly string[] | null {
-  const status = git(root, "status", "--porcelain", "-z", "--no-renames", "--untracked-files=all");
+export function uncommittedPaths(): readonly string[] | null {
+  const status = git("status", "--porcelain", "-z", "--no-renames", "--untracked-files=all");
   return status === null
     ? null
     : status
@@ -51,14 +58,12 @@ export function uncommittedPaths(root: string = ROOT): readonly string[] | null 
 }
 
 /** Null if the files differ from the last commit, or without git. */
-export function cleanCommit(root: string = ROOT): string | null {
-  return uncommittedPaths(root)?.length === 0
-    ? (git(root, "rev-parse", "HEAD")?.trim() ?? null)
-    : null;
+export function cleanCommit(): string | null {
+  return uncommittedPaths()?.length === 0 ? (git("rev-parse", "HEAD")?.trim() ?? null) : null;
 }
 
-function git(cwd: string, ...words: readonly string[]): string | null {
+function git(...words: readonly string[]): string | null {
   if (Bun.which("git") === null) return null;
-  const { success, stdout } = Bun.spawnSync(["git", ...words], { cwd });
+  const { success, stdout } = Bun.spawnSync(["git", ...words], { cwd: ROOT });
   return success ? stdout.toString() : null;
 }

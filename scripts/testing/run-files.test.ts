@@ -3,12 +3,15 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { measured } from "./measure.ts";
-import { ROOT } from "./repository.ts";
+import { ROOT, removeTemporaryPaths } from "./repository.ts";
 import { type FileResults, runFiles } from "./run-files.ts";
-import { Skips } from "./skips.ts";
+import { skipList, skippedTitles, skipSummary } from "./skips.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "nl-run-files-"));
-afterAll(() => rmSync(directory, { recursive: true }));
+afterAll(() => {
+  rmSync(directory, { recursive: true });
+  removeTemporaryPaths();
+});
 
 const MISSING = { tmux: "no tmux" };
 
@@ -27,29 +30,23 @@ test("one line counts the skipped tests of a run, and the list names each", asyn
     test("passes", () => {});
     test("fails", () => expect(1).toBe(2));
     describe.skipIf(process.env.NL_TEST_MISSING === "tmux")("top", () => test("a < b", () => {}));`);
-  const skips = new Skips(join(directory, "skipped.txt"));
 
-  skips.addTests(cases, MISSING);
-
+  const skipped = skippedTitles(cases);
   expect(tally).toEqual({ passed: 1, failed: 1, skipped: 1 });
   expect(cases.map(({ outcome }) => outcome)).toEqual(["passed", "failed", "skipped"]);
-  expect(skips.save()).toBe(
+  expect(skipSummary(skipped)).toBe(
     "! 1 test cannot run on this machine; for the list, run: scripts/test skipped",
   );
-  expect(skips.read()).toContain("sample.test.ts: top: a < b\n");
-  expect(skips.read()).toContain("tmux: no tmux");
+  expect(skipList(skipped, MISSING)).toContain("sample.test.ts: top: a < b\n");
+  expect(skipList(skipped, MISSING)).toContain("tmux: no tmux");
 });
 
-test("a missing tool is not mentioned if no test of the run needs it", () => {
-  const skips = new Skips(join(directory, "none.txt"));
-
-  skips.addTests([{ path: "a.test.ts", title: "passes", outcome: "passed" }], MISSING);
-
-  expect(skips.save()).toBeNull();
-});
-
-test("a file that does not load is a failure", async () => {
-  expect((await run('throw new Error("broken");')).tally.failed).toBeGreaterThan(0);
+test.each([
+  ["does not load", 'throw new Error("broken");'],
+  ["has a focused test", 'test.only("a", () => {}); test("hidden", () => {});'],
+  ["ends its process", 'test("a", () => process.exit(0));'],
+])("a file that %s is a failure", async (_, source) => {
+  expect((await run(source)).tally.failed).toBeGreaterThan(0);
 });
 
 test("the CPU time of a command includes a process that has detached from it", async () => {

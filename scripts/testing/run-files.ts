@@ -83,6 +83,8 @@ async function runLaunch(
       ...(!run.isSerial && BRIEF_RUN_SETTINGS),
       ...TEST_ENVIRONMENT,
       ...launch.env,
+      // Bun then rejects `test.only`, which would hide the other tests of its file.
+      CI: "true",
       NL_TEST_TIER: run.tier,
       NL_TEST_MISSING: Object.keys(run.missing).join(","),
       ...(run.program !== null && { NL_TEST_PROGRAM: run.program }),

@@ -6,20 +6,28 @@ import { recordTimes } from "./recorded-times.ts";
 import { BUN } from "./repository.ts";
 import { runCommand } from "./run-command.ts";
 import { buildProgram, type FileResults, type FileRun, runFiles } from "./run-files.ts";
-import type { Skips } from "./skips.ts";
+import { skippedTitles } from "./skips.ts";
 import { addTallies, EMPTY_TALLY, formatTally, parseClosingLine, type Tally } from "./tally.ts";
 
-export type PartResult = { readonly name: string; readonly tally: Tally; readonly seconds: number };
+export type PartResult = {
+  readonly name: string;
+  readonly tally: Tally;
+  readonly seconds: number;
+  readonly skipped: readonly string[];
+};
 
 export type RunnerOptions = {
   /** A missing requirement is a failure, and not a reason to skip. */
   readonly isStrict: boolean;
   /** Records the times in tests/times.tsv. */
   readonly measures: boolean;
-  readonly skips: Skips;
 };
 
-type Outcome = { readonly tally: Tally; readonly cpuSeconds?: number };
+type Outcome = {
+  readonly tally: Tally;
+  readonly cpuSeconds?: number;
+  readonly skipped?: readonly string[];
+};
 type Machine = Pick<FileRun, "missing" | "program">;
 
 const ONE_FAILURE: Tally = { ...EMPTY_TALLY, failed: 1 };
@@ -36,16 +44,21 @@ export class PartRunner {
     this.#options = options;
   }
 
+  /** Empty until a test file has run. */
+  get missing(): MissingRequirements {
+    return this.#machine?.missing ?? {};
+  }
+
   async run(part: Part): Promise<PartResult> {
     const started = performance.now();
-    const { tally, cpuSeconds } = await this.#outcomeOf(part);
+    const { tally, cpuSeconds, skipped = [] } = await this.#outcomeOf(part);
     const seconds = (performance.now() - started) / 1000;
     if (cpuSeconds !== undefined) {
       recordTimes([{ name: part.name, tier: part.tier, cpuSeconds, elapsedSeconds: seconds }]);
     }
     // A part that ran nothing must not look as if it had passed.
     const isEmpty = tally.passed + tally.failed + tally.skipped === 0;
-    return { name: part.name, tally: isEmpty ? ONE_FAILURE : tally, seconds };
+    return { name: part.name, tally: isEmpty ? ONE_FAILURE : tally, seconds, skipped };
   }
 
   async #outcomeOf(part: Part): Promise<Outcome> {
@@ -57,8 +70,8 @@ export class PartRunner {
     }
     if (part.kind === "files") return this.#runFiles(part.paths(), part);
     if (part.skipReason === undefined) return this.#runScript(part.words);
-    this.#options.skips.addPart(part.name, part.skipReason);
-    return { tally: { ...EMPTY_TALLY, skipped: 1 } };
+    const skipped = [`the part ${part.name}: ${part.skipReason}`];
+    return { tally: { ...EMPTY_TALLY, skipped: 1 }, skipped };
   }
 
   async #runScript(words: readonly string[]): Promise<Outcome> {
@@ -85,10 +98,13 @@ export class PartRunner {
     if (program === null) return { tally: ONE_FAILURE };
     const run = { paths, tier, isSerial, missing, program, limitMinutes: PART_MINUTES_MAX };
     const results = await (this.#options.measures ? measureFiles(run) : runFiles(run));
-    this.#options.skips.addTests(results.cases, missing);
     printRerunCommand(results, tier);
     const unmet = this.#options.isStrict ? failMissing(missing) : EMPTY_TALLY;
-    return { ...results, tally: addTallies(results.tally, unmet) };
+    return {
+      ...results,
+      tally: addTallies(results.tally, unmet),
+      skipped: skippedTitles(results.cases),
+    };
   }
 }
 
@@ -107,7 +123,7 @@ function printRerunCommand({ cases }: FileResults, tier: Tier): void {
 function failMissing(missing: MissingRequirements): Tally {
   const names = Object.keys(missing);
   if (names.length > 0) {
-    console.log(`error: this tier skips nothing, but the machine lacks ${names.join(", ")}`);
+    console.log(`error: this tier needs every tool, but the machine lacks ${names.join(", ")}`);
     console.log(
       "hint: .ci/run installs the tools as root, and scripts/test skipped has the reasons",
     );

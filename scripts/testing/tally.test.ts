@@ -11,6 +11,10 @@ test("counts a failure when bun test exits with an error that belongs to no test
   expect(parseBunTally(" 9 pass\n 0 fail\n 1 error\n", 1).failed).toBe(1);
 });
 
+test("counts a failure when a test ends the process before the closing lines", () => {
+  expect(parseBunTally("....\n", 0).failed).toBe(1);
+});
+
 test.each([
   ["1 passed, 0 failed\n7 passed, 2 failed, 3 skipped\n", 1, { passed: 7, failed: 2, skipped: 3 }],
   ["7 passed, 0 failed\n", 0, { passed: 7, failed: 0 }],

@@ -23,12 +23,13 @@ export function parseClosingLine(output: string, exitCode: number): Tally {
   return { passed: count("passed"), failed, skipped: count("skipped") };
 }
 
-/** Reads the closing lines of `bun test`, such as ` 9 pass`. An exit with an error is a failure. */
+/** Reads the closing lines of `bun test`, such as ` 9 pass`. A run that lacks them or exits with an error has failed. */
 export function parseBunTally(output: string, exitCode: number): Tally {
   // A test can print the closing lines of another run, as the tests in a guest do.
   const closing = output.split(/^(?= *\d+ pass$)/m).at(-1) ?? "";
   const count = (word: string): number =>
     Number(new RegExp(`^ *(\\d+) ${word}$`, "m").exec(closing)?.[1] ?? 0);
-  const failed = Math.max(count("fail"), exitCode === 0 ? 0 : 1);
+  const isComplete = exitCode === 0 && /^ *\d+ pass$/m.test(closing);
+  const failed = Math.max(count("fail"), isComplete ? 0 : 1);
   return { passed: count("pass"), failed, skipped: count("skip") };
 }

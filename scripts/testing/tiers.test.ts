@@ -15,10 +15,12 @@ const filesOfParts = new Map(
 
 /** The files in `scripts` that check nothing. Benchmarks need an idle machine, so no tier has them. */
 const TOOLS = [
-  ...["base-image", "bench", "brief-run", "build", "command-line", "generate", "in-system"],
-  ...["install-test-tools", "man", "record-command-lines", "record-golden-log", "release"],
-  ...["replay", "screenshots", "test", "test-image"],
-].map((name) => `scripts/${name}.ts`);
+  ...["bun", "fetch-bun", "install.sh", "nl", "nl.service", "test"],
+  ...["base-image.ts", "bench.ts", "brief-run.ts", "build.ts", "command-line.ts", "generate.ts"],
+  ...["in-system.ts", "install-test-tools.ts", "man.ts", "record-command-lines.ts"],
+  ...["record-golden-log.ts", "release.ts", "replay.ts", "screenshots.ts", "test.ts"],
+  "test-image.ts",
+].map((name) => `scripts/${name}`);
 
 /** A timeout as the last argument of a test or hook, or for the whole file. */
 const OWN_TIMEOUT =
@@ -33,9 +35,9 @@ test("every test file runs in a part of its tier; list a new one in tests/tier-f
 
 test("every script is a part of a tier, or a tool that checks nothing", () => {
   const ofParts = PARTS.flatMap((part) => (part.kind === "script" ? part.words.slice(0, 1) : []));
-  const scripts = repositoryFiles().filter((path) => /^scripts\/[^/]+\.ts$/.test(path));
+  const scripts = repositoryFiles().filter((path) => /^scripts\/[^/]+$/.test(path));
 
-  expect(new Set(scripts)).toEqual(new Set([...ofParts, ...TOOLS]));
+  expect(scripts).toEqual([...new Set([...ofParts, ...TOOLS])].sort());
 });
 
 test("each listed file exists, and is listed once", () => {

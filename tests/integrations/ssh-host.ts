@@ -12,7 +12,7 @@ import type { Lab } from "../cluster/harness/lab.ts";
 import type { Machine } from "../cluster/harness/network.ts";
 import { until } from "../cluster/harness/until.ts";
 import { ENVIRONMENTS, toolPath } from "../support/requirements.ts";
-import { CURRENT_TIER } from "../support/tier.ts";
+import { runsTier } from "../support/tier.ts";
 
 export type HostOptions = {
   readonly name: string;
@@ -139,7 +139,7 @@ ${existsSync(session) ? `SshdSessionPath ${session}` : ""}\n`,
     });
   }
   // Each login hashes the binary, for which coreutils needs several times the CPU time.
-  if (existsSync("/usr/bin/openssl") && CURRENT_TIER !== "release") {
+  if (existsSync("/usr/bin/openssl") && !runsTier("release")) {
     files["bin/sha256sum"] = "#!/bin/sh\nexec openssl sha256 -r\n";
   }
   if (manager === "cron") copyFileSync(toolPath("crontab"), join(directory, "bin/crontab"));

@@ -1,11 +1,11 @@
-import { CURRENT_TIER } from "../../support/tier.ts";
+import { runsTier } from "../../support/tier.ts";
 
 /**
  * Most processes of a test exit before compiled code has paid off. Compiling later saves a fifth of
  * their CPU time. Benchmarks and the release tier run nl with the settings that users have.
  */
 export const BRIEF_RUNTIME: Readonly<Record<string, string>> =
-  process.env["NODE_ENV"] === "test" && CURRENT_TIER !== "release"
+  process.env["NODE_ENV"] === "test" && !runsTier("release")
     ? {
         BUN_JSC_thresholdForJITAfterWarmUp: "3000",
         BUN_JSC_thresholdForOptimizeAfterWarmUp: "20000",

@@ -281,6 +281,8 @@ function underLoad(cluster: OldCluster) {
   workers.catch(() => undefined);
   return {
     async end(): Promise<readonly string[]> {
+      // Each client submits its second job only after its first has finished.
+      expect(ids.length, "jobs that finished during the upgrade").toBeGreaterThan(2);
       isFinished = true;
       await workers;
       return ids;
