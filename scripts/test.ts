@@ -24,7 +24,8 @@ const USAGE = `usage: scripts/test                  run the default tier
        scripts/test PATH|PART…       run test files, directories or parts
        scripts/test ci               run the CI tier
        scripts/test release [PART…]  run the parts that have not passed on this commit
-       scripts/test measure PART…    run parts, and record their times in tests/times.tsv
+       scripts/test measure PATH|PART…
+                                     run them, and record their times in tests/times.tsv
        scripts/test parts            list the parts, and which have passed on this commit
        scripts/test skipped          list the tests that the last run skipped`;
 
@@ -54,15 +55,12 @@ else finish(await runParts(selectParts(), (part) => runner.run(part)));
 
 function selectParts(): readonly Part[] {
   if (action === undefined) return partsOf("default");
-  if (action === "measure") {
-    if (rest.length === 0) reject("name the parts to measure; scripts/test parts lists them");
-    return rest.flatMap(requireParts);
-  }
   if (action === "ci") {
     requireNoArguments();
     return partsOf("ci");
   }
-  const words = [action, ...rest];
+  const words = action === "measure" ? rest : [action, ...rest];
+  if (words.length === 0) reject("name the files or parts to measure; see scripts/test --help");
   const paths = words.filter((word) => partsNamed(word).length === 0).flatMap(filesAt);
   const files = paths.length === 0 ? [] : [filesPart("files", [...new Set(paths)])];
   return [...words.flatMap(partsNamed), ...files];

@@ -60,6 +60,12 @@ export const PARTS: readonly Part[] = [
     words: ["scripts/scenarios.ts", ETCD_SCENARIOS],
     ...(!existsSync(ETCD_SCENARIOS) && { skipReason: "NL_ETCD_SCENARIOS names no file" }),
   },
+  {
+    name: "simulator",
+    tier: "ci",
+    summary: "Simulator seeds that the tests do not use",
+    ...script("sim.ts --layer all --seeds 500 --from 10000 --shrink"),
+  },
   { name: "extended", tier: "ci", summary: "The tests of the CI tier", ...files("ci") },
   {
     name: "faults",
@@ -87,15 +93,15 @@ export const PARTS: readonly Part[] = [
     ...files("release", (path) => INTEGRATION.test(path)),
   },
   {
-    name: "simulator",
+    name: "simulator-long",
     tier: "release",
-    summary: "Simulator seeds that the tests do not use",
+    summary: "Thousands of simulator seeds",
     ...script("sim.ts --layer all --seeds 3000 --from 10000 --shrink"),
   },
   {
     name: "simulator-sqlite",
     tier: "release",
-    summary: "The same on the real log store",
+    summary: "Simulator seeds on the real log store",
     ...script("sim.ts --layer sqlite --seeds 40 --from 10000 --shrink"),
   },
   {

@@ -1,7 +1,7 @@
 import { findMissing, type MissingRequirements } from "../../tests/support/requirements.ts";
 import type { Tier } from "../../tests/support/tier.ts";
 import { measured, measureFiles } from "./measure.ts";
-import { PART_MINUTES_MAX, type Part } from "./parts.ts";
+import { PART_MINUTES_MAX, PARTS, type Part } from "./parts.ts";
 import { recordTimes } from "./recorded-times.ts";
 import { BUN } from "./repository.ts";
 import { runCommand } from "./run-command.ts";
@@ -53,7 +53,7 @@ export class PartRunner {
     const started = performance.now();
     const { tally, cpuSeconds, skipped = [] } = await this.#outcomeOf(part);
     const seconds = (performance.now() - started) / 1000;
-    if (cpuSeconds !== undefined) {
+    if (cpuSeconds !== undefined && PARTS.includes(part)) {
       recordTimes([{ name: part.name, tier: part.tier, cpuSeconds, elapsedSeconds: seconds }]);
     }
     // A part that ran nothing must not look as if it had passed.
