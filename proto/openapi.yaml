@@ -1360,11 +1360,9 @@ paths:
         - name: before
           in: query
           required: false
-          description: only runs for earlier times
+          description: "only runs for earlier times: 7d, yesterday or a date"
           schema:
             type: string
-            format: date-time
-            pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z|([+-](?:[01]\\d|2[0-3]):[0-5]\\d)))$"
       responses:
         2XX:
           description: done
@@ -8832,8 +8830,14 @@ components:
         payload:
           description: "Input data for the template's job"
         cron:
-          description: "Cron expression (minute, hour, day, month, weekday), or a shortcut such as `@daily`"
-          type: string
+          description: "Cron expression (minute, hour, day, month, weekday) or a shortcut such as `@daily`; or up to 10, as a list or separated by `;`"
+          anyOf:
+            - type: string
+            - minItems: 1
+              maxItems: 10
+              type: array
+              items:
+                type: string
         every:
           description: "Interval between runs, such as 10m; use instead of `cron`"
           anyOf:

@@ -1,15 +1,9 @@
-/** `2026-12-25 02:15 GMT+1`: the local time in that zone. */
-export function zonedTime(at: number, timeZone: string): string {
-  const format = new Intl.DateTimeFormat("sv", {
-    timeZone,
-    year: "numeric",
-    month: "2-digit",
-    day: "2-digit",
-    hour: "2-digit",
-    minute: "2-digit",
-    timeZoneName: "shortOffset",
-    // Most schedules fire on the minute.
-    ...(at % 60_000 === 0 ? {} : { second: "2-digit" }),
-  });
-  return format.format(at);
+import { localTime, offsetName } from "../../engine/lib/local-time.ts";
+
+/** `2026-12-25 02:15 UTC+1`: the local time in that zone. */
+export function zonedTime(at: number, timezone: string): string {
+  // Most schedules fire on the minute.
+  const length = (at % 60_000 === 0 ? "YYYY-MM-DD hh:mm" : "YYYY-MM-DD hh:mm:ss").length;
+  const time = localTime(at, timezone).slice(0, length).replace("T", " ");
+  return `${time} ${offsetName(at, timezone)}`;
 }

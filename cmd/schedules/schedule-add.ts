@@ -1,6 +1,5 @@
 import type { ArgsDef } from "citty";
-import { expandTimeWords } from "../../engine/documents/time-words.ts";
-import { localTime, utcTime } from "../../engine/lib/local-time.ts";
+import { parseTime } from "../../engine/documents/parse-time.ts";
 import { orNull } from "../../engine/lib/result.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
 import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../engine/model/schedule.ts";
@@ -106,12 +105,10 @@ async function readTiming(
     throw new UsageError("one of --cron, --every and --at is required", "--cron '15 2 * * *'");
   }
   const zone = invocation.text("timezone") ?? SCHEDULE_DEFAULTS.timezone;
-  // An unknown zone is reported with the other fields.
-  const clock = orNull(() => localTime(now, zone)) ?? utcTime(now);
   const fields = FLAG_FIELDS.flatMap(([field, { options }]) => {
     const text = invocation.text(flagName(field));
     if (text === null) return [];
-    if (field === "at") return [[field, expandTimeWords(text, clock, "next")]];
+    if (field === "at") return [[field, futureTime(text, now, zone)]];
     return [[field, options && /^\d+$/.test(text) ? Number(text) : text]];
   });
   const document = {
@@ -123,4 +120,10 @@ async function readTiming(
   const parsed = parseSchedule(name, document);
   if (!parsed.ok) throw rejection(parsed.error);
   return { schedule: parsed.value, notify: parsed.value.jobs.flatMap(({ spec }) => spec.notify) };
+}
+
+/** An invalid time or an unknown zone is reported with the other fields. */
+function futureTime(text: string, now: number, timezone: string): string {
+  const time = orNull(() => parseTime(text, { now, timezone, isFuture: true }));
+  return time?.ok ? time.value.text : text;
 }

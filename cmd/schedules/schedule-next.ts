@@ -1,5 +1,4 @@
-import { parseDate } from "../../engine/documents/since.ts";
-import { expandTimeWords } from "../../engine/documents/time-words.ts";
+import { parseInstant } from "../../engine/documents/parse-time.ts";
 import { command, valueFlag } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -35,10 +34,10 @@ export const scheduleNext = command({
 });
 
 function parseStartTime(text: string | null, now: number): number {
-  const clock = new Date(now).toISOString();
-  const at = text === null ? 0 : parseDate(expandTimeWords(text, clock, "next"), "Z");
-  if (at !== null) return at;
-  throw new UsageError(`--after takes a date, not "${text}"`, "--after 2027-03-27");
+  if (text === null) return 0;
+  const at = parseInstant(text, { now, timezone: "UTC", isFuture: true });
+  if (at.ok) return at.value;
+  throw new UsageError(`--after "${text}" ${at.error}`);
 }
 
 const printing = (timezone: string): Printing<number> => ({

@@ -1,4 +1,6 @@
 import { constants } from "node:os";
+import { parseInstant, TIME_FORMS } from "../../engine/documents/parse-time.ts";
+import { localZone } from "../../engine/lib/local-time.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
@@ -118,12 +120,9 @@ function parseField(text: string): Field {
 }
 
 function parseTime(option: string, text: string, now: number): number {
-  if (text === "now") return now;
-  if (text === "today") return new Date(now).setHours(0, 0, 0, 0);
-  const [, date, time = "T00:00"] = /^(\d{4}-\d\d-\d\d)(T\d\d:\d\d(?::\d\d)?)?$/.exec(text) ?? [];
-  const millis = date === undefined ? Number.NaN : new Date(date + time).getTime();
-  if (!Number.isNaN(millis)) return Math.max(0, millis);
-  throw new UsageError(`--${option}=${text} is not supported`, "write YYYY-MM-DD[THH:MM[:SS]]");
+  const at = parseInstant(text, { now, timezone: localZone() });
+  if (at.ok) return at.value;
+  throw new UsageError(`--${option}=${text} is not supported`, `write ${TIME_FORMS}`);
 }
 
 function fit(text: string, width: number): string {

@@ -1,5 +1,6 @@
 import { Cron } from "croner";
 import { nearest } from "../lib/nearest.ts";
+import { CRON_EXPRESSIONS_MAX, cronExpressions } from "../model/cron-list.ts";
 
 /** The error and a suggested correction, which is empty if there is none. */
 export type CronError = { readonly message: string; readonly suggestion: string };
@@ -22,8 +23,17 @@ const FIVE = "five: minute hour day month weekday";
 /** Enough to list every value of every field. */
 const LENGTH_MAX = 500;
 
-/** Null when the expression is valid. */
+/** Null when the expression, or each one of a list, is valid. */
 export function cronError(cron: string): CronError | null {
+  const expressions = cronExpressions(cron);
+  if (expressions.length > CRON_EXPRESSIONS_MAX) {
+    const message = `has more than ${CRON_EXPRESSIONS_MAX} expressions`;
+    return { message, suggestion: "combine some with commas: 0 6,15 * * *" };
+  }
+  return expressions.map(expressionError).find((error) => error !== null) ?? null;
+}
+
+function expressionError(cron: string): CronError | null {
   if (cron.length > LENGTH_MAX) {
     return { message: `is longer than ${LENGTH_MAX} characters`, suggestion: "use ranges: 0-30" };
   }

@@ -1,8 +1,10 @@
 import { Cron } from "croner";
+import { zoneOffset } from "../lib/zone-rules.ts";
+import { cronExpressions } from "../model/cron-list.ts";
 import type { UnixMillis } from "../model/ids.ts";
+import { occurrences, reachedAt } from "./wall-clock.ts";
 
-/** Null is UTC without the time zone database, which is much faster. */
-type Zone = string | null;
+/** croner only finds wall times, because its time zones would be those of the runtime. */
 
 /** Caches parsed expressions, because parsing costs as much as finding a time. */
 const READ_MAX = 1_024;
@@ -10,75 +12,83 @@ const read = new Map<string, Cron>();
 
 /** Caches results, because every poll and list needs that of each schedule that has not run yet. */
 const FOUND_MAX = 4_096;
-const found = new Map<string, UnixMillis | null>();
+const found = new Map<string, number | null>();
 
-const MINUTES = 60;
-const HOURS = 24;
+/** The furthest that clocks go back. */
+const REPEAT_MILLIS_MAX = 3 * 3_600_000;
 
-/** The next time after `after`; null if there is none. */
-export const nextCronTime = (cron: string, timezone: Zone, after: UnixMillis): UnixMillis | null =>
-  nextTime(`${timezone} ${cron}`, () => cronOf(cron, timezone), after);
-
-/** The same for the expression of one date. It is not kept: a parsed expression takes 80 kB. */
-export const nextDateTime = (cron: string, timezone: Zone, after: UnixMillis): UnixMillis | null =>
-  nextTime(`${timezone} ${cron}`, () => parseCron(cron, timezone), after);
-
-function nextTime(key: string, parse: () => Cron, after: UnixMillis): UnixMillis | null {
-  if (found.size >= FOUND_MAX) found.clear();
-  return found.getOrInsertComputed(`${key} ${after}`, () => {
-    const next = parse().nextRun(new Date(after));
-    return next === null ? null : (next.getTime() as UnixMillis);
-  });
-}
+/** The next time after `after` of an expression or a list of them; null if there is none. */
+export const nextCronTime = (cron: string, timezone: string, after: number): UnixMillis | null =>
+  earliest(cronExpressions(cron).map((one) => nextTime(one, timezone, after)));
 
 /** The last times up to and including `until`, newest first. */
-export const lastCronTimes = (
-  { cron, timezone }: { readonly cron: string; readonly timezone: Zone },
-  until: UnixMillis,
+export function lastCronTimes(
+  { cron, timezone }: { readonly cron: string; readonly timezone: string },
+  until: number,
   count: number,
-): readonly UnixMillis[] =>
-  cronOf(cron, timezone)
-    // croner excludes the given second, so start one later. That may return one time too many.
-    .previousRuns(count + 1, new Date(until + 1_000))
-    .map((date) => date.getTime() as UnixMillis)
-    .filter((at) => at <= until)
-    .slice(0, count);
-
-function cronOf(cron: string, timezone: Zone): Cron {
-  const key = `${timezone} ${cron}`;
-  const known = read.get(key);
-  if (known !== undefined) return known;
-  if (read.size >= READ_MAX) read.clear();
-  return read.getOrInsert(key, parseCron(cron, timezone));
+): readonly UnixMillis[] {
+  const all = cronExpressions(cron).flatMap((one) => lastTimes(one, { timezone, until, count }));
+  return [...new Set(all)].sort((a, b) => b - a).slice(0, count);
 }
 
-const parseCron = (cron: string, timezone: Zone): Cron =>
-  new Cron(withFixedHours(cron), {
-    mode: "5-part",
-    ...(timezone === null ? { utcOffset: 0 } : { timezone }),
-    fixedTimeRule: "no-wildcard",
-  });
+/** An expression for every hour follows elapsed time. Any other runs once for each wall time. */
+const runsEveryHour = (expression: string): boolean =>
+  /^(?:@hourly$|\S+\s+[*?]\s)/i.test(expression);
 
-/**
- * croner fires steps, like `*`, in both passes of a repeated hour. A user who names hours expects
- * each to fire once, so steps are expanded into lists unless the hour is `*`.
- */
-function withFixedHours(cron: string): string {
-  const [minute = "", hour = "", ...days] = cron.trim().split(/\s+/);
-  if (cron.startsWith("@") || hour === "*") return cron;
-  return [spelt(minute, MINUTES), spelt(hour, HOURS), ...days].join(" ");
+const instantsOf = (expression: string, wall: number, timezone: string): readonly UnixMillis[] =>
+  runsEveryHour(expression) ? occurrences(wall, timezone) : [reachedAt(wall, timezone)];
+
+function nextTime(expression: string, timezone: string, after: number): UnixMillis | null {
+  // If the clocks are about to go back, earlier wall times are still to come.
+  const offsets = [after, after + REPEAT_MILLIS_MAX].map((at) => zoneOffset(at, timezone));
+  let next: UnixMillis | null = null;
+  let wall = nextWallTime(expression, after + Math.min(...offsets));
+  for (; wall !== null; wall = nextWallTime(expression, wall)) {
+    const instants = instantsOf(expression, wall, timezone);
+    next = earliest([next, ...instants.filter((at) => at > after)]);
+    if (instants[0] !== undefined && instants[0] > after) break;
+  }
+  return next;
 }
 
-/** `0-30/10,45` → `0,10,20,30,45` */
-const spelt = (field: string, count: number): string =>
-  field
-    .split(",")
-    .map((part) => {
-      const [, range = "", step = "1"] = /^(\*|\d+-\d+)(?:\/(\d+))?$/.exec(part) ?? [];
-      if (range === "") return part;
-      const [from = 0, to = count - 1] = range === "*" ? [] : range.split("-").map(Number);
-      const values: number[] = [];
-      for (let value = from; value <= to; value += Number(step)) values.push(value);
-      return values.join(",");
-    })
-    .join(",");
+type Search = { readonly timezone: string; readonly until: number; readonly count: number };
+
+/** At least the last `count` times, in any order. */
+function lastTimes(expression: string, { timezone, until, count }: Search): readonly UnixMillis[] {
+  // If the clocks have just gone back, later wall times have already passed.
+  const offsets = [until, until - REPEAT_MILLIS_MAX].map((at) => zoneOffset(at, timezone));
+  const times = new Set<UnixMillis>();
+  let wall = lastWallTime(expression, until + Math.max(...offsets));
+  for (; wall !== null; wall = lastWallTime(expression, wall - 1)) {
+    const instants = instantsOf(expression, wall, timezone);
+    for (const at of instants) if (at <= until) times.add(at);
+    const latest = instants.at(-1) ?? Number.POSITIVE_INFINITY;
+    if (times.size >= count && [...times].filter((at) => at >= latest).length >= count) break;
+  }
+  return [...times];
+}
+
+function nextWallTime(expression: string, after: number): number | null {
+  if (found.size >= FOUND_MAX) found.clear();
+  return found.getOrInsertComputed(
+    `${expression} ${after}`,
+    () => cronOf(expression).nextRun(new Date(after))?.getTime() ?? null,
+  );
+}
+
+const lastWallTime = (expression: string, until: number): number | null =>
+  // croner excludes the given second, so start at the next.
+  cronOf(expression)
+    .previousRuns(1, new Date(until - (until % 1_000) + 1_000))[0]
+    ?.getTime() ?? null;
+
+function cronOf(expression: string): Cron {
+  if (read.size >= READ_MAX && !read.has(expression)) read.clear();
+  return read.getOrInsertComputed(
+    expression,
+    () => new Cron(expression, { mode: "5-part", utcOffset: 0 }),
+  );
+}
+
+const earliest = <T extends number>(times: readonly (T | null)[]): T | null =>
+  times.reduce<T | null>((min, at) => (at !== null && (min === null || at < min) ? at : min), null);

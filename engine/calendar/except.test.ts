@@ -1,4 +1,5 @@
 import { expect, spyOn, test } from "bun:test";
+import { RUNTIME_RULES } from "../lib/zone-rules.ts";
 import type { UnixMillis } from "../model/ids.ts";
 import type { When } from "../model/schedule.ts";
 import { lastInstants, nextInstant, nextInstants, undecidedInstant } from "./instants.ts";
@@ -30,7 +31,7 @@ const excepting = (when: When, days: number) => ({
   ),
 });
 
-const spyOnConversions = () => spyOn(Intl.DateTimeFormat.prototype, "formatToParts");
+const spyOnConversions = () => spyOn(RUNTIME_RULES, "offset");
 
 test.each<[When, number]>([
   [{ kind: "cron", cron: "* * * * *" }, 1],

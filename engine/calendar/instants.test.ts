@@ -96,6 +96,11 @@ describe("when clocks change", () => {
         .filter(({ minutes }) => minutes % 15 === 0)
         .map(({ at }) => formatted(at));
       expect(within(cron("*/15 * * * *", zone), readings)).toEqual(always);
+      for (const one of ["*/15 * * * *", "20,40 0-3 * * *"].map((text) => cron(text, zone))) {
+        const times = nextInstants(one, day as UnixMillis, 100);
+        const last = times.slice(3).map((at) => lastInstants(one, at, 4));
+        expect(last).toEqual(times.slice(3).map((_, i) => times.slice(i, i + 4).reverse()));
+      }
     }
   });
 
@@ -128,6 +133,16 @@ describe("instants", () => {
     expect(next[0]).toBe((from + 10 * MINUTE) as UnixMillis);
     expect(last.toReversed()).toEqual([...next]);
     expect(lastInstants(one, ((next[4] ?? 0) - 1) as UnixMillis, 1)).toEqual(next.slice(3, 4));
+  });
+
+  test("of a list are those of its expressions, each once", () => {
+    const list = cron("30 6 * * *; 0 15 * * *; 30 6,7 * * 5", "Asia/Tokyo");
+    const times = ["24T15:00", "25T06:30", "25T07:30", "25T15:00", "26T06:30"].map((time) =>
+      timeOf(`2026-12-${time}+09:00`),
+    );
+
+    expect(nextInstants(list, timeOf("2026-12-24T07:00+09:00"), 5)).toEqual(times);
+    expect(lastInstants(list, timeOf("2026-12-26T07:00+09:00"), 5)).toEqual(times.toReversed());
   });
 
   test("of `every` start one interval after the schedule was created", () => {

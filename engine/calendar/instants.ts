@@ -3,7 +3,7 @@ import type { UnixMillis } from "../model/ids.ts";
 import type { Timing, When } from "../model/schedule.ts";
 import type { Triggers } from "../model/triggers/triggers.ts";
 import { lastCronTimes, nextCronTime } from "./cron-times.ts";
-import { instantOf } from "./time-zones.ts";
+import { reachedAt } from "./wall-clock.ts";
 
 export type Calendar = Timing & Pick<Triggers, "except">;
 
@@ -148,8 +148,7 @@ function pastExcepted(
   let day: number | null = Date.parse(localDate(at, timezone));
   while (day !== null && excepted.has(day)) day = adjacentDay(when, day, direction);
   if (day === null) return null;
-  const [date] = new Date(direction > 0 ? day : day + DAY_MILLIS).toISOString().split("T");
-  return instantOf(`${date} 00:00`, timezone);
+  return reachedAt(direction > 0 ? day : day + DAY_MILLIS, timezone);
 }
 
 /** The next or previous date that can have instants. Dates are their midnight in UTC. */
@@ -157,7 +156,7 @@ function adjacentDay(when: When, day: number, direction: 1 | -1): number | null 
   if (when.kind !== "cron") return day + direction * DAY_MILLIS;
   const [at = null] =
     direction > 0
-      ? [nextCronTime(when.cron, null, (day + DAY_MILLIS - 1) as UnixMillis)]
-      : lastCronTimes({ cron: when.cron, timezone: null }, (day - 1) as UnixMillis, 1);
+      ? [nextCronTime(when.cron, "UTC", day + DAY_MILLIS - 1)]
+      : lastCronTimes({ cron: when.cron, timezone: "UTC" }, day - 1, 1);
   return at === null ? null : Math.floor(at / DAY_MILLIS) * DAY_MILLIS;
 }

@@ -1,7 +1,8 @@
 import { localDate } from "../lib/local-time.ts";
 import type { UnixMillis } from "../model/ids.ts";
 import { type Calendar, extendedTo, isExcepted, lastInstants, nextInstants } from "./instants.ts";
-import { endOf, startOf } from "./periods.ts";
+import type { Period } from "./periods.ts";
+import { reachedAt } from "./wall-clock.ts";
 
 /** Relates the times of a schedule before and after an edit, by the dates that its jobs see. */
 
@@ -14,9 +15,6 @@ export type Unit = (typeof UNITS)[number];
 /** A scheduled time, and the zone that gives its date. */
 type Dated = { readonly at: UnixMillis; readonly timezone: string };
 
-/** Both bounds are inclusive. */
-type Period = { readonly from: UnixMillis; readonly to: UnixMillis };
-
 /** What a run stands for: the largest unit in which it is the only one. */
 export function unitOf(calendar: Calendar, at: UnixMillis): Unit | undefined {
   const { timezone } = calendar;
@@ -28,10 +26,8 @@ export function unitOf(calendar: Calendar, at: UnixMillis): Unit | undefined {
 export function periodOf({ at, timezone }: Dated, unit: Unit, zone = timezone): Period {
   const hour = at - (at % HOUR_MILLIS);
   if (unit === "hour") return { from: hour, to: hour + HOUR_MILLIS - 1 } as Period;
-  const [first = "", last = first] = daysOf(new Date(localDate(at, timezone)), unit).map((day) =>
-    new Date(day).toISOString().slice(0, "YYYY-MM-DD".length),
-  );
-  return { from: startOf(first, zone) ?? at, to: endOf(last, zone) ?? at } as Period;
+  const [first = 0, last = first] = daysOf(new Date(localDate(at, timezone)), unit);
+  return { from: reachedAt(first, zone), to: reachedAt(last + DAY_MILLIS, zone) - 1 } as Period;
 }
 
 /** The latest time up to `until` that a backfill can run, also from before the times were set. */

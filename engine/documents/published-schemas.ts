@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { CRON_EXPRESSIONS_MAX } from "../model/cron-list.ts";
 import { SCHEDULE_FIELDS } from "../model/schedule-fields.ts";
 import { jobFileSchema, NUMBER_SCHEMAS } from "./jobs/job-file-schema.ts";
 import { OPTION_SCHEMAS } from "./schedules/option-syntax.ts";
@@ -77,7 +78,7 @@ export const templateDocument = templateFile.meta({
 });
 
 const SCHEDULE_TYPES: Readonly<Record<keyof typeof SCHEDULE_FIELDS, z.ZodType>> = {
-  cron: z.string(),
+  cron: z.union([z.string(), z.array(z.string()).min(1).max(CRON_EXPRESSIONS_MAX)]),
   every: duration,
   at: z.string(),
   timezone: z.string(),

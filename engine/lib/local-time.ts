@@ -1,40 +1,33 @@
-/** Creating a formatter takes far longer than using it. There are a few hundred zones. */
-const FORMATTERS_MAX = 1_024;
-const formatters = new Map<string, Intl.DateTimeFormat>();
+import { zoneOffset } from "./zone-rules.ts";
 
 /** RFC 3339 in an IANA time zone, to the second: `2026-12-24T02:15:00+01:00`, or `Z` for UTC. */
-export function localTime(millis: number, timezone: string): string {
-  const parts = formatterOf(timezone).formatToParts(millis);
-  const part = (type: string): string => parts.find((one) => one.type === type)?.value ?? "";
-  const [offset = "+00:00"] = /[+-]\d\d:\d\d/.exec(part("timeZoneName")) ?? [];
-  const date = `${part("year")}-${part("month")}-${part("day")}`;
-  const time = `${part("hour")}:${part("minute")}:${part("second")}`;
-  return `${date}T${time}${offset === "+00:00" ? "Z" : offset}`;
-}
+export const localTime = (millis: number, timezone: string): string =>
+  timeWithOffset(millis, zoneOffset(millis, timezone));
 
 /** The calendar date in an IANA time zone: `2026-12-24`. */
 export const localDate = (millis: number, timezone: string): string =>
   localTime(millis, timezone).slice(0, "YYYY-MM-DD".length);
 
-function formatterOf(timeZone: string): Intl.DateTimeFormat {
-  const known = formatters.get(timeZone);
-  if (known !== undefined) return known;
-  if (formatters.size >= FORMATTERS_MAX) formatters.clear();
-  const formatter = new Intl.DateTimeFormat("en", {
-    timeZone,
-    year: "numeric",
-    month: "2-digit",
-    day: "2-digit",
-    hour: "2-digit",
-    minute: "2-digit",
-    second: "2-digit",
-    hourCycle: "h23",
-    timeZoneName: "longOffset",
-  });
-  formatters.set(timeZone, formatter);
-  return formatter;
-}
-
 /** RFC 3339 in UTC, to the second. It needs no time zone data, so it is the same on every node. */
 export const utcTime = (millis: number): string =>
   `${new Date(millis).toISOString().slice(0, 19)}Z`;
+
+/** RFC 3339 at a given offset from UTC, to the second. */
+export function timeWithOffset(millis: number, offsetMillis: number): string {
+  const time = utcTime(millis + offsetMillis);
+  return offsetMillis === 0 ? time : time.replace("Z", offsetText(offsetMillis));
+}
+
+/** A zone's offset at a time, as people write it: `UTC`, `UTC+1`, `UTC-3:30`. */
+export function offsetName(millis: number, timezone: string): string {
+  const offsetMillis = zoneOffset(millis, timezone);
+  if (offsetMillis === 0) return "UTC";
+  return `UTC${offsetText(offsetMillis).replace(/(?<=[+-])0|:00$/g, "")}`;
+}
+
+const offsetText = (offsetMillis: number): string =>
+  `${offsetMillis < 0 ? "-" : "+"}${utcTime(Math.abs(offsetMillis)).slice(11, 16)}`;
+
+/** The IANA name of the zone of this machine or browser. */
+export const localZone = (): string =>
+  new Intl.DateTimeFormat().resolvedOptions().timeZone || "UTC";

@@ -105,6 +105,9 @@ export const NODE_HOSTS_LEVEL = 9;
 /** From this level on, nodes report that they are fetching an attempt's inputs or sealing its files. */
 export const DATA_PROGRESS_LEVEL = 9;
 
+/** From this level on, `cron` can have several expressions. */
+export const CRON_LIST_LEVEL = 10;
+
 /** Clients up to this level do not send theirs. */
 export const DEFAULT_CLIENT_LEVEL = 8;
 

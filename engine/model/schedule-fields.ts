@@ -46,7 +46,7 @@ export const SCHEDULE_FIELDS = {
   },
   cron: {
     description:
-      "Cron expression (minute, hour, day, month, weekday), or a shortcut such as `@daily`",
+      "Cron expression (minute, hour, day, month, weekday) or a shortcut such as `@daily`; or up to 10, as a list or separated by `;`",
     flag: "EXPRESSION",
   },
   every: { description: "Interval between runs, such as 10m; use instead of `cron`", flag: "TIME" },

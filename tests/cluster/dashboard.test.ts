@@ -213,7 +213,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     await page.getByRole("button", { name: "Resume nightly" }).click();
 
     const time = `${hour}:15`.padStart(5, "0");
-    await page.getByText(new RegExp(`^Next run in .* ${time} GMT\\+9$`)).waitFor();
+    await page.getByText(new RegExp(`^Next run in .* ${time} UTC\\+9$`)).waitFor();
   });
 
   test("a schedule's page has a grid of its runs and their durations", async () => {

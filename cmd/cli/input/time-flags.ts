@@ -1,5 +1,5 @@
-import { parseSince } from "../../../engine/documents/since.ts";
-import { isTimeOfDay } from "../../../engine/documents/time-words.ts";
+import { isTimeOfDay, parseInstant } from "../../../engine/documents/parse-time.ts";
+import { localZone } from "../../../engine/lib/local-time.ts";
 import { valueFlag } from "../command.ts";
 import type { Invocation } from "../invocation.ts";
 import { UsageError } from "../usage-error.ts";
@@ -13,7 +13,7 @@ export const timeArg = (purpose: string) =>
 export function timeFlag(flag: string, invocation: Invocation, world: Pick<World, "now">): number {
   const text = invocation.text(flag);
   if (text === null) return 0;
-  const at = parseSince(text, world.now());
+  const at = parseInstant(text, { now: world.now(), timezone: localZone() });
   // 0 would read as a missing flag.
   if (at.ok) return Math.max(1, at.value);
   throw new UsageError(`--${flag} "${text}" ${at.error}`);
@@ -30,6 +30,7 @@ export function periodFlags(
     isTimeOfDay(invocation.text(flag) ?? ""),
   );
   if (!areTimesOfDay || until > since) return { since, until };
-  const next = new Date(until);
-  return { since, until: next.setDate(next.getDate() + 1) };
+  const context = { now: since, timezone: localZone(), isFuture: true };
+  const next = parseInstant(invocation.text("until") ?? "", context);
+  return { since, until: next.ok ? next.value : until };
 }

@@ -9,7 +9,8 @@ import { parseDuration } from "../../documents/durations.ts";
 import { firstIssue } from "../../documents/jobs/parse-job-spec.ts";
 import { parseSpecDocument } from "../../documents/jobs/spec-document.ts";
 import type { SpecError } from "../../documents/jobs/spec-error.ts";
-import { parseSince } from "../../documents/since.ts";
+import { parseInstant } from "../../documents/parse-time.ts";
+import { localZone } from "../../lib/local-time.ts";
 import { nearest } from "../../lib/nearest.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
@@ -61,9 +62,9 @@ export const duration = z
     return z.NEVER;
   });
 
-/** A point in time: a duration before now, or a date. */
+/** A past time, in the server's time zone. */
 export const since = z.string().transform((text, context) => {
-  const parsed = parseSince(text, Date.now());
+  const parsed = parseInstant(text, { now: Date.now(), timezone: localZone() });
   if (parsed.ok) return parsed.value;
   context.addIssue({ code: "custom", message: parsed.error });
   return z.NEVER;

@@ -3,6 +3,7 @@ import {
   type BackfillTime,
   SchedulesService,
 } from "../../../proto/gen/nl/v1/schedules.ts";
+import { isAbsoluteTime } from "../../documents/parse-time.ts";
 import { assert } from "../../lib/assert.ts";
 import { err, ok } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
@@ -118,7 +119,7 @@ function isRepeat(
 ): boolean {
   const hasSameSteps = known.fromStep === plan.fromStep && known.onlyStep === plan.onlyStep;
   if (known.rerun !== plan.rerun || !hasSameSteps) return false;
-  if (!/^\d/.test(from) || !/^\d/.test(to)) return true;
+  if (!isAbsoluteTime(from) || !isAbsoluteTime(to)) return true;
   const added = times[known.total] ?? now;
   return times[0] === known.from && times.length >= known.total && now - added < DAY_MILLIS;
 }

@@ -1,13 +1,13 @@
 import { type Calendar, extendedTo, nextInstant } from "../../calendar/instants.ts";
-import { endOf, startOf } from "../../calendar/periods.ts";
-import { expandTimeWords } from "../../documents/time-words.ts";
-import { localTime } from "../../lib/local-time.ts";
+import { parseTime, type TimeContext } from "../../documents/parse-time.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Timing } from "../../model/schedule.ts";
 import type { Timers } from "../../platform/timers.ts";
 
+/** Leaves space for the longest interval after the start of Unix time. */
+const EARLIEST = Date.UTC(1972, 0, 1);
 const TIMES_MAX = 10_000;
 /** Finding a cron time is slow, so other work gets a turn after this many. */
 const TIMES_PER_TURN = 16;
@@ -26,12 +26,7 @@ export async function backfillTimes(
   range: Range,
   { now, timers }: { readonly now: UnixMillis; readonly timers: Pick<Timers, "after"> },
 ): Promise<Result<BackfillTimes, NlError>> {
-  const clock = localTime(now, schedule.timezone);
-  const [from, to] = [
-    expandTimeWords(range.from, clock, "latest"),
-    expandTimeWords(range.to, clock, "latest"),
-  ];
-  const bounds = boundsOf({ from, to }, schedule.timezone);
+  const bounds = boundsOf(range, { now, timezone: schedule.timezone });
   if (!bounds.ok) return bounds;
   const before = (bounds.value.from - 1) as UnixMillis;
   const until = Math.min(bounds.value.to, now);
@@ -52,13 +47,13 @@ export async function backfillTimes(
 
 function boundsOf(
   range: Range,
-  timezone: string,
+  context: TimeContext,
 ): Result<{ readonly from: number; readonly to: number }, NlError> {
-  const from = startOf(range.from, timezone);
-  const to = endOf(range.to, timezone);
-  const example = `use a date such as 2026-12-01, or a time such as "2026-12-01 18:00"; a week ago is $(date -d '-7 days' +%F)`;
-  if (from === null) return invalid(`from: "${range.from}" is not a date since 1972`, example);
-  if (to === null) return invalid(`to: "${range.to}" is not a date since 1972`, example);
+  const [first, last] = [parseTime(range.from, context), parseTime(range.to, context)];
+  if (!first.ok) return invalid(`from: "${range.from}" ${first.error}`, "");
+  if (!last.ok) return invalid(`to: "${range.to}" ${last.error}`, "");
+  const [{ from }, { to }] = [first.value, last.value];
+  if (from < EARLIEST) return invalid(`from: "${range.from}" is not a date since 1972`, "");
   if (from > to) return invalid(`from (${range.from}) is after to (${range.to})`, "swap them");
   return ok({ from, to });
 }

@@ -1,5 +1,5 @@
-import { endOf, startOf } from "../../calendar/periods.ts";
-import { expandTimeWords } from "../../documents/time-words.ts";
+import { type Period, periodOfText } from "../../calendar/periods.ts";
+import { parseTime } from "../../documents/parse-time.ts";
 import { cleanLine, clip } from "../../lib/clean-text.ts";
 import { localDate, localTime } from "../../lib/local-time.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
@@ -18,13 +18,9 @@ import type { Schedule } from "../../state/schedules/schedule.ts";
 /** What is needed to find the runs of a schedule, also of one that was removed. */
 export type RunSource = Pick<Schedule, "id" | "createdIndex" | "timezone">;
 
-/** Both bounds are inclusive. */
-type Period = readonly [from: number, to: number];
-
 const LISTED_MAX = 10;
 const COUNTED_MAX = 2_000;
 const EXPIRED_NOTE = `; ${OTHER_RUN_TEXT}`;
-const TIME_WITH_MILLIS = /^(.*:\d\d)\.(\d{3})(Z|[+-]\d\d:\d\d)?$/;
 const TIME_TO_THE_MINUTE = /^[^:]*:\d\d(Z|[+-]\d\d:\d\d)?$/;
 
 /**
@@ -45,13 +41,13 @@ export function findRun(
       ? failWith("not_found", `schedule ${schedule.id} has no stored run`, historyHint(schedule))
       : readable(view, schedule, run);
   }
-  const text = normalized(word, localTime(now, schedule.timezone));
-  const period = periodOf(text, schedule.timezone);
-  if (period === null) {
-    const hint = 'use 2026-12-01, "2026-12-01 18:00", yesterday or last';
-    return failWith("invalid_argument", `"${clip(cleanLine(date), 40)}" is not a date`, hint);
+  const time = parseTime(word, { now, timezone: schedule.timezone, prefersDate: true });
+  if (!time.ok) {
+    const hint = "for the latest run, use last";
+    return failWith("invalid_argument", `"${clip(cleanLine(date), 40)}" ${time.error}`, hint);
   }
-  const runs = selectedRuns(view, schedule, { text, period });
+  const { text } = time.value;
+  const runs = selectedRuns(view, schedule, { text, period: time.value });
   const [run, other] = runs;
   if (run === undefined) return err(noRun(view, schedule, { date: cleanLine(date), text }));
   if (other === undefined) return onlyRun(view, schedule, { run, text });
@@ -68,8 +64,8 @@ export function mayBeAmbiguous(
   schedule: RunSource,
   { date, now }: { readonly date: string; readonly now: number },
 ): boolean {
-  const text = normalized(date.trim(), localTime(now, schedule.timezone));
-  return !text.includes(":") && mayHaveExpired(view, schedule, text);
+  const time = parseTime(date, { now, timezone: schedule.timezone, prefersDate: true });
+  return time.ok && time.value.isDate && mayHaveExpired(view, schedule, time.value.text);
 }
 
 /** The latest scheduled time that was decided, including manual runs; 0 if there is none. */
@@ -80,7 +76,7 @@ export const lastTime = (view: ClusterView, schedule: RunSource): UnixMillis =>
 export function dateOfRun(view: ClusterView, schedule: RunSource, at: number): string {
   const timezone = runAt(view, schedule, at as UnixMillis)?.timezone || schedule.timezone;
   const isUnique = (text: string): boolean =>
-    runsInOwnZone(view, schedule, (zone) => periodOf(text, zone)).every(
+    runsInOwnZone(view, schedule, (zone) => periodOfText(text, zone)).every(
       (run) => run.at === at || !isSelectable(run),
     );
   return (
@@ -106,9 +102,11 @@ function selectedRuns(
 ): readonly ScheduledRun[] {
   // Lists print a time on the minute without its seconds.
   const widened = (exact: Period | null): Period | null =>
-    exact && TIME_TO_THE_MINUTE.test(text) ? [exact[0], exact[0] + 59_999] : exact;
-  const exactly = () => runsInOwnZone(view, schedule, (zone) => periodOf(text, zone));
-  const roughly = () => runsInOwnZone(view, schedule, (zone) => widened(periodOf(text, zone)));
+    exact && TIME_TO_THE_MINUTE.test(text)
+      ? { ...exact, to: (exact.from + 59_999) as UnixMillis }
+      : exact;
+  const exactly = () => runsInOwnZone(view, schedule, (zone) => periodOfText(text, zone));
+  const roughly = () => runsInOwnZone(view, schedule, (zone) => widened(periodOfText(text, zone)));
   const inPresentZone = () => runsIn(view, schedule, text.includes(":") ? widened(period) : null);
   for (const reading of [exactly, roughly, inPresentZone]) {
     const runs = reading().filter(isSelectable).take(COUNTED_MAX).toArray();
@@ -145,8 +143,8 @@ function* runsIn(
   period: Period | null,
 ): Generator<ScheduledRun> {
   if (period === null) return;
-  for (const run of runsBefore(view, schedule, period[1] + 1)) {
-    if (run.at < period[0]) return;
+  for (const run of runsBefore(view, schedule, period.to + 1)) {
+    if (run.at < period.from) return;
     yield run;
   }
 }
@@ -197,7 +195,7 @@ function noRun(
   { date, text }: { readonly date: string; readonly text: string },
 ): NlError {
   const startIn = (zone: string): number =>
-    periodOf(text, zone || schedule.timezone)?.[0] ?? Number.POSITIVE_INFINITY;
+    periodOfText(text, zone || schedule.timezone)?.from ?? Number.POSITIVE_INFINITY;
   const message = `schedule ${schedule.id} has no stored run for ${date} (${schedule.timezone})`;
   const isRegular = (run: ScheduledRun): boolean =>
     run.missed !== undefined || run.cause === "time" || run.cause === "needs";
@@ -224,27 +222,7 @@ function noRun(
 function mayHaveExpired(view: ClusterView, schedule: RunSource, text: string): boolean {
   const { unknownUntil = 0, expiredTimezones = [] } = historyOf(view, schedule) ?? {};
   return [schedule.timezone, ...expiredTimezones].some((zone) => {
-    const period = periodOf(text, zone || schedule.timezone);
-    return period !== null && period[0] <= unknownUntil;
+    const period = periodOfText(text, zone || schedule.timezone);
+    return period !== null && period.from <= unknownUntil;
   });
-}
-
-/** Null if the text is neither a date nor a time. */
-function periodOf(text: string, timezone: string): Period | null {
-  const [, second, millis, offset = ""] = TIME_WITH_MILLIS.exec(text) ?? [];
-  const whole = second === undefined ? text : second + offset;
-  const [from, to] = [startOf(whole, timezone), endOf(whole, timezone)];
-  if (from === null || to === null) return null;
-  return millis === undefined ? [from, to] : [from + Number(millis), from + Number(millis)];
-}
-
-/** Also accepts what nl prints: `12-24` in `nl top`, and `GMT+1` in a schedule's history. */
-function normalized(date: string, clock: string): string {
-  const year = Number(clock.slice(0, 4)) - Number(date > clock.slice(5, 10));
-  if (/^\d\d-\d\d$/.test(date)) return `${year}-${date}`;
-  return expandTimeWords(date, clock, "latest").replace(
-    / GMT(?:([+−-])(\d\d?)(:\d\d)?)?$/,
-    (_, sign = "+", hours = "0", minutes = ":00") =>
-      `${sign === "+" ? "+" : "-"}${hours.padStart(2, "0")}${minutes}`,
-  );
 }

@@ -29,7 +29,7 @@ import {
 } from "../../records/schedule-schema.ts";
 import { time } from "../../records/schema-parts.ts";
 import { chosenId } from "../http/chosen-id.ts";
-import { count, flag, queryOf, readSpecDocument, validate } from "../http/input.ts";
+import { count, flag, queryOf, readSpecDocument, since, validate } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
 import {
   type Call,
@@ -145,14 +145,14 @@ export const SCHEDULE_OPERATIONS: readonly Operation[] = [
       history: count(HISTORY_PAGE_MAX)
         .describe("how many runs to return; 20 by default")
         .optional(),
-      before: z.iso.datetime({ offset: true }).describe("only runs for earlier times").optional(),
+      before: since.optional().describe("only runs for earlier times: 7d, yesterday or a date"),
     }),
     request: ({ id, query }) => ({
       name: id,
       nextCount: query.next,
       after: 0,
       historyLimit: query.history,
-      historyBefore: query.before === undefined ? undefined : Math.max(1, Date.parse(query.before)),
+      historyBefore: query.before === undefined ? undefined : Math.max(1, query.before),
     }),
     response: scheduleWithNextRuns,
     toJson: ({ schedule: found, next, waitingRuns, incompleteUntil }) => ({

@@ -9,8 +9,14 @@ import { rejectOptions } from "../../documents/schedules/option-syntax.ts";
 import { rejectSchedule } from "../../documents/schedules/schedule-rules.ts";
 import { parseTriggers } from "../../documents/schedules/trigger-fields.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { cronExpressions } from "../../model/cron-list.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
-import { DEFAULT_CLIENT_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import {
+  CRON_LIST_LEVEL,
+  DEFAULT_CLIENT_LEVEL,
+  PIPELINES_LEVEL,
+  V1_LEVEL,
+} from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { ScheduleOptions } from "../../model/schedule.ts";
 import {
@@ -331,6 +337,10 @@ function orderOf(
   const when = whenFromWire(message);
   const options = admitOptions(context.replica.view, message);
   if (!options.ok) return options;
+  const isList = cronExpressions(message.cron).length > 1;
+  const tooOld =
+    isList && needsLevel(context.replica.view, "a list in cron", { level: CRON_LIST_LEVEL });
+  if (tooOld) return err(tooOld);
   const { run, ...grouped } = groupOptions(options.value);
   const jobs = admitJobs(context, message);
   if (!jobs.ok) return jobs;

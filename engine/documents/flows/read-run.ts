@@ -1,18 +1,17 @@
 import { nextInstant } from "../../calendar/instants.ts";
-import { instantOf } from "../../calendar/time-zones.ts";
 import { isMapping } from "../../lib/is-mapping.ts";
-import { localDate, localTime } from "../../lib/local-time.ts";
+import { localDate } from "../../lib/local-time.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { ScheduleDefinition } from "../../model/schedule.ts";
 import type { Written } from "../document-error.ts";
 import { specError } from "../jobs/spec-error.ts";
+import { parseTime } from "../parse-time.ts";
 import { readSchedule, renderSource } from "../schedules/read-schedule.ts";
 import { valuesOf } from "../templates/parameter-values.ts";
 import { parseParameters, parseTemplate } from "../templates/template.ts";
 import type { FindTemplate, TemplateTypeError } from "../templates/typed-jobs.ts";
-import { expandTimeWords } from "../time-words.ts";
 import { mapping } from "./each-job.ts";
 import { type FlowReading, invalid } from "./expand-flow.ts";
 import type { FlowDocument } from "./flow-document.ts";
@@ -141,8 +140,6 @@ export type ScheduledTime = {
   readonly anyTimeOfDay: boolean;
 };
 
-const DATE = /^\d{4}-\d\d-\d\d$/;
-
 /**
  * The scheduled time for `date`, which is a date or a time in the schedule's time zone. A date
  * stands for the schedule's first time on that day, or else for midnight. Without one, a schedule
@@ -156,13 +153,12 @@ export function scheduledTime(
   if (date === null) {
     return ok(timing === null ? undefined : { schedule, at: now, timezone, anyTimeOfDay: true });
   }
-  const text = expandTimeWords(date, localTime(now, timezone), "latest");
-  const anyTimeOfDay = DATE.test(text);
-  const start = instantOf(anyTimeOfDay ? `${text} 00:00` : text, timezone);
-  if (start === null || start <= 0) {
-    const hint = 'use a date such as 2026-12-01, or a time such as "2026-12-01 18:00"';
-    return err(nlError("invalid_argument", `date: "${date}" is not a date since 1970`, hint));
+  const time = parseTime(date, { now, timezone, prefersDate: true });
+  if (!time.ok || time.value.from <= 0) {
+    const problem = time.ok ? "is not a date since 1970" : time.error;
+    return err(nlError("invalid_argument", `date: "${date}" ${problem}`));
   }
+  const { text, from: start, isDate: anyTimeOfDay } = time.value;
   const before = (start - 1) as UnixMillis;
   const isCron = anyTimeOfDay && timing?.when.kind === "cron";
   const first = isCron ? nextInstant({ ...timing, startsAt: before }, before) : null;

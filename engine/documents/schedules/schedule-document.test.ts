@@ -82,7 +82,7 @@ describe("a schedule in a file", () => {
     [{ cron: "@daily", timezone: "Europe/Pari" }, "did you mean Europe/Paris?"],
     [{ cron: "@daily", every: "1h" }, "cron: cannot be combined with every"],
     [{}, "cron: is required"],
-    [{ cron: 15 }, 'cron: must be a string; quote it: "15"'],
+    [{ cron: 15 }, "cron: must be a quoted expression"],
     [{ every: "5" }, "every: needs a unit"],
     [{ every: "10ms" }, "every: must be from 1s to 366d"],
     [{ cron: "2:15" }, 'cron: "2:15" is not a cron expression; did you mean "15 2 * * *"?'],

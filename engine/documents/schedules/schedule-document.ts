@@ -1,8 +1,10 @@
 import { dailyAt } from "../../calendar/cron-error.ts";
-import { instantOf, timezoneError } from "../../calendar/time-zones.ts";
+import { instantOf } from "../../calendar/periods.ts";
+import { timezoneError } from "../../calendar/time-zones.ts";
 import { isMapping } from "../../lib/is-mapping.ts";
 import { nearest } from "../../lib/nearest.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { joinCron } from "../../model/cron-list.ts";
 import type { ScheduleDefinition, When } from "../../model/schedule.ts";
 import { SCHEDULE_FIELDS } from "../../model/schedule-fields.ts";
 import { groupOptions } from "../../model/schedule-options.ts";
@@ -104,7 +106,8 @@ class FieldReader {
   text(field: string): string | null {
     const value = this.#fields[field];
     if (value === undefined || typeof value === "string") return value ?? null;
-    this.#reject(specError(field, "must be a string", `quote it: "${String(value)}"`));
+    const hint = typeof value === "object" ? "" : `quote it: "${String(value)}"`;
+    this.#reject(specError(field, "must be a string", hint));
     return null;
   }
 
@@ -119,14 +122,14 @@ class FieldReader {
 
   when(timezone: string): When {
     const given = ["cron", "every", "at"].filter((field) => this.#fields[field] !== undefined);
-    const [cron, everyMillis] = [this.text("cron"), this.duration("every")];
+    const [cron, everyMillis] = [this.#cron(), this.duration("every")];
     const [first, second] = given;
     if (first === undefined) return { kind: "none" };
     if (second !== undefined) {
       const message = `cannot be combined with ${second}`;
       this.#reject(specError(first, message, "set exactly one of cron, every and at"));
     }
-    if (cron !== null) return { kind: "cron", cron: cron.trim().replace(/\s+/g, " ") };
+    if (cron !== null) return { kind: "cron", cron };
     if (everyMillis !== null) return { kind: "every", everyMillis };
     return this.#at(timezone);
   }
@@ -135,6 +138,16 @@ class FieldReader {
     const value = this.#fields["paused"];
     if (value === undefined || typeof value === "boolean") return value ?? null;
     this.#reject(notOneOf("paused", ["true", "false"], value));
+    return null;
+  }
+
+  #cron(): string | null {
+    const value = this.#fields["cron"];
+    if (value === undefined) return null;
+    const items: unknown[] = Array.isArray(value) ? value : [value];
+    if (items.length > 0 && items.every((item) => typeof item === "string")) return joinCron(items);
+    const message = "must be a quoted expression, or a list of them";
+    this.#reject(specError("cron", message, 'for example ["30 6 * * *", "0 15 * * *"]'));
     return null;
   }
 

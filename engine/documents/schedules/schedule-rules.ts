@@ -1,6 +1,8 @@
 import { cronError } from "../../calendar/cron-error.ts";
+import { nextCronTime } from "../../calendar/cron-times.ts";
 import { nextInstants } from "../../calendar/instants.ts";
 import { timezoneError } from "../../calendar/time-zones.ts";
+import { cronExpressions } from "../../model/cron-list.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import {
   CATCH_UP_ALL,
@@ -76,7 +78,7 @@ function checkZone({ timezone }: Ruled): SpecError | null {
   return error === null ? null : specError("timezone", error.message, error.suggestion);
 }
 
-function checkWhen({ when, timezone }: Ruled): SpecError | null {
+function checkWhen({ when }: Ruled): SpecError | null {
   if (when.kind === "at" || when.kind === "none") return null;
   if (when.kind === "every") {
     const { everyMillis } = when;
@@ -86,9 +88,9 @@ function checkWhen({ when, timezone }: Ruled): SpecError | null {
   }
   const error = cronError(when.cron);
   if (error !== null) return specError("cron", error.message, error.suggestion);
-  const timing = { when, timezone, startsAt: 0 as UnixMillis };
-  if (nextInstants(timing, 0 as UnixMillis, 1).length > 0) return null;
-  return specError("cron", `"${when.cron}" never matches a date`, "no month has that day");
+  const never = cronExpressions(when.cron).find((one) => nextCronTime(one, "UTC", 0) === null);
+  if (never === undefined) return null;
+  return specError("cron", `"${never}" never matches a date`, "no month has that day");
 }
 
 function checkCatchUp({ catchUpMax }: Ruled): SpecError | null {

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { instantOf } from "../../calendar/time-zones.ts";
+import { instantOf } from "../../calendar/periods.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import {
   hasTriggers,

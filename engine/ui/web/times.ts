@@ -1,3 +1,5 @@
+import { localTime, offsetName } from "../../lib/local-time.ts";
+
 const WORDS = new Intl.RelativeTimeFormat("en", { style: "narrow", numeric: "always" });
 
 const UNITS = [
@@ -26,14 +28,17 @@ export const clockTime = (unixMillis: number): string =>
   });
 
 /** Formats in a schedule's time zone, to match the cron expression next to it. */
-export const timeIn = (timeZone: string, time: string): string =>
-  new Date(time).toLocaleString("en", {
-    timeZone,
+export function timeIn(timezone: string, time: string): string {
+  const at = Date.parse(time);
+  // The browser's own rules for the zone may differ from the cluster's.
+  const wall = new Date(`${localTime(at, timezone).slice(0, 19)}Z`).toLocaleString("en", {
+    timeZone: "UTC",
     weekday: "short",
     day: "numeric",
     month: "short",
     hour: "2-digit",
     minute: "2-digit",
     hourCycle: "h23",
-    timeZoneName: "short",
   });
+  return `${wall} ${offsetName(at, timezone)}`;
+}

@@ -1,0 +1,12 @@
+/** Several cron expressions are stored and reported as one text. */
+
+export const CRON_EXPRESSIONS_MAX = 10;
+
+export const cronExpressions = (cron: string): readonly string[] =>
+  cron.split(";").map((expression) => expression.trim());
+
+export const joinCron = (expressions: readonly string[]): string =>
+  expressions
+    .flatMap(cronExpressions)
+    .map((expression) => expression.replace(/\s+/g, " "))
+    .join("; ");
