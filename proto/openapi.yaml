@@ -9964,6 +9964,11 @@ components:
                 type:
                   - number
                   - "null"
+              storeLimitBytes:
+                description: Null if it was not measured
+                type:
+                  - number
+                  - "null"
             required:
               - nodeId
               - cpuMillis
@@ -9973,6 +9978,7 @@ components:
               - cpuUsedMillis
               - memoryUsedBytes
               - diskFreeBytes
+              - storeLimitBytes
             additionalProperties: {}
         jobs:
           type: array

@@ -68,7 +68,7 @@ export class Invocation {
   integer(name: string, min: number, max: number): number | null {
     const text = this.text(name);
     if (text === null) return null;
-    const value = /^\d{1,15}$/.test(text) ? Number(text) : Number.NaN;
+    const value = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN;
     if (!(value >= min && value <= max)) {
       throw new UsageError(`--${name} must be an integer from ${min} to ${max}, not "${text}"`);
     }

@@ -5,7 +5,6 @@ import {
   COPY_LIMIT_BYTES,
   defaultSizeLimit,
   LARGE_BYTES,
-  STORE_LIMIT_BYTES,
 } from "../../engine/model/blobs/store-limits.ts";
 import { ARRAY_COUNT_MAX } from "../../engine/model/job-spec.ts";
 import { defaultNodeConfig } from "../../engine/model/node/default-node-config.ts";
@@ -23,9 +22,8 @@ test.each([
   ["guarantees.md", /(\d+) s \| The node stops its tasks/, leaseKillMillis / SECOND],
   ["guarantees.md", /(\d+) s \| Its jobs start again/, lostMillis / SECOND],
   ["retention.md", /a maximum of ([\d,]+) jobs/, LEADER_DEFAULTS.finishedMax],
-  ["retention.md", /more than (\d+) GiB on a/, STORE_LIMIT_BYTES / 2 ** 30],
   ["retention.md", /output and artifacts, up to (\d+) MiB/, COPY_LIMIT_BYTES / 2 ** 20],
-  ["large-files.md", /can have (\d+) GiB/, defaultSizeLimit(STORE_LIMIT_BYTES) / 2 ** 30],
+  ["large-files.md", /can have (\d+) GiB/, defaultSizeLimit(null) / 2 ** 30],
   ["large-files.md", /Data over (\d+) MiB/, LARGE_BYTES / 2 ** 20],
   ["arrays.md", /up to ([\d,]+) elements/, ARRAY_COUNT_MAX],
   ["quotas.md", /Secrets \| (\d+)/, USER_LIMITS.secrets],

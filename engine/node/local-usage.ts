@@ -1,8 +1,10 @@
 import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import type { ReadLocalUsage, TaskUsageReader } from "../model/usage/local-usage.ts";
-import { measureFreeBytes } from "../storage/disk/disk-watch.ts";
+import { measureFreeBytes } from "../storage/disk/free-space.ts";
 import { memoryUsedBytes } from "./machine-memory.ts";
+
+type NodeDisk = { readonly directory: string; readonly storeLimitBytes: () => number | null };
 
 type CpuTicks = { readonly busy: number; readonly all: number; readonly atMillis: number };
 
@@ -10,8 +12,8 @@ type CpuTicks = { readonly busy: number; readonly all: number; readonly atMillis
 const WINDOW_MILLIS_MIN = 200;
 const WINDOW_MILLIS_MAX = 30_000;
 
-/** Measures this machine on demand, and the disk of `directory` if one is given. */
-export function localUsageReader(host: TaskUsageReader, directory?: string): ReadLocalUsage {
+/** Measures this machine on demand, and the disk of a node if one is given. */
+export function localUsageReader(host: TaskUsageReader, node?: NodeDisk): ReadLocalUsage {
   let previous: CpuTicks | null = null;
   const cpuUsedMillis = async (): Promise<number | undefined> => {
     if (previous === null || ageMillis(previous) > WINDOW_MILLIS_MAX) previous = cpuTicks();
@@ -26,8 +28,15 @@ export function localUsageReader(host: TaskUsageReader, directory?: string): Rea
   };
   return async () => {
     const [cpu, tasks] = await Promise.all([cpuUsedMillis(), host.readUsage()]);
-    const diskFreeBytes = directory ? (measureFreeBytes(directory) ?? undefined) : undefined;
-    return { cpuUsedMillis: cpu, memoryUsedBytes: memoryUsedBytes(), diskFreeBytes, tasks };
+    const diskFreeBytes = (node && measureFreeBytes(node.directory)) ?? undefined;
+    const storeLimitBytes = node?.storeLimitBytes() ?? undefined;
+    return {
+      cpuUsedMillis: cpu,
+      memoryUsedBytes: memoryUsedBytes(),
+      diskFreeBytes,
+      storeLimitBytes,
+      tasks,
+    };
   };
 }
 

@@ -43,6 +43,8 @@ export type NodeData = {
   readonly data: LocalData;
   readonly uploads: UploadFiles;
   readonly keeper: BlobKeeper;
+  /** The limit in force, if it is known. */
+  readonly storeLimitBytes: () => number | null;
   /** Reads from the task host, and keeps the task there until the reader is done. */
   readonly outputReader: OutputReader;
   readonly withJobData: (host: TaskHost) => TaskHost;
@@ -55,7 +57,7 @@ export function createNodeData(options: Options): NodeData {
   const { nodeId } = identity;
   const uploads = new UploadFiles(join(directory, UPLOADS_DIRECTORY), options.neededUploads, {
     limitBytes: () => config.uploadLimitBytes ?? defaultSizeLimit(config.storeLimitBytes),
-    spareBytes: () => disk.spareBytes(),
+    spareBytes: () => disk.spareBytes() ?? 0,
     onStored: (hash, sizeBytes) => bytes.count(uploadBlob(hash), sizeBytes),
     onEvicted: (hash) => keeper.noteEvicted(uploadBlob(hash)),
   });
@@ -80,7 +82,7 @@ export function createNodeData(options: Options): NodeData {
     relays: servers,
     scrubLog: new ScrubFile(directory),
     isDiskLow: () => disk.shortage() !== null,
-    space: () => bytes.space(disk.spareBytes()),
+    space: () => bytes.space(),
   });
   const stager = new InputStager({ ...shared, keeper });
   const legacyCopies = new LegacyCopies(join(directory, COPIES_DIRECTORY));
@@ -89,6 +91,7 @@ export function createNodeData(options: Options): NodeData {
     data: { ...access, keeper, stager, legacyCopies, recentOutputs: store.recentOutputs },
     uploads,
     keeper,
+    storeLimitBytes: () => bytes.limitBytes(),
     outputReader,
     withJobData: (host) =>
       new HostWithJobData(host, {

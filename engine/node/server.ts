@@ -347,7 +347,7 @@ function serve({ parts, platform, replica, links, server, listeners, metrics, au
     describeUnreachable: (node) => links.unreachableWorkers.describe(node),
     outputReader: store.outputReader,
     tasks: working,
-    readLocalUsage: localUsageReader(working, parts.directory),
+    readLocalUsage: localUsageReader(working, { ...store, directory: parts.directory }),
     data: store.data,
     uploads: store.uploads,
     platform: { ...platform, logger },

@@ -203,7 +203,7 @@ const workerApi = (
     outputReader: store.outputReader,
     tasks: worker,
     ...serving,
-    readLocalUsage: localUsageReader(worker, parts.directory),
+    readLocalUsage: localUsageReader(worker, { ...store, directory: parts.directory }),
     reloadSettings: reload,
     diagnosis: createDiagnosis(parts),
     serverAddresses: () => servers.list.map(({ address }) => address),

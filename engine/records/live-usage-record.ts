@@ -12,6 +12,7 @@ export const nodeUsageRecord = (node: NodeUsage): LiveUsageRecord["nodes"][numbe
   cpuUsedMillis: node.cpuUsedMillis ?? null,
   memoryUsedBytes: node.memoryUsedBytes ?? null,
   diskFreeBytes: node.diskFreeBytes ?? null,
+  storeLimitBytes: node.storeLimitBytes ?? null,
 });
 
 export const jobUsageRecord = (job: JobUsage): LiveUsageRecord["jobs"][number] => ({

@@ -15,6 +15,7 @@ const node = z.strictObject({
   memoryBytes: number,
   ...reservedAndUsed,
   diskFreeBytes: measured,
+  storeLimitBytes: measured,
 } satisfies ShapeOf<NodeUsage>);
 
 export const jobUsage = z.strictObject({

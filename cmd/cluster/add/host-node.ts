@@ -1,10 +1,11 @@
-import { existsSync, readdirSync, renameSync, rmdirSync, rmSync, statfsSync } from "node:fs";
+import { existsSync, readdirSync, renameSync, rmdirSync, rmSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { orNull } from "../../../engine/lib/result.ts";
 import { tryParseJson } from "../../../engine/lib/try-parse-json.ts";
 import { isWorkerOnly, KnownServers } from "../../../engine/node/known-servers.ts";
 import { directoryOwner } from "../../../engine/node/open-node.ts";
 import type { DriverStatus } from "../../../engine/platform/task-host.ts";
+import { measureFreeBytes } from "../../../engine/storage/disk/free-space.ts";
 import { replaceFile } from "../../../engine/storage/small-files/replace-file.ts";
 import { tryReadFile } from "../../../engine/storage/small-files/try-read-file.ts";
 import { joinedDirectory, ownAddresses, requireServer } from "../../agent/join-defaults.ts";
@@ -214,9 +215,9 @@ export class HostNode {
 
   /** A node below its limit would join, but never run a job. */
   #requireFreeSpace(minFreeBytes: number): void {
-    const { bavail, bsize } = statfsSync(nearestExisting(this.directory));
-    if (bavail * bsize > minFreeBytes) return;
-    const [free, needed] = [bavail * bsize, minFreeBytes].map((bytes) => Math.floor(bytes / MIB));
+    const freeBytes = measureFreeBytes(nearestExisting(this.directory));
+    if (freeBytes === null || freeBytes > minFreeBytes) return;
+    const [free, needed] = [freeBytes, minFreeBytes].map((bytes) => Math.floor(bytes / MIB));
     throw nlFailure(
       "refused",
       `the disk of ${this.directory} has ${free} MiB free, but a node needs ${needed} MiB`,

@@ -111,6 +111,7 @@ function nodeUsage(view: ClusterView, node: NodeRecord, local: ReadUsageResponse
     cpuUsedMillis: local.cpuUsedMillis,
     memoryUsedBytes: local.memoryUsedBytes,
     diskFreeBytes: local.diskFreeBytes,
+    storeLimitBytes: local.storeLimitBytes,
   };
 }
 

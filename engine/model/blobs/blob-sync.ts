@@ -38,8 +38,10 @@ export type StoreSpace = {
   readonly spareBytes: number;
   /** How much must be freed until the disk is no longer low. */
   readonly lackingDiskBytes: number;
-  /** Absent for a node of an earlier version. */
+  /** Absent for a node of an earlier version, and until a node has counted its store. */
   readonly limitBytes?: number | undefined;
+  /** The limit is a share of the available space, and not the setting `store-limit`. */
+  readonly followsDisk?: boolean | undefined;
 };
 /** A copy that a reader found damaged or missing. */
 export type SuspectCopy = { readonly id: BlobId; readonly holder: Holder };

@@ -5,15 +5,17 @@ const MIB = 1024 * 1024;
 /** By default, larger output and files get a second copy only where there is space for it. */
 export const COPY_LIMIT_BYTES = 64 * MIB;
 
-/** The default limit on the job data of one node, copies included. */
-export const STORE_LIMIT_BYTES = 20 * 1024 * MIB;
+/** The default limit on one upload, and on the artifacts of one attempt, without a `store-limit`. */
+const SIZE_LIMIT_BYTES = 10 * 1024 * MIB;
 
 /** Larger data is checked against the free space, and is copied apart from smaller data. */
 export const LARGE_BYTES = 64 * MIB;
 
 /** The default limit on one upload, and on the artifacts of one attempt. A store holds two. */
-export const defaultSizeLimit = (storeLimitBytes: number): number =>
-  Math.max(1024 * MIB, Math.floor(storeLimitBytes / 2));
+export const defaultSizeLimit = (storeLimitBytes: number | null): number =>
+  storeLimitBytes === null
+    ? SIZE_LIMIT_BYTES
+    : Math.max(1024 * MIB, Math.floor(storeLimitBytes / 2));
 
 /** Why the rest of some data must not be written, or null. Small data fits in a disk's reserve. */
 export function lackOfSpace(

@@ -62,8 +62,8 @@ export type NodeConfig = {
   /** Of one upload, and of the artifacts of one attempt; null = `defaultSizeLimit`. */
   readonly uploadLimitBytes: number | null;
   readonly artifactLimitBytes: number | null;
-  /** Above it, the oldest output and artifacts on this node are trimmed. */
-  readonly storeLimitBytes: number;
+  /** Above it, job data on this node is trimmed; null = it follows the disk (`nextStoreLimit`). */
+  readonly storeLimitBytes: number | null;
   /** Used on servers. `off` also gives up the data that object storage has; null does not. */
   readonly objectStore: ObjectStoreSettings | "off" | null;
   /** Used while leading: the default strategy for choosing among nodes with capacity. */

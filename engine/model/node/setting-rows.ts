@@ -1,4 +1,4 @@
-import { defaultSizeLimit, STORE_LIMIT_BYTES } from "../blobs/store-limits.ts";
+import { defaultSizeLimit } from "../blobs/store-limits.ts";
 import { DEFAULT_IMAGE, DRIVERS, PLACEMENTS } from "../job-spec.ts";
 import { NO_NOTIFICATIONS } from "../notifications/notification-settings.ts";
 import { NO_PERMISSIONS } from "../permissions.ts";
@@ -174,15 +174,15 @@ export const SETTING_ROWS = {
   storeLimitBytes: {
     flag: "store-limit",
     valueHint: "SIZE",
-    description: "Disk space for job data; above it the oldest is trimmed (default 20Gi)",
+    description: "Disk space for job data (default: half of the available space)",
     type: { kind: "size" },
-    default: STORE_LIMIT_BYTES,
+    default: null,
     reloads: true,
   },
   uploadLimitBytes: {
     flag: "upload-limit",
     valueHint: "SIZE",
-    description: "Largest upload (default: half of store-limit, at least 1Gi)",
+    description: "Largest upload (default: 10Gi, or half of a set store-limit, at least 1Gi)",
     type: { kind: "size" },
     default: null,
     reloads: true,
@@ -192,7 +192,7 @@ export const SETTING_ROWS = {
     flag: "artifact-limit",
     valueHint: "SIZE",
     description:
-      "Total size of the artifacts of a job (default: half of store-limit, at least 1Gi)",
+      "Total size of the artifacts of a job (default: 10Gi, or half of a set store-limit, at least 1Gi)",
     type: { kind: "size" },
     default: null,
     reloads: true,

@@ -16,6 +16,7 @@ export type TaskUsage = CurrentUse & {
 
 export type LocalUsage = CurrentUse & {
   readonly diskFreeBytes?: number | undefined;
+  readonly storeLimitBytes?: number | undefined;
   readonly tasks: readonly TaskUsage[];
 };
 

@@ -1,4 +1,3 @@
-import { statfsSync } from "node:fs";
 import type { Result } from "../../lib/result.ts";
 import type { DiskSpace } from "../../platform/disk-space.ts";
 import type { StorageError } from "../../platform/log-store.ts";
@@ -7,6 +6,7 @@ import type { Timers } from "../../platform/timers.ts";
 import { attempt, attemptAsync } from "../storage-exception.ts";
 import { assessDisk, enoughBytes, FULL_BYTES } from "./assess-disk.ts";
 import { hasBallast, makeBallast, releaseBallast, removeUnfinishedBallast } from "./ballast.ts";
+import { measureFreeBytes } from "./free-space.ts";
 
 /** Even at the write speed of a fast disk, half of the reserved space is left after this time. */
 const POLL_MILLIS = 2_000;
@@ -43,10 +43,9 @@ export class DiskWatch implements DiskSpace {
     return this.#shortage;
   }
 
-  /** 0 if the disk cannot be queried, so that nothing is deleted from it or moved to it. */
-  spareBytes(): number {
+  spareBytes(): number | null {
     const freeBytes = measureFreeBytes(this.#directory);
-    return freeBytes === null ? 0 : freeBytes - enoughBytes(this.#minFreeBytes());
+    return freeBytes === null ? null : freeBytes - enoughBytes(this.#minFreeBytes());
   }
 
   /** Checks immediately, so that a node does not advertise free space before it has measured it. */
@@ -130,13 +129,6 @@ export const AMPLE_DISK: DiskSpace = {
 export function releaseBallastWhenFull(directory: string): void {
   attempt("releasing the ballast file", () => {
     removeUnfinishedBallast(directory);
-    const { bavail, bsize } = statfsSync(directory);
-    if (bavail * bsize < FULL_BYTES) releaseBallast(directory);
+    if ((measureFreeBytes(directory) ?? Infinity) < FULL_BYTES) releaseBallast(directory);
   });
-}
-
-/** Synchronous, because waking the thread pool costs more than the call. */
-export function measureFreeBytes(directory: string): number | null {
-  const disk = attempt("measuring the free space", () => statfsSync(directory));
-  return disk.ok ? disk.value.bavail * disk.value.bsize : null;
 }

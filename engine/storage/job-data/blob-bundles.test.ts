@@ -110,7 +110,7 @@ function flip(position: number): void {
 
 test("small packs share files, and are read, listed and counted after a restart", async () => {
   const ids = await Promise.all(texts(1_100).map(write));
-  const { usedBytes } = store.space(0);
+  const { usedBytes } = store.space();
 
   await restart();
   ids.push(await write("later"));
@@ -118,7 +118,7 @@ test("small packs share files, and are read, listed and counted after a restart"
   expect(bundles().sort()).toEqual(["1.bundle", "2.bundle"]);
   expect(await listed()).toEqual(ids.sort());
   expect([await read("<0>"), await read("<1099>")]).toEqual(["<0>", "<1099>"]);
-  expect(store.space(0).usedBytes).toBe(usedBytes + 4096);
+  expect(store.space().usedBytes).toBe(usedBytes + 4096);
 });
 
 test("a read never returns the bytes of the next blob", async () => {

@@ -6,6 +6,7 @@ import { BadCopyError } from "../../model/blobs/bad-copy-error.ts";
 import { type BlobId, isBlobId, isUpload, packBlob } from "../../model/blobs/blob-id.ts";
 import type { StoredBlob, StoreSpace } from "../../model/blobs/blob-sync.ts";
 import { BUNDLED_BYTES_MAX, bytesOnDisk, lackOfSpace } from "../../model/blobs/store-limits.ts";
+import { nextStoreLimit } from "../../model/disk/store-limit.ts";
 import { blobPath, STORE_DIRECTORY, UPLOADS_DIRECTORY } from "../../model/node/host-directories.ts";
 import type { BlobFile } from "../../platform/artifact-reader.ts";
 import type { BlobBytes, BlobPage, BlobRange, BlobSlice } from "../../platform/blob-store.ts";
@@ -25,9 +26,10 @@ type Expected = Parameters<BlobBytes["write"]>[1];
 type Options = Omit<BundleOptions, "directory"> & {
   /** The node's directory. */
   readonly directory: string;
-  readonly limitBytes: () => number;
-  /** Of the disk; absent = unlimited. */
-  readonly spareBytes?: () => number;
+  /** The setting `store-limit`. */
+  readonly limitBytes: () => number | null;
+  /** Of the disk; absent = unlimited, null = unknown. */
+  readonly spareBytes?: () => number | null;
   /** Forgets who sent an upload. False if it is too new to remove. */
   readonly releaseUpload: (id: BlobId) => boolean;
   /** False while the node may still be rolled back to a version that cannot read bundles. */
@@ -50,6 +52,9 @@ export class BlobFiles implements BlobBytes {
   #fileBytes = 0;
   /** Of the blobs that have left the store, but not yet the disk. */
   #deletingBytes = 0;
+  /** Until the first listing has ended, the store seems smaller than it is. */
+  #isCounted = false;
+  #limitBytes: number | null = null;
 
   constructor(options: Options) {
     this.#options = options;
@@ -68,18 +73,33 @@ export class BlobFiles implements BlobBytes {
     this.#bundles.stop();
   }
 
-  get excessBytes(): number {
-    return Math.max(0, this.#storedBytes - this.#options.limitBytes());
+  /** Measures the disk. Null while the limit is unknown, or if there is none. */
+  limitBytes(): number | null {
+    const setBytes = this.#options.limitBytes();
+    const spareBytes = this.#spareBytes();
+    if (!this.#isCounted || spareBytes === Infinity) return setBytes;
+    if (spareBytes === null) return this.#limitBytes ?? setBytes;
+    const storedBytes = this.#storedBytes;
+    const reading = { setBytes, storedBytes, spareBytes: spareBytes + this.#deletingBytes };
+    this.#limitBytes = nextStoreLimit(this.#limitBytes, reading);
+    return this.#limitBytes;
   }
 
-  /** `spareDiskBytes` is negative if the disk lacks space. */
-  space(spareDiskBytes: number): StoreSpace {
-    const belowLimitBytes = this.#options.limitBytes() - this.#storedBytes;
+  get excessBytes(): number {
+    return Math.max(0, this.#storedBytes - (this.limitBytes() ?? Infinity));
+  }
+
+  /** If the disk cannot be queried, nothing is deleted for it or moved to it. */
+  space(): StoreSpace {
+    const limitBytes = this.limitBytes();
+    const spareDiskBytes = this.#spareBytes() ?? 0;
+    const belowLimitBytes = (limitBytes ?? Number.MAX_SAFE_INTEGER) - this.#storedBytes;
     return {
       usedBytes: this.#storedBytes + this.#deletingBytes + this.#bundles.removedBytes,
       spareBytes: Math.max(0, Math.min(belowLimitBytes, spareDiskBytes)),
       lackingDiskBytes: Math.max(0, -spareDiskBytes),
-      limitBytes: this.#options.limitBytes(),
+      limitBytes: limitBytes ?? undefined,
+      followsDisk: limitBytes !== this.#options.limitBytes(),
     };
   }
 
@@ -153,7 +173,7 @@ export class BlobFiles implements BlobBytes {
   }
 
   requireSpace(sizeBytes: number, writtenBytes: number): void {
-    const lack = lackOfSpace(sizeBytes, writtenBytes, this.#options.spareBytes ?? (() => Infinity));
+    const lack = lackOfSpace(sizeBytes, writtenBytes, () => this.#spareBytes() ?? 0);
     if (lack !== null) throw new Error(lack);
   }
 
@@ -210,6 +230,7 @@ export class BlobFiles implements BlobBytes {
       if (blobs.length > 0) return { blobs, next: `${shard + 1}` };
     }
     const page = this.#bundles.page(Math.max(0, first - SHARDS));
+    this.#isCounted ||= page === null;
     return page === null ? { blobs: [], next: null } : { ...page, next: `${SHARDS + page.next}` };
   }
 
@@ -224,6 +245,10 @@ export class BlobFiles implements BlobBytes {
     const usedBytes = blobs.reduce((sum, { sizeBytes }) => sum + bytesOnDisk(sizeBytes), 0);
     this.#setUsedBytes(directory, usedBytes);
     return blobs;
+  }
+
+  #spareBytes(): number | null {
+    return this.#options.spareBytes === undefined ? Infinity : this.#options.spareBytes();
   }
 
   get #storedBytes(): number {

@@ -1,4 +1,4 @@
-import { type FileHandle, open, readdir, rename, rm, statfs } from "node:fs/promises";
+import { type FileHandle, open, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { assert } from "../../lib/assert.ts";
 import type { Done } from "../../platform/completion.ts";
@@ -6,6 +6,7 @@ import type { StorageError } from "../../platform/log-store.ts";
 import type { SnapshotStore, SnapshotWriter } from "../../platform/snapshot-store.ts";
 import type { SnapshotMeta } from "../../raft/types.ts";
 import { FULL_BYTES } from "../disk/assess-disk.ts";
+import { measureFreeBytes } from "../disk/free-space.ts";
 import { FILE_MODE } from "../node-files.ts";
 import { attemptAsync, StorageException } from "../storage-exception.ts";
 import {
@@ -284,8 +285,7 @@ class FileWriter implements SnapshotWriter {
 
 /** A snapshot must leave space for the log, because a failed log write stops the node. */
 async function checkFreeSpace(directory: string, id: string, bytes: number): Promise<void> {
-  const { bavail, bsize } = await statfs(directory);
-  const missingBytes = bytes + FULL_BYTES - bavail * bsize;
+  const missingBytes = bytes + FULL_BYTES - (measureFreeBytes(directory) ?? Infinity);
   if (missingBytes <= 0) return;
   throw new StorageException(
     "full",

@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { chmodSync, mkdirSync, statfsSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { filesTrailer } from "../../blobs/formats/files-pack.ts";
@@ -15,12 +15,9 @@ import {
   STDOUT_RESULT_NAME,
 } from "../../model/artifact-paths.ts";
 import { skippedNote, unsavedNote } from "../../model/blobs/omitted-artifacts.ts";
-import {
-  defaultSizeLimit,
-  lackOfSpace,
-  STORE_LIMIT_BYTES,
-} from "../../model/blobs/store-limits.ts";
+import { defaultSizeLimit, lackOfSpace } from "../../model/blobs/store-limits.ts";
 import { type JobSpec, RESULT_VARIABLE_BYTES_MAX } from "../../model/job-spec.ts";
+import { measureFreeBytes } from "../../storage/disk/free-space.ts";
 import { type FoundEntry, JobDirectory } from "../files/job-directory.ts";
 import type { HostSettings } from "../server/host-settings.ts";
 import { artifactDirectories } from "./artifact-directories.ts";
@@ -90,7 +87,7 @@ async function collect(
   printedResult: string | null,
 ): Promise<Collected> {
   const { target, hasFailed } = task;
-  const limitBytes = task.limits?.artifactLimitBytes ?? defaultSizeLimit(STORE_LIMIT_BYTES);
+  const limitBytes = task.limits?.artifactLimitBytes ?? defaultSizeLimit(null);
   const kept: Kept = { files: [], others: [], bytes: 0, allocatedBytes: 0, limitBytes };
   if (printedResult !== null) kept.files.push(await writeResult(target, printedResult));
   const gaps: Gaps = {
@@ -243,8 +240,7 @@ async function keep(
 }
 
 function spareBytes({ target, limits }: FinishedTask): number {
-  const { bavail, bsize } = statfsSync(target);
-  return bavail * bsize - (limits?.minFreeBytes ?? 0);
+  return (measureFreeBytes(target) ?? Infinity) - (limits?.minFreeBytes ?? 0);
 }
 
 /** A directory, or a link to `target`. */

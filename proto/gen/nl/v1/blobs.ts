@@ -71,8 +71,12 @@ export interface StoreSpace {
   spareBytes: number;
   /** How much must be freed until the disk is no longer low. */
   lackingDiskBytes: number;
-  /** The node's store-limit. */
-  limitBytes?: number | undefined;
+  /** The limit in force. */
+  limitBytes?:
+    | number
+    | undefined;
+  /** The limit is a share of the available space, and not the setting store-limit. */
+  followsDisk?: boolean | undefined;
 }
 
 export interface SyncBlobsResponse {
@@ -506,7 +510,7 @@ export const SuspectCopy: MessageFns<SuspectCopy> = {
 };
 
 function createBaseStoreSpace(): StoreSpace {
-  return { usedBytes: 0, spareBytes: 0, lackingDiskBytes: 0, limitBytes: undefined };
+  return { usedBytes: 0, spareBytes: 0, lackingDiskBytes: 0, limitBytes: undefined, followsDisk: undefined };
 }
 
 export const StoreSpace: MessageFns<StoreSpace> = {
@@ -522,6 +526,9 @@ export const StoreSpace: MessageFns<StoreSpace> = {
     }
     if (message.limitBytes !== undefined) {
       writer.uint32(32).uint64(message.limitBytes);
+    }
+    if (message.followsDisk !== undefined) {
+      writer.uint32(40).bool(message.followsDisk);
     }
     return writer;
   },
@@ -571,6 +578,14 @@ export const StoreSpace: MessageFns<StoreSpace> = {
             message.limitBytes = longToNumber(reader.uint64());
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.followsDisk = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -592,6 +607,7 @@ export const StoreSpace: MessageFns<StoreSpace> = {
     message.spareBytes = object.spareBytes ?? 0;
     message.lackingDiskBytes = object.lackingDiskBytes ?? 0;
     message.limitBytes = object.limitBytes ?? undefined;
+    message.followsDisk = object.followsDisk ?? undefined;
     return message;
   },
 };

@@ -37,7 +37,11 @@ export interface NodeUsage {
     | number
     | undefined;
   /** Of the file system that has the node's directory. */
-  diskFreeBytes?: number | undefined;
+  diskFreeBytes?:
+    | number
+    | undefined;
+  /** The limit in force on the job data of the node. */
+  storeLimitBytes?: number | undefined;
 }
 
 export interface JobUsage {
@@ -66,6 +70,7 @@ export interface ReadUsageResponse {
   cpuUsedMillis?: number | undefined;
   memoryUsedBytes?: number | undefined;
   diskFreeBytes?: number | undefined;
+  storeLimitBytes?: number | undefined;
 }
 
 export interface TaskUsage {
@@ -209,6 +214,7 @@ function createBaseNodeUsage(): NodeUsage {
     cpuUsedMillis: undefined,
     memoryUsedBytes: undefined,
     diskFreeBytes: undefined,
+    storeLimitBytes: undefined,
   };
 }
 
@@ -237,6 +243,9 @@ export const NodeUsage: MessageFns<NodeUsage> = {
     }
     if (message.diskFreeBytes !== undefined) {
       writer.uint32(64).uint64(message.diskFreeBytes);
+    }
+    if (message.storeLimitBytes !== undefined) {
+      writer.uint32(72).uint64(message.storeLimitBytes);
     }
     return writer;
   },
@@ -318,6 +327,14 @@ export const NodeUsage: MessageFns<NodeUsage> = {
             message.diskFreeBytes = longToNumber(reader.uint64());
             continue;
           }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.storeLimitBytes = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -343,6 +360,7 @@ export const NodeUsage: MessageFns<NodeUsage> = {
     message.cpuUsedMillis = object.cpuUsedMillis ?? undefined;
     message.memoryUsedBytes = object.memoryUsedBytes ?? undefined;
     message.diskFreeBytes = object.diskFreeBytes ?? undefined;
+    message.storeLimitBytes = object.storeLimitBytes ?? undefined;
     return message;
   },
 };
@@ -565,7 +583,13 @@ export const ReadUsageRequest: MessageFns<ReadUsageRequest> = {
 };
 
 function createBaseReadUsageResponse(): ReadUsageResponse {
-  return { tasks: [], cpuUsedMillis: undefined, memoryUsedBytes: undefined, diskFreeBytes: undefined };
+  return {
+    tasks: [],
+    cpuUsedMillis: undefined,
+    memoryUsedBytes: undefined,
+    diskFreeBytes: undefined,
+    storeLimitBytes: undefined,
+  };
 }
 
 export const ReadUsageResponse: MessageFns<ReadUsageResponse> = {
@@ -581,6 +605,9 @@ export const ReadUsageResponse: MessageFns<ReadUsageResponse> = {
     }
     if (message.diskFreeBytes !== undefined) {
       writer.uint32(32).uint64(message.diskFreeBytes);
+    }
+    if (message.storeLimitBytes !== undefined) {
+      writer.uint32(40).uint64(message.storeLimitBytes);
     }
     return writer;
   },
@@ -630,6 +657,14 @@ export const ReadUsageResponse: MessageFns<ReadUsageResponse> = {
             message.diskFreeBytes = longToNumber(reader.uint64());
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.storeLimitBytes = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -651,6 +686,7 @@ export const ReadUsageResponse: MessageFns<ReadUsageResponse> = {
     message.cpuUsedMillis = object.cpuUsedMillis ?? undefined;
     message.memoryUsedBytes = object.memoryUsedBytes ?? undefined;
     message.diskFreeBytes = object.diskFreeBytes ?? undefined;
+    message.storeLimitBytes = object.storeLimitBytes ?? undefined;
     return message;
   },
 };

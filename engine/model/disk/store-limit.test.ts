@@ -1,0 +1,14 @@
+import { expect, test } from "bun:test";
+import { nextStoreLimit } from "./store-limit.ts";
+
+test.each([
+  ["is half of the available space", null, null, 10, 90, 50],
+  ["is the setting while that is available", null, 100, 10, 90, 100],
+  ["is the default once the setting is not available", 100, 100, 10, 80, 45],
+  ["is above a large store after an upgrade", null, null, 80, 10, 88],
+  ["stops above the store when another program fills the disk", 100, null, 80, -5, 88],
+  ["does not rise with a store that outgrows it", 88, null, 100, -5, 88],
+  ["never exceeds the setting", null, 70, 80, -20, 70],
+])("the limit %s", (_, previous, setBytes, storedBytes, spareBytes, expected) => {
+  expect(nextStoreLimit(previous, { setBytes, storedBytes, spareBytes })).toBe(expected);
+});
