@@ -115,7 +115,7 @@ export type JobDocument = {
   readonly umask?: string;
   /** Allow placeholders where an item or a parameter would run as code */
   readonly unsafe_placeholders?: boolean;
-  /** Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`) */
+  /** Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, `none`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`) */
   readonly notify?: string | {
     readonly to: string;
     readonly when?: "success" | "failure" | "any";
@@ -193,7 +193,7 @@ export type FlowDocument = {
   readonly finally?: { readonly [key: string]: StepDocument };
   /** Maximum time until the `finally` jobs start, such as 3h */
   readonly timeout?: string | Placeholder | 0;
-  /** Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`) */
+  /** Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, `none`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`) */
   readonly notify?: string | {
     readonly to: string;
     readonly when?: "success" | "failure" | "any" | Placeholder;
@@ -513,7 +513,7 @@ export type StepDocument = {
   readonly umask?: string;
   /** Allow placeholders where an item or a parameter would run as code */
   readonly unsafe_placeholders?: boolean | Placeholder;
-  /** Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`) */
+  /** Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, `none`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`) */
   readonly notify?: string | {
     readonly to: string;
     readonly when?: "success" | "failure" | "any" | Placeholder;
@@ -797,7 +797,7 @@ export type JobDefinition = {
   readonly umask?: string;
   /** Allow placeholders where an item or a parameter would run as code */
   readonly unsafe_placeholders?: boolean;
-  /** Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`) */
+  /** Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, `none`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`) */
   readonly notify?: string | {
     readonly to: string;
     readonly when?: "success" | "failure" | "any";

@@ -3466,7 +3466,7 @@ components:
           description: Allow placeholders where an item or a parameter would run as code
           type: boolean
         notify:
-          description: "Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`)"
+          description: "Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, `none`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`)"
           anyOf:
             - type: string
             - type: object
@@ -4671,7 +4671,7 @@ components:
           description: Allow placeholders where an item or a parameter would run as code
           type: boolean
         notify:
-          description: "Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`)"
+          description: "Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, `none`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`)"
           anyOf:
             - type: string
             - type: object
@@ -5677,7 +5677,7 @@ components:
             - type: number
               const: 0
         notify:
-          description: "Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`)"
+          description: "Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, `none`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`)"
           anyOf:
             - type: string
             - type: object
@@ -6177,7 +6177,7 @@ components:
             - type: boolean
             - $ref: "#/components/schemas/Placeholder"
         notify:
-          description: "Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`)"
+          description: "Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, `none`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`)"
           anyOf:
             - type: string
             - type: object
@@ -7555,6 +7555,8 @@ components:
             - "null"
         alertFailing:
           type: boolean
+        failingRuns:
+          type: number
         paused:
           type: boolean
         by:
@@ -7964,6 +7966,8 @@ components:
             - "null"
         alertFailing:
           type: boolean
+        failingRuns:
+          type: number
         paused:
           type: boolean
         by:
@@ -8610,7 +8614,7 @@ components:
           description: Allow placeholders where an item or a parameter would run as code
           type: boolean
         notify:
-          description: "Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`)"
+          description: "Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, `none`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`)"
           anyOf:
             - type: string
             - type: object
@@ -8920,7 +8924,7 @@ components:
               minimum: 1
               maximum: 10000
         alert:
-          description: "When to alert: `no_success_for` (no run has succeeded for this long), `running_for` (a run is still running after this long) and `failing` (`true` reports repeated failures once)"
+          description: "When to alert: `no_success_for` (no run has succeeded for this long), `running_for` (a run is still running after this long) and `failing` (`true` reports repeated failures once; a number, after that many in a row)"
           type: object
           properties:
             no_success_for:
@@ -8936,7 +8940,11 @@ components:
                 - type: number
                   const: 0
             failing:
-              type: boolean
+              anyOf:
+                - type: boolean
+                - type: integer
+                  minimum: 1
+                  maximum: 100
           additionalProperties: false
         paused:
           description: "`true` or `false`; if omitted, the schedule keeps its current state"
@@ -10844,7 +10852,7 @@ components:
             - type: boolean
             - $ref: "#/components/schemas/Placeholder"
         notify:
-          description: "Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`)"
+          description: "Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, `none`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`)"
           anyOf:
             - type: string
             - type: object

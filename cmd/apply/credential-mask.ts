@@ -12,7 +12,7 @@ const CREDENTIAL_FLAG = new RegExp(`^(?:-u|--user|--?[\\w-]{0,40}${NAME}[\\w-]{0
 const NAMED_FIELD = /(?:^|\.)(?:env|labels|files|parameters)\.(.+)$/s;
 const DECLARATION = /parameters\.\w+\.(?:type|required|description)$/;
 const URL_OR_BINARY = /(?:^|\.)(?:notify(?:\.to)?|base64)$/;
-const PUBLIC_RECEIVER = /^(?:command|secret:[\w.-]+)$/;
+const PUBLIC_RECEIVER = /^(?:command|none|secret:[\w.-]+)$/;
 const REFERENCE = /(?<!env|labels)(?:^|\.)(?:upload|items_hash|image|secrets|notify(?:\.to)?)$/;
 
 /** A reference to a variable is not a value. The shell expands none in single quotes. */

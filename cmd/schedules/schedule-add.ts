@@ -42,30 +42,22 @@ export const scheduleAdd = command({
   ],
   args: {
     ...TIMING_ARGS,
-    notify: valueFlag(
-      "URL",
-      "Webhook, secret:NAME or mailto:ADDRESS for failed runs; may be repeated",
-    ),
     replace: switchFlag("Replace the schedule if it already exists"),
     ...FIELD_ARGS,
     ...TYPE_ARGS,
   },
-  repeat: [...SPEC_REPEAT, ...TYPE_REPEAT, "notify"],
+  repeat: [...SPEC_REPEAT, ...TYPE_REPEAT],
   positionals: { name: "NAME", min: 1, max: 1 },
   takesCommand: true,
   run: async (invocation, world) => {
     const name = invocation.first();
-    const { schedule, notify } = await readTiming(name, invocation, world.now());
+    const schedule = await readTiming(name, invocation, world.now());
     const uploads = new Uploads({ invocation, world }, "fixed-times");
     const own = () => commandSpec(invocation);
     const wanted = await wantedSpec({ invocation, world, uploads, own });
     return withClient({ invocation, world }, async (client) => {
       const job = await completeSpec(await wanted(client), client, { invocation, world, uploads });
-      const spec = {
-        ...job,
-        name: invocation.text("name") ?? name,
-        notify: [...job.notify, ...notify],
-      };
+      const spec = { ...job, name: invocation.text("name") ?? name };
       const whole = { ...schedule, jobs: [{ name, spec }] };
       const planned = orFail(await client.putSchedule(whole, true));
       if (planned.change === "changed" && !invocation.isSet("replace")) {
@@ -100,7 +92,7 @@ async function readTiming(
   name: string,
   invocation: Invocation,
   now: number,
-): Promise<{ readonly schedule: ScheduleDefinition; readonly notify: JobSpec["notify"] }> {
+): Promise<ScheduleDefinition> {
   if (!["cron", "every", "at"].some((flag) => invocation.isGiven(flag))) {
     throw new UsageError("one of --cron, --every and --at is required", "--cron '15 2 * * *'");
   }
@@ -111,15 +103,11 @@ async function readTiming(
     if (field === "at") return [[field, futureTime(text, now, zone)]];
     return [[field, options && /^\d+$/.test(text) ? Number(text) : text]];
   });
-  const document = {
-    ...Object.fromEntries(fields),
-    notify: invocation.list("notify"),
-    run: "true",
-  };
+  const document = { ...Object.fromEntries(fields), run: "true" };
   const { parseSchedule } = await import("../../engine/documents/schedules/schedule-document.ts");
   const parsed = parseSchedule(name, document);
   if (!parsed.ok) throw rejection(parsed.error);
-  return { schedule: parsed.value, notify: parsed.value.jobs.flatMap(({ spec }) => spec.notify) };
+  return parsed.value;
 }
 
 /** An invalid time or an unknown zone is reported with the other fields. */

@@ -22,7 +22,7 @@ export function alertRulesText({ definition }: Schedule): string {
   return rules
     .filter(([, millis]) => millis > 0)
     .map(([field, millis]) => `${field} ${shortestSpan(millis)}`)
-    .concat(definition?.alertFailing ? ["failing"] : [])
+    .concat(definition?.alertFailing ? [`failing ${definition.failingRuns ?? ""}`.trim()] : [])
     .join(", ");
 }
 

@@ -16,6 +16,7 @@ function read(line: string, directives: readonly string[] = [], env: World["env"
   const world = { env, readInput: () => Promise.resolve(script) } as unknown as World;
   return readSbatchJob(line.match(/\S+/g) ?? [], world, {
     resolveId: (id) => Promise.resolve(`sb${id}`),
+    mailDomains: async () => ["example.com"],
     nodeSizes: () => Promise.resolve(NODES),
   });
 }
@@ -278,4 +279,19 @@ test.each([
 
   expect(env).toMatchObject({ SLURM_NNODES: nodes, SLURM_JOB_NUM_NODES: nodes });
   expect(() => planStep(readSrunOptions(["-n", nodes, "solve"]), env)).toThrow("2 nodes");
+});
+
+test.each([
+  ["--mail-user=a@example.com --mail-type=END,FAIL", ["any"], []],
+  ["--mail-user=a@example.com,b@example.com --mail-type=fail", ["failure", "failure"], []],
+  ["--mail-user=a@example.com --mail-type=BEGIN,FAIL", ["failure"], ["BEGIN: nl sends email only"]],
+  ["--mail-user=a@example.com --mail-type=NONE", [], []],
+  ["--mail-user=a@example.com", [], ["add END or FAIL"]],
+  ["--mail-user=a@example.org --mail-type=END", [], ["--mail-user=a@example.org is ignored"]],
+  ["--mail-type=END", [], ["add --mail-user"]],
+])("%s notifies on %j", async (line, whens, expected) => {
+  const { spec, warnings } = await read("", [line]);
+
+  expect<string[]>(spec.notify.map(({ when }) => when)).toEqual(whens);
+  expect(warnings).toEqual(expected.map((text) => expect.stringContaining(text)));
 });

@@ -25,6 +25,7 @@ import {
   REQUESTED_CPUS,
   withheldVariables,
 } from "./job-environment.ts";
+import { MAIL_OPTIONS, readMailOptions } from "./mail-options.ts";
 import { encodeRequest } from "./repeated-options.ts";
 import { scriptWarnings } from "./script-warnings.ts";
 import { SlurmOptions } from "./slurm-options.ts";
@@ -34,6 +35,8 @@ type Cluster = {
   /** The job id of a Slurm id. */
   readonly resolveId: (slurmId: string) => Promise<string>;
   readonly nodeSizes: (spec: JobSpec) => Promise<readonly Size[]>;
+  /** The domains that it can send email to. */
+  readonly mailDomains: () => Promise<readonly string[]>;
 };
 
 type SbatchJob = {
@@ -80,7 +83,7 @@ export async function readSbatchJob(
     override(options, line, world.env);
     all = new Map(options);
     const applied = [...SWITCHES, "export", ...taskOptionsIn(all), ...neutralOptionsIn(all)];
-    for (const option of applied) options.delete(option);
+    for (const option of [...applied, ...MAIL_OPTIONS]) options.delete(option);
   };
   const args = line.operands.slice(1);
   const script = readBatchScript(text, name, { args, isHere: true, editOptions });
@@ -95,8 +98,10 @@ export async function readSbatchJob(
   const { total } = request;
   const isOneTask = Bun.deepEquals(total, request.oneTask);
   const granted = isOneTask ? total : fitTasks(request, await cluster.nodeSizes(oneTask));
+  const mail = await readMailOptions(all, cluster.mailDomains);
   const spec = withSlurmVariables({
     ...oneTask,
+    notify: mail.notify,
     resources: {
       ...oneTask.resources,
       cpuMillis: granted.cpus * 1_000,
@@ -112,6 +117,7 @@ export async function readSbatchJob(
   };
   const warnings = [
     ...left,
+    ...mail.warnings,
     ...request.warnings,
     ...reductionWarnings(total, granted),
     ...scriptWarnings(text, { ...spec.env, ...reserved }),

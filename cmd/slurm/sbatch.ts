@@ -26,6 +26,8 @@ export const sbatch: SlurmRun = async (words, { invocation, world }) => {
     const { spec, reserved, warnings, switches } = await readSbatchJob(words, world, {
       resolveId: (text) => resolveDependency(client, text, world),
       nodeSizes: (job) => nodeSizes(client, job),
+      mailDomains: () =>
+        client.getMailDomains().then((read) => (read.ok ? read.value.domains : [])),
     });
     const warn = (texts: readonly string[]): void => {
       if (!switches.has("quiet")) quiet.err(texts.map((text) => `${warningLine(text)}\n`).join(""));

@@ -11,7 +11,7 @@ const VARIABLE = /\$\{(\w+)\}|\$([A-Z_][A-Z0-9_]*)\b|(?<!\w)\$([a-z]\w*)/g;
 
 /** The warnings about one job or schedule of a file. `parameters` are the names that it may use. */
 export function valueWarnings(job: Fields, parameters: ReadonlySet<string>): FieldWarning[] {
-  const { env, approve, result, artifacts, command } = job;
+  const { env, approve, result, artifacts, command, notify } = job;
   const warnings = variableWarnings(mapping(env), parameters);
   const warn = (sentence: string, ...field: string[]) => warnings.push({ field, sentence });
   const inQuestion = variableIn(String(approve), parameters);
@@ -20,6 +20,9 @@ export function valueWarnings(job: Fields, parameters: ReadonlySet<string>): Fie
   for (const [field, paths] of Object.entries({ result, artifacts, command })) {
     if (![paths].flat().some((path) => /^~(?:\/|$)/.test(String(path)))) continue;
     warn("~ stays text, because no shell reads this field; write the whole path", field);
+  }
+  if (notify === null || (Array.isArray(notify) && notify.length === 0)) {
+    warn("an empty list does not turn off default receivers; for that, write none", "notify");
   }
   const has = (...fields: readonly string[]): boolean => fields.some((field) => field in job);
   if (approve && result && !has("run", "command", "type")) {

@@ -108,6 +108,9 @@ export const DATA_PROGRESS_LEVEL = 9;
 /** From this level on, `cron` can have several expressions. */
 export const CRON_LIST_LEVEL = 10;
 
+/** From this level on, there are `notify: none` and `failing: N`, and a mail server's reply is stored. */
+export const MAIL_LEVEL = 10;
+
 /** Clients up to this level do not send theirs. */
 export const DEFAULT_CLIENT_LEVEL = 8;
 

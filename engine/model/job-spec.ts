@@ -122,7 +122,7 @@ export type Placement = (typeof PLACEMENTS)[number];
 export const WHENS = ["success", "failure", "any"] as const;
 export type NotifyWhen = (typeof WHENS)[number];
 
-/** `to` is a webhook URL, `secret:NAME`, `mailto:ADDRESS` or `command`. */
+/** `to` is a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command` or `none`. */
 export type Notify = {
   readonly to: string;
   readonly when: NotifyWhen;

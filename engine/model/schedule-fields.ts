@@ -1,4 +1,4 @@
-import { FLOWS_LEVEL, KEEP_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "./feature-level.ts";
+import { FLOWS_LEVEL, KEEP_LEVEL, MAIL_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "./feature-level.ts";
 import { CATCH_UP_ALL, SCHEDULE_DEFAULTS, type ScheduleOptions } from "./schedule.ts";
 
 export const CATCH_UPS: ReadonlyMap<string, number> = new Map([
@@ -15,6 +15,8 @@ export type ScheduleOption<Value = ScheduleOptions[keyof ScheduleOptions]> = {
   readonly level: number;
   /** Its key within the field, if the field is a mapping. */
   readonly part?: string;
+  /** An older option that is set together with this one, and that older clients know. */
+  readonly refines?: keyof ScheduleOptions;
   /** JSON has null for the default. */
   readonly isNullable?: true;
   /** Its value in a file, if `type` does not give it. Undefined leaves it out. */
@@ -109,11 +111,18 @@ export const SCHEDULE_FIELDS = {
   },
   alert: {
     description:
-      "When to alert: `no_success_for` (no run has succeeded for this long), `running_for` (a run is still running after this long) and `failing` (`true` reports repeated failures once)",
+      "When to alert: `no_success_for` (no run has succeeded for this long), `running_for` (a run is still running after this long) and `failing` (`true` reports repeated failures once; a number, after that many in a row)",
     options: {
       noSuccessForMillis: { ...ALERT_DURATION, part: "no_success_for" },
       runningForMillis: { ...ALERT_DURATION, part: "running_for" },
       alertFailing: { type: "boolean", default: false, level: V1_LEVEL, part: "failing" },
+      failingRuns: {
+        type: "number",
+        default: undefined,
+        level: MAIL_LEVEL,
+        part: "failing",
+        refines: "alertFailing",
+      },
     },
   },
   paused: { description: "`true` or `false`; if omitted, the schedule keeps its current state" },

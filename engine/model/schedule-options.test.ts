@@ -11,3 +11,13 @@ test.each([
 ])("an edit %s", (_, sent, clientLevel, expected) => {
   expect(preservedOptions(STORED, sent, clientLevel)).toEqual(expected);
 });
+
+test.each([
+  [{ alertFailing: true }, { failingRuns: 3 }],
+  [{ alertFailing: true, failingRuns: 5 }, {}],
+  [{ alertFailing: false }, {}],
+])("an older client that sends %j preserves %j of failing: 3", (sent, expected) => {
+  const stored = { alertFailing: true, failingRuns: 3 };
+
+  expect(preservedOptions(stored, sent, DEFAULT_CLIENT_LEVEL)).toEqual(expected);
+});

@@ -55,8 +55,10 @@ export function preservedOptions(
   clientLevel: number,
 ): Partial<ScheduleOptions> {
   const sentFields = new Set(changedOptions(sent, {}).map((row) => row.field));
+  const isOmitted = ({ key, field, refines }: OptionRow): boolean =>
+    refines ? sent[key] === undefined && sent[refines] === stored[refines] : !sentFields.has(field);
   const rows = changedOptions(stored, {}).filter(
-    (row) => row.level > clientLevel && !sentFields.has(row.field),
+    (row) => row.level > clientLevel && isOmitted(row),
   );
   return Object.fromEntries(rows.map((row) => [row.key, stored[row.key]]));
 }

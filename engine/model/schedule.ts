@@ -44,6 +44,8 @@ export type RunOptions = {
   readonly keepMillis?: number | undefined;
   /** How many of its last runs keep their jobs, at any age. Excludes `keepMillis`. */
   readonly keepRuns?: number | undefined;
+  /** With `alertFailing`: how many runs in a row must fail before the alert begins. */
+  readonly failingRuns?: number | undefined;
 };
 
 /** The plain values of a schedule. Each has the same key in messages, in the state and in JSON. */

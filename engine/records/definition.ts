@@ -12,6 +12,7 @@ import { formatNumber } from "../model/job-fields/format-value.ts";
 import { isListedAtStart } from "../model/job-fields/items-from.ts";
 import { JOB_FIELDS } from "../model/job-fields/job-fields.ts";
 import { STDOUT_RESULT } from "../model/job-spec.ts";
+import { TO_NONE } from "../model/notifications/receiver.ts";
 import { REDACTED } from "../model/redacted.ts";
 
 /**
@@ -96,11 +97,13 @@ const CUSTOM_PRINTERS: {
   result: (result, { resultFormat: format }) =>
     result === STDOUT_RESULT ? withoutEmpty({ from: "stdout", format }) : result,
   notify: (notify) =>
-    notify.map(({ to, when, format, output, stderr, secret }) =>
-      when === "failure" && secret === "" && (format ?? output ?? stderr) === undefined
-        ? to
-        : withoutEmpty({ to, when, format, output, stderr, secret }),
-    ),
+    notify[0]?.to === TO_NONE
+      ? TO_NONE
+      : notify.map(({ to, when, format, output, stderr, secret }) =>
+          when === "failure" && secret === "" && (format ?? output ?? stderr) === undefined
+            ? to
+            : withoutEmpty({ to, when, format, output, stderr, secret }),
+        ),
   after: (after) => after.map(({ job, when }) => (when === "success" ? job : { job, when })),
   array: (array) =>
     withoutEmpty({

@@ -223,7 +223,7 @@ test("an import converts each MAILTO that the cluster can deliver to, and report
   const schedules = Object.values<{ notify?: unknown }>(JSON.parse(stdout).schedules);
   expect(schedules.map(({ notify }) => notify)).toEqual([
     ["a", "b"].map((user) => ({ to: `mailto:${user}@example.com`, output: 50 })),
-    undefined,
+    "none",
     undefined,
   ]);
   expect(stderr.match(/line \d(?=: MAILTO.* is ignored)/g)).toEqual(["line 5"]);

@@ -1,6 +1,7 @@
 import { readFileSync, statSync } from "node:fs";
 import { basename, resolve } from "node:path";
 import { parseEnvFile } from "../../../engine/documents/jobs/env-file.ts";
+import { parseNotify } from "../../../engine/documents/jobs/relation-syntax.ts";
 import { parseSecret, parseVolume } from "../../../engine/documents/jobs/sandbox-syntax.ts";
 import { type SpecError, specError } from "../../../engine/documents/jobs/spec-error.ts";
 import { cleanLine } from "../../../engine/lib/clean-text.ts";
@@ -14,6 +15,7 @@ import {
   SPEC_FILES_BYTES_MAX,
   type SpecFile,
 } from "../../../engine/model/job-spec.ts";
+import { TO_NONE, withoutNone } from "../../../engine/model/notifications/receiver.ts";
 import { describeSystemError } from "../../cli/fs-failure.ts";
 import { decodeLossless } from "../../cli/input/decode-text.ts";
 import { inheritedValue } from "../../cli/input/invalid-utf8.ts";
@@ -36,6 +38,7 @@ export const customFlags = (invocation: Invocation, world: Caller): readonly Spe
   hereFlag(invocation, world),
   sandboxFlags(invocation),
   relationFlags(invocation),
+  notifyFlag(invocation),
 ];
 
 function envFlags(invocation: Invocation, world: Caller): SpecChange {
@@ -85,6 +88,14 @@ function relationFlags(invocation: Invocation): SpecChange {
       concurrency: key === null ? spec.concurrency : { overlap: "queue", ...spec.concurrency, key },
     };
   };
+}
+
+/** Receivers add to those of a file. `none` replaces them, and they replace `none`. */
+function notifyFlag(invocation: Invocation): SpecChange {
+  const added = orThrow(parseNotify([...new Set(invocation.list("notify"))]));
+  if (added.length === 0) return (spec) => spec;
+  if (added.some(({ to }) => to === TO_NONE)) return (spec) => ({ ...spec, notify: added });
+  return (spec) => ({ ...spec, notify: [...withoutNone(spec.notify), ...added] });
 }
 
 /** `--array` takes a count, or indexes in Slurm's syntax, which replace the items of a file. */

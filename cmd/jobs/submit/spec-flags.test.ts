@@ -139,3 +139,15 @@ describe("specFlags", () => {
     expect(read).toThrow(message);
   });
 });
+
+test.each([
+  ["command", "secret:chat", ["command", "secret:chat"]],
+  ["command", "none", ["none"]],
+  ["none", "command", ["command"]],
+])("notify: %s with --notify %s gives %j", (written, flag, expected) => {
+  const file = fromDocument({ run: "true", notify: written });
+
+  const { notify } = specFlags(given({ notify: [flag] }), callerWith({}))(file);
+
+  expect(notify.map(({ to }) => to)).toEqual(expected);
+});

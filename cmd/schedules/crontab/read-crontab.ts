@@ -1,5 +1,7 @@
 import { resolve } from "node:path";
-import { mailTargets } from "./mail-targets.ts";
+import { EXCERPT_LINES_MAX } from "../../../engine/documents/jobs/relation-rules.ts";
+import { TO_NONE } from "../../../engine/model/notifications/receiver.ts";
+import { mailReceivers } from "../../notifications/mail-receivers.ts";
 import { type CrontabEntry, readLine } from "./read-line.ts";
 import { isWrapperOrBuiltin } from "./schedule-name.ts";
 import { userColumnOf } from "./user-column.ts";
@@ -88,7 +90,8 @@ function readLines(crontab: Crontab, isOfSystem: boolean): readonly Item[] {
 function variableWarning(variable: Variable, source: SourceLine, settings: Settings): string {
   const { name, value } = variable;
   if (name === "TZ" && value !== settings.timezone) return TZ_WARNING;
-  if (name === "MAILTO" && mailTargets(value, settings.mailDomains).length > 0) return MAIL_WARNING;
+  if (name === "MAILTO" && mailReceivers(value, settings.mailDomains).length > 0)
+    return MAIL_WARNING;
   const instead = suggestAlternative(variable);
   return instead === "" ? "" : `${source.written} is ignored: ${instead}`;
 }
@@ -118,7 +121,6 @@ const MANUAL =
 
 function scheduleFields(entry: CrontabEntry, settings: Settings): Fields {
   const { env, timezone } = settings;
-  const notify = mailTargets(settings.written["MAILTO"] ?? "", settings.mailDomains);
   const command = inForeground(entry.command);
   return {
     cron: entry.when,
@@ -126,10 +128,18 @@ function scheduleFields(entry: CrontabEntry, settings: Settings): Fields {
     ...(Object.keys(env).length === 0 ? {} : { env }),
     ...linesFor(settings, command),
     ...(entry.input ? { stdin: entry.input } : {}),
-    ...(notify.length === 0 ? {} : { notify }),
+    ...notifyField(settings),
     // The command was written for the host's programs, not for those of an image.
     driver: "process",
   };
+}
+
+/** An empty MAILTO turns cron's mail off. */
+function notifyField({ written: { MAILTO }, mailDomains }: Settings): Fields {
+  if (MAILTO === "") return { notify: TO_NONE };
+  const receivers = mailReceivers(MAILTO ?? "", mailDomains);
+  const notify = receivers.map((to) => ({ to, output: EXCERPT_LINES_MAX }));
+  return notify.length === 0 ? {} : { notify };
 }
 
 /**

@@ -4,7 +4,7 @@ import type {
   Job as JobMessage,
 } from "../../../proto/gen/nl/v1/jobs.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
-import { parseReceiver } from "../../model/notifications/receiver.ts";
+import { parseReceiver, TO_NONE } from "../../model/notifications/receiver.ts";
 import { REDACTED, redactDetail } from "../../model/redacted.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
 import { elementSpec } from "../../records/element-spec.ts";
@@ -76,7 +76,7 @@ const hiddenUpload = ({ upload }: SpecMessage): string => (upload === "" ? "" : 
 /** Only the origin stays: the rest of a webhook address is often a password. */
 export function hideAddress(to: string): string {
   const receiver = parseReceiver(to);
-  if (receiver?.kind === "command" || receiver?.kind === "secret") return to;
+  if (to === TO_NONE || receiver?.kind === "command" || receiver?.kind === "secret") return to;
   return receiver?.kind === "webhook" ? `${receiver.url.origin}/${REDACTED}` : REDACTED;
 }
 

@@ -5,7 +5,7 @@ import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { Notify } from "../../model/job-spec.ts";
 import { formatOfTarget } from "../../model/notifications/notification-format.ts";
 import { allowedSecretUrl, mayNotify } from "../../model/notifications/notification-settings.ts";
-import { urlSecretOf } from "../../model/notifications/receiver.ts";
+import { TO_NONE, urlSecretOf } from "../../model/notifications/receiver.ts";
 import type { SealedSecret, TargetSecrets } from "../../platform/notifier.ts";
 import type { SubmittedJob } from "../../state/command.ts";
 import { SPEC_FIELD, wireFields } from "../../state/jobs/spec-wire-fields.ts";
@@ -27,6 +27,10 @@ export async function admitTarget(
   caller: Caller,
   target: Notify,
 ): Promise<Result<Admitted, NlError>> {
+  if (target.to === TO_NONE) {
+    const hint = "to remove a receiver, use --off; to silence a schedule, set notify: none in it";
+    return failWith("invalid_argument", "none is not a receiver", hint);
+  }
   const invalid = checkNotify({ notify: [target] });
   if (invalid !== null) {
     return failWith("invalid_argument", `${invalid.field}: ${invalid.message}`, invalid.suggestion);

@@ -23,7 +23,7 @@ const EXAMPLES: Record<Exclude<keyof typeof SCHEDULE_FIELDS, "defaults">, readon
   catch_up: ["none", "all", 5],
   keep: ["90d", 12],
   jitter: ["90s"],
-  alert: [{ no_success_for: "26h" }, { running_for: "2h" }, { failing: true }],
+  alert: [{ no_success_for: "26h" }, { running_for: "2h" }, { failing: true }, { failing: 3 }],
   paused: [true],
   parameters: [[{ name: "region", default: "eu" }]],
   jobs: [{ b: { run: "false" } }],

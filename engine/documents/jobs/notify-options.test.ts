@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { levelOfSpec } from "../../model/job-fields/spec-defaults.ts";
+import { valueWarnings } from "../value-warnings.ts";
 import { parseJobSpec } from "./parse-job-spec.ts";
 
 const parse = (options: object) =>
@@ -12,6 +13,7 @@ test.each([
   [{ stderr: 50 }, { stderr: 50 }, 5],
   [{ format: "teams" }, { format: "teams" }, 5],
   [{ output: true }, { output: 10 }, 9],
+  [{ to: "none" }, { to: "none" }, 10],
   [{ to: "secret:chat" }, { to: "secret:chat" }, 9],
   [{ to: "mailto:a+b@example.com" }, { to: "mailto:a+b@example.com" }, 9],
 ])("notify with %j is stored as %j and needs feature level %d", (options, stored, level) => {
@@ -23,6 +25,7 @@ test.each([
 });
 
 test.each([
+  [{ to: "none", when: "success" }, "notify"],
   [{ stderr: 51 }, "notify.stderr"],
   [{ stderr: -1 }, "notify.stderr"],
   [{ stderr: "all" }, "notify.stderr"],
@@ -39,4 +42,19 @@ test.each([
   [{ format: 1 }, "notify.format"],
 ])("notify with %j is rejected at %s", (options, field) => {
   expect(parse(options)).toMatchObject({ ok: false, error: { field } });
+});
+
+test("none cannot be combined with a receiver", () => {
+  expect(parseJobSpec({ run: "true", notify: ["command", "none"] })).toMatchObject({
+    error: { message: "cannot combine none with a receiver or an option" },
+  });
+});
+
+test("an empty list is accepted with a warning that names none", () => {
+  const job = { run: "true", notify: [] };
+
+  expect(parseJobSpec(job)).toMatchObject({ value: { notify: [] } });
+  expect(valueWarnings(job, new Set())).toEqual([
+    { field: ["notify"], sentence: expect.stringContaining("write none") },
+  ]);
 });

@@ -6,7 +6,7 @@ import {
   type Notify,
 } from "../../model/job-spec.ts";
 import { NOTIFICATION_FORMATS } from "../../model/notifications/notification-format.ts";
-import { MAILTO, parseReceiver } from "../../model/notifications/receiver.ts";
+import { MAILTO, parseReceiver, TO_NONE } from "../../model/notifications/receiver.ts";
 import { isWithin } from "./field-rules.ts";
 import { checkPlaceholders } from "./placeholder-rules.ts";
 import { isSecretName } from "./sandbox-rules.ts";
@@ -41,7 +41,13 @@ export function checkNotify({ notify }: Pick<JobSpec, "notify">): SpecError | nu
       "use one webhook that forwards to the others",
     );
   }
+  if (notify.some(({ to }) => to === TO_NONE)) return checkNone(notify);
   return notify.map(checkTarget).find((error) => error !== null) ?? null;
+}
+
+function checkNone(notify: readonly Notify[]): SpecError | null {
+  if (Bun.deepEquals(notify, [{ to: TO_NONE, when: "failure", secret: "" }])) return null;
+  return specError("notify", "cannot combine none with a receiver or an option", "notify: none");
 }
 
 const checkTarget = (target: Notify): SpecError | null =>
@@ -54,7 +60,8 @@ function checkReceiver({ to, secret, format }: Notify): SpecError | null {
     return specError("notify", "must have one email address after mailto:", example);
   }
   if (receiver === null) {
-    const message = 'must be an http or https URL, secret:NAME, mailto:ADDRESS or "command"';
+    const message =
+      'must be an http or https URL, secret:NAME, mailto:ADDRESS, "command" or "none"';
     return specError("notify", message, "notify: https://hooks.example.com/x");
   }
   if (receiver.kind === "secret" && !isSecretName(receiver.name)) {

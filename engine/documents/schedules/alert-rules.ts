@@ -1,5 +1,5 @@
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type AlertRules, NO_ALERT_RULES } from "../../model/schedule.ts";
+import { NO_ALERT_RULES, type ScheduleOptions } from "../../model/schedule.ts";
 import { parseDuration } from "../durations.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 
@@ -10,9 +10,12 @@ const DURATIONS = new Map<string, "noSuccessForMillis" | "runningForMillis">([
 
 const MILLIS_MIN = 1_000;
 const MILLIS_MAX = 400 * 86_400_000;
+export const FAILING_RUNS_MAX = 100;
+
+type Parsed = Result<Partial<ScheduleOptions>, SpecError>;
 
 /** Parses the `alert` field of a schedule. */
-export function parseAlertRules(input: unknown): Result<AlertRules, SpecError> {
+export function parseAlertRules(input: unknown): Parsed {
   if (typeof input !== "object" || input === null || Array.isArray(input)) {
     return err(specError("alert", "must be a mapping", "alert: {no_success_for: 26h}"));
   }
@@ -25,11 +28,8 @@ export function parseAlertRules(input: unknown): Result<AlertRules, SpecError> {
   return ok(rules);
 }
 
-function parseRule(field: string, value: unknown): Result<Partial<AlertRules>, SpecError> {
-  if (field === "failing") {
-    if (typeof value === "boolean") return ok({ alertFailing: value });
-    return err(specError("alert.failing", "must be true or false"));
-  }
+function parseRule(field: string, value: unknown): Parsed {
+  if (field === "failing") return parseFailing(value);
   const key = DURATIONS.get(field);
   if (key === undefined) {
     const hint = `fields: ${[...DURATIONS.keys(), "failing"].join(", ")}`;
@@ -38,6 +38,16 @@ function parseRule(field: string, value: unknown): Result<Partial<AlertRules>, S
   const millis = parseDuration(value);
   if (!millis.ok) return err(specError(`alert.${field}`, millis.error));
   return isInRange(millis.value) ? ok({ [key]: millis.value }) : err(outOfRange(field));
+}
+
+function parseFailing(value: unknown): Parsed {
+  if (typeof value === "boolean") return ok({ alertFailing: value });
+  const failingRuns = typeof value === "number" && Number.isInteger(value) ? value : 0;
+  if (failingRuns >= 1 && failingRuns <= FAILING_RUNS_MAX) {
+    return ok({ alertFailing: true, failingRuns });
+  }
+  const message = `must be true, false or a number of runs from 1 to ${FAILING_RUNS_MAX}`;
+  return err(specError("alert.failing", message, "failing: 3"));
 }
 
 const isInRange = (millis: number): boolean =>

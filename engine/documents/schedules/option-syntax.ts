@@ -7,7 +7,7 @@ import { parseDescription } from "../description.ts";
 import { parseDuration } from "../durations.ts";
 import { NUMBER_SCHEMAS } from "../jobs/job-file-schema.ts";
 import { notOneOf, type SpecError, specError } from "../jobs/spec-error.ts";
-import { parseAlertRules } from "./alert-rules.ts";
+import { FAILING_RUNS_MAX, parseAlertRules } from "./alert-rules.ts";
 
 type Fields = typeof SCHEDULE_FIELDS;
 
@@ -37,7 +37,11 @@ const SYNTAX: Readonly<Record<OptionField, Syntax>> = {
   keep: { schema: z.union([duration, z.int().min(1).max(KEEP_RUNS_MAX)]), parse: parseKeep },
   alert: {
     schema: z
-      .strictObject({ no_success_for: duration, running_for: duration, failing: z.boolean() })
+      .strictObject({
+        no_success_for: duration,
+        running_for: duration,
+        failing: z.union([z.boolean(), z.int().min(1).max(FAILING_RUNS_MAX)]),
+      })
       .partial(),
     parse: parseAlertRules,
   },

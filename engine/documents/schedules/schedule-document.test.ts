@@ -46,7 +46,8 @@ describe("a schedule in a file", () => {
   test.each([
     ["26h", "alert: must be a mapping"],
     [{ late: "1h" }, "alert.late: is not a field of alert; fields: no_success_for, running_for"],
-    [{ failing: "once" }, "alert.failing: must be true or false"],
+    [{ failing: "once" }, "alert.failing: must be true, false or a number"],
+    [{ failing: 0 }, "alert.failing: must be true, false or a number"],
     [{ running_for: "0s" }, "alert.running_for: must be from 1s to 400d"],
     [{ no_success_for: "soon" }, "alert.no_success_for: "],
   ])("rejects alert: %j", (alert, message) => {

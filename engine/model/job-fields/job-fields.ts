@@ -620,7 +620,15 @@ export const JOB_FIELDS = {
     default: [],
     level: 3,
     description:
-      "Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`)",
+      "Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, `none`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`)",
+    customFlags: [
+      {
+        name: "notify",
+        value: "URL",
+        repeats: true,
+        description: "Report a failure to a webhook, secret:NAME, mailto:ADDRESS, command or none",
+      },
+    ],
   },
   after: {
     type: "custom",

@@ -1,12 +1,13 @@
 import {
   GPUS_HERE_LEVEL,
+  MAIL_LEVEL,
   PIPELINES_LEVEL,
   RECEIVERS_LEVEL,
   STORE_LEVEL,
   V1_LEVEL,
 } from "../feature-level.ts";
 import { type JobSpec, type Notify, STDOUT_RESULT } from "../job-spec.ts";
-import { MAILTO, urlSecretOf } from "../notifications/receiver.ts";
+import { MAILTO, TO_NONE, urlSecretOf } from "../notifications/receiver.ts";
 import { defaultAmong, type Field, type Fields, type Values } from "./field.ts";
 import { type KeysWith, NEWER_FIELDS, valueIn, withValue } from "./field-list.ts";
 import { hasLayout } from "./item-values.ts";
@@ -56,6 +57,7 @@ const hasMapOptions = ({ array }: Pick<JobSpec, "array">): boolean =>
 
 /** The level of options that are newer than the fields they are in, and of combinations. */
 function optionsLevel(spec: Pick<JobSpec, NewerKey>): number {
+  if (spec.notify.some(({ to }) => to === TO_NONE)) return MAIL_LEVEL;
   if (spec.notify.some(isNewerTarget)) return RECEIVERS_LEVEL;
   if (hasLayout(spec.array ?? {}) || spec.result === STDOUT_RESULT) return V1_LEVEL;
   if (spec.after.some(({ when }) => when === "not_failed")) return V1_LEVEL;

@@ -15,6 +15,8 @@ export type DefaultReceiver = {
 };
 
 export const TO_COMMAND = "command";
+/** The only target of a job that notifies nobody, not even the default receivers. */
+export const TO_NONE = "none";
 export const MAILTO = "mailto:";
 const SECRET = "secret:";
 
@@ -34,6 +36,11 @@ export function parseReceiver(to: string): Receiver | null {
   const url = URL.canParse(to) ? new URL(to) : null;
   return url !== null && /^https?:$/.test(url.protocol) ? { kind: "webhook", url } : null;
 }
+
+/** The targets that have a receiver. */
+export const withoutNone = <Target extends { readonly to: string }>(
+  targets: readonly Target[],
+): readonly Target[] => targets.filter(({ to }) => to !== TO_NONE);
 
 /** The name of the secret that holds the receiver's URL; empty if there is none. */
 export const urlSecretOf = (to: string): string =>

@@ -1,4 +1,9 @@
-import { MAINTENANCE_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import {
+  MAIL_LEVEL,
+  MAINTENANCE_LEVEL,
+  PIPELINES_LEVEL,
+  V1_LEVEL,
+} from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Alert, AlertKind, MissKind } from "../../model/schedule.ts";
 import type { ClusterView } from "../cluster-state.ts";
@@ -16,6 +21,8 @@ export type ScheduleHealth = {
   readonly succeededFor?: UnixMillis | undefined;
   /** When the rejection of a webhook delivery was last recorded. */
   readonly deliveryRejectedAt?: UnixMillis | undefined;
+  /** With `failingRuns`: the times of the last runs that failed since a run succeeded. */
+  readonly failedRuns?: readonly UnixMillis[] | undefined;
   /** How many scheduled times did not run, by cause. */
   readonly misses: Readonly<Record<MissKind, number>>;
   /** The active alerts, at most one of each kind, oldest first. */
@@ -45,6 +52,7 @@ export const SCHEDULE_HEALTH = recordKind<ScheduleHealth>({
     alerts: list(group<Alert>({ kind: ALERT_KIND_FIELD, since: number(), detail: text() })),
     succeededFor: omittable(V1_LEVEL, number<UnixMillis>()),
     deliveryRejectedAt: omittable(MAINTENANCE_LEVEL, number<UnixMillis>()),
+    failedRuns: omittable(MAIL_LEVEL, list(number<UnixMillis>())),
   },
 });
 

@@ -3,6 +3,7 @@ import type { Index, JobId } from "../../model/ids.ts";
 import type { Notify } from "../../model/job-spec.ts";
 import { isFull } from "../../model/limits.ts";
 import type { NodeAlert, ScheduleAlert } from "../../model/notifications/notification-subject.ts";
+import { TO_NONE, withoutNone } from "../../model/notifications/receiver.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { nodeReceiver } from "../events/node-receiver.ts";
@@ -47,13 +48,13 @@ export function addNotifications(applying: Applying, job: StoredJob, isAlerted: 
 
 function jobRoutes(view: ClusterView, job: Job): readonly Route[] {
   const { notify, allowFailure } = specOf(job.spec);
-  const own = notify.map((target) => ({ submittedIndex: job.submittedIndex, target }));
+  const own = withoutNone(notify).map((target) => ({ submittedIndex: job.submittedIndex, target }));
   const mayFailRun =
     job.scheduled !== null && !(allowFailure && job.state === "failed") && countsForRun(view, job);
   return mayFailRun ? [...own, ...defaultRoutes(view, job.principal, notify)] : own;
 }
 
-/** The owner's default receivers, unless one of a job's `own` gets its failures. */
+/** The owner's default receivers, unless one of a job's `own` gets its failures or is `none`. */
 function defaultRoutes(view: ClusterView, owner: string, own: readonly Notify[]): readonly Route[] {
   const defaults = view.records(DEFAULT_RECEIVERS).get(owner);
   if (defaults === undefined || own.some(({ when }) => when !== "success")) return [];
@@ -159,7 +160,7 @@ function alertRoutes(view: ClusterView, schedule: Schedule): readonly Route[] {
 }
 
 function distinctReceivers<R extends Pick<Route, "target">>(routes: readonly R[]): readonly R[] {
-  const wanted = routes.filter(({ target }) => target.when !== "success");
+  const wanted = routes.filter(({ target }) => target.when !== "success" && target.to !== TO_NONE);
   return [...new Map(wanted.map((one) => [`${one.target.to} ${one.target.secret}`, one])).values()];
 }
 

@@ -3,6 +3,7 @@ import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobSpec, Notify } from "../../model/job-spec.ts";
 import { overrideLimits } from "../../model/limits.ts";
 import { NO_ALERT_RULES } from "../../model/schedule.ts";
+import { SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
 import { putNightly, scheduledJob, TestSchedule } from "../testing/test-schedule.ts";
 import { DEFAULT_RECEIVERS } from "./default-receivers.ts";
 import { NOTIFICATION, storedContent } from "./notification.ts";
@@ -93,4 +94,18 @@ test("a later team of the same name does not report to the receivers of a remove
   cluster.run({ kind: "remove-team", name: "data" });
 
   expect(cluster.state.records(DEFAULT_RECEIVERS).size).toBe(0);
+});
+
+test("notify: none silences the failures, alerts and approvals of a schedule", () => {
+  const notify = [{ to: "none", when: "failure", secret: "" }] as const;
+  const cluster = withDefault({ notify });
+  expect(afterRun(cluster)).toEqual([]);
+
+  const jobs = [scheduledJob({ notify, approve: "Go on?" })];
+  cluster.run({ ...putNightly({ jobs }), alert: { ...NO_ALERT_RULES, noSuccessForMillis: 1_000 } });
+  cluster.wait(60_000);
+  cluster.fire(2);
+
+  expect(cluster.state.records(SCHEDULE_HEALTH).get("nightly")?.alerts).toHaveLength(1);
+  expect(cluster.state.records(NOTIFICATION).size).toBe(0);
 });

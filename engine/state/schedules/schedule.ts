@@ -1,4 +1,10 @@
-import { KEEP_LEVEL, NEEDS_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import {
+  KEEP_LEVEL,
+  MAIL_LEVEL,
+  NEEDS_LEVEL,
+  PIPELINES_LEVEL,
+  V1_LEVEL,
+} from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
 import type { AlertRules, RunOptions, Timing, When } from "../../model/schedule.ts";
 import type { Triggers, Webhook } from "../../model/triggers/triggers.ts";
@@ -193,5 +199,6 @@ export const SCHEDULE = recordKind<Schedule>({
     project: PROJECT_FIELD,
     keepMillis: omittable(KEEP_LEVEL, number()),
     keepRuns: omittable(KEEP_LEVEL, number()),
+    failingRuns: omittable(MAIL_LEVEL, number()),
   },
 });

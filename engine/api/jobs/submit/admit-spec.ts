@@ -21,6 +21,7 @@ import {
   secretsOf,
 } from "../../../model/job-spec.ts";
 import { isFull } from "../../../model/limits.ts";
+import { withoutNone } from "../../../model/notifications/receiver.ts";
 import { type DefaultValues, NO_DEFAULTS } from "../../../state/defaults/job-defaults.ts";
 import { decodeSpec, encodeSpec } from "../../../state/jobs/spec-codec.ts";
 import { fillDefaults, type SubmissionDefaults } from "../../defaults/fill-defaults.ts";
@@ -120,7 +121,7 @@ function admitUncached(
   const canonicalBytes = canonical.length - addedBytes;
   if (canonicalBytes > SPEC_BYTES_MAX) return err(tooLarge(canonicalBytes));
   const secrets = secretsOf(valid.value);
-  const notified = valid.value.notify.map(({ to }) => to);
+  const notified = withoutNone(valid.value.notify).map(({ to }) => to);
   return ok({
     canonical,
     defaults,

@@ -44,6 +44,10 @@ export interface PutSchedule {
   runningForMillis: number;
   /** Since feature level 7. */
   alertFailing: boolean;
+  /** With alert_failing: how many runs in a row must fail first. Requires feature level 10. */
+  failingRuns?:
+    | number
+    | undefined;
   /** How long finished jobs are kept, or of how many runs; at most one. Requires feature level 9. */
   keepMillis?: number | undefined;
   keepRuns?:
@@ -226,6 +230,7 @@ function createBasePutSchedule(): PutSchedule {
     noSuccessForMillis: 0,
     runningForMillis: 0,
     alertFailing: false,
+    failingRuns: undefined,
     keepMillis: undefined,
     keepRuns: undefined,
     parameters: "",
@@ -290,6 +295,9 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     }
     if (message.alertFailing !== false) {
       writer.uint32(416).bool(message.alertFailing);
+    }
+    if (message.failingRuns !== undefined) {
+      writer.uint32(560).uint32(message.failingRuns);
     }
     if (message.keepMillis !== undefined) {
       writer.uint32(480).uint64(message.keepMillis);
@@ -470,6 +478,14 @@ export const PutSchedule: MessageFns<PutSchedule> = {
             message.alertFailing = reader.bool();
             continue;
           }
+          case 70: {
+            if (tag !== 560) {
+              break;
+            }
+
+            message.failingRuns = reader.uint32();
+            continue;
+          }
           case 60: {
             if (tag !== 480) {
               break;
@@ -576,6 +592,7 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     message.noSuccessForMillis = object.noSuccessForMillis ?? 0;
     message.runningForMillis = object.runningForMillis ?? 0;
     message.alertFailing = object.alertFailing ?? false;
+    message.failingRuns = object.failingRuns ?? undefined;
     message.keepMillis = object.keepMillis ?? undefined;
     message.keepRuns = object.keepRuns ?? undefined;
     message.parameters = object.parameters ?? "";

@@ -53,6 +53,10 @@ export interface ScheduleDefinition {
   runningForMillis: number;
   /** Report only the first of consecutive failures, and then the recovery. Requires feature level 7. */
   alertFailing: boolean;
+  /** With alert_failing: how many runs in a row must fail first. Requires feature level 10. */
+  failingRuns?:
+    | number
+    | undefined;
   /** How long finished jobs are kept, or of how many runs; at most one. Requires feature level 9. */
   keepMillis?: number | undefined;
   keepRuns?: number | undefined;
@@ -518,6 +522,7 @@ function createBaseScheduleDefinition(): ScheduleDefinition {
     noSuccessForMillis: 0,
     runningForMillis: 0,
     alertFailing: false,
+    failingRuns: undefined,
     keepMillis: undefined,
     keepRuns: undefined,
     jobs: [],
@@ -565,6 +570,9 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
     }
     if (message.alertFailing !== false) {
       writer.uint32(416).bool(message.alertFailing);
+    }
+    if (message.failingRuns !== undefined) {
+      writer.uint32(560).uint32(message.failingRuns);
     }
     if (message.keepMillis !== undefined) {
       writer.uint32(480).uint64(message.keepMillis);
@@ -699,6 +707,14 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
             message.alertFailing = reader.bool();
             continue;
           }
+          case 70: {
+            if (tag !== 560) {
+              break;
+            }
+
+            message.failingRuns = reader.uint32();
+            continue;
+          }
           case 60: {
             if (tag !== 480) {
               break;
@@ -784,6 +800,7 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
     message.noSuccessForMillis = object.noSuccessForMillis ?? 0;
     message.runningForMillis = object.runningForMillis ?? 0;
     message.alertFailing = object.alertFailing ?? false;
+    message.failingRuns = object.failingRuns ?? undefined;
     message.keepMillis = object.keepMillis ?? undefined;
     message.keepRuns = object.keepRuns ?? undefined;
     message.jobs = object.jobs?.map((e) => ScheduledJob.fromPartial(e)) || [];
