@@ -121,16 +121,16 @@ describe("finished jobs", () => {
     expect(cluster.known).toEqual([2, 3, 4].map(job));
   });
 
-  test("are kept while clocks disagree, and deleted once they agree", () => {
+  test("are kept while all clocks disagree, and deleted once a majority agrees", () => {
     const cluster = new OldCluster({ jobsKeptMillis: MINUTE });
     cluster.submit(1);
     cluster.end(1);
-    const { peerId } = cluster.leader();
 
-    cluster.network.aheadMillis.set(peerId, 20 * MINUTE);
+    for (const node of cluster.nodes)
+      cluster.network.aheadMillis.set(node.peerId, (node.peerId - 1) * 20 * MINUTE);
     cluster.world.advance(6 * MINUTE);
     expect(cluster.known).toEqual([job(1)]);
-    cluster.network.aheadMillis.set(peerId, 0);
+    for (const { peerId } of cluster.nodes.slice(0, 2)) cluster.network.aheadMillis.delete(peerId);
     cluster.world.advance(2 * MINUTE);
 
     expect(cluster.known).toEqual([]);

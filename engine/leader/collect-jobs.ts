@@ -14,7 +14,7 @@ const SPEC_BYTES_MAX = 512 * 1024 * 1024;
 
 /**
  * Deletes finished jobs when they expire or there are too many. It pauses while
- * clocks disagree, because job ages are then unreliable.
+ * no majority of the clocks agrees, because job ages are then unreliable.
  */
 export class CollectJobs {
   readonly #leadership: Leadership;
@@ -75,7 +75,7 @@ export class CollectJobs {
   /** An upgrade builds the records of scheduled runs from the stored jobs. */
   #mayCollect(view: ClusterView): boolean {
     if (view.featureLevel < RETENTION_LEVEL || this.#endedBy === 0 || canImport(view)) return false;
-    return this.#leadership.options.replica.status().strayClocks.length === 0;
+    return !this.#leadership.options.replica.status().areClocksSplit;
   }
 
   #nextExpired(): Deletion | null {

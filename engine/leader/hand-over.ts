@@ -5,23 +5,25 @@ import type { NodeDisks } from "./node-disks.ts";
 import type { WatchNodes } from "./watch-nodes.ts";
 
 /** Why leadership should move to another node, if one is available. */
-type Reason = "draining" | "low-disk";
+type Reason = "draining" | "low-disk" | "wrong-clock";
 
 /**
- * Transfers leadership when the leader is draining, or when it is low on disk space (S17) and
- * knows a node that is not.
+ * Transfers leadership when the leader is draining, or when it is low on disk space (S17) or has a
+ * wrong clock (S16) and knows a node with neither problem.
  */
 export class HandOver {
   readonly #leadership: Leadership;
   readonly #nodes: WatchNodes;
   readonly #disks: NodeDisks;
   #isUnderWay = false;
+  /** For how long this node's clock has differed from the majority's, counted in polls. */
+  #strayMillis = 0;
 
   constructor(leadership: Leadership, nodes: WatchNodes, disks: NodeDisks) {
     this.#leadership = leadership;
     this.#nodes = nodes;
     this.#disks = disks;
-    this.consider();
+    this.#watchClock();
   }
 
   /** Call it when this node's record or its free disk space changes. */
@@ -34,9 +36,24 @@ export class HandOver {
     else this.#handOverTo(successor, reason);
   }
 
+  #watchClock(): void {
+    const { replica, settings } = this.#leadership.options;
+    const isWrong = this.#isWrong(replica.status().raft.id);
+    this.#strayMillis = isWrong ? this.#strayMillis + settings.watchMillis : 0;
+    this.#leadership.poll(settings.watchMillis, () => this.#watchClock());
+    this.consider();
+  }
+
+  /** Without a majority, no clock is known to be wrong. */
+  #isWrong(peerId: PeerId): boolean {
+    const { strayClocks, areClocksSplit } = this.#leadership.options.replica.status();
+    return !areClocksSplit && strayClocks.some(({ peer }) => peer === peerId);
+  }
+
   #reason(): Reason | null {
-    const { replica, nodeId, isDiskLow } = this.#leadership.options;
+    const { replica, nodeId, isDiskLow, settings } = this.#leadership.options;
     if ((replica.view.nodes.get(nodeId)?.drain ?? null) !== null) return "draining";
+    if (this.#strayMillis > settings.nodeAlertMillis) return "wrong-clock";
     return isDiskLow() ? "low-disk" : null;
   }
 
@@ -72,10 +89,13 @@ export class HandOver {
     return furthest && fit.get(furthest);
   }
 
-  /** Whether a node is alive, is not draining, and does not have the leader's own problem. */
+  /** Whether a node is alive, is not draining, and would not pass leadership on again. */
   #isFit(node: NodeRecord, reason: Reason): boolean {
     if (node.id === this.#leadership.options.nodeId || node.liveness !== "alive") return false;
     if (node.drain !== null || this.#nodes.suspects.has(node.id)) return false;
-    return reason === "draining" || this.#disks.hasFreeSpace(node.id);
+    if (reason === "draining") return true;
+    if (reason === "wrong-clock")
+      return !this.#isWrong(node.peerId) && !this.#disks.low.has(node.id);
+    return !this.#isWrong(node.peerId) && this.#disks.hasFreeSpace(node.id);
   }
 }

@@ -23,13 +23,13 @@ export class RaiseLevel {
   }
 
   #consider(): void {
-    const { replica, logger, clock } = this.#leadership.options;
+    const { replica, logger } = this.#leadership.options;
     const { view } = replica;
     const levels = [...view.nodes.values()].map(({ featureLevel }) => featureLevel);
     const featureLevel = Math.min(FEATURE_LEVEL, ...levels);
     if (this.#isUnderWay || featureLevel <= view.featureLevel) return;
     this.#isUnderWay = true;
-    if (isLevelHeld(view, clock.now())) {
+    if (isLevelHeld(view, replica.clockTime())) {
       this.#pollLater();
       return;
     }

@@ -8,8 +8,8 @@ const POLL_MILLIS = 1_000;
 const NAMES_MAX = 100;
 
 /**
- * Proposes a review of the schedules whose alerts are out of date. It continues while clocks
- * disagree, because no schedule runs then and log time follows the majority.
+ * Proposes a review of the schedules whose alerts are out of date. It continues without a majority
+ * of clocks, because no schedule runs then, which its alerts must report.
  */
 export function watchSchedules(leadership: Leadership): void {
   const { replica } = leadership.options;

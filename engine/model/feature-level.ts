@@ -111,6 +111,9 @@ export const CRON_LIST_LEVEL = 10;
 /** From this level on, there are `notify: none` and `failing: N`, and a mail server's reply is stored. */
 export const MAIL_LEVEL = 10;
 
+/** From this level on, clocks raise node alerts. An earlier leader would never resolve them. */
+export const CLOCK_ALERTS_LEVEL = 10;
+
 /** Clients up to this level do not send theirs. */
 export const DEFAULT_CLIENT_LEVEL = 8;
 

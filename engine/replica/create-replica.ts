@@ -92,8 +92,9 @@ class RunningReplica implements Replica {
   }
 
   time(): UnixMillis {
-    const { time, machine } = this.#running();
-    return time.at(machine.state.appliedAt);
+    const { time, machine, role } = this.#running();
+    const { appliedAt } = machine.state;
+    return role.role === "leader" ? time.at(appliedAt) : time.estimate(appliedAt);
   }
 
   clockTime(): UnixMillis {
@@ -170,8 +171,9 @@ class RunningReplica implements Replica {
     const { role, leader } = loop.role;
     const isCurrent = leader !== NOBODY && loop.machine.appliedTerm === raft.term;
     const ready = isCurrent && loop.stopped === "" && !loop.isHalted;
-    const strayClocks = role === "leader" ? loop.time.strays() : [];
-    return { raft, role, leader, ready, stopped: loop.stopped, strayClocks };
+    const clocks =
+      role === "leader" ? loop.time.agreement() : { strayClocks: [], areClocksSplit: false };
+    return { raft, role, leader, ready, stopped: loop.stopped, ...clocks };
   }
 
   latencies(): LatencyView {

@@ -11,8 +11,9 @@ describe("the time of the log (S16)", () => {
   test.each([
     ["its own clock, when the others agree", 0, [0, 2_000, -2_000], 0],
     ["its own clock, when one of the others is wrong", 0, [0, 5 * HOUR, 300], 0],
-    ["at most 10 s more than the median, when it is ahead", 3 * HOUR, [0, 0], TEN_SECONDS],
-    ["at least 10 s less than the median, when it is behind", -3 * HOUR, [0, 0], -TEN_SECONDS],
+    ["the majority's, when it is ahead", 3 * HOUR, [0, 0], 0],
+    ["the majority's, when it is behind", -3 * HOUR, [0, 0], 0],
+    ["the earliest of three clocks that disagree, and 10 s", 3 * HOUR, [HOUR, 0], TEN_SECONDS],
     ["the earlier of two clocks that disagree, and 10 s", 3 * HOUR, [0], TEN_SECONDS],
     ["its own clock, while no quorum has said anything", 3 * HOUR, [], 3 * HOUR],
   ])("is, for a leader, %s", (_, own, others, expected) => {
@@ -31,10 +32,12 @@ describe("the time of the log (S16)", () => {
 
     world.passedMillis = 60_000;
     world.aheadMillis = 5 * HOUR;
+    hear(2, 0);
+    hear(3, 0);
     const ahead = time.at(before);
     world.aheadMillis = -5 * HOUR;
 
-    expect(ahead - before).toBe(60_000 + TEN_SECONDS);
+    expect(ahead - before).toBe(60_000);
     expect(time.at(ahead)).toBe(ahead);
   });
 
@@ -74,18 +77,42 @@ describe("the time of the log (S16)", () => {
 
     expect(time.at(0 as UnixMillis)).toBe((NOON + 3 * HOUR) as UnixMillis);
     time.onVoters([1, 7, 8] as PeerId[]);
-    expect(time.strays()).toEqual([{ peer: 1 as PeerId, aheadMillis: 3 * HOUR }]);
+    expect(time.agreement().strayClocks).toEqual([{ peer: 1 as PeerId, aheadMillis: 3 * HOUR }]);
+  });
+
+  test("does not count a server that has been silent toward the majority", () => {
+    const { time, hear, world } = start(0);
+    hear(2, 0);
+    hear(3, HOUR);
+    const before = time.agreement().areClocksSplit;
+
+    world.passedMillis = 60_000;
+    hear(3, HOUR);
+
+    expect([before, time.agreement().areClocksSplit]).toEqual([false, true]);
+  });
+
+  test("follows a jump of all running servers, although one is down", () => {
+    const { time, hear, world } = start(0);
+    hear(3, 0);
+
+    world.passedMillis = 60_000;
+    world.aheadMillis = 5 * HOUR;
+    hear(2, 5 * HOUR);
+
+    expect(time.agreement()).toEqual({ strayClocks: [], areClocksSplit: false });
+    expect(time.at(0 as UnixMillis)).toBe((NOON + 5 * HOUR + 60_000) as UnixMillis);
   });
 
   test("reports wrong clocks with their offset in whole milliseconds", () => {
     const { time, hear, world } = start(0);
     hear(2, -2 * HOUR);
     world.passedMillis = 0.25;
-    expect(time.strays()).toEqual([{ peer: 1 as PeerId, aheadMillis: 2 * HOUR }]);
+    expect(time.agreement().strayClocks).toEqual([{ peer: 1 as PeerId, aheadMillis: 2 * HOUR }]);
 
     hear(3, 9_000);
 
-    expect(time.strays()).toEqual([{ peer: 2 as PeerId, aheadMillis: -2 * HOUR }]);
+    expect(time.agreement().strayClocks).toEqual([{ peer: 2 as PeerId, aheadMillis: -2 * HOUR }]);
   });
 });
 
@@ -104,8 +131,7 @@ test("a leader whose clock is hours ahead stamps with the time of the others", (
   cluster.world.advance(1_000);
 
   const aheadMillis = replica.view.appliedAt - cluster.world.clock.now();
-  expect(aheadMillis).toBeGreaterThan(TEN_SECONDS - 2_000);
-  expect(aheadMillis).toBeLessThanOrEqual(TEN_SECONDS);
+  expect(aheadMillis).toBeWithin(-2_000, 1);
 });
 
 /** Peer 1 of three voters, with its clock ahead by the given amount. */

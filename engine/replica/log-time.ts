@@ -11,13 +11,26 @@ const STRAY_MILLIS_MAX = 10_000;
  */
 const PACE_AHEAD = 0.9;
 
+/** An older reading has no vote, because that clock may have been set since. */
+const FRESH_MILLIS_MAX = 5_000;
+
 /** A member's clock reading, and when it was received. */
 type Heard = { readonly clockAt: UnixMillis; readonly monotonicMillis: number };
 
 export type StrayClock = { readonly peer: PeerId; readonly aheadMillis: number };
 
+export type ClockAgreement = {
+  /** The voters whose clocks differ from the majority's or, without one, from the median. */
+  readonly strayClocks: readonly StrayClock[];
+  /** The clocks differ and no majority agrees, so the time is unknown. */
+  readonly areClocksSplit: boolean;
+};
+
+/** The current time on a voter's clock, as computed from its last message. */
+type Reading = { readonly peer: PeerId; readonly at: number; readonly isFresh: boolean };
+
 /**
- * The timestamp source for entries: the leader's clock, bounded by the clocks of a quorum. It never
+ * The timestamp source for entries: the leader's clock, or the majority's if that differs. It never
  * falls below a time already stamped or applied, and never stops. Timestamps in the log are
  * permanent, so one wrong clock must not move them hours ahead.
  */
@@ -52,16 +65,19 @@ export class LogTime {
 
   /** The timestamp for a new entry, given that the last applied entry has `appliedAt`. */
   at(appliedAt: UnixMillis): UnixMillis {
-    return this.#steady.at(Math.max(this.agreed(), appliedAt), this.#clock.monotonicMillis());
+    return this.#steady.at(Math.max(this.#safeTime(), appliedAt), this.#clock.monotonicMillis());
+  }
+
+  /** Like `at`, for a follower. It keeps no trace of its clock, which may be wrong, for its later term. */
+  estimate(appliedAt: UnixMillis): UnixMillis {
+    const steady = this.#steady.at(appliedAt, this.#clock.monotonicMillis());
+    return Math.floor(Math.max(this.#safeTime(), steady)) as UnixMillis;
   }
 
   /** The time by the clocks. Unlike log time, it goes back when they are corrected. */
   agreed(): UnixMillis {
-    const own = this.#clock.now();
-    // Applies even without a quorum of clocks, as when a newly added voter has not been heard yet.
-    const median = this.#median() ?? own;
-    const bounded = Math.min(Math.max(own, median - STRAY_MILLIS_MAX), median + STRAY_MILLIS_MAX);
-    return Math.floor(bounded) as UnixMillis;
+    const clocks = this.#clocks();
+    return Math.floor(this.#majorityTime(clocks) ?? this.#bounded(clocks)) as UnixMillis;
   }
 
   /** How far log time is ahead of every known clock; 0 if clocks may differ by that much. */
@@ -73,32 +89,57 @@ export class LogTime {
     return aheadMillis > STRAY_MILLIS_MAX ? aheadMillis : 0;
   }
 
-  /** The voters whose clocks are wrong, as far as a quorum can tell. */
-  strays(): readonly StrayClock[] {
-    const median = this.#median();
+  agreement(): ClockAgreement {
     const clocks = this.#clocks();
-    if (median === null || clocks.length * 2 <= this.#voters.length) return [];
-    return clocks
-      .map(({ peer, at }) => ({ peer, aheadMillis: Math.round(at - median) }))
-      .filter(({ aheadMillis }) => Math.abs(aheadMillis) > STRAY_MILLIS_MAX);
+    const hasMajority = this.#majorityTime(clocks) !== null;
+    const compared = hasMajority ? clocks.filter(({ isFresh }) => isFresh) : clocks;
+    const median = medianOf(compared) ?? 0;
+    const strayClocks = compared
+      .filter(({ at }) => !agree(at, median))
+      .map(({ peer, at }) => ({ peer, aheadMillis: Math.round(at - median) }));
+    return { strayClocks, areClocksSplit: !hasMajority && strayClocks.length > 0 };
   }
 
-  /** Null while no voter's clock is known. */
-  #median(): number | null {
-    const clocks = this.#clocks().map(({ at }) => at);
-    clocks.sort((a, b) => a - b);
-    // Take the earlier of two medians, because a timestamp that is too late cannot be undone.
-    return clocks[Math.floor((clocks.length - 1) / 2)] ?? null;
+  /** Without a majority, the earliest clock counts: a timestamp that is too late cannot be undone. */
+  #safeTime(): number {
+    const clocks = this.#clocks();
+    const latest = Math.min(...clocks.map(({ at }) => at)) + STRAY_MILLIS_MAX;
+    return this.#majorityTime(clocks) ?? Math.min(this.#bounded(clocks), latest);
   }
 
-  /** The current time on each voter's clock. */
-  #clocks(): readonly { readonly peer: PeerId; readonly at: number }[] {
+  /** Null unless a majority of the voters agrees. The own clock is preferred, being the steadiest. */
+  #majorityTime(clocks: readonly Reading[]): number | null {
+    const fresh = clocks.filter(({ isFresh }) => isFresh);
+    const median = medianOf(fresh);
+    if (median === null) return null;
+    if (fresh.filter(({ at }) => agree(at, median)).length * 2 <= this.#voters.length) return null;
+    const own = this.#clock.now();
+    return agree(own, median) ? own : median;
+  }
+
+  /** The own clock, kept near the median of the known ones, however few they are. */
+  #bounded(clocks: readonly Reading[]): number {
+    const own = this.#clock.now();
+    const median = medianOf(clocks) ?? own;
+    return Math.min(Math.max(own, median - STRAY_MILLIS_MAX), median + STRAY_MILLIS_MAX);
+  }
+
+  #clocks(): readonly Reading[] {
     const monotonicMillis = this.#clock.monotonicMillis();
-    return this.#voters.flatMap((peer) => {
-      if (peer === this.#self) return [{ peer, at: this.#clock.now() }];
+    return this.#voters.flatMap((peer): Reading[] => {
+      if (peer === this.#self) return [{ peer, at: this.#clock.now(), isFresh: true }];
       const heard = this.#heard.get(peer);
       if (heard === undefined) return [];
-      return [{ peer, at: heard.clockAt + monotonicMillis - heard.monotonicMillis }];
+      const ageMillis = monotonicMillis - heard.monotonicMillis;
+      return [{ peer, at: heard.clockAt + ageMillis, isFresh: ageMillis <= FRESH_MILLIS_MAX }];
     });
   }
+}
+
+const agree = (a: number, b: number): boolean => Math.abs(a - b) <= STRAY_MILLIS_MAX;
+
+/** The earlier of two medians; null without clocks. */
+function medianOf(clocks: readonly Reading[]): number | null {
+  const sorted = clocks.map(({ at }) => at).sort((a, b) => a - b);
+  return sorted[Math.floor((sorted.length - 1) / 2)] ?? null;
 }

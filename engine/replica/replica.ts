@@ -122,6 +122,8 @@ export type ReplicaStatus = {
   readonly stopped: string;
   /** On the leader: voters whose clocks disagree with a quorum. */
   readonly strayClocks: readonly StrayClock[];
+  /** On the leader: no majority of the clocks agrees, so whatever depends on the time must wait. */
+  readonly areClocksSplit: boolean;
 };
 
 export type RoleEvent = { readonly role: Role; readonly term: Term; readonly leader: PeerId };

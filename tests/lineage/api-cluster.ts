@@ -37,7 +37,7 @@ export class ApiCluster {
       time: () => this.now,
       clockTime: () => this.now,
       timeAheadMillis: () => 0,
-      status: () => ({ strayClocks: [] }),
+      status: () => ({ areClocksSplit: false }),
       readBarrier: (done: (result: unknown) => void) => done(ok(this.state.appliedIndex)),
       propose: ({ body, principal }: Command, done: (result: unknown) => void) =>
         done(

@@ -81,7 +81,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
   },
   node("N13", "a leader stamps with its own clock, whatever the others' show", {
     file: "engine/replica/log-time.ts",
-    find: "Math.min(Math.max(own, median - STRAY_MILLIS_MAX), median + STRAY_MILLIS_MAX)",
+    find: "agree(own, median) ? own : median",
     replace: "own",
   }),
   {

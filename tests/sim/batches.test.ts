@@ -45,6 +45,13 @@ describe("whole nodes", () => {
     expect(reports.reduce((sum, { coverage }) => sum + coverage.fired, 0)).toBeGreaterThan(60);
   });
 
+  test("S16: run every due time once while a minority of the clocks is wrong", async () => {
+    const { reports, failures } = await runInParallel({ layer: "clocks", from: 0, count: 6 });
+
+    expect(failures).toEqual([]);
+    expect(reports.reduce((sum, { coverage }) => sum + coverage.fired, 0)).toBeGreaterThan(60);
+  });
+
   test("keep the outcome of each scheduled run through edits, upgrades and full tables", async () => {
     const { reports, failures } = await runInParallel({ layer: "records", from: 0, count: 4 });
 

@@ -1,4 +1,5 @@
 import { brokenProfile } from "./broken/broken-profile.ts";
+import { clockProfile } from "./clocks/clock-profile.ts";
 import { CoreSimulation } from "./core/core-simulation.ts";
 import { eventsProfile } from "./events/node-events.ts";
 import { leaseProfile } from "./lease/lease-profile.ts";
@@ -23,6 +24,7 @@ const LAYERS: Readonly<Record<string, CreateWorld>> = {
   events: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, eventsProfile),
   broken: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, brokenProfile),
   triggers: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, triggerProfile),
+  clocks: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, clockProfile),
   records: createRecordsWorld,
   temporary: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, temporaryProfile),
   // Must fail: it shows that the checkers detect lost fsyncs.

@@ -121,8 +121,7 @@ describe("the status of a leader", () => {
     world.advance(500);
 
     expect(warnings).toEqual([
-      `clock skew: ${nodeId} is 3h00m behind the other nodes; ` +
-        `schedules are suspended until the clock is corrected`,
+      `clock skew: ${nodeId} is 3h00m behind the other nodes; schedules follow the majority`,
     ]);
     expect(statusMessage(node.context).warnings).toEqual([]);
   });
@@ -236,7 +235,7 @@ test.each([
 
   expect(statusMessage(node.context).warnings).toEqual([
     `clock skew: ${wrong.nodeId} is 3h00m ahead of the other nodes; ` +
-      `schedules are suspended until the clock is corrected`,
+      `schedules follow the majority`,
   ]);
 });
 

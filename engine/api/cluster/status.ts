@@ -3,6 +3,7 @@ import { formatDuration } from "../../lib/format-duration.ts";
 import { err, ok } from "../../lib/result.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { NOBODY, type PeerId } from "../../model/ids.ts";
+import { clockOffsetText } from "../../model/node/clock-offset-text.ts";
 import type { ReplicaStatus } from "../../replica/replica.ts";
 import { isLevelHeld } from "../../state/cluster/level-hold.ts";
 import type { NodeRecord } from "../../state/cluster-state.ts";
@@ -139,14 +140,7 @@ function warnings(
   found.push(...shortageWarnings(context.replica.view, context.platform.clock.now()));
   found.push(...deliveryWarnings(context.replica.view, context.platform.clock.now()));
   found.push(...nodeReceiverWarnings(context.replica.view));
-  for (const { nodeId, clockAheadMillis: ahead } of peers) {
-    if (ahead === 0) continue;
-    const offsetText = `${formatDuration(Math.abs(ahead))} ${ahead > 0 ? "ahead of" : "behind"}`;
-    found.push(
-      `clock skew: ${nodeId} is ${offsetText} the other nodes; schedules are suspended until the ` +
-        "clock is corrected",
-    );
-  }
+  found.push(...clockWarnings(context, status, peers));
   const aheadMillis = context.replica.timeAheadMillis();
   if (aheadMillis > 0) {
     found.push(
@@ -156,6 +150,28 @@ function warnings(
     );
   }
   return found;
+}
+
+/** Only the leader compares the clocks. Other servers infer its verdict from what it reports. */
+function clockWarnings(
+  context: ApiContext,
+  status: ReplicaStatus,
+  peers: readonly PeerStatus[],
+): readonly string[] {
+  const voters = peers.filter(({ role }) => role !== "learner");
+  const agreeing = voters.filter(({ active, clockAheadMillis }) => active && !clockAheadMillis);
+  const isSplit = context.leadership.leads
+    ? status.areClocksSplit
+    : agreeing.length * 2 <= voters.length;
+  const effect = isSplit
+    ? "schedules are suspended until a majority of the clocks agrees"
+    : "schedules follow the majority";
+  return peers
+    .filter(({ clockAheadMillis }) => clockAheadMillis !== 0)
+    .map(
+      ({ nodeId, clockAheadMillis }) =>
+        `clock skew: ${nodeId} is ${clockOffsetText(clockAheadMillis)} the other nodes; ${effect}`,
+    );
 }
 
 /** The nodes that hold back the feature level. Such a node may be permanently down. */

@@ -249,12 +249,12 @@ export class ManageBlobs {
     this.#leadership.poll(this.#leadership.options.settings.watchMillis, () => this.#watch());
   }
 
-  /** Pauses while clocks disagree, because the age of an upload is then unreliable. */
+  /** Pauses without a majority of clocks, because the age of an upload is then unreliable. */
   #expireUploadsLater(): void {
     const { replica, settings, logger } = this.#leadership.options;
     this.#leadership.after(EXPIRY_INTERVAL * settings.collectMillis, () => {
       this.#expireUploadsLater();
-      if (replica.status().strayClocks.length > 0) return;
+      if (replica.status().areClocksSplit) return;
       const lifetime = this.#lifetime();
       const uploads = Iterator.from(replica.view.blobs.uploads());
       const expired = uploads.filter((blob) => lifetime.isExpired(blob)).take(REPORTED_MAX);

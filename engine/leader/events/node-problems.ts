@@ -1,7 +1,10 @@
+import type { PeerId } from "../../model/ids.ts";
+import { clockOffsetText } from "../../model/node/clock-offset-text.ts";
 import { isUp, type StatusWithCause } from "../../model/node/node-status.ts";
 import type { NodeContact } from "../../platform/leader-calls.ts";
+import type { ClockAgreement } from "../../replica/log-time.ts";
 
-export const ALERT_KINDS = ["down", "failing", "low_disk"] as const;
+export const ALERT_KINDS = ["down", "failing", "low_disk", "clock", "clocks_disagree"] as const;
 
 /** For each kind of alert: the problem in words, empty if there is none, or absent if unknown. */
 export type NodeProblems = Partial<Record<(typeof ALERT_KINDS)[number], string>>;
@@ -17,4 +20,19 @@ export function nodeProblems(
   if (status === "no driver") return { ...known, failing: "no driver works, so no job can start" };
   if (failures?.isFailing) return { ...known, failing: failures.evidence };
   return status === "ready" || status === "server only" ? { ...known, failing: "" } : known;
+}
+
+/** Without a majority, it is unknown whose clock is wrong. So is the clock of a server that is down. */
+export function clockProblems(
+  peerId: PeerId,
+  { isPeerDown }: NodeContact,
+  { strayClocks, areClocksSplit }: ClockAgreement,
+): NodeProblems {
+  const stray = strayClocks.find(({ peer }) => peer === peerId);
+  const offset = stray
+    ? `its clock is ${clockOffsetText(stray.aheadMillis)} the other servers`
+    : "";
+  if (areClocksSplit)
+    return { clocks_disagree: offset && `${offset}; schedules wait until a majority agrees` };
+  return isPeerDown ? { clocks_disagree: "" } : { clocks_disagree: "", clock: offset };
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { EVENTS_LEVEL } from "../../model/feature-level.ts";
+import { CLOCK_ALERTS_LEVEL, EVENTS_LEVEL } from "../../model/feature-level.ts";
 import type { Index, NodeId } from "../../model/ids.ts";
 import type { CommandBody } from "../../state/command.ts";
 import { CLUSTER_EVENT } from "../../state/events/cluster-event.ts";
@@ -143,4 +143,35 @@ test.each([
   pass(30, { isLow });
 
   expect(view().appliedIndex).toBe(before);
+});
+
+test("S16: a wrong clock raises an alert, and the loss of the majority raises another", () => {
+  const { cluster, id, pass, alerts } = start(CLOCK_ALERTS_LEVEL);
+  const { aheadMillis } = cluster.network;
+  const wrong = cluster.nodes.filter(({ nodeId }) => nodeId === id);
+
+  for (const { peerId } of wrong) aheadMillis.set(peerId, 300_000);
+  pass(20);
+  const withMajority = alerts();
+  aheadMillis.set(cluster.leader().peerId, -300_000);
+  pass(20);
+  const without = alerts().slice(1);
+  aheadMillis.clear();
+  pass(20);
+
+  expect(withMajority).toEqual(["clock firing"]);
+  expect(without).toEqual(["clocks_disagree firing", "clocks_disagree firing"]);
+  expect(alerts().filter((alert) => alert.endsWith("resolved"))).toHaveLength(3);
+});
+
+test("S16: a leader keeps leading while its clock is briefly wrong, but not if that lasts", () => {
+  const { cluster, pass } = start();
+  const first = cluster.leader();
+
+  cluster.network.aheadMillis.set(first.peerId, 300_000);
+  pass(10);
+  const meanwhile = cluster.leader();
+  pass(10);
+
+  expect([meanwhile, cluster.leader()].map((node) => node === first)).toEqual([true, false]);
 });

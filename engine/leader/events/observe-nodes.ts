@@ -1,7 +1,9 @@
+import { CLOCK_ALERTS_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { isUp, type NodeStatus } from "../../model/node/node-status.ts";
 import type { Heartbeat } from "../../platform/control-link.ts";
 import type { NodeContact } from "../../platform/leader-calls.ts";
+import type { ClockAgreement } from "../../replica/log-time.ts";
 import { observedStatus } from "../../scheduler/observed-status.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 import { REMOVED } from "../../state/events/cluster-event.ts";
@@ -9,7 +11,7 @@ import { NODE_HEALTH } from "../../state/events/node-health.ts";
 import { type NodeObservation, RECORD_EVENTS } from "../../state/events/record-events.ts";
 import type { Fact } from "../../state/fact.ts";
 import type { Leadership } from "../leadership.ts";
-import { ALERT_KINDS, type NodeProblems, nodeProblems } from "./node-problems.ts";
+import { ALERT_KINDS, clockProblems, type NodeProblems, nodeProblems } from "./node-problems.ts";
 
 type Contact = NodeContact & { readonly beat: Heartbeat | null };
 
@@ -65,8 +67,10 @@ export class ObserveNodes {
   #record(nodeIds: ReadonlySet<NodeId>): void {
     if (this.#view.featureLevel < RECORD_EVENTS.level) return;
     const contacts = this.#sources.contacts();
+    const clocks = this.#leadership.options.replica.status();
     const nodes = [...nodeIds]
-      .flatMap((id) => (this.#proposed.has(id) ? [] : (this.#change(id, contacts.get(id)) ?? [])))
+      .filter((id) => !this.#proposed.has(id))
+      .flatMap((id) => this.#change(id, contacts.get(id), clocks) ?? [])
       .slice(0, PROPOSED_MAX - this.#proposed.size);
     const term = this.#isTermProposed ? 0 : this.#leadership.term;
     if (term === 0 && nodes.length === 0) return;
@@ -80,7 +84,11 @@ export class ObserveNodes {
   }
 
   /** Null if the node is as recorded. Temporary workers would displace all other events. */
-  #change(nodeId: NodeId, contact: Contact | undefined): NodeObservation | null {
+  #change(
+    nodeId: NodeId,
+    contact: Contact | undefined,
+    clocks: ClockAgreement,
+  ): NodeObservation | null {
     const node = this.#view.nodes.get(nodeId);
     if (node === undefined) {
       for (const kind of ALERT_KINDS) this.#differsSince.delete(`${nodeId} ${kind}`);
@@ -91,7 +99,11 @@ export class ObserveNodes {
     const observed = observedStatus(this.#view, node, contact);
     if (this.#isPremature(node, observed.status, contact)) return null;
     const before = recorded?.alerts ?? [];
-    const alerts = this.#alerts(nodeId, before, nodeProblems(observed, contact));
+    const alerts = this.#alerts(nodeId, before, {
+      ...nodeProblems(observed, contact),
+      ...(this.#view.featureLevel >= CLOCK_ALERTS_LEVEL &&
+        clockProblems(node.peerId, contact, clocks)),
+    });
     const isSame = alerts === before && observed.status === recorded?.status;
     return isSame ? null : { nodeId, ...observed, alerts };
   }

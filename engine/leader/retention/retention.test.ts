@@ -58,7 +58,11 @@ class Runs extends StoredData {
   /** Runs the duty for five minutes, and returns the jobs that are left. */
   kept(settings: Partial<LeaderSettings> = {}, afterEntry = (): void => {}): number[] {
     const timers: { at: number; callback: () => void }[] = [];
-    const replica = { view: this.state, time: () => this.now, status: () => ({ strayClocks: [] }) };
+    const replica = {
+      view: this.state,
+      time: () => this.now,
+      status: () => ({ areClocksSplit: false }),
+    };
     // Only what the duty uses.
     const leadership = {
       options: {

@@ -96,7 +96,7 @@ describe("a schedule", () => {
     expect(view.jobs.size).toBe(outcomes.length);
   });
 
-  test("S16: pauses while clocks disagree, then starts the latest missed firing", () => {
+  test("S16: waits for a majority of clocks, then starts the latest missed firing", () => {
     const cluster = new Scheduled();
     cluster.world.advance(MINUTE);
     const before = cluster.history();
@@ -104,6 +104,7 @@ describe("a schedule", () => {
     if (follower === undefined) throw new Error("there are others");
 
     cluster.network.aheadMillis.set(follower.peerId, 3_600_000);
+    cluster.network.aheadMillis.set(cluster.leader().peerId, -3_600_000);
     cluster.world.advance(3 * MINUTE);
     const meanwhile = cluster.history();
     cluster.network.aheadMillis.set(follower.peerId, 0);

@@ -12,7 +12,7 @@ import { WaitingRuns } from "./waiting-runs.ts";
 
 /** Wall clocks can be set, so no timer is trusted for longer than this. */
 const POLL_MILLIS_MAX = 5_000;
-/** Retry delay after a failed proposal, and while clocks disagree. */
+/** Retry delay after a failed proposal, and while no majority of the clocks agrees. */
 const RETRY_MILLIS = 500;
 /**
  * The most checks in one turn, and the most firings in flight, which every server may apply in one
@@ -22,7 +22,7 @@ export const AT_ONCE_MAX = 64;
 
 /**
  * Proposes each firing of each schedule when it is due by the servers' clocks. A late or deposed
- * leader is harmless, because apply decides each firing once. Schedules pause while clocks disagree.
+ * leader is harmless, because apply decides each firing once. Schedules wait for a majority of clocks.
  */
 export class FireSchedules {
   readonly #leadership: Leadership;
@@ -80,7 +80,7 @@ export class FireSchedules {
     // The end of the pause checks every schedule again.
     if (currentPause(replica.view) !== undefined) return;
     if (schedule === undefined) this.#waiting.forget(name);
-    else if (replica.status().strayClocks.length > 0) this.#checkIn(name, RETRY_MILLIS);
+    else if (replica.status().areClocksSplit) this.#checkIn(name, RETRY_MILLIS);
     else if (!this.#proposed.has(name)) this.#advance(schedule);
   }
 

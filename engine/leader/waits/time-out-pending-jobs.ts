@@ -46,7 +46,7 @@ export class TimeOutPendingJobs {
         .filter((id) => this.#hasWaitedAwake(id, now, why))
         .take(JOBS_PER_ENTRY_MAX),
     ];
-    if (overdue.length === 0 || replica.status().strayClocks.length > 0) {
+    if (overdue.length === 0 || replica.status().areClocksSplit) {
       this.#pollLater();
       return;
     }

@@ -50,5 +50,5 @@ export type ScheduleAlert = {
   readonly since: UnixMillis;
 };
 
-/** An alert of a node that has begun or ended. `kind` is `down`, `failing` or `low_disk`. */
+/** An alert of a node that has begun or ended. `kind` is one of `ALERT_KINDS`. */
 export type NodeAlert = Omit<ScheduleAlert, "schedule"> & { readonly node: string };

@@ -11,6 +11,7 @@ import {
 } from "../core/core-profile.ts";
 import type { Fault } from "../fault.ts";
 import type { SimRandom } from "../world/sim-random.ts";
+import type { Machine } from "./machine.ts";
 import type { SimNode } from "./sim-node.ts";
 import type { JobMix } from "./workload.ts";
 
@@ -75,6 +76,7 @@ export type NodeProfile = Pick<CoreProfile, "disk" | "network"> & {
   readonly schedules?: new (
     cluster: SimCluster<SimNode>,
     random: SimRandom,
+    machines: readonly Machine[],
   ) => ScheduleWorkload;
   /** An operator pauses and resumes the cluster. */
   readonly hasPauses?: boolean;

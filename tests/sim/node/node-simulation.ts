@@ -198,7 +198,7 @@ export class NodeSimulation implements World {
     }
     if (this.#profile.schedules) {
       const random = new SimRandom(this.#seed, "triggers");
-      this.#schedules = new this.#profile.schedules(this.#cluster, random);
+      this.#schedules = new this.#profile.schedules(this.#cluster, random, this.#machines);
       this.#schedules.start();
       return;
     }
