@@ -55,7 +55,7 @@ test("nl help lists every visible command once, under a title", async () => {
   const help = await renderHelp(tree, { ...helpContext, path: ["nl"], isComplete: true });
 
   const listed = [...help.matchAll(/^ {2}([a-z-]+) {3,}\S/gm)].map(([, name]) => name);
-  const hidden = ["job", "task-host", "install-node", "complete"];
+  const hidden = ["job", "task-host", "copy-artifacts", "install-node", "complete"];
   const all = Object.keys(await resolve(tree.subCommands ?? {}));
   expect(listed.toSorted()).toEqual(all.filter((name) => !hidden.includes(name)).toSorted());
   expect(all).toEqual(expect.arrayContaining(Object.values(SECTIONS).flat()));

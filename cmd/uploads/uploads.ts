@@ -4,7 +4,11 @@ import type { Client } from "../../engine/client/client.ts";
 import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import { eachJob, JOB_PARTS, mapping, STEP_PARTS } from "../../engine/documents/flows/each-job.ts";
 import { withStepDefaults } from "../../engine/documents/flows/step-defaults.ts";
-import { type FieldWarning, valueWarnings } from "../../engine/documents/value-warnings.ts";
+import {
+  type FieldWarning,
+  sharedFileWarnings,
+  valueWarnings,
+} from "../../engine/documents/value-warnings.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { specBlobs } from "../../engine/model/job-fields/spec-blobs.ts";
 import type { ArraySpec, JobSpec } from "../../engine/model/job-spec.ts";
@@ -150,7 +154,10 @@ export class Uploads {
     const whole = isStep ? withStepDefaults(mapping(flow["defaults"]), job) : job;
     this.noteIgnored(whole);
     const names = [flow["parameters"]].flat().map((one) => String(mapping(one)["name"]));
-    const warnings = valueWarnings(job, new Set(names));
+    const warnings = [
+      ...valueWarnings(job, new Set(names)),
+      ...(isDefaults ? [] : sharedFileWarnings(whole, flow)),
+    ];
     if (path[0] !== "schedules") return warnings;
     const upload = this.#directories.get(String(whole["upload"]))?.path ?? null;
     return [

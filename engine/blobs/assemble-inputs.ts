@@ -7,6 +7,7 @@ import {
   type Manifest,
   type StagedInputs,
 } from "../model/blobs/manifest.ts";
+import { INPUTS_VARIABLE } from "../model/here.ts";
 import { programSizeError, stringSizes } from "../model/job-fields/program-size.ts";
 import {
   type JobSpec,
@@ -191,12 +192,13 @@ function rejectIfUsed(spec: JobSpec, input: Input): void {
   const variable = resultVariable(directory);
   const files = spec.files.map(({ content }) => Buffer.from(content, "base64").toString());
   const texts = [...spec.entrypoint, ...spec.command, ...Object.values(spec.env), ...files];
-  const hasFile = isUnpacked(input) && spec.here === "";
+  const hasFile = isUnpacked(input);
+  const parent = spec.here === "" ? directory : `$${INPUTS_VARIABLE}/${directory}`;
   const isNamed = texts.some((text) => text.split(/\W/).includes(variable));
   if (!isNamed && (stdout === undefined || stdout.listsItems || hasFile)) return;
   const remedy =
     stdout === undefined || hasFile
-      ? `read it from the file ${directory}/${file.replace(/^\//, "")} instead`
+      ? `read it from the file ${parent}/${file.replace(/^\//, "")} instead`
       : "have that job write it to a file instead";
   throw new PermanentError(
     `the result of ${directory} exceeds 64 KiB, the limit of ${variable}: ${remedy}`,

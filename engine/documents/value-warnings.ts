@@ -35,6 +35,20 @@ export function valueWarnings(job: Fields, parameters: ReadonlySet<string>): Fie
   return warnings;
 }
 
+/** `job` includes its defaults. `outer` is its schedule or flow, or else the job itself. */
+export function sharedFileWarnings(job: Fields, outer: Fields): FieldWarning[] {
+  const { here, artifacts, result, array, concurrency } = job;
+  const field = [artifacts ?? []].flat().length > 0 ? "artifacts" : "result";
+  if (!here || (field === "result" && typeof result !== "string")) return [];
+  const { overlap, webhook } = outer;
+  const mayOverlap = !concurrency && (overlap === "allow" || Boolean(webhook));
+  const hasElements = Boolean(array) && mapping(array)["max_parallel"] !== 1;
+  if (!mayOverlap && !hasElements) return [];
+  const remedy = hasElements ? "max_parallel: 1" : "concurrency";
+  const sentence = `parallel runs in one directory can collect each other's files; set ${remedy}`;
+  return [{ field: [field], sentence }];
+}
+
 function variableWarnings(env: Fields, parameters: ReadonlySet<string>): FieldWarning[] {
   return Object.entries(env).flatMap(([name, value]) => {
     const found = HOME.exec(String(value))?.[0] ?? variableIn(String(value), parameters);

@@ -114,6 +114,9 @@ export const MAIL_LEVEL = 10;
 /** From this level on, clocks raise node alerts. An earlier leader would never resolve them. */
 export const CLOCK_ALERTS_LEVEL = 10;
 
+/** From this level on, a job with `here` can have artifacts and a result file. */
+export const HERE_FILES_LEVEL = 10;
+
 /** Clients up to this level do not send theirs. */
 export const DEFAULT_CLIENT_LEVEL = 8;
 

@@ -1,6 +1,6 @@
 import { GPUS_NEED, HOST_LABEL, type Need, type NodeLabels } from "./constraints.ts";
 import { SPEC_DEFAULTS } from "./job-fields/spec-defaults.ts";
-import type { JobSpec, Resources } from "./job-spec.ts";
+import { type JobSpec, type Resources, STDOUT_RESULT } from "./job-spec.ts";
 import type { Permissions } from "./permissions.ts";
 import { plainPath } from "./plain-path.ts";
 import { isProxyVariable } from "./proxy-variables.ts";
@@ -9,6 +9,9 @@ import { isRestricted } from "./restricted.ts";
 /** The rules for jobs with `here`, which run without a sandbox as their owner's Unix account. */
 
 export const DEFAULT_UMASK = "022";
+
+/** Names the directory that has the files of the job's dependencies. */
+export const INPUTS_VARIABLE = "NL_INPUTS";
 
 const MACHINE = "nl.machine";
 const SHARED = "nl.shared/";
@@ -67,6 +70,18 @@ function isShared(directory: string, labels: NodeLabels): boolean {
   return Object.keys(labels).some(
     (one) => one.startsWith(SHARED) && label.startsWith(one.endsWith("/") ? one : `${one}/`),
   );
+}
+
+/** Stores a path inside the job's directory as a relative one, as every reader of artifacts expects. */
+export function withRelativeFiles(spec: JobSpec): JobSpec {
+  if (spec.here === "") return spec;
+  const start = plainPath(spec.here).replace(/\/?$/, "/");
+  const relative = (path: string): string => {
+    const isInside = path.startsWith("/") && `${plainPath(path)}/`.startsWith(start);
+    return isInside ? plainPath(path).slice(start.length) || "." : path;
+  };
+  const result = spec.result === STDOUT_RESULT ? spec.result : relative(spec.result);
+  return { ...spec, artifacts: spec.artifacts.map(relative), result };
 }
 
 const LIMITS = ["cpuMillis", "memoryBytes", "pids", "timeoutMillis"] as const;

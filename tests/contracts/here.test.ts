@@ -89,7 +89,7 @@ test("only the limits that a job specifies are enforced, even at their default v
   expect(enforcedLimit(spec, "pids", spec.resources.pids)).toBe(Number.POSITIVE_INFINITY);
 });
 
-test.each([{ user: "0" }, { image: "alpine" }, { artifacts: ["a"] }, { network: "none" }])(
+test.each([{ user: "0" }, { image: "alpine" }, { artifacts: ["/work/a"] }, { network: "none" }])(
   "here rejects %j",
   (field) => {
     const parsed = parseJobSpec({ run: "true", here: "/srv", ...field });

@@ -12,6 +12,7 @@ process.exit(
     plainFor: "everyone",
     minFreeBytes: 0,
     version: "test",
+    copier: [],
     link: () => ({ holdTasks: () => undefined }),
     idleMillis: Number(idleMillis),
   }),

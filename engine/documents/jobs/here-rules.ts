@@ -10,8 +10,6 @@ export const HERE_HAS_NETWORK = conflict("network", "remove it: the job has the 
 
 const USE_DIRECTORY = "remove it: the job reads and writes its directory directly";
 
-const PRINT_RESULT = "print the value instead of writing a file: result: {from: stdout}";
-
 /** The fields that need a sandbox, with the alternative. */
 const CONFLICTS: readonly (readonly [string, (spec: JobSpec) => boolean, string])[] = [
   ["image", ({ image }) => image !== "", "keep one of them"],
@@ -22,8 +20,6 @@ const CONFLICTS: readonly (readonly [string, (spec: JobSpec) => boolean, string]
   ["upload", ({ upload }) => upload !== "", USE_DIRECTORY],
   ["volumes", ({ volumes }) => volumes.length > 0, USE_DIRECTORY],
   ["files", ({ files }) => files.length > 0, USE_DIRECTORY],
-  ["artifacts", ({ artifacts }) => artifacts.length > 0, USE_DIRECTORY],
-  ["result", ({ result }) => result !== "" && result !== STDOUT_RESULT, PRINT_RESULT],
   ["devices", ({ devices }) => devices.length > 0, "remove it: the job has its account's devices"],
   ["shm", ({ shmBytes }) => shmBytes > 0, "remove it: the job uses the host's /dev/shm"],
 ];
@@ -45,5 +41,15 @@ export function checkHere(spec: JobSpec): SpecError | null {
     return specError("secrets", "cannot be files in a job with here", "use NAME:VARIABLE");
   }
   const found = CONFLICTS.find(([, isSet]) => isSet(spec));
-  return found === undefined ? null : conflict(found[0], found[2]);
+  return found === undefined ? checkFilesInside(spec) : conflict(found[0], found[2]);
+}
+
+/** An absolute path inside the directory has already been made relative. */
+function checkFilesInside({ here, artifacts, result }: JobSpec): SpecError | null {
+  const paths = result === STDOUT_RESULT ? artifacts : [...artifacts, result];
+  const outside = paths.find((path) => path.startsWith("/") || path.split("/").includes(".."));
+  if (outside === undefined) return null;
+  const field = artifacts.includes(outside) ? "artifacts" : "result";
+  const hint = "have the job write it there, or set here to a directory above both";
+  return specError(field, `"${outside}" is not inside ${here}, the job's directory`, hint);
 }

@@ -1,5 +1,6 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import { withContentsPatterns } from "../../model/artifact-paths.ts";
+import { withRelativeFiles } from "../../model/here.ts";
 import { withItemsDependency } from "../../model/job-fields/items-from.ts";
 import { COMMAND_BYTES_MAX, type JobSpec, SPEC_BYTES_MAX } from "../../model/job-spec.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
@@ -42,7 +43,7 @@ type Rule = (spec: JobSpec) => SpecError | null;
  * never clamped; the first error is returned.
  */
 export function validateSpec(given: JobSpec): Result<JobSpec, SpecError> {
-  const spec = withContentsPatterns(withItemsDependency(given));
+  const spec = withContentsPatterns(withRelativeFiles(withItemsDependency(given)));
   for (const rule of RULES) {
     const error = rule(spec);
     if (error !== null) return err(error);

@@ -1,5 +1,6 @@
 import {
   GPUS_HERE_LEVEL,
+  HERE_FILES_LEVEL,
   MAIL_LEVEL,
   PIPELINES_LEVEL,
   RECEIVERS_LEVEL,
@@ -55,9 +56,13 @@ const isNewerTarget = ({ to, output }: Notify): boolean =>
 const hasMapOptions = ({ array }: Pick<JobSpec, "array">): boolean =>
   (array?.maxFailures ?? array?.itemsHash ?? array?.placeholders ?? array?.allNodes) !== undefined;
 
+const hasFilesHere = ({ here, artifacts, result }: Pick<JobSpec, NewerKey>): boolean =>
+  here !== "" && (artifacts.length > 0 || (result !== "" && result !== STDOUT_RESULT));
+
 /** The level of options that are newer than the fields they are in, and of combinations. */
 function optionsLevel(spec: Pick<JobSpec, NewerKey>): number {
   if (spec.notify.some(({ to }) => to === TO_NONE)) return MAIL_LEVEL;
+  if (hasFilesHere(spec)) return HERE_FILES_LEVEL;
   if (spec.notify.some(isNewerTarget)) return RECEIVERS_LEVEL;
   if (hasLayout(spec.array ?? {}) || spec.result === STDOUT_RESULT) return V1_LEVEL;
   if (spec.after.some(({ when }) => when === "not_failed")) return V1_LEVEL;

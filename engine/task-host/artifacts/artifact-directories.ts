@@ -16,7 +16,7 @@ export function artifactDirectories(spec: JobSpec, directory: string): readonly 
   const mounts = spec.artifacts.map((glob) => artifactPath(artifactPattern(glob, spec.workdir)));
   return [...new Set(mounts)].flatMap((target) => {
     if (target === null || taken.has(target)) return [];
-    const isUpload = target === WORK_DIRECTORY && spec.upload !== "";
+    const isUpload = target === WORK_DIRECTORY && spec.upload !== "" && spec.here === "";
     const name = isUpload ? UPLOAD_DIRECTORY : `artifacts${target.replace("/", "-")}`;
     return [{ source: join(directory, name), target, readOnly: false }];
   });
@@ -25,6 +25,8 @@ export function artifactDirectories(spec: JobSpec, directory: string): readonly 
 /** The host directories that a task can fill: its upload, its /tmp and those of its artifacts. */
 export function workDirectories(spec: JobSpec, directory: string): readonly string[] {
   const upload = spec.upload === "" ? [] : [join(directory, UPLOAD_DIRECTORY)];
+  // The artifacts of a job with `here` arrive only after it has ended.
+  if (spec.here !== "") return upload;
   const artifacts = artifactDirectories(spec, directory).map(({ source }) => source);
   const tmp = wantsDiskTmp({ spec }) ? [diskTmpPath(directory)].filter(existsSync) : [];
   return [...new Set([...upload, ...artifacts, ...tmp])];

@@ -24,9 +24,9 @@ import { artifactDirectories } from "./artifact-directories.ts";
 import { ARTIFACTS_INDEX, type ArtifactFile, ENTRIES_INDEX } from "./artifact-index.ts";
 import { unpackedTime } from "./unpacked-time.ts";
 
-const FILES_MAX = 10_000;
+export const FILES_MAX = 10_000;
 /** Limit on the entries scanned, so that a task cannot keep its host busy. */
-const SCANNED_MAX = 1_000_000;
+export const SCANNED_MAX = 1_000_000;
 /** A pack names its attempt. */
 const OWNER_BYTES_MAX = 128;
 const NAMES_MAX = 3;
@@ -34,7 +34,14 @@ const NAME_LENGTH_MAX = 100;
 
 export type ArtifactLimits = Pick<HostSettings, "artifactLimitBytes" | "minFreeBytes">;
 
+/** Fills the task's artifact directory from its `here` directory. Throws if that fails. */
+export type CopyArtifacts = (limits: {
+  readonly limitBytes: number;
+  readonly minFreeBytes: number;
+}) => Promise<Gaps>;
+
 type FinishedTask = {
+  readonly copyArtifacts?: CopyArtifacts | undefined;
   readonly limits?: ArtifactLimits | undefined;
   /** The task's directory. */
   readonly directory: string;
@@ -90,13 +97,7 @@ async function collect(
   const limitBytes = task.limits?.artifactLimitBytes ?? defaultSizeLimit(null);
   const kept: Kept = { files: [], others: [], bytes: 0, allocatedBytes: 0, limitBytes };
   if (printedResult !== null) kept.files.push(await writeResult(target, printedResult));
-  const gaps: Gaps = {
-    unused: new Set(spec.artifacts),
-    unreadable: [],
-    foreign: [],
-    leftOut: new Map(),
-    unsearched: 0,
-  };
+  const gaps = await copyIfNeeded(spec, task, limitBytes);
   const unpackedAt = unpackedTime(spec, task.directory);
   const omitsUpload = unpackedAt !== null && !(await fitsWhole(spec, task, kept));
   for await (const { entry, name } of readableMatches(spec, task, gaps)) {
@@ -106,13 +107,19 @@ async function collect(
   }
   if (kept.others.length > 0) writeIndex(join(target, ENTRIES_INDEX), kept.others);
   writeIndex(join(target, ARTIFACTS_INDEX), kept.files);
-  if (hasFailed) gaps.unused.clear();
+  if (hasFailed) Object.assign(gaps, { unused: new Set(), notes: [] });
   const notes = [
     ...leftOutNotes(gaps, kept),
     ...whatIsMissing(gaps),
+    ...gaps.notes,
     ...largeResult(spec, kept.files),
   ];
   return { note: notes.join("; "), failure: failureOf(gaps), artifactBytes: packedBytes(kept) };
+}
+
+async function copyIfNeeded(spec: JobSpec, task: FinishedTask, limitBytes: number): Promise<Gaps> {
+  const minFreeBytes = task.limits?.minFreeBytes ?? 0;
+  return (await task.copyArtifacts?.({ limitBytes, minFreeBytes })) ?? noGaps(spec.artifacts);
 }
 
 function packedBytes({ files, others }: Kept): number | undefined {
@@ -137,17 +144,18 @@ async function fitsWhole(spec: JobSpec, task: FinishedTask, kept: Kept): Promise
 
 function failureOf({ leftOut, unreadable, foreign }: Gaps): Collected["failure"] {
   if (leftOut.has("size") || leftOut.has("count")) return "limit";
-  return leftOut.has("space") || unreadable.length + foreign.length > 0 ? "unsaved" : null;
+  const isUnsaved = leftOut.has("space") || leftOut.has("unknown");
+  return isUnsaved || unreadable.length + foreign.length > 0 ? "unsaved" : null;
 }
 
 /** Handing a small write to another thread would cost more than the write. */
 const writeIndex = (path: string, entries: readonly ArtifactFile[]): void =>
   writeFileSync(path, JSON.stringify(entries), { mode: 0o600 });
 
-type Cause = "size" | "count" | "space" | "unchanged" | "other";
+export type Cause = "size" | "count" | "space" | "unchanged" | "unknown" | "other";
 
 /** What a collection lacks. */
-type Gaps = {
+export type Gaps = {
   /** The patterns without a match. */
   readonly unused: Set<string>;
   readonly unreadable: string[];
@@ -155,7 +163,18 @@ type Gaps = {
   /** With the name of the first. */
   readonly leftOut: Map<Cause, { count: number; readonly name: string }>;
   unsearched: number;
+  /** Why a pattern has kept nothing, if that is not for lack of a match. */
+  readonly notes: string[];
 };
+
+export const noGaps = (patterns: readonly string[]): Gaps => ({
+  unused: new Set(patterns),
+  unreadable: [],
+  foreign: [],
+  leftOut: new Map(),
+  unsearched: 0,
+  notes: [],
+});
 
 type Match = { readonly entry: Extract<FoundEntry, { stats: unknown }>; readonly name: string };
 
@@ -272,7 +291,8 @@ function leftOutNotes({ leftOut }: Gaps, { limitBytes }: Kept): readonly string[
     count: `over the limit of ${FILES_MAX} files: put them in an archive`,
     space: "not enough disk space for the node to stay above min-free: free some space",
     unchanged: `unchanged since the upload, in a directory of over ${FILES_MAX} files or ${formatBytes(limitBytes)}`,
-    other: "the name is not UTF-8, or the file was replaced",
+    unknown: "its directory was unreadable or too large before the attempt, so it may be older",
+    other: "the name is not UTF-8, or the file was replaced or changed meanwhile",
   };
   return [...leftOut].map(([cause, { count, name }]) =>
     skippedNote(
@@ -296,7 +316,7 @@ function whatIsMissing({ unused, unreadable, foreign, unsearched }: Gaps): reado
 }
 
 /** A matching directory includes all its contents. */
-function matcherOf(glob: string, { workdir }: JobSpec) {
+export function matcherOf(glob: string, { workdir }: Pick<JobSpec, "workdir">) {
   const pattern = artifactPattern(glob, workdir);
   const [whole, below] = [new Bun.Glob(pattern), new Bun.Glob(`${pattern}/**`)];
   const leading = leadingSegments(pattern);

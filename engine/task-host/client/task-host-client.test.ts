@@ -43,6 +43,7 @@ beforeEach(async () => {
     version: "test",
     nodeId: "n1",
     tasks: new Tasks({
+      copier: [],
       ...parts,
       outputRetention: new OutputRetention({ directory, settings: { minFreeBytes: 0 } }),
     }),

@@ -44,6 +44,8 @@ export type FoundEntry =
       readonly moveTo: (target: string) => Promise<boolean>;
       /** Valid until the walk continues. Returns false if only another user can read the file. */
       readonly makeReadable: () => boolean;
+      /** Valid until the walk continues. Opens it for reading; null if that is not possible. */
+      readonly open: () => number | null;
     }
   | {
       readonly kind: "directory";
@@ -55,12 +57,16 @@ export type FoundEntry =
   | { readonly kind: "link"; readonly path: Buffer; readonly stats: Stats; readonly target: Buffer }
   | { readonly kind: "unreadable" | "too-deep"; readonly path: Buffer };
 
-type Budget = { seen: number; readonly entriesMax: number };
+type Walk = {
+  seen: number;
+  readonly entriesMax: number;
+  readonly enters: (path: Buffer) => boolean;
+};
 
 /** The same on x86-64 and arm64; `fs.constants` lacks it. */
 const O_PATH = 0o10000000;
 const O_CLOEXEC = 0o2000000;
-const { O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_WRONLY, R_OK, X_OK } = constants;
+const { O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_NONBLOCK, O_WRONLY, R_OK, X_OK } = constants;
 const OWNER_BITS_SHIFT = 6;
 const OPEN_ENTRY = O_PATH | O_NOFOLLOW | O_CLOEXEC;
 
@@ -175,43 +181,44 @@ export class JobDirectory {
    * Regular files, directories and links, which are not followed. After `entriesMax` entries of any
    * kind, each unfinished directory is reported as unreadable.
    */
-  files(entriesMax = Number.POSITIVE_INFINITY): AsyncGenerator<FoundEntry> {
-    return this.#walk([], { seen: 0, entriesMax });
+  files(
+    entriesMax = Number.POSITIVE_INFINITY,
+    enters: Walk["enters"] = () => true,
+  ): AsyncGenerator<FoundEntry> {
+    return this.#walk([], { seen: 0, entriesMax, enters });
   }
 
-  async *#walk(above: readonly string[], budget: Budget): AsyncGenerator<FoundEntry> {
+  async *#walk(above: readonly string[], walk: Walk): AsyncGenerator<FoundEntry> {
     const names = await this.#list().catch(() => null);
     const unreadable = { kind: "unreadable", path: pathBytes(above.join("/")) } as const;
     if (names === null) yield unreadable;
     for (const name of names ?? []) {
-      budget.seen += 1;
-      if (budget.seen > budget.entriesMax) return yield unreadable;
-      if (budget.seen % BATCH === 0) await setImmediate();
-      yield* this.#visit(name, above, budget);
+      walk.seen += 1;
+      if (walk.seen > walk.entriesMax) return yield unreadable;
+      if (walk.seen % BATCH === 0) await setImmediate();
+      yield* this.#visit(name, above, walk);
     }
   }
 
   /** The job may still be running: an entry can vanish or change its kind at any time. */
-  async *#visit(
-    name: string,
-    above: readonly string[],
-    budget: Budget,
-  ): AsyncGenerator<FoundEntry> {
+  async *#visit(name: string, above: readonly string[], walk: Walk): AsyncGenerator<FoundEntry> {
     const entry = this.#entry(name);
     const path = pathBytes([...above, name].join("/"));
     const stats = orNull(() => lstatSync(entry));
     const makeReadable = (): boolean => grantAccess(entry);
     if (stats?.isFile()) {
-      yield { kind: "file", path, stats, makeReadable, moveTo: (to) => moveFile(entry, to, stats) };
+      const moveTo = (to: string): Promise<boolean> => moveFile(entry, to, stats);
+      yield { kind: "file", path, stats, makeReadable, moveTo, open: () => openFile(entry) };
     }
     const target = stats?.isSymbolicLink() && orNull(() => readlinkSync(entry, "buffer"));
     if (stats && target) yield { kind: "link", path, stats, target };
     if (stats?.isDirectory() !== true) return;
     yield { kind: "directory", path, stats, makeReadable };
+    if (!walk.enters(path)) return;
     if (above.length >= DEPTH_MAX) return yield { kind: "too-deep", path };
     using child = orNull(() => new JobDirectory(entry));
     if (child === null) yield { kind: "unreadable", path };
-    else yield* child.#walk([...above, name], budget);
+    else yield* child.#walk([...above, name], walk);
   }
 
   /** Returns true if something was moved up to `root` instead of being removed. */
@@ -335,6 +342,10 @@ function namesOf(path: Path): readonly string[] {
 
 const pathBytes = (names: string): Buffer => Buffer.from(names, "latin1");
 
+/** It does not block if a pipe has taken the file's name. */
+const openFile = (entry: Buffer): number | null =>
+  orNull(() => openSync(entry, O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+
 /** Whether nl can read a file or search a directory, after it has changed the mode of its own. */
 function grantAccess(entry: Buffer): boolean {
   const fd = orNull(() => openSync(entry, OPEN_ENTRY));
@@ -399,7 +410,7 @@ function ignoreMissing(error: unknown): void {
   if (errorCode(error) !== "ENOENT") throw error;
 }
 
-const errorCode = (error: unknown): string =>
+export const errorCode = (error: unknown): string =>
   error instanceof Error && "code" in error ? String(error.code) : "";
 
 const isRoot = (): boolean => process.getuid?.() === 0;

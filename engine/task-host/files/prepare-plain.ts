@@ -29,14 +29,14 @@ const PARENTS = ["/var/tmp", "/tmp"] as const;
  */
 export async function preparePlain(preparing: Preparing): Promise<Prepared> {
   const { request, permissions } = preparing;
-  if (request.spec.here !== "" || request.missing) return prepareSandbox(preparing);
+  if (request.missing) return prepareSandbox(preparing);
   const detail = needsSandbox(request.spec);
   if (detail !== null) return err({ kind: "not-started", detail });
   if (!usesWork(request.spec)) return prepareSandbox(preparing);
   if (!isRoot()) return startInWork(preparing);
   return permissions.plainAsRoot
     ? startInWork({ ...preparing, fileOwner: { uid: 0, gid: 0 } })
-    : prepareExternal(preparing);
+    : prepareExternal(preparing, startInWork);
 }
 
 /** Removes the external files of an earlier host. Call it before any task starts. */
@@ -54,12 +54,15 @@ export async function sweepExternalFiles(hostDirectory: string): Promise<void> {
 }
 
 /** For a job that runs as another user than nl, and so cannot enter the node's directory. */
-async function prepareExternal(preparing: Preparing): Promise<Prepared> {
+export async function prepareExternal(
+  preparing: Preparing,
+  prepare: (external: Preparing) => Promise<Prepared>,
+): Promise<Prepared> {
   const parent = PARENTS.find((path) => succeeds(() => accessSync(path, constants.W_OK)));
   const directory = mkdtempSync(join(parent ?? PARENTS[0], prefixOf(preparing.hostDirectory)));
   let isKept = false;
   try {
-    const prepared = await startInWork({ ...preparing, directory });
+    const prepared = await prepare({ ...preparing, directory });
     if (!prepared.ok) return prepared;
     const { uid, gid } = prepared.value;
     // It stays root's, so that the job cannot replace the directory that root will read.

@@ -19,6 +19,7 @@ import { privilegedPrincipal } from "../../model/restricted.ts";
 import { hasIdOutOfRange, USER_ID_MAX } from "../../model/users/user-ids.ts";
 import type { TaskRequest } from "../../platform/task-host.ts";
 import { makeArtifactDirectories } from "../artifacts/artifact-directories.ts";
+import type { CopyArtifacts } from "../artifacts/collect-artifacts.ts";
 import { recordUnpackedTime } from "../artifacts/unpacked-time.ts";
 import { allowedIds } from "../drivers/allowed-ids.ts";
 import { storedInput } from "../drivers/standard-input.ts";
@@ -45,7 +46,10 @@ export type PreparedSandbox = Pick<
   "spec" | "mounts" | "stdin" | "uid" | "gid" | "mayBeRoot" | "allowedIds" | "account" | "etcPaths"
 > &
   Pick<TaskLaunch, "isOwnAccount"> &
-  Pick<GivenSecrets, "variables"> & { readonly externalFiles?: ExternalFiles };
+  Pick<GivenSecrets, "variables"> & {
+    readonly externalFiles?: ExternalFiles;
+    readonly copyArtifacts?: CopyArtifacts | undefined;
+  };
 
 /** The upload and artifacts of a task, if they are outside the task's directory. */
 export type ExternalFiles = { readonly directory: string; readonly ownerId: number };
@@ -66,6 +70,8 @@ export type Preparing = Pick<Unpacking, "cache" | "onUnpacked"> & {
   readonly hasFreeSpace: () => boolean;
   /** The owner of the task's files. Default: the job's user. */
   readonly fileOwner?: User;
+  /** Reports the progress of `copyArtifacts`. */
+  readonly onCopied?: (bytes: number) => void;
   /** Aborts slow steps. */
   readonly signal: AbortSignal;
 };
@@ -89,7 +95,7 @@ async function prepare(preparing: Preparing): Promise<Result<PreparedSandbox, St
   const { request, permissions } = preparing;
   const { spec, principal, missing = "" } = request;
   if (missing !== "") return err({ kind: "not-started", detail: missing });
-  if (spec.here !== "") return prepareHere(preparing);
+  if (spec.here !== "") return selectAccount(preparing);
   // The leader has also checked this, but the node may have been reconfigured since.
   const privileged = privilegedPrincipal(spec, principal);
   const lack = firstLack(needsOf(spec), labelsOfNode(permissions), privileged);
@@ -131,8 +137,8 @@ async function prepare(preparing: Preparing): Promise<Result<PreparedSandbox, St
   });
 }
 
-/** Selects the account, and does not touch the directory: only the account itself may do that. */
-function prepareHere({
+/** Does not touch the directory of `here`: only the account itself may do that. */
+function selectAccount({
   request,
   permissions,
   secrets,

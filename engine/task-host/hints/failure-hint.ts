@@ -63,7 +63,7 @@ export async function failureHint(ended: Ended): Promise<string> {
 }
 
 const workHint = (spec: JobSpec, lines: readonly string[]): string =>
-  usesWork(spec) && lines.some(mentionsWork)
+  spec.here === "" && usesWork(spec) && lines.some(mentionsWork)
     ? "a job without a sandbox has its files in its working directory, not in /work: use relative paths"
     : "";
 

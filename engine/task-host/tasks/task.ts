@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
+import { formatBytes } from "../../lib/format-bytes.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { enforcedLimit } from "../../model/here.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
@@ -87,7 +88,7 @@ export type TaskWorld = {
   /** Prepares the task's sandbox in its directory. */
   readonly prepare: (
     request: TaskRequest,
-    task: Pick<Preparing, "directory" | "hasDiskTmp" | "onUnpacked"> & {
+    task: Pick<Preparing, "directory" | "hasDiskTmp" | "onUnpacked" | "onCopied"> & {
       readonly hasSandbox: boolean;
     },
     signal: AbortSignal,
@@ -144,6 +145,7 @@ export class Task {
   #status: TaskStatus;
   #sandbox: SandboxView | null = null;
   #externalFiles: ExternalFiles | undefined;
+  #copyArtifacts: PreparedSandbox["copyArtifacts"];
   #running: RunningTask | null = null;
   #began: Began | null = null;
   /** Null unless nl is stopping the task. */
@@ -269,17 +271,16 @@ export class Task {
         hasSandbox: driver.name !== "plain",
         hasDiskTmp: wantsDiskTmp(this.request) && mayMount,
         onUnpacked: (bytes: number) => deadline.noteUnpacked(bytes),
+        onCopied: (bytes: number) =>
+          this.#change({ detail: `copying artifacts: ${formatBytes(bytes)}` }),
       };
       const sandbox = await this.#world.prepare(this.request, task, gate.signal);
       if (!sandbox.ok) return sandbox;
-      const { variables, externalFiles, ...found } = sandbox.value;
+      const { variables, externalFiles, copyArtifacts, ...found } = sandbox.value;
       this.#externalFiles = externalFiles;
-      this.#sandbox = {
-        spec: found.spec,
-        mounts: found.mounts,
-        uid: found.uid,
-        etcPaths: found.etcPaths,
-      };
+      this.#copyArtifacts = copyArtifacts;
+      const { spec, mounts, uid, etcPaths } = found;
+      this.#sandbox = { spec, mounts, uid, etcPaths };
       const launch = this.launch();
       const env = { ...DEFAULT_VARIABLES, ...variables, ...launch.env };
       const onNote = (note: string): void => void this.#notes.push(note);
@@ -370,9 +371,9 @@ export class Task {
       sandbox: this.#sandbox,
     });
     const hasFailed = outcome.end !== "exited" || outcome.exitCode !== 0;
-    const source = this.#externalFiles ?? { directory: this.#directory };
+    const own = { directory: this.#directory, copyArtifacts: this.#copyArtifacts };
     const files = {
-      ...source,
+      ...(spec.here === "" ? (this.#externalFiles ?? own) : own),
       target: this.output.directory,
       hasFailed,
       limits: this.#world.limits,

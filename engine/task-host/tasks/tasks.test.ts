@@ -68,7 +68,7 @@ async function opened(drivers: readonly TaskDriver[] = []) {
     leaseFile,
     outputRetention: new OutputRetention({ directory, settings: { minFreeBytes: 0 } }),
   };
-  const tasks = new Tasks(parts);
+  const tasks = new Tasks({ ...parts, copier: [] });
   tasks.renew({
     sentAtBootMillis: bootMillis(),
     termAfterMillis: 600_000,

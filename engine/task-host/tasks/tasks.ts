@@ -31,6 +31,7 @@ import { preparePlain, sweepExternalFiles } from "../files/prepare-plain.ts";
 import { prepareSandbox } from "../files/prepare-sandbox.ts";
 import { sealedPaths } from "../files/sealed.ts";
 import { SecretFiles } from "../files/secret-files.ts";
+import { prepareHere } from "../here/prepare-here.ts";
 import { bootMillis } from "../lease/boot-clock.ts";
 import type { LeaseFile } from "../lease/lease-file.ts";
 import { LeaseGuard } from "../lease/lease-guard.ts";
@@ -70,6 +71,7 @@ type Options = Pick<TaskWorld, "limits"> & {
   readonly ladder: DriverLadder;
   readonly leaseFile: LeaseFile;
   readonly outputRetention: OutputRetention;
+  readonly copier: readonly string[];
 };
 
 /** Every task of this machine, live or finished and not yet removed. */
@@ -377,7 +379,7 @@ export class Tasks {
     const own = [...permissions.sealed, hostDirectory, secrets.directory];
     const sealed = sealedPaths(own, process.env);
     const { hasFreeSpace } = this.#options.outputRetention;
-    return (hasSandbox ? prepareSandbox : preparePlain)({
+    const preparing = {
       ...task,
       request,
       cache: this.#inputCache,
@@ -387,7 +389,9 @@ export class Tasks {
       signal,
       secrets,
       hasFreeSpace,
-    });
+    };
+    if (request.spec.here !== "") return prepareHere(preparing, this.#options.copier);
+    return hasSandbox ? prepareSandbox(preparing) : preparePlain(preparing);
   }
 
   async #onEnd(status: TaskStatus, files?: InlineFiles): Promise<void> {

@@ -20,12 +20,16 @@ const recent = new Map<string, Promise<Groups>>();
 export async function withAccountGroups(launch: TaskLaunch): Promise<Result<TaskLaunch, string>> {
   const { account } = launch;
   if (account === undefined || account.uid === process.getuid?.()) return ok(launch);
+  const groups = await accountGroups(account);
+  return groups.ok ? ok({ ...launch, groups: groups.value }) : groups;
+}
+
+export function accountGroups(account: Account): Promise<Groups> {
   const key = `${account.name}:${account.uid}:${account.gid}`;
   const forget = (): void => void setTimeout(() => recent.delete(key), KEEP_MILLIS).unref();
   const lookup = recent.get(key) ?? lookUp(account).finally(forget);
   recent.set(key, lookup);
-  const groups = await lookup;
-  return groups.ok ? ok({ ...launch, groups: groups.value }) : groups;
+  return lookup;
 }
 
 async function lookUp({ name, uid, gid }: Account): Promise<Groups> {

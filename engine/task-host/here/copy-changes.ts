@@ -1,0 +1,185 @@
+import { isUtf8 } from "node:buffer";
+import {
+  closeSync,
+  fstatSync,
+  futimesSync,
+  readSync,
+  type Stats,
+  unlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { cleanLine } from "../../lib/clean-text.ts";
+import { succeeds } from "../../lib/result.ts";
+import { lackOfSpace } from "../../model/blobs/store-limits.ts";
+import { measureFreeBytes } from "../../storage/disk/free-space.ts";
+import { type Cause, FILES_MAX, type Gaps, noGaps } from "../artifacts/collect-artifacts.ts";
+import { type Creation, errorCode, JobDirectory } from "../files/job-directory.ts";
+import { syncInSteps } from "../files/sync-in-steps.ts";
+import { type Found, findMatches, type Search } from "./find-matches.ts";
+
+/**
+ * The version of each match before the attempt, by the bytes of its path. Versions are compared
+ * with each other and never with a clock, because a file server has a clock of its own.
+ */
+export type Listing = {
+  readonly versions: ReadonlyMap<string, string>;
+  /** Nothing is known about the files below these directories. */
+  readonly unsearched: ReadonlySet<string>;
+};
+
+export type Copying = Search & {
+  readonly before: Listing;
+  /** An empty directory that only this process can reach. */
+  readonly target: string;
+  readonly limitBytes: number;
+  readonly minFreeBytes: number;
+  /** Called often, with the bytes copied so far. */
+  readonly onProgress: (bytes: number) => void;
+};
+
+type Entry = Extract<Found, { kind: "match" }>["entry"];
+
+type Omission = Cause | "unreadable";
+
+type Copy = Copying & {
+  readonly directory: JobDirectory;
+  readonly chunk: Buffer;
+  readonly total: { bytes: number; files: number; others: number };
+};
+
+const CHUNK_BYTES = 1024 * 1024;
+const LINKS_NAMED_MAX = 3;
+const DISK_FULL: readonly string[] = ["ENOSPC", "EDQUOT"];
+/** The owner applies only to an account that is root. */
+const CREATION: Creation = { owner: { uid: 0, gid: 0 }, directoryMode: 0o755 };
+
+export async function listMatches(search: Search, onEntry: () => void): Promise<Listing> {
+  const [versions, unsearched] = [new Map<string, string>(), new Set<string>()];
+  for await (const found of findMatches(search, onEntry)) {
+    if (found.kind === "match") versions.set(keyOf(found.entry), versionOf(found.entry.stats));
+    else if (found.kind === "unsearched") unsearched.add(keyOf(found));
+  }
+  return { versions, unsearched };
+}
+
+/** Copies the matches that differ from the listing. Returns what the copy lacks. */
+export async function copyChanges(copying: Copying): Promise<Gaps> {
+  const { before, patterns, onProgress } = copying;
+  using directory = JobDirectory.open(copying.target);
+  const total = { bytes: 0, files: 0, others: 0 };
+  const copy = { ...copying, directory, total, chunk: Buffer.allocUnsafe(CHUNK_BYTES) };
+  const gaps = noGaps(patterns);
+  let unwritten = patterns;
+  const directories: Entry[] = [];
+  for await (const found of findMatches(copying, () => onProgress(total.bytes))) {
+    if (found.kind !== "match") {
+      noteObstacle(found, before, gaps);
+      continue;
+    }
+    const { entry } = found;
+    for (const glob of found.patterns) gaps.unused.delete(glob);
+    if (entry.kind === "directory") directories.push(entry);
+    if (before.versions.get(keyOf(entry)) === versionOf(entry.stats)) continue;
+    unwritten = unwritten.filter((glob) => !found.patterns.includes(glob));
+    noteOmission(`${entry.path}`, await copyEntry(copy, entry).catch(causeOfFullDisk), gaps);
+  }
+  // Last, because creating an entry needs a writable directory. Unchanged ones may have no copy.
+  for (const { path, stats } of directories.toReversed()) {
+    succeeds(() => directory.finishDirectory(path, stats.mode, stats.mtimeMs));
+  }
+  const stale = unwritten.filter((glob) => !gaps.unused.has(glob));
+  if (stale.length > 0)
+    gaps.notes.push(`artifacts: this attempt did not write ${stale.join(", ")}`);
+  return gaps;
+}
+
+function noteObstacle(found: Exclude<Found, { kind: "match" }>, before: Listing, gaps: Gaps): void {
+  if (found.kind === "unsearched") {
+    // The job has written nothing to a directory that is closed to it, such as lost+found.
+    if (found.isWritable || !before.unsearched.has(keyOf(found))) gaps.unsearched += 1;
+  } else if (gaps.notes.length < LINKS_NAMED_MAX) {
+    const name = cleanLine(`${found.path}`);
+    gaps.notes.push(`artifacts: ${name} is a symbolic link, which nl does not follow`);
+  }
+}
+
+function noteOmission(name: string, cause: Omission | null, gaps: Gaps): void {
+  if (cause === "unreadable") gaps.unreadable.push(name);
+  else if (cause !== null) gaps.leftOut.getOrInsert(cause, { count: 0, name }).count += 1;
+}
+
+const keyOf = ({ path }: { readonly path: Buffer }): string => path.toString("latin1");
+
+/** Without the change time: a new mode, or a backup's hard link, does not make a file today's. */
+const versionOf = (stats: Stats): string =>
+  stats.isDirectory() ? "directory" : `${stats.birthtimeMs} ${stats.mtimeMs} ${stats.size}`;
+
+function causeOfFullDisk(error: unknown): Cause {
+  if (DISK_FULL.includes(errorCode(error))) return "space";
+  throw error;
+}
+
+/** Returns why the entry is left out, or null. */
+async function copyEntry(copy: Copy, entry: Entry): Promise<Omission | null> {
+  const { directory, total, before } = copy;
+  if (!isUtf8(entry.path)) return "other";
+  if (isBelow(keyOf(entry), before.unsearched)) return "unknown";
+  if (entry.kind !== "file") {
+    if (total.others >= FILES_MAX) return "count";
+    total.others += 1;
+    if (entry.kind === "link") directory.createSymlink(entry.path, CREATION, entry.target);
+    else directory.makeDirectory(entry.path, CREATION);
+    return null;
+  }
+  if (total.bytes + entry.stats.size > copy.limitBytes) return "size";
+  if (total.files >= FILES_MAX) return "count";
+  const source = entry.open();
+  if (source === null) return "unreadable";
+  try {
+    return await copyFile(copy, entry, source);
+  } finally {
+    closeSync(source);
+  }
+}
+
+function isBelow(path: string, directories: ReadonlySet<string>): boolean {
+  if (directories.size === 0) return false;
+  return path.split("/").some((_, i, names) => directories.has(names.slice(0, i).join("/")));
+}
+
+/** A file is copied whole or not at all. */
+async function copyFile(copy: Copy, { path, stats }: Entry, source: number): Promise<Cause | null> {
+  const { total, chunk } = copy;
+  const fd = copy.directory.createFile(path, CREATION, stats.mode);
+  let isWhole = false;
+  try {
+    const onWritten = syncInSteps(fd, stats.size);
+    for (let at = 0; at < stats.size; ) {
+      // Other jobs use the same disk meanwhile.
+      if (!hasSpace(copy, total.bytes + stats.size, total.bytes + at)) return "space";
+      const length = readSync(source, chunk, 0, Math.min(chunk.length, stats.size - at), at);
+      if (length === 0) return "other";
+      writeFileSync(fd, chunk.subarray(0, length));
+      await onWritten(length);
+      at += length;
+      copy.onProgress(total.bytes + at);
+    }
+    if (versionOf(fstatSync(source)) !== versionOf(stats)) return "other";
+    futimesSync(fd, stats.mtimeMs / 1000, stats.mtimeMs / 1000);
+    Object.assign(total, { bytes: total.bytes + stats.size, files: total.files + 1 });
+    isWhole = true;
+    return null;
+  } finally {
+    closeSync(fd);
+    if (!isWhole) unlinkSync(`${copy.target}/${path}`);
+  }
+}
+
+function hasSpace(
+  { target, minFreeBytes }: Copy,
+  sizeBytes: number,
+  writtenBytes: number,
+): boolean {
+  const spareBytes = (): number => (measureFreeBytes(target) ?? Infinity) - minFreeBytes;
+  return lackOfSpace(sizeBytes, writtenBytes, spareBytes) === null;
+}
