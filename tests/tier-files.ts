@@ -100,6 +100,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "tests/integrations/man-pages.test.ts",
     "tests/integrations/object-storage.test.ts",
     "tests/integrations/openssh.test.ts",
+    "tests/integrations/postfix.test.ts",
     "tests/integrations/promtool.test.ts",
     "tests/integrations/rolling-changes.test.ts",
     "tests/integrations/single-sign-on.test.ts",

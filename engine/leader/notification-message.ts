@@ -1,7 +1,8 @@
 import { clip } from "../lib/clean-text.ts";
+import { localDate } from "../lib/local-time.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import type { JobId } from "../model/ids.ts";
-import type { EndedJob } from "../model/notifications/notification-subject.ts";
+import type { EndedJob, Subject } from "../model/notifications/notification-subject.ts";
 import { TO_COMMAND, urlSecretOf } from "../model/notifications/receiver.ts";
 import type {
   FailedElement,
@@ -18,6 +19,7 @@ import { specOf } from "../state/jobs/spec-of.ts";
 import { flowState } from "../state/lineage/flow-outcome.ts";
 import { changesOfJob } from "../state/lineage/run-changes.ts";
 import type { NotificationContent } from "../state/notifications/notification.ts";
+import { SCHEDULE } from "../state/schedules/schedule.ts";
 import { SECRET } from "../state/secrets/secret.ts";
 
 const FAILED_ELEMENTS_MAX = 3;
@@ -34,24 +36,47 @@ const EVENTS = {
 
 type Contents = readonly [NotificationContent, ...NotificationContent[]];
 
-/** One message for notifications with the same owner, target and kind of subject. */
-export function buildMessage(view: ClusterView, contents: Contents): Result<Message, string> {
+/** One message for notifications with the same owner and receiver. */
+export function buildMessage(
+  view: ClusterView,
+  contents: Contents,
+  alreadyReported?: Message["alreadyReported"],
+): Result<Message, string> {
   const [{ target, subject }] = contents;
   const secrets = targetSecrets(view, contents[0]);
   if (!secrets.ok) return secrets;
   const subjects = contents.map((content) => content.subject);
-  const nodes = subjects.flatMap((one) => (one.kind === "node" ? one.alert : []));
+  const nodes = subjects.flatMap((one) => (one.kind === "node" ? dated(view, one) : []));
   const budget = { lookups: LOOKUPS_MAX };
+  const report = (job: EndedJob) => (alreadyReported ? brief(job) : reported(view, job, budget));
   return ok({
     ...target,
     event: EVENTS[subject.kind],
     ...secrets.value,
     cluster: view.clusterName,
-    jobs: subjects.flatMap(({ job }) => (job === undefined ? [] : reported(view, job, budget))),
-    alerts: subjects.flatMap((one) => (one.kind === "alert" ? one.alert : [])),
+    jobs: subjects.flatMap(({ job }) => (job === undefined ? [] : report(job))),
+    alerts: subjects.flatMap((one) => (one.kind === "alert" ? dated(view, one) : [])),
     ...(nodes.length > 0 && { nodes }),
+    ...(alreadyReported && { alreadyReported }),
   });
 }
+
+function dated<One extends Extract<Subject, { alert: object }>>(
+  view: ClusterView,
+  { alert, job }: One,
+): One["alert"] & { readonly day: string } {
+  const schedule = "schedule" in alert ? view.records(SCHEDULE).get(alert.schedule) : undefined;
+  const { at, timezone } = job?.scheduled ?? { at: alert.since, timezone: schedule?.timezone };
+  return { ...alert, day: localDate(at, timezone ?? "UTC") };
+}
+
+/** A summary can have thousands of jobs. With unknown secrets, their output is not read. */
+const brief = (job: EndedJob): ReportedJob => ({
+  ...job,
+  flowState: null,
+  failedElements: [],
+  secrets: null,
+});
 
 /** A target that has a secret gets a signed message or none. Only webhooks are signed. */
 export function targetSecrets(

@@ -1,5 +1,7 @@
+import { MAIL_LEVEL } from "../model/feature-level.ts";
 import { LIMITS } from "../model/limits.ts";
-import { publicReceiverName } from "../model/notifications/receiver.ts";
+import { MAILTO, publicReceiverName } from "../model/notifications/receiver.ts";
+import { topicOf } from "../model/notifications/topic.ts";
 import { type DeliveryError, temporaryError } from "../platform/notifier.ts";
 import { ownerRights } from "../state/access/owner-rights.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
@@ -11,28 +13,24 @@ import { FAILING_RECEIVER, receiverId } from "../state/notifications/failing-rec
 import {
   NOTIFICATION,
   type Notification,
-  type NotificationContent,
   storedContent,
 } from "../state/notifications/notification.ts";
 import { RECORD_DELIVERY, successfulDelivery } from "../state/notifications/record-delivery.ts";
 import type { Leadership } from "./leadership.ts";
-import { buildMessage, targetSecrets } from "./notification-message.ts";
+import { type Delivery, MailPacing } from "./mail-pacing.ts";
+import { type Batch, type Pending, requestBatch } from "./notification-batch.ts";
+import { buildMessage } from "./notification-message.ts";
 
 /** Jobs that finish within this time share one message. */
 const GATHER_MILLIS = 2_000;
 /** A failed step waits this long for its flow to finish, so that one message reports the run. */
 const FLOW_WAIT_MILLIS = 5 * 60_000;
-const NOTIFICATIONS_PER_MESSAGE = 100;
+/** A summary can have more notifications than fit in a log entry. */
+const IDS_PER_ENTRY = 1_000;
 const RETRY_MILLIS_MIN = 10_000;
 const RETRY_MILLIS_MAX = 600_000;
 
-type Pending = Pick<Notification, "id" | "endedAt"> & {
-  readonly content: NotificationContent;
-  readonly receiver: string;
-};
-
-/** The notifications that share a message, oldest first. */
-type Batch = [Pending, ...Pending[]];
+type Failure = DeliveryError & { readonly dropped: number };
 
 /**
  * Delivers notifications. One stays in the state until it is delivered, so one delivered just
@@ -40,16 +38,18 @@ type Batch = [Pending, ...Pending[]];
  */
 export class NotifyDuty {
   readonly #leadership: Leadership;
-  /** Receivers whose last delivery failed, and the backoff after the next failure. */
+  /** Receivers whose last delivery failed, and the backoff after it. */
   readonly #backoffs = new Map<string, number>();
   /** Receivers with a request in flight or in backoff. One request at a time keeps the order. */
   readonly #busy = new Set<string>();
   /** Thousands may be pending, and decoding their specs is slow. */
   readonly #decoded = new WeakMap<Notification, Pending>();
+  readonly #mail: MailPacing;
   #isGathering = false;
 
   constructor(leadership: Leadership) {
     this.#leadership = leadership;
+    this.#mail = new MailPacing(leadership, () => this.#gather());
     const { replica } = leadership.options;
     for (const { id, notBefore } of this.#view.records(FAILING_RECEIVER).values()) {
       if (notBefore > replica.time()) this.#pause(id, notBefore - replica.time());
@@ -74,13 +74,13 @@ export class NotifyDuty {
     this.#isGathering = true;
     this.#leadership.after(GATHER_MILLIS, () => {
       this.#isGathering = false;
-      for (const batch of this.#batches()) this.#send(batch);
+      for (const ready of this.#ready().values()) this.#sendNext(ready);
     });
   }
 
-  /** At most one for each receiver. */
-  #batches(): Iterable<Batch> {
-    const batches = new Map<string, Batch>();
+  /** The notifications that need not wait, by receiver. */
+  #ready(): ReadonlyMap<string, Batch> {
+    const ready = new Map<string, [Pending, ...Pending[]]>();
     const overdueFlows = new Set<string>();
     const obsolete: string[] = [];
     for (const notification of this.#view.records(NOTIFICATION).values()) {
@@ -91,11 +91,13 @@ export class NotifyDuty {
       } else if (this.#waitsForFlow(pending, overdueFlows)) {
         this.#gather();
       } else if (!this.#busy.has(pending.receiver)) {
-        addToBatch(this.#view, batches, pending);
+        const earlier = ready.get(pending.receiver);
+        if (earlier === undefined) ready.set(pending.receiver, [pending]);
+        else earlier.push(pending);
       }
     }
-    if (obsolete.length > 0) this.#drop(obsolete, () => {});
-    return batches.values();
+    this.#drop(obsolete, () => {});
+    return ready;
   }
 
   #decode(notification: Notification): Pending | null {
@@ -105,7 +107,7 @@ export class NotifyDuty {
     if (content === null) return null;
     const { id, endedAt } = notification;
     const receiver = receiverId(content.principal, content.target);
-    const pending = { id, endedAt, content, receiver };
+    const pending = { id, endedAt, content, receiver, topic: topicOf(content.subject) };
     this.#decoded.set(notification, pending);
     return pending;
   }
@@ -120,55 +122,90 @@ export class NotifyDuty {
     return !overdueFlows.has(flow.id);
   }
 
-  #send(batch: Batch): void {
+  #sendNext(ready: Batch): void {
+    const delivery = isMail(ready)
+      ? this.#mail.next(ready)
+      : { batch: requestBatch(this.#view, ready) };
+    if (delivery !== null) this.#send(delivery);
+  }
+
+  #send(delivery: Delivery): void {
+    const { batch, alreadyReported } = delivery;
     const [first, ...others] = batch;
     this.#busy.add(first.receiver);
-    const message = buildMessage(this.#view, [first.content, ...others.map((one) => one.content)]);
+    const contents = [first.content, ...others.map((one) => one.content)] as const;
+    const message = buildMessage(this.#view, contents, alreadyReported);
     if (!message.ok) {
       this.#onFailed(batch, temporaryError(message.error));
       return;
     }
     this.#leadership.options.notifier.send(message.value, (error) => {
       if (this.#leadership.hasEnded) return;
-      if (error === null) this.#onDelivered(batch);
+      if (error === null) this.#onDelivered(delivery);
       else this.#onFailed(batch, error);
     });
   }
 
-  #onDelivered(batch: Batch): void {
+  #onDelivered(delivery: Delivery): void {
+    const { batch } = delivery;
     const [{ receiver }] = batch;
+    if (isMail(batch)) this.#mail.onDelivered(delivery);
     this.#backoffs.delete(receiver);
     this.#leadership.options.onDelivery?.("delivered", batch.length);
     const failing = this.#view.records(FAILING_RECEIVER).get(receiver);
     if (failing !== undefined) this.#leadership.propose(successfulDelivery(failing), () => {});
     const ids = batch.map(({ id }) => id);
-    this.#drop(ids, () => this.#busy.delete(receiver));
+    this.#drop(ids, () => this.#continueAfter(batch));
   }
 
   #onFailed(batch: Batch, error: DeliveryError): void {
-    const { logger, replica, onDelivery } = this.#leadership.options;
-    const [{ receiver, content }] = batch;
-    const { problem, isPermanent } = error;
+    const { replica, onDelivery } = this.#leadership.options;
+    const [{ receiver }] = batch;
+    const { isPermanent } = error;
     const isLate = ({ endedAt }: Pending) => replica.time() - endedAt > LIMITS.notificationMillis;
     const ids = batch.filter((one) => isPermanent || isLate(one)).map(({ id }) => id);
-    const retryAfterMillis = Math.min(error.retryAfterMillis, LIMITS.notificationMillis);
-    const backoffMillis = isPermanent ? 0 : (this.#backoffs.get(receiver) ?? RETRY_MILLIS_MIN);
-    const pauseMillis = Math.max(backoffMillis, retryAfterMillis);
-    if (ids.length === batch.length) this.#backoffs.delete(receiver);
-    else this.#backoffs.set(receiver, Math.min(backoffMillis * 2, RETRY_MILLIS_MAX));
-
-    const { principal: owner, target } = content;
-    const host = publicReceiverName(target.to);
-    const failure = { owner, host, problem, dropped: ids.length };
-    logger.log("warn", "cannot deliver a notification", { ...failure, againInMillis: pauseMillis });
     onDelivery?.("failed", batch.length - ids.length);
     onDelivery?.("dropped", ids.length);
-    if (this.#view.featureLevel >= RECORD_DELIVERY.level) {
-      const body = { kind: "record-delivery", receiver, retryAfterMillis, ...failure } as const;
-      this.#leadership.propose(body, () => {});
+    const retryAfterMillis = Math.min(error.retryAfterMillis, LIMITS.notificationMillis);
+    const failure = { ...error, retryAfterMillis, dropped: ids.length };
+    if (error.isAboutContent) {
+      this.#record(batch, failure, this.#mail.hold(batch, nextBackoff));
+      this.#drop(ids, () => this.#continueAfter(batch));
+      return;
     }
-    if (ids.length === 0) this.#pause(receiver, pauseMillis);
-    else this.#drop(ids, () => this.#pause(receiver, pauseMillis));
+    const backoffMillis = isPermanent ? 0 : nextBackoff(this.#backoffs.get(receiver) ?? 0);
+    if (ids.length === batch.length) this.#backoffs.delete(receiver);
+    else this.#backoffs.set(receiver, backoffMillis);
+    const pauseMillis = Math.max(backoffMillis, retryAfterMillis);
+    this.#record(batch, failure, pauseMillis);
+    this.#drop(ids, () => this.#pause(receiver, pauseMillis));
+  }
+
+  #record([{ receiver, content }]: Batch, failed: Failure, againInMillis: number): void {
+    const { problem, dropped, retryAfterMillis } = failed;
+    const host = publicReceiverName(content.target.to);
+    const failure = { owner: content.principal, host, problem, dropped };
+    const { logger } = this.#leadership.options;
+    logger.log("warn", "cannot deliver a notification", { ...failure, againInMillis });
+    const { featureLevel } = this.#view;
+    if (featureLevel < RECORD_DELIVERY.level) return;
+    const reply = featureLevel < MAIL_LEVEL ? undefined : failed.reply;
+    const body = {
+      kind: "record-delivery",
+      receiver,
+      retryAfterMillis,
+      reply,
+      ...failure,
+    } as const;
+    this.#leadership.propose(body, () => {});
+  }
+
+  /** A receiver's emails follow each other at once, because each has only one topic. */
+  #continueAfter(batch: Batch): void {
+    const [{ receiver }] = batch;
+    this.#busy.delete(receiver);
+    const ready = isMail(batch) ? this.#ready().get(receiver) : undefined;
+    if (ready !== undefined) this.#sendNext(ready);
   }
 
   #pause(receiver: string, millis: number): void {
@@ -179,39 +216,28 @@ export class NotifyDuty {
     });
   }
 
-  /** If the proposal fails, the notifications are sent again: delivery is at least once. */
+  /** If a proposal fails, its notifications are sent again: delivery is at least once. */
   #drop(ids: readonly string[], done: () => void): void {
-    this.#leadership.propose({ kind: "drop-notices", ids }, () => {
-      if (this.#leadership.hasEnded) return;
+    if (ids.length === 0) {
       done();
+      return;
+    }
+    this.#leadership.propose({ kind: "drop-notices", ids: ids.slice(0, IDS_PER_ENTRY) }, () => {
+      if (this.#leadership.hasEnded) return;
+      this.#drop(ids.slice(IDS_PER_ENTRY), done);
       this.#gather();
     });
   }
 }
+
+const isMail = ([{ content }]: Batch): boolean => content.target.to.startsWith(MAILTO);
+
+const nextBackoff = (lastMillis: number): number =>
+  Math.min(Math.max(2 * lastMillis, RETRY_MILLIS_MIN), RETRY_MILLIS_MAX);
 
 /** For a notification from below `PIPELINES_LEVEL`, which is lost if its job is removed. */
 function contentFromJob(view: ClusterView, { id, jobId }: Notification) {
   const job = view.jobs.get(jobId);
   const target = job && specOf(job.spec).notify[Number(id.slice(id.indexOf("/") + 1))];
   return job === undefined || target === undefined ? null : contentOfJob(view, job, target);
-}
-
-/** A notification that does not fit its receiver's batch is left for the next message. */
-function addToBatch(view: ClusterView, batches: Map<string, Batch>, pending: Pending): void {
-  const batch = batches.get(pending.receiver);
-  if (batch === undefined) batches.set(pending.receiver, [pending]);
-  else if (mayJoin(view, batch, pending)) batch.push(pending);
-}
-
-function mayJoin(view: ClusterView, batch: Batch, { content }: Pending): boolean {
-  const first = batch[0].content;
-  return (
-    batch.length < NOTIFICATIONS_PER_MESSAGE &&
-    first.subject.kind === content.subject.kind &&
-    first.target.format === content.target.format &&
-    first.target.stderr === content.target.stderr &&
-    first.target.output === content.target.output &&
-    // Access to a secret also depends on when the job was submitted.
-    targetSecrets(view, first).ok === targetSecrets(view, content).ok
-  );
 }

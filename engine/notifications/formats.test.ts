@@ -63,7 +63,7 @@ describe.each(NOTIFICATION_FORMATS.filter((format) => format !== "json"))("%s", 
     const text = await show({ jobs: [PARTITION], stderr: 5 }, "JOB: no such table");
 
     expect(text.split("\n").filter((line) => line !== "```")).toEqual([
-      "dev: part (0123456789ab) failed: 1 failed of 8",
+      "dev: etl 2026-12-24: part (0123456789ab) failed: 1 failed of 8",
       "element 3 (p3) failed: exit code 2",
       "schedule: etl, scheduled for 2026-12-24T02:15:00+01:00",
       "flow: etl (f00000000000) failed; step: part",
@@ -103,10 +103,21 @@ describe.each(NOTIFICATION_FORMATS.filter((format) => format !== "json"))("%s", 
     expect(text.isWellFormed()).toBe(true);
   });
 
+  test("names the schedules of the jobs that it does not describe", async () => {
+    const jobs = Array.from({ length: 12 }, (_, i) =>
+      sampleJob({
+        id: `${i}`,
+        scheduled: { schedule: `etl${i}`, at: 0 as UnixMillis, timezone: "UTC" },
+      }),
+    );
+
+    expect(await show({ jobs })).toContain("dev: and 2 more: etl10, etl11\n");
+  });
+
   test("reports an alert", async () => {
     const since = 0 as UnixMillis;
     const alerts = [
-      { schedule: "etl", kind: "missed", state: "firing", detail: "late", since },
+      { schedule: "etl", kind: "missed", state: "firing", detail: "late", since, day: "" },
     ] as const;
 
     const text = await show({ event: "schedules.alerted", jobs: [], alerts });

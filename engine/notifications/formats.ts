@@ -54,8 +54,8 @@ function plainJson(summary: Summary, report: Report): object {
     text: textOnly(summary).text,
     url: summary.url,
     jobs: jobs.map((job) => jobJson(job, report)),
-    alerts: alerts.map((alert) => ({ ...alert, since: isoTime(alert.since) })),
-    nodes: report.nodes?.map((alert) => ({ ...alert, since: isoTime(alert.since) })),
+    alerts: alerts.map(({ day: _, ...alert }) => ({ ...alert, since: isoTime(alert.since) })),
+    nodes: report.nodes?.map(({ day: _, ...alert }) => ({ ...alert, since: isoTime(alert.since) })),
     ...(format === undefined && POWER_AUTOMATE.test(to) && adaptiveCard(summary)),
   };
 }

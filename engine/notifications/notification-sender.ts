@@ -10,6 +10,7 @@ import {
   mayNotify,
   type NotificationSettings,
 } from "../model/notifications/notification-settings.ts";
+import { MAILTO } from "../model/notifications/receiver.ts";
 import {
   type DeliveryError,
   type Message,
@@ -18,9 +19,10 @@ import {
   temporaryError,
 } from "../platform/notifier.ts";
 import { bodyOf } from "./formats.ts";
+import { excerptJobs, mailOf } from "./mail-text.ts";
 import { maskJob } from "./mask-job.ts";
 import { messageMasks } from "./message-masks.ts";
-import { failedFirst, type Report, summaryOf } from "./report.ts";
+import { failedFirst, type Report } from "./report.ts";
 import { runCommand } from "./run-command.ts";
 
 const TIMEOUT_MILLIS = 10_000;
@@ -28,7 +30,7 @@ const TIMEOUT_MILLIS = 10_000;
 const MAIL_TIMEOUT_MILLIS = 60_000;
 /** A client waits only 7 seconds for the result of a test. */
 const TEST_TIMEOUT_MILLIS = 5_000;
-/** Output is read for this many jobs of a message. */
+/** Output is read for this many jobs of a request. */
 const EXCERPT_JOBS_MAX = 5;
 /** The 4xx statuses that mean "try again": Request Timeout, Too Early and Too Many Requests. */
 const TEMPORARY_STATUSES: ReadonlySet<number> = new Set([408, 425, 429]);
@@ -86,7 +88,7 @@ export class NotificationSender implements Notifier {
     const isTest = message.event === "test";
     if (receiver.kind === "mail" && settings.mail !== undefined) {
       const { sendMail } = await import("./send-mail.ts");
-      return sendMail(summaryOf(report), {
+      return sendMail(mailOf(report), {
         to: receiver.address,
         settings: settings.mail,
         timeoutMillis: isTest ? TEST_TIMEOUT_MILLIS : MAIL_TIMEOUT_MILLIS,
@@ -143,11 +145,13 @@ export class NotificationSender implements Notifier {
 
   /** An array has no output of its own, so that of its first failed element is read. */
   async #readExcerpt(
-    { jobs, stderr = 0, output = 0 }: Message,
+    { to, jobs, stderr = 0, output = 0 }: Message,
     masks: ReadonlyMap<string, Mask | null>,
   ): Promise<ReadonlyMap<string, string>> {
     const lines = output || stderr;
-    const wanted = lines === 0 ? [] : failedFirst(jobs).slice(0, EXCERPT_JOBS_MAX);
+    if (lines === 0) return new Map();
+    const isMail = to.startsWith(MAILTO);
+    const wanted = isMail ? excerptJobs(jobs) : failedFirst(jobs).slice(0, EXCERPT_JOBS_MAX);
     const read = wanted.map(async ({ id, by: owner, failedElements }) => {
       const jobId = failedElements[0]?.id ?? id;
       const mask = masks.get(id);
@@ -159,8 +163,8 @@ export class NotificationSender implements Notifier {
   }
 
   /** All jobs of a message have one owner. */
-  async #readChanges({ jobs }: Message): Promise<Report["changesByJob"]> {
-    const failed = jobs.filter(({ state }) => state === "failed");
+  async #readChanges({ jobs, alreadyReported }: Message): Promise<Report["changesByJob"]> {
+    const failed = alreadyReported ? [] : jobs.filter(({ state }) => state === "failed");
     const ids = failed.map(({ id }) => id);
     return failed[0] === undefined ? new Map() : this.#options.readChanges(failed[0].by, ids);
   }

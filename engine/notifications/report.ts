@@ -1,7 +1,8 @@
-import { localTime } from "../lib/local-time.ts";
+import { localDate, localTime } from "../lib/local-time.ts";
 import { type Change, changeText, NO_CHANGES } from "../model/notes/change-text.ts";
 import { REPLACED_TEXT, withVersions } from "../model/notes/run-changes.ts";
-import type { FailedElement, Message, ReportedJob } from "../platform/notifier.ts";
+import { topicOfAlert, topicOfJob } from "../model/notifications/topic.ts";
+import type { FailedElement, Message, ReportedAlert, ReportedJob } from "../platform/notifier.ts";
 
 /** A message with what only the sending node can add. */
 export type Report = Message & {
@@ -26,30 +27,56 @@ const SUBJECTS_MAX = 10;
 
 export function summaryOf(report: Report): Summary {
   const { cluster, excerptByJob } = report;
-  const alerts = [...report.alerts, ...(report.nodes ?? [])];
-  const url = `${report.dashboard}${pathOf(report)}`;
-  if (report.event === "test") {
-    return { lines: [`${cluster}: this is a test notification from nl`], excerpt: "", url };
-  }
-  const jobs = failedFirst(report.jobs).slice(0, SUBJECTS_MAX);
-  const lines = alerts.slice(0, SUBJECTS_MAX).map((alert) => {
-    const { state, kind, detail } = alert;
-    const subject = "node" in alert ? `node ${alert.node}` : `schedule ${alert.schedule}`;
-    const what = state === "firing" ? "alert" : "resolved";
-    return `${cluster}: ${subject}: ${what} (${kind}): ${detail}`;
-  });
-  for (const steps of Map.groupBy(jobs, ({ id, flow }) => flow?.id ?? id).values()) {
+  const url = urlOf(report);
+  if (report.event === "test") return { lines: [testLine(report)], excerpt: "", url };
+  const [alerts, all] = [alertsOf(report), failedFirst(report.jobs)];
+  const jobs = all.slice(0, SUBJECTS_MAX);
+  const lines = alerts.slice(0, SUBJECTS_MAX).map((alert) => alertLine(report, alert));
+  for (const steps of byRun(jobs)) {
     lines.push(...steps.flatMap((job) => jobLines(report, job)), ...contextLines(steps));
   }
-  const more = Math.max(report.jobs.length, alerts.length) - SUBJECTS_MAX;
-  if (more > 0) lines.push(`${cluster}: and ${more} more`);
+  const more = alerts.length > all.length ? alerts.map(topicOfAlert) : all.map(topicOfJob);
+  const titles = new Set(more.slice(SUBJECTS_MAX).map(({ title }) => title));
+  if (titles.size > 0) {
+    lines.push(`${cluster}: and ${more.length - SUBJECTS_MAX} more: ${[...titles].join(", ")}`);
+  }
   const job = jobs.find(({ id }) => excerptByJob.has(id));
   if (job === undefined) return { lines, excerpt: "", url };
-  const [element] = job.failedElements;
-  const source = report.output ? "output" : "stderr";
-  lines.push(`${source} of ${job.name || "job"} (${(element ?? job).id}):`);
+  lines.push(excerptHeading(report, job));
   return { lines, excerpt: excerptByJob.get(job.id) ?? "", url };
 }
+
+export const testLine = ({ cluster }: Message): string =>
+  `${cluster}: this is a test notification from nl`;
+
+export const alertsOf = ({ alerts, nodes = [] }: Message): readonly ReportedAlert[] => [
+  ...alerts,
+  ...nodes,
+];
+
+export const alertState = ({ state, kind }: Pick<ReportedAlert, "state" | "kind">): string =>
+  `${state === "firing" ? "alert" : "resolved"} (${kind})`;
+
+export function alertLine({ cluster }: Message, alert: ReportedAlert): string {
+  const subject = "node" in alert ? `node ${alert.node}` : `schedule ${alert.schedule}`;
+  return `${cluster}: ${subject}: ${alertState(alert)}: ${alert.detail}`;
+}
+
+/** The steps of each flow, and each other job by itself. */
+export const byRun = (jobs: readonly ReportedJob[]): readonly (readonly ReportedJob[])[] => [
+  ...Map.groupBy(jobs, ({ id, flow }) => flow?.id ?? id).values(),
+];
+
+export function excerptHeading({ output }: Message, job: ReportedJob): string {
+  const [{ id } = job] = job.failedElements;
+  return `${output ? "output" : "stderr"} of ${job.name || "job"} (${id}):`;
+}
+
+/** The date of its run in the schedule's time zone, or else that of its end in UTC. */
+export const dayOf = ({ scheduled, finishedAt, submittedAt }: ReportedJob): string =>
+  localDate(scheduled?.at ?? finishedAt ?? submittedAt, scheduled?.timezone ?? "UTC");
+
+export const urlOf = (report: Report): string => `${report.dashboard}${pathOf(report)}`;
 
 /** A failure is usually the cause of the cancellations that are reported with it. */
 export const failedFirst = (jobs: readonly ReportedJob[]): readonly ReportedJob[] =>
@@ -70,23 +97,24 @@ function pathOf({ event, jobs }: Message): string {
   return jobs.length === 1 ? `/jobs/${first.id}` : "/jobs";
 }
 
-function jobLines({ cluster, changesByJob }: Report, job: ReportedJob): readonly string[] {
-  const { id, name, state, flow, question } = job;
+export function jobLines({ cluster, changesByJob }: Report, job: ReportedJob): readonly string[] {
+  const { id, name, state, scheduled, question } = job;
+  const run = scheduled === null ? "" : `${scheduled.schedule} ${dayOf(job)}: `;
+  const subject = `${cluster}: ${run}${name || "job"} (${id})`;
   if (question !== undefined) {
-    const request = `${cluster}: ${name || "job"} (${id}) waits for approval: ${question}`;
+    const request = `${subject} waits for approval: ${question}`;
     return [request, `to decide: nl approve ${id}, or nl reject ${id}`];
   }
-  const why = state === "cancelled" && flow?.timedOut ? ": the flow timed out" : causeOf(job);
   const elements = job.failedElements.map((element) => {
     const item = element.item === null ? "" : ` (${element.item})`;
     return `element ${element.index}${item} failed${causeOf(element)}`;
   });
-  return [
-    `${cluster}: ${name || "job"} (${id}) ${state}${why}`,
-    ...elements,
-    ...changeLines(changesByJob.get(id)),
-  ];
+  return [`${subject} ${state}${whyOf(job)}`, ...elements, ...changeLines(changesByJob.get(id))];
 }
+
+/** The cause of a job's end, after a colon; empty if it has none. */
+export const whyOf = (job: ReportedJob): string =>
+  job.state === "cancelled" && job.flow?.timedOut ? ": the flow timed out" : causeOf(job);
 
 function changeLines(changes: readonly Change[] | undefined): readonly string[] {
   if (changes === undefined) return [];
@@ -108,7 +136,7 @@ function causeOf(job: Pick<FailedElement, "detail" | "exitCode" | "reason">): st
 }
 
 /** What the steps of one flow have in common. */
-function contextLines(steps: readonly ReportedJob[]): readonly string[] {
+export function contextLines(steps: readonly ReportedJob[]): readonly string[] {
   const [first] = steps;
   if (first === undefined) return [];
   const { scheduled, flow, flowState, parameters } = first;

@@ -1,42 +1,50 @@
 import { expect, test } from "bun:test";
 import type { MailSettings } from "../model/notifications/notification-settings.ts";
-import { sendMail } from "./send-mail.ts";
+import { mailError } from "./mail-error.ts";
+import { mailOf } from "./mail-text.ts";
+import { greetingName, sendMail } from "./send-mail.ts";
 import { startMailServer } from "./testing/mail-server.ts";
+import { sampleJob, sampleMessage } from "./testing/sample-message.ts";
 
 const LOGIN = { user: "nl", passwordFile: import.meta.path };
 
-type Change = Partial<MailSettings> & { to?: string; line?: string; timeoutMillis?: number };
+type Change = Partial<MailSettings> & { to?: string; name?: string; timeoutMillis?: number };
 
 function send({ port }: { readonly port: number }, change: Change = {}) {
-  const { to = "ann@example.com", line = "dev: a failed", timeoutMillis = 60_000 } = change;
-  const server = { host: "127.0.0.1", port, hasImplicitTls: false, login: null };
+  const { to = "ann@example.com", name = "a", timeoutMillis = 60_000 } = change;
+  const server = { host: "127.0.0.1", port, tls: "starttls", helo: null, login: null } as const;
   const settings = { ...server, from: "nl@example.com", domains: [], ...change };
-  const summary = { lines: [line], excerpt: "a <b> *c*\n.\nQUIT", url: "https://nl/jobs" };
-  return sendMail(summary, { to, settings, timeoutMillis });
+  const mail = mailOf({
+    ...sampleMessage(to, { jobs: [sampleJob({ id: "1", name })] }),
+    dashboard: "https://nl",
+    excerptByJob: new Map([["1", "a <b> *c*\n.\nQUIT"]]),
+    changesByJob: new Map(),
+  });
+  return sendMail(mail, { to, settings, timeoutMillis });
 }
 
 test("line breaks in a job's name add no header or recipient, and output stays text", async () => {
   await using server = await startMailServer();
 
-  expect(await send(server, { line: "größe\r\nBcc: eve@example.org\r\n.\r\nfailed" })).toBe(250);
+  expect(await send(server, { name: "größe\r\nBcc: eve@example.org\r\n." })).toBe(250);
 
-  const subject = "größe Bcc: eve@example.org . failed";
-  const text = `${subject}\n\na <b> *c*\n.\nQUIT\n\nhttps://nl/jobs\n`;
+  const name = "größe Bcc: eve@example.org .";
+  const subject = `dev: ${name} 1970-01-01: failed: exit code 1`;
+  const output = `stderr of ${name} (1):\na <b> *c*\n.\nQUIT`;
+  const text = `dev: ${name} (1) failed: exit code 1\n\n${output}\n\nhttps://nl/jobs/1\n`;
   expect(server.received).toMatchObject([
     { subject, text, recipients: ["ann@example.com"], isEncrypted: true },
   ]);
   expect(server.received[0]?.bcc).toBeUndefined();
 });
 
-test.each([
-  [451, false],
-  [550, true],
-])("status %d is reported without the server's text; permanent: %p", async (code, isPermanent) => {
+test.each([451, 550])("status %d is retried, and the server's text is kept apart", async (code) => {
   await using server = await startMailServer();
 
   expect(await send(server, { to: `${code}@example.com` })).toMatchObject({
-    problem: `the mail server rejected the recipient with status ${code}`,
-    isPermanent,
+    problem: `the mail server rejected the email with status ${code}`,
+    reply: `${code} private text of the server`,
+    isPermanent: false,
   });
 });
 
@@ -44,7 +52,7 @@ test("a message is kept if the server requires a login that is not set", async (
   await using server = await startMailServer({ login: "nl:x" });
 
   expect(await send(server)).toMatchObject({
-    problem: "the mail server rejected the sender with status 530",
+    problem: "the mail server rejected the email with status 530",
     isPermanent: false,
   });
 });
@@ -64,17 +72,48 @@ test.each([
 test("smtps starts with TLS", async () => {
   await using server = await startMailServer({ secure: true });
 
-  expect(await send(server, { hasImplicitTls: true })).toBe(250);
+  expect(await send(server, { tls: "implicit" })).toBe(250);
 });
 
 test("a server that is silent or down is a temporary failure", async () => {
   const server = await startMailServer({ onConnect: () => {} });
 
-  const silent = await send(server, { timeoutMillis: 50 });
+  const silent = await send(server, { timeoutMillis: 500 });
   await server.stop();
 
   expect([silent, await send(server)]).toMatchObject([
-    { problem: "the mail server timed out", isPermanent: false },
+    { problem: expect.stringContaining("sent no greeting"), isPermanent: false },
     { problem: expect.stringContaining("ECONNREFUSED"), isPermanent: false },
   ]);
+});
+
+test("tls=off sends plain text, also to a server that offers STARTTLS", async () => {
+  await using server = await startMailServer();
+
+  expect(await send(server, { tls: "off" })).toBe(250);
+
+  expect(server.received).toMatchObject([{ isEncrypted: false }]);
+});
+
+test("a reply is one line of text, without the password", () => {
+  const response = `535-5.7.8 \u001b[2Jwrong: swordfish\n535 5.7.8 ${btoa("\0nl\0swordfish")}`;
+  const error = Object.assign(new Error(), { response, responseCode: 535, command: "AUTH PLAIN" });
+  const auth = { user: "nl", pass: "swordfish" };
+
+  expect(mailError(error, { tls: "starttls", auth, isSilent: false })).toMatchObject({
+    problem: "the mail server rejected the user name or password with status 535 5.7.8",
+    reply: "535-5.7.8 ␛[2Jwrong: *** 535 5.7.8 ***",
+  });
+});
+
+test.each([
+  ["n1.example.org", "nl@example.com", null, "n1.example.org"],
+  ["build1", "nl@example.com", null, "example.com"],
+  ["localhost.localdomain", "nl@example.com", null, "example.com"],
+  ["ip-10-0-0-1.ec2.internal", "nl@example.com", null, "example.com"],
+  ["10.0.0.1", "nl@example.com", null, "example.com"],
+  ["build1", "nl@localhost", null, "build1"],
+  ["n1.example.org", "nl@example.com", "nl.example.com", "nl.example.com"],
+])("host %s with sender %s and setting %p greets as %s", (ownName, from, helo, expected) => {
+  expect(greetingName({ helo, from }, ownName)).toBe(expected);
 });

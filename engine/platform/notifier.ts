@@ -20,10 +20,17 @@ export type Message = Pick<Notify, "to" | "format" | "stderr" | "output"> & {
   readonly urlSecret?: SealedSecret | null;
   readonly cluster: string;
   readonly jobs: readonly ReportedJob[];
-  readonly alerts: readonly ScheduleAlert[];
-  /** Only for `nodes.alerted`. */
-  readonly nodes?: readonly NodeAlert[];
+  readonly alerts: readonly Dated<ScheduleAlert>[];
+  /** Only for `nodes.alerted`, and in an email. */
+  readonly nodes?: readonly Dated<NodeAlert>[];
+  /** Only in the summary of a storm of emails: the titles of the topics that had their own. */
+  readonly alreadyReported?: readonly string[];
 };
+
+/** `day` is the date of the run that began the alert, or else the date on which it began. */
+type Dated<Alert> = Alert & { readonly day: string };
+
+export type ReportedAlert = Dated<ScheduleAlert | NodeAlert>;
 
 export type TargetSecrets = Pick<Message, "secret" | "urlSecret">;
 
@@ -57,6 +64,10 @@ export type DeliveryError = {
   readonly isPermanent: boolean;
   /** The receiver's `Retry-After`; 0 if it sent none. */
   readonly retryAfterMillis: number;
+  /** The mail server rejected the content of this message, and may accept others. */
+  readonly isAboutContent?: boolean;
+  /** The mail server's reply, as one line of text. Only administrators may read it. */
+  readonly reply?: string;
   /** The end of the command's standard error, for a test. It may contain the node's credentials. */
   readonly stderr?: string;
 };

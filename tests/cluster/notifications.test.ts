@@ -185,7 +185,7 @@ test("email needs the right password and an allowed domain", async () => {
   const right = await nl("notify test mailto:ann@example.com");
 
   expect(wrong.stderr).toContain("rejected the user name or password with status 535");
-  expect(wrong.stderr).not.toContain("private text");
+  expect(wrong.stderr).toContain("its reply: 535 private text");
   expect(foreign.stderr).toContain("does not allow email to badexample.com");
   expect(right.stdout).toMatch(/delivered +email +n\d +250/);
   expect(mail.received.splice(0)).toMatchObject([{ isEncrypted: true }]);
@@ -207,7 +207,7 @@ test("default receivers get a mail and a chat message with standard output, and 
 
   expect(text).toContain("\n1 test failed\n");
   expect(email.text).toContain("\n1 test failed\n");
-  expect(email.subject).toMatch(/^dev: check \(\w+\) failed: exit code 1$/);
+  expect(email.subject).toMatch(/^dev: dbt [\d-]{10}: check failed: exit code 1$/);
   const filesWith = (word: string) => Bun.$`grep -rls ${word} ${lab.path("")}`.nothrow().text();
   expect(await filesWith("secret:chat")).not.toBe("");
   expect(await filesWith("hidden-token")).toBe("");

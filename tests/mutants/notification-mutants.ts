@@ -1,11 +1,16 @@
 import type { Edit, Mutant } from "./mutant.ts";
 
-const mutant = (id: string, what: string, edit: Edit): Mutant => ({
-  id,
-  what,
-  detectedBy: { tests: "engine/leader/notify.test.ts" },
-  edits: [edit],
-});
+const detectedBy =
+  (tests: string) =>
+  (id: string, what: string, edit: Edit): Mutant => ({
+    id,
+    what,
+    detectedBy: { tests },
+    edits: [edit],
+  });
+
+const mutant = detectedBy("engine/leader/notify.test.ts");
+const mailMutant = detectedBy("tests/mail/random-failures.test.ts");
 
 /** Bugs in the delivery of notifications. */
 export const NOTIFICATION_MUTANTS: readonly Mutant[] = [
@@ -33,5 +38,20 @@ export const NOTIFICATION_MUTANTS: readonly Mutant[] = [
     file: "engine/leader/notify.ts",
     find: "return !overdueFlows.has(flow.id);",
     replace: "return false;",
+  }),
+  mailMutant("W6", "schedules share an email", {
+    file: "engine/leader/mail-pacing.ts",
+    find: "one.topic.key === first.topic.key &&",
+    replace: "",
+  }),
+  mailMutant("W7", "a storm gets any number of summaries", {
+    file: "engine/leader/mail-pacing.ts",
+    find: "if (window.hasSummary) return null;",
+    replace: "",
+  }),
+  mailMutant("W8", "a subject ends an alert that has begun again", {
+    file: "engine/notifications/headline.ts",
+    find: 'changes.at(-1)?.state === "resolved"',
+    replace: 'changes.some(({ state }) => state === "resolved")',
   }),
 ];

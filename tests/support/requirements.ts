@@ -52,6 +52,11 @@ export const TOOLS = {
   ssh: debian("ssh", "openssh-client"),
   sshd: { program: "usr/sbin/sshd", from: "unpacked", packages: ["openssh-server", "libwrap0"] },
   crontab: { program: "usr/bin/crontab", from: "unpacked", packages: ["cron"] },
+  postfix: {
+    program: "usr/lib/postfix/sbin/master",
+    from: "unpacked",
+    packages: ["postfix", "libdb5.3", "libicu72", "libnsl2", "libsasl2-2"],
+  },
   slurm: {
     program: "usr/sbin/slurmctld-wlm",
     from: "unpacked",

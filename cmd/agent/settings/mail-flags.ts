@@ -6,12 +6,16 @@ import { UsageError } from "../../cli/usage-error.ts";
 
 const USER = "notify-smtp-user";
 const PASSWORD_FILE = "notify-smtp-password-file";
+const HELO = "notify-smtp-helo";
 const HELP = "nl help email";
+
+const SERVER = /^(?:smtps:\/\/[^/?#@]+\/?|smtp:\/\/[^/?#@]+\/?(?:\?tls=off)?)$/;
+const DEFAULT_PORTS = { starttls: 587, implicit: 465, off: 25 } as const;
 
 export function mailFlags(given: Invocation): MailSettings | null {
   const url = given.text("notify-smtp");
   if (url === null) {
-    const other = [USER, PASSWORD_FILE, "notify-from", "notify-domain"].find((one) =>
+    const other = [USER, PASSWORD_FILE, HELO, "notify-from", "notify-domain"].find((one) =>
       given.isGiven(one),
     );
     if (other === undefined) return null;
@@ -30,24 +34,37 @@ export function mailFlags(given: Invocation): MailSettings | null {
   if (wrong !== undefined) {
     throw new UsageError(`--notify-domain must be a domain, not "${wrong}"`, "example.com");
   }
+  const helo = given.text(HELO);
+  if (helo !== null && !isMailAddress(`nl@${helo}`)) {
+    throw new UsageError(`--${HELO} must be a host name, not "${helo}"`, "nl.example.com");
+  }
+  return { ...server, helo, login: readLogin(given, server.tls), from, domains };
+}
+
+function readLogin(given: Invocation, tls: MailSettings["tls"]): MailSettings["login"] {
   const [user, file] = [given.text(USER), given.text(PASSWORD_FILE)];
-  if ((user === null) !== (file === null)) {
+  if (user === null && file === null) return null;
+  if (user === null || file === null) {
     throw new UsageError(`--${USER} and --${PASSWORD_FILE} require each other`, HELP);
   }
-  const login = user === null || file === null ? null : { user, passwordFile: resolve(file) };
-  return { ...server, login, from, domains };
+  if (tls !== "off") return { user, passwordFile: resolve(file) };
+  throw new UsageError(
+    `--${USER} cannot be used with tls=off, because the password would be sent unencrypted`,
+    "remove the login or ?tls=off",
+  );
 }
 
 /** The error does not repeat the URL, because it may contain a password. */
-function readServer(text: string): Pick<MailSettings, "host" | "port" | "hasImplicitTls"> {
-  const url = /^smtps?:\/\/[^/?#@]+\/?$/.test(text) ? URL.parse(text) : null;
+function readServer(text: string): Pick<MailSettings, "host" | "port" | "tls"> {
+  const url = SERVER.test(text) ? URL.parse(text) : null;
   if (url === null) {
     throw new UsageError(
-      "--notify-smtp must have no login, and the form smtp://HOST[:PORT] or smtps://HOST[:PORT]",
-      `a login belongs in --${USER} and --${PASSWORD_FILE}`,
+      "--notify-smtp must have no login, and the form smtp://HOST[:PORT][?tls=off] or smtps://HOST[:PORT]",
+      text.includes("@") ? `a login belongs in --${USER} and --${PASSWORD_FILE}` : HELP,
     );
   }
-  const hasImplicitTls = url.protocol === "smtps:";
-  const port = Number(url.port || (hasImplicitTls ? 465 : 587));
-  return { host: url.hostname.replace(/^\[|\]$/g, ""), port, hasImplicitTls };
+  const upgrade = url.search === "" ? "starttls" : "off";
+  const tls = url.protocol === "smtps:" ? "implicit" : upgrade;
+  const port = Number(url.port || DEFAULT_PORTS[tls]);
+  return { host: url.hostname.replace(/^\[|\]$/g, ""), port, tls };
 }

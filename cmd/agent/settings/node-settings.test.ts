@@ -309,6 +309,12 @@ test("mail settings are read from the file", async () => {
 test.each([
   [`${MAIL}notify-smtp: smtp://nl:swordfish@mail`, "must have no login"],
   [`${MAIL}notify-smtp: smtp://mail\nnotify-smtp-user: nl`, "require each other"],
+  [
+    `${MAIL}notify-smtp: smtp://mail?tls=off\nnotify-smtp-user: nl\nnotify-smtp-password-file: /p`,
+    "unencrypted",
+  ],
+  [`${MAIL}notify-smtp: smtps://mail?tls=off`, "the form"],
+  [`${MAIL}notify-smtp: smtp://mail\nnotify-smtp-helo: a b`, "must be a host name"],
   ["notify-smtp: smtp://mail", "notify-from"],
   [MAIL, "notify-smtp"],
 ])("incomplete mail settings are rejected: %j", async (file, error) => {

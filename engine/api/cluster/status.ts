@@ -7,6 +7,7 @@ import { clockOffsetText } from "../../model/node/clock-offset-text.ts";
 import type { ReplicaStatus } from "../../replica/replica.ts";
 import { isLevelHeld } from "../../state/cluster/level-hold.ts";
 import type { NodeRecord } from "../../state/cluster-state.ts";
+import { isAdmin } from "../access/node-account.ts";
 import { objectStoreMessage, objectStoreWarnings } from "../blobs/object-store-status.ts";
 import { shortageWarnings } from "../blobs/shortage-warnings.ts";
 import { clusterEvents } from "../diagnosis/cluster-events.ts";
@@ -24,8 +25,8 @@ const REGISTERED_MILLIS = 10_000;
 const RECENT_EVENTS = 20;
 
 /** Returns this node's local view immediately, even without a leader or with a damaged log. */
-export const getStatus: Handler<"getStatus"> = (context) => {
-  return Promise.resolve(ok(statusMessage(context)));
+export const getStatus: Handler<"getStatus"> = (context, caller) => {
+  return Promise.resolve(ok(statusMessage(context, isAdmin(caller))));
 };
 
 /**
@@ -48,7 +49,7 @@ export const getDigest: Handler<"getDigest"> = async (context, caller, request) 
     peerDown: contact.isPeerDown,
     failures: contact.failures && { ...contact.failures, scopes: [...contact.failures.scopes] },
   }));
-  return ok({ status: statusMessage(context), nodes });
+  return ok({ status: statusMessage(context, isAdmin(caller)), nodes });
 };
 
 /** Waits for the heartbeat round of the next tick: a once-a-second poll needs no extra round. */
@@ -59,7 +60,7 @@ async function isStillLeader({ replica, leadership }: ApiContext): Promise<boole
   return isConfirmed && leadership.leads;
 }
 
-export function statusMessage(context: ApiContext): ClusterStatus {
+export function statusMessage(context: ApiContext, isForAdmin = false): ClusterStatus {
   const { replica, leadership } = context;
   const status = replica.status();
   const { view } = replica;
@@ -86,7 +87,7 @@ export function statusMessage(context: ApiContext): ClusterStatus {
     digestAgeMillis: known?.ageMillis ?? 0,
     ready: isReady(context, status),
     stateHash: view.stateHash(),
-    warnings: warnings(context, status, peers),
+    warnings: warnings(context, status, { peers, isForAdmin }),
     alerts: activeAlerts(view),
     awaitingApproval: view.waits.forApproval.size || undefined,
     objectStore: objectStoreMessage(view),
@@ -129,7 +130,7 @@ function isReady(context: ApiContext, status: ReplicaStatus): boolean {
 function warnings(
   context: ApiContext,
   status: ReplicaStatus,
-  peers: readonly PeerStatus[],
+  { peers, isForAdmin }: { readonly peers: readonly PeerStatus[]; readonly isForAdmin: boolean },
 ): string[] {
   const found = [...context.warnings()];
   if (status.stopped !== "") found.push(status.stopped);
@@ -138,7 +139,7 @@ function warnings(
   if (older !== "") found.push(older);
   found.push(...objectStoreWarnings(context.replica.view));
   found.push(...shortageWarnings(context.replica.view, context.platform.clock.now()));
-  found.push(...deliveryWarnings(context.replica.view, context.platform.clock.now()));
+  found.push(...deliveryWarnings(context.replica.view, context.platform.clock.now(), isForAdmin));
   found.push(...nodeReceiverWarnings(context.replica.view));
   found.push(...clockWarnings(context, status, peers));
   const aheadMillis = context.replica.timeAheadMillis();

@@ -5,14 +5,19 @@ import { failingReceivers } from "../../state/notifications/failing-receiver.ts"
 
 const WARNINGS_MAX = 5;
 
-/** One sentence for each receiver whose last delivery failed. Every user may read them. */
-export function deliveryWarnings(view: ClusterView, now: UnixMillis): readonly string[] {
+/** One sentence for each receiver whose last delivery failed. Only a reply is confidential. */
+export function deliveryWarnings(
+  view: ClusterView,
+  now: UnixMillis,
+  withReplies: boolean,
+): readonly string[] {
   const failing = failingReceivers(view, now);
   const warnings = failing.slice(0, WARNINGS_MAX).map((receiver) => {
-    const { owner, host, problem, failedAt, dropped } = receiver;
+    const { owner, host, problem, reply, failedAt, dropped } = receiver;
     const age = formatDuration(Math.max(1, Math.round((now - failedAt) / 1000)) * 1000);
     const lost = dropped === 0 ? "" : `; ${dropped} dropped`;
-    return `a notification of ${owner} to ${host} failed ${age} ago: ${problem}${lost}`;
+    const quote = withReplies && reply ? `; its reply: ${reply}` : "";
+    return `a notification of ${owner} to ${host} failed ${age} ago: ${problem}${lost}${quote}`;
   });
   const more = failing.length - warnings.length;
   return more === 0 ? warnings : [...warnings, `notifications to ${more} more receivers failed`];

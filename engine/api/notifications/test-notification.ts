@@ -35,7 +35,7 @@ export const testNotification: Handler<"testNotification"> = async (context, cal
   if (error !== null) {
     const hint =
       format === "email"
-        ? "check the address and the mail settings of the nodes: nl help email"
+        ? mailHint(caller, error)
         : `check the URL, and that the receiver accepts the format ${format}`;
     return failWith(
       "refused",
@@ -48,6 +48,12 @@ export const testNotification: Handler<"testNotification"> = async (context, cal
   if (failing !== undefined) await propose(context, caller, successfulDelivery(failing));
   return ok({ format, nodeId: context.nodeId, status });
 };
+
+function mailHint(caller: Caller, { reply }: DeliveryError): string {
+  if (reply === undefined) return "check the mail settings of the nodes: nl help email";
+  if (isAdmin(caller)) return `its reply: ${reply}`;
+  return "check the address; an admin can see the server's reply with the same command";
+}
 
 function commandHint(caller: Caller, { stderr = "" }: DeliveryError): string {
   if (stderr === "") return "";

@@ -347,7 +347,8 @@ export const SETTING_ROWS = {
       },
       "notify-smtp": {
         valueHint: "URL",
-        description: "Mail server, as smtp://HOST[:PORT] or smtps://HOST[:PORT] (nl help email)",
+        description:
+          "Mail server, as smtp://HOST[:PORT][?tls=off] or smtps://HOST[:PORT] (nl help email)",
         companions: MAIL_COMPANIONS,
       },
       "notify-smtp-user": {
@@ -359,6 +360,11 @@ export const SETTING_ROWS = {
         valueHint: "FILE",
         description: "File with the password of --notify-smtp-user",
         companions: { ...MAIL_COMPANIONS, "notify-smtp-user": "nl" },
+      },
+      "notify-smtp-helo": {
+        valueHint: "NAME",
+        description: "Host name to greet the mail server with",
+        companions: MAIL_COMPANIONS,
       },
       "notify-from": {
         valueHint: "ADDRESS",

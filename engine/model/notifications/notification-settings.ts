@@ -15,8 +15,10 @@ export type NotificationSettings = {
 export type MailSettings = {
   readonly host: string;
   readonly port: number;
-  /** The connection starts with TLS (RFC 8314) instead of STARTTLS. */
-  readonly hasImplicitTls: boolean;
+  /** `implicit`: the connection starts with TLS (RFC 8314). `off` excludes a login. */
+  readonly tls: "starttls" | "implicit" | "off";
+  /** The name to greet the server with; null = see `greetingName`. */
+  readonly helo: string | null;
   readonly login: { readonly user: string; readonly passwordFile: string } | null;
   readonly from: string;
   /** The allowed domains of recipients. `*.example.com` matches all subdomains. */

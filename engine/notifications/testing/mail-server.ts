@@ -57,7 +57,7 @@ export async function startMailServer({
   return { url, port, caPem, received, logins, stop, [Symbol.asyncDispose]: stop };
 }
 
-async function createCertificates() {
+export async function createCertificates() {
   const now = Date.now() as UnixMillis;
   const authority = await createAuthority({ clusterId: "mail", now });
   assert(authority.ok, "the name of the CA is valid");

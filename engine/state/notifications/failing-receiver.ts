@@ -1,10 +1,10 @@
-import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
+import { MAIL_LEVEL, PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Notify } from "../../model/job-spec.ts";
 import { LIMITS } from "../../model/limits.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { hashBytes } from "../snapshot/record-hash.ts";
-import { number, text } from "../store/record-fields.ts";
+import { number, omittable, text } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
 /** A receiver whose last delivery failed. The next successful delivery removes the record. */
@@ -16,6 +16,8 @@ export type FailingReceiver = {
   /** See `publicReceiverName`. */
   readonly host: string;
   readonly problem: string;
+  /** The mail server's reply. It can name the recipient, so only administrators may read it. */
+  readonly reply?: string | undefined;
   readonly failedAt: UnixMillis;
   /** The end of the receiver's `Retry-After`, which the next leader must obey too. */
   readonly notBefore: UnixMillis;
@@ -37,6 +39,7 @@ export const FAILING_RECEIVER = recordKind<FailingReceiver>({
     failedAt: number(),
     notBefore: number(),
     dropped: number(),
+    reply: omittable(MAIL_LEVEL, text()),
   },
 });
 

@@ -1,4 +1,4 @@
-import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
+import { MAIL_LEVEL, PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { isFull } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
@@ -15,6 +15,7 @@ type RecordDelivery = {
   readonly host: string;
   /** Empty if the delivery succeeded. */
   readonly problem: string;
+  readonly reply?: string | undefined;
   readonly retryAfterMillis: number;
   /** How many notifications this failure discards. */
   readonly dropped: number;
@@ -52,7 +53,9 @@ function applyRecordDelivery(applying: Applying, command: RecordDelivery): Outco
       evictOldest(applying, FAILING_RECEIVER, (receiver) => receiver.owner);
     }
     const notBefore = (at + command.retryAfterMillis) as UnixMillis;
-    applying.put(FAILING_RECEIVER, { id, owner, host, problem, failedAt: at, notBefore, dropped });
+    const reply = state.featureLevel < MAIL_LEVEL ? undefined : command.reply;
+    const failure = { problem, reply, failedAt: at, notBefore, dropped };
+    applying.put(FAILING_RECEIVER, { id, owner, host, ...failure });
   }
   return applying.done();
 }

@@ -310,6 +310,8 @@ export interface RecordDelivery {
   problem: string;
   retryAfterMillis: number;
   dropped: number;
+  /** The mail server's reply. Since feature level 10. */
+  reply?: string | undefined;
 }
 
 /** Removes failed jobs from the dead-letter queue. */
@@ -3848,7 +3850,7 @@ export const DropNotices: MessageFns<DropNotices> = {
 };
 
 function createBaseRecordDelivery(): RecordDelivery {
-  return { receiver: "", owner: "", host: "", problem: "", retryAfterMillis: 0, dropped: 0 };
+  return { receiver: "", owner: "", host: "", problem: "", retryAfterMillis: 0, dropped: 0, reply: undefined };
 }
 
 export const RecordDelivery: MessageFns<RecordDelivery> = {
@@ -3870,6 +3872,9 @@ export const RecordDelivery: MessageFns<RecordDelivery> = {
     }
     if (message.dropped !== 0) {
       writer.uint32(48).uint32(message.dropped);
+    }
+    if (message.reply !== undefined) {
+      writer.uint32(58).string(message.reply);
     }
     return writer;
   },
@@ -3935,6 +3940,14 @@ export const RecordDelivery: MessageFns<RecordDelivery> = {
             message.dropped = reader.uint32();
             continue;
           }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.reply = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3958,6 +3971,7 @@ export const RecordDelivery: MessageFns<RecordDelivery> = {
     message.problem = object.problem ?? "";
     message.retryAfterMillis = object.retryAfterMillis ?? 0;
     message.dropped = object.dropped ?? 0;
+    message.reply = object.reply ?? undefined;
     return message;
   },
 };
