@@ -165,6 +165,10 @@ export type JobDocument = {
   readonly approve?: string;
   /** A failure neither fails the flow nor enters the dead-letter queue */
   readonly allow_failure?: boolean;
+  /** Pass the `result` of a successful run to the schedule's next run (`nl help incremental`) */
+  readonly carry?: boolean;
+  /** Exit code that means nothing to do: the step is skipped, and its run is empty */
+  readonly empty_on_exit?: number;
   /** Template that supplies the fields that are not set here */
   readonly type?: string;
   /** Template parameter values, by name */
@@ -563,6 +567,10 @@ export type StepDocument = {
   readonly approve?: string;
   /** A failure neither fails the flow nor enters the dead-letter queue */
   readonly allow_failure?: boolean | Placeholder;
+  /** Pass the `result` of a successful run to the schedule's next run (`nl help incremental`) */
+  readonly carry?: boolean | Placeholder;
+  /** Exit code that means nothing to do: the step is skipped, and its run is empty */
+  readonly empty_on_exit?: number | Placeholder;
   /** Template that supplies the fields that are not set here */
   readonly type?: string;
   /** Template parameter values, by name */
@@ -678,6 +686,8 @@ export type JobSpec = {
   readonly description: string;
   readonly approve: string;
   readonly allowFailure: boolean;
+  readonly carry: boolean;
+  readonly emptyOnExit: number;
   readonly isFinally: boolean;
   readonly flowTimeoutMillis: number;
 };
@@ -847,6 +857,10 @@ export type JobDefinition = {
   readonly approve?: string;
   /** A failure neither fails the flow nor enters the dead-letter queue */
   readonly allow_failure?: boolean;
+  /** Pass the `result` of a successful run to the schedule's next run (`nl help incremental`) */
+  readonly carry?: boolean;
+  /** Exit code that means nothing to do: the step is skipped, and its run is empty */
+  readonly empty_on_exit?: number;
 };
 
 export type Attempt = {
@@ -891,6 +905,8 @@ export type Flow = {
   /** The schedule that started the flow, if any */
   readonly schedule: string;
   readonly state: "running" | "completed" | "failed" | "cancelled";
+  /** It completed with nothing to do */
+  readonly empty?: boolean;
   /** The number of jobs in each state, or skipped */
   readonly counts: { readonly [key: string]: number };
   /** The first step that failed without allow_failure, if any */

@@ -201,7 +201,7 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday or last"
+          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success. The response has the state of that run in the header Nl-Run-State"
           schema:
             type: string
         - name: step
@@ -262,7 +262,7 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday or last"
+          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success. The response has the state of that run in the header Nl-Run-State"
           schema:
             type: string
         - name: step
@@ -406,7 +406,7 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday or last"
+          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success. The response has the state of that run in the header Nl-Run-State"
           schema:
             type: string
         - name: step
@@ -519,7 +519,7 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday or last"
+          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success. The response has the state of that run in the header Nl-Run-State"
           schema:
             type: string
         - name: step
@@ -684,7 +684,7 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday or last"
+          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success. The response has the state of that run in the header Nl-Run-State"
           schema:
             type: string
         - name: step
@@ -735,7 +735,7 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday or last"
+          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success. The response has the state of that run in the header Nl-Run-State"
           schema:
             type: string
         - name: step
@@ -872,7 +872,7 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday or last"
+          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success. The response has the state of that run in the header Nl-Run-State"
           schema:
             type: string
       responses:
@@ -903,7 +903,7 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday or last"
+          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success. The response has the state of that run in the header Nl-Run-State"
           schema:
             type: string
       responses:
@@ -935,7 +935,7 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday or last"
+          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success. The response has the state of that run in the header Nl-Run-State"
           schema:
             type: string
         - name: Idempotency-Key
@@ -2753,7 +2753,7 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday or last"
+          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success. The response has the state of that run in the header Nl-Run-State"
           schema:
             type: string
         - name: step
@@ -3658,6 +3658,14 @@ components:
         allow_failure:
           description: A failure neither fails the flow nor enters the dead-letter queue
           type: boolean
+        carry:
+          description: "Pass the `result` of a successful run to the schedule's next run (`nl help incremental`)"
+          type: boolean
+        empty_on_exit:
+          description: "Exit code that means nothing to do: the step is skipped, and its run is empty"
+          type: integer
+          minimum: 0
+          maximum: 255
         type:
           description: Template that supplies the fields that are not set here
           type: string
@@ -4279,6 +4287,10 @@ components:
           type: string
         allowFailure:
           type: boolean
+        carry:
+          type: boolean
+        emptyOnExit:
+          type: number
         isFinally:
           type: boolean
         flowTimeoutMillis:
@@ -4340,6 +4352,8 @@ components:
         - description
         - approve
         - allowFailure
+        - carry
+        - emptyOnExit
         - isFinally
         - flowTimeoutMillis
       additionalProperties: {}
@@ -4863,6 +4877,14 @@ components:
         allow_failure:
           description: A failure neither fails the flow nor enters the dead-letter queue
           type: boolean
+        carry:
+          description: "Pass the `result` of a successful run to the schedule's next run (`nl help incremental`)"
+          type: boolean
+        empty_on_exit:
+          description: "Exit code that means nothing to do: the step is skipped, and its run is empty"
+          type: integer
+          minimum: 0
+          maximum: 255
       additionalProperties: {}
       description: "The job as a job file, without default values"
     ListJobsResponse:
@@ -6407,6 +6429,18 @@ components:
           anyOf:
             - type: boolean
             - $ref: "#/components/schemas/Placeholder"
+        carry:
+          description: "Pass the `result` of a successful run to the schedule's next run (`nl help incremental`)"
+          anyOf:
+            - type: boolean
+            - $ref: "#/components/schemas/Placeholder"
+        empty_on_exit:
+          description: "Exit code that means nothing to do: the step is skipped, and its run is empty"
+          anyOf:
+            - type: integer
+              minimum: 0
+              maximum: 255
+            - $ref: "#/components/schemas/Placeholder"
         type:
           description: Template that supplies the fields that are not set here
           type: string
@@ -6504,6 +6538,9 @@ components:
             - completed
             - failed
             - cancelled
+        empty:
+          type: boolean
+          description: It completed with nothing to do
         counts:
           type: object
           propertyNames:
@@ -7557,6 +7594,8 @@ components:
           type: boolean
         failingRuns:
           type: number
+        doneBy:
+          type: string
         paused:
           type: boolean
         by:
@@ -7803,6 +7842,15 @@ components:
               missedAfter:
                 type: number
                 description: How many of the following times were missed too
+              empty:
+                type: boolean
+                description: "It, or the runs that it needs, had nothing to do"
+              previousResult:
+                type: string
+                description: The NL_PREVIOUS_RESULT of its jobs; not for other users
+              storedResult:
+                type: string
+                description: The result that it stored for the next run
             required:
               - at
               - outcome
@@ -7812,6 +7860,21 @@ components:
             additionalProperties: {}
         backfill:
           $ref: "#/components/schemas/Backfill"
+        carried:
+          type: object
+          properties:
+            value:
+              type: string
+            at:
+              type: string
+              format: date-time
+              pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+              description: The time of the run that stored it
+          required:
+            - value
+            - at
+          additionalProperties: {}
+          description: "The NL_PREVIOUS_RESULT of the next run; not in a list, nor for other users"
       required:
         - name
         - description
@@ -7968,6 +8031,8 @@ components:
           type: boolean
         failingRuns:
           type: number
+        doneBy:
+          type: string
         paused:
           type: boolean
         by:
@@ -8214,6 +8279,15 @@ components:
               missedAfter:
                 type: number
                 description: How many of the following times were missed too
+              empty:
+                type: boolean
+                description: "It, or the runs that it needs, had nothing to do"
+              previousResult:
+                type: string
+                description: The NL_PREVIOUS_RESULT of its jobs; not for other users
+              storedResult:
+                type: string
+                description: The result that it stored for the next run
             required:
               - at
               - outcome
@@ -8223,6 +8297,21 @@ components:
             additionalProperties: {}
         backfill:
           $ref: "#/components/schemas/Backfill"
+        carried:
+          type: object
+          properties:
+            value:
+              type: string
+            at:
+              type: string
+              format: date-time
+              pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+              description: The time of the run that stored it
+          required:
+            - value
+            - at
+          additionalProperties: {}
+          description: "The NL_PREVIOUS_RESULT of the next run; not in a list, nor for other users"
         next:
           type: array
           items:
@@ -8818,6 +8907,14 @@ components:
         allow_failure:
           description: A failure neither fails the flow nor enters the dead-letter queue
           type: boolean
+        carry:
+          description: "Pass the `result` of a successful run to the schedule's next run (`nl help incremental`)"
+          type: boolean
+        empty_on_exit:
+          description: "Exit code that means nothing to do: the step is skipped, and its run is empty"
+          type: integer
+          minimum: 0
+          maximum: 255
         type:
           description: Template that supplies the fields that are not set here
           type: string
@@ -8924,7 +9021,7 @@ components:
               minimum: 1
               maximum: 10000
         alert:
-          description: "When to alert: `no_success_for` (no run has succeeded for this long), `running_for` (a run is still running after this long) and `failing` (`true` reports repeated failures once; a number, after that many in a row)"
+          description: "When to alert: `no_success_for` (no run has succeeded for this long), `running_for` (a run is still running after this long), `done_by` (the runs have not succeeded by this time of day) and `failing` (`true` reports repeated failures once; a number, after that many in a row)"
           type: object
           properties:
             no_success_for:
@@ -8939,6 +9036,8 @@ components:
                   pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
                 - type: number
                   const: 0
+            done_by:
+              type: string
             failing:
               anyOf:
                 - type: boolean
@@ -9060,6 +9159,9 @@ components:
           propertyNames:
             type: string
           additionalProperties: {}
+        previousResult:
+          type: string
+          description: replaces the carried result as the run starts
       additionalProperties: false
     RunScheduleResponse:
       type: object
@@ -9830,6 +9932,23 @@ components:
               missedAfter:
                 type: number
                 description: How many of the following times were missed too
+              empty:
+                type: boolean
+                description: "It, or the runs that it needs, had nothing to do"
+              previousResult:
+                type: string
+                description: The NL_PREVIOUS_RESULT of its jobs; not for other users
+              storedResult:
+                type: string
+                description: The result that it stored for the next run
+              emptyRuns:
+                type: number
+                description: "If it stands for consecutive empty runs: their number"
+              emptySince:
+                type: string
+                format: date-time
+                pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+                description: The time of the first of those
               flow:
                 type:
                   - string
@@ -11081,6 +11200,18 @@ components:
           description: A failure neither fails the flow nor enters the dead-letter queue
           anyOf:
             - type: boolean
+            - $ref: "#/components/schemas/Placeholder"
+        carry:
+          description: "Pass the `result` of a successful run to the schedule's next run (`nl help incremental`)"
+          anyOf:
+            - type: boolean
+            - $ref: "#/components/schemas/Placeholder"
+        empty_on_exit:
+          description: "Exit code that means nothing to do: the step is skipped, and its run is empty"
+          anyOf:
+            - type: integer
+              minimum: 0
+              maximum: 255
             - $ref: "#/components/schemas/Placeholder"
         defaults:
           description: "Job fields that apply to every job in `jobs` and `finally`"

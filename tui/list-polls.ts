@@ -67,7 +67,8 @@ async function readRuns({ client, store, filter, wantsMore }: Reading): CallResu
     });
     if (!page.ok) return page;
     const { runs } = page.value;
-    return ok({ runs, nextCursor: runs.length < RUNS_PAGE ? "" : String(runs[0]?.scheduledAt) });
+    const oldestAt = runs[0]?.emptySince ?? runs[0]?.scheduledAt;
+    return ok({ runs, nextCursor: runs.length < RUNS_PAGE ? "" : String(oldestAt) });
   };
   const answer = await readMatches({
     read,

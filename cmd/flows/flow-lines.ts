@@ -8,7 +8,7 @@ import { flowCounts, stepRows, stepTexts } from "../../engine/ui/view/flow-steps
 export const flowLine = (flow: FlowInfo): string =>
   flow.id === ""
     ? `${cleanLine(flow.name)}: ${flow.state}`
-    : `${cleanLine(flow.name)} ${flow.id}: ${flow.state}, ${flowCounts(flow)}`;
+    : `${cleanLine(flow.name)} ${flow.id}: ${flow.state}${flow.isEmpty ? " (empty)" : ""}, ${flowCounts(flow)}`;
 
 export const descriptionLines = ({ description }: FlowInfo): string[] =>
   description ? [`description: ${cleanLine(description.trim())}`] : [];

@@ -41,6 +41,7 @@ export const TOPICS: ReadonlyMap<string, Page> = new Map([
   ["git", page(() => import("./git.md", { with: { type: "text" } }))],
   ["scheduled-runs", page(() => import("./scheduled-runs.md", { with: { type: "text" } }))],
   ["needs", page(() => import("./needs.md", { with: { type: "text" } }))],
+  ["incremental", page(() => import("./incremental.md", { with: { type: "text" } }))],
   ["triggers", page(() => import("./triggers.md", { with: { type: "text" } }))],
   ["replace-cron", page(() => import("./replace-cron.md", { with: { type: "text" } }))],
   ["notifications", page(() => import("./notifications.md", { with: { type: "text" } }))],

@@ -10,7 +10,8 @@ const EXIT_TERMINATED = 143;
 export function jobExitCode(job: Job): number {
   if (job.state === "completed") return 0;
   if (job.reason === "elements") return EXIT_FAILED;
-  if (job.state === "cancelled") return EXIT_TERMINATED;
+  if (job.state === "cancelled")
+    return (job.reason === "skipped" && job.exitCode) || EXIT_TERMINATED;
   return failureExitCode({
     reason: job.reason,
     exitCode: job.exitCode ?? null,

@@ -15,6 +15,7 @@ import { type Printing, printRows } from "../print/print.ts";
 import { ProgressLine } from "../print/progress-line.ts";
 import { copyArrayArtifacts, listArrayArtifacts } from "./array-artifacts.ts";
 import { noteNewerRun } from "./note-newer-run.ts";
+import { noteUnsuccessful } from "./note-unsuccessful.ts";
 import { writeArtifacts } from "./write-artifacts.ts";
 
 export const cp = command({
@@ -29,6 +30,7 @@ export const cp = command({
     "nl cp --ls 01j9xk5a:",
     "nl cp --flow etl merge:report.csv .",
     "nl cp --flow etl --date yesterday merge:report.csv .",
+    "nl cp pgdump:shop.dump . --date last-success",
   ],
   args: {
     ...STEP_ARGS,
@@ -52,6 +54,7 @@ export const cp = command({
     );
     const { job } = orFail(await client.getJob(jobId));
     noteNewerRun(job, world);
+    await noteUnsuccessful(client, job, world);
     printRepairNotes([outOfDateNote(job)], world);
     const copying = {
       client,

@@ -16,7 +16,7 @@ import {
   selectionOf,
 } from "../jobs/select/selection.ts";
 import { outputFormat } from "../print/print.ts";
-import { DATE_ARGS, noteLastRun } from "../schedules/named-run.ts";
+import { DATE_ARGS, noteLastRun, noteOutcome } from "../schedules/named-run.ts";
 import { deletedElementsNote, deletedStepNotes } from "./deleted-notes.ts";
 import { expandArrays } from "./expand-arrays.ts";
 import { noteFailures, withLabels } from "./log-labels.ts";
@@ -63,7 +63,7 @@ export const logs = command({
     const options = readLogOptions(invocation, world);
     const given = { invocation: invocation.without("since"), world };
     const run = await selectRun(client, given);
-    if (run === null) await noteLastRun(client, invocation.text("flow"), world);
+    if (run === null) noteOutcome(await noteLastRun(client, invocation.text("flow"), world), world);
     const context = { invocation: run?.invocation ?? given.invocation, world };
     const states = defaultStates(options, run !== null);
     const groups: (readonly Selected[])[] = [];

@@ -9,6 +9,7 @@ import { outOfDateNote, printRepairNotes } from "../flows/repair-notes.ts";
 import { printNotes } from "../jobs/notes/report-end.ts";
 import { resolveStep, STEP_ARGS } from "../jobs/select/resolve-step.ts";
 import { noteNewerRun } from "./note-newer-run.ts";
+import { noteUnsuccessful } from "./note-unsuccessful.ts";
 
 type Spec = Parameters<typeof resultName>[0];
 
@@ -40,6 +41,7 @@ export const result = command({
     const { id } = await resolveStep(client, wanted, { invocation, world });
     const { job } = orFail(await client.getJob(id));
     noteNewerRun(job, world);
+    await noteUnsuccessful(client, job, world);
     printRepairNotes([outOfDateNote(job)], world);
     const path = job?.spec === undefined ? "" : resultName(job.spec);
     if (job === undefined || path === "") throw new NlFailure(NO_RESULT);

@@ -15,7 +15,7 @@ export type NamedRun = Omit<GetRunResponse, "flow"> & { readonly flow: FlowInfo 
 type Finder = Pick<Client, "getFlow" | "getRun" | "getSchedule">;
 
 export const DATE_ARGS = {
-  date: valueFlag("DATE", "Use the named schedule's run for this date or time, yesterday or last"),
+  date: valueFlag("DATE", "Use the named schedule's run: a date or time, last or last-success"),
 } as const satisfies ArgsDef;
 
 export async function fetchRun(
@@ -74,24 +74,41 @@ export function onlyJob(run: NamedRun): Job {
 export const runName = ({ schedule, scheduledAt, timezone }: FlowInfo): string =>
   `the run of ${schedule} for ${runDate(scheduledAt, timezone)}`;
 
+const UNSUCCESSFUL: Readonly<Record<string, string>> = {
+  running: "is still running",
+  failed: "failed",
+  cancelled: "was cancelled",
+};
+
+/** `the run of sales for 2026-12-24 02:00 failed`; null if it completed or has not started. */
+export function unsuccessfulText(flow: FlowInfo | undefined): string | null {
+  const outcome = flow?.schedule && UNSUCCESSFUL[flow.state];
+  return flow && outcome ? `${runName(flow)} ${outcome}` : null;
+}
+
+export function noteOutcome(flow: FlowInfo | undefined, world: World): void {
+  const text = unsuccessfulText(flow);
+  if (text !== null) world.err(`nl: ${text}\n`);
+}
+
 /**
  * A name selects the flow that was submitted last. That is not the schedule's last run after a
- * backfill or a repair of an earlier day, or if the last run has no flow.
+ * backfill or a repair of an earlier day, or if the last run has no flow or is empty. Returns the flow.
  */
 export async function noteLastRun(
   client: Finder,
   word: string | null,
   world: World,
-): Promise<void> {
-  if (!word || isJobId(word)) return;
+): Promise<FlowInfo | undefined> {
+  if (!word || isJobId(word)) return undefined;
   const [found, last] = await Promise.all([client.getFlow(word), client.getRun(word, "")]);
   if (!found.ok && found.error.code === "not_found" && (await client.getSchedule(word)).ok) {
     throw new NlFailure({ ...found.error, hint: `for a run of schedule ${word}, add --date last` });
   }
   const { flow } = orFail(found);
-  if (flow?.name !== word || !last.ok || last.value.flow?.principal !== flow.principal) return;
+  if (flow?.name !== word || !last.ok || last.value.flow?.principal !== flow.principal) return flow;
   const { flow: latest, lastAt, hasFlow } = last.value;
-  if (flow.schedule === word && flow.scheduledAt === lastAt) return;
+  if (flow.schedule === word && flow.scheduledAt === lastAt) return flow;
   const using =
     flow.scheduledAt === undefined ? "" : ` for ${runDate(flow.scheduledAt, flow.timezone)}`;
   const id = latest.scheduledAt === lastAt ? ` (${latest.id})` : "";
@@ -100,4 +117,5 @@ export async function noteLastRun(
       ? `schedule ${word} has a newer run without a flow: job ${latest.id} (${latest.state})`
       : `the last scheduled run of ${word} is for ${runDate(lastAt, latest.timezone)}${id}`;
   world.err(`nl: using flow ${flow.id}${using}; ${other}; to select it, add --date last\n`);
+  return flow;
 }

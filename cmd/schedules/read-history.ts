@@ -5,7 +5,12 @@ import { orFail } from "../cli/nl-failure.ts";
 import { failedJobs } from "./run-failures.ts";
 
 /** At most `limit` runs, for the times from `from` to `to`. */
-type Range = { readonly limit?: number | null; readonly from?: number; readonly to?: number };
+type Range = {
+  readonly limit?: number | null;
+  readonly from?: number;
+  readonly to?: number;
+  readonly foldEmpty?: boolean;
+};
 
 type History = {
   readonly runs: readonly ScheduleFiring[];
@@ -21,7 +26,7 @@ const EXAMINED_MAX = 20;
 export async function readHistory(
   client: Client,
   name: string,
-  { limit: given, from = 0, to = -1 }: Range,
+  { limit: given, from = 0, to = -1, foldEmpty }: Range,
 ): Promise<History> {
   const wanted = given ?? Number.POSITIVE_INFINITY;
   const runs: ScheduleFiring[] = [];
@@ -29,7 +34,8 @@ export async function readHistory(
   let incompleteUntil: number | undefined;
   for (let hasMore = true; hasMore; ) {
     const limit = Math.min(wanted - runs.length, HISTORY_PAGE_MAX);
-    const page = { limit, before: runs.at(-1)?.instant ?? to + 1 };
+    const oldest = runs.at(-1);
+    const page = { limit, before: oldest?.emptySince ?? oldest?.instant ?? to + 1, foldEmpty };
     const { schedule, ...response } = orFail(await client.getScheduleHistory(name, page));
     incompleteUntil = response.incompleteUntil;
     const history = (schedule?.history ?? []).filter(({ instant }) => instant >= from);

@@ -30,6 +30,7 @@ export const scheduleGet = command({
       ["next", paused ? "paused" : nextAt === 0 ? "never" : zonedTime(nextAt, timezone)],
       ["last", lastRunText(last, timezone)],
       ["last success", lastSuccessText(schedule)],
+      ...carriedFields(schedule),
       ["missed runs", `${schedule.missedRuns}`],
       ["alert rules", alertRulesText(schedule) || noRulesText(schedule)],
       ...schedule.alerts.map(({ detail }) => ["alert", detail] as const),
@@ -58,6 +59,14 @@ async function webhookFields(client: Client, { definition }: Schedule) {
   if (definition?.triggers?.webhook === undefined) return [];
   const [server] = orFail(await client.listMembers()).members;
   return [["webhook", `https://${server?.httpAddress}/v1/hooks/${definition.name}`] as const];
+}
+
+function carriedFields({ carried, definition }: Schedule): readonly (readonly [string, string])[] {
+  if (carried === undefined) return [];
+  return [
+    ["carried result", carried.value],
+    ["stored by", `the run of ${zonedTime(carried.at, definition?.timezone ?? "UTC")}`],
+  ];
 }
 
 const backfillFields = ({ backfill }: Schedule) =>

@@ -21,8 +21,12 @@ export const scheduleHistory = command({
   run: usingClient(async (client, { invocation, world }) => {
     const name = invocation.first();
     const limit = invocation.integer("limit", 1, 1_000_000);
-    const { runs, timezone, incompleteUntil } = await readHistory(client, name, { limit });
-    const described = isForPeople(outputFormat(invocation)) ? runs : [];
+    const foldEmpty = isForPeople(outputFormat(invocation));
+    const { runs, timezone, incompleteUntil } = await readHistory(client, name, {
+      limit,
+      foldEmpty,
+    });
+    const described = foldEmpty ? runs : [];
     const failures = await failuresByTime(client, name, described);
     const what = (run: ScheduleFiring): string => {
       const names = failures.get(run.instant)?.jobs.map(jobDisplayName) ?? [];

@@ -2,7 +2,7 @@ import type { Client } from "../../engine/client/client.ts";
 import { mintJobId } from "../../engine/model/ids.ts";
 import { bunRandom } from "../../engine/node/bun-platform.ts";
 import { alertText } from "../../engine/ui/view/schedule-text.ts";
-import { command, switchFlag } from "../cli/command.ts";
+import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
@@ -13,14 +13,20 @@ import { awaitRun } from "./wait-for-run.ts";
 export const scheduleRun = command({
   name: "run",
   summary: "Run a schedule now and print the job ids; regular runs are unaffected",
-  operation: { "": "Schedules.RunSchedule", "--param": "Schedules.PutSchedule" },
+  operation: {
+    "": "Schedules.RunSchedule",
+    "--param": "Schedules.PutSchedule",
+    "--previous-result": "Schedules.PutSchedule",
+  },
   examples: [
     "nl schedule run nightly",
     "nl schedule run etl -p region=us",
     "nl schedule run nightly --follow",
+    "nl schedule run orders --previous-result 5000",
   ],
   args: {
     param: { ...TYPE_ARGS.param, description: "Set a parameter for this run; may be repeated" },
+    "previous-result": valueFlag("VALUE", "Replace the carried result, and start from it"),
     wait: switchFlag("Wait for the run to finish; exit 0 if it completed"),
     follow: switchFlag("Like --wait, and print the output of its jobs"),
   },
@@ -30,7 +36,10 @@ export const scheduleRun = command({
     const name = invocation.first();
     const jobId = mintJobId((n) => bunRandom().below(n));
     const parameters = readParameters(invocation.list("param"));
-    const { jobIds, queuedAt } = orFail(await client.runSchedule(name, jobId, parameters));
+    const previousResult = invocation.text("previous-result") ?? undefined;
+    const { jobIds, queuedAt } = orFail(
+      await client.runSchedule(name, jobId, parameters, { previousResult }),
+    );
     for (const id of jobIds) world.out(`${id}\n`);
     await noteStuckDependents(client, name, world);
     if (invocation.isSet("wait") || invocation.isSet("follow")) {

@@ -23,6 +23,7 @@ export function alertRulesText({ definition }: Schedule): string {
     .filter(([, millis]) => millis > 0)
     .map(([field, millis]) => `${field} ${shortestSpan(millis)}`)
     .concat(definition?.alertFailing ? [`failing ${definition.failingRuns ?? ""}`.trim()] : [])
+    .concat(definition?.doneBy ? [`done_by ${definition.doneBy}`] : [])
     .join(", ");
 }
 

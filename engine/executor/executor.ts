@@ -21,6 +21,7 @@ import { Pace } from "./pace.ts";
 import { PendingStarts } from "./pending-starts.ts";
 import { type Action, declineOf, mayStart, reconcile } from "./reconcile.ts";
 import { Registration } from "./registration.ts";
+import { reportCalls } from "./report.ts";
 import { ReportDelay } from "./report-delay.ts";
 import type { ExecutorSettings } from "./settings.ts";
 import { queueOrdersOf, slotTurns } from "./slot-turns.ts";
@@ -61,9 +62,6 @@ export interface Executor {
 export function createExecutor(options: ExecutorOptions): Executor {
   return new RunningExecutor(options);
 }
-
-/** This many reports fit into one log entry, even with the longest details. */
-const REPORTS_PER_CALL_MAX = 100;
 
 /** Makes this machine's tasks match its assigned attempts: observe, reconcile, act, report. */
 class RunningExecutor implements Executor {
@@ -266,9 +264,7 @@ class RunningExecutor implements Executor {
       if (action.kind === "report") this.#collect(action.report, reports);
       else this.#act(action);
     }
-    for (let from = 0; from < reports.length; from += REPORTS_PER_CALL_MAX) {
-      this.#send(reports.slice(from, from + REPORTS_PER_CALL_MAX));
-    }
+    for (const call of reportCalls(reports)) this.#send(call);
   }
 
   #act(action: Exclude<Action, { kind: "report" }>): void {

@@ -8,6 +8,12 @@ import type { AttemptReport } from "../state/command.ts";
 
 /** Many reports share one entry of 512 KiB, and the detail is kept in the replicated state. */
 const DETAIL_LENGTH_MAX = 1_000;
+/** Keeps an entry well below 512 KiB. */
+export const ENTRY_BYTES_MAX = 400 * 1024;
+const REPORTS_PER_CALL_MAX = 100;
+/** The size of a report without its texts. */
+const REPORT_BYTES = 256;
+const BYTES_PER_CHARACTER_MAX = 3;
 
 /** Reports an unfinished attempt, with the progress of its task if it has one. */
 export function phaseReport(
@@ -35,8 +41,28 @@ export function endedReport(
 export function taskReport(nodeId: NodeId, attempt: Attempt, task: TaskStatus): AttemptReport {
   assert(task.end !== null, "an exited task has an end reason");
   const { id, fence } = attempt;
-  const { artifactBytes } = task;
-  return { ...factsOf(task), artifactBytes, attemptId: id, nodeId, fence, phase: "exited" };
+  const { artifactBytes, carriedResult, isOverruled } = task;
+  const outcome = { ...factsOf(task), artifactBytes, carriedResult, isOverruled };
+  return { ...outcome, attemptId: id, nodeId, fence, phase: "exited" };
+}
+
+/** An upper bound of the size of a report in the log. */
+export const reportBytes = ({ detail, carriedResult = "" }: AttemptReport): number =>
+  REPORT_BYTES + BYTES_PER_CHARACTER_MAX * (detail.length + carriedResult.length);
+
+/** Splits reports into calls of which each fits into one log entry. */
+export function* reportCalls(reports: readonly AttemptReport[]): Generator<AttemptReport[]> {
+  let call: AttemptReport[] = [];
+  let bytes = 0;
+  for (const report of reports) {
+    if (call.length === REPORTS_PER_CALL_MAX || bytes + reportBytes(report) > ENTRY_BYTES_MAX) {
+      yield call;
+      [call, bytes] = [[], 0];
+    }
+    call.push(report);
+    bytes += reportBytes(report);
+  }
+  if (call.length > 0) yield call;
 }
 
 function factsOf(task: TaskStatus): RunFacts {

@@ -1,3 +1,4 @@
+import { ENTRY_BYTES_MAX, reportBytes } from "../executor/report.ts";
 import { err, ok } from "../lib/result.ts";
 import { type NlError, nlError } from "../model/error-code.ts";
 import type { Index } from "../model/ids.ts";
@@ -13,12 +14,7 @@ type Waiting = {
   readonly done: Done<Index, NlError>;
 };
 
-/** Keeps an entry well below 512 KiB. The longest detail from a correct node is 3 KiB. */
 const REPORTS_PER_ENTRY_MAX = 400;
-const ENTRY_BYTES_MAX = 400 * 1024;
-/** The size of a report without its detail. */
-const REPORT_BYTES = 256;
-const BYTES_PER_CHARACTER_MAX = 3;
 const REPORTS_WAITING_MAX = 20_000;
 
 /** Combines the reports of many nodes into one log entry. */
@@ -79,9 +75,9 @@ export class ReportBatcher {
     for (let next = this.#waiting[0]; next !== undefined; next = this.#waiting[0]) {
       const isFull =
         reports.length + next.reports.length > REPORTS_PER_ENTRY_MAX ||
-        bytes + reportBytes(next.reports) > ENTRY_BYTES_MAX;
+        bytes + callBytes(next.reports) > ENTRY_BYTES_MAX;
       if (isFull && batch.length > 0) break;
-      bytes += reportBytes(next.reports);
+      bytes += callBytes(next.reports);
       this.#waiting.shift();
       batch.push(next);
       for (const report of next.reports) reports.push(withAvailableMemory(view, report));
@@ -96,10 +92,5 @@ export class ReportBatcher {
 }
 
 /** An upper bound, so that an oversized call fails alone instead of failing its whole batch. */
-function reportBytes(reports: readonly AttemptReport[]): number {
-  let bytes = 0;
-  for (const { detail } of reports) {
-    bytes += REPORT_BYTES + BYTES_PER_CHARACTER_MAX * detail.length;
-  }
-  return bytes;
-}
+const callBytes = (reports: readonly AttemptReport[]): number =>
+  reports.reduce((sum, report) => sum + reportBytes(report), 0);

@@ -1,7 +1,9 @@
 import { alertChanges } from "../state/alerts/alert-changes.ts";
+import type { PassedDeadline } from "../state/alerts/deadline-alert.ts";
 import { SCHEDULE_HEALTH } from "../state/alerts/schedule-health.ts";
 import { SCHEDULE, type Schedule } from "../state/schedules/schedule.ts";
 import type { Leadership } from "./leadership.ts";
+import { passedDeadline } from "./schedules/passed-deadline.ts";
 
 const POLL_MILLIS = 1_000;
 /** The other schedules are reviewed by the next poll. */
@@ -13,16 +15,30 @@ const NAMES_MAX = 100;
  */
 export function watchSchedules(leadership: Leadership): void {
   const { replica } = leadership.options;
+  const deadlineOf = (schedule: Schedule): PassedDeadline | null => {
+    const health = schedule.doneBy && replica.view.records(SCHEDULE_HEALTH).get(schedule.id);
+    return health ? passedDeadline(schedule, health, replica.clockTime()) : null;
+  };
   const needsReview = (schedule: Schedule): boolean => {
+    if (deadlineOf(schedule) !== null) return true;
     const { view } = replica;
     const health = view.records(SCHEDULE_HEALTH).get(schedule.id);
     if (health === undefined) return view.featureLevel >= SCHEDULE_HEALTH.level;
     return alertChanges({ view, schedule, health, now: replica.time() }).length > 0;
   };
   leadership.poll(POLL_MILLIS, () => {
-    const outdated = replica.view.records(SCHEDULE).values().filter(needsReview).take(NAMES_MAX);
-    const names = outdated.map(({ id }) => id).toArray();
+    const outdated = replica.view
+      .records(SCHEDULE)
+      .values()
+      .filter(needsReview)
+      .take(NAMES_MAX)
+      .toArray();
+    const names = outdated.map(({ id }) => id);
+    const deadlines = outdated.flatMap((schedule) => deadlineOf(schedule) ?? []);
     if (names.length === 0) watchSchedules(leadership);
-    else leadership.propose({ kind: "review-alerts", names }, () => watchSchedules(leadership));
+    else
+      leadership.propose({ kind: "review-alerts", names, deadlines }, () =>
+        watchSchedules(leadership),
+      );
   });
 }

@@ -1,3 +1,4 @@
+import { reportCalls } from "../executor/report.ts";
 import { err, ok } from "../lib/result.ts";
 import type { NlError } from "../model/error-code.ts";
 import type { NodeId } from "../model/ids.ts";
@@ -11,8 +12,7 @@ import { type Heartbeats, noLeader } from "./heartbeats.ts";
 import type { Leadership } from "./leadership.ts";
 import type { ReportBatcher } from "./report-batcher.ts";
 
-/** This many reports fit into one log entry, even with the longest details. */
-const REPORTS_AT_ONCE = 100;
+const SETTLED_WAITING_MAX = 100;
 
 /** The leader's orders. The caller, which holds the key, adds the secrets of the starts. */
 const NOT_GRANTED: Orders = {
@@ -86,9 +86,7 @@ export class WorkerSessions {
       const { replica } = this.#leadership.options;
       const { reports, ...orders } = decideForHost(beat, replica.view, replica.time());
       // The node repeats its tasks in every heartbeat until the log shows them.
-      for (let from = 0; from < reports.length; from += REPORTS_AT_ONCE) {
-        this.#reports.receive(reports.slice(from, from + REPORTS_AT_ONCE), () => {});
-      }
+      for (const call of reportCalls(reports)) this.#reports.receive(call, () => {});
       done(ok({ ...orders, granted: true, exemption: answer.value.exemption }));
     });
   }
@@ -130,4 +128,4 @@ export class WorkerSessions {
 const canWait = ({ granted, starts, stops, declines, settled }: Orders): boolean =>
   granted &&
   starts.length + stops.length + declines.length === 0 &&
-  settled.length < REPORTS_AT_ONCE;
+  settled.length < SETTLED_WAITING_MAX;

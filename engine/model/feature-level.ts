@@ -117,6 +117,9 @@ export const CLOCK_ALERTS_LEVEL = 10;
 /** From this level on, a job with `here` can have artifacts and a result file. */
 export const HERE_FILES_LEVEL = 10;
 
+/** From this level on, a run follows the one before it: `carry`, `empty_on_exit` and `done_by`. */
+export const CARRY_LEVEL = 10;
+
 /** Clients up to this level do not send theirs. */
 export const DEFAULT_CLIENT_LEVEL = 8;
 

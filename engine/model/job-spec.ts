@@ -103,6 +103,10 @@ export type JobSpec = {
   readonly approve: string;
   /** A failure neither fails the job's flow nor becomes a dead letter. */
   readonly allowFailure: boolean;
+  /** Its result is passed to the next run of its schedule, if the whole run succeeds. */
+  readonly carry: boolean;
+  /** The exit code with which the job is skipped because it had nothing to do; 0 = none. */
+  readonly emptyOnExit: number;
   /** A step under `finally`: it runs after all other steps of its flow, whatever their outcome. */
   readonly isFinally: boolean;
   /** The `timeout` of the job's flow; 0 = none. */

@@ -1,4 +1,11 @@
-import { FLOWS_LEVEL, KEEP_LEVEL, MAIL_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "./feature-level.ts";
+import {
+  CARRY_LEVEL,
+  FLOWS_LEVEL,
+  KEEP_LEVEL,
+  MAIL_LEVEL,
+  PIPELINES_LEVEL,
+  V1_LEVEL,
+} from "./feature-level.ts";
 import { CATCH_UP_ALL, SCHEDULE_DEFAULTS, type ScheduleOptions } from "./schedule.ts";
 
 export const CATCH_UPS: ReadonlyMap<string, number> = new Map([
@@ -111,7 +118,7 @@ export const SCHEDULE_FIELDS = {
   },
   alert: {
     description:
-      "When to alert: `no_success_for` (no run has succeeded for this long), `running_for` (a run is still running after this long) and `failing` (`true` reports repeated failures once; a number, after that many in a row)",
+      "When to alert: `no_success_for` (no run has succeeded for this long), `running_for` (a run is still running after this long), `done_by` (the runs have not succeeded by this time of day) and `failing` (`true` reports repeated failures once; a number, after that many in a row)",
     options: {
       noSuccessForMillis: { ...ALERT_DURATION, part: "no_success_for" },
       runningForMillis: { ...ALERT_DURATION, part: "running_for" },
@@ -123,6 +130,7 @@ export const SCHEDULE_FIELDS = {
         part: "failing",
         refines: "alertFailing",
       },
+      doneBy: { type: "text", default: undefined, level: CARRY_LEVEL, part: "done_by" },
     },
   },
   paused: { description: "`true` or `false`; if omitted, the schedule keeps its current state" },

@@ -54,9 +54,9 @@ export function preservedOptions(
   sent: WithOptions,
   clientLevel: number,
 ): Partial<ScheduleOptions> {
-  const sentFields = new Set(changedOptions(sent, {}).map((row) => row.field));
-  const isOmitted = ({ key, field, refines }: OptionRow): boolean =>
-    refines ? sent[key] === undefined && sent[refines] === stored[refines] : !sentFields.has(field);
+  const sentPaths = new Set(changedOptions(sent, {}).map((row) => row.path));
+  const isOmitted = ({ key, path, refines }: OptionRow): boolean =>
+    refines ? sent[key] === undefined && sent[refines] === stored[refines] : !sentPaths.has(path);
   const rows = changedOptions(stored, {}).filter(
     (row) => row.level > clientLevel && isOmitted(row),
   );

@@ -46,6 +46,8 @@ export type RunOptions = {
   readonly keepRuns?: number | undefined;
   /** With `alertFailing`: how many runs in a row must fail before the alert begins. */
   readonly failingRuns?: number | undefined;
+  /** The time of day, as `HH:MM` in the schedule's zone, by which its runs must have succeeded. */
+  readonly doneBy?: string | undefined;
 };
 
 /** The plain values of a schedule. Each has the same key in messages, in the state and in JSON. */
@@ -94,7 +96,7 @@ export const hasAlertRules = (rules: AlertRules): boolean =>
 /** Why a scheduled time did not run. These alerts need no rule. */
 export type MissKind = "missed" | "refused" | "stuck";
 
-export type AlertKind = MissKind | "no_success_for" | "running_for" | "failing";
+export type AlertKind = MissKind | "no_success_for" | "running_for" | "failing" | "done_by";
 
 /** A condition of a schedule that needs attention. */
 export type Alert = {

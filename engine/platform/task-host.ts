@@ -47,6 +47,9 @@ export type TaskStatus = RunFacts & {
   readonly hasArtifacts?: boolean | undefined;
   /** An upper bound of the size of its artifacts in the store. */
   readonly artifactBytes?: number | undefined;
+  /** As in `AttemptReport`. */
+  readonly carriedResult?: string | undefined;
+  readonly isOverruled?: boolean | undefined;
 };
 
 export type DriverStatus = {

@@ -8,9 +8,11 @@ export const flowRecord = ({
   scheduledAt,
   startedAt,
   finishedAt,
+  isEmpty,
   ...flow
 }: FlowInfo): FlowRecord => ({
   ...flow,
+  ...(isEmpty && { empty: true }),
   description: flow.description ?? "",
   by: principal,
   submittedAt: new Date(submittedAt).toISOString(),

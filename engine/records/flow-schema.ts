@@ -9,6 +9,7 @@ export const flow = z
     description: text,
     schedule: text.describe("The schedule that started the flow, if any"),
     state: oneOf(["running", "completed", "failed", "cancelled"]),
+    empty: z.boolean().describe("It completed with nothing to do").optional(),
     counts: z.record(text, number).describe("The number of jobs in each state, or skipped"),
     failedStep: text.describe("The first step that failed without allow_failure, if any"),
     timedOut: z.boolean().describe("The flow was stopped by its timeout"),

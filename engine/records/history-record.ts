@@ -113,9 +113,10 @@ const lateJobRecord = ({ job, since, usualMillis }: LateJob) => ({
 
 export const scheduleRunsRecord = (grid: ListScheduleRunsResponse): ScheduleRunsRecord => ({
   ...grid,
-  runs: grid.runs.map(({ flowId, cause, ...run }) => ({
+  runs: grid.runs.map(({ flowId, cause, emptySince, ...run }) => ({
     ...run,
     ...(cause && { cause }),
+    ...(emptySince && { emptySince: isoTime(emptySince) }),
     scheduledAt: isoTime(run.scheduledAt),
     flow: flowId || null,
     durationMillis: orNull(run.durationMillis),

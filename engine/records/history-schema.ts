@@ -181,6 +181,8 @@ const scheduleRun = z.strictObject({
   detail: text,
   state: text.describe("Empty if the run did not start"),
   ...RUN_NOTES_SHAPE,
+  emptyRuns: number.describe("If it stands for consecutive empty runs: their number").optional(),
+  emptySince: time.describe("The time of the first of those").optional(),
   flow: text.nullable(),
   durationMillis: measured,
   steps: z.array(

@@ -22,7 +22,7 @@ import type {
 
 /** A schedule. Its jobs' specs are included only when a single schedule is requested. */
 export function scheduleRecord(schedule: Schedule): ScheduleRecord {
-  const { definition } = schedule;
+  const { definition, carried } = schedule;
   const { description, ...options } = optionsRecord(definition);
   const record = {
     name: definition?.name ?? "",
@@ -54,6 +54,7 @@ export function scheduleRecord(schedule: Schedule): ScheduleRecord {
     definition: scheduleDefinition(record),
     history: schedule.history.map(firingRecord),
     ...backfillOf(schedule),
+    ...(carried && { carried: { value: carried.value, at: new Date(carried.at).toISOString() } }),
   };
 }
 
@@ -100,6 +101,9 @@ const runNotes = (firing: ScheduleFiring): Partial<FiringRecord> => ({
   ...(firing.replaced && { replaced: firing.replaced.runs }),
   ...(firing.missedAfter && { missedAfter: firing.missedAfter }),
   ...(firing.isExpired && { expired: true }),
+  ...(firing.empty && { empty: true }),
+  ...(firing.previousResult && { previousResult: firing.previousResult }),
+  ...(firing.storedResult && { storedResult: firing.storedResult }),
 });
 
 export const backfillTimeRecord = (time: BackfillTime): BackfillTimeRecord => ({

@@ -117,6 +117,10 @@ const scheduleFields = z.strictObject({
   definition: fields.nullable().describe("In the fields of a schedule file; null in a list"),
   history: z.array(firing),
   backfill: backfill.exactOptional(),
+  carried: z
+    .strictObject({ value: text, at: time.describe("The time of the run that stored it") })
+    .describe("The NL_PREVIOUS_RESULT of the next run; not in a list, nor for other users")
+    .exactOptional(),
 });
 
 /** The fields that a user sets. The others report the schedule's state. */
@@ -134,6 +138,7 @@ export const scheduleSettings = z.object(
     definition: true,
     history: true,
     backfill: true,
+    carried: true,
   }).shape,
 );
 

@@ -23,4 +23,9 @@ export const RUN_NOTES_SHAPE = {
   failedStep: text.optional(),
   outOfDate: text.describe("The first steps that are out of date, separated by commas").optional(),
   missedAfter: number.describe("How many of the following times were missed too").optional(),
+  empty: boolean.describe("It, or the runs that it needs, had nothing to do").optional(),
+  previousResult: text
+    .describe("The NL_PREVIOUS_RESULT of its jobs; not for other users")
+    .optional(),
+  storedResult: text.describe("The result that it stored for the next run").optional(),
 };

@@ -72,6 +72,10 @@ export type AttemptReport = RunFacts & {
   readonly memoryAvailableBytes?: number | undefined;
   /** For the leader, which checks that the artifacts can be kept. */
   readonly artifactBytes?: number | undefined;
+  /** The result of a job with `carry`, as a variable holds it. */
+  readonly carriedResult?: string | undefined;
+  /** The command exited with 0, so the exit code is nl's own and cannot mean `empty_on_exit`. */
+  readonly isOverruled?: boolean | undefined;
 };
 
 export type RegisterNode = {

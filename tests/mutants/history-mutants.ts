@@ -23,7 +23,7 @@ export const HISTORY_MUTANTS: readonly Mutant[] = [
   }),
   mutant("H3", "the last success is evicted", {
     file: `${RUNS}/put-run.ts`,
-    find: " || at === completed.fromEnd(0)",
+    find: "if (successes.some((times) => at === times.fromEnd(0))) return true;",
     replace: "",
   }),
   mutant("H4", "records are evicted without a note", {

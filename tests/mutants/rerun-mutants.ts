@@ -34,7 +34,7 @@ export const RERUN_MUTANTS: readonly Mutant[] = [
   {
     ...mutant("R5", "a forced step need not run again", {
       file: `${LINEAGE}/flow-outcome.ts`,
-      find: "|| isDue(step, steps)",
+      find: "isDue(step, steps) ||",
       replace: "",
     }),
     detectedBy: { tests: "tests/lineage/rerun-conditions.test.ts" },

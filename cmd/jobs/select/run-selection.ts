@@ -1,4 +1,4 @@
-import type { Client } from "../../../engine/client/client.ts";
+import type { Client, FlowInfo } from "../../../engine/client/client.ts";
 import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import { patternTest } from "../../../engine/lib/text-pattern.ts";
 import { isJobId } from "../../../engine/model/ids.ts";
@@ -11,6 +11,7 @@ import {
   datedRun,
   fetchRun,
   type NamedRun,
+  noteOutcome,
   onlyJob,
   requireJobs,
   runName,
@@ -44,7 +45,11 @@ export async function selectRun(
     throw new UsageError("--date applies to one schedule", "select a step with --name");
   }
   const isOnlyWord = flow === null && other === undefined;
-  const run = await (isOnlyWord ? runOfWord : datedRun)(client, name, context);
+  const onOneJob = (last: FlowInfo): void => noteOutcome(last, context.world);
+  const run = await (isOnlyWord
+    ? runOfWord(client, name, { ...context, onOneJob })
+    : datedRun(client, name, context));
+  noteOutcome(run?.flow, context.world);
   return run && selectionIn(run, context);
 }
 
@@ -76,12 +81,13 @@ export const hasFilter = (invocation: Invocation): boolean =>
 
 /**
  * The run of the schedule that a word names: that of `--date`, or else its last one with a note.
- * Without `--date`, null if the word is no schedule or names one job.
+ * Without `--date`, null if the word is no schedule or names one job. If that job is in the last
+ * run, `onOneJob` receives the run.
  */
 export async function runOfWord(
   client: Finder,
   word: string | undefined,
-  context: CommandContext,
+  context: CommandContext & { readonly onOneJob?: (last: FlowInfo) => void },
 ): Promise<NamedRun | null> {
   const { invocation, world } = context;
   if (invocation.isGiven("date")) return datedRun(client, word, context);
@@ -90,28 +96,33 @@ export async function runOfWord(
   const last = await client.getRun(word, "");
   if (!last.ok) return null;
   const isFiltered = invocation.positionals.length > 0 && hasFilter(invocation);
-  if (!isFiltered && (await namesOneJob(client, word, last.value.flow?.id))) return null;
+  const { flow, steps } = last.value;
+  const jobId = isFiltered ? null : await oneJobNamed(client, word, flow?.id);
+  if (flow && steps.some(({ job }) => job?.id === jobId)) context.onOneJob?.(flow);
+  if (jobId !== null) return null;
   const run = await fetchRun(client, word, "");
   const { scheduledAt, timezone } = run.flow;
   const later =
-    run.lastAt === scheduledAt ? "" : `; that for ${runDate(run.lastAt, timezone)} has no jobs`;
+    run.lastAt === scheduledAt
+      ? ""
+      : `; that for ${runDate(run.lastAt, timezone)} has no jobs, or had nothing to do`;
   world.err(`nl: using ${runName(run.flow)}${later}\n`);
   return run;
 }
 
 /** The only job of the last run stands for that run once its reruns share its name. */
-async function namesOneJob(
+async function oneJobNamed(
   client: Finder,
   word: string,
   lastId: string | undefined,
-): Promise<boolean> {
+): Promise<string | null> {
   try {
     const { id, isByName } = await resolveLatestRun(client, word);
     if (id === lastId) await resolveJobId(client, word);
-    return isByName || id !== word;
+    return isByName || id !== word ? id : null;
   } catch (failure) {
     const code = failure instanceof NlFailure ? failure.error.code : "";
-    if (code === "ambiguous_id" || code === "not_found") return false;
+    if (code === "ambiguous_id" || code === "not_found") return null;
     throw failure;
   }
 }

@@ -54,6 +54,8 @@ export function debugSpec(job: Job, spec: JobSpec, withSecrets: boolean): JobSpe
     after: spec.after.map(({ job: id }) => ({ job: id, when: "any" })),
     array: null,
     concurrency: null,
+    carry: false,
+    emptyOnExit: 0,
     isFinally: false,
     flowTimeoutMillis: 0,
   };

@@ -21,6 +21,9 @@ import { isPartialRerun, lastFlow } from "../../state/lineage/flow-chain.ts";
 import { flowOutcome } from "../../state/lineage/flow-outcome.ts";
 import { stepRuns } from "../../state/lineage/latest-runs.ts";
 import { changesOfFlow } from "../../state/lineage/run-changes.ts";
+import { isEmptyFlow } from "../../state/runs/empty-flow.ts";
+import { hasEmptyRuns, isOfEmptyRun, lastStoredWork } from "../../state/runs/read-runs.ts";
+import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { isOwner } from "../access/as-owner.ts";
 import { jobMessage } from "../jobs/job-message.ts";
 import { redactJob } from "../jobs/redact-job.ts";
@@ -102,6 +105,7 @@ export function infoOf(view: ClusterView, flow: Flow): FlowInfo {
     ...flowTimes(view, flow),
     newerRun: last.id === flow.id ? undefined : last.id,
     counts,
+    isEmpty: (outcome === "completed" && isEmptyFlow(view, flow, steps)) || undefined,
     failedStep: steps.find((step) => failsFlow(step) && !step.rerun)?.name ?? "",
     outOfDateSteps: steps.filter((step) => outOfDateOf(step, steps)).length || undefined,
   };
@@ -188,10 +192,18 @@ function findFlowOrTombstone(
     : failWith("ambiguous_id", `more than one flow id starts with ${text}`, "use a longer prefix");
 }
 
-/** The newest flow, preferably the caller's own, and a run rather than a later trial of a step. */
+/** The newest flow, preferably the caller's own, and a run with work rather than a later one without. */
 function namedFlow(view: ClusterView, caller: Caller, text: string): Flow | undefined {
   const isNamed = ({ name }: Pick<Flow, "name">): boolean => name === text;
-  const rank = (flow: Flow): number => (isOwner(caller, flow) ? 0 : 2) + (flow.isStepTrial ? 1 : 0);
+  const passesOver = hasStoredWork(view, text);
+  const isIdle = (flow: Flow): boolean => {
+    const job = view.jobs.get(flow.jobs[0]?.jobId as JobId);
+    return job === undefined ? isDeleted(flow) : isOfEmptyRun(view, job);
+  };
+  const rank = (flow: Flow): number =>
+    (isOwner(caller, flow) ? 0 : 4) +
+    (flow.isStepTrial ? 2 : 0) +
+    (passesOver && isIdle(flow) ? 1 : 0);
   let named: Flow | undefined;
   for (const flow of [
     ...view.records(DELETED_FLOW).values().filter(isNamed),
@@ -202,6 +214,16 @@ function namedFlow(view: ClusterView, caller: Caller, text: string): Flow | unde
     if (order <= 0) named = flow;
   }
   return named;
+}
+
+/** Whether a schedule of this name has empty runs, and another run that still has jobs. */
+function hasStoredWork(view: ClusterView, name: string): boolean {
+  const schedule = view.records(SCHEDULE).get(name);
+  return (
+    schedule !== undefined &&
+    hasEmptyRuns(view, schedule) &&
+    lastStoredWork(view, schedule) !== undefined
+  );
 }
 
 const expiredFlow = (id: string): Result<never, NlError> =>

@@ -15,7 +15,7 @@ import { unknownSchedule } from "../../state/schedules/rejection.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { findFlow } from "../flows/flows.ts";
 import { jobSummaryMessage } from "../jobs/job-message.ts";
-import { redactJob } from "../jobs/redact-job.ts";
+import { maySeeValues, redactJob } from "../jobs/redact-job.ts";
 import { whyWaiting } from "../jobs/why-waiting.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
@@ -98,10 +98,11 @@ export function* getOverview(
 }
 
 export function* listScheduleRuns(
-  { view, now }: Reading,
+  { view, now, caller }: Reading,
   request: ListScheduleRunsRequest,
 ): Sliced<Result<ListScheduleRunsResponse, NlError>> {
   const schedule = view.records(SCHEDULE).get(request.name);
   if (schedule === undefined) return err(unknownSchedule(request.name));
-  return ok(yield* scheduleRuns(view, schedule, { ...request, now }));
+  const withValues = maySeeValues(caller, schedule);
+  return ok(yield* scheduleRuns(view, schedule, { ...request, now, withValues }));
 }

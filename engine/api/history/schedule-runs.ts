@@ -19,7 +19,10 @@ const RUNS_DEFAULT = 30;
 /** The cost of a step, in records. */
 const STEP_RECORDS = 4;
 
-type Request = Omit<ListScheduleRunsRequest, "name"> & { readonly now: number };
+type Request = Omit<ListScheduleRunsRequest, "name"> & {
+  readonly now: number;
+  readonly withValues?: boolean;
+};
 
 /** A grid of runs and steps. */
 export function* scheduleRuns(
@@ -30,7 +33,12 @@ export function* scheduleRuns(
   const limit = Math.min(request.limit || RUNS_DEFAULT, SCHEDULE_RUNS_MAX);
   const before = request.before || Number.POSITIVE_INFINITY;
   const runs = yield* mapInSlices(
-    scheduleHistory(view, schedule, { limit, before }),
+    scheduleHistory(view, schedule, {
+      limit,
+      before,
+      withValues: request.withValues === true,
+      foldsEmpty: true,
+    }),
     ({ jobs }) => STEP_RECORDS * jobs.length,
     (firing) => runMessage(view, { schedule, firing }, request.now),
   );
@@ -55,6 +63,11 @@ function runMessage(
     failedStep: firing.failedStep,
     outOfDate: firing.outOfDate,
     missedAfter: firing.missedAfter,
+    empty: firing.empty,
+    emptyRuns: firing.emptyRuns,
+    emptySince: firing.emptySince,
+    previousResult: firing.previousResult,
+    storedResult: firing.storedResult,
     flowId,
     durationMillis:
       startedAt === undefined

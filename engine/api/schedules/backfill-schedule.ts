@@ -13,6 +13,7 @@ import { BACKFILL_PARALLEL_MAX } from "../../model/schedule.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
+import { carries } from "../../state/runs/carry.ts";
 import { hasSucceeded, isBeforeRecords, runAt } from "../../state/runs/read-runs.ts";
 import { BACKFILL, type BackfillPlan } from "../../state/schedules/backfill.ts";
 import { unknownSchedule } from "../../state/schedules/rejection.ts";
@@ -36,7 +37,8 @@ export const backfillSchedule: Handler<"backfillSchedule"> = async (context, cal
   const { name, backfillId, dryRun } = request;
   const schedule = replica.view.records(SCHEDULE).get(name);
   if (schedule === undefined) return err(unknownSchedule(name));
-  const rejection = rejectCaller(replica.view, caller, schedule) ?? rejectOptions(request);
+  const rejection =
+    rejectCaller(replica.view, caller, schedule) ?? rejectOptions(schedule, request);
   if (rejection !== null) return err(rejection);
   const found = await backfillTimes(schedule, request, {
     now: replica.clockTime(),
@@ -133,8 +135,12 @@ function rejectCaller(view: ClusterView, caller: Caller, schedule: Schedule): Nl
   return rejectStart(caller, view, work);
 }
 
-function rejectOptions(request: BackfillScheduleRequest): NlError | null {
+function rejectOptions(schedule: Schedule, request: BackfillScheduleRequest): NlError | null {
   if (!request.dryRun && !isJobId(request.backfillId)) return notAnId(request.backfillId);
+  if (request.maxParallel > 1 && carries(schedule)) {
+    const message = `schedule ${schedule.id} has carry, so each run must follow the one before it`;
+    return nlError("invalid_argument", message, "omit --max-parallel");
+  }
   if (request.maxParallel <= BACKFILL_PARALLEL_MAX) return null;
   const message = `a backfill can have at most ${BACKFILL_PARALLEL_MAX} runs in parallel`;
   return nlError("invalid_argument", message, "use a lower limit");

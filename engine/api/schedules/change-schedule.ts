@@ -20,6 +20,7 @@ import type { Handler } from "../operations/handler.ts";
 import { actorOf } from "../pipeline/caller.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { jobsWithValues } from "./jobs-with-values.ts";
+import { rejectPreviousResult } from "./previous-result.ts";
 
 export const removeSchedule: Handler<"removeSchedule"> = async (context, caller, { name }) => {
   // A cluster at a lower feature level has no schedules and does not know the command.
@@ -49,7 +50,7 @@ export const pauseSchedule: Handler<"pauseSchedule"> = async (
 export const runSchedule: Handler<"runSchedule"> = async (
   context,
   caller,
-  { name, jobId, parameters },
+  { name, jobId, parameters, previousResult },
 ) => {
   const { replica } = context;
   const schedule = replica.view.records(SCHEDULE).get(name);
@@ -59,6 +60,11 @@ export const runSchedule: Handler<"runSchedule"> = async (
   if (!mayAccess(actor, schedule)) return err(rejectionError({ kind: "not-your-schedule", name }));
   const jobs = await jobsWithValues(context, caller, { schedule, given: parameters });
   if (!jobs.ok) return jobs;
+  const unusable = rejectPreviousResult(caller, schedule, {
+    previousResult,
+    isTrial: jobs.value !== undefined,
+  });
+  if (unusable !== null) return err(unusable);
   const specs = (jobs.value ?? schedule.jobs).map(({ spec }) => spec);
   const work = { subject: `schedule ${name}`, principal: schedule.principal, specs };
   const needsAdmin = rejectStart(caller, replica.view, work);
@@ -81,6 +87,7 @@ export const runSchedule: Handler<"runSchedule"> = async (
       jobIds,
       mayChangeAny: actor.anyOwner,
       ...(jobs.value && { jobs: jobs.value }),
+      previousResult,
     },
     subject: `starting schedule ${name}`,
   });

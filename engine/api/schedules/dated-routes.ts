@@ -20,7 +20,9 @@ type Handle = (dated: Dated) => Response | Promise<Response>;
 
 const date = z
   .string()
-  .describe("{id} is a schedule; use its run for this date or time, yesterday or last")
+  .describe(
+    "{id} is a schedule; use its run for this date or time, yesterday, last or last-success. The response has the state of that run in the header Nl-Run-State",
+  )
   .optional();
 const step = z.string().describe("with date: the step, if the run has several").optional();
 
@@ -54,7 +56,10 @@ export function withDateParameter(route: Route): Route {
     for (const name of Object.keys(added)) url.searchParams.delete(name);
     const forward = (id: string): Promise<Response> =>
       route.handle({ ...call, id, keyScope, request: new Request(url.href, call.request) });
-    return handleRun({ call, run: found.value, step, forward });
+    const response = await handleRun({ call, run: found.value, step, forward });
+    // The files and output of a failed run look like those of any other.
+    response.headers.set("nl-run-state", found.value.flow?.state ?? "");
+    return response;
   };
   return { ...route, query: route.query.extend(added), handle };
 }

@@ -8,7 +8,13 @@ import type { UnixMillis } from "../../model/ids.ts";
 import { OTHER_RUN_TEXT } from "../../model/notes/run-changes.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
-import { runAt, runsBefore, timeBefore } from "../../state/runs/read-runs.ts";
+import {
+  lastStoredWork,
+  lastSuccess,
+  runAt,
+  runsBefore,
+  timeBefore,
+} from "../../state/runs/read-runs.ts";
 import { historyOf, presentSchedule } from "../../state/runs/run-history.ts";
 import { allJobsOf, jobsOfRun } from "../../state/runs/run-jobs.ts";
 import { hasStarted } from "../../state/runs/run-state.ts";
@@ -33,17 +39,11 @@ export function findRun(
   { date, now }: { readonly date: string; readonly now: number },
 ): Result<UnixMillis, NlError> {
   const word = date.trim();
-  if (word === "" || word === "last") {
-    const stored =
-      word === "" && view.scheduledJobs(schedule).times.before(Number.POSITIVE_INFINITY);
-    const run = runAt(view, schedule, stored || lastTime(view, schedule));
-    return run === undefined
-      ? failWith("not_found", `schedule ${schedule.id} has no stored run`, historyHint(schedule))
-      : readable(view, schedule, run);
-  }
+  if (word === "" || word === "last" || word === "last-success")
+    return lastRun(view, schedule, word);
   const time = parseTime(word, { now, timezone: schedule.timezone, prefersDate: true });
   if (!time.ok) {
-    const hint = "for the latest run, use last";
+    const hint = "for the latest run, use last or last-success";
     return failWith("invalid_argument", `"${clip(cleanLine(date), 40)}" ${time.error}`, hint);
   }
   const { text } = time.value;
@@ -71,6 +71,28 @@ export function mayBeAmbiguous(
 /** The latest scheduled time that was decided, including manual runs; 0 if there is none. */
 export const lastTime = (view: ClusterView, schedule: RunSource): UnixMillis =>
   timeBefore(view, schedule, Number.POSITIVE_INFINITY) ?? (0 as UnixMillis);
+
+function lastRun(
+  view: ClusterView,
+  schedule: RunSource,
+  word: string,
+): Result<UnixMillis, NlError> {
+  const stored = word === "" && lastStoredTime(view, schedule);
+  const [run, kind] =
+    word === "last-success"
+      ? [lastSuccess(view, schedule), "successful"]
+      : [runAt(view, schedule, stored || lastTime(view, schedule)), "stored"];
+  return run === undefined
+    ? failWith("not_found", `schedule ${schedule.id} has no ${kind} run`, historyHint(schedule))
+    : readable(view, schedule, run);
+}
+
+/** The latest time that has jobs. An empty run has nothing to read, so any other is preferred. */
+function lastStoredTime(view: ClusterView, schedule: RunSource): UnixMillis | undefined {
+  const last = view.scheduledJobs(schedule).times.before(Number.POSITIVE_INFINITY);
+  if (last === undefined || !runAt(view, schedule, last)?.isEmpty) return last;
+  return lastStoredWork(view, schedule) ?? last;
+}
 
 /** What a user passes as `--date` for this run: its date, or its time if that is ambiguous. */
 export function dateOfRun(view: ClusterView, schedule: RunSource, at: number): string {

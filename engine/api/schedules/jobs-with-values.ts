@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { failWith, type NlError, nlError } from "../../model/error-code.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { notYourUpload } from "../../state/access/rejection.ts";
 import { isRestrictedSpec, restrictSpec } from "../../state/access/restricted-spec.ts";
@@ -31,10 +31,8 @@ export async function jobsWithValues(
 ): Promise<Result<readonly ScheduledJob[] | undefined, NlError>> {
   if (Object.keys(given).length === 0) return ok(undefined);
   const { id: name, source, principal } = schedule;
-  if (!mayAccess(actorOf(caller, SchedulesService.putSchedule.path), schedule)) {
-    const message = `schedule ${name} belongs to ${ownerName(schedule)}: only its owner or an administrator can set parameters`;
-    return failWith("forbidden", message, "omit -p to use the defaults");
-  }
+  const forbidden = rejectOwnValues(caller, schedule, { what: "parameters", flag: "-p" });
+  if (forbidden !== null) return err(forbidden);
   if (source === "") return err(noParameters(name));
   const rendered = await renderJobs({ name, source }, given);
   if (!rendered.ok) return rendered;
@@ -50,6 +48,16 @@ export async function jobsWithValues(
   if (denied !== null) return err(rejectionError(denied));
   const isRestricted = !isAdmin(caller) || schedule.jobs.some(({ spec }) => isRestrictedSpec(spec));
   return ok(isRestricted ? jobs.map((job) => ({ ...job, spec: restrictSpec(job.spec) })) : jobs);
+}
+
+export function rejectOwnValues(
+  caller: Caller,
+  schedule: Schedule,
+  { what, flag }: { readonly what: string; readonly flag: string },
+): NlError | null {
+  if (mayAccess(actorOf(caller, SchedulesService.putSchedule.path), schedule)) return null;
+  const message = `schedule ${schedule.id} belongs to ${ownerName(schedule)}: only its owner or an administrator can set ${what}`;
+  return nlError("forbidden", message, `omit ${flag} to use the defaults`);
 }
 
 const noParameters = (name: string): NlError =>

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import {
   type CancelBackfillResponse,
+  type RunScheduleRequest,
   SchedulesService,
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { canonicalDocument } from "../../documents/canonical-document.ts";
@@ -9,7 +10,7 @@ import { readSchedule } from "../../documents/schedules/read-schedule.ts";
 import { givenTexts } from "../../documents/templates/typed-jobs.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
-import { FEATURE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { CARRY_LEVEL, FEATURE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import { BACKFILL_PARALLEL_MAX, HISTORY_PAGE_MAX } from "../../model/schedule.ts";
 import { hasTriggers } from "../../model/triggers/triggers.ts";
 import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
@@ -88,6 +89,7 @@ const runBody = z.strictObject({
     .record(z.string(), z.unknown())
     .default({})
     .describe("values for this run, by name"),
+  previousResult: z.string().describe("replaces the carried result as the run starts").optional(),
 });
 
 const backfillAnswer = z.looseObject({ index: z.number(), backfill: backfill.nullable() });
@@ -244,23 +246,34 @@ async function handlePut(call: Call): Promise<Response> {
 async function handleRun(call: Call): Promise<Response> {
   const query = validate(NOTHING, queryOf(call.request.url));
   if (!query.ok) return problemResponse(query.error);
-  const parameters = await valuesInBody(call);
-  if (!parameters.ok) return problemResponse(parameters.error);
+  const values = await valuesInBody(call);
+  if (!values.ok) return problemResponse(values.error);
+  const tooOld = await requireLevel(
+    call,
+    values.value.previousResult === undefined ? 0 : CARRY_LEVEL,
+  );
+  if (tooOld !== null) return problemResponse(tooOld);
   const jobId = chosenId(call, `/v1/schedules/{id}/run/${call.id}`);
   if (!jobId.ok) return problemResponse(jobId.error);
-  const request = { name: call.id, jobId: jobId.value, parameters: parameters.value };
+  const request = { name: call.id, jobId: jobId.value, ...values.value };
   const answer = await callApi(call, SchedulesService.runSchedule, request);
   if (!answer.ok) return problemResponse(answer.error);
   return json({ index: answer.value.index, jobIds: answer.value.jobIds });
 }
 
-/** A schedule without parameters ignores any other body, because webhooks send their own. */
-async function valuesInBody(call: Call): Promise<Result<Record<string, string>, NlError>> {
+type RunValues = Pick<RunScheduleRequest, "parameters" | "previousResult">;
+
+/** A schedule that takes no values ignores any other body, because webhooks send their own. */
+async function valuesInBody(call: Call): Promise<Result<RunValues, NlError>> {
   const body = await readBody(call.request, runBody, DOCUMENT_BYTES_MAX);
-  if (body.ok)
-    return ok(givenTexts(runBody.parse(body.value.value).parameters, body.value.written));
+  if (body.ok) {
+    const { parameters, previousResult } = runBody.parse(body.value.value);
+    return ok({ parameters: givenTexts(parameters, body.value.written), previousResult });
+  }
   const request = { name: call.id, nextCount: 0, after: 0 };
   const found = await callApi(call, SchedulesService.getSchedule, request);
   if (!found.ok) return found;
-  return found.value.schedule?.parameters.length === 0 ? ok({}) : body;
+  const { parameters = [], definition } = found.value.schedule ?? {};
+  const takesValues = parameters.length > 0 || definition?.jobs.some(({ spec }) => spec?.carry);
+  return takesValues ? body : ok({ parameters: {} });
 }

@@ -347,7 +347,7 @@ function orderOf(
   const triggers = parseTriggers(pickTriggers(message.triggers));
   if (!triggers.ok) return err(badSpec(triggers.error));
   const rules = { ...triggers.value, ...run, name, when, timezone, paused };
-  const error = rejectSchedule({ ...rules, jobs: jobs.value });
+  const error = rejectSchedule({ ...rules, jobs: scheduledSpecs(jobs.value) });
   if (error !== null) return err(badSpec(error));
   const times = timesAfter(
     stored,

@@ -1,10 +1,13 @@
+import type { CarriedResult } from "../../../proto/gen/nl/v1/schedules.ts";
 import { nextInstants } from "../../calendar/instants.ts";
 import { err, ok } from "../../lib/result.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { HISTORY_PAGE_MAX } from "../../model/schedule.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import { valueText } from "../../state/runs/carried-value.ts";
 import { historyOf } from "../../state/runs/run-history.ts";
 import { unknownSchedule } from "../../state/schedules/rejection.ts";
-import { SCHEDULE } from "../../state/schedules/schedule.ts";
+import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { maySeeValues } from "../jobs/redact-job.ts";
 import type { Handler } from "../operations/handler.ts";
 import { readView } from "../pipeline/read.ts";
@@ -29,7 +32,7 @@ export const listSchedules: Handler<"listSchedules"> = async (context, caller) =
 export const getSchedule: Handler<"getSchedule"> = async (
   context,
   caller,
-  { name, nextCount, after, historyLimit, historyBefore, withRemovalEffects },
+  { name, nextCount, after, historyLimit, historyBefore, withRemovalEffects, foldEmpty },
 ) => {
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
@@ -42,8 +45,11 @@ export const getSchedule: Handler<"getSchedule"> = async (
   const history = scheduleHistory(view, schedule, {
     limit: Math.min(historyLimit || HISTORY_DEFAULT, HISTORY_PAGE_MAX),
     before: historyBefore || Number.POSITIVE_INFINITY,
+    withValues: detail === "all",
+    foldsEmpty: foldEmpty,
   });
-  const message = { ...scheduleMessage(schedule, view, detail), history };
+  const carried = detail === "all" ? carriedMessage(view, schedule) : undefined;
+  const message = { ...scheduleMessage(schedule, view, detail), history, carried };
   const incompleteUntil = historyOf(view, schedule)?.unknownUntil || undefined;
   const waitingRuns = (schedule.blocked ?? []).map(({ at }) => waitingRun(view, schedule, at));
   return ok({
@@ -55,3 +61,8 @@ export const getSchedule: Handler<"getSchedule"> = async (
     index: view.appliedIndex,
   });
 };
+
+function carriedMessage(view: ClusterView, schedule: Schedule): CarriedResult | undefined {
+  const carried = historyOf(view, schedule)?.carried;
+  return carried && { value: valueText(view, carried.valueId) ?? "", at: carried.at };
+}

@@ -4,37 +4,63 @@ import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { idleMillis, runTimes } from "../../state/jobs/run-times.ts";
 import { ownRuns } from "../../state/lineage/latest-runs.ts";
+import { valueText } from "../../state/runs/carried-value.ts";
 import { runsBefore } from "../../state/runs/read-runs.ts";
 import { historyKey } from "../../state/runs/run-history.ts";
 import { jobsOfRun } from "../../state/runs/run-jobs.ts";
 import { firingOutcome, hasStarted, isFlowRun } from "../../state/runs/run-state.ts";
-import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
+import { SCHEDULED_RUN, type ScheduledRun } from "../../state/runs/scheduled-run.ts";
 import { blockedRun } from "../../state/schedules/blocked-runs.ts";
 import { needsStatus } from "../../state/schedules/needs-status.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { firingIds } from "../../state/schedules/start-run.ts";
 
 /** The latest `limit` scheduled times before `before`. */
-export type HistoryPage = { readonly limit: number; readonly before: number };
+export type HistoryPage = {
+  readonly limit: number;
+  readonly before: number;
+  /** Includes the carried results. */
+  readonly withValues?: boolean;
+  /** Consecutive empty runs share the entry of the last one, and count as one towards `limit`. */
+  readonly foldsEmpty?: boolean | undefined;
+};
 
 /** One entry for each scheduled time, oldest first, with the newest run for that time. */
 export function scheduleHistory(
   view: ClusterView,
   schedule: Schedule,
-  { limit, before }: HistoryPage,
+  { limit, before, withValues, foldsEmpty }: HistoryPage,
 ): ScheduleFiring[] {
-  const runs = runsBefore(view, schedule, before).take(limit);
-  return runs
-    .map((run) => firingMessage(view, schedule, run))
-    .toArray()
-    .reverse();
+  const entries: ScheduleFiring[] = [];
+  for (let until = before; entries.length < limit; ) {
+    const [run] = runsBefore(view, schedule, until);
+    if (run === undefined) break;
+    const folded = foldsEmpty && run.isEmpty ? emptyRunsUpTo(view, run) : {};
+    const values = withValues && carriedFields(view, run);
+    entries.push({ ...firingMessage(view, schedule, run), ...folded, ...values });
+    until = folded.emptySince ?? run.at;
+  }
+  return entries.reverse();
 }
+
+function emptyRunsUpTo(view: ClusterView, run: ScheduledRun): Partial<ScheduleFiring> {
+  const { all, notEmpty } = view.index(SCHEDULED_RUN).of(historyKey(run));
+  const emptySince = all.after(notEmpty.before(run.at) ?? 0) ?? run.at;
+  const emptyRuns = all.countBefore(run.at) - all.countBefore(emptySince) + 1;
+  return emptyRuns > 1 ? { emptyRuns, emptySince } : {};
+}
+
+const carriedFields = (view: ClusterView, run: ScheduledRun): Partial<ScheduleFiring> => ({
+  previousResult: valueText(view, run.receivedId),
+  storedResult: valueText(view, run.storedId),
+});
 
 function firingMessage(view: ClusterView, schedule: Schedule, run: ScheduledRun): ScheduleFiring {
   const time = {
     instant: run.at,
     outcome: firingOutcome(run),
     timezone: run.timezone || undefined,
+    empty: run.isEmpty,
     missedAfter: missedAfter(view, schedule, run) || undefined,
   };
   if (hasStarted(run)) return { ...time, ...resultFields(view, run), detail: "" };

@@ -4,6 +4,7 @@ import {
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { err } from "../../lib/result.ts";
 import {
+  CARRY_LEVEL,
   FEATURE_LEVEL,
   FLOWS_LEVEL,
   NEEDS_LEVEL,
@@ -75,9 +76,14 @@ export const scheduleCalls = (calls: UnaryCalls) => ({
     {
       limit: historyLimit,
       before: historyBefore,
-    }: { readonly limit: number; readonly before: number },
+      foldEmpty,
+    }: {
+      readonly limit: number;
+      readonly before: number;
+      readonly foldEmpty?: boolean | undefined;
+    },
   ) => {
-    const request = { name, nextCount: 0, after: 0, historyLimit, historyBefore };
+    const request = { name, nextCount: 0, after: 0, historyLimit, historyBefore, foldEmpty };
     return calls.call(SchedulesService.getSchedule, request);
   },
   /** Runs a range of past times. `backfillId` makes it idempotent; `getSchedule` has the progress. */
@@ -88,7 +94,7 @@ export const scheduleCalls = (calls: UnaryCalls) => ({
   },
   /** Stops a backfill and cancels its unfinished runs. */
   cancelBackfill: (name: string) => calls.call(SchedulesService.cancelBackfill, { name }),
-  /** Finds a run by a date or time in the schedule's time zone, `yesterday` or `last`. */
+  /** Finds a run by a date or time in the schedule's time zone, `yesterday`, `last` or `last-success`. */
   getRun: (name: string, date: string) => calls.call(SchedulesService.getRun, { name, date }),
   /** Skips a run that has no jobs yet. `instant` is its scheduled time. */
   cancelWaitingRun: async (name: string, instant: number) => {
@@ -104,11 +110,13 @@ export const scheduleCalls = (calls: UnaryCalls) => ({
     name: string,
     jobId: JobId,
     parameters: Readonly<Record<string, string>> = {},
+    { previousResult }: { readonly previousResult?: string | undefined } = {},
   ) => {
     const level = Object.keys(parameters).length > 0 ? PIPELINES_LEVEL : 0;
-    const tooOld = await requireLevel(calls, level);
+    const tooOld = await requireLevel(calls, previousResult === undefined ? level : CARRY_LEVEL);
     if (tooOld !== null) return err(tooOld);
-    return calls.call(SchedulesService.runSchedule, { name, jobId, parameters: { ...parameters } });
+    const request = { name, jobId, parameters: { ...parameters }, previousResult };
+    return calls.call(SchedulesService.runSchedule, request);
   },
 });
 

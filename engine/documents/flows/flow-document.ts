@@ -9,6 +9,7 @@ import type { Written } from "../document-error.ts";
 import { parseDuration } from "../durations.ts";
 import { parseJobSpec } from "../jobs/parse-job-spec.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
+import { checkCarry } from "../schedules/carry-rules.ts";
 
 /** Jobs by their names, which `after` uses; each is a job spec. */
 export type FlowDocument = {
@@ -70,7 +71,8 @@ export function parseSteps(
     name,
     spec: { ...spec, flowTimeoutMillis: timeout.value },
   }));
-  const clash = sharedName(main.value, last.value) ?? sharedResult(jobs);
+  const clash =
+    sharedName(main.value, last.value) ?? sharedResult(jobs) ?? carryInFinally(last.value);
   return clash === null ? ok(jobs) : err(clash);
 }
 
@@ -117,6 +119,15 @@ function sharedName(main: FlowDocument["jobs"], last: FlowDocument["jobs"]): Spe
   const twice = last.find(({ name }) => main.some((job) => job.name === name));
   if (twice === undefined) return null;
   return specError(`finally.${twice.name}`, "is also the name of a job", "rename one of them");
+}
+
+/** A job is parsed before it is known to be in `finally`. */
+function carryInFinally(last: FlowDocument["jobs"]): SpecError | null {
+  for (const { name, spec } of last) {
+    const error = checkCarry(spec);
+    if (error !== null) return { ...error, field: `finally.${name}.${error.field}` };
+  }
+  return null;
 }
 
 /** `a-b` and `a_b` have the same variable, so one result would overwrite the other. */

@@ -34,7 +34,8 @@ describe("the table of job fields", () => {
     (_path, value, entry) => {
       // The smallest memory, because memory_max must not be below it.
       const resources = { ...PLAIN.resources, memoryBytes: 6 * 1024 * 1024 };
-      const spec = withValue({ ...PLAIN, resources }, entry, value);
+      const result = entry.key === "carry" ? "cursor.json" : "";
+      const spec = withValue({ ...PLAIN, resources, result }, entry, value);
 
       const message = SpecMessage.decode(encode(spec));
 

@@ -5,6 +5,7 @@ import { withItemsDependency } from "../../model/job-fields/items-from.ts";
 import { COMMAND_BYTES_MAX, type JobSpec, SPEC_BYTES_MAX } from "../../model/job-spec.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
 import { isVariableName } from "../../model/variable-name.ts";
+import { checkCarry } from "../schedules/carry-rules.ts";
 import { checkFields, tooMany } from "./field-rules.ts";
 import { checkHere } from "./here-rules.ts";
 import { imageError } from "./image-reference.ts";
@@ -69,6 +70,7 @@ const RULES: readonly Rule[] = [
   checkReserve,
   ...SANDBOX_RULES,
   ...RELATION_RULES,
+  checkCarry,
   checkTotal,
 ];
 

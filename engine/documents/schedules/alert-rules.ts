@@ -30,9 +30,10 @@ export function parseAlertRules(input: unknown): Parsed {
 
 function parseRule(field: string, value: unknown): Parsed {
   if (field === "failing") return parseFailing(value);
+  if (field === "done_by") return parseDoneBy(value);
   const key = DURATIONS.get(field);
   if (key === undefined) {
-    const hint = `fields: ${[...DURATIONS.keys(), "failing"].join(", ")}`;
+    const hint = `fields: ${[...DURATIONS.keys(), "done_by", "failing"].join(", ")}`;
     return err(specError(`alert.${field}`, "is not a field of alert", hint));
   }
   const millis = parseDuration(value);
@@ -48,6 +49,13 @@ function parseFailing(value: unknown): Parsed {
   }
   const message = `must be true, false or a number of runs from 1 to ${FAILING_RUNS_MAX}`;
   return err(specError("alert.failing", message, "failing: 3"));
+}
+
+function parseDoneBy(value: unknown): Parsed {
+  if (typeof value === "string" && /^([01]?\d|2[0-3]):[0-5]\d$/.test(value))
+    return ok({ doneBy: value.padStart(5, "0") });
+  const message = "must be a time of day from 00:00 to 23:59, in the schedule's time zone";
+  return err(specError("alert.done_by", message, 'done_by: "07:00"'));
 }
 
 const isInRange = (millis: number): boolean =>

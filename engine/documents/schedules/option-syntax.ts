@@ -40,6 +40,7 @@ const SYNTAX: Readonly<Record<OptionField, Syntax>> = {
       .strictObject({
         no_success_for: duration,
         running_for: duration,
+        done_by: z.string(),
         failing: z.union([z.boolean(), z.int().min(1).max(FAILING_RUNS_MAX)]),
       })
       .partial(),

@@ -11,6 +11,7 @@ import {
   type ScheduleDefinition,
 } from "../../model/schedule.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
+import { checkScheduleCarry } from "./carry-rules.ts";
 
 const NAME = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$/;
 const SECOND = 1_000;
@@ -18,10 +19,8 @@ const YEAR = 366 * 86_400 * SECOND;
 /** The number of run times sampled to find the shortest interval. */
 const INSTANTS_SEEN = 10;
 
-/** Includes only the names of the jobs; their specs are validated separately. */
-type Ruled = Omit<ScheduleDefinition, "jobs"> & {
-  readonly jobs: readonly { readonly name: string }[];
-};
+/** The spec of each job is validated separately. */
+type Ruled = ScheduleDefinition;
 type Rule = (schedule: Ruled) => SpecError | null;
 
 /** Validates a schedule from any source. Returns null if it is valid. */
@@ -39,6 +38,8 @@ export function rejectTriggers(schedule: Omit<Ruled, "jobs">): SpecError | null 
   if (when.kind === "at" && except) return specError("except", "cannot be combined with at");
   if (when.kind !== "none") return null;
   if (needs === undefined && webhook !== undefined) {
+    if (schedule.doneBy !== undefined)
+      return specError("alert.done_by", "requires cron or every", "use no_success_for instead");
     return except ? specError("except", "requires cron or every: it drops no delivery") : null;
   }
   if (needs === undefined) {
@@ -61,6 +62,7 @@ const RULES: readonly Rule[] = [
   checkWhen,
   checkCatchUp,
   checkJitter,
+  checkScheduleCarry,
 ];
 
 function checkNames({ name, jobs }: Ruled): SpecError | null {

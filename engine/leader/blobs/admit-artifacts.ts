@@ -52,5 +52,5 @@ function overLimit(report: AttemptReport, limitBytes: number): AttemptReport {
     `${report.nodeId} cannot free ${size} within its ${limit} (store-limit): ` +
     "raise it, or write to a volume";
   const detail = [OVER_LIMIT_DETAIL, note, report.detail].filter((part) => part !== "").join("; ");
-  return { ...report, exitCode: 1, detail };
+  return { ...report, exitCode: 1, isOverruled: true, detail };
 }

@@ -714,6 +714,24 @@ export const JOB_FIELDS = {
     level: 5,
     description: "A failure neither fails the flow nor enters the dead-letter queue",
   },
+  carry: {
+    type: "boolean",
+    name: "carry",
+    default: false,
+    level: 10,
+    description:
+      "Pass the `result` of a successful run to the schedule's next run (`nl help incremental`)",
+  },
+  emptyOnExit: {
+    type: "number",
+    name: "empty_on_exit",
+    default: 0,
+    min: 1,
+    max: 255,
+    rejectsZero: true,
+    level: 10,
+    description: "Exit code that means nothing to do: the step is skipped, and its run is empty",
+  },
   isFinally: {
     type: "boolean",
     default: false,

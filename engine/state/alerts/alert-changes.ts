@@ -8,6 +8,7 @@ import type { ClusterView, Job } from "../cluster-state.ts";
 import { flowById } from "../flows/flow.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import type { Schedule } from "../schedules/schedule.ts";
+import { deadlineResolution } from "./deadline-alert.ts";
 import type { ScheduleHealth } from "./schedule-health.ts";
 
 /** Elements start in order, so the first few show whether an array has started. */
@@ -58,6 +59,7 @@ function resolution(watched: Watched, { kind, since }: Alert): string | null {
   // A success ends it in `noteJobEnd`: times cannot order a success and a failure in one entry.
   if (kind === "failing") return schedule.alertFailing ? null : "the schedule was changed";
   if (kind === "no_success_for") return noSuccessResolution(watched, since);
+  if (kind === "done_by") return deadlineResolution(watched.view, schedule, watched.health);
   return missResolution(watched, { kind, since });
 }
 

@@ -3,6 +3,7 @@ import type { Applying } from "../applying.ts";
 import type { Job } from "../cluster-state.ts";
 import { isSkipped } from "../flows/skip-step.ts";
 import { specOf } from "../jobs/spec-of.ts";
+import { isOfEmptyRun } from "../runs/read-runs.ts";
 import type { Schedule } from "../schedules/schedule.ts";
 import { changeAlert } from "./review-alerts.ts";
 import { healthOf, SCHEDULE_HEALTH } from "./schedule-health.ts";
@@ -31,7 +32,7 @@ export function noteFailure(applying: Applying, schedule: Schedule, job: Job): b
   return true;
 }
 
-/** Call with the last job of a run that has succeeded. */
+/** Call with the last job of a run that has completed. */
 export function noteRecovery(applying: Applying, schedule: Schedule, job: Job): void {
   const health = healthOf(applying.state, schedule.id, applying.at);
   if (health.failedRuns) applying.put(SCHEDULE_HEALTH, { ...health, failedRuns: undefined });
@@ -39,7 +40,9 @@ export function noteRecovery(applying: Applying, schedule: Schedule, job: Job): 
   if (alert === undefined) return;
   changeAlert(applying, schedule, {
     ...alert,
-    detail: "a run succeeded",
+    detail: isOfEmptyRun(applying.state, job)
+      ? "a run completed with nothing to do"
+      : "a run succeeded",
     schedule: schedule.id,
     state: "resolved",
     cause: job,

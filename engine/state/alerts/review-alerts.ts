@@ -7,25 +7,40 @@ import { type LogCommand, summarize } from "../log-command.ts";
 import { addAlertNotifications } from "../notifications/add-notifications.ts";
 import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
 import { alertChanges } from "./alert-changes.ts";
+import { examineDeadline, type PassedDeadline } from "./deadline-alert.ts";
 import { healthOf, SCHEDULE_HEALTH } from "./schedule-health.ts";
 
 /** `cause` is the job whose end began or ended the alert `failing`. */
 type AlertChange = AlertEvent & { readonly cause?: Job };
 
-type ReviewAlerts = { readonly kind: "review-alerts"; readonly names: readonly string[] };
+type ReviewAlerts = {
+  readonly kind: "review-alerts";
+  readonly names: readonly string[];
+  readonly deadlines?: readonly PassedDeadline[];
+};
 
 export const REVIEW_ALERTS: LogCommand<ReviewAlerts, "reviewAlerts"> = {
   kind: "review-alerts",
   wireCase: "reviewAlerts",
   level: PIPELINES_LEVEL,
+  encode: ({ names, deadlines = [] }) => ({ names: [...names], deadlines: [...deadlines] }),
+  decode: ({ names, deadlines }) => ({
+    kind: "review-alerts",
+    names,
+    ...(deadlines.length > 0 && { deadlines }),
+  }),
   describe: ({ names }) => `review the alerts of schedules ${summarize(names, String)}`,
   apply: applyReviewAlerts,
 };
 
-function applyReviewAlerts(applying: Applying, { names }: ReviewAlerts): Outcome {
+function applyReviewAlerts(applying: Applying, { names, deadlines }: ReviewAlerts): Outcome {
   for (const name of names) {
     const schedule = applying.state.records(SCHEDULE).get(name);
-    if (schedule !== undefined) reviewAlerts(applying, schedule);
+    if (schedule === undefined) continue;
+    reviewAlerts(applying, schedule);
+    const deadline = deadlines?.find((one) => one.name === name);
+    const event = deadline && examineDeadline(applying, schedule, deadline);
+    if (event) changeAlert(applying, schedule, event);
   }
   return applying.done();
 }

@@ -1,4 +1,5 @@
 import {
+  CARRY_LEVEL,
   MAIL_LEVEL,
   MAINTENANCE_LEVEL,
   PIPELINES_LEVEL,
@@ -23,11 +24,15 @@ export type ScheduleHealth = {
   readonly deliveryRejectedAt?: UnixMillis | undefined;
   /** With `failingRuns`: the times of the last runs that failed since a run succeeded. */
   readonly failedRuns?: readonly UnixMillis[] | undefined;
+  readonly deadline?: ExaminedDeadline | undefined;
   /** How many scheduled times did not run, by cause. */
   readonly misses: Readonly<Record<MissKind, number>>;
   /** The active alerts, at most one of each kind, oldest first. */
   readonly alerts: readonly Alert[];
 };
+
+/** `at` is the last `done_by` that was examined. The others are of the last that was missed, or 0. */
+type ExaminedDeadline = { readonly at: number; readonly from: number; readonly lateAt: number };
 
 export const ALERT_KIND_FIELD = choice<AlertKind>({
   missed: 0,
@@ -36,6 +41,7 @@ export const ALERT_KIND_FIELD = choice<AlertKind>({
   no_success_for: 3,
   running_for: 4,
   failing: 5,
+  done_by: 7,
 });
 
 export const SCHEDULE_HEALTH = recordKind<ScheduleHealth>({
@@ -53,6 +59,10 @@ export const SCHEDULE_HEALTH = recordKind<ScheduleHealth>({
     succeededFor: omittable(V1_LEVEL, number<UnixMillis>()),
     deliveryRejectedAt: omittable(MAINTENANCE_LEVEL, number<UnixMillis>()),
     failedRuns: omittable(MAIL_LEVEL, list(number<UnixMillis>())),
+    deadline: omittable(
+      CARRY_LEVEL,
+      group<ExaminedDeadline>({ at: number(), from: number(), lateAt: number() }),
+    ),
   },
 });
 

@@ -57,7 +57,8 @@ export function noteJobEnd(applying: Applying, job: Job): boolean {
   }
   if (run.state !== "completed") return noteFailure(applying, schedule, job);
   const health = healthOf(state, schedule.id, at);
-  if (health.lastSuccessAt !== at) applying.put(SCHEDULE_HEALTH, { ...health, lastSuccessAt: at });
+  if (health.lastSuccessAt !== at && !run.isEmpty)
+    applying.put(SCHEDULE_HEALTH, { ...health, lastSuccessAt: at });
   noteRecovery(applying, schedule, job);
   reviewAlerts(applying, schedule);
   return false;

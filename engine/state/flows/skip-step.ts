@@ -1,5 +1,6 @@
+import type { JobId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
-import type { Job } from "../cluster-state.ts";
+import type { ClusterView, Job } from "../cluster-state.ts";
 import { NEVER_RUN } from "../jobs/attempts/never-run.ts";
 import type { StoredJob } from "../store/state-store.ts";
 
@@ -18,3 +19,10 @@ export function skipStep(applying: Applying, job: StoredJob, detail: string): vo
 }
 
 export const isSkipped = ({ reason }: Pick<Job, "reason">): boolean => reason === "skipped";
+
+/** Whether a job, stored or deleted, exited with its `empty_on_exit`. No other skipped job has run. */
+export function hasExitedEmpty(view: ClusterView, id: JobId): boolean {
+  const job = view.jobs.get(id);
+  const end = job === undefined ? view.expired(id) : { reason: job.reason, ...job.run };
+  return end !== undefined && isSkipped(end) && end.exitCode != null;
+}

@@ -52,6 +52,8 @@ describe("reading spec bytes without decoding them", () => {
       "isFinally",
       "flowTimeoutMillis",
       "approve",
+      "carry",
+      "emptyOnExit",
     ]);
   });
 

@@ -36,6 +36,8 @@ export const SPEC_FIELD = {
   after: 50,
   array: 51,
   isFinally: 61,
+  carry: 64,
+  emptyOnExit: 65,
   lostAfterMillis: 100,
 } as const;
 

@@ -1,4 +1,5 @@
 import { localDate, localTime } from "../../lib/local-time.ts";
+import { CARRY_LEVEL } from "../../model/feature-level.ts";
 import { itemVariables, withItem } from "../../model/job-fields/item-placeholders.ts";
 import { itemSizeError, itemValuesError } from "../../model/job-fields/item-rules.ts";
 import { hasLayout } from "../../model/job-fields/item-values.ts";
@@ -10,6 +11,8 @@ import type { ClusterView, Job } from "../cluster-state.ts";
 import { stateBeforeFinally } from "../lineage/flow-outcome.ts";
 import { currentFlow } from "../lineage/latest-runs.ts";
 import { withUnitVariables } from "../resources/unit-variables.ts";
+import { receivedValue } from "../runs/carry.ts";
+import { runForJob } from "../runs/read-runs.ts";
 import { SCHEDULE } from "../schedules/schedule.ts";
 
 /** Why the item of an element must not be put into its command, or null. */
@@ -29,7 +32,18 @@ export function elementError(job: Job, spec: JobSpec): string | null {
 export function taskSpec(view: ClusterView, job: Job, spec: JobSpec): JobSpec {
   const keepsRights = isRestricted(spec) || hasAdminRights(view, job);
   const allowed = withUnitVariables(view, job, fenced(keepsRights ? spec : restricted(spec)));
-  return withLinks(job, withFlowState(view, job, allowed));
+  return withLinks(job, withFlowState(view, job, withPreviousRun(view, job, allowed)));
+}
+
+function withPreviousRun(view: ClusterView, job: Job, spec: JobSpec): JobSpec {
+  const run = view.featureLevel < CARRY_LEVEL ? undefined : runForJob(view, job);
+  if (run === undefined) return spec;
+  const value = receivedValue(view, job, run);
+  const variables = {
+    ...(run.previousAt && { NL_PREVIOUS_AT: localTime(run.previousAt, run.timezone) }),
+    ...(value && { NL_PREVIOUS_RESULT: value }),
+  };
+  return { ...spec, env: { ...spec.env, ...variables } };
 }
 
 /** A `finally` step that is rerun by itself gets the present state of the run that it came from. */

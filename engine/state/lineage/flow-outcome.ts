@@ -123,10 +123,15 @@ export const isDue = (step: StepOutcome, steps: readonly StepOutcome[]): boolean
 const wasForced = (run: Run, own: Member, { status }: Step): boolean =>
   run.cause === undefined ? run !== own && status === "upstream-failed" : run.cause === "forced";
 
-function statusOf({ status }: Step, own: Member, { runs, state }: Generation): Step["status"] {
+function statusOf(
+  { status }: Step,
+  own: Member,
+  { runs, state, full }: Generation,
+): Step["status"] {
   // Only the flow knows why its job was skipped, and it remembers that for longer.
   if (runs.every((run) => run === own || isRecomputation(run))) return status;
   if (state === "completed" || state === "failed") return state;
+  if (full.isEmpty) return "skipped";
   const isSkip = status === "skipped" || status === "upstream-failed";
   return isSkip && runs.some(({ isSkipped }) => isSkipped) ? status : "cancelled";
 }
@@ -141,6 +146,22 @@ function conclude({ progress }: Flow, steps: readonly StepOutcome[]): FlowState 
   // The rerun of a failed step does not run the steps that its failure has skipped.
   const { notNeeded } = stepOutcomes(steps);
   const isLeftOut = (step: StepOutcome, position: number): boolean =>
-    (step.status === "upstream-failed" && !notNeeded[position]) || isDue(step, steps);
+    (step.status === "upstream-failed" && !notNeeded[position]) ||
+    isDue(step, steps) ||
+    missesWork(step, steps);
   return steps.some(isLeftOut) ? "failed" : "completed";
+}
+
+/** It was skipped after an empty step, whose rerun has found work. */
+function missesWork(
+  { status, outOfDate, after }: StepOutcome,
+  steps: readonly StepOutcome[],
+): boolean {
+  if (status !== "skipped" || outOfDate.length === 0) return false;
+  return [...after.success, ...after.not_failed]
+    .map((position) => steps[position] as StepOutcome)
+    .some(
+      (before) =>
+        before.status === "completed" && before.own.lineage.runs.some(({ isEmpty }) => isEmpty),
+    );
 }

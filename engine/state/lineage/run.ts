@@ -1,7 +1,7 @@
 import type { Index, JobId } from "../../model/ids.ts";
 import type { ArraySpec } from "../../model/job-spec.ts";
 import type { ClusterView, Job, JobState } from "../cluster-state.ts";
-import { isSkipped } from "../flows/skip-step.ts";
+import { hasExitedEmpty, isSkipped } from "../flows/skip-step.ts";
 import type { Elements } from "../jobs/job-fields.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import type { RerunCause } from "./run-record.ts";
@@ -13,6 +13,8 @@ export type Run = {
   readonly job: Job | undefined;
   readonly state: JobState;
   readonly isSkipped: boolean;
+  /** It was skipped because it exited with its `empty_on_exit`. */
+  readonly isEmpty: boolean;
   /** Its position in submission order. */
   readonly order: number;
   /** The log index at which it finished; 0 if that is no longer known. */
@@ -44,6 +46,7 @@ export function runOf(view: ClusterView, id: JobId): Run {
     job,
     state: expired?.state ?? "completed",
     isSkipped: expired !== undefined && isSkipped(expired),
+    isEmpty: hasExitedEmpty(view, id),
     order: expired?.ordinal ?? -1,
     endedIndex: record?.endedIndex ?? 0,
     followedIndex: record?.followedIndex ?? undefined,
@@ -64,6 +67,7 @@ function storedRun(view: ClusterView, job: Job): Run {
     job,
     state,
     isSkipped: isSkipped(job),
+    isEmpty: isSkipped(job) && hasExitedEmpty(view, id),
     order: view.orderOf(id),
     endedIndex: job.updatedIndex,
     followedIndex: job.followedIndex,

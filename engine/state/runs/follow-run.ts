@@ -7,8 +7,8 @@ import { flowById } from "../flows/flow.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { DEAD_LETTER } from "../jobs/dead-letter.ts";
 import { isInProgress } from "../lineage/flow-outcome.ts";
-import type { Schedule } from "../schedules/schedule.ts";
-import type { StartingRun } from "../schedules/schedule-link.ts";
+import { releaseValues, valueId } from "./carried-value.ts";
+import { finishCarrying, type Start, startCarrying } from "./carry.ts";
 import { definitionVersion } from "./definition-version.ts";
 import { putRun, trimRuns } from "./put-run.ts";
 import { runForJob } from "./read-runs.ts";
@@ -23,14 +23,8 @@ import { blankRun, SCHEDULED_RUN, type ScheduledRun } from "./scheduled-run.ts";
  * the end of a job decides it, so no deletion can change it.
  */
 
-type Start = {
-  readonly definition: Schedule;
-  readonly link: StartingRun;
-  /** The record of this time from before the jobs were submitted. */
-  readonly earlier: ScheduledRun | undefined;
-};
-
-export function recordStart(applying: Applying, { definition, link, earlier }: Start): void {
+export function recordStart(applying: Applying, start: Start): void {
+  const { definition, link, earlier } = start;
   const { at, timezone, runId, jobCount, cause = "", hasOwnValues } = link;
   const replaced =
     earlier !== undefined && hasStarted(earlier)
@@ -52,6 +46,7 @@ export function recordStart(applying: Applying, { definition, link, earlier }: S
     replaced,
     missed: earlier?.missed,
     hasOwnValues,
+    ...startCarrying(applying, start),
   });
 }
 
@@ -77,7 +72,7 @@ export function recordJobEnd(applying: Applying, job: Job): void {
   if (flow !== undefined && isInProgress(state, flow)) return;
   const result = presentResult(state, run);
   if (result === undefined || result.state === "running") return;
-  putRun(applying, withResult(run, result));
+  putRun(applying, finishCarrying(applying, withResult(run, result), result));
   if (result.state !== "completed") return;
   for (const { id, rerunCause } of allJobsOf(state, run)) {
     if (rerunCause !== "lost-files") applying.remove(DEAD_LETTER, id);
@@ -91,9 +86,11 @@ export function recordBeforeRemoval(applying: Applying, job: Job): void {
   if (run !== undefined && !state.records(SCHEDULED_RUN).has(run.id)) putRun(applying, run);
 }
 
-export function trimAfterRemoval(applying: Applying, { scheduled }: Job): void {
+export function trimAfterRemoval(applying: Applying, job: Job): void {
+  const { scheduled } = job;
   if (scheduled === null) return;
   const key = historyKey(scheduled);
+  if (job.spec.relates) releaseValues(applying, key, [valueId(job)]);
   const hasJobs = applying.state.scheduledJobs(key).byTime.has(scheduled.at);
   if (!hasJobs) trimRuns(applying, key, [scheduled.at]);
 }

@@ -7,7 +7,9 @@ import type { Applying } from "../applying.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { importRecentFirings } from "../legacy/import-runs.ts";
 import type { Schedule } from "../schedules/schedule.ts";
-import { lastSuccess, runsBefore, timeBefore } from "./read-runs.ts";
+import { releaseValues } from "./carried-value.ts";
+import { removeRun } from "./put-run.ts";
+import { lastCompletion, runsBefore, timeBefore } from "./read-runs.ts";
 import { recordDropped } from "./record-firing.ts";
 import {
   emptyHistory,
@@ -16,7 +18,7 @@ import {
   RUN_HISTORY,
   type RunHistory,
 } from "./run-history.ts";
-import { type HistoryKey, SCHEDULED_RUN } from "./scheduled-run.ts";
+import type { HistoryKey } from "./scheduled-run.ts";
 
 /** Call after a schedule was stored. Its history is created, returns, or gets a new owner. */
 export function openHistory(applying: Applying, key: HistoryKey): void {
@@ -25,7 +27,7 @@ export function openHistory(applying: Applying, key: HistoryKey): void {
   const history = historyOf(state, key) ?? emptyHistory(key, principal);
   applying.put(RUN_HISTORY, { ...history, principal, removedAt: null });
   if (history.removedAt === null) return;
-  const lastSuccessAt = (lastSuccess(state, key)?.finishedAt ?? null) as UnixMillis | null;
+  const lastSuccessAt = (lastCompletion(state, key)?.finishedAt ?? null) as UnixMillis | null;
   applying.put(SCHEDULE_HEALTH, { ...healthOf(state, key.id, at), lastSuccessAt });
 }
 
@@ -60,7 +62,7 @@ export function* expiredHistories(view: ClusterView, now: number): Generator<Run
 }
 
 export function deleteHistory(applying: Applying, history: RunHistory): void {
-  for (const { id } of runsBefore(applying.state, historyKey(history)))
-    applying.remove(SCHEDULED_RUN, id);
+  for (const run of runsBefore(applying.state, historyKey(history))) removeRun(applying, run);
   applying.remove(RUN_HISTORY, history.id);
+  releaseValues(applying, historyKey(history), [history.carried?.valueId]);
 }

@@ -1,3 +1,4 @@
+import { CARRY_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { isFull, LIMITS } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
@@ -5,7 +6,9 @@ import type { ClusterView } from "../cluster-state.ts";
 import { BACKFILL, type Backfill } from "../schedules/backfill.ts";
 import { dependents } from "../schedules/needs-graph.ts";
 import type { BlockedRun } from "../schedules/schedule.ts";
+import { releaseValues } from "./carried-value.ts";
 import { historyKey, historyOf, presentSchedule, RUN_HISTORY } from "./run-history.ts";
+import { hasDoneWork } from "./run-state.ts";
 import {
   compactRun,
   type HistoryKey,
@@ -16,10 +19,16 @@ import {
 
 /** Stores a record, and deletes those that the schedule no longer keeps. */
 export function putRun(applying: Applying, run: ScheduledRun): void {
+  const known = applying.state.records(SCHEDULED_RUN).get(run.id);
   // The table keeps the string of the first id as its key.
-  const { id } = applying.state.records(SCHEDULED_RUN).get(run.id) ?? run;
-  applying.put(SCHEDULED_RUN, compactRun({ ...run, id }));
+  applying.put(SCHEDULED_RUN, compactRun({ ...run, id: known?.id ?? run.id }));
+  releaseValues(applying, historyKey(run), [known?.receivedId, known?.storedId]);
   trimRuns(applying, historyKey(run), [run.at]);
+}
+
+export function removeRun(applying: Applying, run: ScheduledRun): void {
+  applying.remove(SCHEDULED_RUN, run.id);
+  releaseValues(applying, historyKey(run), [run.receivedId, run.storedId]);
 }
 
 /**
@@ -47,7 +56,7 @@ export function trimRuns(
   for (const run of candidates) {
     if (isHeld(state, run)) held.push(run.at);
     else {
-      applying.remove(SCHEDULED_RUN, run.id);
+      removeRun(applying, run);
       timezones.add(run.timezone);
       unknownUntil = Math.max(unknownUntil, run.missed?.until ?? run.at);
     }
@@ -57,8 +66,10 @@ export function trimRuns(
 
 function isHeld(view: ClusterView, run: ScheduledRun): boolean {
   const { at, state } = run;
-  const { completed, followed } = view.index(SCHEDULED_RUN).of(historyKey(run));
-  if (state === "waiting" || at === completed.fromEnd(0) || at === followed.fromEnd(0)) return true;
+  const { completed, succeeded, followed } = view.index(SCHEDULED_RUN).of(historyKey(run));
+  if (state === "waiting" || at === followed.fromEnd(0)) return true;
+  const successes = view.featureLevel < CARRY_LEVEL ? [completed] : [completed, succeeded];
+  if (successes.some((times) => at === times.fromEnd(0))) return true;
   const schedule = presentSchedule(view, historyKey(run));
   if (schedule === undefined) return false;
   const { id, waiting, blocked = [] } = schedule;
@@ -75,7 +86,7 @@ function isHeld(view: ClusterView, run: ScheduledRun): boolean {
 const willSkip = ({ state, rerun, nextAt, to }: Backfill, run: ScheduledRun): boolean =>
   state === "running" &&
   !rerun &&
-  run.state === "completed" &&
+  hasDoneWork(run) &&
   nextAt !== null &&
   nextAt <= run.at &&
   run.at <= to;

@@ -6,7 +6,7 @@ import { hasSucceededBefore9 } from "../legacy/stored-runs.ts";
 import type { Schedule } from "../schedules/schedule.ts";
 import { TRIAL_RUN_INDEX } from "../schedules/schedule-link.ts";
 import { historyKey, historyOf } from "./run-history.ts";
-import { countsForNeeds } from "./run-state.ts";
+import { countsForNeeds, hasDoneWork, isSuccess } from "./run-state.ts";
 import { type HistoryKey, runRecordId, SCHEDULED_RUN, type ScheduledRun } from "./scheduled-run.ts";
 
 /** The record of a scheduled time. Until the upgrade has stored it, it is built on demand. */
@@ -43,9 +43,44 @@ export function* runsBefore(
   }
 }
 
-export function lastSuccess(view: ClusterView, key: HistoryKey): ScheduledRun | undefined {
-  if (importedFrom(view, key) > 0)
-    return runsBefore(view, key).find(({ state }) => state === "completed");
+/** Like `runsBefore`, in a time that does not depend on the number of empty runs. */
+export function* notEmptyRunsBefore(
+  view: ClusterView,
+  key: HistoryKey,
+  before = Number.POSITIVE_INFINITY,
+): Generator<ScheduledRun> {
+  if (!hasEmptyRuns(view, key)) return yield* runsBefore(view, key, before);
+  const { notEmpty } = view.index(SCHEDULED_RUN).of(key);
+  for (let at = notEmpty.before(before); at !== undefined; at = notEmpty.before(at)) {
+    const run = runAt(view, key, at);
+    if (run !== undefined) yield run;
+  }
+}
+
+/** The time of the latest run that has jobs and is not empty. */
+export function lastStoredWork(view: ClusterView, key: HistoryKey): UnixMillis | undefined {
+  const { byTime } = view.scheduledJobs(key);
+  return notEmptyRunsBefore(view, key).find(({ at }) => byTime.has(at))?.at;
+}
+
+export function hasEmptyRuns(view: ClusterView, key: HistoryKey): boolean {
+  const { all, notEmpty } = view.index(SCHEDULED_RUN).of(key);
+  return all.size > notEmpty.size;
+}
+
+export function lastSuccess(
+  view: ClusterView,
+  key: HistoryKey,
+  before = Number.POSITIVE_INFINITY,
+): ScheduledRun | undefined {
+  if (importedFrom(view, key) > 0) return runsBefore(view, key, before).find(isSuccess);
+  const at = view.index(SCHEDULED_RUN).of(key).succeeded.before(before);
+  return at && runAt(view, key, at);
+}
+
+/** Like `lastSuccess`, but a run with other parameter values counts, as for `no_success_for`. */
+export function lastCompletion(view: ClusterView, key: HistoryKey): ScheduledRun | undefined {
+  if (importedFrom(view, key) > 0) return runsBefore(view, key).find(hasDoneWork);
   const at = view.index(SCHEDULED_RUN).of(key).completed.fromEnd(0);
   return at && runAt(view, key, at);
 }
@@ -66,7 +101,7 @@ export function followedTime(
 export const hasSucceeded = (view: ClusterView, schedule: Schedule, at: UnixMillis): boolean =>
   view.featureLevel < RUN_RECORDS_LEVEL
     ? hasSucceededBefore9(view, schedule, at)
-    : runAt(view, schedule, at)?.state === "completed";
+    : hasDoneWork(runAt(view, schedule, at));
 
 /** Whether a time has no record, and is so old that it may have run nevertheless. */
 export const isBeforeRecords = (view: ClusterView, key: HistoryKey, at: UnixMillis): boolean =>
@@ -78,6 +113,10 @@ export function runForJob(view: ClusterView, { scheduled }: Job): ScheduledRun |
   if (scheduled === null || scheduled.createdIndex === TRIAL_RUN_INDEX) return undefined;
   return runAt(view, historyKey(scheduled), scheduled.at);
 }
+
+/** Whether a job belongs to a run that had nothing to do. */
+export const isOfEmptyRun = (view: ClusterView, job: Job): boolean =>
+  runForJob(view, job)?.isEmpty === true;
 
 /** Whether a later run of the same time, which a backfill starts, has replaced the job's run. */
 export function isRunReplaced(view: ClusterView, job: Job): boolean {

@@ -1,4 +1,4 @@
-import { RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
+import { CARRY_LEVEL, RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { RunCause } from "../../model/triggers/triggers.ts";
 import type { Applying } from "../applying.ts";
@@ -8,13 +8,14 @@ import type { Firing, FiringOutcome, Schedule } from "../schedules/schedule.ts";
 import { putRun } from "./put-run.ts";
 import { runAt } from "./read-runs.ts";
 import { firingOutcome, hasStarted } from "./run-state.ts";
-import { blankRun, type MissedTimes, type ScheduledRun } from "./scheduled-run.ts";
+import { blankRun, type Excuse, type MissedTimes, type ScheduledRun } from "./scheduled-run.ts";
 
 /** A time that did not start, or not yet. By default, it is one of the schedule's own times. */
 type Unstarted = Pick<Firing, "instant" | "detail"> & {
   readonly outcome: Exclude<FiringOutcome, "started">;
   readonly cause?: RunCause;
   readonly missed?: MissedTimes | undefined;
+  readonly excuse?: Excuse | undefined;
 };
 
 /** Records why a time did not start. Returns the schedule, which the caller must store. */
@@ -37,6 +38,7 @@ export function recorded(applying: Applying, schedule: Schedule, firing: Unstart
     state: outcome,
     detail,
     missed,
+    ...(applying.state.featureLevel >= CARRY_LEVEL && firing.excuse),
   });
   return schedule;
 }

@@ -1,8 +1,8 @@
-import { RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
+import { CARRY_LEVEL, RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
 import type { Index, UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
-import { list, number, optional, text, word } from "../store/record-fields.ts";
+import { group, list, number, omittable, optional, text, word } from "../store/record-fields.ts";
 import { indexedKind, recordKind } from "../store/record-kind.ts";
 import type { HistoryKey } from "./scheduled-run.ts";
 
@@ -22,7 +22,11 @@ export type RunHistory = {
   readonly importBefore: number;
   /** The records beyond the limit that are kept although they have no jobs. */
   readonly held: readonly UnixMillis[];
+  readonly carried?: Carried | undefined;
 };
+
+/** The value that the next run receives, with the time and the start of the run that stored it. */
+type Carried = { readonly valueId: string; readonly at: UnixMillis; readonly startedIndex: Index };
 
 /** The histories of removed schedules, by name. Mutable; owned by the store. */
 class RemovedHistories {
@@ -61,6 +65,10 @@ export const RUN_HISTORY = indexedKind(
       expiredTimezones: list(word()),
       importBefore: number(),
       held: list(number<UnixMillis>()),
+      carried: omittable(
+        CARRY_LEVEL,
+        group<Carried>({ valueId: text(), at: number(), startedIndex: number() }),
+      ),
     },
   }),
   () => new RemovedHistories(),

@@ -1,13 +1,16 @@
 import type { UnixMillis } from "../../model/ids.ts";
 import { SortedChunks } from "../store/sorted-chunks.ts";
 import { historyId, historyKey } from "./run-history.ts";
-import { countsForNeeds } from "./run-state.ts";
+import { countsForNeeds, hasDoneWork, isSuccess } from "./run-state.ts";
 import type { HistoryKey, ScheduledRun } from "./scheduled-run.ts";
 
 type Times = SortedChunks<UnixMillis, number>;
 
-/** The times of a schedule's records: all, those that completed, and those that `needs` follows. */
-type RecordedTimes = Readonly<Record<"all" | "completed" | "followed", Times>> & {
+/** `completed` has no empty runs, and `succeeded` no trials either. `needs` uses `followed`. */
+type Selection = "all" | "notEmpty" | "completed" | "succeeded" | "followed";
+
+/** The times of a schedule's records. */
+type RecordedTimes = Readonly<Record<Selection, Times>> & {
   /** May include those of deleted records, so apply must not read it. */
   readonly timezones: Set<string>;
 };
@@ -16,7 +19,9 @@ const ascending = (a: number, b: number): number => a - b;
 
 const createTimes = (): RecordedTimes => ({
   all: new SortedChunks(ascending),
+  notEmpty: new SortedChunks(ascending),
   completed: new SortedChunks(ascending),
+  succeeded: new SortedChunks(ascending),
   followed: new SortedChunks(ascending),
   timezones: new Set(),
 });
@@ -26,9 +31,15 @@ const NONE = createTimes();
 /** Orders the records of each schedule. Derived, and not stored. Mutable; owned by the store. */
 export class RunIndex {
   readonly #times = new Map<string, RecordedTimes>();
+  readonly #valueReferences = new Map<string, number>();
 
   of(key: HistoryKey): RecordedTimes {
     return this.#times.get(historyId(key)) ?? NONE;
+  }
+
+  /** Whether a record has received or stored this carried value. */
+  refersTo(valueId: string): boolean {
+    return this.#valueReferences.has(valueId);
   }
 
   note(before: ScheduledRun | null, after: ScheduledRun | null): void {
@@ -40,9 +51,22 @@ export class RunIndex {
       isMember ? set.insert(run.at) : set.remove(run.at);
     times.timezones.add(run.timezone);
     update(times.all, after !== null);
-    update(times.completed, after?.state === "completed");
+    update(times.notEmpty, after !== null && after.isEmpty !== true);
+    update(times.completed, after !== null && hasDoneWork(after));
+    update(times.succeeded, after !== null && isSuccess(after));
     update(times.followed, after !== null && countsForNeeds(after));
     if (times.all.size === 0) this.#times.delete(id);
     else this.#times.set(id, times);
+    this.#countReferences(before, -1);
+    this.#countReferences(after, 1);
+  }
+
+  #countReferences(run: ScheduledRun | null, change: 1 | -1): void {
+    for (const id of [run?.receivedId, run?.storedId]) {
+      if (id === undefined) continue;
+      const count = (this.#valueReferences.get(id) ?? 0) + change;
+      if (count === 0) this.#valueReferences.delete(id);
+      else this.#valueReferences.set(id, count);
+    }
   }
 }

@@ -2,16 +2,20 @@ import type { ClusterView, Job } from "../cluster-state.ts";
 import type { Flow } from "../flows/flow.ts";
 import { failsFlow } from "../flows/flow-state.ts";
 import { idleMillis, runTimes } from "../jobs/run-times.ts";
+import { specOf } from "../jobs/spec-of.ts";
 import { lineageOf } from "../lineage/find-lineage.ts";
 import { flowOutcome } from "../lineage/flow-outcome.ts";
 import { isRecomputation } from "../lineage/run.ts";
+import { isEmptyFlow } from "./empty-flow.ts";
 import type { ScheduledRun } from "./scheduled-run.ts";
 
 /** What the jobs of a run, with their reruns, have come to. */
 export type RunResult = Pick<
   ScheduledRun,
-  "state" | "flowId" | "failedStep" | "outOfDate" | "rerunId"
+  "state" | "flowId" | "failedStep" | "outOfDate" | "rerunId" | "isEmpty"
 > & {
+  /** The completed job with `carry`, if it is stored and no step is out of date. */
+  readonly carrier?: Job | undefined;
   /** The job that stands for each step; undefined if it was deleted. */
   readonly jobs: readonly (Job | undefined)[];
 };
@@ -36,6 +40,10 @@ export function flowResult(view: ClusterView, flow: Flow, runId: string): RunRes
     failedStep: steps.find(failsFlow)?.name,
     outOfDate: first.length === 0 ? undefined : first.map(({ name }) => name),
     rerunId: newest?.id ?? (flow.id === runId ? undefined : flow.id),
+    isEmpty: (state === "completed" && isEmptyFlow(view, flow, steps)) || undefined,
+    // A recomputation may have returned more than some steps have processed, so it is not `full`.
+    carrier:
+      behind.length > 0 ? undefined : steps.map(({ settled }) => settled.full.job).find(isCarrier),
     jobs: steps.map(({ rerun, settled }) => rerun?.job ?? settled.job),
   };
 }
@@ -43,20 +51,24 @@ export function flowResult(view: ClusterView, flow: Flow, runId: string): RunRes
 /** For a run of one job. `jobId` is that job, or any of its reruns. */
 export function jobResult(view: ClusterView, jobId: string, runId: string): RunResult {
   const lineage = lineageOf(view, jobId);
-  const { state, job, latest } = lineage.latest((run) => !isRecomputation(run));
+  const { state, job, latest, full } = lineage.latest((run) => !isRecomputation(run));
   const hasEnded = state === "completed" || state === "failed" || state === "cancelled";
   return {
     state: hasEnded && lineage.unfinishedReruns.length === 0 ? state : "running",
     flowId: "",
     rerunId: latest.id === runId ? undefined : latest.id,
+    carrier: isCarrier(full.job) ? full.job : undefined,
     jobs: [job],
   };
 }
 
+const isCarrier = (job: Job | undefined): boolean =>
+  job?.state === "completed" && job.spec.relates && specOf(job.spec).carry;
+
 export function withResult(run: ScheduledRun, result: RunResult): ScheduledRun {
-  const { state, flowId, failedStep, outOfDate, rerunId, jobs } = result;
+  const { state, flowId, failedStep, outOfDate, rerunId, isEmpty, jobs } = result;
   const times = state === "running" ? {} : timesAfter(run, jobs);
-  return { ...run, state, flowId, failedStep, outOfDate, rerunId, ...times };
+  return { ...run, state, flowId, failedStep, outOfDate, rerunId, isEmpty, ...times };
 }
 
 function timesAfter(run: ScheduledRun, jobs: RunResult["jobs"]): Partial<ScheduledRun> {

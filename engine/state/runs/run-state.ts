@@ -10,6 +10,14 @@ export const firingOutcome = ({ state }: WithState): FiringOutcome =>
 
 export const hasStarted = (run: WithState): boolean => firingOutcome(run) === "started";
 
+/** Whether the work of its time is done, so that a backfill skips it. */
+export const hasDoneWork = (run: ScheduledRun | undefined): boolean =>
+  run?.state === "completed" && run.isEmpty !== true;
+
+/** A run with other parameter values is a trial, which stands for no regular run. */
+export const isSuccess = (run: ScheduledRun): boolean =>
+  hasDoneWork(run) && run.hasOwnValues !== true;
+
 /** Whether `needs` follows it. A manual run or a delivery that never started was not owed. */
 export function countsForNeeds(run: ScheduledRun): boolean {
   if (hasStarted(run)) return run.hasOwnValues !== true;

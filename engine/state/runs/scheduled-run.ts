@@ -1,4 +1,4 @@
-import { RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
+import { CARRY_LEVEL, RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
 import type { Timing } from "../../model/schedule.ts";
 import type { RunCause } from "../../model/triggers/triggers.ts";
@@ -66,7 +66,23 @@ type RareFields = {
   readonly hasOwnValues: boolean | undefined;
   /** The jobs that it started with, if the upgrade found them without `runId`. */
   readonly jobIds: readonly JobId[] | undefined;
+  /** It completed with nothing to do, or was skipped because the runs that it needs did. */
+  readonly isEmpty: boolean | undefined;
+  /** It was skipped because a run that it needs, directly or not, is on an excepted date. */
+  readonly isExcepted: boolean | undefined;
+  /** The time of the latest earlier success when it started. */
+  readonly previousAt: UnixMillis | undefined;
+  /** Set if it started with a step that has `carry`. */
+  readonly carry: Carry | undefined;
+  /** The `CarriedValue` that its jobs receive, and the last that it stored. */
+  readonly receivedId: string | undefined;
+  readonly storedId: string | undefined;
 };
+
+type Carry = { readonly startedIndex: Index; readonly mayStore: boolean };
+
+/** Why a time was skipped without anything being wrong. */
+export type Excuse = Pick<ScheduledRun, "isEmpty" | "isExcepted">;
 
 type ReplacedRun = { readonly runId: string; readonly state: RunState };
 
@@ -116,6 +132,12 @@ const RARE_FIELDS: FieldsOf<RareFields> = {
   missed: omittable(RUN_RECORDS_LEVEL, MISSED_TIMES),
   hasOwnValues: omittable(RUN_RECORDS_LEVEL, flag()),
   jobIds: omittable(RUN_RECORDS_LEVEL, list(text<JobId>())),
+  isEmpty: omittable(CARRY_LEVEL, flag()),
+  isExcepted: omittable(CARRY_LEVEL, flag()),
+  previousAt: omittable(CARRY_LEVEL, number<UnixMillis>()),
+  carry: omittable(CARRY_LEVEL, group<Carry>({ startedIndex: number(), mayStore: flag() })),
+  receivedId: omittable(CARRY_LEVEL, text()),
+  storedId: omittable(CARRY_LEVEL, text()),
 };
 const RARE_NAMES = Object.keys(RARE_FIELDS) as readonly (keyof RareFields)[];
 

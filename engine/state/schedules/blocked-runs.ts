@@ -2,6 +2,7 @@ import type { UnixMillis } from "../../model/ids.ts";
 import { isFull, LIMITS } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
 import { recorded } from "../runs/record-firing.ts";
+import type { Excuse } from "../runs/scheduled-run.ts";
 import { neededRun } from "./needed-run.ts";
 import { needsStatus, type ReviewedRun } from "./needs-status.ts";
 import type { BlockedRun, Firing, Schedule } from "./schedule.ts";
@@ -32,9 +33,9 @@ export function withheldRun(
   schedule: Schedule,
   run: ReviewedRun,
 ): Schedule | null {
-  const { kind, detail } = needsStatus(applying.state, schedule, run);
+  const { kind, detail, excuse } = needsStatus(applying.state, schedule, run);
   if (kind === "ready") return null;
-  if (kind === "skipped") return skipped(applying, schedule, { instant: run.at, detail });
+  if (kind === "skipped") return skipped(applying, schedule, { instant: run.at, detail, excuse });
   const blocked = schedule.blocked?.map((one) =>
     one.at === run.at ? { ...one, reported: detail } : one,
   );
@@ -52,6 +53,6 @@ export function unblocked(schedule: Schedule, instant: UnixMillis): Schedule {
 const skipped = (
   applying: Applying,
   schedule: Schedule,
-  { instant, detail }: Pick<Firing, "instant" | "detail">,
+  firing: Pick<Firing, "instant" | "detail"> & { readonly excuse?: Excuse | undefined },
 ): Schedule =>
-  recorded(applying, unblocked(schedule, instant), { instant, outcome: "skipped", detail });
+  recorded(applying, unblocked(schedule, firing.instant), { ...firing, outcome: "skipped" });

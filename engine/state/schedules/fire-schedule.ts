@@ -23,6 +23,7 @@ import { type LogCommand, summarize } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
 import { runAt } from "../runs/read-runs.ts";
 import { recordDropped, recorded } from "../runs/record-firing.ts";
+import { hasDoneWork } from "../runs/run-state.ts";
 import { recordedCalendar } from "../runs/scheduled-run.ts";
 import { blockedRun, blockRun, unblocked, withheldRun } from "./blocked-runs.ts";
 import { needsReview, needsStatus } from "./needs-status.ts";
@@ -55,6 +56,8 @@ export type FireSchedule = {
   readonly jobs?: readonly ScheduledJob[];
   /** For `due`: the latest time of each schedule that it needs. For `needs`: the substitutes. */
   readonly needs?: readonly NeededTime[];
+  /** For `asked`: replaces the carried result as the run starts. */
+  readonly previousResult?: string | undefined;
 };
 
 const CAUSES = ["due", "waiting", "asked", "needs"] as const;
@@ -154,8 +157,8 @@ function rejectRun(
   const { name } = command;
   const actor = { principal, anyOwner: command.mayChangeAny };
   if (!mayAccess(actor, schedule)) return { kind: "not-your-schedule", name };
-  // The queue holds only times, so a run with its own parameter values must start at once.
-  const mayWait = command.jobs === undefined;
+  // The queue holds only times, so a run with values of its own must start at once.
+  const mayWait = command.jobs === undefined && command.previousResult === undefined;
   if (!mayWait && jobId === undefined && schedule.waiting.length > 0) {
     return { kind: "firing-outdated", name };
   }
@@ -240,13 +243,13 @@ function afterBackfill(
   { cause, instant }: FireSchedule,
 ): Schedule | null {
   if (cause === "asked") return null;
-  const counts = (run?: { readonly state: string }): boolean =>
-    run?.state === "running" || run?.state === "completed";
-  if (state.featureLevel >= RUN_RECORDS_LEVEL)
-    return counts(runAt(state, schedule, instant)) ? schedule : null;
+  if (state.featureLevel >= RUN_RECORDS_LEVEL) {
+    const known = runAt(state, schedule, instant);
+    return known?.state === "running" || hasDoneWork(known) ? schedule : null;
+  }
   const run = storedRunsAt(state, schedule, instant).at(-1);
   const jobIds = run?.jobs.map(({ id }) => id) ?? [];
-  return counts(run)
+  return run?.state === "running" || run?.state === "completed"
     ? withFiring(schedule, { instant, outcome: "started", jobIds, detail: "" })
     : null;
 }
@@ -278,6 +281,7 @@ function start(applying: Applying, schedule: Schedule, command: FireSchedule): S
     cause: runCause(schedule, command),
     key: { at, runId: flowId, jobIds },
     parameters: { jobs },
+    previousResult: command.previousResult,
     hasOwnValues,
   });
   if (rejection === null)

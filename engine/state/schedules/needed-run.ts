@@ -2,7 +2,10 @@ import { RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { neededRunBefore9, neededStateBefore9 } from "../legacy/needed-run.ts";
-import { followedTime, isBeforeRecords, runAt } from "../runs/read-runs.ts";
+import { isPolling, runsWithWork } from "../runs/polling.ts";
+import { followedTime, isBeforeRecords, runAt, runsBefore } from "../runs/read-runs.ts";
+import { historyOf } from "../runs/run-history.ts";
+import { hasStarted, isSuccess } from "../runs/run-state.ts";
 import type { RunState } from "../runs/scheduled-run.ts";
 import { type NeededTime, SCHEDULE, type Schedule } from "./schedule.ts";
 
@@ -15,6 +18,33 @@ export function neededRun(view: ClusterView, time: NeededTime, until: UnixMillis
   const needed = view.records(SCHEDULE).get(time.schedule);
   const at = needed && followedTime(view, needed, until);
   return at !== undefined && at > (time.at ?? 0) ? { ...time, at, isExcepted: false } : time;
+}
+
+/**
+ * The run that decides in place of a poll that was empty or did not start: the latest with work since
+ * the dependent's previous time, or else a success that no run of the dependent has followed.
+ */
+export function pastEmptyRuns(
+  view: ClusterView,
+  time: NeededTime,
+  { dependent, at }: { readonly dependent: Schedule; readonly at: UnixMillis },
+): NeededTime {
+  const needed = view.records(SCHEDULE).get(time.schedule);
+  if (needed === undefined || time.at === null || !isPolling(view, needed)) return time;
+  const state = neededState(view, needed, time.at);
+  if (state !== "skipped" && state !== "missed" && !runAt(view, needed, time.at)?.isEmpty)
+    return time;
+  const ownTimes = () => runsBefore(view, dependent, at).filter(({ cause }) => cause !== "manual");
+  const previousAt = ownTimes().next().value?.at ?? dependent.startsAt;
+  const followedAt =
+    ownTimes().find((run) => hasStarted(run) || run.state === "waiting")?.at ??
+    historyOf(view, dependent)?.unknownUntil ??
+    0;
+  for (const run of runsWithWork(view, needed, time.at)) {
+    if (run.at <= followedAt) break;
+    if (run.at > previousAt || isSuccess(run)) return { ...time, at: run.at, isExcepted: false };
+  }
+  return time;
 }
 
 /** The state of a scheduled time, also of one without a record of its own. */

@@ -1,10 +1,10 @@
 import { utcTime } from "../../lib/local-time.ts";
-import { EDITS_LEVEL, NEEDS_LEVEL } from "../../model/feature-level.ts";
+import { CARRY_LEVEL, EDITS_LEVEL, NEEDS_LEVEL } from "../../model/feature-level.ts";
 import { pausedMillis } from "../cluster/pause.ts";
 import type { ClusterView } from "../cluster-state.ts";
-import { hasSucceeded } from "../runs/read-runs.ts";
-import type { RunState } from "../runs/scheduled-run.ts";
-import { neededRun, neededState } from "./needed-run.ts";
+import { hasSucceeded, runAt } from "../runs/read-runs.ts";
+import type { Excuse, RunState } from "../runs/scheduled-run.ts";
+import { neededRun, neededState, pastEmptyRuns } from "./needed-run.ts";
 import { type BlockedRun, type NeededTime, SCHEDULE, type Schedule } from "./schedule.ts";
 
 /** The first of these that applies to any needed run applies to the run that waits. */
@@ -16,6 +16,7 @@ type NeedsStatus = {
   readonly detail: string;
   /** The needed run that `detail` is about. */
   readonly needed?: NeededTime;
+  readonly excuse?: Excuse;
 };
 
 /** A waiting run, with the result of `substitutesFor`. */
@@ -32,6 +33,7 @@ export function needsStatus(view: ClusterView, schedule: Schedule, run: Reviewed
     .filter((needed) => schedule.needs?.includes(needed.schedule))
     // A backfill can add a run between the one that was found and the time of this one.
     .map((needed) => (view.featureLevel < NEEDS_LEVEL ? needed : neededRun(view, needed, run.at)))
+    .map((needed) => pastEmptyRuns(view, needed, { dependent: schedule, at: run.at }))
     .map((needed): NeedsStatus => ({ ...neededStatus(view, schedule, needed), needed }))
     .concat(addedNeeds(view, schedule, run))
     .filter(({ needed }) => !met.includes(needed?.schedule ?? ""))
@@ -73,11 +75,19 @@ function neededStatus(view: ClusterView, dependent: Schedule, time: NeededTime):
   if (at === null) return { kind: "skipped", detail: `${name} had not run yet` };
   const run = `${name} of ${utcTime(at)}`;
   const state = neededState(view, needed, at);
+  const { isEmpty, isExcepted } =
+    (view.featureLevel >= CARRY_LEVEL && runAt(view, needed, at)) || {};
+  if (isEmpty) return { kind: "skipped", detail: `${name} had nothing to do`, excuse: { isEmpty } };
   if (state === "completed") return READY;
   if (state === "running") return { kind: "waiting", detail: run };
   if (state === "failed") return { kind: "stuck", detail: `${run}, which failed` };
   if (state === "cancelled") return { kind: "stuck", detail: `${run}, which was cancelled` };
-  if (time.isExcepted) return { kind: "skipped", detail: `${run} is on an excepted date` };
+  if (time.isExcepted || isExcepted)
+    return {
+      kind: "skipped",
+      detail: `${run} is on an excepted date`,
+      excuse: { isExcepted: true },
+    };
   return outcomeStatus(state, needed, run);
 }
 

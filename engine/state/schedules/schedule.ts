@@ -1,4 +1,5 @@
 import {
+  CARRY_LEVEL,
   KEEP_LEVEL,
   MAIL_LEVEL,
   NEEDS_LEVEL,
@@ -200,5 +201,6 @@ export const SCHEDULE = recordKind<Schedule>({
     keepMillis: omittable(KEEP_LEVEL, number()),
     keepRuns: omittable(KEEP_LEVEL, number()),
     failingRuns: omittable(MAIL_LEVEL, number()),
+    doneBy: omittable(CARRY_LEVEL, word()),
   },
 });

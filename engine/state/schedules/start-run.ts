@@ -40,6 +40,8 @@ type NewRun = {
   readonly parameters?: { readonly jobs: readonly ScheduledJob[] | undefined };
   /** Whether its parameter values differ from the defaults, so that `needs` ignores it. */
   readonly hasOwnValues?: boolean;
+  /** Replaces the carried result. */
+  readonly previousResult?: string | undefined;
 };
 
 /** These rejections end when other jobs finish. */
@@ -69,7 +71,7 @@ export function startRun(applying: Applying, run: NewRun): RunRejection | null {
     for (const jobId of replaced) dropDeadLetter(applying, jobId);
   }
   if (rejection === null && hasRecords && link !== null)
-    recordStart(applying, { definition, link, earlier });
+    recordStart(applying, { definition, link, earlier, previousResult: run.previousResult });
   return rejection;
 }
 
@@ -141,8 +143,8 @@ function submit(applying: Applying, run: NewRun, mayUseAll: boolean): Outcome {
 }
 
 /** These fields are obeyed by the flow, so even a single job needs one. */
-export const needsFlow = ({ flowTimeoutMillis, allowFailure }: JobSpec): boolean =>
-  flowTimeoutMillis > 0 || allowFailure;
+export const needsFlow = ({ flowTimeoutMillis, allowFailure, emptyOnExit }: JobSpec): boolean =>
+  flowTimeoutMillis > 0 || allowFailure || emptyOnExit > 0;
 
 export const scheduledSpecs = (jobs: readonly ScheduledJob[]): readonly NamedSpec[] =>
   jobs.map((job) => ({ name: job.name, spec: decoded(job) }));

@@ -28,6 +28,7 @@ import { QUOTA } from "../quotas/quota.ts";
 import { LABEL_USAGE, USAGE } from "../quotas/usage.ts";
 import { RESERVATION } from "../resources/reservation.ts";
 import { RESOURCE } from "../resources/resource.ts";
+import { CARRIED_VALUE } from "../runs/carried-value.ts";
 import { RUN_HISTORY } from "../runs/run-history.ts";
 import { SCHEDULED_RUN } from "../runs/scheduled-run.ts";
 import { BACKFILL } from "../schedules/backfill.ts";
@@ -82,6 +83,7 @@ export const RECORD_KINDS: readonly RecordKind[] = [
   NODE_HEALTH,
   NODE_RECEIVER,
   DEFAULT_RECEIVERS,
+  CARRIED_VALUE,
 ];
 
 /** The kinds that decide whether a credential is accepted. */

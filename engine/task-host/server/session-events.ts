@@ -67,7 +67,7 @@ export class SessionEvents {
       }
       this.#statuses.delete(status.attemptId);
       statuses.push(encodeStatus(status));
-      length += status.detail.length;
+      length += status.detail.length + (status.carriedResult?.length ?? 0);
     }
     if (this.#isListEndDue) statuses.push(SNAPSHOT_DONE);
     this.#isListEndDue = false;

@@ -8,6 +8,7 @@ import { SHUTDOWN_DETAIL } from "../../model/node/shutdown.ts";
 import { type MeasuredUse, measuredUseOf, NOT_MEASURED } from "../../model/usage/measured-use.ts";
 import type { StopReason, TaskStatus } from "../../platform/task-host.ts";
 import type { Collected } from "../artifacts/collect-artifacts.ts";
+import { readCarriedResult } from "../artifacts/read-carried-result.ts";
 import type { StartFailure, TaskExit } from "../drivers/task-driver.ts";
 
 type End = NonNullable<TaskStatus["end"]>;
@@ -16,7 +17,10 @@ type End = NonNullable<TaskStatus["end"]>;
 export type Ending = { readonly end: End; readonly detail: string };
 
 /** The outcome of an attempt, as reported to the cluster. */
-export type Outcome = Pick<TaskStatus, "exitCode" | "signal" | "detail" | "artifactBytes"> &
+export type Outcome = Pick<
+  TaskStatus,
+  "exitCode" | "signal" | "detail" | "artifactBytes" | "carriedResult" | "isOverruled"
+> &
   MeasuredUse & {
     readonly end: End;
   };
@@ -57,8 +61,27 @@ export function taskOutcome(exit: TaskExit, ending: Ending | null, spec: JobSpec
 export function withoutResult(outcome: Outcome, problem: string): Outcome {
   if (outcome.end !== "exited" || outcome.exitCode !== 0) return outcome;
   const detail = `result: the command exited with 0, but its standard output ${problem}`;
-  return { ...outcome, exitCode: 1, detail };
+  return overruled(outcome, detail);
 }
+
+/** The run must not succeed if its schedule cannot keep the result. */
+export async function withCarriedResult(
+  outcome: Outcome,
+  spec: JobSpec,
+  outputDirectory: string,
+): Promise<Outcome> {
+  if (!spec.carry || outcome.end !== "exited" || outcome.exitCode !== 0) return outcome;
+  const read = await readCarriedResult(spec, outputDirectory);
+  if (read.ok) return { ...outcome, carriedResult: read.value };
+  return overruled(outcome, `carry: the command exited with 0, but its result ${read.error}`);
+}
+
+const overruled = (outcome: Outcome, detail: string): Outcome => ({
+  ...outcome,
+  exitCode: 1,
+  isOverruled: true,
+  detail,
+});
 
 /** Success promises durable output, so without it the job runs again, as after any node failure. */
 export function withUnsavedOutput(outcome: Outcome, cause: string): Outcome {
@@ -72,7 +95,7 @@ export function withArtifacts(outcome: Outcome, { failure, artifactBytes }: Coll
   if (outcome.end !== "exited" || outcome.exitCode !== 0) return outcome;
   if (failure === null) return { ...outcome, artifactBytes };
   const detail = failure === "limit" ? OVER_LIMIT_DETAIL : "the command exited with 0";
-  return { ...outcome, exitCode: 1, detail };
+  return overruled(outcome, detail);
 }
 
 /** Reports the processes that were killed without deciding the outcome. */

@@ -52,6 +52,7 @@ import {
   outcomeOfFailure,
   taskOutcome,
   withArtifacts,
+  withCarriedResult,
   withoutResult,
   withUnsavedOutput,
 } from "./task-end.ts";
@@ -381,7 +382,8 @@ export class Task {
     const printed = await this.#printedResult();
     const collected = await collectArtifacts(spec, files, printed?.ok ? printed.value : null);
     const checked = withArtifacts(outcome, collected);
-    const final = printed?.ok === false ? withoutResult(checked, printed.error) : checked;
+    const valid = printed?.ok === false ? withoutResult(checked, printed.error) : checked;
+    const final = await withCarriedResult(valid, spec, this.output.directory);
     const notes = [
       hint || final.detail,
       ...this.#notes,

@@ -1,5 +1,5 @@
 import type { Backfill, ScheduleFiring } from "../../client/client.ts";
-import { cleanLine } from "../../lib/clean-text.ts";
+import { cleanLine, clip } from "../../lib/clean-text.ts";
 import type { Triggers } from "../../model/triggers/triggers.ts";
 import type { Tone } from "./format.ts";
 import { stateTone } from "./job-rows.ts";
@@ -30,12 +30,14 @@ type Started = {
   readonly flowState: string;
   /** Absent from the response of an older server. */
   readonly state?: string | undefined;
+  readonly empty?: boolean | undefined;
 };
 
-type Firing = Pick<ScheduleFiring, "outcome" | "detail" | "missedAfter"> & Started;
+type Firing = Pick<ScheduleFiring, "outcome" | "detail" | "missedAfter" | "emptyRuns"> & Started;
 
 /** The recorded result. Until then, the state of its flow or its most significant job, if any. */
-export function runState({ jobs, flowState, state: recorded }: Started): string {
+export function runState({ jobs, flowState, state: recorded, empty }: Started): string {
+  if (empty) return "empty";
   if (recorded && recorded !== "running") return recorded;
   const states = jobs.map(({ state }) => state);
   const state = SIGNIFICANT_FIRST.find((one) => states.includes(one));
@@ -55,6 +57,7 @@ export function firingText(firing: Firing): string {
     case "started":
       return `started (${runState(firing)})`;
     case "skipped":
+      if (firing.emptyRuns) return `skipped ${firing.emptyRuns} times: ${detail}`;
       // The detail is the id of a job, or a reason.
       return detail.includes(" ") ? `skipped: ${detail}` : `skipped: ${detail} was still active`;
     case "waiting":
@@ -67,20 +70,35 @@ export function firingText(firing: Firing): string {
 }
 
 /** What the state of a run that started does not show: `out of date: publish`, `jobs deleted`. */
-export function runNotes(
-  run: Pick<ScheduleFiring, "outOfDate" | "missedAfter" | "isExpired">,
-): readonly string[] {
+export function runNotes(run: Noted & Pick<ScheduleFiring, "isExpired">): readonly string[] {
   return [
+    run.emptyRuns && `${run.emptyRuns} in a row`,
+    valueNote(run),
     run.outOfDate && `out of date: ${cleanLine(run.outOfDate)}`,
     run.missedAfter && `missed ${run.missedAfter} after it`,
     run.isExpired && "jobs deleted",
   ].flatMap((note) => note || []);
 }
 
-type GridRun = Pick<ScheduleFiring, "failedStep" | "outOfDate" | "missedAfter"> & {
-  readonly state: string;
-  readonly steps: readonly { readonly name: string; readonly state: string }[];
-};
+type Noted = Pick<
+  ScheduleFiring,
+  "outOfDate" | "missedAfter" | "emptyRuns" | "previousResult" | "storedResult"
+>;
+
+const VALUE_LENGTH_MAX = 40;
+
+/** `value 5000 → 5200`, or `value 5000` for a run that stored none. */
+function valueNote({ previousResult, storedResult }: Noted): string {
+  const values = storedResult ? [previousResult ?? "-", storedResult] : [previousResult ?? ""];
+  const text = values.map((value) => clip(cleanLine(value), VALUE_LENGTH_MAX)).join(" → ");
+  return text && `value ${text}`;
+}
+
+type GridRun = Noted &
+  Pick<ScheduleFiring, "failedStep" | "empty"> & {
+    readonly state: string;
+    readonly steps: readonly { readonly name: string; readonly state: string }[];
+  };
 
 /** The step that has failed or is running, after `prefix`, and the notes of the run. */
 export function runDetails(run: GridRun, prefix = ""): string {
@@ -89,7 +107,10 @@ export function runDetails(run: GridRun, prefix = ""): string {
   const name = (state === "failed" && failedStep) || found?.name;
   const step =
     name === undefined || (steps.length === 1 && !failedStep) ? [] : [prefix + cleanLine(name)];
-  return [...step, ...runNotes({ ...run, isExpired: steps.length === 0 })].join("; ");
+  return [
+    ...(run.empty ? ["empty"] : step),
+    ...runNotes({ ...run, isExpired: steps.length === 0 }),
+  ].join("; ");
 }
 
 /** `running: 3 of 7 done (2 completed, 1 skipped), 2 running` */

@@ -3,6 +3,7 @@ import type { UnixMillis } from "../../../model/ids.ts";
 import { pickTriggers } from "../../../model/triggers/triggers.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import { definitionVersion } from "../../../state/runs/definition-version.ts";
+import { historyOf } from "../../../state/runs/run-history.ts";
 import { allHeirs, isSameTiming } from "../../../state/schedules/needs-graph.ts";
 import type { PutSchedule } from "../../../state/schedules/put-schedule.ts";
 import { SCHEDULE, type Schedule } from "../../../state/schedules/schedule.ts";
@@ -55,8 +56,16 @@ export function removalEffects(view: ClusterView, of: Schedule): RunEffect[] {
       "will keep running, and can overlap runs under another name",
     ),
     ...keepEffects(view, of, { keep: null, now: view.appliedAt }),
+    ...(historyOf(view, of)?.carried ? [losesValue(of)] : []),
   ];
 }
+
+const losesValue = ({ id }: Schedule): RunEffect => ({
+  kind: "forgotten",
+  schedule: id,
+  instants: [],
+  message: `the carried result stays with the name ${id}, so a renamed schedule starts without it; read it first with nl schedule get ${id}, and set it with nl schedule run NAME --previous-result VALUE`,
+});
 
 function scheduleAfter(view: ClusterView, before: Schedule, request: Request): Schedule {
   const { body, principal, now } = request;

@@ -20,6 +20,7 @@ export type Ending =
       readonly exitCode: number | null;
       readonly signal: string;
       readonly memoryAvailableBytes?: number | undefined;
+      readonly isOverruled?: boolean | undefined;
     }
   | { readonly kind: "declined"; readonly declinesInARow: number }
   | { readonly kind: "node-lost" }
@@ -48,6 +49,8 @@ export type Charges = {
 export type Verdict =
   | { readonly kind: "completed" }
   | { readonly kind: "cancelled" }
+  /** It exited with its `empty_on_exit`. */
+  | { readonly kind: "empty" }
   | {
       readonly kind: "failed";
       readonly reason: JobReason;
@@ -99,6 +102,8 @@ function exitOutcome(
   const loss = lossBehind(ending.end);
   if (loss !== null) return lossOutcome(spec, charges, loss);
   if (ending.end === "exited" && ending.exitCode === 0) return { kind: "completed" };
+  if (ending.end === "exited" && ending.exitCode === spec.emptyOnExit && !ending.isOverruled)
+    return { kind: "empty" };
 
   if (charges.getsMoreMemory) {
     const { failures, losses } = charges;

@@ -16,6 +16,7 @@ import type { Attempt } from "../../cluster-state.ts";
 import type { AttemptReport, Outcome } from "../../command.ts";
 import { type LogCommand, summarize, type WireMessage } from "../../log-command.ts";
 import { parseEnum } from "../../parse-enum.ts";
+import { recordResult } from "../../runs/carry.ts";
 import { isQueued, slotKeyOf } from "./assigned-ahead.ts";
 import { isFinished, mayBecome } from "./attempt-lifecycle.ts";
 import { isLateResult } from "./late-result.ts";
@@ -98,7 +99,10 @@ function take(applying: Applying, before: Attempt, report: AttemptReport): void 
           exitCode: attempt.exitCode,
           signal: attempt.signal,
           memoryAvailableBytes: report.memoryAvailableBytes,
+          isOverruled: report.isOverruled,
         });
+      if (report.carriedResult !== undefined)
+        recordResult(applying, attempt.jobId, report.carriedResult);
       break;
     default:
       unreachable(report.phase);
@@ -219,6 +223,8 @@ export const reportToWire = (report: AttemptReport): WireReport => ({
   receivedInput: report.receivedInput,
   memoryAvailableBytes: report.memoryAvailableBytes,
   artifactBytes: report.artifactBytes,
+  carriedResult: report.carriedResult,
+  isOverruled: report.isOverruled,
 });
 
 export const reportFromWire = (report: WireReport): AttemptReport => ({
@@ -243,6 +249,8 @@ export const reportFromWire = (report: WireReport): AttemptReport => ({
   receivedInput: report.receivedInput,
   memoryAvailableBytes: report.memoryAvailableBytes,
   artifactBytes: report.artifactBytes,
+  carriedResult: report.carriedResult,
+  isOverruled: report.isOverruled,
 });
 
 const PHASES = ["starting", "running", "exited", "declined"] as const;

@@ -90,10 +90,11 @@ function waitingAgain(settled: Settled, verdict: Extract<Verdict, { kind: "again
 function finished(settled: Settled, verdict: Exclude<Verdict, { kind: "again" }>): StoredJob {
   const { applying, job, run, attempt } = settled;
   const failed = verdict.kind === "failed" ? verdict : null;
+  const isEmpty = verdict.kind === "empty";
   return {
     ...job,
     state: stateAfter(verdict),
-    reason: failed?.reason ?? "",
+    reason: failed?.reason ?? (isEmpty ? "skipped" : ""),
     updatedIndex: applying.index,
     run: {
       ...run,
@@ -104,7 +105,7 @@ function finished(settled: Settled, verdict: Exclude<Verdict, { kind: "again" }>
       failures: failed?.failures ?? run.failures,
       losses: failed?.losses ?? run.losses,
       notBefore: null,
-      detail: attempt.detail,
+      detail: isEmpty ? `nothing to do (exit code ${attempt.exitCode})` : attempt.detail,
     },
   };
 }
@@ -115,6 +116,8 @@ function stateAfter(verdict: Exclude<Verdict, { kind: "again" }>): JobState {
     case "cancelled":
     case "failed":
       return verdict.kind;
+    case "empty":
+      return "cancelled";
     default:
       return unreachable(verdict);
   }

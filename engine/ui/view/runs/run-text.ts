@@ -42,9 +42,15 @@ export function originText(job: Job): string {
   return `${originName(job)} ${date.slice("YYYY-".length, "YYYY-MM-DD".length)}`;
 }
 
-/** A run that did not start, or whose result is not known, has a dash. */
-export const runTone = ({ state }: { readonly state: string }): ReturnType<typeof stateTone> =>
-  stateTone({ state: ["", "expired", "unknown"].includes(state) ? "skipped" : state });
+/** A run that did not start, or whose result is not known, has a dash. So has an empty one. */
+export const runTone = ({
+  state,
+  empty,
+}: {
+  readonly state: string;
+  readonly empty?: boolean | undefined;
+}): ReturnType<typeof stateTone> =>
+  stateTone({ state: empty || ["", "expired", "unknown"].includes(state) ? "skipped" : state });
 
 /** What precedes the name of a job in a list without headings; empty if it adds nothing. */
 export const originPrefix = (job: Job): string =>

@@ -71,6 +71,7 @@ export function SchedulePage({ name, now }: SchedulePageProps) {
           </div>
         </>
       )}
+      {schedule.carried && <Copied title="Carried result" text={schedule.carried.value} />}
       {schedule.webhook && (
         <Copied title="Webhook URL" text={`${location.origin}/v1/hooks/${name}`} />
       )}
@@ -98,7 +99,9 @@ const STEP_COLORS = ["warn", "ok", "muted"] as const;
 
 /** The duration of each completed run, and of its longest steps. A failure would look fast. */
 function Durations({ grid }: { readonly grid: ScheduleRunsRecord }) {
-  const runs = grid.runs.filter((run) => run.state === "completed" && run.durationMillis !== null);
+  const runs = grid.runs.filter(
+    (run) => run.state === "completed" && !run.empty && run.durationMillis !== null,
+  );
   if (runs.length === 0) return null;
   const longest = Math.max(...runs.map(({ durationMillis }) => durationMillis ?? 0));
   const [unit, unitMillis] = longest > 180_000 ? [" min", 60_000] : [" s", 1_000];

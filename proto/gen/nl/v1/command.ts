@@ -403,7 +403,15 @@ export interface AttemptReport {
     | string
     | undefined;
   /** For the leader, which checks that the artifacts can be kept. Not recorded. */
-  artifactBytes?: number | undefined;
+  artifactBytes?:
+    | number
+    | undefined;
+  /** The result of a job with `carry`, as a variable holds it. Recorded from feature level 10 on. */
+  carriedResult?:
+    | string
+    | undefined;
+  /** The command exited with 0, and nl has failed it. */
+  isOverruled?: boolean | undefined;
 }
 
 export interface RegisterNode {
@@ -4523,6 +4531,8 @@ function createBaseAttemptReport(): AttemptReport {
     imageDigest: undefined,
     receivedInput: undefined,
     artifactBytes: undefined,
+    carriedResult: undefined,
+    isOverruled: undefined,
   };
 }
 
@@ -4590,6 +4600,12 @@ export const AttemptReport: MessageFns<AttemptReport> = {
     }
     if (message.artifactBytes !== undefined) {
       writer.uint32(168).uint64(message.artifactBytes);
+    }
+    if (message.carriedResult !== undefined) {
+      writer.uint32(178).string(message.carriedResult);
+    }
+    if (message.isOverruled !== undefined) {
+      writer.uint32(184).bool(message.isOverruled);
     }
     return writer;
   },
@@ -4775,6 +4791,22 @@ export const AttemptReport: MessageFns<AttemptReport> = {
             message.artifactBytes = longToNumber(reader.uint64());
             continue;
           }
+          case 22: {
+            if (tag !== 178) {
+              break;
+            }
+
+            message.carriedResult = reader.string();
+            continue;
+          }
+          case 23: {
+            if (tag !== 184) {
+              break;
+            }
+
+            message.isOverruled = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4813,6 +4845,8 @@ export const AttemptReport: MessageFns<AttemptReport> = {
     message.imageDigest = object.imageDigest ?? undefined;
     message.receivedInput = object.receivedInput ?? undefined;
     message.artifactBytes = object.artifactBytes ?? undefined;
+    message.carriedResult = object.carriedResult ?? undefined;
+    message.isOverruled = object.isOverruled ?? undefined;
     return message;
   },
 };

@@ -151,6 +151,10 @@ export interface FlowInfo {
   outOfDateSteps?:
     | number
     | undefined;
+  /** It completed with nothing to do: see `empty_on_exit`. */
+  isEmpty?:
+    | boolean
+    | undefined;
   /** Not set in lists. */
   runChanges?: RunChanges | undefined;
 }
@@ -1020,6 +1024,7 @@ function createBaseFlowInfo(): FlowInfo {
     newerRun: undefined,
     isStepTrial: undefined,
     outOfDateSteps: undefined,
+    isEmpty: undefined,
     runChanges: undefined,
   };
 }
@@ -1079,6 +1084,9 @@ export const FlowInfo: MessageFns<FlowInfo> = {
     }
     if (message.outOfDateSteps !== undefined) {
       writer.uint32(288).uint32(message.outOfDateSteps);
+    }
+    if (message.isEmpty !== undefined) {
+      writer.uint32(296).bool(message.isEmpty);
     }
     if (message.runChanges !== undefined) {
       RunChanges.encode(message.runChanges, writer.uint32(322).fork()).join();
@@ -1246,6 +1254,14 @@ export const FlowInfo: MessageFns<FlowInfo> = {
             message.outOfDateSteps = reader.uint32();
             continue;
           }
+          case 37: {
+            if (tag !== 296) {
+              break;
+            }
+
+            message.isEmpty = reader.bool();
+            continue;
+          }
           case 40: {
             if (tag !== 322) {
               break;
@@ -1297,6 +1313,7 @@ export const FlowInfo: MessageFns<FlowInfo> = {
     message.newerRun = object.newerRun ?? undefined;
     message.isStepTrial = object.isStepTrial ?? undefined;
     message.outOfDateSteps = object.outOfDateSteps ?? undefined;
+    message.isEmpty = object.isEmpty ?? undefined;
     message.runChanges = (object.runChanges !== undefined && object.runChanges !== null)
       ? RunChanges.fromPartial(object.runChanges)
       : undefined;

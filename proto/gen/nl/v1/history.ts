@@ -295,6 +295,11 @@ export interface ScheduleRun {
   failedStep?: string | undefined;
   outOfDate?: string | undefined;
   missedAfter?: number | undefined;
+  empty?: boolean | undefined;
+  previousResult?: string | undefined;
+  storedResult?: string | undefined;
+  emptyRuns?: number | undefined;
+  emptySince?: number | undefined;
 }
 
 export interface RunStep {
@@ -2630,6 +2635,11 @@ function createBaseScheduleRun(): ScheduleRun {
     failedStep: undefined,
     outOfDate: undefined,
     missedAfter: undefined,
+    empty: undefined,
+    previousResult: undefined,
+    storedResult: undefined,
+    emptyRuns: undefined,
+    emptySince: undefined,
   };
 }
 
@@ -2670,6 +2680,21 @@ export const ScheduleRun: MessageFns<ScheduleRun> = {
     }
     if (message.missedAfter !== undefined) {
       writer.uint32(96).uint32(message.missedAfter);
+    }
+    if (message.empty !== undefined) {
+      writer.uint32(160).bool(message.empty);
+    }
+    if (message.previousResult !== undefined) {
+      writer.uint32(170).string(message.previousResult);
+    }
+    if (message.storedResult !== undefined) {
+      writer.uint32(178).string(message.storedResult);
+    }
+    if (message.emptyRuns !== undefined) {
+      writer.uint32(184).uint32(message.emptyRuns);
+    }
+    if (message.emptySince !== undefined) {
+      writer.uint32(192).uint64(message.emptySince);
     }
     return writer;
   },
@@ -2783,6 +2808,46 @@ export const ScheduleRun: MessageFns<ScheduleRun> = {
             message.missedAfter = reader.uint32();
             continue;
           }
+          case 20: {
+            if (tag !== 160) {
+              break;
+            }
+
+            message.empty = reader.bool();
+            continue;
+          }
+          case 21: {
+            if (tag !== 170) {
+              break;
+            }
+
+            message.previousResult = reader.string();
+            continue;
+          }
+          case 22: {
+            if (tag !== 178) {
+              break;
+            }
+
+            message.storedResult = reader.string();
+            continue;
+          }
+          case 23: {
+            if (tag !== 184) {
+              break;
+            }
+
+            message.emptyRuns = reader.uint32();
+            continue;
+          }
+          case 24: {
+            if (tag !== 192) {
+              break;
+            }
+
+            message.emptySince = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2812,6 +2877,11 @@ export const ScheduleRun: MessageFns<ScheduleRun> = {
     message.failedStep = object.failedStep ?? undefined;
     message.outOfDate = object.outOfDate ?? undefined;
     message.missedAfter = object.missedAfter ?? undefined;
+    message.empty = object.empty ?? undefined;
+    message.previousResult = object.previousResult ?? undefined;
+    message.storedResult = object.storedResult ?? undefined;
+    message.emptyRuns = object.emptyRuns ?? undefined;
+    message.emptySince = object.emptySince ?? undefined;
     return message;
   },
 };

@@ -48,6 +48,10 @@ export interface PutSchedule {
   failingRuns?:
     | number
     | undefined;
+  /** A time of day, as HH:MM. Since feature level 10. */
+  doneBy?:
+    | string
+    | undefined;
   /** How long finished jobs are kept, or of how many runs; at most one. Requires feature level 9. */
   keepMillis?: number | undefined;
   keepRuns?:
@@ -91,6 +95,18 @@ export interface ScheduledSpec {
 /** Begins and ends the alerts of these schedules as of the time of the entry. */
 export interface ReviewAlerts {
   names: string[];
+  /** Since feature level 10. */
+  deadlines: PassedDeadline[];
+}
+
+/** A time at which a schedule had to be done. */
+export interface PassedDeadline {
+  name: string;
+  at: number;
+  /** The deadline before it. */
+  from: number;
+  /** The last time of the schedule between the two; 0 = none. */
+  dueAt: number;
 }
 
 /** Builds the next run records after an upgrade, and deletes expired ones of removed schedules. */
@@ -138,6 +154,8 @@ export interface FireSchedule {
    * For "needs", since feature level 9: the times whose success also meets a need.
    */
   needs: NeededTime[];
+  /** For "asked": replaces the carried result as the run starts. Since feature level 10. */
+  previousResult?: string | undefined;
 }
 
 export interface NeededTime {
@@ -231,6 +249,7 @@ function createBasePutSchedule(): PutSchedule {
     runningForMillis: 0,
     alertFailing: false,
     failingRuns: undefined,
+    doneBy: undefined,
     keepMillis: undefined,
     keepRuns: undefined,
     parameters: "",
@@ -298,6 +317,9 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     }
     if (message.failingRuns !== undefined) {
       writer.uint32(560).uint32(message.failingRuns);
+    }
+    if (message.doneBy !== undefined) {
+      writer.uint32(434).string(message.doneBy);
     }
     if (message.keepMillis !== undefined) {
       writer.uint32(480).uint64(message.keepMillis);
@@ -486,6 +508,14 @@ export const PutSchedule: MessageFns<PutSchedule> = {
             message.failingRuns = reader.uint32();
             continue;
           }
+          case 54: {
+            if (tag !== 434) {
+              break;
+            }
+
+            message.doneBy = reader.string();
+            continue;
+          }
           case 60: {
             if (tag !== 480) {
               break;
@@ -593,6 +623,7 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     message.runningForMillis = object.runningForMillis ?? 0;
     message.alertFailing = object.alertFailing ?? false;
     message.failingRuns = object.failingRuns ?? undefined;
+    message.doneBy = object.doneBy ?? undefined;
     message.keepMillis = object.keepMillis ?? undefined;
     message.keepRuns = object.keepRuns ?? undefined;
     message.parameters = object.parameters ?? "";
@@ -791,13 +822,16 @@ export const ScheduledSpec: MessageFns<ScheduledSpec> = {
 };
 
 function createBaseReviewAlerts(): ReviewAlerts {
-  return { names: [] };
+  return { names: [], deadlines: [] };
 }
 
 export const ReviewAlerts: MessageFns<ReviewAlerts> = {
   encode(message: ReviewAlerts, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     for (const v of message.names) {
       writer.uint32(10).string(v!);
+    }
+    for (const v of message.deadlines) {
+      PassedDeadline.encode(v!, writer.uint32(18).fork()).join();
     }
     return writer;
   },
@@ -823,6 +857,14 @@ export const ReviewAlerts: MessageFns<ReviewAlerts> = {
             message.names.push(reader.string());
             continue;
           }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.deadlines.push(PassedDeadline.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -841,6 +883,98 @@ export const ReviewAlerts: MessageFns<ReviewAlerts> = {
   fromPartial(object: DeepPartial<ReviewAlerts>): ReviewAlerts {
     const message = createBaseReviewAlerts();
     message.names = object.names?.map((e) => e) || [];
+    message.deadlines = object.deadlines?.map((e) => PassedDeadline.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBasePassedDeadline(): PassedDeadline {
+  return { name: "", at: 0, from: 0, dueAt: 0 };
+}
+
+export const PassedDeadline: MessageFns<PassedDeadline> = {
+  encode(message: PassedDeadline, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.at !== 0) {
+      writer.uint32(16).uint64(message.at);
+    }
+    if (message.from !== 0) {
+      writer.uint32(24).uint64(message.from);
+    }
+    if (message.dueAt !== 0) {
+      writer.uint32(32).uint64(message.dueAt);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PassedDeadline {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePassedDeadline();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.at = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.from = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.dueAt = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<PassedDeadline>): PassedDeadline {
+    return PassedDeadline.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<PassedDeadline>): PassedDeadline {
+    const message = createBasePassedDeadline();
+    message.name = object.name ?? "";
+    message.at = object.at ?? 0;
+    message.from = object.from ?? 0;
+    message.dueAt = object.dueAt ?? 0;
     return message;
   },
 };
@@ -1048,6 +1182,7 @@ function createBaseFireSchedule(): FireSchedule {
     flowId: "",
     jobs: [],
     needs: [],
+    previousResult: undefined,
   };
 }
 
@@ -1088,6 +1223,9 @@ export const FireSchedule: MessageFns<FireSchedule> = {
     }
     for (const v of message.needs) {
       NeededTime.encode(v!, writer.uint32(170).fork()).join();
+    }
+    if (message.previousResult !== undefined) {
+      writer.uint32(178).string(message.previousResult);
     }
     return writer;
   },
@@ -1201,6 +1339,14 @@ export const FireSchedule: MessageFns<FireSchedule> = {
             message.needs.push(NeededTime.decode(reader, reader.uint32()));
             continue;
           }
+          case 22: {
+            if (tag !== 178) {
+              break;
+            }
+
+            message.previousResult = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1230,6 +1376,7 @@ export const FireSchedule: MessageFns<FireSchedule> = {
     message.flowId = object.flowId ?? "";
     message.jobs = object.jobs?.map((e) => ScheduledSpec.fromPartial(e)) || [];
     message.needs = object.needs?.map((e) => NeededTime.fromPartial(e)) || [];
+    message.previousResult = object.previousResult ?? undefined;
     return message;
   },
 };

@@ -57,6 +57,10 @@ export interface ScheduleDefinition {
   failingRuns?:
     | number
     | undefined;
+  /** Alert if the runs have not succeeded by this time of day, as HH:MM. Requires feature level 10. */
+  doneBy?:
+    | string
+    | undefined;
   /** How long finished jobs are kept, or of how many runs; at most one. Requires feature level 9. */
   keepMillis?: number | undefined;
   keepRuns?: number | undefined;
@@ -154,7 +158,7 @@ export interface PutScheduleResponse {
 export interface RunEffect {
   /**
    * "dropped", "owed", "repeated", "released", "held", "stale", "running", "paused", "unplaceable",
-   * "expiring", "unreported"
+   * "expiring", "unreported", "forgotten"
    */
   kind: string;
   /** The schedule of the runs, which may be one that needs the changed one. */
@@ -190,7 +194,11 @@ export interface GetScheduleRequest {
    */
   historyLimit?: number | undefined;
   historyBefore?: number | undefined;
-  withRemovalEffects?: boolean | undefined;
+  withRemovalEffects?:
+    | boolean
+    | undefined;
+  /** Consecutive empty runs share the entry of the last one. */
+  foldEmpty?: boolean | undefined;
 }
 
 export interface GetScheduleResponse {
@@ -219,8 +227,8 @@ export interface WaitingRun {
 export interface GetRunRequest {
   name: string;
   /**
-   * A date or a time in the schedule's time zone, "yesterday", or "last" for the latest scheduled
-   * time. Empty = the latest run that has jobs.
+   * A date or a time in the schedule's time zone, "yesterday", "last" for the latest scheduled
+   * time, or "last-success". Empty = the latest run that has jobs, preferably one that is not empty.
    */
   date: string;
 }
@@ -283,7 +291,17 @@ export interface Schedule {
   /** The parameters that a run can set. */
   parameters: TemplateParameter[];
   /** The latest backfill, if any. */
-  backfill?: Backfill | undefined;
+  backfill?:
+    | Backfill
+    | undefined;
+  /** What the next run receives. Only from GetSchedule, for a caller that may read the output. */
+  carried?: CarriedResult | undefined;
+}
+
+export interface CarriedResult {
+  value: string;
+  /** The scheduled time of the run that stored it. */
+  at: number;
 }
 
 export interface ScheduleFiring {
@@ -342,7 +360,21 @@ export interface ScheduleFiring {
     | number
     | undefined;
   /** Set if its jobs have been deleted. */
-  isExpired?: boolean | undefined;
+  isExpired?:
+    | boolean
+    | undefined;
+  /** It completed with nothing to do, or was skipped because the runs that it needs did. */
+  empty?:
+    | boolean
+    | undefined;
+  /** The carried result that it received, and the one that it stored. Visible like `carried`. */
+  previousResult?: string | undefined;
+  storedResult?:
+    | string
+    | undefined;
+  /** If the entry stands for consecutive empty runs: their number, and the time of the first. */
+  emptyRuns?: number | undefined;
+  emptySince?: number | undefined;
 }
 
 export interface ReplacedRuns {
@@ -353,7 +385,7 @@ export interface ReplacedRuns {
 /** An active alert. */
 export interface ScheduleAlert {
   schedule: string;
-  /** "missed", "refused", "stuck", "no_success_for", "running_for", "failing" */
+  /** "missed", "refused", "stuck", "no_success_for", "running_for", "failing", "done_by" */
   kind: string;
   since: number;
   detail: string;
@@ -391,6 +423,8 @@ export interface RunScheduleRequest {
   jobId: string;
   /** Values for this run only. Only the owner and administrators may set them. */
   parameters: { [key: string]: string };
+  /** Replaces the carried result as the run starts, with the same rights. Requires feature level 10. */
+  previousResult?: string | undefined;
 }
 
 export interface RunScheduleRequest_ParametersEntry {
@@ -523,6 +557,7 @@ function createBaseScheduleDefinition(): ScheduleDefinition {
     runningForMillis: 0,
     alertFailing: false,
     failingRuns: undefined,
+    doneBy: undefined,
     keepMillis: undefined,
     keepRuns: undefined,
     jobs: [],
@@ -573,6 +608,9 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
     }
     if (message.failingRuns !== undefined) {
       writer.uint32(560).uint32(message.failingRuns);
+    }
+    if (message.doneBy !== undefined) {
+      writer.uint32(434).string(message.doneBy);
     }
     if (message.keepMillis !== undefined) {
       writer.uint32(480).uint64(message.keepMillis);
@@ -715,6 +753,14 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
             message.failingRuns = reader.uint32();
             continue;
           }
+          case 54: {
+            if (tag !== 434) {
+              break;
+            }
+
+            message.doneBy = reader.string();
+            continue;
+          }
           case 60: {
             if (tag !== 480) {
               break;
@@ -801,6 +847,7 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
     message.runningForMillis = object.runningForMillis ?? 0;
     message.alertFailing = object.alertFailing ?? false;
     message.failingRuns = object.failingRuns ?? undefined;
+    message.doneBy = object.doneBy ?? undefined;
     message.keepMillis = object.keepMillis ?? undefined;
     message.keepRuns = object.keepRuns ?? undefined;
     message.jobs = object.jobs?.map((e) => ScheduledJob.fromPartial(e)) || [];
@@ -1645,6 +1692,7 @@ function createBaseGetScheduleRequest(): GetScheduleRequest {
     historyLimit: undefined,
     historyBefore: undefined,
     withRemovalEffects: undefined,
+    foldEmpty: undefined,
   };
 }
 
@@ -1667,6 +1715,9 @@ export const GetScheduleRequest: MessageFns<GetScheduleRequest> = {
     }
     if (message.withRemovalEffects !== undefined) {
       writer.uint32(48).bool(message.withRemovalEffects);
+    }
+    if (message.foldEmpty !== undefined) {
+      writer.uint32(56).bool(message.foldEmpty);
     }
     return writer;
   },
@@ -1732,6 +1783,14 @@ export const GetScheduleRequest: MessageFns<GetScheduleRequest> = {
             message.withRemovalEffects = reader.bool();
             continue;
           }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.foldEmpty = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1755,6 +1814,7 @@ export const GetScheduleRequest: MessageFns<GetScheduleRequest> = {
     message.historyLimit = object.historyLimit ?? undefined;
     message.historyBefore = object.historyBefore ?? undefined;
     message.withRemovalEffects = object.withRemovalEffects ?? undefined;
+    message.foldEmpty = object.foldEmpty ?? undefined;
     return message;
   },
 };
@@ -2336,6 +2396,7 @@ function createBaseSchedule(): Schedule {
     blockedRuns: undefined,
     parameters: [],
     backfill: undefined,
+    carried: undefined,
   };
 }
 
@@ -2383,6 +2444,9 @@ export const Schedule: MessageFns<Schedule> = {
     }
     if (message.backfill !== undefined) {
       Backfill.encode(message.backfill, writer.uint32(322).fork()).join();
+    }
+    if (message.carried !== undefined) {
+      CarriedResult.encode(message.carried, writer.uint32(330).fork()).join();
     }
     return writer;
   },
@@ -2514,6 +2578,14 @@ export const Schedule: MessageFns<Schedule> = {
             message.backfill = Backfill.decode(reader, reader.uint32());
             continue;
           }
+          case 41: {
+            if (tag !== 330) {
+              break;
+            }
+
+            message.carried = CarriedResult.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2548,6 +2620,76 @@ export const Schedule: MessageFns<Schedule> = {
     message.backfill = (object.backfill !== undefined && object.backfill !== null)
       ? Backfill.fromPartial(object.backfill)
       : undefined;
+    message.carried = (object.carried !== undefined && object.carried !== null)
+      ? CarriedResult.fromPartial(object.carried)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseCarriedResult(): CarriedResult {
+  return { value: "", at: 0 };
+}
+
+export const CarriedResult: MessageFns<CarriedResult> = {
+  encode(message: CarriedResult, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.value !== "") {
+      writer.uint32(10).string(message.value);
+    }
+    if (message.at !== 0) {
+      writer.uint32(16).uint64(message.at);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CarriedResult {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCarriedResult();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.value = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.at = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<CarriedResult>): CarriedResult {
+    return CarriedResult.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<CarriedResult>): CarriedResult {
+    const message = createBaseCarriedResult();
+    message.value = object.value ?? "";
+    message.at = object.at ?? 0;
     return message;
   },
 };
@@ -2573,6 +2715,11 @@ function createBaseScheduleFiring(): ScheduleFiring {
     outOfDate: undefined,
     missedAfter: undefined,
     isExpired: undefined,
+    empty: undefined,
+    previousResult: undefined,
+    storedResult: undefined,
+    emptyRuns: undefined,
+    emptySince: undefined,
   };
 }
 
@@ -2634,6 +2781,21 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
     }
     if (message.isExpired !== undefined) {
       writer.uint32(664).bool(message.isExpired);
+    }
+    if (message.empty !== undefined) {
+      writer.uint32(720).bool(message.empty);
+    }
+    if (message.previousResult !== undefined) {
+      writer.uint32(730).string(message.previousResult);
+    }
+    if (message.storedResult !== undefined) {
+      writer.uint32(738).string(message.storedResult);
+    }
+    if (message.emptyRuns !== undefined) {
+      writer.uint32(744).uint32(message.emptyRuns);
+    }
+    if (message.emptySince !== undefined) {
+      writer.uint32(752).uint64(message.emptySince);
     }
     return writer;
   },
@@ -2803,6 +2965,46 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
             message.isExpired = reader.bool();
             continue;
           }
+          case 90: {
+            if (tag !== 720) {
+              break;
+            }
+
+            message.empty = reader.bool();
+            continue;
+          }
+          case 91: {
+            if (tag !== 730) {
+              break;
+            }
+
+            message.previousResult = reader.string();
+            continue;
+          }
+          case 92: {
+            if (tag !== 738) {
+              break;
+            }
+
+            message.storedResult = reader.string();
+            continue;
+          }
+          case 93: {
+            if (tag !== 744) {
+              break;
+            }
+
+            message.emptyRuns = reader.uint32();
+            continue;
+          }
+          case 94: {
+            if (tag !== 752) {
+              break;
+            }
+
+            message.emptySince = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2841,6 +3043,11 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
     message.outOfDate = object.outOfDate ?? undefined;
     message.missedAfter = object.missedAfter ?? undefined;
     message.isExpired = object.isExpired ?? undefined;
+    message.empty = object.empty ?? undefined;
+    message.previousResult = object.previousResult ?? undefined;
+    message.storedResult = object.storedResult ?? undefined;
+    message.emptyRuns = object.emptyRuns ?? undefined;
+    message.emptySince = object.emptySince ?? undefined;
     return message;
   },
 };
@@ -3303,7 +3510,7 @@ export const PauseScheduleResponse: MessageFns<PauseScheduleResponse> = {
 };
 
 function createBaseRunScheduleRequest(): RunScheduleRequest {
-  return { name: "", jobId: "", parameters: {} };
+  return { name: "", jobId: "", parameters: {}, previousResult: undefined };
 }
 
 export const RunScheduleRequest: MessageFns<RunScheduleRequest> = {
@@ -3317,6 +3524,9 @@ export const RunScheduleRequest: MessageFns<RunScheduleRequest> = {
     globalThis.Object.entries(message.parameters).forEach(([key, value]: [string, string]) => {
       RunScheduleRequest_ParametersEntry.encode({ key: key as any, value }, writer.uint32(26).fork()).join();
     });
+    if (message.previousResult !== undefined) {
+      writer.uint32(34).string(message.previousResult);
+    }
     return writer;
   },
 
@@ -3360,6 +3570,14 @@ export const RunScheduleRequest: MessageFns<RunScheduleRequest> = {
             }
             continue;
           }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.previousResult = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3388,6 +3606,7 @@ export const RunScheduleRequest: MessageFns<RunScheduleRequest> = {
       },
       {},
     );
+    message.previousResult = object.previousResult ?? undefined;
     return message;
   },
 };

@@ -105,6 +105,10 @@ export interface JobSpec {
   flowTimeoutMillis: number;
   /** The question that a user must approve before the job starts. Requires feature level 7. */
   approve: string;
+  /** Its result is passed to the next run of its schedule. Requires feature level 10. */
+  carry: boolean;
+  /** The exit code that means "nothing to do"; 0 = none. Requires feature level 10. */
+  emptyOnExit: number;
   /**
    * How long the task keeps running without contact with a leader; 0 = the node's lease. Requires
    * feature level 7.
@@ -284,6 +288,8 @@ function createBaseJobSpec(): JobSpec {
     isFinally: false,
     flowTimeoutMillis: 0,
     approve: "",
+    carry: false,
+    emptyOnExit: 0,
     lostAfterMillis: 0,
     isOnLostExplicit: false,
     resultFormat: "",
@@ -460,6 +466,12 @@ export const JobSpec: MessageFns<JobSpec> = {
     }
     if (message.approve !== "") {
       writer.uint32(506).string(message.approve);
+    }
+    if (message.carry !== false) {
+      writer.uint32(512).bool(message.carry);
+    }
+    if (message.emptyOnExit !== 0) {
+      writer.uint32(520).uint32(message.emptyOnExit);
     }
     if (message.lostAfterMillis !== 0) {
       writer.uint32(800).uint64(message.lostAfterMillis);
@@ -943,6 +955,22 @@ export const JobSpec: MessageFns<JobSpec> = {
             message.approve = reader.string();
             continue;
           }
+          case 64: {
+            if (tag !== 512) {
+              break;
+            }
+
+            message.carry = reader.bool();
+            continue;
+          }
+          case 65: {
+            if (tag !== 520) {
+              break;
+            }
+
+            message.emptyOnExit = reader.uint32();
+            continue;
+          }
           case 100: {
             if (tag !== 800) {
               break;
@@ -1070,6 +1098,8 @@ export const JobSpec: MessageFns<JobSpec> = {
     message.isFinally = object.isFinally ?? false;
     message.flowTimeoutMillis = object.flowTimeoutMillis ?? 0;
     message.approve = object.approve ?? "";
+    message.carry = object.carry ?? false;
+    message.emptyOnExit = object.emptyOnExit ?? 0;
     message.lostAfterMillis = object.lostAfterMillis ?? 0;
     message.isOnLostExplicit = object.isOnLostExplicit ?? false;
     message.resultFormat = object.resultFormat ?? "";

@@ -194,7 +194,12 @@ export interface TaskStatus {
     | boolean
     | undefined;
   /** An upper bound of the size of its artifacts in the store. */
-  artifactBytes?: number | undefined;
+  artifactBytes?:
+    | number
+    | undefined;
+  /** As in AttemptReport. */
+  carriedResult?: string | undefined;
+  isOverruled?: boolean | undefined;
 }
 
 export interface RenewLeaseRequest {
@@ -1794,6 +1799,8 @@ function createBaseTaskStatus(): TaskStatus {
     outputFileBytes: undefined,
     hasArtifacts: undefined,
     artifactBytes: undefined,
+    carriedResult: undefined,
+    isOverruled: undefined,
   };
 }
 
@@ -1864,6 +1871,12 @@ export const TaskStatus: MessageFns<TaskStatus> = {
     }
     if (message.artifactBytes !== undefined) {
       writer.uint32(1056).uint64(message.artifactBytes);
+    }
+    if (message.carriedResult !== undefined) {
+      writer.uint32(1122).string(message.carriedResult);
+    }
+    if (message.isOverruled !== undefined) {
+      writer.uint32(1128).bool(message.isOverruled);
     }
     return writer;
   },
@@ -2057,6 +2070,22 @@ export const TaskStatus: MessageFns<TaskStatus> = {
             message.artifactBytes = longToNumber(reader.uint64());
             continue;
           }
+          case 140: {
+            if (tag !== 1122) {
+              break;
+            }
+
+            message.carriedResult = reader.string();
+            continue;
+          }
+          case 141: {
+            if (tag !== 1128) {
+              break;
+            }
+
+            message.isOverruled = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2096,6 +2125,8 @@ export const TaskStatus: MessageFns<TaskStatus> = {
     message.outputFileBytes = object.outputFileBytes ?? undefined;
     message.hasArtifacts = object.hasArtifacts ?? undefined;
     message.artifactBytes = object.artifactBytes ?? undefined;
+    message.carriedResult = object.carriedResult ?? undefined;
+    message.isOverruled = object.isOverruled ?? undefined;
     return message;
   },
 };

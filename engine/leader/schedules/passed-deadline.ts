@@ -1,0 +1,32 @@
+import { lastInstants, nextInstant, nextInstants } from "../../calendar/instants.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import type { Timing } from "../../model/schedule.ts";
+import { examinedUntil, type PassedDeadline } from "../../state/alerts/deadline-alert.ts";
+import type { ScheduleHealth } from "../../state/alerts/schedule-health.ts";
+import type { Schedule } from "../../state/schedules/schedule.ts";
+
+/** So many days have two deadlines, however the clocks change. */
+const DAYS_SEEN = 4;
+const DAY_MILLIS = 86_400_000;
+
+/** The latest time of a schedule's `done_by`, if it has yet to be examined. */
+export function passedDeadline(
+  schedule: Schedule,
+  health: ScheduleHealth,
+  now: UnixMillis,
+): PassedDeadline | null {
+  const { id: name, doneBy, paused, timezone, startsAt } = schedule;
+  if (doneBy === undefined || paused) return null;
+  const [hour, minute] = doneBy.split(":").map(Number);
+  const daily: Timing = {
+    when: { kind: "cron", cron: `${minute} ${hour} * * *` },
+    timezone,
+    startsAt,
+  };
+  const next = nextInstant(daily, examinedUntil(schedule, health) as UnixMillis);
+  if (next === null || next > now) return null;
+  const recent = nextInstants(daily, (now - DAYS_SEEN * DAY_MILLIS) as UnixMillis, DAYS_SEEN + 1);
+  const [from = 0, at = next] = recent.filter((one) => one <= now).slice(-2);
+  const [last = 0] = lastInstants(schedule, (at - 1) as UnixMillis, 1);
+  return { name, at, from, dueAt: last >= Math.max(from, startsAt) ? last : 0 };
+}

@@ -1,0 +1,97 @@
+import { CARRY_LEVEL } from "../../model/feature-level.ts";
+import type { JobId } from "../../model/ids.ts";
+import type { Applying } from "../applying.ts";
+import type { ClusterView, Job } from "../cluster-state.ts";
+import { numberIn } from "../jobs/spec-codec.ts";
+import { SPEC_FIELD } from "../jobs/spec-wire-fields.ts";
+import type { Schedule } from "../schedules/schedule.ts";
+import type { StartingRun } from "../schedules/schedule-link.ts";
+import { CARRIED_VALUE, releaseValues, valueId, valueText } from "./carried-value.ts";
+import { lastSuccess, runForJob } from "./read-runs.ts";
+import { historyKey, historyOf, RUN_HISTORY, type RunHistory } from "./run-history.ts";
+import type { RunResult } from "./run-result.ts";
+import { isSuccess } from "./run-state.ts";
+import type { HistoryKey, ScheduledRun } from "./scheduled-run.ts";
+
+/**
+ * What one run of a schedule passes to the next. A stored value is the result of a successful run
+ * that began from an earlier stored value, so a range may be processed twice but is never skipped.
+ */
+
+export type Start = {
+  readonly definition: Schedule;
+  readonly link: StartingRun;
+  /** The record of this time from before the jobs were submitted. */
+  readonly earlier: ScheduledRun | undefined;
+  /** The value of `--previous-result`. */
+  readonly previousResult?: string | undefined;
+};
+
+export const carries = ({ jobs }: Pick<Schedule, "jobs">): boolean =>
+  jobs.some(({ spec }) => numberIn(spec, SPEC_FIELD.carry) > 0);
+
+/** What a starting run receives, as fields of its record. Stores the value that its user has set. */
+export function startCarrying(applying: Applying, start: Start): Partial<ScheduledRun> {
+  const { state, index } = applying;
+  const { definition, link, earlier, previousResult } = start;
+  if (state.featureLevel < CARRY_LEVEL) return {};
+  const previousAt = lastSuccess(state, definition, link.at)?.at;
+  if (!carries(definition)) return { previousAt };
+  if (previousResult !== undefined) {
+    applying.put(CARRIED_VALUE, { id: `${index}`, jobId: "", text: previousResult });
+    store(applying, definition, { valueId: `${index}`, at: link.at, startedIndex: index });
+  }
+  const isPast = link.cause === "backfill" && link.at <= (lastSuccess(state, definition)?.at ?? 0);
+  const receivedId =
+    isPast && earlier?.carry !== undefined
+      ? earlier.receivedId
+      : historyOf(state, definition)?.carried?.valueId;
+  const mayStore = !isPast && link.hasOwnValues !== true;
+  return { previousAt, receivedId, carry: { startedIndex: index, mayStore } };
+}
+
+/**
+ * Keeps a job's result until its run has finished. If a restore runs the job again, some later steps
+ * have only processed its first result, so that one stands.
+ */
+export function recordResult(applying: Applying, jobId: JobId, text: string): void {
+  const { state } = applying;
+  const job = state.jobs.get(jobId);
+  if (job?.state !== "completed" || !runForJob(state, job)?.carry?.mayStore) return;
+  const id = valueId(job);
+  if (!state.records(CARRIED_VALUE).has(id)) applying.put(CARRIED_VALUE, { id, jobId, text });
+}
+
+/** Makes the result of a finished run the schedule's value, if it may. Returns the run's record. */
+export function finishCarrying(
+  applying: Applying,
+  run: ScheduledRun,
+  { carrier }: RunResult,
+): ScheduledRun {
+  const { state } = applying;
+  const history = historyOf(state, historyKey(run));
+  if (carrier === undefined || !run.carry?.mayStore || !isSuccess(run)) return run;
+  const { startedIndex } = run.carry;
+  const storedId = valueId(carrier);
+  if (carrier.principal !== history?.principal) return run;
+  if (startedIndex < (history.carried?.startedIndex ?? 0)) return run;
+  if (!state.records(CARRIED_VALUE).has(storedId)) return run;
+  store(applying, historyKey(run), { valueId: storedId, at: run.at, startedIndex });
+  return { ...run, storedId };
+}
+
+/** The value of `NL_PREVIOUS_RESULT` for a job of this run. */
+export function receivedValue(view: ClusterView, job: Job, run: ScheduledRun): string | undefined {
+  // A new owner may have replaced the job's run.
+  const mayReceive =
+    run.runId === job.scheduled?.runId ||
+    job.principal === historyOf(view, historyKey(run))?.principal;
+  return mayReceive ? valueText(view, run.receivedId) : undefined;
+}
+
+function store(applying: Applying, key: HistoryKey, carried: RunHistory["carried"]): void {
+  const history = historyOf(applying.state, key);
+  if (history === undefined) return;
+  applying.put(RUN_HISTORY, { ...history, carried });
+  releaseValues(applying, key, [history.carried?.valueId]);
+}

@@ -1,0 +1,28 @@
+import type { ClusterView } from "../cluster-state.ts";
+import type { Schedule } from "../schedules/schedule.ts";
+import { mayExitEmpty } from "./empty-flow.ts";
+import { hasEmptyRuns, notEmptyRunsBefore } from "./read-runs.ts";
+import { countsForNeeds } from "./run-state.ts";
+import type { ScheduledRun } from "./scheduled-run.ts";
+
+/** Whether a schedule's runs can be empty, by their own steps or by those that they need. */
+export const isPolling = (view: ClusterView, schedule: Schedule): boolean =>
+  hasEmptyRuns(view, schedule) || schedule.jobs.some(({ spec }) => mayExitEmpty(spec));
+
+/**
+ * The times before `before` that stand for work, newest first. A poll that did not start stands for
+ * none, because the next one finds the same work.
+ */
+export function runsWithWork(
+  view: ClusterView,
+  schedule: Schedule,
+  before: number,
+): IteratorObject<ScheduledRun> {
+  const polls = isPolling(view, schedule);
+  return notEmptyRunsBefore(view, schedule, before).filter(
+    (run) =>
+      countsForNeeds(run) &&
+      !run.isExcepted &&
+      !(polls && (run.state === "skipped" || run.state === "missed")),
+  );
+}
