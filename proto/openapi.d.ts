@@ -277,7 +277,7 @@ export type JobWithAttempts = {
       readonly command: string;
     };
   };
-  /** In an overview, and in events with latestRuns */
+  /** Of a scheduled job, in an overview, and in events with latestRuns */
   readonly origin?: {
     /** The flow that the job's run began with, if any */
     readonly flowId: string;
@@ -1013,7 +1013,7 @@ export type Job = {
       readonly command: string;
     };
   };
-  /** In an overview, and in events with latestRuns */
+  /** Of a scheduled job, in an overview, and in events with latestRuns */
   readonly origin?: {
     /** The flow that the job's run began with, if any */
     readonly flowId: string;

@@ -3077,6 +3077,49 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+  /v1/schedule-summaries:
+    get:
+      operationId: listScheduleSummaries
+      tags:
+        - schedule-summaries
+      summary: "List schedules with a status, their last day and their next day; problems first"
+      parameters:
+        - name: limit
+          in: query
+          required: false
+          description: the number of schedules; 100 by default
+          schema:
+            type: integer
+            minimum: 0
+            maximum: 1000
+        - name: search
+          in: query
+          required: false
+          description: "words in the name, owner or description"
+          schema:
+            default: ""
+            type: string
+            maxLength: 200
+        - name: status
+          in: query
+          required: false
+          description: "only schedules with this status, such as failed"
+          schema:
+            default: ""
+            type: string
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ScheduleSummaries"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
 components:
   securitySchemes:
     token:
@@ -3865,7 +3908,7 @@ components:
             - name
             - timezone
           additionalProperties: {}
-          description: "In an overview, and in events with latestRuns"
+          description: "Of a scheduled job, in an overview, and in events with latestRuns"
         schedule:
           type: string
           description: The schedule that started the job or its original
@@ -5074,7 +5117,7 @@ components:
             - name
             - timezone
           additionalProperties: {}
-          description: "In an overview, and in events with latestRuns"
+          description: "Of a scheduled job, in an overview, and in events with latestRuns"
         schedule:
           type: string
           description: The schedule that started the job or its original
@@ -7276,6 +7319,17 @@ components:
         awaitingApproval:
           description: "Jobs that wait for approval, if there are any"
           type: number
+        nextRun:
+          type: object
+          properties:
+            schedule:
+              type: string
+            at:
+              type: number
+          required:
+            - schedule
+            - at
+          additionalProperties: {}
         pause:
           type: object
           properties:
@@ -7836,6 +7890,9 @@ components:
                 description: The time zone that its jobs were given
               failedStep:
                 type: string
+              repaired:
+                type: boolean
+                description: "It had failed, and a rerun or backfill has completed"
               outOfDate:
                 type: string
                 description: "The first steps that are out of date, separated by commas"
@@ -8273,6 +8330,9 @@ components:
                 description: The time zone that its jobs were given
               failedStep:
                 type: string
+              repaired:
+                type: boolean
+                description: "It had failed, and a rerun or backfill has completed"
               outOfDate:
                 type: string
                 description: "The first steps that are out of date, separated by commas"
@@ -9764,6 +9824,9 @@ components:
             $ref: "#/components/schemas/Job"
         failedTotal:
           type: number
+        repairedTotal:
+          type: number
+          description: Failed jobs whose rerun has completed
         running:
           type: array
           items:
@@ -9860,6 +9923,9 @@ components:
                 type: number
               failed:
                 type: number
+              repaired:
+                type: number
+                description: The part of failed whose rerun has completed
               cancelled:
                 type: number
               running:
@@ -9926,6 +9992,9 @@ components:
                 description: The time zone that its jobs were given
               failedStep:
                 type: string
+              repaired:
+                type: boolean
+                description: "It had failed, and a rerun or backfill has completed"
               outOfDate:
                 type: string
                 description: "The first steps that are out of date, separated by commas"
@@ -9953,6 +10022,10 @@ components:
                 type:
                   - string
                   - "null"
+              startedAt:
+                type: string
+                format: date-time
+                pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
               durationMillis:
                 description: Null if unknown
                 type:
@@ -9977,6 +10050,8 @@ components:
                         - "null"
                     retries:
                       type: number
+                    hasArtifacts:
+                      type: boolean
                   required:
                     - name
                     - id
@@ -11907,4 +11982,154 @@ components:
             additionalProperties: {}
       required:
         - receivers
+      additionalProperties: {}
+    ScheduleSummaries:
+      type: object
+      properties:
+        now:
+          type: string
+          format: date-time
+          pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+        summaries:
+          type: array
+          items:
+            type: object
+            properties:
+              schedule:
+                $ref: "#/components/schemas/Schedule"
+              status:
+                type: string
+                enum:
+                  - failed
+                  - late
+                  - missed
+                  - alert
+                  - recovered
+                  - repaired
+                  - running
+                  - cancelled
+                  - skipped
+                  - completed
+                  - new
+                  - paused
+              at:
+                anyOf:
+                  - type: string
+                    format: date-time
+                    pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+                  - type: "null"
+                description: "The time of the run that decides the status, or of its alert"
+              detail:
+                type: string
+              flow:
+                description: "That run's flow"
+                type:
+                  - string
+                  - "null"
+              job:
+                description: "That run's first job"
+                type:
+                  - string
+                  - "null"
+              marks:
+                type: array
+                items:
+                  type: object
+                  properties:
+                    at:
+                      type: string
+                      format: date-time
+                      pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+                    state:
+                      type: string
+                    count:
+                      type: number
+                  required:
+                    - at
+                    - state
+                    - count
+                  additionalProperties: {}
+                description: "For each hour of the last day: its worst run, and its number of runs"
+              upcoming:
+                type: array
+                items:
+                  type: string
+                  format: date-time
+                  pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+                description: The first time in each hour of the next day
+            required:
+              - schedule
+              - status
+              - at
+              - detail
+              - flow
+              - job
+              - marks
+              - upcoming
+            additionalProperties: {}
+          description: "By status, then by name"
+        total:
+          type: number
+          description: The number of schedules that match
+        counts:
+          type: array
+          items:
+            type: object
+            properties:
+              status:
+                type: string
+              count:
+                type: number
+            required:
+              - status
+              - count
+            additionalProperties: {}
+        late:
+          type: array
+          items:
+            type: object
+            properties:
+              schedule:
+                type: string
+              kind:
+                type: string
+              since:
+                type: string
+                format: date-time
+                pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+              detail:
+                type: string
+            required:
+              - schedule
+              - kind
+              - since
+              - detail
+            additionalProperties: {}
+          description: The first ten with the status late or missed
+        next:
+          type: array
+          items:
+            type: object
+            properties:
+              schedule:
+                type: string
+              at:
+                type: string
+                format: date-time
+                pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+            required:
+              - schedule
+              - at
+            additionalProperties: {}
+          description: The next ten
+        index:
+          type: number
+      required:
+        - now
+        - summaries
+        - total
+        - counts
+        - late
+        - next
+        - index
       additionalProperties: {}

@@ -51,6 +51,7 @@ export const OPERATIONS = {
   "History.GetOverview": {"roles":{"admin":"all","operator":"all","submitter":"all","viewer":"all"},"runsOn":"any","retry":"safe"},
   "History.GetTimeline": {"roles":{"admin":"all","operator":"all","submitter":"all","viewer":"all"},"runsOn":"any","retry":"safe"},
   "History.ListScheduleRuns": {"roles":{"admin":"all","operator":"all","submitter":"all","viewer":"all"},"runsOn":"any","retry":"safe"},
+  "History.ListScheduleSummaries": {"roles":{"admin":"all","operator":"all","submitter":"all","viewer":"all"},"runsOn":"any","retry":"safe"},
   "Hosts.HoldTasks": {"roles":{"server":"own","worker":"own"},"runsOn":"leader","retry":"never"},
   "Jobs.ApproveJob": {"roles":{"admin":"all","operator":"all","submitter":"own"},"runsOn":"leader","retry":"idempotent"},
   "Jobs.CancelJob": {"roles":{"admin":"all","operator":"all","submitter":"own"},"runsOn":"leader","retry":"never"},

@@ -31,6 +31,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "tests/cluster/broken-invariant.test.ts",
     "tests/cluster/coreutils.test.ts",
     "tests/cluster/corrupted-node.test.ts",
+    "tests/cluster/dashboard-schedules.test.ts",
     "tests/cluster/dashboard.test.ts",
     "tests/cluster/data-directory.test.ts",
     "tests/cluster/diagnosis.test.ts",

@@ -15,7 +15,7 @@ async function search(listJobs: Client["listJobs"]): Promise<readonly string[]> 
   const model = Object.assign(store.model, sampleModel());
   const screen = () =>
     frame({ model, ui: store.ui, size: store.ui.size, now: NOW }).map(lineText).join("\n");
-  for (const key of [..."/payroll", "return"]) store.press(key);
+  for (const key of [..."2/payroll", "return"]) store.press(key);
   const before = screen();
   await searchPoll({ listJobs }, store).read();
   store.stop();

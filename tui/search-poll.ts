@@ -21,7 +21,7 @@ export function searchPoll(client: Pick<Client, "listJobs">, store: TopStore): P
       const [wanted, began] = [wantedSearch(store.ui), key()];
       if (wanted === null) return;
       const wantsMore = (): boolean => key() === began;
-      const result = await search(client, wanted, { filter: keptFilter(store.ui), wantsMore });
+      const result = await search(client, wanted, { filter: keptFilter(wanted), wantsMore });
       if (wantsMore())
         store.setLists({ found: { ...store.ui.found, [wanted.list]: { ...wanted, ...result } } });
     },

@@ -45,6 +45,15 @@ function shellNote({ change, values }: Step, world: World): string {
   return names.size === 0 ? "" : `takes ${[...names].join(", ")} from your shell`;
 }
 
+const FIELDS_LISTED = 6;
+
+/** The paths of a whole new flow would fill several lines. */
+function fieldsText(fields: readonly string[]): string {
+  if (fields.length <= FIELDS_LISTED) return fields.join(" ");
+  const listed = fields.slice(0, FIELDS_LISTED - 1);
+  return `${listed.join(" ")} and ${fields.length - listed.length} more (-o json lists all)`;
+}
+
 const printing = (world: World): Printing<Step> => ({
   columns: [
     { title: "CHANGE", value: ({ change }) => (change === "same" ? "-" : change) },
@@ -53,7 +62,7 @@ const printing = (world: World): Printing<Step> => ({
     {
       title: "WHAT",
       value: (step) =>
-        [step.fields.join(" "), shellNote(step, world), step.note].filter(Boolean).join("; "),
+        [fieldsText(step.fields), shellNote(step, world), step.note].filter(Boolean).join("; "),
     },
   ],
   data: ({ kind, name, change, fields, previousOwner, values, loses, effects }) => ({

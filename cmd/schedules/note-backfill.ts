@@ -4,7 +4,7 @@ import { localDate } from "../../engine/lib/local-time.ts";
 import { HISTORY_PAGE_MAX } from "../../engine/model/schedule.ts";
 import { backfillNotes } from "../../engine/records/backfill-notes.ts";
 import { backfillTimeRecord } from "../../engine/records/schedule-record.ts";
-import { runText } from "../../engine/ui/view/schedule-text.ts";
+import { runState } from "../../engine/ui/view/schedule-text.ts";
 import type { World } from "../cli/world.ts";
 
 type Request = Parameters<Client["backfillSchedule"]>[0];
@@ -49,7 +49,7 @@ function stepsLeft({ definition }: Schedule, { onlyStep }: Request): readonly st
 function succeededDays({ history }: Schedule, { times, timezone }: Plan): readonly string[] {
   const byDay = new Map(times.map(({ at, skip }) => [localDate(at, timezone), skip]));
   const days = history
-    .filter((run) => runText(run) === "completed")
+    .filter((run) => runState(run) === "completed")
     .map((run) => localDate(run.instant, run.timezone ?? timezone))
     .filter((day) => byDay.get(day) === false);
   if (byDay.size < times.length || days.length === 0) return [];

@@ -1,6 +1,6 @@
 import type { Client, Job, ScheduleFiring } from "../../engine/client/client.ts";
 import { HISTORY_PAGE_MAX } from "../../engine/model/schedule.ts";
-import { runText } from "../../engine/ui/view/schedule-text.ts";
+import { runState } from "../../engine/ui/view/schedule-text.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { failedJobs } from "./run-failures.ts";
 
@@ -48,7 +48,7 @@ export async function readHistory(
 }
 
 export const hasFailed = (run: ScheduleFiring): boolean =>
-  ["failed", "cancelled"].includes(runText(run));
+  ["failed", "cancelled"].includes(runState(run));
 
 /** The failed jobs of the latest failed runs, and each run's `--date`, by its scheduled time. */
 export async function failuresByTime(

@@ -5,7 +5,7 @@ import { JOB_STATES } from "./run-facts.ts";
 /**
  * The filter grammar shared by all interfaces: space-separated terms that must all match, such as
  * `state:running,failed node:n3 name:train id:01j9 label:team=ml owner:alice word !word`. A bare word
- * searches the ID, the name, and the flow or schedule. A label can be matched by its key alone. `!`
+ * searches the name, the flow or schedule, and, if it is long enough, the ID. A label can be matched by its key alone. `!`
  * hides what the rest of its term matches.
  */
 export type JobFilter = {
@@ -109,9 +109,19 @@ export function matches(filter: JobFilter, job: Filterable): boolean {
     isAny(filter.labels, (label) => hasLabel(job, label)) &&
     isAny(filter.owners, (owner) => job.principal.toLowerCase() === `user/${owner}`) &&
     !filter.excluded.some((term) => matches(term, { ...job, hasFailedElements: false })) &&
-    filter.words.every((word) => [name, job.id, origin].some((text) => text.includes(word)))
+    filter.words.every(
+      (word) => name.includes(word) || origin.includes(word) || isPartOfId(word, job.id),
+    )
   );
 }
+
+/** IDs are random, so a shorter word would match some of them by chance. */
+const [ID_PREFIX_MIN, ID_PART_MIN] = [4, 6];
+
+export const isPartOfId = (word: string, id: string): boolean =>
+  word.length >= ID_PART_MIN
+    ? id.includes(word)
+    : word.length >= ID_PREFIX_MIN && id.startsWith(word);
 
 /** Filter terms are already in lower case. */
 const hasLabel = ({ labels }: Filterable, wanted: string): boolean =>

@@ -144,6 +144,7 @@ export const status = z.strictObject({
   elements: counts.optional(),
   objectStore: z.strictObject({ location: text, available: boolean, backupAt: number }).optional(),
   awaitingApproval: number.optional().describe("Jobs that wait for approval, if there are any"),
+  nextRun: z.strictObject({ schedule: text, at: number }).optional(),
   pause: z.strictObject({ startedAt: number, principal: text, message: text }).optional(),
   recent: z
     .strictObject({

@@ -6,6 +6,7 @@ import type {
   JobHistory,
   LateJob,
   ListScheduleRunsResponse,
+  ListScheduleSummariesResponse,
 } from "../../proto/gen/nl/v1/history.ts";
 import { flowRecord } from "./flow-record.ts";
 import type {
@@ -14,9 +15,11 @@ import type {
   JobHistoryRecord,
   OverviewRecord,
   ScheduleRunsRecord,
+  ScheduleSummariesRecord,
   TimelineRecord,
 } from "./history-schema.ts";
-import { jobRecord } from "./job-record.ts";
+import { jobRecord, timeOrNull } from "./job-record.ts";
+import { scheduleRecord } from "./schedule-record.ts";
 
 const isoTime = (millis: number): string => new Date(millis).toISOString();
 const orNull = (value: number | undefined): number | null => value ?? null;
@@ -113,8 +116,10 @@ const lateJobRecord = ({ job, since, usualMillis }: LateJob) => ({
 
 export const scheduleRunsRecord = (grid: ListScheduleRunsResponse): ScheduleRunsRecord => ({
   ...grid,
-  runs: grid.runs.map(({ flowId, cause, emptySince, ...run }) => ({
+  runs: grid.runs.map(({ flowId, cause, emptySince, isRepaired, startedAt, ...run }) => ({
     ...run,
+    ...(isRepaired && { repaired: true }),
+    ...(startedAt && { startedAt: isoTime(startedAt) }),
     ...(cause && { cause }),
     ...(emptySince && { emptySince: isoTime(emptySince) }),
     scheduledAt: isoTime(run.scheduledAt),
@@ -126,4 +131,26 @@ export const scheduleRunsRecord = (grid: ListScheduleRunsResponse): ScheduleRuns
       durationMillis: orNull(step.durationMillis),
     })),
   })),
+});
+
+export const scheduleSummariesRecord = (
+  list: ListScheduleSummariesResponse,
+): ScheduleSummariesRecord => ({
+  ...list,
+  now: isoTime(list.now),
+  summaries: list.summaries.flatMap(({ schedule, flowId, jobId, ...summary }) =>
+    schedule === undefined
+      ? []
+      : {
+          ...summary,
+          schedule: scheduleRecord(schedule),
+          at: timeOrNull(summary.at),
+          flow: flowId || null,
+          job: jobId || null,
+          marks: summary.marks.map((mark) => ({ ...mark, at: isoTime(mark.at) })),
+          upcoming: summary.upcoming.map(isoTime),
+        },
+  ),
+  late: list.late.map((late) => ({ ...late, since: isoTime(late.since) })),
+  next: list.next.map((run) => ({ ...run, at: isoTime(run.at) })),
 });

@@ -1,7 +1,9 @@
 import { z } from "zod";
 import { CHANGE_KINDS } from "../model/notes/change-text.ts";
+import { SCHEDULE_STATUSES } from "../model/schedule-status.ts";
 import { flow } from "./flow-schema.ts";
 import { job } from "./job-schema.ts";
+import { schedule } from "./schedule-schema.ts";
 import {
   boolean,
   number,
@@ -143,11 +145,16 @@ const lateJobs = z.array(
   z.strictObject({ job: job.nullable(), since: time, usualMillis: measured }),
 );
 
+const lateSchedules = z.array(
+  z.strictObject({ schedule: text, kind: text, since: time, detail: text }),
+);
+
 const bucket = z.strictObject({
   from: time,
   submitted: number,
   completed: number,
   failed: number,
+  repaired: number.describe("The part of failed whose rerun has completed").optional(),
   cancelled: number,
   running: number.describe("The average over the interval"),
   waiting: number.describe("The average over the interval"),
@@ -159,15 +166,14 @@ export const overview = z
     until: time,
     failed: z.array(job),
     failedTotal: number,
+    repairedTotal: number.describe("Failed jobs whose rerun has completed").optional(),
     running: z.array(job),
     runningTotal: number,
     waiting: lateJobs.describe("Waiting for a node for over five minutes"),
     waitingTotal: number,
     overdue: lateJobs.describe("Running for twice the usual duration and a minute longer"),
     overdueTotal: number,
-    lateSchedules: z.array(
-      z.strictObject({ schedule: text, kind: text, since: time, detail: text }),
-    ),
+    lateSchedules,
     lateSchedulesTotal: number,
     buckets: z.array(bucket),
     index: number,
@@ -184,9 +190,17 @@ const scheduleRun = z.strictObject({
   emptyRuns: number.describe("If it stands for consecutive empty runs: their number").optional(),
   emptySince: time.describe("The time of the first of those").optional(),
   flow: text.nullable(),
+  startedAt: time.optional(),
   durationMillis: measured,
   steps: z.array(
-    z.strictObject({ name: text, id: text, state, durationMillis: measured, retries: number }),
+    z.strictObject({
+      name: text,
+      id: text,
+      state,
+      durationMillis: measured,
+      retries: number,
+      hasArtifacts: boolean.optional(),
+    }),
   ),
 });
 
@@ -198,6 +212,33 @@ export const scheduleRuns = z
   })
   .meta({ id: "ScheduleRuns" });
 
+const scheduleSummary = z.strictObject({
+  schedule,
+  status: oneOf(SCHEDULE_STATUSES),
+  at: time.nullable().describe("The time of the run that decides the status, or of its alert"),
+  detail: text,
+  flow: text.nullable().describe("That run's flow"),
+  job: text.nullable().describe("That run's first job"),
+  marks: z
+    .array(z.strictObject({ at: time, state: text, count: number }))
+    .describe("For each hour of the last day: its worst run, and its number of runs"),
+  upcoming: z.array(time).describe("The first time in each hour of the next day"),
+});
+
+export const scheduleSummaries = z
+  .strictObject({
+    now: time,
+    summaries: z.array(scheduleSummary).describe("By status, then by name"),
+    total: number.describe("The number of schedules that match"),
+    counts: z.array(z.strictObject({ status: text, count: number })),
+    late: lateSchedules.describe("The first ten with the status late or missed"),
+    next: z.array(z.strictObject({ schedule: text, at: time })).describe("The next ten"),
+    index: number,
+  })
+  .meta({ id: "ScheduleSummaries" });
+
+export type ScheduleSummaryRecord = z.infer<typeof scheduleSummary>;
+export type ScheduleSummariesRecord = z.infer<typeof scheduleSummaries>;
 export type JobHistoryRecord = z.infer<typeof jobHistory>;
 export type HistoryRecord = z.infer<typeof history>;
 export type TimelineRecord = z.infer<typeof timeline>;

@@ -128,7 +128,9 @@ const jobFields = z.strictObject({
   newerRun: text.describe("The latest run of this job, if that is another job").exactOptional(),
   outOfDate: outOfDate.describe("For one job whose step is out of date").exactOptional(),
   runChanges: runChanges.exactOptional(),
-  origin: origin.describe("In an overview, and in events with latestRuns").exactOptional(),
+  origin: origin
+    .describe("Of a scheduled job, in an overview, and in events with latestRuns")
+    .exactOptional(),
   schedule: text.describe("The schedule that started the job or its original").exactOptional(),
   stateThen: oneOf(["pending", "running"]).optional().describe("In a list for a past time"),
   nodeThen: text.optional().describe("Empty if it was pending, or is an array"),

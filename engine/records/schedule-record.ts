@@ -100,6 +100,7 @@ const runNotes = (firing: ScheduleFiring): Partial<FiringRecord> => ({
   ...(firing.rerunId && { rerun: firing.rerunId }),
   ...(firing.replaced && { replaced: firing.replaced.runs }),
   ...(firing.missedAfter && { missedAfter: firing.missedAfter }),
+  ...(firing.isRepaired && { repaired: true }),
   ...(firing.isExpired && { expired: true }),
   ...(firing.empty && { empty: true }),
   ...(firing.previousResult && { previousResult: firing.previousResult }),

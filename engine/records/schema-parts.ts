@@ -21,6 +21,7 @@ export const runCause = text
 export const RUN_NOTES_SHAPE = {
   timezone: text.describe("The time zone that its jobs were given").optional(),
   failedStep: text.optional(),
+  repaired: boolean.describe("It had failed, and a rerun or backfill has completed").optional(),
   outOfDate: text.describe("The first steps that are out of date, separated by commas").optional(),
   missedAfter: number.describe("How many of the following times were missed too").optional(),
   empty: boolean.describe("It, or the runs that it needs, had nothing to do").optional(),

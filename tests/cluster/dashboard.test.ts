@@ -1,19 +1,16 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { readFileSync } from "node:fs";
-import { type Browser, chromium, type Page } from "playwright-core";
+import type { Browser, Page } from "playwright-core";
 import { isMissing } from "../support/requirements.ts";
 import { runsTier } from "../support/tier.ts";
+import { accessibilityViolations, launchBrowser } from "./harness/browser.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
-import { until } from "./harness/until.ts";
 
 /** End-to-end tests of the dashboard in Chromium, on a real three-node cluster. */
 
 const HOSTILE = "</script><img src=x onerror=alert(1)>";
 const MANY = runsTier("release") ? 10_000 : 2_000;
 const SCREEN = { width: 1280, height: 860 };
-const PHONE = 360;
-const AXE = readFileSync(require.resolve("axe-core/axe.min.js"), "utf8");
 
 const lab = new Lab();
 const cluster = await LocalCluster.allocate(lab, "dev");
@@ -26,15 +23,8 @@ afterAll(async () => {
   await lab.close();
 });
 
-const CHROMIUM = Bun.which("chromium") ?? "";
-/** Stops the browser from contacting anything but the page under test. */
-const QUIET = ["--disable-quic", "--no-first-run", "--disable-background-networking"];
-
 async function open(): Promise<void> {
-  const args = [...QUIET, "--disable-component-update", "--disable-sync"];
-  // On a busy machine, Chromium sometimes drops an animated scroll.
-  args.push("--disable-smooth-scrolling");
-  browser = await chromium.launch({ executablePath: CHROMIUM, args });
+  browser = await launchBrowser();
   page = await (await browser.newContext({ viewport: SCREEN })).newPage();
   page.on("console", (message) => {
     if (message.type() === "error") consoleErrors.push(message.text());
@@ -59,6 +49,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     consoleErrors.length = 0;
 
     await page.goto(url);
+    await page.getByRole("link", { name: "Cluster", exact: true }).click();
     await page.getByRole("table", { name: "Nodes" }).getByText("▲ leader").waitFor();
     const again = await fetch(url, { redirect: "manual" });
 
@@ -95,7 +86,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     await page.locator(".found", { hasText: "done" }).waitFor();
 
     expect(await page.title()).toBe(`✓ ${HOSTILE} · nl dev`);
-    expect(await accessibilityViolations("Job")).toEqual([]);
+    expect(await accessibilityViolations(page, "Job")).toEqual([]);
   });
 
   test("a failed job lists what changed since its last success", async () => {
@@ -135,7 +126,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     const steps = page.getByRole("region", { name: /^Steps/ });
     await steps.getByText("skipped").waitFor();
 
-    expect(await accessibilityViolations("Flow")).toEqual([]);
+    expect(await accessibilityViolations(page, "Flow")).toEqual([]);
     expect(first).toContain(`${HOSTILE}/2`);
     expect(first).toMatch(/\d [KM]iB \/ 256 MiB/);
     expect(await steps.getByRole("link").allTextContents()).toEqual(["parts", "merge"]);
@@ -161,11 +152,12 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
   test("the overview opens with the failures and the charts of the last day", async () => {
     await page.goto(new URL("/", page.url()).href);
 
-    const failed = page.getByRole("region", { name: "Failed since yesterday" });
+    const failed = page.getByRole("region", { name: "Failed jobs" });
     await failed.getByRole("link", { name: "nightly" }).waitFor();
 
-    expect(await failed.getByRole("heading").textContent()).toBe("1 Failed since yesterday");
+    expect(await failed.getByRole("heading").textContent()).toBe("1 Failed jobs");
     await page.getByRole("figure").getByText("Finished jobs per 15 minutes").waitFor();
+    await page.getByRole("link", { name: "Cluster", exact: true }).click();
     await page
       .getByText(/ reserved of /)
       .first()
@@ -207,10 +199,11 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     await page.getByRole("link", { name: "Schedules", exact: true }).click();
 
     await page.getByRole("button", { name: "Run now: nightly" }).click();
-    await page.getByText("ago: completed").waitFor();
+    await page.getByRole("link", { name: "completed", exact: true }).waitFor();
     await page.getByRole("button", { name: "Pause nightly" }).click();
-    await page.getByText("Paused", { exact: true }).waitFor();
+    await page.getByRole("link", { name: "paused", exact: true }).waitFor();
     await page.getByRole("button", { name: "Resume nightly" }).click();
+    await page.getByRole("link", { name: "nightly", exact: true }).click();
 
     const time = `${hour}:15`.padStart(5, "0");
     await page.getByText(new RegExp(`^Next run in .* ${time} UTC\\+9$`)).waitFor();
@@ -223,7 +216,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     await page.getByRole("figure").getByText("Duration of completed runs").waitFor();
 
     expect(await grid.getByRole("cell", { name: ": completed, " }).count()).toBe(1);
-    expect(await accessibilityViolations("Schedule")).toEqual([]);
+    expect(await accessibilityViolations(page, "Schedule")).toEqual([]);
   });
 
   test("thousands of jobs can be scrolled and filtered, and the filter is in the URL", async () => {
@@ -258,6 +251,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     const found: string[] = [];
     for (const name of [
       "Overview",
+      "Cluster",
       "n1",
       "Jobs",
       "Flows",
@@ -269,7 +263,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
       await page.getByRole("link", { name, exact: true }).first().click();
       await page.getByRole("heading", { level: 1 }).waitFor();
       await page.getByText("Loading …").waitFor({ state: "detached" });
-      found.push(...(await accessibilityViolations(name)));
+      found.push(...(await accessibilityViolations(page, name)));
     }
 
     expect(found).toEqual([]);
@@ -352,7 +346,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
   });
 
   test("reports an unreachable node and links to another one", async () => {
-    await page.getByRole("link", { name: "Overview", exact: true }).click();
+    await page.getByRole("link", { name: "Cluster", exact: true }).click();
     const connection = await page.locator(".connection", { hasText: "via" }).textContent();
     const serving = /via (n\d)/.exec(connection ?? "")?.[1] ?? "";
     expect(consoleErrors).toEqual([]);
@@ -368,36 +362,10 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
       .getByRole("row", { name: new RegExp(serving) })
       .getByRole("cell", { name: "down", exact: true })
       .waitFor();
+    await page.getByRole("link", { name: "Overview", exact: true }).click();
+    await page
+      .getByRole("list", { name: "Needs attention" })
+      .getByText(`${serving} is down`)
+      .waitFor();
   });
 });
-
-/** A page's accessibility violations in both colour schemes, and overflow at phone width. */
-async function accessibilityViolations(name: string): Promise<readonly string[]> {
-  // The page's CSP blocks injected scripts, so axe is loaded through the debugger.
-  if (await page.evaluate("window.axe === undefined")) await page.evaluate(AXE);
-  const found: string[] = [];
-  for (const colorScheme of ["light", "dark"] as const) {
-    await page.emulateMedia({ colorScheme });
-    const rules = colorScheme === "light" ? {} : { runOnly: ["color-contrast"] };
-    // Describing the elements that pass takes longer than checking them.
-    const options = JSON.stringify({ ...rules, resultTypes: ["violations"] });
-    const result = await page.evaluate(`axe.run(${options}).then(({ violations }) => violations)`);
-    found.push(...violationsOf(result).map((what) => `${name}, ${colorScheme}: ${what}`));
-  }
-  await page.setViewportSize({ width: PHONE, height: 780 });
-  // A chart takes its new width only after the browser has reported the resize.
-  const fits = async (): Promise<boolean> => {
-    const width = Number(await page.evaluate("document.documentElement.scrollWidth"));
-    return width <= PHONE || Promise.reject(`it is ${width} pixels wide`);
-  };
-  await until(`${name} fits a phone`, fits);
-  await page.setViewportSize(SCREEN);
-  return found;
-}
-
-type Violation = { readonly id: string; readonly nodes: readonly { readonly html: string }[] };
-
-const violationsOf = (result: unknown): readonly string[] =>
-  (result as readonly Violation[]).map(
-    ({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html.slice(0, 120)).join(" ")}`,
-  );

@@ -280,7 +280,7 @@ describe.skipIf(isMissing("sandbox"))("the runs of schedules", () => {
     await apply({ export: SCHEDULES.export });
 
     expect(whileRemoved.stdout).toContain("day 2020-01-01");
-    expect((await nl("schedule ls")).stdout).toMatch(/^export .*started \(completed\)/m);
+    expect((await nl("schedule ls")).stdout).toMatch(/^export .*completed/m);
   });
 
   test("a repeated REST request reruns a date once", async () => {
@@ -377,8 +377,8 @@ describe.skipIf(isMissing("sandbox"))("the runs of schedules", () => {
 
     expect(only.stderr).toContain("--from-step publish");
     const { stdout } = await nl("schedule history books");
-    expect(stdout).toContain("started (completed); out of date: publish; jobs deleted");
-    expect(stdout).toContain("started (failed): check; jobs deleted");
+    expect(stdout).toContain("completed; out of date: publish; jobs deleted");
+    expect(stdout).toContain("failed: check; jobs deleted");
     expect((await nl(`schedule backfill books ${range} --dry-run`)).stderr).toContain(
       "--from-step publish): 2020-01-01",
     );

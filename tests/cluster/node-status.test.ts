@@ -130,6 +130,7 @@ async function openScreens(): Promise<void> {
 async function signedIn(user: GrpcClient): Promise<Page> {
   const opened = await (await browser.newContext()).newPage();
   await opened.goto(value(await user.createLogin()).url);
+  await opened.getByRole("link", { name: "Cluster", exact: true }).click();
   await opened.getByRole("table", { name: "Nodes" }).waitFor();
   return opened;
 }

@@ -50,7 +50,7 @@ describe.skipIf(isMissing("tmux"))("nl top at 80×24", () => {
   });
 
   test("filters the jobs", async () => {
-    await terminal.type("/");
+    await terminal.type("2/");
     await terminal.type("state:running");
     await terminal.press("Enter");
 

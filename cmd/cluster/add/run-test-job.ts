@@ -1,6 +1,7 @@
 import type { Client, Job, Node } from "../../../engine/client/client.ts";
 import { plainSpec } from "../../../engine/documents/jobs/plain-spec.ts";
 import { type JobId, mintJobId } from "../../../engine/model/ids.ts";
+import { TEST_JOB_NAME } from "../../../engine/model/test-job.ts";
 import { bunRandom } from "../../../engine/node/bun-platform.ts";
 import type { DriverStatus } from "../../../engine/platform/task-host.ts";
 import { type NlFailure, nlFailure, orFail } from "../../cli/nl-failure.ts";
@@ -27,7 +28,7 @@ export async function submitTestJob(client: Client, nodeId: string): Promise<Job
   const jobId = mintJobId((n) => bunRandom().below(n));
   const spec = {
     ...plainSpec(["true"]),
-    name: "nl-cluster-add",
+    name: TEST_JOB_NAME,
     priority: PRIORITY_MAX,
     require: [`node=${nodeId}`],
   };

@@ -17,6 +17,7 @@ import type { Handler } from "../operations/handler.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { noLeader } from "../pipeline/errors.ts";
 import { activeAlerts } from "../schedules/alerts.ts";
+import { nextRuns } from "../schedules/next-runs.ts";
 import { latencyMessage } from "./latency.ts";
 import { pauseMessage } from "./pause.ts";
 
@@ -89,6 +90,7 @@ export function statusMessage(context: ApiContext, isForAdmin = false): ClusterS
     stateHash: view.stateHash(),
     warnings: warnings(context, status, { peers, isForAdmin }),
     alerts: activeAlerts(view),
+    nextRun: nextRuns(view, context.platform.clock.now(), 1)[0],
     awaitingApproval: view.waits.forApproval.size || undefined,
     objectStore: objectStoreMessage(view),
     pause: pauseMessage(view),

@@ -78,6 +78,13 @@ export function spansOf(view: ClusterView, job: Job, now: number): TimeSpan[] {
   return spans;
 }
 
+/** Since when a job with these spans has been waiting for a node; null if it is not. */
+export function waitingSince({ reason, run }: Job, spans: readonly TimeSpan[]): number | null {
+  const last = spans.at(-1);
+  if (last === undefined || (reason !== "queued" && reason !== "backoff")) return null;
+  return Math.max(last.from, run?.notBefore ?? 0);
+}
+
 const lastNodeOf = ({ state, run }: Job): string =>
   state === "pending" ? "" : (run?.nodeId ?? "");
 

@@ -1,10 +1,12 @@
 import { z } from "zod";
 import { HistoryService } from "../../../proto/gen/nl/v1/history.ts";
+import { LIMITS } from "../../model/limits.ts";
 import {
   changesRecord,
   historyRecord,
   overviewRecord,
   scheduleRunsRecord,
+  scheduleSummariesRecord,
   timelineRecord,
 } from "../../records/history-record.ts";
 import {
@@ -12,6 +14,7 @@ import {
   history,
   overview,
   scheduleRuns,
+  scheduleSummaries,
   timeline,
 } from "../../records/history-schema.ts";
 import { getChanges } from "../changes/get-changes.ts";
@@ -21,7 +24,14 @@ import { USERS } from "../operations/grants.ts";
 import { HISTORY_LIMIT_MAX } from "./job-history.ts";
 import { OVERVIEW_LIMIT_MAX } from "./overview.ts";
 import { BUCKETS_MAX } from "./period.ts";
-import { getHistory, getOverview, getTimeline, inSlices, listScheduleRuns } from "./reports.ts";
+import {
+  getHistory,
+  getOverview,
+  getTimeline,
+  inSlices,
+  listScheduleRuns,
+  listScheduleSummaries,
+} from "./reports.ts";
 import { SCHEDULE_RUNS_MAX } from "./schedule-runs.ts";
 import { TIMELINE_ROWS_MAX } from "./timeline.ts";
 
@@ -99,5 +109,18 @@ export const HISTORY_OPERATIONS: readonly Operation[] = [
     request: ({ id, query }) => ({ ...query, name: id }),
     response: scheduleRuns,
     toJson: scheduleRunsRecord,
+  }),
+  read(HistoryService.listScheduleSummaries, inSlices(listScheduleSummaries), {
+    roles: USERS,
+    route: "GET /v1/schedule-summaries",
+    summary: "List schedules with a status, their last day and their next day; problems first",
+    query: z.strictObject({
+      limit: count(LIMITS.schedules).default(0).describe("the number of schedules; 100 by default"),
+      search: z.string().max(200).default("").describe("words in the name, owner or description"),
+      status: text.describe("only schedules with this status, such as failed"),
+    }),
+    request: ({ query }) => query,
+    response: scheduleSummaries,
+    toJson: scheduleSummariesRecord,
   }),
 ];

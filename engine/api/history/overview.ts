@@ -6,28 +6,23 @@ import type {
 } from "../../../proto/gen/nl/v1/history.ts";
 import type { Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import type { ScheduleAlert } from "../../../proto/gen/nl/v1/schedules.ts";
-import { undecidedInstant } from "../../calendar/instants.ts";
 import { utcTime } from "../../lib/local-time.ts";
-import { activeMillis } from "../../state/cluster/pause.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { isCurrentFailure } from "../reruns/latest-row.ts";
 import { healthMessage } from "../schedules/alerts.ts";
-import { durationOf, isArray, spansOf, wasLeftOut } from "./job-times.ts";
+import { durationOf, isArray, spansOf, waitingSince, wasLeftOut } from "./job-times.ts";
+import { isLongRun, isLongWait, OVERDUE_MILLIS, overdueTime, USUAL_RUNS } from "./lateness.ts";
 import { median } from "./median.ts";
 import { Buckets, type Period } from "./period.ts";
+import { isRepairedFailure } from "./repairs.ts";
 import { mapInSlices, type Sliced, scanJobs } from "./slices.ts";
 import { jobName } from "./spec-texts.ts";
 import { TopList } from "./top-list.ts";
 
 export const OVERVIEW_LIMIT_MAX = 100;
 const LIMIT_DEFAULT = 20;
-const LONG_WAIT_MILLIS = 5 * 60_000;
-/** Shorter delays of a job or a schedule are not reported. */
-const OVERDUE_MILLIS = 60_000;
-/** The usual duration comes from the newest completed runs, and is unknown if there are too few. */
-const USUAL_RUNS = { min: 3, max: 20 } as const;
 /** The cost of a row, in records: it decodes a spec and explains a wait. */
 const ROW_RECORDS = 100;
 
@@ -62,6 +57,7 @@ export function* overview(
     until: now,
     failed: yield* rows(failed, summarize),
     failedTotal: failed.total,
+    repairedTotal: lists.repairedTotal || undefined,
     running: yield* rows(running, summarize),
     runningTotal: running.total,
     waiting: yield* rows(waiting, lateJob),
@@ -84,6 +80,7 @@ class JobLists {
   readonly failed: TopList<Job>;
   readonly running: TopList<Job>;
   readonly waiting: TopList<Late>;
+  repairedTotal = 0;
   readonly #view: ClusterView;
   readonly #now: number;
 
@@ -98,13 +95,13 @@ class JobLists {
   add(job: Job, waitsSince: number | null): void {
     const { state, run } = job;
     const since = waitsSince ?? this.#now;
-    const isLong =
-      waitsSince !== null && activeMillis(this.#view, since, this.#now) > LONG_WAIT_MILLIS;
+    const isLong = waitsSince !== null && isLongWait(this.#view, since, this.#now);
     if (isLong && standsForItself(this.#view, job)) {
       this.waiting.add({ job, since }, -since);
     }
     if (isElement(job)) return;
     if (isCurrentFailure(this.#view, job)) this.failed.add(job, run?.finishedAt ?? 0);
+    else if (!wasLeftOut(job) && isRepairedFailure(this.#view, job)) this.repairedTotal += 1;
     if (state === "running" || state === "assigned") {
       this.running.add(job, -(run?.startedAt ?? this.#now));
     }
@@ -121,7 +118,15 @@ function standsForItself(view: ClusterView, { links }: Job): boolean {
   return links.index === 0 && elements?.completed === 0 && elements.failed === 0;
 }
 
-const SERIES = ["submitted", "completed", "failed", "cancelled", "running", "waiting"] as const;
+const SERIES = [
+  "submitted",
+  "completed",
+  "failed",
+  "repaired",
+  "cancelled",
+  "running",
+  "waiting",
+] as const;
 type Series = (typeof SERIES)[number];
 
 class Charts {
@@ -139,19 +144,18 @@ class Charts {
   /** Returns since when the job has been waiting for a node, if it is. */
   add(job: Job): number | null {
     if (isArray(job) || wasLeftOut(job)) return null;
-    const { state, reason, run } = job;
+    const { state, run } = job;
     const series = this.#series;
     series.submitted.count(job.submittedAt);
     if (state === "completed" || state === "failed" || state === "cancelled") {
       series[state].count(run?.finishedAt ?? 0);
     }
+    if (isRepairedFailure(this.#view, job)) series.repaired.count(run?.finishedAt ?? 0);
     const spans = spansOf(this.#view, job, this.#now);
     for (const { kind, from, to } of spans) {
       (kind === "running" ? series.running : series.waiting).cover(from, to);
     }
-    const last = spans.at(-1);
-    if (last === undefined || (reason !== "queued" && reason !== "backoff")) return null;
-    return Math.max(last.from, run?.notBefore ?? 0);
+    return waitingSince(job, spans);
   }
 
   buckets(): JobBucket[] {
@@ -163,6 +167,7 @@ class Charts {
         submitted,
         completed: pick("completed"),
         failed: pick("failed"),
+        repaired: pick("repaired") || undefined,
         cancelled: pick("cancelled"),
         running: pick("running"),
         waiting: pick("waiting"),
@@ -201,8 +206,8 @@ class LongRuns {
       () => 1,
       ({ job, since, durations }) => {
         const usualMillis = median(durations) ?? 0;
-        const allowedMillis = usualMillis + Math.max(usualMillis, OVERDUE_MILLIS);
-        if (this.#now - since > allowedMillis) overdue.add({ job, since, usualMillis }, -since);
+        if (!isLongRun(this.#now - since, usualMillis)) return;
+        overdue.add({ job, since, usualMillis }, -since);
       },
     );
     return overdue;
@@ -226,11 +231,10 @@ function* findLongRuns(view: ClusterView, now: number): Sliced<LongRuns> {
 /** Oldest first. */
 function lateSchedules(view: ClusterView, now: number): ScheduleAlert[] {
   const alerts = [...view.records(SCHEDULE).values()].flatMap((schedule) => {
-    const { id, paused, jitterMillis } = schedule;
-    const nextAt = undecidedInstant(schedule);
+    const { id } = schedule;
     const active = healthMessage(view, id).alerts;
-    if (paused || nextAt === null) return active;
-    if (activeMillis(view, nextAt, now) < jitterMillis + OVERDUE_MILLIS) return active;
+    const nextAt = overdueTime(view, schedule, now);
+    if (nextAt === null) return active;
     const detail = `the run of ${utcTime(nextAt)} has not started`;
     return [...active, { schedule: id, kind: "overdue", since: nextAt, detail }];
   });

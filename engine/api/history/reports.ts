@@ -7,9 +7,12 @@ import type {
   GetTimelineResponse,
   ListScheduleRunsRequest,
   ListScheduleRunsResponse,
+  ListScheduleSummariesRequest,
+  ListScheduleSummariesResponse,
 } from "../../../proto/gen/nl/v1/history.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import type { NlError } from "../../model/error-code.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
+import { SCHEDULE_STATUSES } from "../../model/schedule-status.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { unknownSchedule } from "../../state/schedules/rejection.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
@@ -25,6 +28,7 @@ import { history } from "./job-history.ts";
 import { overview } from "./overview.ts";
 import { DAY_MILLIS, periodOf } from "./period.ts";
 import { scheduleRuns } from "./schedule-runs.ts";
+import { scheduleSummaries } from "./schedule-summaries.ts";
 import { runInSlices, type Sliced } from "./slices.ts";
 import { flowTimeline, periodTimeline } from "./timeline.ts";
 
@@ -105,4 +109,15 @@ export function* listScheduleRuns(
   if (schedule === undefined) return err(unknownSchedule(request.name));
   const withValues = maySeeValues(caller, schedule);
   return ok(yield* scheduleRuns(view, schedule, { ...request, now, withValues }));
+}
+
+export function* listScheduleSummaries(
+  { view, now }: Reading,
+  request: ListScheduleSummariesRequest,
+): Sliced<Result<ListScheduleSummariesResponse, NlError>> {
+  if (!["", ...SCHEDULE_STATUSES].includes(request.status)) {
+    const hint = `use one of ${SCHEDULE_STATUSES.join(", ")}`;
+    return failWith("invalid_argument", "unknown status of a schedule", hint);
+  }
+  return ok(yield* scheduleSummaries(view, { ...request, now }));
 }

@@ -7,10 +7,12 @@ import type { ScheduleFiring } from "../../../proto/gen/nl/v1/schedules.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
+import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
 import { memberOf } from "../../state/lineage/find-lineage.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { scheduleHistory } from "../schedules/schedule-history.ts";
-import { displayState, durationOf, retriesOf } from "./job-times.ts";
+import { displayState, durationOf, isArray, retriesOf } from "./job-times.ts";
 import { mapInSlices, type Sliced } from "./slices.ts";
 import { jobName } from "./spec-texts.ts";
 
@@ -68,6 +70,8 @@ function runMessage(
     emptySince: firing.emptySince,
     previousResult: firing.previousResult,
     storedResult: firing.storedResult,
+    isRepaired: firing.isRepaired,
+    startedAt,
     flowId,
     durationMillis:
       startedAt === undefined
@@ -79,9 +83,16 @@ function runMessage(
       state: displayState(job),
       durationMillis: durationOf(job, now),
       retries: retriesOf(view, job),
+      hasArtifacts: hasArtifacts(job) || undefined,
     })),
   };
 }
+
+const hasArtifacts = (job: Job): boolean =>
+  isJobFinished(job) &&
+  durationOf(job, 0) !== undefined &&
+  !isArray(job) &&
+  specOf(job.spec).artifacts.length > 0;
 
 /** A step can give its job another name, and a step that was rerun by itself is in no flow. */
 function stepName(view: ClusterView, schedule: Schedule, job: Job): string {

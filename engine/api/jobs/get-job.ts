@@ -11,6 +11,7 @@ import type { ApiContext } from "../pipeline/context.ts";
 import { draining, overloaded } from "../pipeline/errors.ts";
 import { type Reading, readView } from "../pipeline/read.ts";
 import { jobStanding } from "../reruns/job-standing.ts";
+import { jobOrigin } from "../reruns/latest-row.ts";
 import { jobMessage } from "./job-message.ts";
 import { redactJob } from "./redact-job.ts";
 import { resolveJob } from "./resolve-job.ts";
@@ -27,7 +28,11 @@ export const getJob: Handler<"getJob"> = async (context, caller, request) => {
   const { view } = context.replica;
   const job = view.jobs.get(found.value.job.id as JobId);
   if (job === undefined) return found;
-  const runs = { newerRun: newerRun(view, job)?.id, standing: jobStanding(view, job) };
+  const runs = {
+    newerRun: newerRun(view, job)?.id,
+    standing: jobStanding(view, job),
+    ...(job.scheduled && { origin: jobOrigin(view, job) }),
+  };
   return ok({ ...found.value, job: { ...found.value.job, ...runs } });
 };
 

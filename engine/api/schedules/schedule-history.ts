@@ -14,6 +14,7 @@ import { blockedRun } from "../../state/schedules/blocked-runs.ts";
 import { needsStatus } from "../../state/schedules/needs-status.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { firingIds } from "../../state/schedules/start-run.ts";
+import { isRunRepaired } from "../history/repairs.ts";
 
 /** The latest `limit` scheduled times before `before`. */
 export type HistoryPage = {
@@ -91,6 +92,7 @@ function resultFields(
     flowState: isFlowRun(run) && state !== "unknown" ? state : "",
     outOfDate: run.outOfDate?.join(", "),
     replaced: replaced && { runs: replaced.map((one) => ({ id: one.runId, state: one.state })) },
+    isRepaired: isRunRepaired(view, run) || undefined,
     isExpired: !jobs.some(({ id }) => view.jobs.has(id as JobId)) || undefined,
     ...(state === "running"
       ? { ...runTimes(stored), idleMillis: idleMillis(stored) }

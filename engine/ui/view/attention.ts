@@ -14,6 +14,9 @@ export type Attention = {
   readonly alerts: readonly string[];
   /** Totals, including what is not listed. Failures are those of the last day. */
   readonly failed: number;
+  /** Whether all of those failures were followed by a success of the same job. */
+  readonly hasRecovered: boolean;
+  readonly repaired: number;
   readonly late: number;
 };
 
@@ -59,18 +62,20 @@ function findAttention({ jobs, polled: { overview }, status, updatedAt }: Model)
   const overdueRuns = (overview?.lateSchedules ?? []).filter(({ kind }) => kind === "overdue");
   const alerts = [...(status?.alerts ?? []), ...overdueRuns].map(alertText);
   const undecided = all.filter(awaitsApproval).slice(0, UNDECIDED_MAX);
-  const first = [
-    ...undecided,
-    ...unresolved(recent, all).slice(0, FAILED_MAX),
-    ...late.slice(0, LATE_MAX),
-  ];
+  const open = unresolved(recent, all);
+  const first = [...undecided, ...open.slice(0, FAILED_MAX), ...late.slice(0, LATE_MAX)];
   return {
     jobs: new Map(first.map((job) => [job.id, job])),
     alerts,
     failed: (overview?.failedTotal ?? 0) + failed.filter((job) => job.finishedAt > since).length,
+    hasRecovered: open.length === 0 && listsAllFailures(overview),
+    repaired: overview?.repairedTotal ?? 0,
     late: lateTotal - (reported.length - late.length) + alerts.length,
   };
 }
+
+const listsAllFailures = (overview: Model["polled"]["overview"]): boolean =>
+  overview === null || overview.failedTotal <= overview.failed.length;
 
 /**
  * The latest failure of each recurring job, unless it was rerun or has succeeded since. A job that

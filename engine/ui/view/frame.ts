@@ -1,5 +1,6 @@
 import type { ClusterStatus, Job } from "../../client/client.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
+import { formatDuration } from "../../lib/format-duration.ts";
 import { awaitsApproval } from "../../model/approval.ts";
 import { withoutHints } from "../../model/node/node-warnings.ts";
 import { pauseText } from "../../model/notes/pause-text.ts";
@@ -19,6 +20,7 @@ import {
   span,
   spread,
 } from "./line.ts";
+import { filterOf } from "./lists/list-filters.ts";
 import { type Model, whyActionsWait } from "./model.ts";
 import { hasPeers } from "./peer-rows.ts";
 import { chosenSchedule } from "./schedule-selection.ts";
@@ -212,15 +214,41 @@ const RULE_MARGIN = 12;
 const PAUSE_WIDTH_MIN = 16;
 
 function summaryRule({ model, ui, size, now }: Scene): Line {
-  const filter = ui.filterText === "" ? [] : [span(`filter ${ui.filterText}`, "accent")];
+  const words = filterWords(ui);
+  const filter = words === "" ? [] : [span(words, "accent")];
   const load = model.status === null ? "" : loadWords(model.status, model);
+  const width = size.columns - RULE_MARGIN - load.length;
   const pause = model.status?.pause;
   if (pause !== undefined) {
-    const width = size.columns - RULE_MARGIN - load.length - (filter[0]?.text.length ?? 0);
-    const text = fit(`${pauseText(pause, now)} `, Math.max(width, PAUSE_WIDTH_MIN)).trimEnd();
+    const text = fit(
+      `${pauseText(pause, now)} `,
+      Math.max(width - words.length, PAUSE_WIDTH_MIN),
+    ).trimEnd();
     filter.unshift(bold(filter.length === 0 ? text : `${text}  `, "warn"));
   }
-  return rule(size.columns, filter, load === "" ? [] : [span(load)]);
+  return rule(
+    size.columns,
+    filter.length > 0 ? filter : nextRunLine(model, { now, width }),
+    load === "" ? [] : [span(load)],
+  );
+}
+
+/** The first page has two lists, each with its own filter. */
+function filterWords(ui: UiState): string {
+  const lists =
+    ui.view === "cluster" || ui.view === "activity"
+      ? { "node filter": filterOf(ui, "cluster"), "job filter": filterOf(ui, "activity") }
+      : { filter: ui };
+  return Object.entries(lists)
+    .flatMap(([label, { filterText }]) => (filterText === "" ? [] : `${label} ${filterText}`))
+    .join("  ");
+}
+
+function nextRunLine({ status }: Model, { now, width }: { now: number; width: number }): Line {
+  if (status?.nextRun === undefined) return [];
+  const { schedule, at } = status.nextRun;
+  const time = ` in ${formatDuration(Math.max(0, at - now))}`;
+  return [span(fit(`next run ${schedule}`, width - time.length).trimEnd() + time)];
 }
 
 /** An array counts as one job; its running elements are counted separately. Without any, it waits. */
@@ -289,6 +317,8 @@ function whySelected(model: Model, ui: UiState): string {
 function filterHint(ui: UiState): Line {
   if (ui.message !== null) return [span(`   ${ui.message.text}`, ui.message.tone)];
   if (ui.view === "job") return [span("   text to find; ↵ search, esc cancel", "muted")];
+  if (ui.view === "cluster")
+    return [span("   a node's name, role, status or label; ↵ apply", "muted")];
   return [span("   state: node: name: owner: label: text !text; ↵ apply", "muted")];
 }
 

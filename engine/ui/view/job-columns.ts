@@ -173,10 +173,19 @@ const ORIGIN_SEPARATOR = " › ";
 export function nameCell(job: Job, cells: number): Line {
   const name = jobDisplayName(job);
   const origin = originPrefix(job);
+  if (origin !== "" && originName(job) === name) return [span(`${fitOrigin(job, cells)} `)];
   const free = cells - ORIGIN_SEPARATOR.length;
   const kept = Math.min(cellWidth(origin), Math.max(free - cellWidth(name), Math.floor(free / 2)));
-  const prefix = kept <= 0 ? "" : fit(origin, kept) + ORIGIN_SEPARATOR;
+  const prefix = kept <= 0 ? "" : fitOrigin(job, kept) + ORIGIN_SEPARATOR;
   return [span(prefix, "muted"), span(`${fit(name, cells - cellWidth(prefix))} `)];
+}
+
+/** The date of a past run tells its rows apart, so the name before it is cut first. */
+function fitOrigin(job: Job, cells: number): string {
+  const [origin, name] = [originPrefix(job), originName(job)];
+  const date = origin.slice(name.length);
+  if (cellWidth(origin) <= cells || cells < date.length - 1) return fit(origin, cells);
+  return (fit(name, cells - date.length) + date).trimStart().padEnd(cells);
 }
 
 function columnTone({ key }: JobColumn, job: Job): Tone {

@@ -3,6 +3,7 @@ import type { Scene } from "./frame.ts";
 import { headingLine, jobHeader, jobLine } from "./job-columns.ts";
 import { EMPTY_LINE, inverted, type Line, plainLine, rule, span } from "./line.ts";
 import { searchNote } from "./lists/job-search.ts";
+import { filterOf } from "./lists/list-filters.ts";
 import { type ListRow, withHeadings, withoutHeadings } from "./runs/run-groups.ts";
 import { activeSort, isGrouped, listedJobs, selectedJob } from "./selection.ts";
 
@@ -91,7 +92,8 @@ export function searchRule({ ui, model, size }: Scene): Line {
 function noJobs({ ui, model: { connection } }: Scene): Line {
   const note = searchNote(ui);
   if (note !== "") return plainLine(`   ${note}`, "muted");
-  if (ui.filterText !== "") return plainLine("   No jobs match the filter", "muted");
+  const { filterText } = ui.view === "cluster" ? filterOf(ui, "activity") : ui;
+  if (filterText !== "") return plainLine("   No jobs match the filter", "muted");
   if (ui.view === "array") return EMPTY_LINE;
   if (ui.view === "node") return plainLine("   No stored job has run here", "muted");
   const isKnown = connection.kind === "attached" || connection.kind === "reconnecting";

@@ -1,6 +1,7 @@
 import type { Job } from "../../client/client.ts";
-import { EVERYTHING, type JobFilter, matches } from "../../model/job-filter.ts";
+import { EVERYTHING, isPartOfId, type JobFilter, matches } from "../../model/job-filter.ts";
 import { compareNaturally } from "../../model/node/compare-naturally.ts";
+import { TEST_JOB_NAME } from "../../model/test-job.ts";
 import { cachedAttention } from "./attention.ts";
 import { jobDisplayName } from "./job-rows.ts";
 import type { Model } from "./model.ts";
@@ -73,7 +74,8 @@ const kept = new WeakMap<Model, Kept>();
 
 /**
  * The filtered jobs in sort order; jobs of one submission are ordered as in `nl ps`. A job that has
- * been rerun is listed only if the filter names its ID. Both the key handler and the next frame call
+ * been rerun is listed only if the filter names its ID, and nl's own test job only if it has a
+ * name or an ID. Both the key handler and the next frame call
  * this, so the sorted list is cached and only filtered again.
  */
 export function jobRows(model: Model, wanted: Wanted): readonly Job[] {
@@ -91,19 +93,28 @@ export function jobRows(model: Model, wanted: Wanted): readonly Job[] {
   }
   if (known.filter !== filter || known.byRun !== byRun) {
     const isReplaced = replacedTest(model.jobs);
+    const isNamed = filter.names.length + filter.words.length + filter.ids.length > 0;
     const rows = known.all.filter(
-      (job) => (!isReplaced(job) || namesId(filter, job)) && jobMatches(job, filter),
+      (job) =>
+        (isNamed || !isSpentTestJob(job)) &&
+        (!isReplaced(job) || namesId(filter, job)) &&
+        jobMatches(job, filter),
     );
-    Object.assign(known, { filter, byRun, rows: byRun ? groupedByRun(rows) : rows });
+    Object.assign(known, {
+      filter,
+      byRun,
+      rows: byRun ? groupedByRun(rows, sort.by === "submitted") : rows,
+    });
   }
   return known.rows;
 }
 
-/** A shorter word is more likely part of a name. */
-const ID_PREFIX_MIN = 4;
-
 const namesId = ({ ids, words }: JobFilter, { id }: Job): boolean =>
-  ids.length > 0 || words.some((word) => word.length >= ID_PREFIX_MIN && id.startsWith(word));
+  ids.length > 0 || words.some((word) => isPartOfId(word, id));
+
+/** Maintenance leaves one for every node. A failed one stays listed, because it needs attention. */
+const isSpentTestJob = ({ spec, state }: Job): boolean =>
+  spec?.name === TEST_JOB_NAME && (state === "completed" || state === "cancelled");
 
 const NO_LABELS = {};
 

@@ -12,6 +12,7 @@ import {
 import { drainDialog, editDrainDialog, pasteInDialog } from "./drain-dialog.ts";
 import { type JobSort, SORT_KEYS } from "./job-order.ts";
 import { type Action, actionForKey, OPERATIONS } from "./keymap.ts";
+import { toList } from "./lists/list-filters.ts";
 import { scrollLog } from "./logs/log-scroll.ts";
 import { show } from "./logs/log-search.ts";
 import { type Model, whyActionsWait } from "./model.ts";
@@ -107,11 +108,7 @@ function navigate(ui: UiState, action: Action, model: Model): UiState {
     case "back":
       return back(ui);
     case "filter":
-      return {
-        ...ui,
-        view: ["cluster", "activity"].includes(ui.view) ? "jobs" : ui.view,
-        draft: ui.filterText,
-      };
+      return { ...ui, draft: ui.filterText };
     case "search":
       return { ...ui, draft: "" };
     case "log":
@@ -146,13 +143,9 @@ function showLog(ui: UiState, model: Model): UiState {
 
 /** Switches to a top-level view and clears the navigation history. Marks would be invisible there. */
 const elsewhere = (ui: UiState, view: Tab): UiState => ({
-  ...ui,
-  view,
-  filter: (ui.trail[0] ?? ui).filter,
-  filterText: (ui.trail[0] ?? ui).filterText,
+  ...toList(ui, view),
   message: null,
   textScroll: 0,
-  trail: [],
   marked: new Set(),
   arrayId: "",
   flowId: "",

@@ -1,13 +1,26 @@
 import type { Schedule, ScheduleRun } from "../../client/client.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
 import { runMatches, scheduleMatches } from "./lists/row-filters.ts";
+import { runState } from "./schedule-text.ts";
 import type { Effect, UiState } from "./ui-state.ts";
 
 export const nameOfSchedule = ({ definition }: Schedule): string =>
   cleanLine(definition?.name ?? "");
 
+/** Problems first; otherwise by name, as the server lists them. */
 export const listedSchedules = ({ schedules, filter }: UiState): readonly Schedule[] =>
-  schedules?.filter((schedule) => scheduleMatches(filter, schedule)) ?? [];
+  (schedules ?? [])
+    .filter((schedule) => scheduleMatches(filter, schedule))
+    .sort((a, b) => urgency(b) - urgency(a));
+
+function urgency({ history, alerts, definition }: Schedule): number {
+  const result = history
+    .map(runState)
+    .findLast((state) => state === "failed" || state === "completed");
+  if (result === "failed") return 2;
+  const isMissed = ["missed", "refused"].includes(history.at(-1)?.outcome ?? "");
+  return Number(alerts.length > 0 || (isMissed && definition?.paused !== true));
+}
 
 export function chosenSchedule(ui: UiState): Schedule | undefined {
   const isChosen = (schedule: Schedule): boolean => nameOfSchedule(schedule) === ui.scheduleName;

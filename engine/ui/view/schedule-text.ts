@@ -33,7 +33,11 @@ type Started = {
   readonly empty?: boolean | undefined;
 };
 
-type Firing = Pick<ScheduleFiring, "outcome" | "detail" | "missedAfter" | "emptyRuns"> & Started;
+type Firing = Pick<
+  ScheduleFiring,
+  "outcome" | "detail" | "missedAfter" | "emptyRuns" | "isRepaired"
+> &
+  Started;
 
 /** The recorded result. Until then, the state of its flow or its most significant job, if any. */
 export function runState({ jobs, flowState, state: recorded, empty }: Started): string {
@@ -46,16 +50,12 @@ export function runState({ jobs, flowState, state: recorded, empty }: Started): 
 
 const SIGNIFICANT_FIRST = ["running", "assigned", "pending", "failed", "cancelled", "completed"];
 
-/** `completed`, or why the run did not start. */
-export const runText = (firing: Firing): string =>
-  firing.outcome === "started" ? runState(firing) : firingText(firing);
-
-/** `started (completed)`, `skipped: 4yjcfsa39vcn was still active` */
+/** `completed`, `repaired`, `skipped: 4yjcfsa39vcn was still active` */
 export function firingText(firing: Firing): string {
   const { outcome, detail, missedAfter } = firing;
   switch (outcome) {
     case "started":
-      return `started (${runState(firing)})`;
+      return firing.isRepaired ? "repaired" : runState(firing);
     case "skipped":
       if (firing.emptyRuns) return `skipped ${firing.emptyRuns} times: ${detail}`;
       // The detail is the id of a job, or a reason.
@@ -128,10 +128,29 @@ export function backfillText(backfill: Omit<Backfill, "from" | "to">): string {
 }
 
 /** The glyph and tone of a run's state. */
-export function firingMark(firing: Started): { readonly glyph: string; readonly tone: Tone } {
+export function firingMark(firing: Started & Pick<Firing, "isRepaired">): {
+  readonly glyph: string;
+  readonly tone: Tone;
+} {
+  if (firing.isRepaired) return statusMark("repaired");
   const state = runState(firing);
   return SIGNIFICANT_FIRST.includes(state) ? stateTone({ state }) : { glyph: "–", tone: "warn" };
 }
+
+const STATUS_MARKS: Readonly<Record<string, { readonly glyph: string; readonly tone: Tone }>> = {
+  late: { glyph: "!", tone: "warn" },
+  missed: { glyph: "!", tone: "warn" },
+  refused: { glyph: "!", tone: "warn" },
+  waiting: { glyph: "!", tone: "warn" },
+  alert: { glyph: "!", tone: "warn" },
+  recovered: { glyph: "✓", tone: "warn" },
+  repaired: { glyph: "↻", tone: "ok" },
+};
+
+/** The glyph and tone of a schedule's status, or of the state of one of its runs. */
+export const statusMark = (state: string): { readonly glyph: string; readonly tone: Tone } =>
+  STATUS_MARKS[state] ??
+  (SIGNIFICANT_FIRST.includes(state) ? stateTone({ state }) : { glyph: "–", tone: "muted" });
 
 export const alertText = (alert: { readonly schedule: string; readonly detail: string }): string =>
   cleanLine(`schedule ${alert.schedule}: ${alert.detail}`);

@@ -1,5 +1,4 @@
 import type { FlowInfo, Job, QueuedJob } from "../../client/client.ts";
-import { EVERYTHING } from "../../model/job-filter.ts";
 import { cachedAttention } from "./attention.ts";
 import {
   ATTENTION_FIRST,
@@ -11,9 +10,10 @@ import {
 } from "./job-order.ts";
 import { type Action, actionForKey } from "./keymap.ts";
 import { searchResult } from "./lists/job-search.ts";
-import { flowMatches, queuedMatches } from "./lists/row-filters.ts";
+import { filterOf, NO_FILTER, toList } from "./lists/list-filters.ts";
+import { flowMatches, nodeMatches, queuedMatches } from "./lists/row-filters.ts";
 import type { Model } from "./model.ts";
-import { peerRows } from "./peer-rows.ts";
+import { type PeerRow, peerRows } from "./peer-rows.ts";
 import {
   chosenSchedule,
   listedRuns,
@@ -31,7 +31,7 @@ const AROUND_ROWS = 3;
 /** The view's jobs, in display order. */
 export function listedJobs(ui: UiState, model: Model): readonly Job[] {
   const sort = activeSort(ui);
-  const { filter } = ui;
+  const { filter } = ui.view === "cluster" ? filterOf(ui, "activity") : ui;
   const wanted = { filter, sort, found: searchResult(ui)?.rows };
   switch (ui.view) {
     case "flow":
@@ -48,6 +48,9 @@ export function listedJobs(ui: UiState, model: Model): readonly Job[] {
       return jobRows(model, { ...wanted, byRun: isGrouped(ui) });
   }
 }
+
+export const listedNodes = (ui: UiState, model: Model): readonly PeerRow[] =>
+  peerRows(model).filter((row) => nodeMatches(filterOf(ui, "cluster").filter, row));
 
 export const listedQueue = ({ queue, filter }: UiState, model: Model): readonly QueuedJob[] =>
   queue?.rows.filter((row) => queuedMatches(filter, row, model)) ?? [];
@@ -102,7 +105,7 @@ export function selectedJob(ui: UiState, model: Model): string | null {
 
 export function selectedNode(ui: UiState, model: Model): string | null {
   if (ui.view === "node") return ui.nodeId;
-  const rows = peerRows(model);
+  const rows = listedNodes(ui, model);
   const chosen = rows.find(({ id }) => id === ui.nodeId) ?? rows[0];
   return chosen?.id ?? null;
 }
@@ -112,11 +115,13 @@ export function move(ui: UiState, action: Action, model: Model): UiState {
   const { ids, field } = currentChoice(ui, model);
   const at = Math.max(0, ids.indexOf(ui[field]));
   if (ui.view === "activity" && action === "up" && at === 0) {
-    return { ...ui, view: "cluster", marked: new Set() };
+    return { ...toList(ui, "cluster"), marked: new Set() };
   }
   if (ui.view === "cluster" && action === "down" && at >= ids.length - 1) {
     const jobId = selectedJob(ui, model);
-    return jobId === null ? ui : { ...ui, view: "activity", jobId };
+    // A filter that hides every job can be cleared only in its list.
+    const isEmpty = jobId === null && filterOf(ui, "activity").filterText === "";
+    return isEmpty ? ui : { ...toList(ui, "activity"), jobId: jobId ?? "" };
   }
   const page = ui.size.rows - CHROME_ROWS - AROUND_ROWS - paneRowsBelow(ui, ui.size);
   const to = ids[positionAfter(at, action, { length: ids.length, page })];
@@ -132,7 +137,7 @@ type Choice = {
 function currentChoice(ui: UiState, model: Model): Choice {
   switch (ui.view) {
     case "cluster":
-      return { ids: peerRows(model).map(({ id }) => id), field: "nodeId" };
+      return { ids: listedNodes(ui, model).map(({ id }) => id), field: "nodeId" };
     case "schedules":
       return { ids: listedSchedules(ui).map(nameOfSchedule), field: "scheduleName" };
     case "runs":
@@ -248,7 +253,7 @@ export function openNodeLog(ui: UiState, model: Model): UiState {
   return nodeId === null ? ui : { ...enter(ui, "node-log"), nodeId };
 }
 
-const UNFILTERED = { filter: EVERYTHING, filterText: "", textScroll: 0 } as const;
+const UNFILTERED = { ...NO_FILTER, textScroll: 0 } as const;
 
 /** Opens a page without the filter that found it. Going back restores that, with the cursor on `jobId`. */
 function enter(ui: UiState, page: View, jobId = ui.jobId): UiState {
@@ -261,7 +266,7 @@ function enter(ui: UiState, page: View, jobId = ui.jobId): UiState {
 export function back(ui: UiState): UiState {
   const showsMarks = actionForKey(" ", ui.view) === "mark";
   if (ui.marked.size > 0 && showsMarks) return { ...ui, marked: new Set() };
-  if (ui.view === "activity") return { ...ui, view: "cluster" };
+  if (ui.view === "activity" && ui.filterText === "") return toList(ui, "cluster");
   const stop = ui.trail.at(-1);
   if (stop === undefined || ui.filterText !== "") return { ...ui, ...UNFILTERED };
   return { ...ui, ...stop, trail: ui.trail.slice(0, -1), logScroll: 0, search: null };

@@ -66,7 +66,7 @@ function withNodeIds(text: string, { nodes }: Model): string {
 }
 
 /** The filter from before the user started typing. */
-export function keptFilter({ filterText }: UiState): UiState["filter"] {
+export function keptFilter({ filterText }: Pick<UiState, "filterText">): UiState["filter"] {
   const parsed = parseFilter(filterText);
   return parsed.ok ? parsed.value : EVERYTHING;
 }

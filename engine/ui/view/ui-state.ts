@@ -134,6 +134,8 @@ export type Search = { readonly text: string; readonly line: number };
 
 export type OpenFlow = { readonly info: FlowInfo; readonly steps: readonly FlowStep[] };
 
+export type ListFilter = Pick<UiState, "filter" | "filterText">;
+
 /** A navigation history entry: the view to return to. */
 export type Stop = Pick<UiState, "view" | "jobId" | "arrayId" | "flowId" | "filter" | "filterText">;
 
@@ -148,6 +150,8 @@ export type UiState = {
   /** The last valid filter; updated while the user types. */
   readonly filter: JobFilter;
   readonly filterText: string;
+  /** The filters of the top-level lists, as they were when the cursor left them. */
+  readonly otherFilters: Readonly<Partial<Record<View, ListFilter>>>;
   readonly sort: JobSort;
   /** IDs of the jobs that the next action applies to, instead of the selected job. */
   readonly marked: ReadonlySet<string>;
@@ -209,6 +213,7 @@ export const INITIAL_UI: UiState = {
   jobId: "",
   filter: EVERYTHING,
   filterText: "",
+  otherFilters: {},
   sort: ATTENTION_FIRST,
   marked: new Set(),
   found: {},

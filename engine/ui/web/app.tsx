@@ -17,6 +17,7 @@ import { cancelJob } from "./actions.ts";
 import { CurrentUser } from "./allowed.tsx";
 import { withBasePath } from "./base-path.ts";
 import type { Live } from "./live.ts";
+import { ClusterPage } from "./pages/cluster-page.tsx";
 import { FlowPage } from "./pages/flow-page.tsx";
 import { FlowsPage } from "./pages/flows-page.tsx";
 import { HelpPage } from "./pages/help-page.tsx";
@@ -44,7 +45,7 @@ import { every, useRequest } from "./use-request.ts";
 type AppProps = { readonly live: Live; readonly samples: Samples };
 
 const VIEWER_MILLIS = 60_000;
-const WITH_USAGE: readonly Route["view"][] = ["overview", "node", "jobs", "job"];
+const WITH_USAGE: readonly Route["view"][] = ["overview", "cluster", "node", "jobs", "job"];
 /** Pages that are opened from a list, to which the back key returns. */
 const DETAILS: readonly Route["view"][] = ["job", "flow", "node", "schedule"];
 
@@ -126,7 +127,9 @@ type PageProps = {
 function Page({ common, route, samples, version, selected, sorting }: PageProps) {
   switch (route.view) {
     case "overview":
-      return <OverviewPage {...common} samples={samples} version={version} />;
+      return <OverviewPage {...common} />;
+    case "cluster":
+      return <ClusterPage {...common} samples={samples} version={version} />;
     case "node":
       return <NodePage {...common} id={route.id} />;
     case "jobs":
@@ -138,7 +141,9 @@ function Page({ common, route, samples, version, selected, sorting }: PageProps)
     case "flow":
       return <FlowPage {...common} id={route.id} step={route.step ?? ""} />;
     case "schedules":
-      return <SchedulesPage {...common} />;
+      return (
+        <SchedulesPage now={common.now} search={route.search ?? ""} status={route.status ?? ""} />
+      );
     case "schedule":
       return <SchedulePage name={route.name} now={common.now} />;
     case "timeline":
@@ -164,6 +169,7 @@ function ToastLine() {
 /** The submit form has only navigation shortcuts. */
 const VIEWS: Readonly<Record<Route["view"], View>> = {
   overview: "cluster",
+  cluster: "cluster",
   node: "job",
   flows: "job",
   timeline: "job",

@@ -4,6 +4,7 @@ import { currentPath, withBasePath } from "./base-path.ts";
 /** The current route. It is stored entirely in the URL, so links and the back button work. */
 export type Route =
   | { readonly view: "overview" }
+  | { readonly view: "cluster" }
   | { readonly view: "node"; readonly id: string }
   | { readonly view: "jobs"; readonly filter: string }
   | { readonly view: "job"; readonly id: string }
@@ -12,7 +13,7 @@ export type Route =
   | { readonly view: "flow"; readonly id: string; readonly step?: string }
   | { readonly view: "timeline"; readonly query: TimelineQuery }
   | { readonly view: "schedule"; readonly name: string }
-  | { readonly view: "schedules" }
+  | { readonly view: "schedules"; readonly search?: string; readonly status?: string }
   | { readonly view: "submit" }
   /** A page of the manual. */
   | { readonly view: "help"; readonly topic: string };
@@ -35,9 +36,10 @@ export function parseRoute(path: string, search: string): Route {
       if (id === "") return { view: "flows", filter: parameter("q") };
       return { view: "flow", id, step: parameter("step") };
     case "schedules":
-      return id === "" ? { view: "schedules" } : { view: "schedule", name: id };
+      if (id !== "") return { view: "schedule", name: id };
+      return { view: "schedules", search: parameter("q"), status: parameter("status") };
     case "nodes":
-      return id === "" ? { view: "overview" } : { view: "node", id };
+      return id === "" ? { view: "cluster" } : { view: "node", id };
     case "timeline": {
       const query = Object.fromEntries(TIMELINE_KEYS.map((key) => [key, parameter(key)]));
       return { view: "timeline", query };
@@ -59,12 +61,14 @@ export function routePath(route: Route): string {
   switch (route.view) {
     case "overview":
       return "/";
+    case "cluster":
+      return "/nodes";
     case "node":
       return `/nodes/${encodeURIComponent(route.id)}`;
     case "timeline":
       return `/timeline${queryString(route.query)}`;
     case "schedules":
-      return "/schedules";
+      return `/schedules${queryString({ q: route.search, status: route.status })}`;
     case "schedule":
       return `/schedules/${encodeURIComponent(route.name)}`;
     case "flows":

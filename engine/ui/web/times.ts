@@ -27,6 +27,18 @@ export const clockTime = (unixMillis: number): string =>
     hourCycle: "h23",
   });
 
+const [WEEKDAY, DATE] = [
+  new Intl.DateTimeFormat("en", { weekday: "short" }),
+  new Intl.DateTimeFormat("en", { month: "short", day: "numeric" }),
+];
+const WEEKDAY_MILLIS_MAX = 6 * 86_400_000;
+
+/** `Tue 02:15` in the browser's time zone; `Jan 31` if it is about a week after `now`, or more. */
+export function dayAndTime(at: number, now = at): string {
+  if (at - now > WEEKDAY_MILLIS_MAX) return DATE.format(at);
+  return `${WEEKDAY.format(at)} ${new Date(at).toTimeString().slice(0, "hh:mm".length)}`;
+}
+
 /** Formats in a schedule's time zone, to match the cron expression next to it. */
 export function timeIn(timezone: string, time: string): string {
   const at = Date.parse(time);

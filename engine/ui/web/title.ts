@@ -4,6 +4,7 @@ import type { Route } from "./route.ts";
 
 const NAMES: Readonly<Record<Route["view"], string>> = {
   overview: "Overview",
+  cluster: "Cluster",
   node: "Node",
   flows: "Flows",
   timeline: "Timeline",

@@ -7,7 +7,7 @@ type PageKey = { readonly key: string; readonly label: string; readonly route: R
 
 /** The numbered pages of `nl top` that the dashboard has too. */
 export const PAGE_KEYS: readonly PageKey[] = [
-  { key: "1", label: "cluster", route: { view: "overview" } },
+  { key: "1", label: "overview", route: { view: "overview" } },
   { key: "2", label: "jobs", route: { view: "jobs", filter: "" } },
   { key: "3", label: "schedules", route: { view: "schedules" } },
   { key: "4", label: "flows", route: { view: "flows", filter: "" } },

@@ -1,9 +1,12 @@
 import type { Found, SearchedList, UiState } from "../ui-state.ts";
+import { filterOf } from "./list-filters.ts";
 
 export type JobSearch = Pick<Found, "scope" | "filterText"> & { readonly list: SearchedList };
 
 /** What the open list needs from the cluster; null if the watch has it all. */
-export function wantedSearch({ view, nodeId, arrayId, filterText }: UiState): JobSearch | null {
+export function wantedSearch(ui: UiState): JobSearch | null {
+  const { view, nodeId, arrayId } = ui;
+  const { filterText } = view === "cluster" ? filterOf(ui, "activity") : ui;
   if (view === "node") return { list: view, scope: nodeId, filterText };
   if (filterText === "") return null;
   if (view === "array") return { list: view, scope: arrayId, filterText };
@@ -24,6 +27,6 @@ export function searchResult(ui: UiState): Found | undefined {
 
 /** Why the open list may lack matching jobs; empty if it is complete. */
 export function searchNote(ui: UiState): string {
-  if (ui.draft !== null) return "↵ searches all stored jobs";
+  if (ui.draft !== null && ui.view !== "cluster") return "↵ searches all stored jobs";
   return wantedSearch(ui) === null ? "" : (searchResult(ui)?.note ?? "searching all stored jobs…");
 }

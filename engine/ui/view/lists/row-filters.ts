@@ -3,6 +3,7 @@ import { EVERYTHING, type Filterable, type JobFilter, matches } from "../../../m
 import { jobMatches } from "../job-order.ts";
 import { type Line, plainLine } from "../line.ts";
 import type { Model } from "../model.ts";
+import { type PeerRow, peerRole } from "../peer-rows.ts";
 import { runDate } from "../runs/run-text.ts";
 import { runState } from "../schedule-text.ts";
 
@@ -13,6 +14,14 @@ export const NO_MATCH: Line = plainLine("   Nothing matches the filter; esc clea
 /** A row does not match a term for a field that it lacks. */
 export const rowMatches = (filter: JobFilter, row: Partial<Filterable>): boolean =>
   filter === EVERYTHING || matches(filter, { ...BLANK, ...row });
+
+/** A node is named by its ID, role, status and labels, which include its host name. */
+export function nodeMatches(filter: JobFilter, row: PeerRow): boolean {
+  const { id, status, node } = row;
+  const labels = node?.labels ?? {};
+  const name = [id, peerRole(row).word, status, ...Object.values(labels)].join(" ");
+  return rowMatches(filter, { id, name, nodeId: id, labels });
+}
 
 export const flowMatches = (
   filter: JobFilter,
@@ -36,7 +45,7 @@ export function scheduleMatches(
 export function runMatches(filter: JobFilter, run: ScheduleRun, timezone: string): boolean {
   if (filter === EVERYTHING) return true;
   const { scheduledAt, cause = "", outcome, state, flowId, steps } = run;
-  const name = `${runDate(scheduledAt, run.timezone ?? timezone)} ${cause} ${state || outcome}`;
+  const name = `${runDate(scheduledAt, run.timezone ?? timezone)} ${cause} ${state || outcome}${run.isRepaired ? " repaired" : ""}`;
   return rowMatches(filter, { id: flowId || (steps[0]?.jobId ?? ""), name, state });
 }
 

@@ -15,9 +15,14 @@ export type ListRow = {
 
 const runId = ({ origin, flow }: Job): string => origin?.flowId ?? flow;
 
-/** Moves the jobs of each run up to the first of them. */
-export const groupedByRun = (jobs: readonly Job[]): readonly Job[] =>
-  [...Map.groupBy(jobs, (job) => runId(job) || job.id).values()].flat();
+/** Moves the jobs of each run up to the first of them. `inStepOrder` also sorts them as their flow does. */
+export const groupedByRun = (jobs: readonly Job[], inStepOrder: boolean): readonly Job[] =>
+  [...Map.groupBy(jobs, (job) => runId(job) || job.id).values()].flatMap((run) =>
+    inStepOrder ? run.sort(bySteps) : run,
+  );
+
+const bySteps = (a: Job, b: Job): number =>
+  a.submittedIndex - b.submittedIndex || a.submittedOrder - b.submittedOrder;
 
 const cache = new WeakMap<readonly Job[], readonly ListRow[]>();
 

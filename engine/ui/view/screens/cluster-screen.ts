@@ -4,7 +4,7 @@ import { type Attention, approvalsText, cachedAttention } from "../attention.ts"
 import { fitRight, formatAge, formatCount } from "../format.ts";
 import type { Scene } from "../frame.ts";
 import { jobWindow } from "../job-list.ts";
-import { bold, EMPTY_LINE, type Line, plainLine, rule, span } from "../line.ts";
+import { bold, EMPTY_LINE, type Line, plainLine, rule, type Span, span } from "../line.ts";
 import { nodeNotes } from "../node-notes.ts";
 import { hasPeers, quorumOf } from "../peer-rows.ts";
 import { BAR_LEGEND } from "../usage/usage-bar.ts";
@@ -44,11 +44,18 @@ const eventLines = ({ model, now }: Scene, count: number): readonly Line[] =>
       span(text),
     ]);
 
-const totalsLine = ({ failed, late }: Attention, approvals: string): Line => [
-  failed === 0
-    ? span("✓ no failures in 24h", "ok")
-    : bold(`✗ ${formatCount(failed)} failed in 24h`, "error"),
-  ...(late === 0 ? [] : [bold(`  ! ${formatCount(late)} late`, "warn")]),
+function failuresSpan({ failed, hasRecovered, repaired }: Attention): Span {
+  const repairs = `${formatCount(repaired)} repaired`;
+  if (failed === 0)
+    return span(repaired === 0 ? "✓ no failures in 24h" : `✓ ${repairs} in 24h`, "ok");
+  const failures = `${formatCount(failed)} failed in 24h`;
+  if (hasRecovered) return span(`${failures}, all recovered`, "warn");
+  return bold(`✗ ${failures}${repaired === 0 ? "" : `, ${repairs}`}`, "error");
+}
+
+const totalsLine = (attention: Attention, approvals: string): Line => [
+  failuresSpan(attention),
+  ...(attention.late === 0 ? [] : [bold(`  ! ${formatCount(attention.late)} late`, "warn")]),
   ...(approvals === "" ? [] : [bold(`  ! ${approvals}`, "warn")]),
 ];
 

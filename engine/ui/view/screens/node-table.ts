@@ -4,17 +4,17 @@ import { fit, fitEnd, fitRight, formatBytes, formatCount } from "../format.ts";
 import type { Scene } from "../frame.ts";
 import { windowAround } from "../job-list.ts";
 import { inverted, type Line, plainLine, span } from "../line.ts";
+import { NO_MATCH } from "../lists/row-filters.ts";
 import { statusCounts } from "../node-order.ts";
 import {
   diskText,
   type PeerRow,
   peerRole,
-  peerRows,
   roundTripText,
   statusText,
   statusTone,
 } from "../peer-rows.ts";
-import { selectedNode } from "../selection.ts";
+import { listedNodes, selectedNode } from "../selection.ts";
 import { type Amounts, usageBar } from "../usage/usage-bar.ts";
 import { formatCores, nodeResources } from "../usage/usage-lines.ts";
 
@@ -75,7 +75,7 @@ const LAG_WARN = 1_000;
 
 /** A header and at most `rows` nodes, with their used and reserved CPU and memory. */
 export function nodeTable({ model, ui, size }: Scene, rows: number): readonly Line[] {
-  const peers = peerRows(model);
+  const peers = listedNodes(ui, model);
   const layout = tableLayout(size.columns, Math.max(0, ...peers.map(({ id }) => id.length)));
   const chosen = selectedNode(ui, model);
   const at = peers.findIndex(({ id }) => id === chosen);
@@ -95,7 +95,8 @@ export function nodeTable({ model, ui, size }: Scene, rows: number): readonly Li
   const counts = statusCounts(peers.map(({ status }) => status));
   const range = `   ${from + 1}–${to} of ${formatCount(peers.length)} nodes: ${counts}`;
   const more = lines.length === peers.length ? [] : [plainLine(range, "muted")];
-  return [header(layout), ...lines, ...more];
+  const none = peers.length === 0 && model.nodes.size > 0 ? [NO_MATCH] : [];
+  return [header(layout), ...lines, ...more, ...none];
 }
 
 /** Long node names take the space of the last columns. */

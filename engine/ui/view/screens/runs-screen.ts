@@ -41,8 +41,11 @@ export function runsScreen({ ui, size, now }: Scene, rows: number): readonly Lin
     const took = durationMillis === undefined ? "-" : formatDuration(durationMillis);
     return [
       span(fit(runDate(scheduledAt, run.timezone ?? timezone), date)),
-      span(fit(`${glyph} ${state || outcome}`, STATE), tone),
-      span(`${fitRight(took, TOOK)}${fitRight(formatAge(now - scheduledAt), AGE)}  `, "muted"),
+      span(fit(`${glyph} ${run.isRepaired ? "repaired" : state || outcome}`, STATE), tone),
+      span(
+        `${fitRight(took, TOOK)}${fitRight(formatAge(now - (run.startedAt ?? scheduledAt)), AGE)}  `,
+        "muted",
+      ),
       ...(state === ""
         ? [span(firingText({ ...run, jobs: [], flowState: "" }), "muted")]
         : [

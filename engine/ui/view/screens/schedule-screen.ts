@@ -10,7 +10,7 @@ import {
   alertKinds,
   backfillText,
   firingMark,
-  runText,
+  firingText,
   shortestSpan,
   withTriggers,
 } from "../schedule-text.ts";
@@ -50,7 +50,7 @@ function scheduleLine(schedule: Schedule, { model: { jobs }, size, now }: Scene)
   }));
   const last = history.at(-1);
   const { backfill } = schedule;
-  const latest = last === undefined ? "" : runText(last);
+  const latest = last === undefined ? "" : firingText(last);
   const status = backfill?.state === "running" ? `backfill ${backfillText(backfill)}` : latest;
   return [
     span(`${fit(nameOfSchedule(schedule), name - 1)} ${fit(timingText(schedule), when - 1)} `),

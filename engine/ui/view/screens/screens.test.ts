@@ -321,8 +321,8 @@ test("a run has one state", () => {
   const jobs = ["completed", "running", "pending"].map((state) => ({ state }));
   const firing = { outcome: "started", detail: "", jobs };
 
-  expect(firingText({ ...firing, flowState: "running" })).toBe("started (running)");
-  expect(firingText({ ...firing, flowState: "" })).toBe("started (running)");
+  expect(firingText({ ...firing, flowState: "running" })).toBe("running");
+  expect(firingText({ ...firing, flowState: "" })).toBe("running");
 });
 
 const step = (name: string, day: number, change: Partial<Job>): Job =>

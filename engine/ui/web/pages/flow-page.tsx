@@ -15,9 +15,11 @@ import { Changes } from "../parts/changes.tsx";
 import { useElements } from "../parts/element-table.tsx";
 import { FlowGraph, type GraphRow } from "../parts/flow-graph.tsx";
 import { Gantt } from "../parts/gantt.tsx";
+import { FileLinks, hasFiles } from "../parts/job-files.tsx";
 import { OwnLog } from "../parts/job-log.tsx";
 import { JobState } from "../parts/job-table.tsx";
 import { Link } from "../parts/link.tsx";
+import { useFirstRows } from "../parts/use-first-rows.tsx";
 import { flowTimeTexts, jobFromRecord } from "../records.ts";
 import { relativeTime } from "../times.ts";
 import { every, placeholderOf, useRequest } from "../use-request.ts";
@@ -30,6 +32,7 @@ type FlowPageProps = DetailPageProps & {
 };
 
 const TIMELINE_MILLIS = 2_000;
+const FILES_LISTED = 10;
 
 /** A flow's graph, the output of one step next to it, and its timeline. */
 export function FlowPage({ model, id, step, now, onPrompt }: FlowPageProps) {
@@ -93,6 +96,7 @@ export function FlowPage({ model, id, step, now, onPrompt }: FlowPageProps) {
           )}
         </section>
       </div>
+      <RunFiles steps={steps} />
       {timeline === null ? null : (
         <section aria-labelledby="timeline">
           <h2 id="timeline">Timeline</h2>
@@ -100,6 +104,22 @@ export function FlowPage({ model, id, step, now, onPrompt }: FlowPageProps) {
         </section>
       )}
     </>
+  );
+}
+
+/** Each step is one request, so a large flow lists its first steps. */
+function RunFiles({ steps }: { readonly steps: readonly FlowStep[] }) {
+  const all = steps.flatMap(({ name, job }) => (job && hasFiles(job) ? [{ name, job }] : []));
+  const { rows, toggle } = useFirstRows(all, FILES_LISTED, "steps with files");
+  if (all.length === 0) return null;
+  return (
+    <section aria-labelledby="files">
+      <h2 id="files">Files</h2>
+      {rows.map(({ name, job }) => (
+        <FileLinks key={job.id} jobId={job.id} step={name} max={FILES_LISTED} />
+      ))}
+      {toggle}
+    </section>
   );
 }
 

@@ -8,6 +8,7 @@ import { formatClock } from "../../view/format.ts";
 import { formatLabels } from "../../view/job-columns.ts";
 import { approvalText, jobDisplayName, jobTimeText } from "../../view/job-rows.ts";
 import type { Model } from "../../view/model.ts";
+import { runDate } from "../../view/runs/run-text.ts";
 import { shortestSpan } from "../../view/schedule-text.ts";
 import { waitReason } from "../../view/wait-reasons.ts";
 import { cancelJob, hold, release, rerun } from "../actions.ts";
@@ -60,6 +61,7 @@ export function JobPage({ model, id, now, onPrompt }: DetailPageProps) {
     <>
       <header className="title">
         <h1>{jobDisplayName(job)}</h1>
+        <ScheduledTime job={job} />
         <JobState job={job} />
         <span className="number muted">{jobTimeText(job, now)}</span>
         <span className="actions">
@@ -95,6 +97,17 @@ export function JobPage({ model, id, now, onPrompt }: DetailPageProps) {
         </details>
       )}
     </>
+  );
+}
+
+function ScheduledTime({ job: { scheduledAt, origin } }: { readonly job: Job }) {
+  const zone = origin?.timezone || "UTC";
+  return (
+    scheduledAt !== undefined && (
+      <b>
+        {runDate(scheduledAt, zone)} {zone}
+      </b>
+    )
   );
 }
 

@@ -1,146 +1,102 @@
-import { useState } from "react";
 import { awaitsApproval } from "../../../model/approval.ts";
-import { withoutHints } from "../../../model/node/node-warnings.ts";
-import type { OverviewRecord } from "../../../records/history-schema.ts";
-import { formatCount } from "../../view/format.ts";
+import type { OverviewRecord, ScheduleSummariesRecord } from "../../../records/history-schema.ts";
+import { approvalsText } from "../../view/attention.ts";
 import type { Model } from "../../view/model.ts";
-import { nodeNotes } from "../../view/node-notes.ts";
-import { statusCounts } from "../../view/node-order.ts";
-import { type PeerRow, peerRows, quorumOf, statusText, statusTone } from "../../view/peer-rows.ts";
+import { alertKinds } from "../../view/schedule-text.ts";
 import { ApprovalRequest } from "../parts/approval-request.tsx";
 import { Chart } from "../parts/chart.tsx";
+import { ClusterWarnings } from "../parts/cluster-warnings.tsx";
 import type { Question } from "../parts/confirm.tsx";
 import { Link } from "../parts/link.tsx";
-import { NodeUsage } from "../parts/node-usage.tsx";
-import { LIST_LENGTH, OverviewLists } from "../parts/overview-lists.tsx";
-import { PeerTable } from "../parts/peer-table.tsx";
-import { useFirstRows } from "../parts/use-first-rows.tsx";
-import type { Samples } from "../samples.ts";
+import { OverviewLists } from "../parts/overview-lists.tsx";
+import {
+  AXIS_ROWS,
+  AxisLegend,
+  ScheduleAxis,
+  SINGLE_COLUMN_ROWS,
+} from "../parts/schedule-axis.tsx";
+import { StatusCounts } from "../parts/status-link.tsx";
 import { every, placeholderOf, REPORT_MILLIS, useRequest } from "../use-request.ts";
-import { OverviewEvents } from "./overview-events.tsx";
 
 type OverviewPageProps = {
   readonly model: Model;
-  readonly samples: Samples;
-  readonly version: number;
   readonly now: number;
   readonly onPrompt: (question: Question) => void;
 };
 
-const NODES_LISTED = 10;
 const BUCKETS_MIN = 4;
+const APPROVALS_LISTED = 2;
+/** The items of each list, with one column of schedules and with two. */
+const LIST_LENGTH = { long: 5, short: 3 };
+/** The lists omit the late jobs of late schedules, so they need more than they show. */
+const JOBS_REQUESTED = 50;
 
-/** The home page: what failed, what is late and what is running, then the nodes, then Raft. */
-export function OverviewPage({ model, samples, version, now, onPrompt }: OverviewPageProps) {
-  const path = `/v1/overview?limit=${LIST_LENGTH}`;
-  const { value, problem } = useRequest<OverviewRecord>(path, every(REPORT_MILLIS, now));
-  const [filter, setFilter] = useState("");
-  const all = peerRows(model);
+/** The home page: what needs the user, what ran in the last day, and what runs next. */
+export function OverviewPage({ model, now, onPrompt }: OverviewPageProps) {
+  const change = `${every(REPORT_MILLIS, now)} ${alertKinds(model.status?.alerts ?? [])}`;
+  const jobs = useRequest<OverviewRecord>(`/v1/overview?limit=${JOBS_REQUESTED}`, change);
+  const path = `/v1/schedule-summaries?limit=${AXIS_ROWS}`;
+  const schedules = useRequest<ScheduleSummariesRecord>(path, change);
+  const [overview, list] = [jobs.value, schedules.value];
+  const problem = jobs.problem ?? schedules.problem;
   const undecided = [...model.jobs.values()].filter(awaitsApproval);
-  const matching = all.filter((row) => isMatch(row, filter));
-  const { rows, toggle } = useFirstRows(matching, NODES_LISTED, "nodes");
+  const length = LIST_LENGTH[(list?.total ?? 0) > SINGLE_COLUMN_ROWS ? "short" : "long"];
   return (
-    <>
-      <h1>Overview</h1>
-      <Attention model={model} now={now} />
-      {undecided.slice(0, LIST_LENGTH).map((job) => (
+    <div className="overview">
+      <h1 className="hidden">Overview</h1>
+      <ClusterWarnings model={model} now={now}>
+        · <Link to={{ view: "cluster" }}>Show the cluster</Link>
+      </ClusterWarnings>
+      {undecided.slice(0, APPROVALS_LISTED).map((job) => (
         <ApprovalRequest key={job.id} job={job} onPrompt={onPrompt} />
       ))}
-      {model.status !== null && model.totalJobs === 0 ? <NoJobs model={model} /> : null}
-      {value !== null && problem === null ? null : (
+      {model.status !== null && undecided.length > APPROVALS_LISTED && (
+        <p>
+          <Link to={{ view: "jobs", filter: "state:pending" }}>{approvalsText(model.status)}</Link>
+        </p>
+      )}
+      {(problem !== null || overview === null || list === null) && (
         <p className="muted">{placeholderOf(problem)}</p>
       )}
-      {value === null ? null : <OverviewLists overview={value} model={model} now={now} />}
-      <section aria-labelledby="usage">
-        <h2 id="usage">Node usage</h2>
-        {all.length <= NODES_LISTED ? null : (
-          <NodeFilter rows={matching} filter={filter} onChange={setFilter} />
-        )}
-        <Nodes rows={rows} />
-        {toggle}
-      </section>
-      <OverviewEvents model={model} now={now} />
-      {value === null ? null : <DayCharts overview={value} />}
-      <section aria-labelledby="cluster">
-        <h2 id="cluster">Cluster</h2>
-        {all.length > 1 && <PeerTable rows={rows} onPrompt={onPrompt} />}
-        {toggle}
-        <LogLine model={model} />
-      </section>
-      <section className="charts" aria-label="Raft metrics since this page was opened">
-        <Chart
-          title={"Raft entries per second"}
-          unit={""}
-          at={samples.at}
-          version={version}
-          curves={[{ label: "committed", color: "accent", values: samples.commits }]}
-        />
-        <Chart
-          title={"Latency (p99)"}
-          unit={" ms"}
-          at={samples.at}
-          version={version}
-          curves={[
-            { label: "commit", color: "accent", values: samples.commitMillis },
-            { label: "log write", color: "warn", values: samples.writeMillis },
-          ]}
-        />
-      </section>
-    </>
-  );
-}
-
-function isMatch(row: PeerRow, filter: string): boolean {
-  const labels = Object.entries(row.node?.labels ?? {}).map(([key, value]) => `${key}=${value}`);
-  const text = [row.id, row.status, row.isServer ? "server" : "", ...labels].join(" ");
-  return filter.split(/\s+/).every((word) => text.toLowerCase().includes(word.toLowerCase()));
-}
-
-type NodesProps = { readonly rows: readonly PeerRow[] };
-
-type FilterProps = NodesProps & {
-  readonly filter: string;
-  readonly onChange: (filter: string) => void;
-};
-
-function NodeFilter({ rows, filter, onChange }: FilterProps) {
-  return (
-    <search className="filter nodes">
-      <label htmlFor="node-filter">Filter</label>
-      <input
-        id="node-filter"
-        type="search"
-        value={filter}
-        placeholder="A name, label or status, such as down"
-        onChange={({ target }) => onChange(target.value)}
-      />
-      <span className="muted" role="status">
-        {statusCounts(rows.map(({ status }) => status)) || "No node matches"}
-      </span>
-    </search>
-  );
-}
-
-function Nodes({ rows }: NodesProps) {
-  return (
-    <ul className="node-usage card">
-      {rows.map((row) =>
-        row.node === null ? null : (
-          <li key={row.id} className="meters">
-            <div>
-              <Link to={{ view: "node", id: row.id }}>{row.id}</Link>{" "}
-              <span className={`tone-${statusTone(row)}`}>{statusText(row)}</span>
-              <small className="muted">
-                {row.node.running + row.node.assigned} of {row.node.slots} slots
-              </small>
-            </div>
-            <NodeUsage node={row.node} />
-          </li>
-        ),
+      {overview !== null && list !== null && (
+        <>
+          <OverviewLists
+            overview={overview}
+            list={list}
+            model={model}
+            now={now}
+            length={Math.max(1, length - Math.min(undecided.length, APPROVALS_LISTED))}
+          />
+          <Schedules list={list} />
+          {model.totalJobs === 0 ? <NoJobs model={model} /> : <DayCharts overview={overview} />}
+        </>
       )}
-    </ul>
+    </div>
   );
 }
+
+function Schedules({ list }: { readonly list: ScheduleSummariesRecord }) {
+  if (list.total === 0) return <NoSchedules />;
+  return (
+    <section aria-labelledby="schedules">
+      <header>
+        <h2 id="schedules">Schedules</h2>
+        <StatusCounts counts={list.counts} />
+        {list.total > list.summaries.length && (
+          <span className="muted">The first {list.summaries.length} are shown</span>
+        )}
+      </header>
+      <ScheduleAxis list={list} />
+      <AxisLegend />
+    </section>
+  );
+}
+
+export const NoSchedules = () => (
+  <p className="empty">
+    No schedules yet. <Link to={{ view: "help", topic: "schedules" }}>Learn how to create one</Link>
+  </p>
+);
 
 /** The charts start with the first job, so that a new cluster does not show an empty day. */
 function DayCharts({ overview }: { readonly overview: OverviewRecord }) {
@@ -153,7 +109,7 @@ function DayCharts({ overview }: { readonly overview: OverviewRecord }) {
   const version = Date.parse(overview.until);
   return (
     <section aria-labelledby="day">
-      <h2 id="day">Last 24 hours</h2>
+      <h2 id="day">Jobs of the last 24 hours</h2>
       <div className="charts">
         <Chart
           title="Finished jobs per 15 minutes"
@@ -162,7 +118,20 @@ function DayCharts({ overview }: { readonly overview: OverviewRecord }) {
           version={version}
           curves={[
             { label: "completed", color: "ok", values: buckets.map((one) => one.completed) },
-            { label: "failed", color: "error", values: buckets.map((one) => one.failed) },
+            {
+              label: "failed",
+              color: "error",
+              values: buckets.map(({ failed, repaired = 0 }) => failed - repaired),
+            },
+            ...(buckets.some(({ repaired }) => repaired)
+              ? [
+                  {
+                    label: "repaired",
+                    color: "warn",
+                    values: buckets.map((one) => one.repaired ?? 0),
+                  } as const,
+                ]
+              : []),
           ]}
         />
         <Chart
@@ -186,36 +155,6 @@ export function NoJobs({ model }: { readonly model: Model }) {
     <p className="empty">
       No jobs yet. <Link to={{ view: "submit" }}>Submit a job</Link> or run{" "}
       <code>nl run -- echo hello</code>
-    </p>
-  );
-}
-
-/** Warnings at the top of the page. Renders nothing when the cluster is healthy. */
-function Attention({ model, now }: Pick<OverviewPageProps, "model" | "now">) {
-  const { status } = model;
-  if (status === null) return null;
-  const quorum = quorumOf(status);
-  const found = [
-    ...(status.leaderId === "" ? ["The cluster has no leader. Jobs cannot be submitted."] : []),
-    ...(quorum.isAtRisk ? [quorum.text] : []),
-    ...nodeNotes([...model.nodes.values()], now),
-    ...withoutHints(status.warnings).map((warning) => `${status.nodeId}: ${warning}`),
-  ];
-  if (found.length === 0) return null;
-  return (
-    <ul className="attention" aria-label="Needs attention">
-      {found.map((sentence) => (
-        <li key={sentence}>{sentence}</li>
-      ))}
-    </ul>
-  );
-}
-
-function LogLine({ model: { status } }: { readonly model: Model }) {
-  if (status === null) return null;
-  return (
-    <p className="muted">
-      {quorumOf(status).text} · term {status.term} · commit {formatCount(status.commitIndex)}
     </p>
   );
 }

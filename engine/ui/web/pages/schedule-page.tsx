@@ -83,9 +83,9 @@ export function SchedulePage({ name, now }: SchedulePageProps) {
 }
 
 function Definition({ schedule }: { readonly schedule: ScheduleRecord }) {
-  const { name, definition, parameters, updatedAt } = schedule;
+  const { name, definition, parameters, updatedAt, by } = schedule;
   if (definition === null) return null;
-  const applied = `Applied ${clockTime(Date.parse(updatedAt ?? ""))}`;
+  const applied = `Applied ${clockTime(Date.parse(updatedAt ?? ""))}, owned by ${by.replace(/^user\//, "")}`;
   const title = parameters.length === 0 ? applied : `${applied}; jobs have the default parameters`;
   return (
     <section aria-labelledby="definition">

@@ -1,12 +1,14 @@
-import { useState } from "react";
-import type { Job } from "../../../client/client.ts";
+import { memo, useCallback, useState } from "react";
+import type {
+  ScheduleSummariesRecord,
+  ScheduleSummaryRecord,
+} from "../../../records/history-schema.ts";
 import type { FiringRecord, ScheduleRecord } from "../../../records/schedule-schema.ts";
-import type { Model } from "../../view/model.ts";
+import { formatCount } from "../../view/format.ts";
 import {
-  alertKinds,
   backfillText,
   firingMark,
-  runText,
+  firingText,
   shortestSpan,
   withTriggers,
 } from "../../view/schedule-text.ts";
@@ -14,62 +16,69 @@ import { changeSchedule } from "../actions.ts";
 import { Allowed } from "../allowed.tsx";
 import { RunSchedule } from "../forms/run-schedule.tsx";
 import { Link } from "../parts/link.tsx";
-import { problemMessage } from "../request.ts";
+import { StatusCounts, StatusLink } from "../parts/status-link.tsx";
+import { TableHead } from "../parts/table-head.tsx";
+import { go, queryString } from "../route.ts";
 import { relativeTime, timeIn } from "../times.ts";
-import { useRequest } from "../use-request.ts";
-import { EmptyPage } from "./empty-page.tsx";
+import { every, placeholderOf, REPORT_MILLIS, useRequest } from "../use-request.ts";
+import { NoSchedules } from "./overview-page.tsx";
 
-type SchedulesPageProps = { readonly model: Model; readonly now: number };
+type SchedulesPageProps = {
+  readonly now: number;
+  readonly search: string;
+  readonly status: string;
+};
 
-/** The schedules page: each schedule's next run and recent results. */
-export function SchedulesPage({ model, now }: SchedulesPageProps) {
+const PAGE_ROWS = 100;
+const POLL_MILLIS = 3_000;
+const TITLES = ["Name", "Status", "Details", "Recent runs", "Schedule", "Next", "Owner", "Actions"];
+
+/** One line for each schedule, with problems first. */
+export function SchedulesPage({ now, search, status }: SchedulesPageProps) {
   const [acts, setActs] = useState(0);
+  const [limit, setLimit] = useState(PAGE_ROWS);
   const [formFor, setFormFor] = useState<string | null>(null);
-  const refresh = (): void => setActs((count) => count + 1);
-  const [dueAt, setDueAt] = useState(Number.POSITIVE_INFINITY);
-  const [isBackfilling, setBackfilling] = useState(false);
-  const late = Math.max(0, Math.ceil((now - dueAt) / LATE_MILLIS));
-  const poll = isBackfilling ? Math.floor(now / LATE_MILLIS) : 0;
-  const path = "/v1/schedules";
-  const response = useRequest<{ readonly schedules: readonly ScheduleRecord[] }>(
-    path,
-    `${acts} ${late} ${poll} ${alertKinds(model.status?.alerts ?? [])}`,
+  const refresh = useCallback(() => setActs((count) => count + 1), []);
+  const onChange = useCallback(
+    ({ name, parameters }: ScheduleRecord, change: Change): void =>
+      change === "run" && parameters.length > 0
+        ? setFormFor(name)
+        : void changeSchedule(name, change).then(refresh),
+    [refresh],
   );
-  const schedules = response.value?.schedules ?? null;
-  const next = Math.min(...(schedules ?? []).map(nextDueMillis));
-  const hasBackfill = (schedules ?? []).some(({ backfill }) => backfill?.state === "running");
-  if (hasBackfill !== isBackfilling) setBackfilling(hasBackfill);
-  if (next !== dueAt) setDueAt(next);
-  if (schedules === null) {
-    const words = response.problem === null ? "Loading …" : problemMessage(response.problem);
-    return <EmptyPage title="Schedules">{words}</EmptyPage>;
-  }
-  if (schedules.length === 0) {
-    return (
-      <EmptyPage title="Schedules">
-        No schedules yet.{" "}
-        <Link to={{ view: "help", topic: "schedules" }}>Learn how to create one</Link>
-      </EmptyPage>
-    );
-  }
+  const { value, problem } = useRequest<ScheduleSummariesRecord>(
+    `/v1/schedule-summaries${queryString({ search, status, limit: String(limit) })}`,
+    `${acts} ${every(limit > PAGE_ROWS ? REPORT_MILLIS : POLL_MILLIS, now)}`,
+  );
+  // The rows stay while the response to a new filter is on its way.
+  const [list, setList] = useState(value);
+  if (value !== null && value !== list) setList(value);
   return (
     <>
       <h1>Schedules</h1>
-      <ul className="schedules card">
-        {schedules.map((schedule) => (
-          <ScheduleItem
-            key={schedule.name}
-            schedule={schedule}
-            jobs={model.jobs}
-            now={now}
-            onChange={(change) =>
-              change === "run" && schedule.parameters.length > 0
-                ? setFormFor(schedule.name)
-                : void changeSchedule(schedule.name, change).then(refresh)
-            }
-          />
-        ))}
-      </ul>
+      <search className="filter schedules">
+        <label htmlFor="filter">Filter</label>
+        <input
+          id="filter"
+          type="search"
+          value={search}
+          maxLength={200}
+          placeholder="A name, owner or description"
+          onChange={({ target }) => go({ view: "schedules", search: target.value, status }, true)}
+        />
+        {list && <StatusCounts counts={list.counts} search={search} selected={status} />}
+      </search>
+      {(list === null || problem !== null) && <p className="muted">{placeholderOf(problem)}</p>}
+      {list?.total === 0 &&
+        (search + status === "" ? <NoSchedules /> : <p className="empty">No schedule matches.</p>)}
+      {list !== null && list.total > 0 && <ScheduleTable list={list} onChange={onChange} />}
+      {list !== null && list.total > list.summaries.length && (
+        <p>
+          <button type="button" onClick={() => setLimit(list.total)}>
+            Show all {formatCount(list.total)} schedules
+          </button>
+        </p>
+      )}
       {formFor === null ? null : (
         <RunSchedule
           name={formFor}
@@ -83,48 +92,84 @@ export function SchedulesPage({ model, now }: SchedulesPageProps) {
   );
 }
 
-/** Once a run is due, the page polls until the schedule has advanced. */
-const LATE_MILLIS = 3_000;
+type Change = "run" | "pause" | "resume";
 
-const nextDueMillis = ({ nextAt, paused }: ScheduleRecord): number =>
-  nextAt === null || paused ? Number.POSITIVE_INFINITY : Date.parse(nextAt);
+type TableProps = {
+  readonly list: ScheduleSummariesRecord;
+  readonly onChange: (schedule: ScheduleRecord, change: Change) => void;
+};
+
+/** Renders only for a new response, although the page renders for every event. */
+const ScheduleTable = memo(({ list, onChange }: TableProps) => (
+  <div className="wide card">
+    <table className="schedules named">
+      <caption className="hidden">Schedules</caption>
+      <TableHead titles={TITLES} />
+      <tbody>
+        {list.summaries.map((summary) => (
+          <ScheduleRow
+            key={summary.schedule.name}
+            summary={summary}
+            now={Date.parse(list.now)}
+            onChange={(change) => onChange(summary.schedule, change)}
+          />
+        ))}
+      </tbody>
+    </table>
+  </div>
+));
 
 type ItemProps = {
   readonly schedule: ScheduleRecord;
-  readonly jobs: ReadonlyMap<string, Job>;
   readonly now: number;
-  readonly onChange: (change: "run" | "pause" | "resume") => void;
+  readonly onChange: (change: Change) => void;
 };
 
-function ScheduleItem({ schedule, jobs, now, onChange }: ItemProps) {
-  const { name, timezone, by } = schedule;
-  const history = schedule.history.map((firing) => ({
-    ...firing,
-    jobs: firing.jobs.map(({ id, state }) => ({ id, state: jobs.get(id)?.state ?? state })),
-  }));
+type RowProps = Omit<ItemProps, "schedule"> & { readonly summary: ScheduleSummaryRecord };
+
+function ScheduleRow({ summary, now, onChange }: RowProps) {
+  const { schedule, at, detail } = summary;
+  const { name, timezone, by, history, nextAt, paused, backfill } = schedule;
+  const details = [
+    at && relativeTime(Date.parse(at), now),
+    detail,
+    backfill?.state === "running" && `backfill ${backfillText(backfill)}`,
+  ]
+    .filter(Boolean)
+    .join("; ");
+  const timing = timingText(schedule);
+  const next = nextAt === null ? "-" : relativeTime(Date.parse(nextAt), now);
   return (
-    <li>
-      <div>
-        <h2>
-          <Link to={{ view: "schedule", name }}>{name}</Link>
-        </h2>
-        <code>{timingText(schedule)}</code>
-        <p className="muted">
-          {timezone}, {by.replace(/^user\//, "")}
-        </p>
-      </div>
-      <div>
-        <ScheduleStatus schedule={schedule} last={history.at(-1)} now={now} />
-      </div>
-      <ul className="firings" aria-label={`Recent runs of ${name}`}>
-        {history.map((firing) => (
-          <Firing key={firing.at} firing={firing} timezone={timezone} />
-        ))}
-      </ul>
-      <div className="actions">
+    <tr>
+      <th scope="row" title={name}>
+        <Link to={{ view: "schedule", name }}>{name}</Link>
+      </th>
+      <td>
+        <StatusLink summary={summary} />
+      </td>
+      <td className="muted" title={details}>
+        {details}
+      </td>
+      <td>
+        <ul className="firings" aria-label={`Recent runs of ${name}`}>
+          {history.map((firing) => (
+            <Firing key={firing.at} firing={firing} timezone={timezone} />
+          ))}
+        </ul>
+      </td>
+      <td title={`${timing} (${timezone})`}>
+        <code>{timing}</code>
+      </td>
+      <td title={nextAt === null ? undefined : timeIn(timezone, nextAt)}>
+        {paused ? "paused" : next}
+      </td>
+      <td className="muted" title={by}>
+        {by.replace(/^user\//, "")}
+      </td>
+      <td className="actions">
         <ScheduleActions schedule={schedule} onChange={onChange} />
-      </div>
-    </li>
+      </td>
+    </tr>
   );
 }
 
@@ -138,7 +183,8 @@ export function ScheduleStatus({ schedule, last, now }: StatusProps) {
       <Next schedule={schedule} now={now} />
       {last === undefined ? null : (
         <p className="muted">
-          Last run {relativeTime(Date.parse(last.startedAt ?? last.at), now)}: {runText(last)}
+          Last run {relativeTime(Date.parse(last.startedAt ?? last.at), now)}:{" "}
+          {firingText({ ...last, isRepaired: last.repaired })}
         </p>
       )}
       {schedule.lastSuccessAt === null ? null : (
@@ -200,8 +246,9 @@ function Firing({
   const { jobs, at, flow } = firing;
   const [view, id] =
     flow === undefined ? (["job", jobs[0]?.id] as const) : (["flow", flow] as const);
-  const words = `${timeIn(firing.timezone ?? timezone, at)}: ${runText(firing)}`;
-  const { glyph, tone } = firingMark(firing);
+  const run = { ...firing, isRepaired: firing.repaired };
+  const words = `${timeIn(firing.timezone ?? timezone, at)}: ${firingText(run)}`;
+  const { glyph, tone } = firingMark(run);
   const mark = (
     <>
       <span aria-hidden="true">{glyph}</span>

@@ -1,85 +1,122 @@
 import { type ReactNode, useContext } from "react";
 import type { Job } from "../../../client/client.ts";
 import { formatDuration } from "../../../lib/format-duration.ts";
-import type { OverviewRecord } from "../../../records/history-schema.ts";
-import { formatCount } from "../../view/format.ts";
+import type { OverviewRecord, ScheduleSummariesRecord } from "../../../records/history-schema.ts";
+import { formatAge, formatCount } from "../../view/format.ts";
 import { wholeJobs } from "../../view/job-counts.ts";
 import { jobDisplayName, stateText } from "../../view/job-rows.ts";
 import type { Model } from "../../view/model.ts";
-import { originText } from "../../view/runs/run-text.ts";
+import { originName, originText } from "../../view/runs/run-text.ts";
 import { waitReason } from "../../view/wait-reasons.ts";
 import { jobFromRecord } from "../records.ts";
 import type { Route } from "../route.ts";
-import { relativeTime } from "../times.ts";
+import { dayAndTime, relativeTime } from "../times.ts";
 import { Usage, usageTexts } from "../usage.ts";
 import { Link } from "./link.tsx";
 
-export const LIST_LENGTH = 6;
-
 type ListsProps = {
   readonly overview: OverviewRecord;
+  readonly list: ScheduleSummariesRecord;
   readonly model: Model;
   readonly now: number;
+  /** The number of items in each list. */
+  readonly length: number;
 };
 
-/** Three lists: what failed in the last day, what is late, and what is running. */
-export function OverviewLists({ overview, model, now }: ListsProps) {
-  const failed = overview.failed.map(jobFromRecord);
-  const { lateSchedules, lateSchedulesTotal, overdueTotal, waitingTotal } = overview;
-  const late = [...overview.overdue, ...overview.waiting].flatMap(({ job, since, usualMillis }) =>
-    job === null ? [] : [{ job: jobFromRecord(job), millis: now - Date.parse(since), usualMillis }],
-  );
+/** Four lists: what failed in the last day, what is late, what is running and what starts next. */
+export const OverviewLists = (props: ListsProps) => (
+  <div className="panels">
+    <Failed {...props} />
+    <Late {...props} />
+    <Running {...props} />
+    <Next {...props} />
+  </div>
+);
+
+function Failed({ overview, model, now, length }: ListsProps) {
+  const { failed, failedTotal, repairedTotal = 0 } = overview;
+  const repaired = `${formatCount(repairedTotal)} repaired`;
   return (
-    <div className="panels">
-      <Panel
-        title="Failed since yesterday"
-        total={overview.failedTotal}
-        tone="error"
-        none="No job failed in the last 24 hours."
-        all={{ view: "jobs", filter: "state:failed" }}
-      >
-        {failed.map((job) => (
+    <Panel
+      title="Failed jobs"
+      more={repairedTotal > 0 && <span className="muted">{repaired}</span>}
+      total={failedTotal}
+      tone="error"
+      none={
+        repairedTotal === 0
+          ? "No job failed in the last 24 hours."
+          : "Every job that failed in the last 24 hours was repaired."
+      }
+      all={{ view: "jobs", filter: "state:failed" }}
+    >
+      {failed
+        .slice(0, length)
+        .map(jobFromRecord)
+        .map((job) => (
           <JobItem key={job.id} job={job} time={relativeTime(job.finishedAt, now)}>
             {waitReason(job, model) || stateText(job)}
           </JobItem>
         ))}
-      </Panel>
-      <Panel
-        title="Late"
-        total={lateSchedulesTotal + overdueTotal + waitingTotal}
-        tone="warn"
-        none="No schedule or job is late."
-      >
-        {lateSchedules.map(({ schedule, kind, since, detail }) => (
-          <li key={`${schedule} ${kind}`}>
-            <span>
-              <Link to={{ view: "schedule", name: schedule }}>{schedule}</Link>
-            </span>
-            <span className="muted">{formatDuration(now - Date.parse(since))}</span>
-            <small className="muted" title={detail}>
-              {detail}
-            </small>
-          </li>
-        ))}
-        {late.map(({ job, millis, usualMillis }) => (
-          <JobItem key={job.id} job={job} time={formatDuration(millis)}>
-            {usualMillis === null
-              ? waitReason(job, model) || "waiting for a node"
-              : `still running; usually takes ${formatDuration(usualMillis)}`}
-          </JobItem>
-        ))}
-      </Panel>
-      <Running model={model} now={now} />
-    </div>
+    </Panel>
   );
 }
 
-function Running({ model, now }: Pick<ListsProps, "model" | "now">) {
+/** A late job is not listed next to its late schedule. */
+function Late({ overview, list, model, now, length }: ListsProps) {
+  const isLate = ({ status }: { readonly status: string }): boolean =>
+    status === "late" || status === "missed";
+  const names = new Set(list.summaries.filter(isLate).map(({ schedule }) => schedule.name));
+  const reported = [...overview.overdue, ...overview.waiting];
+  const jobs = reported.flatMap(({ job, ...late }) =>
+    job === null || names.has(job.schedule ?? "") ? [] : [{ job: jobFromRecord(job), ...late }],
+  );
+  const schedules = list.counts.filter(isLate).reduce((sum, { count }) => sum + count, 0);
+  const unreported = overview.overdueTotal + overview.waitingTotal - reported.length;
+  return (
+    <Panel
+      title="Late"
+      total={schedules + jobs.length + unreported}
+      tone="warn"
+      none="No schedule or job is late."
+    >
+      {list.late.slice(0, length).map(({ schedule, since, detail }) => (
+        <ScheduleItem key={schedule} name={schedule} time={formatAge(now - Date.parse(since))}>
+          {detail}
+        </ScheduleItem>
+      ))}
+      {jobs.slice(0, Math.max(0, length - list.late.length)).map(({ job, since, usualMillis }) => (
+        <JobItem key={job.id} job={job} time={formatAge(now - Date.parse(since))}>
+          {usualMillis === null
+            ? waitReason(job, model) || "waiting for a node"
+            : `still running; usually takes ${formatDuration(usualMillis)}`}
+        </JobItem>
+      ))}
+    </Panel>
+  );
+}
+
+function Next({ list, now, length }: ListsProps) {
+  const next = list.next.map((run) => ({ ...run, at: Date.parse(run.at) }));
+  return (
+    <Panel title="Next" none={next.length === 0 ? "No run is scheduled." : ""}>
+      {next
+        .filter(({ at }) => at > now)
+        .slice(0, length)
+        .map(({ schedule, at }) => (
+          <ScheduleItem key={schedule} name={schedule} time={relativeTime(at, now)}>
+            {dayAndTime(at, now)}
+          </ScheduleItem>
+        ))}
+    </Panel>
+  );
+}
+
+function Running({ model, now, length }: ListsProps) {
   const usage = useContext(Usage);
   const running = [...model.jobs.values()]
     .filter(({ state }) => state === "running" || state === "assigned")
     .sort((a, b) => (a.startedAt || now) - (b.startedAt || now));
-  const longest = running.slice(0, LIST_LENGTH);
+  const longest = running.slice(0, length);
   const pending = (model.status && wholeJobs(model.status))?.pending ?? 0;
   return (
     <Panel
@@ -111,8 +148,10 @@ function Running({ model, now }: Pick<ListsProps, "model" | "now">) {
 
 type PanelProps = {
   readonly title: string;
-  readonly total: number;
-  readonly tone: string;
+  /** Absent for a list without an end. */
+  readonly total?: number;
+  readonly tone?: string;
+  /** Replaces an empty list. */
   readonly none: string;
   readonly all?: Route;
   readonly more?: ReactNode;
@@ -124,15 +163,36 @@ function Panel({ title, total, tone, none, all, more, children }: PanelProps) {
     <section className="panel card" aria-label={title}>
       <header>
         <h2>
-          <b className={total > 0 ? `tone-${tone}` : undefined}>{formatCount(total)}</b> {title}
+          {total !== undefined && (
+            <b className={total > 0 ? `tone-${tone}` : undefined}>{formatCount(total)}</b>
+          )}{" "}
+          {title}
         </h2>
         {more}
         {all === undefined || total === 0 ? null : <Link to={all}>Show all</Link>}
       </header>
-      {total === 0 ? <p className="muted">{none}</p> : <ul>{children}</ul>}
+      {!total && none !== "" ? <p className="muted">{none}</p> : <ul>{children}</ul>}
     </section>
   );
 }
+
+type ScheduleItemProps = {
+  readonly name: string;
+  readonly time: string;
+  readonly children: string;
+};
+
+const ScheduleItem = ({ name, time, children }: ScheduleItemProps) => (
+  <li>
+    <span>
+      <Link to={{ view: "schedule", name }}>{name}</Link>
+    </span>
+    <span className="muted">{time}</span>
+    <small className="muted" title={children}>
+      {children}
+    </small>
+  </li>
+);
 
 type JobItemProps = {
   readonly job: Job;
@@ -141,11 +201,14 @@ type JobItemProps = {
 };
 
 function JobItem({ job, time, children }: JobItemProps) {
+  const isWholeRun = job.flow === "" && originName(job) === jobDisplayName(job);
   return (
     <li>
       <span>
-        {job.flow === "" && originText(job) === jobDisplayName(job) ? null : <Origin job={job} />}
-        <Link to={{ view: "job", id: job.id }}>{jobDisplayName(job)}</Link>
+        {isWholeRun ? null : <Origin job={job} />}
+        <Link to={{ view: "job", id: job.id }}>
+          {isWholeRun ? originText(job) : jobDisplayName(job)}
+        </Link>
       </span>
       <span className="muted">{time}</span>
       <small className="muted" title={children}>

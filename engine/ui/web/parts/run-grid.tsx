@@ -7,6 +7,7 @@ import { runDate, runTone } from "../../view/runs/run-text.ts";
 import { firingText, runDetails } from "../../view/schedule-text.ts";
 import type { Route } from "../route.ts";
 import { relativeTime, timeIn } from "../times.ts";
+import { FileLinks } from "./job-files.tsx";
 import { Link } from "./link.tsx";
 import { TableHead } from "./table-head.tsx";
 import { useFirstRows } from "./use-first-rows.tsx";
@@ -70,17 +71,32 @@ type RunListProps = RunGridProps & { readonly now: number };
 /** The same runs as a list, latest first. */
 export function RunList({ grid, timezone, now }: RunListProps) {
   const { rows, toggle } = useFirstRows(grid.runs.toReversed(), RUNS_LISTED, "runs");
+  const hasFiles = grid.runs.some(({ steps }) => steps.some(({ hasArtifacts }) => hasArtifacts));
   return (
     <>
       <div className="wide card">
         <table className="named">
           <caption className="hidden">Runs</caption>
           <TableHead
-            titles={[`Scheduled (${timezone})`, "State", "Took", "Age", "Cause", "Details"]}
+            titles={[
+              `Scheduled (${timezone})`,
+              "State",
+              "Took",
+              "Started",
+              "Cause",
+              "Details",
+              ...(hasFiles ? ["Files"] : []),
+            ]}
           />
           <tbody>
             {rows.map((run) => (
-              <RunLine key={runKey(run)} run={run} timezone={timezone} now={now} />
+              <RunLine
+                key={runKey(run)}
+                run={run}
+                timezone={timezone}
+                now={now}
+                hasFiles={hasFiles}
+              />
             ))}
           </tbody>
         </table>
@@ -90,7 +106,9 @@ export function RunList({ grid, timezone, now }: RunListProps) {
   );
 }
 
-function RunLine({ run, timezone, now }: RunProps & { readonly now: number }) {
+type LineProps = RunProps & { readonly now: number; readonly hasFiles: boolean };
+
+function RunLine({ run, timezone, now, hasFiles }: LineProps) {
   const { state, outcome, durationMillis, timezone: ownZone = timezone } = run;
   const at = Date.parse(run.scheduledAt);
   const { glyph, tone } = runTone(run);
@@ -101,15 +119,34 @@ function RunLine({ run, timezone, now }: RunProps & { readonly now: number }) {
     <tr>
       <th scope="row">{to === null ? date : <Link to={to}>{date}</Link>}</th>
       <td className={`tone-${tone}`}>
-        <span aria-hidden="true">{glyph}</span> {state || outcome}
+        <span aria-hidden="true">{glyph}</span> {run.repaired ? "repaired" : state || outcome}
       </td>
       <td>{durationMillis === null ? "-" : formatDuration(durationMillis)}</td>
-      <td className="muted">{relativeTime(at, now)}</td>
+      <td className="muted">
+        {run.startedAt ? relativeTime(Date.parse(run.startedAt), now) : "-"}
+      </td>
       <td className="muted">{run.cause ?? "-"}</td>
       <td className="muted">
         {state === "" ? firingText({ ...run, jobs: [], flowState: "" }) : details}
       </td>
+      {hasFiles && <RunFiles run={run} />}
     </tr>
+  );
+}
+
+const STEPS_WITH_FILES = 3;
+
+/** The files of the last steps, which are usually the run's product. Its own page has all. */
+function RunFiles({ run }: { readonly run: Run }) {
+  const steps = run.steps.filter(({ hasArtifacts }) => hasArtifacts);
+  const to = routeTo(run);
+  return (
+    <td className="run-files">
+      {steps.slice(-STEPS_WITH_FILES).map(({ id, name }) => (
+        <FileLinks key={id} jobId={id} max={2} {...(steps.length > 1 && { step: name })} />
+      ))}
+      {steps.length > STEPS_WITH_FILES && to !== null && <Link to={to}>All files</Link>}
+    </td>
   );
 }
 

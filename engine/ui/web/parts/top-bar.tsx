@@ -18,11 +18,12 @@ type TopBarProps = {
 
 /** Each tab's label, its target, and the page with details that also belongs to it. */
 const TABS: readonly (readonly [string, Route, Route["view"]?])[] = [
-  ["Overview", { view: "overview" }, "node"],
+  ["Overview", { view: "overview" }],
   ["Jobs", { view: "jobs", filter: "" }, "job"],
   ["Flows", { view: "flows", filter: "" }, "flow"],
   ["Schedules", { view: "schedules" }, "schedule"],
   ["Timeline", { view: "timeline", query: {} }],
+  ["Cluster", { view: "cluster" }, "node"],
   ["Submit", { view: "submit" }],
   ["Manual", { view: "help", topic: "getting-started" }],
 ];

@@ -21,7 +21,7 @@ import {
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
 import { ConfStateRecord } from "./raft.ts";
-import { ScheduleAlert } from "./schedules.ts";
+import { NextRun, ScheduleAlert } from "./schedules.ts";
 
 export const protobufPackage = "nl.v1";
 
@@ -241,7 +241,11 @@ export interface ClusterStatus {
     | ClusterPause
     | undefined;
   /** Absent from older servers. */
-  recent?: RecentEvents | undefined;
+  recent?:
+    | RecentEvents
+    | undefined;
+  /** The schedule that starts next; absent if there is none. */
+  nextRun?: NextRun | undefined;
 }
 
 /** What leaders have observed. `Diagnosis.ListEvents` returns more of them. */
@@ -2140,6 +2144,7 @@ function createBaseClusterStatus(): ClusterStatus {
     awaitingApproval: undefined,
     pause: undefined,
     recent: undefined,
+    nextRun: undefined,
   };
 }
 
@@ -2252,6 +2257,9 @@ export const ClusterStatus: MessageFns<ClusterStatus> = {
     }
     if (message.recent !== undefined) {
       RecentEvents.encode(message.recent, writer.uint32(330).fork()).join();
+    }
+    if (message.nextRun !== undefined) {
+      NextRun.encode(message.nextRun, writer.uint32(362).fork()).join();
     }
     return writer;
   },
@@ -2557,6 +2565,14 @@ export const ClusterStatus: MessageFns<ClusterStatus> = {
             message.recent = RecentEvents.decode(reader, reader.uint32());
             continue;
           }
+          case 45: {
+            if (tag !== 362) {
+              break;
+            }
+
+            message.nextRun = NextRun.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2627,6 +2643,9 @@ export const ClusterStatus: MessageFns<ClusterStatus> = {
       : undefined;
     message.recent = (object.recent !== undefined && object.recent !== null)
       ? RecentEvents.fromPartial(object.recent)
+      : undefined;
+    message.nextRun = (object.nextRun !== undefined && object.nextRun !== null)
+      ? NextRun.fromPartial(object.nextRun)
       : undefined;
     return message;
   },

@@ -20,7 +20,7 @@ import {
 } from "@grpc/grpc-js";
 import { FlowInfo } from "./flows.ts";
 import { Job } from "./jobs.ts";
-import { ScheduleAlert } from "./schedules.ts";
+import { NextRun, Schedule, ScheduleAlert } from "./schedules.ts";
 
 export const protobufPackage = "nl.v1";
 
@@ -236,6 +236,8 @@ export interface GetOverviewResponse {
   lateSchedulesTotal: number;
   buckets: JobBucket[];
   index: number;
+  /** Jobs that failed in the period, and whose rerun or backfill has completed. Absent if none. */
+  repairedTotal?: number | undefined;
 }
 
 export interface LateJob {
@@ -257,6 +259,8 @@ export interface JobBucket {
   /** Averages over the interval. */
   running: number;
   waiting: number;
+  /** The part of `failed` whose rerun or backfill has completed. Absent if none. */
+  repaired?: number | undefined;
 }
 
 export interface ListScheduleRunsRequest {
@@ -300,6 +304,8 @@ export interface ScheduleRun {
   storedResult?: string | undefined;
   emptyRuns?: number | undefined;
   emptySince?: number | undefined;
+  isRepaired?: boolean | undefined;
+  startedAt?: number | undefined;
 }
 
 export interface RunStep {
@@ -309,6 +315,68 @@ export interface RunStep {
   state: string;
   durationMillis?: number | undefined;
   retries: number;
+  /** Set if the job has finished, declares artifacts and is not an array. */
+  hasArtifacts?: boolean | undefined;
+}
+
+export interface ListScheduleSummariesRequest {
+  /** 0 = 100. */
+  limit: number;
+  /** Words that the name, owner or description must contain. `!word` excludes. */
+  search: string;
+  /** Only schedules with this status; empty = all. */
+  status: string;
+}
+
+export interface ListScheduleSummariesResponse {
+  now: number;
+  /** By status, then by name. */
+  summaries: ScheduleSummary[];
+  /** The number of schedules that match. */
+  total: number;
+  /** Of the schedules that match the search. */
+  counts: StatusCount[];
+  /** The first ten of those with the status "late" or "missed", which is their kind. */
+  late: ScheduleAlert[];
+  /** The ten schedules that start next, whether they match or not. */
+  next: NextRun[];
+  index: number;
+}
+
+export interface ScheduleSummary {
+  /** As in a list of schedules. */
+  schedule:
+    | Schedule
+    | undefined;
+  /**
+   * "failed", "late", "missed", "alert", "recovered", "repaired", "running", "cancelled", "skipped",
+   * "completed", "new" or "paused".
+   */
+  status: string;
+  /** The scheduled time of the run that decides the status, or the start of its alert; 0 = neither. */
+  at: number;
+  detail: string;
+  /** That run's flow and first job, while it is stored. */
+  flowId: string;
+  jobId: string;
+  /** For each hour of the last day with runs, oldest first. */
+  marks: RunMark[];
+  /** The first time in each hour of the next day. */
+  upcoming: number[];
+}
+
+/** The worst of the runs of an hour. */
+export interface RunMark {
+  at: number;
+  /** The state of a run that started, "repaired", or the outcome of one that did not. */
+  state: string;
+  /** The number of runs in that hour. */
+  count: number;
+}
+
+export interface StatusCount {
+  status: string;
+  count: number;
 }
 
 export interface GetChangesRequest {
@@ -2047,6 +2115,7 @@ function createBaseGetOverviewResponse(): GetOverviewResponse {
     lateSchedulesTotal: 0,
     buckets: [],
     index: 0,
+    repairedTotal: undefined,
   };
 }
 
@@ -2093,6 +2162,9 @@ export const GetOverviewResponse: MessageFns<GetOverviewResponse> = {
     }
     if (message.index !== 0) {
       writer.uint32(112).uint64(message.index);
+    }
+    if (message.repairedTotal !== undefined) {
+      writer.uint32(120).uint32(message.repairedTotal);
     }
     return writer;
   },
@@ -2222,6 +2294,14 @@ export const GetOverviewResponse: MessageFns<GetOverviewResponse> = {
             message.index = longToNumber(reader.uint64());
             continue;
           }
+          case 15: {
+            if (tag !== 120) {
+              break;
+            }
+
+            message.repairedTotal = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2253,6 +2333,7 @@ export const GetOverviewResponse: MessageFns<GetOverviewResponse> = {
     message.lateSchedulesTotal = object.lateSchedulesTotal ?? 0;
     message.buckets = object.buckets?.map((e) => JobBucket.fromPartial(e)) || [];
     message.index = object.index ?? 0;
+    message.repairedTotal = object.repairedTotal ?? undefined;
     return message;
   },
 };
@@ -2337,7 +2418,7 @@ export const LateJob: MessageFns<LateJob> = {
 };
 
 function createBaseJobBucket(): JobBucket {
-  return { from: 0, submitted: 0, completed: 0, failed: 0, cancelled: 0, running: 0, waiting: 0 };
+  return { from: 0, submitted: 0, completed: 0, failed: 0, cancelled: 0, running: 0, waiting: 0, repaired: undefined };
 }
 
 export const JobBucket: MessageFns<JobBucket> = {
@@ -2362,6 +2443,9 @@ export const JobBucket: MessageFns<JobBucket> = {
     }
     if (message.waiting !== 0) {
       writer.uint32(57).double(message.waiting);
+    }
+    if (message.repaired !== undefined) {
+      writer.uint32(64).uint32(message.repaired);
     }
     return writer;
   },
@@ -2435,6 +2519,14 @@ export const JobBucket: MessageFns<JobBucket> = {
             message.waiting = reader.double();
             continue;
           }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.repaired = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2459,6 +2551,7 @@ export const JobBucket: MessageFns<JobBucket> = {
     message.cancelled = object.cancelled ?? 0;
     message.running = object.running ?? 0;
     message.waiting = object.waiting ?? 0;
+    message.repaired = object.repaired ?? undefined;
     return message;
   },
 };
@@ -2640,6 +2733,8 @@ function createBaseScheduleRun(): ScheduleRun {
     storedResult: undefined,
     emptyRuns: undefined,
     emptySince: undefined,
+    isRepaired: undefined,
+    startedAt: undefined,
   };
 }
 
@@ -2695,6 +2790,12 @@ export const ScheduleRun: MessageFns<ScheduleRun> = {
     }
     if (message.emptySince !== undefined) {
       writer.uint32(192).uint64(message.emptySince);
+    }
+    if (message.isRepaired !== undefined) {
+      writer.uint32(240).bool(message.isRepaired);
+    }
+    if (message.startedAt !== undefined) {
+      writer.uint32(248).uint64(message.startedAt);
     }
     return writer;
   },
@@ -2848,6 +2949,22 @@ export const ScheduleRun: MessageFns<ScheduleRun> = {
             message.emptySince = longToNumber(reader.uint64());
             continue;
           }
+          case 30: {
+            if (tag !== 240) {
+              break;
+            }
+
+            message.isRepaired = reader.bool();
+            continue;
+          }
+          case 31: {
+            if (tag !== 248) {
+              break;
+            }
+
+            message.startedAt = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2882,12 +2999,14 @@ export const ScheduleRun: MessageFns<ScheduleRun> = {
     message.storedResult = object.storedResult ?? undefined;
     message.emptyRuns = object.emptyRuns ?? undefined;
     message.emptySince = object.emptySince ?? undefined;
+    message.isRepaired = object.isRepaired ?? undefined;
+    message.startedAt = object.startedAt ?? undefined;
     return message;
   },
 };
 
 function createBaseRunStep(): RunStep {
-  return { name: "", jobId: "", state: "", durationMillis: undefined, retries: 0 };
+  return { name: "", jobId: "", state: "", durationMillis: undefined, retries: 0, hasArtifacts: undefined };
 }
 
 export const RunStep: MessageFns<RunStep> = {
@@ -2906,6 +3025,9 @@ export const RunStep: MessageFns<RunStep> = {
     }
     if (message.retries !== 0) {
       writer.uint32(40).uint32(message.retries);
+    }
+    if (message.hasArtifacts !== undefined) {
+      writer.uint32(48).bool(message.hasArtifacts);
     }
     return writer;
   },
@@ -2963,6 +3085,14 @@ export const RunStep: MessageFns<RunStep> = {
             message.retries = reader.uint32();
             continue;
           }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.hasArtifacts = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2985,6 +3115,514 @@ export const RunStep: MessageFns<RunStep> = {
     message.state = object.state ?? "";
     message.durationMillis = object.durationMillis ?? undefined;
     message.retries = object.retries ?? 0;
+    message.hasArtifacts = object.hasArtifacts ?? undefined;
+    return message;
+  },
+};
+
+function createBaseListScheduleSummariesRequest(): ListScheduleSummariesRequest {
+  return { limit: 0, search: "", status: "" };
+}
+
+export const ListScheduleSummariesRequest: MessageFns<ListScheduleSummariesRequest> = {
+  encode(message: ListScheduleSummariesRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.limit !== 0) {
+      writer.uint32(8).uint32(message.limit);
+    }
+    if (message.search !== "") {
+      writer.uint32(18).string(message.search);
+    }
+    if (message.status !== "") {
+      writer.uint32(26).string(message.status);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListScheduleSummariesRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListScheduleSummariesRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.limit = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.search = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.status = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ListScheduleSummariesRequest>): ListScheduleSummariesRequest {
+    return ListScheduleSummariesRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ListScheduleSummariesRequest>): ListScheduleSummariesRequest {
+    const message = createBaseListScheduleSummariesRequest();
+    message.limit = object.limit ?? 0;
+    message.search = object.search ?? "";
+    message.status = object.status ?? "";
+    return message;
+  },
+};
+
+function createBaseListScheduleSummariesResponse(): ListScheduleSummariesResponse {
+  return { now: 0, summaries: [], total: 0, counts: [], late: [], next: [], index: 0 };
+}
+
+export const ListScheduleSummariesResponse: MessageFns<ListScheduleSummariesResponse> = {
+  encode(message: ListScheduleSummariesResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.now !== 0) {
+      writer.uint32(8).uint64(message.now);
+    }
+    for (const v of message.summaries) {
+      ScheduleSummary.encode(v!, writer.uint32(18).fork()).join();
+    }
+    if (message.total !== 0) {
+      writer.uint32(24).uint32(message.total);
+    }
+    for (const v of message.counts) {
+      StatusCount.encode(v!, writer.uint32(34).fork()).join();
+    }
+    for (const v of message.late) {
+      ScheduleAlert.encode(v!, writer.uint32(42).fork()).join();
+    }
+    for (const v of message.next) {
+      NextRun.encode(v!, writer.uint32(50).fork()).join();
+    }
+    if (message.index !== 0) {
+      writer.uint32(56).uint64(message.index);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListScheduleSummariesResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListScheduleSummariesResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.now = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.summaries.push(ScheduleSummary.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.total = reader.uint32();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.counts.push(StatusCount.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.late.push(ScheduleAlert.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.next.push(NextRun.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.index = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ListScheduleSummariesResponse>): ListScheduleSummariesResponse {
+    return ListScheduleSummariesResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ListScheduleSummariesResponse>): ListScheduleSummariesResponse {
+    const message = createBaseListScheduleSummariesResponse();
+    message.now = object.now ?? 0;
+    message.summaries = object.summaries?.map((e) => ScheduleSummary.fromPartial(e)) || [];
+    message.total = object.total ?? 0;
+    message.counts = object.counts?.map((e) => StatusCount.fromPartial(e)) || [];
+    message.late = object.late?.map((e) => ScheduleAlert.fromPartial(e)) || [];
+    message.next = object.next?.map((e) => NextRun.fromPartial(e)) || [];
+    message.index = object.index ?? 0;
+    return message;
+  },
+};
+
+function createBaseScheduleSummary(): ScheduleSummary {
+  return { schedule: undefined, status: "", at: 0, detail: "", flowId: "", jobId: "", marks: [], upcoming: [] };
+}
+
+export const ScheduleSummary: MessageFns<ScheduleSummary> = {
+  encode(message: ScheduleSummary, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.schedule !== undefined) {
+      Schedule.encode(message.schedule, writer.uint32(10).fork()).join();
+    }
+    if (message.status !== "") {
+      writer.uint32(18).string(message.status);
+    }
+    if (message.at !== 0) {
+      writer.uint32(24).uint64(message.at);
+    }
+    if (message.detail !== "") {
+      writer.uint32(34).string(message.detail);
+    }
+    if (message.flowId !== "") {
+      writer.uint32(42).string(message.flowId);
+    }
+    if (message.jobId !== "") {
+      writer.uint32(50).string(message.jobId);
+    }
+    for (const v of message.marks) {
+      RunMark.encode(v!, writer.uint32(58).fork()).join();
+    }
+    if (message.upcoming.length !== 0) {
+      writer.uint32(66).fork();
+      for (const v of message.upcoming) {
+        writer.uint64(v);
+      }
+      writer.join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ScheduleSummary {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseScheduleSummary();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.schedule = Schedule.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.status = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.at = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.detail = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.flowId = reader.string();
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.jobId = reader.string();
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.marks.push(RunMark.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 8: {
+            if (tag === 64) {
+              message.upcoming.push(longToNumber(reader.uint64()));
+
+              continue;
+            }
+
+            if (tag === 66) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.upcoming.push(longToNumber(reader.uint64()));
+              }
+
+              continue;
+            }
+
+            break;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ScheduleSummary>): ScheduleSummary {
+    return ScheduleSummary.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ScheduleSummary>): ScheduleSummary {
+    const message = createBaseScheduleSummary();
+    message.schedule = (object.schedule !== undefined && object.schedule !== null)
+      ? Schedule.fromPartial(object.schedule)
+      : undefined;
+    message.status = object.status ?? "";
+    message.at = object.at ?? 0;
+    message.detail = object.detail ?? "";
+    message.flowId = object.flowId ?? "";
+    message.jobId = object.jobId ?? "";
+    message.marks = object.marks?.map((e) => RunMark.fromPartial(e)) || [];
+    message.upcoming = object.upcoming?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseRunMark(): RunMark {
+  return { at: 0, state: "", count: 0 };
+}
+
+export const RunMark: MessageFns<RunMark> = {
+  encode(message: RunMark, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.at !== 0) {
+      writer.uint32(8).uint64(message.at);
+    }
+    if (message.state !== "") {
+      writer.uint32(18).string(message.state);
+    }
+    if (message.count !== 0) {
+      writer.uint32(24).uint32(message.count);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RunMark {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRunMark();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.at = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.state = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.count = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<RunMark>): RunMark {
+    return RunMark.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<RunMark>): RunMark {
+    const message = createBaseRunMark();
+    message.at = object.at ?? 0;
+    message.state = object.state ?? "";
+    message.count = object.count ?? 0;
+    return message;
+  },
+};
+
+function createBaseStatusCount(): StatusCount {
+  return { status: "", count: 0 };
+}
+
+export const StatusCount: MessageFns<StatusCount> = {
+  encode(message: StatusCount, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.status !== "") {
+      writer.uint32(10).string(message.status);
+    }
+    if (message.count !== 0) {
+      writer.uint32(16).uint32(message.count);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StatusCount {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStatusCount();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.status = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.count = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<StatusCount>): StatusCount {
+    return StatusCount.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<StatusCount>): StatusCount {
+    const message = createBaseStatusCount();
+    message.status = object.status ?? "";
+    message.count = object.count ?? 0;
     return message;
   },
 };
@@ -3338,6 +3976,18 @@ export const HistoryService = {
       Buffer.from(ListScheduleRunsResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ListScheduleRunsResponse => ListScheduleRunsResponse.decode(value),
   },
+  /** Schedules with a status, the runs of the last day and the times of the next. Problems first. */
+  listScheduleSummaries: {
+    path: "/nl.v1.History/ListScheduleSummaries" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ListScheduleSummariesRequest): Buffer =>
+      Buffer.from(ListScheduleSummariesRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ListScheduleSummariesRequest => ListScheduleSummariesRequest.decode(value),
+    responseSerialize: (value: ListScheduleSummariesResponse): Buffer =>
+      Buffer.from(ListScheduleSummariesResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ListScheduleSummariesResponse => ListScheduleSummariesResponse.decode(value),
+  },
   /** What differs between failed jobs and the last success of the same name and owner. */
   getChanges: {
     path: "/nl.v1.History/GetChanges" as const,
@@ -3359,6 +4009,8 @@ export interface HistoryServer extends UntypedServiceImplementation {
   getOverview: handleUnaryCall<GetOverviewRequest, GetOverviewResponse>;
   /** The latest runs of a schedule, with the state and duration of each step. */
   listScheduleRuns: handleUnaryCall<ListScheduleRunsRequest, ListScheduleRunsResponse>;
+  /** Schedules with a status, the runs of the last day and the times of the next. Problems first. */
+  listScheduleSummaries: handleUnaryCall<ListScheduleSummariesRequest, ListScheduleSummariesResponse>;
   /** What differs between failed jobs and the last success of the same name and owner. */
   getChanges: handleUnaryCall<GetChangesRequest, GetChangesResponse>;
 }
@@ -3427,6 +4079,22 @@ export interface HistoryClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ListScheduleRunsResponse) => void,
+  ): ClientUnaryCall;
+  /** Schedules with a status, the runs of the last day and the times of the next. Problems first. */
+  listScheduleSummaries(
+    request: ListScheduleSummariesRequest,
+    callback: (error: ServiceError | null, response: ListScheduleSummariesResponse) => void,
+  ): ClientUnaryCall;
+  listScheduleSummaries(
+    request: ListScheduleSummariesRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: ListScheduleSummariesResponse) => void,
+  ): ClientUnaryCall;
+  listScheduleSummaries(
+    request: ListScheduleSummariesRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: ListScheduleSummariesResponse) => void,
   ): ClientUnaryCall;
   /** What differs between failed jobs and the last success of the same name and owner. */
   getChanges(

@@ -374,12 +374,21 @@ export interface ScheduleFiring {
     | undefined;
   /** If the entry stands for consecutive empty runs: their number, and the time of the first. */
   emptyRuns?: number | undefined;
-  emptySince?: number | undefined;
+  emptySince?:
+    | number
+    | undefined;
+  /** Set if it had failed, and a rerun or backfill has completed. */
+  isRepaired?: boolean | undefined;
 }
 
 export interface ReplacedRuns {
   /** Each id is that of a flow, or of the run's only job. */
   runs: FiredJob[];
+}
+
+export interface NextRun {
+  schedule: string;
+  at: number;
 }
 
 /** An active alert. */
@@ -2720,6 +2729,7 @@ function createBaseScheduleFiring(): ScheduleFiring {
     storedResult: undefined,
     emptyRuns: undefined,
     emptySince: undefined,
+    isRepaired: undefined,
   };
 }
 
@@ -2796,6 +2806,9 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
     }
     if (message.emptySince !== undefined) {
       writer.uint32(752).uint64(message.emptySince);
+    }
+    if (message.isRepaired !== undefined) {
+      writer.uint32(760).bool(message.isRepaired);
     }
     return writer;
   },
@@ -3005,6 +3018,14 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
             message.emptySince = longToNumber(reader.uint64());
             continue;
           }
+          case 95: {
+            if (tag !== 760) {
+              break;
+            }
+
+            message.isRepaired = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3048,6 +3069,7 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
     message.storedResult = object.storedResult ?? undefined;
     message.emptyRuns = object.emptyRuns ?? undefined;
     message.emptySince = object.emptySince ?? undefined;
+    message.isRepaired = object.isRepaired ?? undefined;
     return message;
   },
 };
@@ -3103,6 +3125,73 @@ export const ReplacedRuns: MessageFns<ReplacedRuns> = {
   fromPartial(object: DeepPartial<ReplacedRuns>): ReplacedRuns {
     const message = createBaseReplacedRuns();
     message.runs = object.runs?.map((e) => FiredJob.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseNextRun(): NextRun {
+  return { schedule: "", at: 0 };
+}
+
+export const NextRun: MessageFns<NextRun> = {
+  encode(message: NextRun, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.schedule !== "") {
+      writer.uint32(10).string(message.schedule);
+    }
+    if (message.at !== 0) {
+      writer.uint32(16).uint64(message.at);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): NextRun {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseNextRun();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.schedule = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.at = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<NextRun>): NextRun {
+    return NextRun.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<NextRun>): NextRun {
+    const message = createBaseNextRun();
+    message.schedule = object.schedule ?? "";
+    message.at = object.at ?? 0;
     return message;
   },
 };

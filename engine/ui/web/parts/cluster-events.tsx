@@ -4,7 +4,7 @@ import type { Model } from "../../view/model.ts";
 const EVENTS_LISTED = 10;
 
 /** The latest leader changes, node statuses, drains and pauses, newest first. */
-export function OverviewEvents({ model, now }: { readonly model: Model; readonly now: number }) {
+export function ClusterEvents({ model, now }: { readonly model: Model; readonly now: number }) {
   const events = (model.status?.recent?.events ?? []).toReversed().slice(0, EVENTS_LISTED);
   if (events.length === 0) return null;
   return (

@@ -1,0 +1,23 @@
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { isElement } from "../../state/flows/job-relations.ts";
+import { newerRun, ownRuns } from "../../state/lineage/latest-runs.ts";
+import { isRunReplaced, runForJob } from "../../state/runs/read-runs.ts";
+import { allJobsOf } from "../../state/runs/run-jobs.ts";
+import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
+
+/** Whether a job or an element has failed, and a rerun or backfill of its work has completed. */
+export function isRepairedFailure(view: ClusterView, job: Job): boolean {
+  if (job.state !== "failed") return false;
+  if (isRunReplaced(view, job)) return runForJob(view, job)?.state === "completed";
+  const newer = newerRun(view, job);
+  if (newer === undefined) return false;
+  return (isElement(newer) ? newer.state : ownRuns(view, newer).state) === "completed";
+}
+
+/** A record does not tell why it was rerun, so a repair by a rerun is known while its jobs are. */
+export function isRunRepaired(view: ClusterView, run: ScheduledRun): boolean {
+  if (run.state !== "completed") return false;
+  if (run.replaced?.some(({ state }) => state === "failed")) return true;
+  if (run.rerunId === undefined) return false;
+  return allJobsOf(view, run).some((job) => !isElement(job) && isRepairedFailure(view, job));
+}

@@ -1,0 +1,132 @@
+import { expect, test } from "bun:test";
+import { RecordedSchedule } from "../../state/testing/recorded-schedule.ts";
+import { job } from "../../state/testing/test-cluster.ts";
+import { minute, putNightly } from "../../state/testing/test-schedule.ts";
+import { overview } from "./overview.ts";
+import { scheduleSummaries } from "./schedule-summaries.ts";
+import type { Sliced } from "./slices.ts";
+
+const [MINUTE, HOUR] = [60_000, 3_600_000];
+
+function whole<T>(work: Sliced<T>): T {
+  for (;;) {
+    const slice = work.next();
+    if (slice.done === true) return slice.value;
+  }
+}
+
+const summariesOf = ({ state }: RecordedSchedule, now: number, search = "", status = "") =>
+  whole(scheduleSummaries(state, { now, limit: 0, search, status }));
+
+const statusOf = (cluster: RecordedSchedule, now: number): string => {
+  const { status, detail } = summariesOf(cluster, now).summaries[0] ?? {};
+  return `${status}: ${detail}`;
+};
+
+/** What becomes of one time, and the state that its mark must then have. */
+const FATES: Readonly<
+  Record<string, readonly [string, (cluster: RecordedSchedule, n: number) => void]>
+> = {
+  succeeds: ["completed", (cluster, n) => cluster.exit(n)],
+  fails: ["failed", (cluster, n) => cluster.exit(n, 1)],
+  "is repaired": ["repaired", (cluster, n) => rerun(cluster, n, 1, 0)],
+  "fails again": ["failed", (cluster, n) => rerun(cluster, n, 1, 1)],
+  "is repeated": ["completed", (cluster, n) => rerun(cluster, n, 0, 0)],
+  "fails when repeated": ["failed", (cluster, n) => rerun(cluster, n, 0, 1)],
+  "is backfilled": [
+    "repaired",
+    (cluster, n) => {
+      cluster.exit(n, 1);
+      cluster.backfill(n, 100 + n);
+    },
+  ],
+};
+
+function rerun(cluster: RecordedSchedule, number: number, ...exitCodes: [number, number]): void {
+  cluster.exit(number, exitCodes[0]);
+  cluster.rerun(job(number), 100 + number);
+  cluster.exit(100 + number, exitCodes[1]);
+}
+
+const PAIRS = Object.keys(FATES).flatMap((a) => Object.keys(FATES).map((b) => [a, b]));
+
+test.each(PAIRS)("all parts agree on a run that %s, and a next one that %s", (...fates) => {
+  const cluster = new RecordedSchedule();
+  const states = fates.map((fate, at) => {
+    const [state = "", live] = FATES[fate] ?? [];
+    cluster.fire(at + 1);
+    live?.(cluster, at + 1);
+    return state;
+  });
+  const now = minute(2) + 1;
+
+  const { summaries, counts } = summariesOf(cluster, now);
+  const jobs = whole(
+    overview(cluster.state, { since: 0, until: now, limit: 0, buckets: 1 }, () => undefined),
+  );
+
+  const count = (state: string): number => states.filter((one) => one === state).length;
+  const worst = ["failed", "repaired", "completed"].find((state) => count(state) > 0);
+  const status = worst === "failed" && states[1] !== "failed" ? "recovered" : worst;
+  expect(counts).toEqual([{ status: status ?? "", count: 1 }]);
+  expect(summaries[0]?.marks).toMatchObject([{ state: worst, count: 2 }]);
+  expect(summaries[0]?.schedule?.history.map(({ isRepaired }) => isRepaired === true)).toEqual(
+    states.map((state) => state === "repaired"),
+  );
+  expect([jobs.failedTotal, jobs.repairedTotal ?? 0, jobs.buckets[0]?.repaired ?? 0]).toEqual([
+    count("failed"),
+    count("repaired"),
+    count("repaired"),
+  ]);
+});
+
+test("a failure stays the status for as long as it is the latest result", () => {
+  const cluster = new RecordedSchedule();
+  cluster.pass(1, 1);
+
+  const { summaries } = summariesOf(cluster, minute(1) + 100 * HOUR);
+
+  expect(summaries).toMatchObject([{ status: "failed", at: minute(1), marks: [], jobId: "" }]);
+});
+
+test("a run is late if it has not started, waits for a node, or takes unusually long", () => {
+  const cluster = new RecordedSchedule({ when: { kind: "every", everyMillis: HOUR } });
+  expect(statusOf(cluster, minute(1))).toBe("new: ");
+  expect(statusOf(cluster, minute(3))).toBe("late: the run has not started");
+  for (const number of [1, 2, 3]) {
+    cluster.fire(number);
+    cluster.assign(number);
+    const times = { startedAt: cluster.now, finishedAt: cluster.now };
+    cluster.report(number, { end: "exited", exitCode: 0, ...times });
+  }
+
+  cluster.fire(60);
+  const start = cluster.now;
+
+  expect(statusOf(cluster, start + 1)).toBe("running: ");
+  expect(statusOf(cluster, start + 6 * MINUTE)).toBe("late: waiting for a node");
+  cluster.assign(60);
+  expect(statusOf(cluster, start + 6 * MINUTE)).toStartWith("late: still running; usually takes");
+});
+
+test("lists problems first, searches, and has one upcoming time for each hour", () => {
+  const cluster = new RecordedSchedule();
+  cluster.run({ ...putNightly(), name: "archive", paused: true });
+  cluster.pass(1, 1);
+  const now = minute(1) + 1;
+  const names = (search: string, status = "") =>
+    summariesOf(cluster, now, search, status).summaries.map(
+      (one) => one.schedule?.definition?.name,
+    );
+
+  const { summaries, next } = summariesOf(cluster, now);
+
+  expect([names(""), names("ARCH"), names("i !arch"), names("", "paused")]).toEqual([
+    ["nightly", "archive"],
+    ["archive"],
+    ["nightly"],
+    ["archive"],
+  ]);
+  expect(next).toEqual([{ schedule: "nightly", at: minute(2) }]);
+  expect(summaries.map(({ upcoming }) => upcoming.length)).toEqual([25, 0]);
+});

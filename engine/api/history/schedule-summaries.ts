@@ -1,0 +1,146 @@
+import type {
+  ListScheduleSummariesRequest,
+  ListScheduleSummariesResponse,
+  RunMark,
+  ScheduleSummary,
+} from "../../../proto/gen/nl/v1/history.ts";
+import { nextInstant, undecidedInstant } from "../../calendar/instants.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import { SCHEDULE_STATUSES } from "../../model/schedule-status.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import { runsBefore } from "../../state/runs/read-runs.ts";
+import { jobsOfRun } from "../../state/runs/run-jobs.ts";
+import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
+import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
+import { nextRuns } from "../schedules/next-runs.ts";
+import { scheduleMessage } from "../schedules/schedule-message.ts";
+import { DAY_MILLIS } from "./period.ts";
+import { isRunRepaired } from "./repairs.ts";
+import { type Finding, scheduleStatus } from "./schedule-status.ts";
+import { mapInSlices, SLICE_RECORDS, type Sliced } from "./slices.ts";
+
+const LIMIT_DEFAULT = 100;
+const SHORT_LIST_MAX = 10;
+const HOUR_MILLIS = 3_600_000;
+/** The costs of a status and of a step through a calendar, in records. */
+const [STATUS_RECORDS, INSTANT_RECORDS] = [200, 100];
+
+/** An hour with several runs shows the first of these states. */
+const WORST_FIRST = ["failed", "refused", "missed", "waiting", "repaired", "running", "completed"];
+
+type Request = ListScheduleSummariesRequest & { readonly now: number };
+type WithStatus = Finding & { readonly schedule: Schedule };
+
+/** Schedules with their status, their last day and their next day. Problems come first. */
+export function* scheduleSummaries(
+  view: ClusterView,
+  request: Request,
+): Sliced<ListScheduleSummariesResponse> {
+  const { now } = request;
+  const all: WithStatus[] = [];
+  let records = 0;
+  for (const schedule of [...view.records(SCHEDULE).values()]) {
+    if (!hasWords(schedule, request.search)) continue;
+    const day = yield* runsSince(view, schedule, now - DAY_MILLIS);
+    all.push({ schedule, ...scheduleStatus({ view, schedule, day, now }) });
+    records += day.length + STATUS_RECORDS;
+    if (records < SLICE_RECORDS) continue;
+    records = 0;
+    yield;
+  }
+  all.sort((a, b) => rank(a) - rank(b) || (a.schedule.id < b.schedule.id ? -1 : 1));
+  const matching = all.filter(({ status }) => request.status === "" || status === request.status);
+  const summaries: ScheduleSummary[] = [];
+  for (const one of matching.slice(0, request.limit || LIMIT_DEFAULT)) {
+    summaries.push(yield* summaryOf(view, one, now));
+  }
+  const byStatus = Map.groupBy(all, ({ status }) => status);
+  return {
+    now,
+    summaries,
+    total: matching.length,
+    counts: Array.from(byStatus, ([status, some]) => ({ status, count: some.length })),
+    late: all
+      .filter(({ status }) => status === "late" || status === "missed")
+      .slice(0, SHORT_LIST_MAX)
+      .map(({ schedule, status, at, detail }) => ({
+        schedule: schedule.id,
+        kind: status,
+        since: at,
+        detail,
+      })),
+    next: nextRuns(view, now, SHORT_LIST_MAX),
+    index: view.appliedIndex,
+  };
+}
+
+const rank = ({ status }: Finding): number => SCHEDULE_STATUSES.indexOf(status);
+
+function hasWords({ id, principal, description }: Schedule, search: string): boolean {
+  const text = `${id} ${principal.replace(/^user\//, "")} ${description}`.toLowerCase();
+  return search
+    .toLowerCase()
+    .split(/\s+/)
+    .every((word) =>
+      word.startsWith("!") ? word === "!" || !text.includes(word.slice(1)) : text.includes(word),
+    );
+}
+
+/** Newest first. */
+function* runsSince(view: ClusterView, schedule: Schedule, since: number): Sliced<ScheduledRun[]> {
+  const runs: ScheduledRun[] = [];
+  for (const run of runsBefore(view, schedule)) {
+    if (run.at < since) break;
+    if (runs.push(run) % SLICE_RECORDS === 0) yield;
+  }
+  return runs;
+}
+
+function* summaryOf(
+  view: ClusterView,
+  withStatus: WithStatus,
+  now: number,
+): Sliced<ScheduleSummary> {
+  const { schedule, status, at, detail, run } = withStatus;
+  const day = yield* runsSince(view, schedule, now - DAY_MILLIS);
+  const marks = yield* mapInSlices(
+    day.toReversed(),
+    () => 1,
+    (one) => ({ at: one.at, state: isRunRepaired(view, one) ? "repaired" : one.state, count: 1 }),
+  );
+  const hours = Map.groupBy(marks, (mark) => Math.floor(mark.at / HOUR_MILLIS));
+  const upcoming = yield* mapInSlices(
+    firstOfEachHour(schedule, now),
+    () => INSTANT_RECORDS,
+    (instant) => instant,
+  );
+  const [job] = run === undefined ? [] : jobsOfRun(view, run);
+  return {
+    schedule: scheduleMessage(schedule, view, "names"),
+    status,
+    at,
+    detail,
+    flowId: job === undefined ? "" : (run?.flowId ?? ""),
+    jobId: job?.id ?? "",
+    marks: Array.from(hours.values(), worstMark),
+    upcoming,
+  };
+}
+
+function worstMark(marks: readonly RunMark[]): RunMark {
+  const order = ({ state }: RunMark): number =>
+    WORST_FIRST.includes(state) ? WORST_FIRST.indexOf(state) : WORST_FIRST.length;
+  const worst = marks.reduce((a, b) => (order(b) < order(a) ? b : a));
+  return { ...worst, count: marks.length };
+}
+
+/** The first time in each hour of the next day. */
+function* firstOfEachHour(schedule: Schedule, now: number): Generator<number> {
+  let at = schedule.paused ? null : undecidedInstant(schedule);
+  if (at !== null && at <= now) at = nextInstant(schedule, now as UnixMillis);
+  while (at !== null && at < now + DAY_MILLIS) {
+    yield at;
+    const endOfHour: number = (Math.floor(at / HOUR_MILLIS) + 1) * HOUR_MILLIS - 1;
+    at = nextInstant(schedule, endOfHour as UnixMillis);
+  }
+}

@@ -1,0 +1,35 @@
+import type { ReactNode } from "react";
+import { withoutHints } from "../../../model/node/node-warnings.ts";
+import type { Model } from "../../view/model.ts";
+import { nodeNotes } from "../../view/node-notes.ts";
+import { quorumOf } from "../../view/peer-rows.ts";
+
+type WarningsProps = {
+  readonly model: Model;
+  readonly now: number;
+  /** Follows the last warning. */
+  readonly children?: ReactNode;
+};
+
+/** Warnings at the top of the page. Renders nothing when the cluster is healthy. */
+export function ClusterWarnings({ model, now, children }: WarningsProps) {
+  const { status } = model;
+  if (status === null) return null;
+  const quorum = quorumOf(status);
+  const found = [
+    ...(status.leaderId === "" ? ["The cluster has no leader. Jobs cannot be submitted."] : []),
+    ...(quorum.isAtRisk ? [quorum.text] : []),
+    ...nodeNotes([...model.nodes.values()], now),
+    ...withoutHints(status.warnings).map((warning) => `${status.nodeId}: ${warning}`),
+  ];
+  if (found.length === 0) return null;
+  return (
+    <ul className="attention" aria-label="Needs attention">
+      {found.map((sentence) => (
+        <li key={sentence}>
+          {sentence} {sentence === found.at(-1) && children}
+        </li>
+      ))}
+    </ul>
+  );
+}

@@ -1,0 +1,143 @@
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import type { Browser, Page } from "playwright-core";
+import { isMissing } from "../support/requirements.ts";
+import { accessibilityViolations, launchBrowser } from "./harness/browser.ts";
+import { Lab } from "./harness/lab.ts";
+import { LocalCluster } from "./harness/local-cluster.ts";
+
+/** The morning after a night of 30 schedules, as a viewer sees it on a laptop. */
+
+const LAPTOP = { width: 1366, height: 768 };
+const ZONE = "Pacific/Kiritimati";
+
+const lab = new Lab();
+const cluster = await LocalCluster.allocate(lab, "dev");
+let browser: Browser;
+let page: Page;
+
+afterAll(async () => {
+  await browser?.close();
+  await lab.close();
+});
+
+/** A daily time, some hours from now, so that no schedule fires during the test. */
+const inHours = (hours: number): string => `0 ${(new Date().getUTCHours() + hours) % 24} * * *`;
+
+const QUIET = Array.from({ length: 25 }, (_, at) => `quiet-${at}`);
+const SCHEDULES = {
+  ...Object.fromEntries(QUIET.map((name) => [name, { cron: inHours(9), run: "true" }])),
+  "zz-first": { cron: inHours(3), run: "true" },
+  "zz-broken": { cron: inHours(9), jobs: { load: { run: "false" }, sum: { run: "true" } } },
+  "zz-fixed": { cron: inHours(9), run: "false" },
+  "zz-silent": { cron: inHours(9), run: "true", alert: { no_success_for: "1s" } },
+  "zz-dump": {
+    cron: "0 1 1 1 *",
+    timezone: ZONE,
+    jobs: {
+      dump: { run: "head -c 2048 /dev/zero >shop.dump", artifacts: ["shop.dump"] },
+      check: { run: "true", after: "dump" },
+    },
+  },
+};
+
+async function nl(command: string, stdin?: string): Promise<string> {
+  const { stdout, stderr, code } = await cluster.nl(command.split(" "), stdin ? { stdin } : {});
+  expect({ code, stderr }).toMatchObject({ code: 0 });
+  return stdout.trim();
+}
+
+const apply = (schedules: object): Promise<string> =>
+  nl("apply -f -", JSON.stringify({ schedules }));
+
+const visit = (path: string): Promise<unknown> => page.goto(new URL(path, page.url()).href);
+
+const statusRows = (status: string): Promise<readonly string[]> =>
+  page
+    .getByRole("row")
+    .filter({ has: page.getByRole("link", { name: status, exact: true }) })
+    .getByRole("rowheader")
+    .allTextContents();
+
+describe.skipIf(isMissing("chromium"))("schedules in the dashboard", () => {
+  beforeAll(async () => {
+    await cluster.up("--nodes", "1", "--driver", "plain");
+    await apply(SCHEDULES);
+    for (const name of ["zz-broken", "zz-fixed"])
+      await cluster.nl(["schedule", "run", name, "--wait"]);
+    await apply({ "zz-fixed": { ...SCHEDULES["zz-fixed"], run: "true" } });
+    await nl("rerun zz-fixed --current --wait");
+    await nl("schedule backfill zz-dump --from 2024-01-01 --to 2024-01-01 --wait");
+    browser = await launchBrowser();
+    page = await (await browser.newContext({ viewport: LAPTOP })).newPage();
+    await page.goto(await nl("ui"));
+  });
+
+  test("the overview shows what failed, is late, was repaired and starts next, without scrolling", async () => {
+    const region = (name: string) => page.getByRole("region", { name, exact: true });
+    await region("Late").getByRole("link", { name: "zz-silent" }).waitFor();
+
+    const rows = await page.getByRole("rowheader").all();
+    const boxes = await Promise.all(rows.map((row) => row.boundingBox()));
+
+    expect(rows).toHaveLength(30);
+    expect(boxes.filter((box) => box === null || box.y + box.height > LAPTOP.height)).toEqual([]);
+    expect(await statusRows("failed")).toEqual(["zz-broken"]);
+    expect(await statusRows("late")).toEqual(["zz-silent"]);
+    expect(await statusRows("repaired")).toEqual(["zz-fixed"]);
+    expect(await region("Next").getByRole("link").first().textContent()).toBe("zz-first");
+    expect(await page.getByText("Raft").count()).toBe(0);
+    expect(await accessibilityViolations(page, "Overview")).toEqual([]);
+  });
+
+  test("a repaired failure is repaired in the list of failures, the chart and the history", async () => {
+    const failed = page.getByRole("region", { name: "Failed jobs" });
+    const chart = page.getByRole("figure").filter({ hasText: "Finished jobs" });
+
+    expect(await failed.locator("header").textContent()).toContain("1 Failed jobs1 repaired");
+    expect(await failed.textContent()).not.toContain("zz-fixed");
+    expect(await chart.textContent()).toContain("repaired");
+    expect(await nl("schedule history zz-fixed")).toContain("repaired");
+    await visit("/schedules/zz-fixed");
+    await page.getByRole("table", { name: "Runs" }).getByText("repaired").waitFor();
+  });
+
+  test("the list has one line for each schedule, problems first, and a filter in its URL", async () => {
+    await visit("/schedules");
+    const names = page.getByRole("rowheader");
+    await names.nth(29).waitFor();
+
+    expect((await names.allTextContents()).slice(0, 3)).toEqual([
+      "zz-broken",
+      "zz-silent",
+      "zz-fixed",
+    ]);
+    expect((await names.first().boundingBox())?.height).toBeLessThan(36);
+    expect(await accessibilityViolations(page, "Schedules")).toEqual([]);
+
+    await page.getByLabel("Filter").fill("ZZ !first");
+    await page.getByRole("link", { name: "4 in all" }).waitFor();
+    await page.getByRole("link", { name: "1 late" }).click();
+    await page.reload();
+    await names.first().waitFor();
+    expect(await names.allTextContents()).toEqual(["zz-silent"]);
+  });
+
+  test("a run has its files with sizes and links, and its job has the scheduled day", async () => {
+    await visit("/schedules/zz-dump");
+    const run = page.getByRole("row", { name: "shop.dump 2.0 KiB" });
+    const href = await run.getByRole("link", { name: "shop.dump" }).getAttribute("href");
+    const file = await page.request.get(new URL(href ?? "", page.url()).href);
+
+    expect((await file.body()).length).toBe(2048);
+    expect(await accessibilityViolations(page, "Schedule")).toEqual([]);
+
+    await run.getByRole("link", { name: "2024-01-01 01:00" }).click();
+    await page.getByRole("region", { name: "Files" }).getByText("2.0 KiB").waitFor();
+    await page
+      .getByRole("region", { name: "Selected step" })
+      .getByRole("link", { name: "check" })
+      .click();
+    await page.getByRole("heading", { level: 1, name: "check" }).waitFor();
+    await page.getByText(`2024-01-01 01:00 ${ZONE}`).waitFor();
+  });
+});
