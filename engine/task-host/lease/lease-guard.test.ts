@@ -25,7 +25,7 @@ test("a lease that expired during suspend is enforced even if a new one arrives 
   const task = { request: { spec }, stop } as unknown as Task;
   const running: Task[] = [];
   const file = new LeaseFile(join(directory, "lease.json"));
-  const guard = new LeaseGuard({ file, fenced: () => running });
+  const guard = new LeaseGuard({ file, hasTasks: () => true, fenced: () => running });
   let nowMillis = 1_000;
   using _clock = spyOn(bootClock, "bootMillis").mockImplementation(() => nowMillis);
   const times = { termAfterMillis: 150, killAfterMillis: 250, servers: [] };
@@ -43,7 +43,7 @@ test("a lease from before a machine pause allows no starts", () => {
   let isPaused = false;
   const pauses = { check: () => isPaused };
   const file = new LeaseFile(join(directory, "lease.json"));
-  const guard = new LeaseGuard({ file, fenced: () => [], pauses });
+  const guard = new LeaseGuard({ file, hasTasks: () => true, fenced: () => [], pauses });
   const old = {
     sentAtBootMillis: bootMillis() - 20,
     termAfterMillis: 600_000,
@@ -67,7 +67,7 @@ test("S5: a fenced task gets its grace period, but never beyond the lease", () =
   };
   const file = new LeaseFile(join(directory, "lease.json"));
   const running: Task[] = [];
-  const guard = new LeaseGuard({ file, fenced: () => running });
+  const guard = new LeaseGuard({ file, hasTasks: () => true, fenced: () => running });
   const times = { termAfterMillis: 1_000, killAfterMillis: 61_000, servers: [] };
 
   guard.renew({ sentAtBootMillis: bootMillis() - 1_000, ...times });
@@ -93,7 +93,7 @@ test("terminates and kills a task at the times of its lease, without any call", 
   const task = { request: { spec: SPEC_DEFAULTS }, stop } as unknown as Task;
   const file = new LeaseFile(join(directory, "lease.json"));
   const running: Task[] = [];
-  const guard = new LeaseGuard({ file, fenced: () => running, pauses: { check: () => false } });
+  const guard = new LeaseGuard({ file, hasTasks: () => true, fenced: () => running, pauses: { check: () => false } });
   guard.renew({ sentAtBootMillis: 0, termAfterMillis: 1_500, killAfterMillis: 2_100, servers: [] });
   running.push(task);
 

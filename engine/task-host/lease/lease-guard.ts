@@ -13,6 +13,8 @@ type Options = {
   readonly file: LeaseFile;
   /** The live tasks that must end with the lease. */
   readonly fenced: () => readonly Task[];
+  /** Whether any task is live, fenced or not. */
+  readonly hasTasks: () => boolean;
   readonly pauses?: Pick<PauseWatch, "check">;
 };
 
@@ -24,6 +26,7 @@ export class LeaseGuard {
   readonly #options: Options;
   readonly #watch: LeaseWatch;
   readonly #pauses: Pick<PauseWatch, "check">;
+  #unstored: Lease | null = null;
   #cancelPoll: () => void = () => undefined;
 
   constructor(options: Options) {
@@ -46,8 +49,16 @@ export class LeaseGuard {
     this.enforce();
     this.#watch.renew(lease);
     const { lease: newest } = this.#watch;
-    if (newest === lease) this.#options.file.write(lease);
+    if (newest === lease) this.#unstored = lease;
+    // Only tasks need the file, and an idle node should let its disk rest.
+    if (this.#options.hasTasks()) this.store();
     this.enforce();
+  }
+
+  /** Call before a task is journaled, so that the next host finds the lease under which it began. */
+  store(): void {
+    if (this.#unstored !== null) this.#options.file.write(this.#unstored);
+    this.#unstored = null;
   }
 
   /** Takes the actions that are due and schedules the next check. */

@@ -105,6 +105,7 @@ export class Tasks {
       file: options.leaseFile,
       // `taskSpec` sends `on_lost: fail` as `rerun`, so only `wait` tasks outlive the lease.
       fenced: () => this.#live().filter(({ request }) => request.spec.onLost === "rerun"),
+      hasTasks: () => this.liveCount > 0,
     });
   }
 
@@ -174,6 +175,7 @@ export class Tasks {
     if (known !== undefined) return sameFence(known, request);
     if (this.#isEnding) return err(rejected("the task host is shutting down"));
     if (!this.#lease.holds()) return err(rejected("this node has no valid lease"));
+    this.#lease.store();
     const task = this.#create(request);
     const writing = intent ?? this.#options.journal.append(intentOf(request));
     this.#options.journal.expedite(writing);
