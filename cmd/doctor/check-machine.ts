@@ -1,11 +1,13 @@
-import { accessSync, constants, statfsSync } from "node:fs";
+import { accessSync, constants } from "node:fs";
 import { defaultNodeConfig } from "../../engine/model/node/default-node-config.ts";
+import { measureFreeBytes } from "../../engine/storage/disk/free-space.ts";
+import { readMinFreeBytes } from "../../engine/task-host/server/host-settings.ts";
 import { hasPerl } from "../../engine/task-host/server/run-task-host.ts";
 import { formatBytes } from "../../engine/ui/view/format.ts";
 import { describeSystemError } from "../cli/fs-failure.ts";
 import { nearestExisting } from "../data-root/data-root.ts";
 import { describePortHolder, findFreePorts, firstTaken } from "../data-root/ports.ts";
-import { findSpace } from "./check-space.ts";
+import { findSpace, hostsOf, nodesIn } from "./check-space.ts";
 import { type Finding, failure, fine, warning } from "./finding.ts";
 import { asRoot, installCommand } from "./install-command.ts";
 import { THIS_MACHINE } from "./machine.ts";
@@ -18,7 +20,7 @@ export async function findMachine(root: string, hasCluster: boolean): Promise<re
     perlFinding(),
     directoryFinding(root),
     diskFinding(root),
-    ...(await findSpace(root)),
+    ...findSpace(root),
     clockFinding(),
     ...(hasCluster ? [] : [await portsFinding()]),
   ];
@@ -60,9 +62,9 @@ function directoryFinding(root: string): Finding {
 const SCARCE = 4;
 
 function diskFinding(root: string): Finding {
-  const { bavail, bsize } = statfsSync(nearestExisting(root));
-  const freeBytes = bavail * bsize;
-  const { minFreeBytes } = defaultNodeConfig({ cores: 1, profile: "development" });
+  const freeBytes = measureFreeBytes(nearestExisting(root));
+  if (freeBytes === null) return warning("disk", "its free space cannot be measured");
+  const minFreeBytes = minFreeBytesOf(root);
   const space = `${formatBytes(freeBytes)} free`;
   const needed = `a node accepts no jobs below ${formatBytes(minFreeBytes)}`;
   if (freeBytes < minFreeBytes)
@@ -70,6 +72,14 @@ function diskFinding(root: string): Finding {
   return freeBytes < SCARCE * minFreeBytes
     ? warning("disk", `${space}: ${needed}`)
     : fine("disk", space);
+}
+
+/** The setting of the nodes in `root`, or else the default. */
+function minFreeBytesOf(root: string): number {
+  const hosts = nodesIn(root).flatMap((node) => hostsOf(node).at(-1) ?? []);
+  const settings = hosts.flatMap((host) => readMinFreeBytes(host) ?? []);
+  if (settings.length > 0) return Math.max(...settings);
+  return defaultNodeConfig({ cores: 1, profile: "development" }).minFreeBytes;
 }
 
 /**

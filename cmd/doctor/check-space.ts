@@ -1,53 +1,145 @@
-import { existsSync, readdirSync } from "node:fs";
-import { basename, join } from "node:path";
+import { existsSync, readdirSync, realpathSync, statSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import type { Client } from "../../engine/client/client.ts";
 import { orNull } from "../../engine/lib/result.ts";
+import { hostRank, isHostDirectory } from "../../engine/model/node/host-directories.ts";
+import { USER_CACHE } from "../../engine/model/permissions.ts";
+import { measureFileSystem } from "../../engine/storage/disk/free-space.ts";
+import { readPermissions } from "../../engine/task-host/server/permissions-file.ts";
 import { formatBytes } from "../../engine/ui/view/format.ts";
+import { clusterFile } from "../data-root/cluster-file.ts";
 import { type Finding, fine, warning } from "./finding.ts";
+import { SpaceMeter } from "./space-meter.ts";
 
-/** What the entries of a node's data directory hold, by their names. */
-const PARTS: readonly (readonly [RegExp, string])[] = [
-  [/^(store|uploads)$/, "job data"],
-  [/^tasks/, "task directories"],
-  [/^(log\.sqlite|snapshots)/, "Raft log and snapshots"],
-  [/^(audit$|nl\.log)/, "logs"],
-  [/^ballast$/, "reserve for a full disk"],
-];
+/** In the order of the report. */
+const PARTS = [
+  "job data",
+  "tasks",
+  "open deleted files",
+  "caches",
+  "volumes",
+  "log and reserve",
+  "other nodes",
+  "other files in the data directory",
+] as const;
+
+type Part = (typeof PARTS)[number];
+
+const JOB_DATA = /^(store|uploads|copies)$/;
 
 const MEASURE_MILLIS_MAX = 20_000;
+const NAMED_PATHS_MAX = 3;
 
-/** What uses the disk space of the nodes in the data directory `root`. Empty without a node. */
-export async function findSpace(root: string): Promise<readonly Finding[]> {
-  const entriesOf = (directory: string): readonly string[] =>
-    (orNull(() => readdirSync(directory)) ?? []).map((name) => join(directory, name));
-  const nodes = [root, ...entriesOf(root)].filter((one) => existsSync(join(one, "node.json")));
-  const paths = nodes.flatMap(entriesOf);
-  if (paths.length === 0) return [];
-  const sizes = await measure(paths);
-  if (sizes === null)
-    return [warning("space", "could not be measured", `du -xh ${root} | sort -h | tail`)];
-  const totals = new Map<string, number>();
-  for (const [path, bytes] of sizes) {
-    const [, part = "other"] = PARTS.find(([name]) => name.test(basename(path))) ?? [];
-    totals.set(part, (totals.get(part) ?? 0) + bytes);
+/**
+ * Where the space went on the disk of the nodes in the data directory `root`, in parts that add up
+ * to its size. One finding for each disk; none without a node.
+ */
+export function findSpace(root: string, limitMillis = MEASURE_MILLIS_MAX): readonly Finding[] {
+  const disks = Map.groupBy(nodesIn(root), (node) => statSync(node).dev);
+  return [...disks].map(([device, nodes]) =>
+    describeDisk(root, nodes, new SpaceMeter(device, limitMillis / disks.size)),
+  );
+}
+
+/** Adds the limit on the job data of these nodes, which only their running agents know. */
+export async function withStoreLimit(
+  findings: readonly Finding[],
+  client: Client,
+  nodeIds: readonly string[],
+): Promise<readonly Finding[]> {
+  const [space, ...otherDisks] = findings.filter(({ check }) => check === "space");
+  if (space === undefined || otherDisks.length > 0) return findings;
+  const usage = await client.getLiveUsage();
+  const nodes = usage.ok ? usage.value.nodes : [];
+  const limits = nodeIds.flatMap(
+    (id) => nodes.find(({ nodeId }) => nodeId === id)?.storeLimitBytes ?? [],
+  );
+  if (limits.length === 0 || limits.length < nodeIds.length) return findings;
+  const detail = space.detail.replace(" job data", `$& (limit ${formatBytes(sum(limits))})`);
+  return findings.map((finding) => (finding === space ? { ...space, detail } : finding));
+}
+
+export const nodesIn = (root: string): readonly string[] =>
+  [root, ...entriesOf(root)].filter((one) => existsSync(join(one, "node.json")));
+
+/** The directories of a node's task hosts, oldest first. */
+export const hostsOf = (node: string): readonly string[] =>
+  entriesOf(node)
+    .filter((path) => isHostDirectory(basename(path)))
+    .sort((a, b) => hostRank(basename(a)) - hostRank(basename(b)));
+
+function describeDisk(root: string, nodes: readonly string[], meter: SpaceMeter): Finding {
+  const parts = measureParts(root, nodes, meter);
+  const disk = measureFileSystem(nodes[0] ?? root);
+  if (disk === null) return warning("space", `the disk of ${root} cannot be measured`);
+  const { sizeBytes, freeBytes, reservedBytes } = disk;
+  const restBytes = sizeBytes - freeBytes - reservedBytes - sum([...parts.values()]);
+  const optional: readonly (readonly [string, number])[] = [
+    ...PARTS.slice(1).map((part) => [part, parts.get(part) ?? 0] as const),
+    ["reserved by the file system", reservedBytes],
+    ["other programs or unreadable", restBytes],
+  ];
+  const list = [
+    `${formatBytes(parts.get("job data") ?? 0)} job data`,
+    ...optional.flatMap(([name, bytes]) => (bytes > 0 ? `${formatBytes(bytes)} ${name}` : [])),
+    // Files that share blocks, or are compressed, report more than they use.
+    ...(restBytes < 0 ? [`minus ${formatBytes(-restBytes)} shared or compressed`] : []),
+    `${formatBytes(freeBytes)} free`,
+  ];
+  const names = nodes.map((node) => basename(node)).join(", ");
+  const gaps = [
+    ...namePaths("cannot read", meter.unreadable),
+    ...namePaths("too many files to measure in", meter.unfinished),
+  ];
+  const report = `${formatBytes(sizeBytes)} on the disk of ${names}: ${list.join(", ")}`;
+  return fine("space", [report, ...gaps].join("; "));
+}
+
+/** The specific paths come first, because each file counts for the first part that reaches it. */
+function measureParts(
+  root: string,
+  nodes: readonly string[],
+  meter: SpaceMeter,
+): ReadonlyMap<Part, number> {
+  const totals = new Map<Part, number>();
+  const add = (part: Part, bytes: number) => totals.set(part, (totals.get(part) ?? 0) + bytes);
+  const measure = (part: Part, paths: readonly string[]): void => {
+    for (const path of paths) add(part, meter.measure(realPath(path)));
+  };
+  // A node of `nl up` shares the data directory with the others, and with `user-cache`.
+  const whole = existsSync(clusterFile(dirname(root))) ? dirname(root) : root;
+  const hosts = nodes.flatMap(hostsOf);
+  const allHosts = nodesIn(whole).flatMap(hostsOf).map(realPath);
+  for (const { path, bytes } of meter.deletedFiles()) {
+    // The unpack cache is in deleted files of a task host's directory.
+    add(allHosts.includes(dirname(path)) ? "caches" : "open deleted files", bytes);
   }
-  const parts = [...totals].sort(([, a], [, b]) => b - a);
-  const total = formatBytes(parts.reduce((sum, [, bytes]) => sum + bytes, 0));
-  const list = parts.map(([part, bytes]) => `${formatBytes(bytes)} ${part}`).join(", ");
-  return [fine("space", `${total} in ${nodes.map((one) => basename(one)).join(", ")}: ${list}`)];
+  const volumes = hosts.flatMap((host) => Object.entries(readPermissions(host).volumes));
+  const caches = volumes.flatMap(([name, path]) => (name === USER_CACHE ? path : []));
+  const offered = volumes.map(([, path]) => path);
+  const inside = offered.filter((path) => path.startsWith(`${whole}/`));
+  const jobData = nodes.flatMap(entriesOf).filter((path) => JOB_DATA.test(basename(path)));
+  measure("job data", jobData);
+  measure("tasks", hosts);
+  measure("caches", [join(whole, USER_CACHE), ...caches]);
+  measure("log and reserve", nodes);
+  measure("other nodes", nodesIn(whole));
+  measure("volumes", inside);
+  measure("other files in the data directory", [whole]);
+  measure("volumes", offered);
+  return totals;
 }
 
-/** `du` counts hard links once. It fails for files that vanish meanwhile, but reports the rest. */
-async function measure(
-  paths: readonly string[],
-): Promise<readonly (readonly [string, number])[] | null> {
-  if (Bun.which("du") === null) return null;
-  const du = Bun.spawn(["du", "-skx", "--", ...paths], {
-    stderr: "ignore",
-    timeout: MEASURE_MILLIS_MAX,
-  });
-  const lines = [...(await du.stdout.text()).matchAll(/^(\d+)\t(.*)$/gm)];
-  await du.exited;
-  return du.signalCode === null
-    ? lines.map(([, kib, path = ""]) => [path, Number(kib) * 1024])
-    : null;
+function namePaths(what: string, paths: ReadonlySet<string>): readonly string[] {
+  if (paths.size === 0) return [];
+  const more = paths.size > NAMED_PATHS_MAX ? ` and ${paths.size - NAMED_PATHS_MAX} more` : "";
+  return [`${what} ${[...paths].sort().slice(0, NAMED_PATHS_MAX).join(", ")}${more}`];
 }
+
+/** A volume or a node's directory may be given as a link. */
+const realPath = (path: string): string => orNull(() => realpathSync(path)) ?? path;
+
+const entriesOf = (directory: string): readonly string[] =>
+  (orNull(() => readdirSync(directory).sort()) ?? []).map((name) => join(directory, name));
+
+const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);

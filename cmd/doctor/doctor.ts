@@ -18,9 +18,10 @@ import { findBoot, findCluster } from "./check-cluster.ts";
 import { findDrivers, hasSandbox } from "./check-drivers.ts";
 import { findMachine, findNetwork } from "./check-machine.ts";
 import { findAgent, findRemotely, findStatus } from "./check-node.ts";
+import { nodesIn, withStoreLimit } from "./check-space.ts";
 import { type Finding, failure } from "./finding.ts";
 import { type MachineNode, machineNodes } from "./machine-nodes.ts";
-import { reachCluster } from "./reach-cluster.ts";
+import { type ReachedCluster, reachCluster } from "./reach-cluster.ts";
 import { realDrivers } from "./real-drivers.ts";
 import { writeBundle } from "./write-bundle.ts";
 
@@ -56,7 +57,8 @@ const checkNode = (name: string, context: CommandContext): Promise<number> =>
     progress.show(null, `checking ${node.id}`);
     const findings = await findRemotely(client, node);
     progress.clear();
-    return report([findStatus(node), ...orFail(findings)], context);
+    const own = await withStoreLimit(orFail(findings), client, [node.id]);
+    return report([findStatus(node), ...own], context);
   });
 
 async function checkMachine(context: CommandContext): Promise<number> {
@@ -67,8 +69,16 @@ async function checkMachine(context: CommandContext): Promise<number> {
   const own = hasCluster ? undefined : (here.find(({ isRunning }) => isRunning) ?? here[0]);
   const cluster = await reachCluster(context, own);
   try {
+    const directory = own?.directory ?? root;
+    const ofMachine = await findHere(directory, here);
     const findings = [
-      ...(await findHere(own?.directory ?? root, here)),
+      ...(cluster.ok
+        ? await withStoreLimit(
+            ofMachine,
+            cluster.value.client,
+            idsIn(directory, here, cluster.value),
+          )
+        : ofMachine),
       ...here.filter(({ isJoined }) => isJoined).map(findAgent),
       ...findCluster(cluster, localNodeIds(invocation, world)),
       ...findBoot(context),
@@ -80,6 +90,13 @@ async function checkMachine(context: CommandContext): Promise<number> {
   } finally {
     if (cluster.ok) cluster.value.client.close();
   }
+}
+
+/** The nodes in a data directory. None unless all of them belong to the cluster. */
+function idsIn(root: string, here: readonly MachineNode[], { status }: ReachedCluster): string[] {
+  const nodes = here.filter(({ directory }) => nodesIn(root).includes(directory));
+  const areMembers = nodes.every(({ clusterId }) => clusterId === status.clusterId);
+  return areMembers ? nodes.map(({ nodeId }) => nodeId) : [];
 }
 
 async function findHere(root: string, nodes: readonly MachineNode[]): Promise<readonly Finding[]> {

@@ -78,7 +78,7 @@ test("on a joined machine, nl doctor finds its node and the cluster", async () =
   });
 
   expect(stdout).toContain(`w1 is running in ${lab.path("w1")}`);
-  expect(stdout).toMatch(/space .* in w1: /);
+  expect(stdout).toMatch(/space .* on the disk of w1: /);
   expect(stdout).toMatch(/"dev", led by \w+, \d servers?$/m);
 });
 

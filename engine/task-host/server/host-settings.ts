@@ -18,6 +18,10 @@ const FILE = "settings.json";
 export const writeSettings = (directory: string, settings: HostSettings): Result<void, string> =>
   writeHandoff(directory, FILE, settings);
 
+/** The `min-free` of the latest agent; null if it is unknown. */
+export const readMinFreeBytes = (directory: string): number | null =>
+  readHandoff<HostSettings>(directory, FILE)?.minFreeBytes ?? null;
+
 /** Reads the settings of the latest agent on each call, or else those from the host's start. */
 export function currentSettings(
   directory: string,
