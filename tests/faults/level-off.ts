@@ -19,20 +19,24 @@ export const RESOURCES = Object.keys(NOISE) as readonly Resource[];
  * Compares the last quarter of a node's samples with the second, by their medians, and describes
  * each resource that has grown. The first quarter is left for caches and retention to fill.
  */
-export function findGrowth(samples: readonly Usage[]): readonly string[] {
+export function findGrowth(
+  samples: readonly Partial<Usage>[],
+  resources: readonly Resource[] = RESOURCES,
+): readonly string[] {
   const quarter = Math.floor(samples.length / 4);
   if (quarter === 0) return ["there are too few samples"];
   const before = medianUsage(samples.slice(quarter, 2 * quarter));
   const after = medianUsage(samples.slice(-quarter));
-  const unmeasured = RESOURCES.filter((name) => after[name] === 0);
+  const unmeasured = resources.filter((name) => !(after[name] > 0));
   if (unmeasured.length > 0) return unmeasured.map((name) => `${name} could not be measured`);
-  return RESOURCES.filter(
-    (name) => !(after[name] <= before[name] * (1 + GROWTH_SHARE_MAX) + NOISE[name]),
-  ).map((name) => `${name} grew from ${before[name].toFixed(1)} to ${after[name].toFixed(1)}`);
+  return resources
+    .filter((name) => !(after[name] <= before[name] * (1 + GROWTH_SHARE_MAX) + NOISE[name]))
+    .map((name) => `${name} grew from ${before[name].toFixed(1)} to ${after[name].toFixed(1)}`);
 }
 
-export function medianUsage(samples: readonly Usage[]): Usage {
+export function medianUsage(samples: readonly Partial<Usage>[]): Usage {
   const median = (name: Resource): number =>
-    samples.map((sample) => sample[name]).sort((a, b) => a - b)[samples.length >> 1] ?? Number.NaN;
+    samples.map((sample) => sample[name] ?? 0).sort((a, b) => a - b)[samples.length >> 1] ??
+    Number.NaN;
   return Object.fromEntries(RESOURCES.map((name) => [name, median(name)])) as Usage;
 }

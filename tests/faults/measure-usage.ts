@@ -58,7 +58,7 @@ function bytesWithinLimits({ directory }: TestNode): number {
 const countShards = (store: string): number =>
   readdirSync(store).filter((name) => /^[0-9a-f]{2}$/.test(name)).length;
 
-function anonymousBytes(pid: number): number {
+export function anonymousBytes(pid: number): number {
   const status = readFileSync(`/proc/${pid}/status`, "utf8");
   return Number(/^RssAnon:\s*(\d+)/m.exec(status)?.[1] ?? 0) * KIB;
 }

@@ -86,21 +86,25 @@ export async function buildRelease(release: Release, directory: string): Promise
   if (existsSync(cached)) {
     copyFileSync(cached, binary);
   } else {
-    await buildFromHistory(release, binary);
+    await extractRelease(release, directory);
+    await compileSource(directory, binary);
     copyAtomically(binary, cached);
   }
   return binary;
 }
 
-async function buildFromHistory(release: Release, binary: string): Promise<void> {
+export async function extractRelease(release: Release, directory: string): Promise<void> {
   const { commit } = release;
   if (!(await isInHistory(release))) {
     throw new Error(`git cannot read commit ${commit} in this clone: git fetch --unshallow`);
   }
-  const directory = dirname(binary);
   const archive = join(directory, "nl.tar");
   await must(["git", "archive", "--output", archive, commit], repository);
   await must(["tar", "-xf", archive], directory);
+}
+
+/** Builds a copy of the source, of any release, with its own build script. */
+export async function compileSource(directory: string, binary: string): Promise<void> {
   await addDependencies(directory);
   await must([process.execPath, "scripts/build.ts", binary], directory);
 }

@@ -1,0 +1,89 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { ScheduleFiring } from "../../engine/client/client.ts";
+import { until } from "../cluster/harness/until.ts";
+import { DAY_MILLIS, ZONE } from "./calendar.ts";
+import { awaitJob } from "./jobs.ts";
+import { check, type Year } from "./year.ts";
+import { must, type User } from "./year-cluster.ts";
+
+const RECORDS_READ = 10;
+export const MISS_ALERTS = ["missed", "refused", "stuck"];
+
+/**
+ * The ledger of a schedule's times. Each starts one run, and no other time does. Only the outside
+ * program may prevent that, and the owner then gets a message.
+ */
+export class Timetable {
+  readonly name: string;
+  readonly owner: User;
+  readonly #year: Year;
+  readonly #due = new Set<number>();
+
+  constructor(year: Year, name: string, owner: User) {
+    this.#year = year;
+    this.name = name;
+    this.owner = owner;
+  }
+
+  /** Applies the schedule. `fields` are those of a schedule file. */
+  async apply(fields: Readonly<Record<string, unknown>>): Promise<void> {
+    const file = join(this.#year.cluster.world, `${this.name}.yaml`);
+    const schedules = { [this.name]: { timezone: ZONE, ...fields } };
+    writeFileSync(file, JSON.stringify({ schedules }));
+    await this.#year.cluster.nl(this.owner, "apply", "-f", file);
+  }
+
+  /** Call when `instant` is due. `onEnd` gets the id of the run's job, or null unless it completed. */
+  async expectRun(
+    instant: number,
+    onEnd: (jobId: string | null) => Promise<void> | void,
+  ): Promise<void> {
+    const year = this.#year;
+    const what = `the run of ${this.name} for ${new Date(instant).toISOString()}`;
+    const isExcused = year.disk.outsideBytes > 0;
+    this.#due.add(instant);
+    await year.expect(
+      `${what} has ended`,
+      () => this.#endedRun(instant),
+      async ({ state, outcome, detail, jobs: [job] }) => {
+        const isCompleted = state === "completed";
+        if (outcome !== "started") {
+          check(isExcused, `${what} was ${outcome}: ${detail}`);
+          await until(`${this.owner} is alerted to ${what}`, () => this.#hasMissAlert(instant));
+        } else if (!isCompleted) {
+          await until(`${this.owner} learns that ${what} has failed`, () =>
+            year.inbox.hasJob(this.owner, job?.id ?? ""),
+          );
+        }
+        await onEnd(isCompleted ? (job?.id ?? "") : null);
+      },
+    );
+  }
+
+  async history(before = 0): Promise<readonly ScheduleFiring[]> {
+    const client = this.#year.cluster.client(this.owner);
+    const found = must(await client.getScheduleHistory(this.name, { limit: RECORDS_READ, before }));
+    return found.schedule?.history ?? [];
+  }
+
+  #hasMissAlert(instant: number): boolean {
+    const { inbox } = this.#year;
+    const alerts = MISS_ALERTS.flatMap((kind) => inbox.alertsOf(this.owner, this.name, kind));
+    return alerts.some(({ since }) => Date.parse(since) > instant - DAY_MILLIS);
+  }
+
+  async #endedRun(instant: number): Promise<ScheduleFiring | null> {
+    const history = await this.history();
+    const extra = history.find((run) => run.cause === "due" && !this.#due.has(run.instant));
+    if (extra !== undefined) {
+      this.#due.add(extra.instant);
+      this.#year.fail(`${this.name} ran for ${new Date(extra.instant).toISOString()}`);
+    }
+    const run = history.find((one) => one.instant === instant);
+    if (run?.state !== "running") return run ?? null;
+    if (this.#year.disk.outsideBytes > 0) return null;
+    await awaitJob(this.#year, run.jobs[0]?.id ?? "");
+    return (await this.history()).find((one) => one.instant === instant) ?? null;
+  }
+}

@@ -1,0 +1,59 @@
+import type { Day } from "../calendar.ts";
+import { createFile, removeFile } from "../jobs.ts";
+import { KeptRuns } from "../kept-runs.ts";
+import { Timetable } from "../timetable.ts";
+import { check, STORE_BYTES, type Workload, type Year } from "../year.ts";
+
+/** The hour in which clocks change: it is skipped once, and repeated once. */
+const TIME = "02:30";
+
+/**
+ * The size that the kept dumps would reach, as a share of all stores, in each tenth of the run. The
+ * database outgrows the stores, is pruned, and outgrows them again.
+ */
+const SHARES = [0.1, 0.2, 0.6, 1.4, 0.1, 0.1, 0.1, 0.4, 1.4, 1.6];
+
+/** Ann's nightly dump of a growing database, under `keep`. Her quota allows fewer jobs. */
+export async function dumps(year: Year): Promise<Workload> {
+  const keepDays = Math.min(30, Math.ceil(year.days / 4));
+  const timetable = new Timetable(year, "dump", "ann");
+  const kept = new KeptRuns(year, timetable, { days: keepDays });
+  await timetable.apply({
+    cron: "30 2 * * *",
+    keep: `${keepDays}d`,
+    driver: "process",
+    volumes: ["world:/world"],
+    artifacts: ["shop.dump"],
+    run: 'cp "/world/shop-$NL_SCHEDULED_DATE" shop.dump',
+  });
+
+  const sizeOn = ({ number }: Day): number => {
+    const share = SHARES[Math.floor((number / year.days) * SHARES.length)] ?? 0;
+    return (share * year.cluster.setup.nodes * STORE_BYTES) / keepDays;
+  };
+  const planDump = (day: Day) => {
+    const name = `shop-${day.date}`;
+    const file = createFile(year, name, sizeOn(day));
+    const onEnd = async (jobId: string | null): Promise<void> => {
+      removeFile(year, name);
+      if (jobId !== null) await kept.add({ ...file, jobId, date: day.date, at: year.clock.now() });
+      else check(year.squeezedOn >= day.number, `the dump of ${day.date} has failed`);
+    };
+    return [TIME, () => timetable.expectRun(day.at(TIME), onEnd)] as const;
+  };
+  const setQuota = async (): Promise<void> => {
+    await year.cluster.nl("admin", "quota", "set", "ann", "--jobs", "3", "--yes");
+  };
+  return {
+    name: "dumps",
+    plan: (day) => [
+      planDump(day),
+      ...(day.number === year.upgradeDay + 1 ? [["09:00", setQuota] as const] : []),
+      ["23:00", () => kept.review()],
+    ],
+    finish() {
+      check(kept.lostCount > 0, "the dumps never outgrew the stores");
+      return kept.summary;
+    },
+  };
+}

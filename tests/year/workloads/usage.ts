@@ -1,0 +1,78 @@
+import { statfsSync } from "node:fs";
+import { join } from "node:path";
+import { until } from "../../cluster/harness/until.ts";
+import { findGrowth, medianUsage, type Resource, type Usage } from "../../faults/level-off.ts";
+import { anonymousBytes, sum } from "../../faults/measure-usage.ts";
+import { CYCLE_DAYS } from "../calendar.ts";
+import { check, STORE_BYTES, type Workload, type Year } from "../year.ts";
+import { entriesOf, MIB, usedBytes } from "../year-disk.ts";
+import { lastKillDay } from "./kills.ts";
+
+type Sample = Partial<Usage> & { readonly jobDataMiB: number };
+
+const OF_PROCESSES: readonly Resource[] = ["memory MiB", "open files"];
+const OF_DIRECTORIES: readonly Resource[] = ["disk MiB", "inodes"];
+/** In a shorter run, logs and tables are still filling. */
+const DAYS_MIN = 8 * CYCLE_DAYS;
+const COLUMN_WIDTH = 13;
+
+/** Memory, open files and the data directory level off. Job data stays within the limits. */
+export function usage(year: Year): Workload {
+  const { cluster } = year;
+  const samples: Sample[] = [];
+  const startedAt = performance.now();
+  let highestLimit = STORE_BYTES;
+  printRow(["day", "seconds", ...OF_PROCESSES, ...OF_DIRECTORIES, "job data MiB"]);
+
+  const takeSample = async (): Promise<void> => {
+    samples.push(measure(year));
+    if (samples.length % CYCLE_DAYS === 0 || samples.length === year.days) {
+      const recent = samples.slice(-CYCLE_DAYS);
+      const median = medianUsage(recent);
+      const cells = [...OF_PROCESSES, ...OF_DIRECTORIES].map((name) => median[name]);
+      const jobDataMiB = Math.max(...recent.map((sample) => sample.jobDataMiB));
+      printRow([samples.length, (performance.now() - startedAt) / 1000, ...cells, jobDataMiB]);
+    }
+    // A limit that has fallen may stay as high as it was.
+    highestLimit = Math.max(highestLimit, ...cluster.nodeIds.map((id) => year.limitOf(id)));
+    if (year.today.ofCycle !== CYCLE_DAYS - 2 || !year.isUpgraded()) return;
+    await until(`every store is within ${(highestLimit / MIB).toFixed(1)} MiB`, () =>
+      cluster.nodeIds.every((id) => cluster.jobDataBytes(id) <= 1.1 * highestLimit),
+    );
+  };
+  const finish = (): string => {
+    if (year.days < DAYS_MIN) return `levelling off is checked from ${DAYS_MIN} days on`;
+    const growth = [
+      ...findGrowth(samples.slice(lastKillDay(year)), OF_PROCESSES),
+      ...findGrowth(samples, OF_DIRECTORIES),
+    ];
+    check(growth.length === 0, growth.join("; "));
+    return "memory, open files and the data directory have levelled off";
+  };
+  return { name: "usage", plan: () => [["21:30", takeSample]], finish };
+}
+
+/** Of all nodes. The disk is without the job data and the ballast. */
+function measure({ cluster, disk }: Year): Sample {
+  const { nodeIds, local } = cluster;
+  const pids = nodeIds.flatMap((id) => [local.agentPid(id), ...cluster.hostPids(id)]);
+  const inNodes = (name: string): string[] => nodeIds.map((id) => join(local.root, id, name));
+  const seen = new Set<number>();
+  const jobDataBytes = usedBytes([...inNodes("store"), ...inNodes("uploads")], seen);
+  usedBytes(inNodes("ballast"), seen);
+  const { files, ffree } = statfsSync(disk.path);
+  // A store creates its 256 directories as blobs arrive.
+  const shards = inNodes("store").flatMap(entriesOf).length;
+  return {
+    "memory MiB": sum(pids.map(anonymousBytes)) / MIB,
+    "open files": sum(pids.map((pid) => entriesOf(`/proc/${pid}/fd`).length)),
+    "disk MiB": usedBytes([local.root], seen) / MIB,
+    inodes: files - ffree - shards,
+    jobDataMiB: jobDataBytes / MIB,
+  };
+}
+
+function printRow(cells: readonly (string | number)[]): void {
+  const texts = cells.map((cell) => (typeof cell === "string" ? cell : +cell.toFixed(1)));
+  console.log(texts.map((text) => `${text}`.padStart(COLUMN_WIDTH)).join(""));
+}
