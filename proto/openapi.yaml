@@ -7636,6 +7636,8 @@ components:
           type: number
         keepRuns:
           type: number
+        team:
+          type: string
         noSuccessForMillis:
           type:
             - number
@@ -8076,6 +8078,8 @@ components:
           type: number
         keepRuns:
           type: number
+        team:
+          type: string
         noSuccessForMillis:
           type:
             - number
@@ -9080,6 +9084,9 @@ components:
             - type: integer
               minimum: 1
               maximum: 10000
+        team:
+          description: "Team whose members can read, rerun, backfill and pause it; it still runs as you (`nl help teams`)"
+          type: string
         alert:
           description: "When to alert: `no_success_for` (no run has succeeded for this long), `running_for` (a run is still running after this long), `done_by` (the runs have not succeeded by this time of day) and `failing` (`true` reports repeated failures once; a number, after that many in a row)"
           type: object
@@ -11569,6 +11576,19 @@ components:
         person:
           type: string
           description: "the calling member, if the user is a team"
+        shared:
+          type: object
+          properties:
+            owners:
+              type: object
+              propertyNames:
+                type: string
+              additionalProperties:
+                type: string
+          required:
+            - owners
+          additionalProperties: {}
+          description: "the schedules that are shared with the caller's teams, with their owners"
         role:
           type: string
           enum:

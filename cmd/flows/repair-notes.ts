@@ -85,6 +85,9 @@ export function remainderNotes(rerunId: string, remainder: Remainder | undefined
   return notes;
 }
 
+export const ownerNotes = (remainder: Remainder | undefined): string[] =>
+  remainder?.runsAs ? [`the rerun runs as ${remainder.runsAs}`] : [];
+
 /** Prints each different note once. */
 export function printRepairNotes(notes: Iterable<string | null>, world: World): void {
   for (const note of new Set(notes)) if (note !== null) world.err(`nl: ${cleanLine(note)}\n`);

@@ -1,7 +1,12 @@
 import type { Client } from "../../engine/client/client.ts";
 import { withJobs } from "../../engine/client/in-waves.ts";
 import type { CommandContext } from "../cli/world.ts";
-import { printRepairNotes, remainderNotes, runChangeNotes } from "../flows/repair-notes.ts";
+import {
+  ownerNotes,
+  printRepairNotes,
+  remainderNotes,
+  runChangeNotes,
+} from "../flows/repair-notes.ts";
 
 type Result = Awaited<ReturnType<Client["rerunJob"]>>;
 type Submitted = Extract<Result, { readonly ok: true }>["value"];
@@ -28,6 +33,10 @@ export class SubmittedReruns {
     const changes = this.#submitted.map(({ remainder }) => remainder?.runChanges);
     printRepairNotes(
       changes.flatMap((one) => runChangeNotes(one, version)),
+      world,
+    );
+    printRepairNotes(
+      this.#submitted.flatMap(({ remainder }) => ownerNotes(remainder)),
       world,
     );
     const hasNotes = ({ jobId, remainder }: Submitted): boolean =>

@@ -1,6 +1,6 @@
 import type { Client, Schedule, ScheduleFiring } from "../../engine/client/client.ts";
 import { scheduleRecord } from "../../engine/records/schedule-record.ts";
-import { backfillText, firingText } from "../../engine/ui/view/schedule-text.ts";
+import { backfillText, firingText, sharedText } from "../../engine/ui/view/schedule-text.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
@@ -39,6 +39,9 @@ export const scheduleGet = command({
       ),
       ["overlap", waiting.length === 0 ? overlap : `${overlap}, ${waiting.length} waiting`],
       ...keepFields(schedule),
+      ...(definition.team
+        ? [["shared with", sharedText(definition.team, principal)] as const]
+        : []),
       ...schedule.parameters.map((one) => ["parameter", `${one.name}=${one.default}`] as const),
       ...backfillFields(schedule),
       ["jobs", jobs.map((job) => job.name).join(", ")],

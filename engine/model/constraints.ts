@@ -38,8 +38,10 @@ const OWNER = "nl.owner";
 const ROOT_USER = "nl.user/root";
 const HOST_NETWORK = "nl.network/host";
 const GPUS = "nl.gpus";
+const DIRECTORY = "nl.folder/";
+const PER_USER = "per-user";
 const deviceLabel = (path: string): string => `nl.device/${path}`;
-const directoryLabel = (path: string): string => `nl.folder/${plainPath(path)}`;
+const directoryLabel = (path: string): string => `${DIRECTORY}${plainPath(path)}`;
 const volumeLabel = (name: string): string => `nl.volume/${name}`;
 
 export function labelsOfNode(
@@ -65,8 +67,31 @@ export function labelsOfNode(
     ...Object.fromEntries(
       directories.map(({ path, readOnly }) => [directoryLabel(path), readOnly ? "ro" : "rw"]),
     ),
-    ...Object.fromEntries(Object.keys(volumes).map((name) => [volumeLabel(name), ""])),
+    ...Object.fromEntries(
+      Object.keys(volumes).map((name) => [
+        volumeLabel(name),
+        permissions.perUserVolumes.includes(name) ? PER_USER : "",
+      ]),
+    ),
   };
+}
+
+/** Whether the node gives each user their own directory in a volume; undefined if it has none. */
+export function isPerUser(labels: NodeLabels, volume: string): boolean | undefined {
+  const label = labels[volumeLabel(volume)];
+  return label === undefined ? undefined : label === PER_USER;
+}
+
+/** The innermost offered directory that contains a needed one, which cannot be mounted by itself. */
+export function offeredParent(
+  { label = "", writes }: Partial<Need>,
+  labels: NodeLabels,
+): string | undefined {
+  return Object.keys(labels)
+    .filter((one) => one.startsWith(DIRECTORY) && label.startsWith(one.replace(/\/?$/, "/")))
+    .filter((one) => !writes || labels[one] !== "ro")
+    .toSorted((one, other) => other.length - one.length)[0]
+    ?.slice(DIRECTORY.length);
 }
 
 /** The first need of this job that a node with these labels does not meet, or null. */

@@ -120,6 +120,9 @@ export const HERE_FILES_LEVEL = 10;
 /** From this level on, a run follows the one before it: `carry`, `empty_on_exit` and `done_by`. */
 export const CARRY_LEVEL = 10;
 
+/** From this level on, a schedule can have `team`, and a user can be invited. */
+export const SHARING_LEVEL = 10;
+
 /** Clients up to this level do not send theirs. */
 export const DEFAULT_CLIENT_LEVEL = 8;
 

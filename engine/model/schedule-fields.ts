@@ -4,6 +4,7 @@ import {
   KEEP_LEVEL,
   MAIL_LEVEL,
   PIPELINES_LEVEL,
+  SHARING_LEVEL,
   V1_LEVEL,
 } from "./feature-level.ts";
 import { CATCH_UP_ALL, SCHEDULE_DEFAULTS, type ScheduleOptions } from "./schedule.ts";
@@ -115,6 +116,12 @@ export const SCHEDULE_FIELDS = {
       keepMillis: { type: "duration", default: undefined, level: KEEP_LEVEL },
       keepRuns: { type: "number", default: undefined, level: KEEP_LEVEL },
     },
+  },
+  team: {
+    description:
+      "Team whose members can read, rerun, backfill and pause it; it still runs as you (`nl help teams`)",
+    flag: "TEAM",
+    options: { team: { type: "text", default: undefined, level: SHARING_LEVEL } },
   },
   alert: {
     description:

@@ -48,6 +48,8 @@ export type RunOptions = {
   readonly failingRuns?: number | undefined;
   /** The time of day, as `HH:MM` in the schedule's zone, by which its runs must have succeeded. */
   readonly doneBy?: string | undefined;
+  /** The team whose members may read and repair its runs. */
+  readonly team?: string | undefined;
 };
 
 /** The plain values of a schedule. Each has the same key in messages, in the state and in JSON. */

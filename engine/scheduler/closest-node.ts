@@ -1,4 +1,10 @@
-import { agentCommand, conflictingLabels, lacks, type Need } from "../model/constraints.ts";
+import {
+  agentCommand,
+  conflictingLabels,
+  lacks,
+  type Need,
+  offeredParent,
+} from "../model/constraints.ts";
 import { hostNameOf } from "../model/node/node-labels.ts";
 import type { NodeRecord } from "../state/cluster-state.ts";
 import type { Demand } from "../state/store/demand.ts";
@@ -124,7 +130,12 @@ function stepsFor(closest: NodeGap, gaps: readonly NodeGap[]): string {
     needs.length + Math.min(closest.labels.length, 1) === 1 &&
     gaps.every((gap) => gap.closed === null && commandFor(gap) === command);
   const reopen = reopenCommand(closest);
+  const parents = needs.flatMap(
+    (need) =>
+      [closest, ...gaps].flatMap((gap) => offeredParent(need, gap.node.labels) ?? [])[0] ?? [],
+  );
   return [
+    ...[...new Set(parents)].map((path) => `mount the offered directory ${path} instead, or `),
     isAbsent
       ? `if ${machine} was renamed, submit the job or its schedule again; otherwise add ${machine} with nl cluster add, or `
       : "",

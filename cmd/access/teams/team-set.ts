@@ -25,7 +25,8 @@ export const teamSet = command({
       ),
     );
     const use = asTyped(`nl team use ${name}`, world.env);
-    world.err(`team ${name}: ${members.join(", ")}; a member starts with: ${use}\n`);
+    const next = `to share a schedule, set "team: ${name}" in it; to act as the team: ${use}`;
+    world.err(`team ${name}: ${members.join(", ")}; ${next}\n`);
     return 0;
   },
 });

@@ -1,18 +1,16 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { Client, credentials, type ServiceError } from "@grpc/grpc-js";
-import { Failure, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
 import { runsTier } from "../../../tests/support/tier.ts";
 import type { GrpcClient } from "../../client/grpc-client.ts";
 import { ACCESS_LEVEL, FEATURE_LEVEL } from "../../model/feature-level.ts";
-import type { UnixMillis } from "../../model/ids.ts";
 import { NO_NOTIFICATIONS } from "../../model/notifications/notification-settings.ts";
 import { POLICIES } from "../../model/operations.ts";
-import { issueClientCertificate } from "../../security/certificates/certificates.ts";
 import { ROLES, type Role } from "../../security/identity.ts";
 import { mayCall } from "../../security/roles.ts";
 import { LiveCluster, value } from "../testing/live-cluster.ts";
 import { ROWS, type Row, type Rpc } from "../testing/object-rows.ts";
+import { call, openChannel, type Reply } from "../testing/raw-calls.ts";
 import { requestFields } from "../testing/request-fields.ts";
 import { Objects, PASSWORD } from "../testing/user-objects.ts";
 
@@ -50,6 +48,8 @@ const PLAIN_PATHS = [
   /^Cluster\.ListMembers former_node_id$/,
   // Dates, and an id that is compared only with the last backfill of the same schedule.
   /^Schedules\.BackfillSchedule (from|backfill_id)$/,
+  // The owner gives that team something, and reaches nothing of it: `access-matrix-sharing.test.ts`.
+  /^Schedules\.PutSchedule schedule\.team$/,
   // Dates, and names that only make a dry run skip a check.
   /^Schedules\.PutSchedule (schedule\.triggers\.except|planned\.names)$/,
   /^Schedules\.GetRun date$/,
@@ -165,9 +165,6 @@ const isWeaker = (role: Role, than: Role): boolean => ROLES.indexOf(role) > ROLE
 
 const isTemplate = (rpc: Rpc): boolean => Object.values<Rpc>(TemplatesService).includes(rpc);
 
-/** `code` is empty on success; `body` is the whole answer as text. */
-type Reply = { readonly code: string; readonly body: string };
-
 const DENIED = ["forbidden", "job_conflict"];
 /** The object was reached, and has finished. Any other error means that the row tests nothing. */
 const ALLOWED = ["", "wrong_state", "already_over"];
@@ -176,35 +173,3 @@ const wrongIn = (answers: readonly (Reply & { row: Row })[], may: (row: Row) => 
   answers
     .filter(({ row, code }) => !(may(row) ? ALLOWED : DENIED).includes(code))
     .map(({ row, code, body }) => `${row.rpc.path} ${row.field}: ${code ? body : "allowed"}`);
-
-async function openChannel(cluster: LiveCluster, user: string): Promise<Client> {
-  const now = Date.now() as UnixMillis;
-  const leaf = value(await issueClientCertificate(cluster.authority, { user, role: "admin", now }));
-  const [ca, key, cert] = [cluster.authority.certificatePem, leaf.keyPem, leaf.certificatePem];
-  return new Client(
-    cluster.addresses[0] ?? "",
-    credentials.createSsl(Buffer.from(ca), Buffer.from(key), Buffer.from(cert)),
-    { "grpc.ssl_target_name_override": "nl-cluster", "grpc.use_local_subchannel_pool": 1 },
-  );
-}
-
-/** The first answer, of a stream too. Batches report a failure inside their answer. */
-function call(channel: Client, rpc: Rpc, fields: object): Promise<Reply> {
-  const request = { ...rpc.requestDeserialize(Buffer.alloc(0)), ...fields } as never;
-  const { path, requestSerialize, responseDeserialize } = rpc;
-  const stream = channel.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
-  stream.end(request);
-  return new Promise((resolve) => {
-    stream.on("error", (error: ServiceError) => {
-      const [trailer] = error.metadata.get("nl-failure-bin");
-      const code = Buffer.isBuffer(trailer) ? Failure.decode(trailer).code : "transport";
-      resolve({ code, body: error.message });
-    });
-    stream.on("data", (response: unknown) => {
-      const body = JSON.stringify(response);
-      resolve({ code: /"failure":\{"code":"(\w+)"/.exec(body)?.[1] ?? "", body });
-      stream.cancel();
-    });
-    stream.on("status", ({ code }) => code === 0 && setImmediate(resolve, { code: "", body: "" }));
-  });
-}

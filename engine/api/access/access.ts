@@ -5,6 +5,7 @@ import { atMost } from "../../security/identity.ts";
 import { credentialOf } from "../../security/presented-credential.ts";
 import { CREDENTIAL } from "../../state/access/credential.ts";
 import { TEAM_ROLE_MAX, teamOf } from "../../state/access/team.ts";
+import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import type { Handler } from "../operations/handler.ts";
 import { withView } from "../operations/handler.ts";
 import { authorizeCaller } from "../pipeline/authorize-caller.ts";
@@ -88,7 +89,10 @@ export const describeCaller = withView<"whoAmI">(({ context, caller, view }) => 
   if (!authorized.ok) return authorized;
   const { principal, credential, person } = authorized.value;
   if (principal.kind !== "user" || credential === null) return err(ONLY_USERS);
+  const shared = [...view.records(SCHEDULE).values()].filter((one) => caller.sharedBy?.(one));
+  const owners = Object.fromEntries(shared.map(({ id, principal: owner }) => [id, owner]));
   return ok({
+    ...(shared.length > 0 && { shared: { owners } }),
     user: principal.name,
     role: principal.role,
     expiresAt: credential.expiresAt,

@@ -6,8 +6,7 @@ import { mayStillUse, ownerRights } from "../../state/access/owner-rights.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { isUserOf, SECRET } from "../../state/secrets/secret.ts";
-import { authorOf, type Caller } from "../pipeline/caller.ts";
-import type { ApiContext } from "../pipeline/context.ts";
+import { auditedAs, authorOf, type Caller } from "../pipeline/caller.ts";
 import { isAdmin, rejectStart, type StoredWork } from "./node-account.ts";
 
 export const isOwner = (caller: Caller, object: Owned): boolean =>
@@ -52,9 +51,11 @@ export function startAsOwner(
   return ok({ caller: owner, mayUseAll: work.mayUseAll && mayBeAdmin });
 }
 
-/** For proposing only: the real caller must have been authorized. */
+/** For proposing only: the real caller must have been authorized. The log entry names both. */
 export const inNameOf = (caller: Caller, owner: Owned, asAdmin: boolean): Caller => ({
   ...caller,
+  ...(!isOwner(caller, owner) && { person: ownerName({ principal: auditedAs(caller).by }) }),
+  sharedBy: undefined,
   principal: { kind: "user", name: ownerName(owner), role: asAdmin ? "admin" : "submitter" },
   credential: null,
 });
@@ -70,14 +71,8 @@ function keepsAdminSecrets(view: ClusterView, jobs: readonly Job[]): boolean {
   return borrowed.length > 0 && borrowed.every(({ secret, job }) => mayStillUse(view, secret, job));
 }
 
-/** The log entry names the owner, so this node's audit log records the real caller. */
-export function auditOnBehalf(
-  context: ApiContext,
-  caller: Caller,
-  { owner, what }: { readonly owner: Owned; readonly what: string },
-): void {
-  if (isOwner(caller, owner)) return;
-  context.onAudit({ by: authorOf(caller.principal), what: `${what} for ${owner.principal}` });
-}
-
 export const ownerName = ({ principal }: Owned): string => principal.replace(/^user\//, "");
+
+/** The field of a rerun's response that names its owner to another caller. */
+export const runsAs = (caller: Caller, object: Owned): { readonly runsAs?: string } =>
+  isOwner(caller, object) ? {} : { runsAs: ownerName(object) };

@@ -13,6 +13,10 @@ export const whoamiRoute: RouteDeclaration = {
     "application/json": z.looseObject({
       user: z.string(),
       person: z.string().describe("the calling member, if the user is a team").optional(),
+      shared: z
+        .looseObject({ owners: z.record(z.string(), z.string()) })
+        .describe("the schedules that are shared with the caller's teams, with their owners")
+        .optional(),
       role,
       node: z.string(),
       cluster: z.string(),

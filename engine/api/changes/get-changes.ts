@@ -28,9 +28,12 @@ export async function getChanges(
   if (!jobs.ok) return jobs;
   const found = await findChanges(context, caller, jobs.value);
   if (!found.ok) return found;
-  const comparisons = [...found.value].map(([job, comparison]) =>
-    maySeeValues(caller, job) ? comparison : withoutNames(comparison),
-  );
+  const comparisons = [...found.value].map(([job, comparison]) => {
+    // The last success of a shared run may be a job that is not shared.
+    const success = context.replica.view.jobs.get(comparison.successId as JobId);
+    const maySee = success && maySeeValues(caller, job) && maySeeValues(caller, success);
+    return maySee ? comparison : withoutNames(comparison);
+  });
   return ok({ comparisons });
 }
 

@@ -14,15 +14,22 @@ import type { ClusterView } from "../../state/cluster-state.ts";
 import { bindFlow } from "../../state/flows/bind-flow.ts";
 import { type Flow, flowById } from "../../state/flows/flow.ts";
 import { changesOfFlow } from "../../state/lineage/run-changes.ts";
-import { asOwner, auditOnBehalf, isOwner, type Submitter } from "../access/as-owner.ts";
+import { asOwner, isOwner, runsAs, type Submitter } from "../access/as-owner.ts";
+import { authorizeStart } from "../access/authorize-start.ts";
 import { needsLevel } from "../access/errors.ts";
 import { runInSlices, type Sliced } from "../history/slices.ts";
 import { notAnId } from "../jobs/resolve-job.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
-import { currentDefinition, type Definition, ownDefinition } from "../reruns/current-definition.ts";
+import {
+  currentDefinition,
+  type DefinedSteps,
+  type Definition,
+  ownDefinition,
+} from "../reruns/current-definition.ts";
 import { rejectMissingFiles } from "../reruns/kept-files.ts";
+import { rejectEarlierSteps, rejectKeptSteps } from "../reruns/member-rerun.ts";
 import { flowToRerun, type Plan, planInSlices, type RerunRequest } from "../reruns/plan-rerun.ts";
 import { onlyOwnerChanges, withTakeOverHint, withVersionHint } from "../reruns/rerun-errors.ts";
 import { flowRejection } from "./flow-rejection.ts";
@@ -79,17 +86,15 @@ async function submitRerun(
   const rerun = { ...request, flowId, definition: defined.value?.steps ?? null };
   const plan = await checkedPlan(context, caller, flow, rerun);
   if (!plan.ok) return err(withVersionHint(plan.error, changesOfFlow(view, flow)));
-  const owner = defined.value
-    ? ok(defined.value.submitter)
-    : unchangedSubmitter(view, caller, plan.value);
+  const owner = submitterOf(context, caller, { plan: plan.value, defined: defined.value });
   if (!owner.ok) return owner;
-  const planned = { plan: planMessage(plan.value) };
+  const remainder = plan.value.remainder && { ...plan.value.remainder, ...runsAs(caller, flow) };
+  const planned = { plan: planMessage({ ...plan.value, remainder }) };
   if (request.dryRun) {
     return ok({ flowId: "", index: view.appliedIndex, existed: false, jobs: [], ...planned });
   }
   const submitted = await proposeFlow(context, owner.value, plan.value.flow);
   if (!submitted.ok) return submitted;
-  auditOnBehalf(context, caller, { owner: flow, what: `rerun flow ${flow.id} as ${flowId}` });
   return ok({ ...submitted.value, ...planned });
 }
 
@@ -164,6 +169,21 @@ async function newDefinition(
   // Errors in the graph are reported also if they are in steps that will be kept.
   const bound = bindFlow({ flowId: DRY_RUN_ID, name: flow.name, jobs: defined.value.steps });
   return bound.ok ? defined : err(flowRejection(bound.error));
+}
+
+/** Only the plan shows which stored jobs run again, and which steps are kept. */
+function submitterOf(
+  { replica: { view } }: ApiContext,
+  caller: Caller,
+  { plan, defined }: { readonly plan: Plan; readonly defined: DefinedSteps | null },
+): Result<Submitter, NlError> {
+  return authorizeStart(view, caller, {
+    method: FlowsService.rerunFlow.path,
+    object: plan.earlier,
+    byRole: () => defined?.byRole ?? unchangedSubmitter(view, caller, plan),
+    rejectOtherWork: (schedule) =>
+      (defined ? null : rejectEarlierSteps(view, plan, schedule)) ?? rejectKeptSteps(caller, plan),
+  });
 }
 
 function unchangedSubmitter(

@@ -1,17 +1,15 @@
 import { type Job as JobMessage, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { attemptNotes } from "../../model/notes/job-notes.ts";
-import { mayAccess, type Owned } from "../../security/ownership.ts";
-import { mayCall } from "../../security/roles.ts";
+import type { Owned } from "../../security/ownership.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import { actorOf, type Caller } from "../pipeline/caller.ts";
+import { type Caller, mayUse } from "../pipeline/caller.ts";
 import { jobSummaryMessage, withoutSecrets } from "./job-message.ts";
 
 /**
  * Environment values, payloads and webhook URLs are visible to callers that may read the output.
  */
 export const maySeeValues = (caller: Caller, object: Owned): boolean =>
-  mayCall(caller.principal, JobsService.readOutput.path) &&
-  mayAccess(actorOf(caller, JobsService.readOutput.path), object);
+  mayUse(caller, JobsService.readOutput.path, object);
 
 export const redactJob = (caller: Caller, job: Job, message: JobMessage): JobMessage =>
   maySeeValues(caller, job) ? message : withoutSecrets(message);

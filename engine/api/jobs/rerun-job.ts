@@ -23,9 +23,14 @@ import { memberOf } from "../../state/lineage/find-lineage.ts";
 import { currentFlow, originalFlow } from "../../state/lineage/latest-runs.ts";
 import { changesOfJob } from "../../state/lineage/run-changes.ts";
 import { withCause } from "../../state/lineage/run-record.ts";
-import { asOwner, auditOnBehalf, isOwner, type Submitter } from "../access/as-owner.ts";
+import { asOwner, isOwner, runsAs, type Submitter } from "../access/as-owner.ts";
+import { authorizeStart } from "../access/authorize-start.ts";
 import { needsLevel } from "../access/errors.ts";
-import { rejectMissingApproval, requiredJobs } from "../approvals/missing-approval.ts";
+import {
+  needsSuccess,
+  rejectMissingApproval,
+  requiredJobs,
+} from "../approvals/missing-approval.ts";
 import { withView } from "../operations/handler.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
@@ -37,6 +42,7 @@ import {
   remainderAfter,
   unmetConditions,
 } from "../reruns/failed-work.ts";
+import { rejectEarlierJob } from "../reruns/member-rerun.ts";
 import {
   oldApproval,
   onlyOwnerChanges,
@@ -82,13 +88,13 @@ export const rerunJob = withView<"rerunJob">(async ({ context, caller, view, req
     subject: `submitting job ${newJobId}`,
   });
   if (!submitted.ok) return submitted;
-  auditOnBehalf(context, caller, { owner: job, what: `rerun job ${job.id} as ${newJobId}` });
   // Only now does the state have the reruns that were requested at the same time.
   const now = context.replica.view;
   const remainder = {
     ...remainderAfter(now, job, array?.only ?? []),
     unmet: notedAsUnmet(now, admitted.value.jobId, unmet),
     runChanges,
+    ...runsAs(caller, job),
   };
   return ok({ jobId: newJobId, ...submitted.value, remainder });
 });
@@ -102,7 +108,13 @@ async function authorizeRerun(
   if (request.current) return currentSpec(context, caller, job);
   if (request.spec !== undefined) return ok({ submitter: asCaller(caller) });
   const original = { subject: `job ${job.id}`, principal: job.principal, jobs: [job] };
-  const owner = asOwner(context.replica.view, caller, original);
+  const { view } = context.replica;
+  const owner = authorizeStart(view, caller, {
+    method: JobsService.rerunJob.path,
+    object: job,
+    byRole: () => asOwner(view, caller, original),
+    rejectOtherWork: (schedule) => rejectEarlierJob(view, job, schedule),
+  });
   return owner.ok ? ok({ submitter: owner.value }) : owner;
 }
 
@@ -145,7 +157,9 @@ function specBytes(
   if (onlyFailed && isRepaired(view, job)) return err(nothingFailed(job));
   // A replacement spec may have dropped the dependency.
   const kept = after.filter((one) => spec?.after.some(({ job: id }) => id === one.job) ?? true);
-  const rejection = rejectDependencies(view, job, kept);
+  const gained = defined?.after.filter(needsSuccess).map(({ job: id }) => id) ?? [];
+  const rejection =
+    rejectDependencies(view, job, kept) ?? rejectMissingApproval(view, gained, kept);
   if (rejection !== null) return err(rejection);
   const isPart = onlyFailed || isElement(job);
   return ok(spec === undefined ? encodeSpec(again) : changedSpec(spec, job, { again, isPart }));

@@ -1,5 +1,5 @@
 import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
-import { err, type Result } from "../../lib/result.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { wasRemoved } from "../../state/cluster/worker-names.ts";
@@ -9,7 +9,7 @@ import { auditedAs, type Caller, operationName, rejectFormer, rejectMethod } fro
 import type { ApiContext } from "./context.ts";
 import { catchingUp, draining } from "./errors.ts";
 import { readView } from "./read.ts";
-import { withPerson } from "./team-member.ts";
+import { withPerson, withSharing } from "./team-member.ts";
 
 /** The entry check of every call: returns the caller with their current role, if authorized. */
 export function admitCaller<C extends Caller>(
@@ -67,9 +67,9 @@ export function reauthorize<C extends Caller>(
 ): Result<C, NlError> {
   const authorized = authorizeCaller(caller, replica.view, platform.clock.now());
   if (!authorized.ok) return authorized;
-  const rejection =
-    rejectFormer(caller, path, replica.view) ?? rejectMethod(authorized.value, path);
-  return rejection === null ? authorized : err(rejection);
+  const current = withSharing(authorized.value, replica);
+  const rejection = rejectFormer(caller, path, replica.view) ?? rejectMethod(current, path);
+  return rejection === null ? ok(current) : err(rejection);
 }
 
 type Rejected = { readonly path: string; readonly rejection: NlError };

@@ -2,6 +2,7 @@ import { ForwardService } from "../../../proto/gen/nl/v1/forward.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { type ErrorCode, type NlError, nlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
+import { isSharedOperation } from "../../model/users/shared-operations.ts";
 import { teamNameOf } from "../../model/users/team-name.ts";
 import type { Principal } from "../../security/identity.ts";
 import { type Actor, mayAccess, type Owned } from "../../security/ownership.ts";
@@ -10,6 +11,7 @@ import { accessOf } from "../../security/roles.ts";
 import { wasRemoved } from "../../state/cluster/worker-names.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
+import type { Schedule } from "../../state/schedules/schedule.ts";
 import { permissionDenied } from "./permission-denied.ts";
 
 /** The caller's identity and deadline. */
@@ -17,8 +19,10 @@ export type Caller = {
   readonly principal: Principal;
   /** Null for a node, for a user forwarded by an older server, and on an unauthenticated port. */
   readonly credential: PresentedCredential | null;
-  /** The member who holds the credential, if `principal` is a team. See `withPerson`. */
+  /** The real caller, if `principal` is a team (`withPerson`) or another owner (`inNameOf`). */
   readonly person?: string;
+  /** Set for an authorized member of any team: the schedule that now shares an object with them. */
+  readonly sharedBy?: ((object: Owned) => Schedule | undefined) | undefined;
   /** The deadline on this node's monotonic clock. */
   readonly deadlineMillis: number;
   /** Aborted when the caller disconnects. Only long-lived calls have one. */
@@ -52,7 +56,7 @@ export const operationName = (path: string): string =>
 export const authorOf = (principal: Principal): string =>
   principal.kind === "node" ? `node/${principal.nodeId}` : `user/${principal.name}`;
 
-/** The caller's names in the audit log: the person, and the team if they act as one. */
+/** The caller's names in the audit log: the person, and the team or owner that they act as. */
 export const auditedAs = ({
   principal,
   person,
@@ -67,16 +71,36 @@ export const actorOf = ({ principal }: Caller, method: string): Required<Actor> 
   anyOwner: accessOf(principal, method) === "all",
 });
 
-/** Null when the caller may use `method` on this object. Call `rejectMethod` first. */
+/** Whether the caller's role allows `method` on this object, apart from any team. */
+export const mayUseByRole = (caller: Caller, method: string, object: Owned): boolean =>
+  accessOf(caller.principal, method) !== "none" && mayAccess(actorOf(caller, method), object);
+
+/** The schedule whose `team` allows the caller `method` on this object. */
+export const sharedFor = (caller: Caller, method: string, object: Owned): Schedule | undefined =>
+  mayCallAsMember(caller, method) ? caller.sharedBy?.(object) : undefined;
+
+const mayCallAsMember = ({ principal, sharedBy }: Caller, method: string): boolean =>
+  sharedBy !== undefined &&
+  principal.kind === "user" &&
+  isSharedOperation(operationName(method).replace("/", "."), principal.role);
+
+/** Whether the caller may use `method` on this object. Starting work also needs `authorizeStart`. */
+export const mayUse = (caller: Caller, method: string, object: Owned): boolean =>
+  mayUseByRole(caller, method, object) || sharedFor(caller, method, object) !== undefined;
+
+/** Null when the caller may use `method` on this object. */
 export function rejectUnlessOwner(caller: Caller, method: string, object: Owned): NlError | null {
-  if (!mayAccess(actorOf(caller, method), object)) {
+  if (!mayUse(caller, method, object)) {
     const denied = permissionDenied(caller.principal, method);
     const team = teamNameOf(object.principal.replace("user/", ""));
-    return team === null ? denied : { ...denied, hint: `a member first runs: nl team use ${team}` };
+    if (team !== null) return { ...denied, hint: `a member first runs: nl team use ${team}` };
+    return caller.sharedBy?.(object) === undefined ? denied : { ...denied, hint: NOT_SHARED };
   }
   caller.onOwnerCheck?.(method, object);
   return null;
 }
+
+const NOT_SHARED = "sharing a schedule does not allow this; ask its owner, or see nl help teams";
 
 /** Null when the caller may use `method` on this node. Call `rejectMethod` first. */
 export const rejectNode = (caller: Caller, method: string, nodeId: NodeId): NlError | null =>
@@ -84,7 +108,9 @@ export const rejectNode = (caller: Caller, method: string, nodeId: NodeId): NlEr
 
 /** Null when the caller may use `method` at all. */
 export const rejectMethod = (caller: Caller, method: string): NlError | null =>
-  accessOf(caller.principal, method) === "none" ? permissionDenied(caller.principal, method) : null;
+  accessOf(caller.principal, method) === "none" && !mayCallAsMember(caller, method)
+    ? permissionDenied(caller.principal, method)
+    : null;
 
 /**
  * Calls that a node relays for a user, with the error code that makes the client try another node.

@@ -3,11 +3,12 @@ import type { NlError } from "../../model/error-code.ts";
 import { formatPrincipal } from "../../security/identity.ts";
 import type { Owned } from "../../security/ownership.ts";
 import type { Fact } from "../../state/fact.ts";
+import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { ACCESS_KINDS } from "../../state/store/record-kinds.ts";
 import type { WatchSink } from "../watch/subscriber.ts";
 import type { WatchSession } from "../watch/watch-hub.ts";
 import { admitAfterAll, auditDenial, authorize, reauthorize } from "./admit-caller.ts";
-import { type Caller, rejectUnlessOwner } from "./caller.ts";
+import { authorOf, type Caller, rejectUnlessOwner } from "./caller.ts";
 import type { ApiContext } from "./context.ts";
 import { overloaded } from "./errors.ts";
 import type { Gate } from "./gate.ts";
@@ -38,6 +39,9 @@ export class LongLivedCalls {
 
   onFacts(facts: readonly Fact[]): void {
     if (facts.some(isAboutAccess)) this.reauthorizeAll();
+    else if (facts.some(isAboutSchedule)) {
+      for (const one of [...this.#open.keys()].filter(mayRelyOnSharing)) this.#reauthorize(one);
+    }
   }
 
   /** Also called after a snapshot is installed, because no facts describe what it changed. */
@@ -55,8 +59,8 @@ export class LongLivedCalls {
 
   /** The caller for the operation. Its role may be outdated by the time it checks an owner. */
   #tracked(one: LongLived, caller: Caller, signal: AbortSignal): Reader {
-    const onOwnerCheck = (method: string, { principal }: Owned): void => {
-      one.uses.push({ method, object: { principal } });
+    const onOwnerCheck = (method: string, object: Owned): void => {
+      one.uses.push({ method, object });
       this.#reauthorize(one);
     };
     return { ...caller, signal, onOwnerCheck };
@@ -196,3 +200,9 @@ function rejectUses(caller: Caller, { uses }: LongLived): NlError | null {
 
 const isAboutAccess = (fact: Fact): boolean =>
   fact.kind === "record-changed" && ACCESS_KINDS.some(({ name }) => name === fact.recordKind);
+
+const isAboutSchedule = (fact: Fact): boolean =>
+  fact.kind === "record-changed" && fact.recordKind === SCHEDULE.name;
+
+const mayRelyOnSharing = ({ caller, uses }: LongLived): boolean =>
+  uses.some(({ object }) => object.principal !== authorOf(caller.principal));

@@ -2,7 +2,8 @@ import { type NlError, nlError } from "../../model/error-code.ts";
 import { teamNameOf } from "../../model/users/team-name.ts";
 import { credentialOf } from "../../security/presented-credential.ts";
 import { CREDENTIAL, type TeamMember } from "../../state/access/credential.ts";
-import { teamOf } from "../../state/access/team.ts";
+import { sharedSchedule } from "../../state/access/shared-schedule.ts";
+import { teamOf, teamsWith } from "../../state/access/team.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { Caller } from "./caller.ts";
 
@@ -20,6 +21,19 @@ export function memberOf(
 export function withPerson<C extends Caller>(caller: C, view: ClusterView): C {
   const member = memberOf(caller, view);
   return member === undefined ? caller : { ...caller, person: member.person };
+}
+
+/** Adds `sharedBy`. It reads the state at each use, because a call may wait for days. */
+export function withSharing<C extends Caller>(
+  caller: C,
+  replica: { readonly view: ClusterView },
+): C {
+  const { principal } = caller;
+  if (principal.kind !== "user" || teamsWith(replica.view, principal.name).length === 0)
+    return caller;
+  const sharedBy: Caller["sharedBy"] = (object) =>
+    sharedSchedule(replica.view, principal.name, object);
+  return { ...caller, sharedBy };
 }
 
 /**

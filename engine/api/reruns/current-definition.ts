@@ -1,4 +1,5 @@
 import type { RerunOptions } from "../../../proto/gen/nl/v1/flows.ts";
+import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { keptValues, readRun } from "../../documents/flows/read-run.ts";
 import { isFlowTemplate } from "../../documents/templates/template.ts";
 import { templatesBy } from "../../documents/templates/typed-jobs.ts";
@@ -20,6 +21,7 @@ import { unknownSchedule } from "../../state/schedules/rejection.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { needsFlow, scheduledSpecs } from "../../state/schedules/start-run.ts";
 import { isOwner, ownerName, type Submitter, startAsOwner } from "../access/as-owner.ts";
+import { authorizeStart, workOf } from "../access/authorize-start.ts";
 import { admitSteps } from "../flows/propose-flow.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
@@ -31,10 +33,13 @@ import { documentError } from "../templates/typed-document.ts";
 import { scheduledRun } from "./plan-rerun.ts";
 import { onlyOwnerChanges } from "./rerun-errors.ts";
 
-/** The steps of a rerun with changes, and the rights with which they are submitted. */
-export type Definition = Promise<
-  Result<{ readonly steps: readonly NamedSpec[]; readonly submitter: Submitter }, NlError>
->;
+/** The steps of a rerun with changes, and the rights that the caller's role gives them. */
+export type DefinedSteps = {
+  readonly steps: readonly NamedSpec[];
+  readonly byRole: Result<Submitter, NlError>;
+};
+
+export type Definition = Promise<Result<DefinedSteps, NlError>>;
 
 export const asCaller = (caller: Caller): Submitter => ({ caller, mayUseAll: mayUseAll(caller) });
 
@@ -45,7 +50,7 @@ export function ownDefinition(
   jobs: RerunOptions["jobs"],
 ): Awaited<Definition> {
   const steps = admitSteps(context, "", jobs);
-  return steps.ok ? ok({ steps: steps.value, submitter: asCaller(caller) }) : steps;
+  return steps.ok ? ok({ steps: steps.value, byRole: ok(asCaller(caller)) }) : steps;
 }
 
 /** The steps that the flow's schedule or template has now, with the flow's parameter values. */
@@ -91,7 +96,9 @@ export async function currentSpec(
   const kept = flowParameters([earlier]);
   const defined = await fromSchedule(context, caller, { name, kept, owner: job });
   if (!defined.ok) return defined;
-  const { steps, submitter } = defined.value;
+  const { steps, byRole } = defined.value;
+  const submitter = authorizeCurrent(context, caller, { run: job, byRole });
+  if (!submitter.ok) return submitter;
   const [spec, other] = steps.map((step) => step.spec);
   if (spec === undefined || other !== undefined || needsFlow(spec) || jobCount > 1) {
     const time = localTime(at, timezone);
@@ -104,7 +111,7 @@ export async function currentSpec(
   }
   // The body of a webhook belongs to the run, like its parameters.
   const stdin = spec.stdin || (job.runCause === "webhook" ? earlier.stdin : "");
-  return ok({ spec: { ...spec, stdin }, submitter });
+  return ok({ spec: { ...spec, stdin }, submitter: submitter.value });
 }
 
 async function fromSchedule(
@@ -119,18 +126,31 @@ async function fromSchedule(
     const message = `schedule ${name} now belongs to ${ownerName(schedule)}, and the run to ${ownerName(owner)}`;
     return failWith("forbidden", message, "omit --current; a flow also takes -f FILE");
   }
-  const allowed = submitterFor(view, caller, schedule);
+  const stored = submitterFor(view, caller, schedule);
+  const allowed = authorizeCurrent(context, caller, { run: owner, byRole: stored });
   if (!allowed.ok) return allowed;
   // The values are those of the owner's run, so they need no permission of the caller.
   const given = keptValues(declaredParameters(schedule), kept);
   const jobs = await jobsWithValues(context, allowed.value.caller, { schedule, given });
   if (!jobs.ok) return jobs;
-  const submitter = jobs.value
+  const byRole = jobs.value
     ? submitterFor(view, caller, { ...schedule, jobs: jobs.value })
-    : allowed;
-  if (!submitter.ok) return submitter;
-  return ok({ steps: scheduledSpecs(jobs.value ?? schedule.jobs), submitter: submitter.value });
+    : stored;
+  return ok({ steps: scheduledSpecs(jobs.value ?? schedule.jobs), byRole });
 }
+
+/** Jobs and flows are rerun by the same roles. */
+const authorizeCurrent = (
+  { replica }: ApiContext,
+  caller: Caller,
+  { run, byRole }: Pick<DefinedSteps, "byRole"> & { readonly run: Owned },
+): Result<Submitter, NlError> =>
+  authorizeStart(replica.view, caller, {
+    method: JobsService.rerunJob.path,
+    object: run,
+    byRole: () => byRole,
+    rejectOtherWork: () => null,
+  });
 
 /** Only its owner can change a schedule's jobs, so others can rerun them as they can start them. */
 function submitterFor(
@@ -139,8 +159,7 @@ function submitterFor(
   schedule: Schedule,
 ): Result<Submitter, NlError> {
   if (isOwner(caller, schedule)) return ok(asCaller(caller));
-  const specs = schedule.jobs.map(({ spec }) => spec);
-  return startAsOwner(view, caller, { ...schedule, subject: `schedule ${schedule.id}`, specs });
+  return startAsOwner(view, caller, workOf(schedule));
 }
 
 /** Null if they are unknown, because all jobs have been deleted. */

@@ -10,23 +10,22 @@ import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import { isJobId, type UnixMillis } from "../../model/ids.ts";
 import { BACKFILL_PARALLEL_MAX } from "../../model/schedule.ts";
-import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { rejectionError } from "../../state/rejection-table.ts";
 import { carries } from "../../state/runs/carry.ts";
 import { hasSucceeded, isBeforeRecords, runAt } from "../../state/runs/read-runs.ts";
 import { BACKFILL, type BackfillPlan } from "../../state/schedules/backfill.ts";
 import { unknownSchedule } from "../../state/schedules/rejection.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
+import { rejectNewRuns } from "../access/authorize-start.ts";
 import { needsLevel } from "../access/errors.ts";
-import { rejectStart } from "../access/node-account.ts";
 import { notAnId } from "../jobs/resolve-job.ts";
 import type { Handler } from "../operations/handler.ts";
-import { actorOf, type Caller } from "../pipeline/caller.ts";
+import type { Caller } from "../pipeline/caller.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { backfillTimes } from "./backfill-times.ts";
 import { backfilledSteps } from "./backfilled-steps.ts";
 import { unreleasedRuns } from "./edits/waiting-effects.ts";
+import { mayChangeAsOwner, rejectOutsider } from "./schedule-access.ts";
 import { backfillMessage } from "./schedule-message.ts";
 
 const DAY_MILLIS = 86_400_000;
@@ -127,12 +126,11 @@ function isRepeat(
 }
 
 function rejectCaller(view: ClusterView, caller: Caller, schedule: Schedule): NlError | null {
-  const { id: name, principal, jobs } = schedule;
-  if (!mayAccess(actorOf(caller, SchedulesService.backfillSchedule.path), schedule)) {
-    return rejectionError({ kind: "not-your-schedule", name });
-  }
-  const work = { subject: `schedule ${name}`, principal, specs: jobs.map(({ spec }) => spec) };
-  return rejectStart(caller, view, work);
+  const method = SchedulesService.backfillSchedule.path;
+  return (
+    rejectOutsider(caller, method, schedule) ??
+    rejectNewRuns(view, caller, { method, schedule, rejectOtherWork: () => null })
+  );
 }
 
 function rejectOptions(schedule: Schedule, request: BackfillScheduleRequest): NlError | null {
@@ -150,14 +148,16 @@ export const cancelBackfill: Handler<"cancelBackfill"> = async (context, caller,
   const { replica } = context;
   const schedule = replica.view.records(SCHEDULE).get(name);
   if (schedule === undefined) return err(unknownSchedule(name));
-  const actor = actorOf(caller, SchedulesService.cancelBackfill.path);
-  if (!mayAccess(actor, schedule)) return err(rejectionError({ kind: "not-your-schedule", name }));
+  const method = SchedulesService.cancelBackfill.path;
+  const denied = rejectOutsider(caller, method, schedule);
+  if (denied !== null) return err(denied);
+  const mayChangeAny = mayChangeAsOwner(context, caller, { method, name });
   const backfillId = replica.view.records(BACKFILL).get(name)?.backfillId;
   if (backfillId === undefined) {
     return failWith("wrong_state", `schedule ${name} has no backfill`, "nl schedule ls");
   }
   const cancelled = await proposeOne(context, caller, {
-    body: { kind: "cancel-backfill", name, backfillId, mayChangeAny: actor.anyOwner },
+    body: { kind: "cancel-backfill", name, backfillId, mayChangeAny },
     subject: `cancelling the backfill of schedule ${name}`,
   });
   if (!cancelled.ok) return cancelled;

@@ -1,18 +1,23 @@
-import type { BackfillScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";
+import {
+  type BackfillScheduleRequest,
+  SchedulesService,
+} from "../../../proto/gen/nl/v1/schedules.ts";
 import { localTime } from "../../lib/local-time.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { failWith, type NlError } from "../../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { Situation } from "../../scheduler/inputs/availability.ts";
 import { runAt } from "../../state/runs/read-runs.ts";
 import { BACKFILL, type BackfillPlan, WHOLE_RUNS } from "../../state/schedules/backfill.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
+import { rejectNewRuns } from "../access/authorize-start.ts";
 import { needsLevel } from "../access/errors.ts";
 import { runInSlices, type Sliced } from "../history/slices.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { rejectMissingFiles } from "../reruns/kept-files.ts";
+import { rejectKeptSteps } from "../reruns/member-rerun.ts";
 import { backfillPlan, inRun } from "../reruns/plan-backfill-run.ts";
 import { unknownStep } from "../reruns/rerun-errors.ts";
 
@@ -43,23 +48,42 @@ export async function backfilledSteps(
   const steps = { fromStep, onlyStep };
   if (view.records(BACKFILL).get(name)?.backfillId === backfillId) return ok(steps);
   const situation = { view, now: context.replica.time(), suspects: new Set<never>() };
-  const checked = await runInSlices(context, caller, rejectRuns(situation, range, steps));
+  const checked = await runInSlices(
+    context,
+    caller,
+    rejectRuns(situation, { ...range, caller }, steps),
+  );
   if (!checked.ok) return checked;
   return checked.value === null ? ok(steps) : err(checked.value);
 }
 
+const UNFINISHED = nlError(
+  "wrong_state",
+  "it has not finished, so a member cannot rerun its steps yet",
+  "wait for it, or choose another range",
+);
+
 function* rejectRuns(
   situation: Situation,
-  { schedule, times }: Range,
+  { schedule, times, caller }: Range & { readonly caller: Caller },
   steps: Steps,
 ): Sliced<NlError | null> {
   const { view } = situation;
   for (const at of times) {
     yield;
     // The backfill waits for such a run, and plans its rerun then.
-    if (runAt(view, schedule, at)?.state === "running") continue;
-    const plan = backfillPlan(view, schedule, { ...steps, at, flowId: "" as JobId });
-    if (!plan.ok) return plan.error;
+    const isRunning = runAt(view, schedule, at)?.state === "running";
+    const plan = isRunning
+      ? null
+      : backfillPlan(view, schedule, { ...steps, at, flowId: "" as JobId });
+    if (plan?.ok === false) return plan.error;
+    const denied = rejectNewRuns(view, caller, {
+      method: SchedulesService.backfillSchedule.path,
+      schedule,
+      rejectOtherWork: () => (plan === null ? UNFINISHED : rejectKeptSteps(caller, plan.value)),
+    });
+    if (denied !== null) return inRun(denied, localTime(at, schedule.timezone));
+    if (plan === null) continue;
     const missing = yield* rejectMissingFiles(situation, plan.value);
     if (missing !== null) return inRun(missing, localTime(at, schedule.timezone));
   }

@@ -1,10 +1,13 @@
-import { type RunScheduleResponse, SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
+import {
+  RunScheduleRequest,
+  type RunScheduleResponse,
+  SchedulesService,
+} from "../../../proto/gen/nl/v1/schedules.ts";
 import { JobSpec } from "../../../proto/gen/nl/v1/spec.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { isJobId, type JobId } from "../../model/ids.ts";
 import { runParameters } from "../../model/run-parameters.ts";
-import { mayAccess } from "../../security/ownership.ts";
 import { rejectFlowIds } from "../../state/access/id-owners.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
@@ -14,13 +17,14 @@ import type { FireSchedule } from "../../state/schedules/fire-schedule.ts";
 import { unknownSchedule } from "../../state/schedules/rejection.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { firingIds } from "../../state/schedules/start-run.ts";
-import { rejectStart } from "../access/node-account.ts";
+import { rejectNewRuns } from "../access/authorize-start.ts";
 import { notAnId } from "../jobs/resolve-job.ts";
 import type { Handler } from "../operations/handler.ts";
 import { actorOf } from "../pipeline/caller.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { jobsWithValues } from "./jobs-with-values.ts";
 import { rejectPreviousResult } from "./previous-result.ts";
+import { mayChangeAsOwner, rejectOutsider } from "./schedule-access.ts";
 
 export const removeSchedule: Handler<"removeSchedule"> = async (context, caller, { name }) => {
   // A cluster at a lower feature level has no schedules and does not know the command.
@@ -39,7 +43,8 @@ export const pauseSchedule: Handler<"pauseSchedule"> = async (
   { name, paused },
 ) => {
   if (!context.replica.view.records(SCHEDULE).has(name)) return err(unknownSchedule(name));
-  const mayChangeAny = actorOf(caller, SchedulesService.pauseSchedule.path).anyOwner;
+  const method = SchedulesService.pauseSchedule.path;
+  const mayChangeAny = mayChangeAsOwner(context, caller, { method, name });
   return proposeOne(context, caller, {
     body: { kind: "pause-schedule", name, paused, mayChangeAny },
     subject: `${paused ? "pausing" : "resuming"} schedule ${name}`,
@@ -47,17 +52,15 @@ export const pauseSchedule: Handler<"pauseSchedule"> = async (
 };
 
 /** Runs on the leader. Starts a run as if it were due now; the next scheduled run is unchanged. */
-export const runSchedule: Handler<"runSchedule"> = async (
-  context,
-  caller,
-  { name, jobId, parameters, previousResult },
-) => {
+export const runSchedule: Handler<"runSchedule"> = async (context, caller, request) => {
+  const { name, jobId, parameters, previousResult } = request;
   const { replica } = context;
   const schedule = replica.view.records(SCHEDULE).get(name);
   if (schedule === undefined) return err(unknownSchedule(name));
   if (!isJobId(jobId)) return err(notAnId(jobId));
-  const actor = actorOf(caller, SchedulesService.runSchedule.path);
-  if (!mayAccess(actor, schedule)) return err(rejectionError({ kind: "not-your-schedule", name }));
+  const method = SchedulesService.runSchedule.path;
+  const denied = rejectOutsider(caller, method, schedule);
+  if (denied !== null) return err(denied);
   const jobs = await jobsWithValues(context, caller, { schedule, given: parameters });
   if (!jobs.ok) return jobs;
   const unusable = rejectPreviousResult(caller, schedule, {
@@ -66,8 +69,11 @@ export const runSchedule: Handler<"runSchedule"> = async (
   });
   if (unusable !== null) return err(unusable);
   const specs = (jobs.value ?? schedule.jobs).map(({ spec }) => spec);
-  const work = { subject: `schedule ${name}`, principal: schedule.principal, specs };
-  const needsAdmin = rejectStart(caller, replica.view, work);
+  const needsAdmin = rejectNewRuns(replica.view, caller, {
+    method,
+    schedule: { ...schedule, jobs: jobs.value ?? schedule.jobs },
+    rejectOtherWork: () => rejectValues(request),
+  });
   if (needsAdmin !== null) return err(needsAdmin);
   const jobIds = firingIds(jobId, schedule.jobs.length);
   const run = { flowId: jobId, jobIds, specs, hasOwnValues: jobs.value !== undefined };
@@ -85,7 +91,7 @@ export const runSchedule: Handler<"runSchedule"> = async (
       missedAt: null,
       flowId: jobId,
       jobIds,
-      mayChangeAny: actor.anyOwner,
+      mayChangeAny: mayChangeAsOwner(context, caller, { method, name }),
       ...(jobs.value && { jobs: jobs.value }),
       previousResult,
     },
@@ -93,6 +99,15 @@ export const runSchedule: Handler<"runSchedule"> = async (
   });
   return ran.ok ? runResponse(replica.view, { name, instant, jobIds }, ran.value.index) : ran;
 };
+
+/** Every field but these two supplies a value, also one that is added later. */
+function rejectValues(request: RunScheduleRequest): NlError | null {
+  const { name, jobId } = request;
+  const size = (one: RunScheduleRequest): number => RunScheduleRequest.encode(one).finish().length;
+  if (size(request) === size(RunScheduleRequest.fromPartial({ name, jobId }))) return null;
+  const message = `schedule ${name} is shared as it is defined: only its owner can give a run other values`;
+  return nlError("forbidden", message, `run it without values: nl schedule run ${name}`);
+}
 
 /** Apply records a rejected submission in the history instead of rejecting the command. */
 function runResponse(

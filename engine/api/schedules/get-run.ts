@@ -21,7 +21,7 @@ import { displayState } from "../history/job-times.ts";
 import { jobMessage } from "../jobs/job-message.ts";
 import { redactJob } from "../jobs/redact-job.ts";
 import type { Handler } from "../operations/handler.ts";
-import { actorOf, type Caller } from "../pipeline/caller.ts";
+import type { Caller } from "../pipeline/caller.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
 import { mergedProgress } from "../reruns/latest-row.ts";
@@ -33,6 +33,7 @@ import {
   type RunSource,
   waitingTimes,
 } from "./find-run.ts";
+import { mayChangeAsOwner } from "./schedule-access.ts";
 import { waitingRun } from "./waiting-run.ts";
 
 export const getRun: Handler<"getRun"> = async (context, caller, { name, date }) => {
@@ -81,7 +82,8 @@ export const cancelWaitingRun: Handler<"cancelWaitingRun"> = async (context, cal
   const subject = `cancelling a waiting run of ${request.name}`;
   const tooOld = needsLevel(context.replica.view, subject, { level: NEEDS_LEVEL });
   if (tooOld !== null) return err(tooOld);
-  const mayChangeAny = actorOf(caller, SchedulesService.cancelWaitingRun.path).anyOwner;
+  const method = SchedulesService.cancelWaitingRun.path;
+  const mayChangeAny = mayChangeAsOwner(context, caller, { method, name: request.name });
   const body = { kind: "cancel-waiting-run", ...request, mayChangeAny } as const;
   return proposeOne(context, caller, { body, subject });
 };

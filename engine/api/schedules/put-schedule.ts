@@ -38,7 +38,7 @@ import { allHeirs, declaredTiming, rejectNeeds } from "../../state/schedules/nee
 import type { PutSchedule } from "../../state/schedules/put-schedule.ts";
 import { SCHEDULE, type Schedule, type ScheduledJob } from "../../state/schedules/schedule.ts";
 import { scheduledSpecs } from "../../state/schedules/start-run.ts";
-import { auditOnBehalf, inNameOf, isOwner, ownerName } from "../access/as-owner.ts";
+import { inNameOf, isOwner, ownerName } from "../access/as-owner.ts";
 import { needsLevel, rejectProject } from "../access/errors.ts";
 import { isSameWork, mayStartAll, rejectStart, restrictFor } from "../access/node-account.ts";
 import { defaultsFor } from "../defaults/fill-defaults.ts";
@@ -123,7 +123,6 @@ export const putSchedule: Handler<"putSchedule"> = async (
   const subject = `setting schedule ${body.name}`;
   const put = await proposeOne(context, owner, { body: { ...body, dropped }, subject });
   if (!put.ok) return put;
-  auditOnBehalf(context, caller, { owner: { principal }, what: `change schedule ${body.name}` });
   return ok({ index: put.value.index, ...answer });
 };
 
@@ -233,9 +232,15 @@ function commandFor(
   const owned = ownedAfter(view, caller, { known: kept, jobs: order.jobs, source });
   if (!owned.ok) return owned;
   const { owner, jobs } = owned.value;
+  if (kept !== undefined && !isOwner(caller, kept) && order.team !== kept.team) {
+    const text = `schedule ${kept.id} belongs to ${ownerName(kept)}: only its owner can change its team`;
+    return failWith("forbidden", text, TAKE_OVER_HINT);
+  }
+  // A team that an earlier client left out was chosen by the previous owner.
+  const team = known === undefined || isOwner(owner, known) ? order.team : message.team;
   const body: PutSchedule = {
     ...ordered.value,
-    order: { ...order, jobs },
+    order: { ...order, jobs, team },
     mayUseAll: mayUseAll(owner),
     parameters,
     source,

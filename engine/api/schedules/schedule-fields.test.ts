@@ -22,6 +22,7 @@ const EXAMPLES: Record<Exclude<keyof typeof SCHEDULE_FIELDS, "defaults">, readon
   overlap: ["replace"],
   catch_up: ["none", "all", 5],
   keep: ["90d", 12],
+  team: ["data"],
   jitter: ["90s"],
   alert: [
     { no_success_for: "26h" },

@@ -5,6 +5,7 @@ import type { NlError } from "../../model/error-code.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { Term, UnixMillis } from "../../model/ids.ts";
 import type { Rpc as CalledRpc, ServedRpc } from "../../model/wire/rpc.ts";
+import { bunTimers } from "../../node/bun-platform.ts";
 import { createAuthority, createKeyRequest } from "../../security/certificates/certificates.ts";
 import { formatPrincipal, ROLES, type Role } from "../../security/identity.ts";
 import {
@@ -41,6 +42,12 @@ export class AccessCluster {
   readonly #node = new FakeNode({ caPem: AUTHORITY.certificatePem });
   readonly #clock = { now: () => this.now, monotonicMillis: () => 0 };
   readonly #access = new Access({ clock: this.#clock, authorities: async () => ok(AUTHORITIES) });
+
+  /** For the commands of the leader and the nodes. A restore replaces it. */
+  get machine(): TestCluster {
+    this.#cluster.now = this.now;
+    return this.#cluster;
+  }
 
   advance(millis: number): void {
     this.now = (this.now + millis) as UnixMillis;
@@ -121,6 +128,8 @@ export class AccessCluster {
     const replica: Partial<ApiContext["replica"]> = {
       view: cluster.state,
       time: () => this.now,
+      clockTime: () => this.now,
+      timeAheadMillis: () => 0,
       readBarrier: (done) => done(ok(cluster.state.appliedIndex)),
       propose: ({ body, principal }, done) =>
         done(
@@ -131,7 +140,7 @@ export class AccessCluster {
           }),
         ),
     };
-    const platform = { ...context.platform, clock: this.#clock };
+    const platform = { ...context.platform, clock: this.#clock, timers: bunTimers() };
     return {
       ...context,
       platform,

@@ -26,8 +26,9 @@ function namedBy(view: ClusterView, body: CommandBody): readonly string[] {
   if (body.kind === "submit-flow") return body.flow.jobs.flatMap((job) => newBlobsOf(view, job));
   if (body.kind === "put-template") return uploadsOfTemplate(body.definition);
   if (body.kind !== "put-schedule") return [];
-  // A new owner needs its own permission for every upload.
-  const before = body.takeOver ? [] : (view.records(SCHEDULE).get(body.name)?.jobs ?? []);
+  // A new owner needs its own permission for every upload. An administrator can read them anyway.
+  const before =
+    body.takeOver && !body.mayUseAll ? [] : (view.records(SCHEDULE).get(body.name)?.jobs ?? []);
   const kept = new Set(before.flatMap(({ spec }) => blobsOf(spec)));
   return body.order.jobs.flatMap(({ spec }) => blobsOf(spec)).filter((hash) => !kept.has(hash));
 }

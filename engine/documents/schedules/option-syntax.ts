@@ -3,6 +3,7 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { OVERLAPS, type ScheduleOptions } from "../../model/schedule.ts";
 import { CATCH_UPS, type SCHEDULE_FIELDS } from "../../model/schedule-fields.ts";
 import { changedOptions, optionFields, pickOptions } from "../../model/schedule-options.ts";
+import { isTeamName } from "../../model/users/team-name.ts";
 import { parseDescription } from "../description.ts";
 import { parseDuration } from "../durations.ts";
 import { NUMBER_SCHEMAS } from "../jobs/job-file-schema.ts";
@@ -35,6 +36,7 @@ const SYNTAX: Readonly<Record<OptionField, Syntax>> = {
   },
   jitter: { schema: duration, parse: parseJitter },
   keep: { schema: z.union([duration, z.int().min(1).max(KEEP_RUNS_MAX)]), parse: parseKeep },
+  team: { schema: z.string(), parse: parseTeam },
   alert: {
     schema: z
       .strictObject({
@@ -104,4 +106,9 @@ function parseKeep(value: unknown): Parsed {
       `must be a duration such as 12h or 90d, or a number of runs from 1 to ${KEEP_RUNS_MAX}`,
     ),
   );
+}
+
+function parseTeam(team: unknown): Parsed {
+  if (typeof team === "string" && isTeamName(team)) return ok({ team });
+  return err(specError("team", "must be the name of one team", "nl team ls lists the teams"));
 }

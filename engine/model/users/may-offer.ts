@@ -1,4 +1,5 @@
 import { type OperationName, POLICIES } from "../operations.ts";
+import { isSharedOperation } from "./shared-operations.ts";
 
 /** The user of a screen. */
 export type Viewer = {
@@ -8,14 +9,24 @@ export type Viewer = {
   readonly person?: string | undefined;
   /** The kind of credential. */
   readonly shown?: string;
+  /** The owners of the schedules that are shared with the user, by schedule. */
+  readonly shared?: { readonly owners: Readonly<Record<string, string>> } | undefined;
 };
 
 /**
- * Whether to offer an operation, for an object of `owner` if one is given. The server decides in the
- * end, so everything is offered while the user is unknown.
+ * Whether to offer an operation, for an object of `owner` if one is given, which may be
+ * `schedule` or one of its runs. The server decides in the end, so everything is offered while the user is unknown.
  */
-export function mayOffer(viewer: Viewer | null, operation: OperationName, owner?: string): boolean {
+export function mayOffer(
+  viewer: Viewer | null,
+  operation: OperationName,
+  owner?: string,
+  schedule = "",
+): boolean {
   if (viewer === null) return true;
+  const sharer = viewer.shared?.owners[schedule];
+  const isShared = owner !== undefined && sharer === `user/${owner.replace(/^user\//, "")}`;
+  if (isShared && isSharedOperation(operation, viewer.role)) return true;
   const grants: Readonly<Record<string, string | undefined>> = POLICIES[operation].roles;
   const access = grants[viewer.role];
   if (access !== "own") return access === "all";

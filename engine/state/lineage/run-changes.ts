@@ -61,6 +61,17 @@ export function changesOfJob(view: ClusterView, job: Job): Changes {
   return described(view, job, { changedSteps: [...changed], flowId, step });
 }
 
+/** Whether a plain rerun of the job runs what its schedule defines now. False if that is unknown. */
+export function hasPresentDefinition(view: ClusterView, job: Job): boolean {
+  const definition = definitionFor(view, job);
+  const whole = memberOf(view, job.id).job;
+  if (definition === undefined || whole === undefined || whole.hasOwnValues) return false;
+  // `differs` does not compare dependencies on jobs outside the run.
+  const dependencies = [...definition.values()].flatMap(({ after }) => after);
+  if (dependencies.some((dependency) => !definition.has(dependency.job))) return false;
+  return (changesOfJob(view, job)?.changedSteps.length ?? 0) === 0;
+}
+
 function described(
   view: ClusterView,
   job: Job,

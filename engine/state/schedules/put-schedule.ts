@@ -2,6 +2,7 @@ import {
   CLOCK_TIME_LEVEL,
   EDITS_LEVEL,
   RUN_RECORDS_LEVEL,
+  SHARING_LEVEL,
   V1_LEVEL,
 } from "../../model/feature-level.ts";
 import type { Index, UnixMillis } from "../../model/ids.ts";
@@ -25,7 +26,7 @@ import { removedHistory } from "../runs/run-history.ts";
 import { type MissedTimes, recordedCalendar } from "../runs/scheduled-run.ts";
 import { type InProject, projectAfter } from "../stored-project.ts";
 import { putWithTimes, rejectNeeds } from "./needs-graph.ts";
-import { SCHEDULE, type ScheduledJob, type ScheduleSpec } from "./schedule.ts";
+import { SCHEDULE, type Schedule, type ScheduledJob, type ScheduleSpec } from "./schedule.ts";
 
 /** Consecutive past times that an edit keeps from running. */
 export type DroppedTimes = {
@@ -109,6 +110,7 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
     ...triggers,
     ...pickOptions(optionsOf(command), state.featureLevel),
     ...projectAfter(state.featureLevel, command, known),
+    ...newOwnership(applying, before),
     id: name,
     parameters: command.parameters ?? "",
     source: command.source ?? "",
@@ -123,6 +125,15 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
   recordDroppedTimes(applying, dropped);
   noteScheduleChange(applying, name, known);
   return applying.done(known !== undefined);
+}
+
+/** After a take-over, or if a schedule continues a removed one, it has runs that are not its own. */
+function newOwnership(
+  { state, index, principal }: Applying,
+  before: Pick<Schedule, "createdIndex"> & Partial<Pick<Schedule, "principal">>,
+): Pick<Schedule, "ownedSince"> {
+  const isContinuous = before.principal === principal || before.createdIndex === index;
+  return isContinuous || state.featureLevel < SHARING_LEVEL ? {} : { ownedSince: index };
 }
 
 /** Call before the edit replaces the calendars. */

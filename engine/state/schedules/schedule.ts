@@ -4,6 +4,7 @@ import {
   MAIL_LEVEL,
   NEEDS_LEVEL,
   PIPELINES_LEVEL,
+  SHARING_LEVEL,
   V1_LEVEL,
 } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
@@ -107,6 +108,8 @@ export type Schedule = ScheduleSpec &
     readonly withOwnValues?: readonly UnixMillis[] | undefined;
     /** Links it to its jobs: the index of its first creation, or 0 below `PIPELINES_LEVEL`. */
     readonly createdIndex: Index;
+    /** The index of its last take-over, or of its return after a removal. No earlier job is shared. */
+    readonly ownedSince?: Index | undefined;
   };
 
 const WHEN_KINDS = choice<When["kind"]>({ cron: 0, every: 1, at: 2, none: 3 });
@@ -202,5 +205,7 @@ export const SCHEDULE = recordKind<Schedule>({
     keepRuns: omittable(KEEP_LEVEL, number()),
     failingRuns: omittable(MAIL_LEVEL, number()),
     doneBy: omittable(CARRY_LEVEL, word()),
+    team: omittable(SHARING_LEVEL, word()),
+    ownedSince: omittable(SHARING_LEVEL, number<Index>()),
   },
 });

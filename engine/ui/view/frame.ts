@@ -335,13 +335,14 @@ function footer({ ui, size, model }: Scene): Line {
   const hasJob = own.some(({ action }) => action === "copy");
   const job = hasJob ? findJob(ui, model, selectedJob(ui, model) ?? "") : undefined;
   const owner = job?.principal ?? (hasJob ? undefined : chosenSchedule(ui)?.principal);
+  const schedule = hasJob ? job?.schedule : chosenSchedule(ui)?.definition?.name;
   const visible = [
     ...(job && awaitsApproval(job) ? decisions : []),
     ...own.filter((one) => one.footer),
   ].filter(({ action }) => {
     const operation = OPERATIONS[action];
     if (operation === undefined) return true;
-    return !ui.isReadOnly && mayOffer(model.polled.viewer ?? null, operation, owner);
+    return !ui.isReadOnly && mayOffer(model.polled.viewer ?? null, operation, owner, schedule);
   });
   return shortcutLine(visible, size.columns);
 }

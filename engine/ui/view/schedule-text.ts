@@ -158,3 +158,7 @@ export const alertText = (alert: { readonly schedule: string; readonly detail: s
 /** `stuck, running_for`; empty without alerts. */
 export const alertKinds = (alerts: readonly { readonly kind: string }[]): string =>
   cleanLine(alerts.map(({ kind }) => kind).join(", "));
+
+/** `team data; runs as ann` */
+export const sharedText = (team: string, owner: string): string =>
+  cleanLine(`team ${team}; runs as ${owner.replace(/^user\//, "")}`);

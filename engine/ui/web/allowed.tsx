@@ -8,12 +8,14 @@ export const CurrentUser = createContext<Viewer | null>(null);
 type AllowedProps = {
   readonly to: OperationName;
   readonly owner?: string;
+  /** The schedule that the object is, or is a run of. */
+  readonly schedule?: string | undefined;
   /** What a user without the permission sees instead. */
   readonly otherwise?: ReactNode;
   readonly children: ReactNode;
 };
 
 /** Shows its children only to a user who may call the operation. */
-export function Allowed({ to, owner, otherwise = null, children }: AllowedProps) {
-  return mayOffer(useContext(CurrentUser), to, owner) ? children : otherwise;
+export function Allowed({ to, owner, schedule, otherwise = null, children }: AllowedProps) {
+  return mayOffer(useContext(CurrentUser), to, owner, schedule) ? children : otherwise;
 }

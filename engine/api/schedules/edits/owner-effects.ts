@@ -1,4 +1,7 @@
 import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
+import { isDirectory, isPerUser } from "../../../model/constraints.ts";
+import { SHARING_LEVEL } from "../../../model/feature-level.ts";
+import { TEAM } from "../../../state/access/team.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import { DEFAULT_RECEIVERS } from "../../../state/notifications/default-receivers.ts";
 import { QUOTA, quotaOf } from "../../../state/quotas/quota.ts";
@@ -6,13 +9,56 @@ import type { Schedule } from "../../../state/schedules/schedule.ts";
 import { scheduledSpecs } from "../../../state/schedules/start-run.ts";
 import { ownerName } from "../../access/as-owner.ts";
 
-type Owned = Pick<Schedule, "id" | "principal" | "jobs" | "keepRuns" | "keepMillis">;
+type Owned = Pick<Schedule, "id" | "principal" | "jobs" | "team" | "keepRuns" | "keepMillis">;
 
 /** What the owner's settings take from a schedule. Its file does not show them. */
 export const ownerEffects = (view: ClusterView, after: Owned, before?: Owned): RunEffect[] => [
   ...lostReceivers(view, after, before),
   ...limitedKeep(view, after, before),
+  ...sharing(view, after, before),
+  ...changedVolumes(view, after, before),
 ];
+
+function sharing(view: ClusterView, after: Owned, before?: Owned): RunEffect[] {
+  const { id, team, principal } = after;
+  if (team === undefined) return [];
+  const effect = (message: string) => [{ kind: "shared", schedule: id, instants: [], message }];
+  if (!view.records(TEAM).has(team)) {
+    return effect(
+      `team ${team} does not exist, so schedule ${id} is shared with nobody until an administrator ` +
+        `creates it: nl team set ${team} --members NAMES`,
+    );
+  }
+  const keepsOwner = before?.principal === principal;
+  if (keepsOwner && before.team === team) return [];
+  return effect(
+    `the members of team ${team} can read the variables, receivers, output and files of schedule ${id}` +
+      `${keepsOwner ? ", including its earlier runs" : ""}, and can run it as ${ownerName(after)}`,
+  );
+}
+
+/** A per-user volume is another directory for another owner. */
+function changedVolumes(view: ClusterView, after: Owned, before?: Owned): RunEffect[] {
+  if (before === undefined || before.principal === after.principal) return [];
+  const volumes = scheduledSpecs(after.jobs).flatMap(({ spec }) => spec.volumes);
+  const names = new Set(volumes.filter((one) => !isDirectory(one)).map(({ source }) => source));
+  return [...names].flatMap((name) => {
+    const kinds = [...view.nodes.values()].flatMap(({ labels, featureLevel }) => {
+      const perUser = isPerUser(labels, name);
+      if (perUser === undefined) return [];
+      // Earlier versions do not report it.
+      return perUser ? "per-user" : featureLevel < SHARING_LEVEL ? "unknown" : "common";
+    });
+    if (kinds.length > 0 && kinds.every((kind) => kind === "common")) return [];
+    const cause = kinds.includes("per-user")
+      ? `volume ${name} is per user, so`
+      : `if volume ${name} is per user,`;
+    const message =
+      `${cause} schedule ${after.id} will see the files of ${ownerName(after)} in it, not those of ` +
+      `${ownerName(before)}; copy them before the next run: nl help teams`;
+    return { kind: "volume", schedule: after.id, instants: [], message };
+  });
+}
 
 function lostReceivers(view: ClusterView, after: Owned, before?: Owned): RunEffect[] {
   const defaults = view.records(DEFAULT_RECEIVERS);

@@ -8,7 +8,7 @@ import { bold, type Line, plainLine, span } from "../line.ts";
 import { NO_MATCH } from "../lists/row-filters.ts";
 import { runDate, runTone } from "../runs/run-text.ts";
 import { chosenSchedule, listedRuns, selectedRun } from "../schedule-selection.ts";
-import { backfillText, firingText, runDetails } from "../schedule-text.ts";
+import { backfillText, firingText, runDetails, sharedText } from "../schedule-text.ts";
 import { timingText } from "./schedule-screen.ts";
 
 const [STATE, TOOK, AGE, CAUSE, ID] = [12, 7, 5, 9, 13];
@@ -24,6 +24,9 @@ export function runsScreen({ ui, size, now }: Scene, rows: number): readonly Lin
   const top = [
     [bold(` schedule ${ui.scheduleName}`), span(`  ${timingText(schedule)}  ${timezone}`)],
     ...(definition?.description ? [plainLine(` ${definition.description}`, "muted")] : []),
+    ...(definition?.team
+      ? [plainLine(` shared with ${sharedText(definition.team, schedule.principal)}`, "muted")]
+      : []),
     ...(backfill === undefined ? [] : [plainLine(` backfill ${backfillText(backfill)}`, "muted")]),
     plainLine("─".repeat(size.columns), "muted"),
   ];

@@ -62,7 +62,7 @@ export function FlowPage({ model, id, step, now, onPrompt }: FlowPageProps) {
         <span>{took}</span>
         <span className="muted">{flowCounts(flow)}</span>
         <span className="actions">
-          <Allowed to="Flows.RerunFlow" owner={flow.by}>
+          <Allowed to="Flows.RerunFlow" owner={flow.by} schedule={flow.schedule}>
             <FlowActions flow={flow} steps={steps} step={selected?.name} onPrompt={onPrompt} />
           </Allowed>
         </span>

@@ -68,6 +68,7 @@ export function JobPage({ model, id, now, onPrompt }: DetailPageProps) {
           <Allowed
             to={job.finishedAt > 0 ? "Jobs.RerunJob" : "Jobs.CancelJob"}
             owner={job.principal}
+            schedule={job.schedule}
           >
             <Actions job={job} onPrompt={onPrompt} />
           </Allowed>
@@ -158,9 +159,11 @@ function Actions({ job, onPrompt }: Pick<DetailPageProps, "onPrompt"> & { readon
   return (
     <>
       {state !== "pending" ? null : (
-        <button type="button" onClick={() => (reason === "held" ? release(id) : hold(id))}>
-          {reason === "held" ? "Release" : "Hold"}
-        </button>
+        <Allowed to="Jobs.HoldJob" owner={job.principal}>
+          <button type="button" onClick={() => (reason === "held" ? release(id) : hold(id))}>
+            {reason === "held" ? "Release" : "Hold"}
+          </button>
+        </Allowed>
       )}
       <button type="button" onClick={() => onPrompt(cancelJob(id, jobDisplayName(job)))}>
         Cancel

@@ -1,8 +1,10 @@
-import { useState } from "react";
+import { useContext, useState } from "react";
+import { mayOffer } from "../../../model/users/may-offer.ts";
 import type { ScheduleRunsRecord } from "../../../records/history-schema.ts";
 import type { ScheduleRecord } from "../../../records/schedule-schema.ts";
+import { sharedText } from "../../view/schedule-text.ts";
 import { changeSchedule } from "../actions.ts";
-import { Allowed } from "../allowed.tsx";
+import { Allowed, CurrentUser } from "../allowed.tsx";
 import { Backfill } from "../forms/repeat-forms.tsx";
 import { RunSchedule } from "../forms/run-schedule.tsx";
 import { toYaml } from "../job-draft.ts";
@@ -28,6 +30,7 @@ export function SchedulePage({ name, now }: SchedulePageProps) {
   const change = `${acts} ${every(POLL_MILLIS, now)}`;
   const { value: schedule, problem } = useRequest<ScheduleRecord>(path, change);
   const runs = useRequest<ScheduleRunsRecord>(`${path}/runs?limit=${RUNS}`, change);
+  const maySetValues = mayOffer(useContext(CurrentUser), "Schedules.PutSchedule", schedule?.by);
   if (schedule === null) {
     return <EmptyPage title={`Schedule ${name}`}>{placeholderOf(problem)}</EmptyPage>;
   }
@@ -40,12 +43,12 @@ export function SchedulePage({ name, now }: SchedulePageProps) {
           <ScheduleActions
             schedule={schedule}
             onChange={(action) =>
-              action === "run" && schedule.parameters.length > 0
+              action === "run" && schedule.parameters.length > 0 && maySetValues
                 ? setForm("run")
                 : void changeSchedule(name, action).then(refresh)
             }
           />
-          <Allowed to="Schedules.BackfillSchedule" owner={schedule.by}>
+          <Allowed to="Schedules.BackfillSchedule" owner={schedule.by} schedule={name}>
             <button type="button" onClick={() => setForm("backfill")}>
               Backfill
             </button>
@@ -54,6 +57,9 @@ export function SchedulePage({ name, now }: SchedulePageProps) {
       </header>
       <div className="status">
         <p>{schedule.description}</p>
+        {schedule.team && (
+          <p className="muted">Shared with {sharedText(schedule.team, schedule.by)}</p>
+        )}
         <ScheduleStatus schedule={schedule} last={schedule.history.at(-1)} now={now} />
       </div>
       <h2>Runs</h2>

@@ -207,7 +207,7 @@ export function ScheduleActions({
   onChange,
 }: Pick<ItemProps, "schedule" | "onChange">) {
   return (
-    <Allowed to="Schedules.RunSchedule" owner={by}>
+    <Allowed to="Schedules.RunSchedule" owner={by} schedule={name}>
       <button type="button" aria-label={`Run now: ${name}`} onClick={() => onChange("run")}>
         Run now
       </button>

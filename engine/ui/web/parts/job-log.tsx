@@ -15,11 +15,11 @@ const NOTHING: OutputState = { lines: [], dropped: 0, state: "reading", note: ""
 const WRAPPED_MAX = 1_000;
 
 /** A job's output, for a user who may read it. */
-export function OwnLog({ job: { id, principal } }: { readonly job: Job }) {
+export function OwnLog({ job: { id, principal, schedule } }: { readonly job: Job }) {
   const owner = principal.replace(/^user\//, "");
   const denial = <p className="muted">Only {owner} and operators may read this output.</p>;
   return (
-    <Allowed to="Jobs.ReadOutput" owner={principal} otherwise={denial}>
+    <Allowed to="Jobs.ReadOutput" owner={principal} schedule={schedule} otherwise={denial}>
       <JobLog jobId={id} />
     </Allowed>
   );

@@ -68,7 +68,21 @@ export interface WhoAmIResponse {
   /** The role in the credential, which the user's record may override. */
   shownRole: string;
   /** The member who is calling, if `user` is a team. */
-  person?: string | undefined;
+  person?:
+    | string
+    | undefined;
+  /** Absent if no schedule is shared with a team of the caller. */
+  shared?: SharedSchedules | undefined;
+}
+
+export interface SharedSchedules {
+  /** The owner of each schedule, as "user/NAME", by the name of the schedule. */
+  owners: { [key: string]: string };
+}
+
+export interface SharedSchedules_OwnersEntry {
+  key: string;
+  value: string;
 }
 
 export interface IssueCertificateRequest {
@@ -573,7 +587,16 @@ export const WhoAmIRequest: MessageFns<WhoAmIRequest> = {
 };
 
 function createBaseWhoAmIResponse(): WhoAmIResponse {
-  return { user: "", role: "", shown: "", shownId: "", expiresAt: 0, shownRole: "", person: undefined };
+  return {
+    user: "",
+    role: "",
+    shown: "",
+    shownId: "",
+    expiresAt: 0,
+    shownRole: "",
+    person: undefined,
+    shared: undefined,
+  };
 }
 
 export const WhoAmIResponse: MessageFns<WhoAmIResponse> = {
@@ -598,6 +621,9 @@ export const WhoAmIResponse: MessageFns<WhoAmIResponse> = {
     }
     if (message.person !== undefined) {
       writer.uint32(58).string(message.person);
+    }
+    if (message.shared !== undefined) {
+      SharedSchedules.encode(message.shared, writer.uint32(66).fork()).join();
     }
     return writer;
   },
@@ -671,6 +697,14 @@ export const WhoAmIResponse: MessageFns<WhoAmIResponse> = {
             message.person = reader.string();
             continue;
           }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.shared = SharedSchedules.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -695,6 +729,142 @@ export const WhoAmIResponse: MessageFns<WhoAmIResponse> = {
     message.expiresAt = object.expiresAt ?? 0;
     message.shownRole = object.shownRole ?? "";
     message.person = object.person ?? undefined;
+    message.shared = (object.shared !== undefined && object.shared !== null)
+      ? SharedSchedules.fromPartial(object.shared)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseSharedSchedules(): SharedSchedules {
+  return { owners: {} };
+}
+
+export const SharedSchedules: MessageFns<SharedSchedules> = {
+  encode(message: SharedSchedules, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    globalThis.Object.entries(message.owners).forEach(([key, value]: [string, string]) => {
+      SharedSchedules_OwnersEntry.encode({ key: key as any, value }, writer.uint32(10).fork()).join();
+    });
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SharedSchedules {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSharedSchedules();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            const entry1 = SharedSchedules_OwnersEntry.decode(reader, reader.uint32());
+            if (entry1.value !== undefined) {
+              message.owners[entry1.key] = entry1.value;
+            }
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SharedSchedules>): SharedSchedules {
+    return SharedSchedules.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SharedSchedules>): SharedSchedules {
+    const message = createBaseSharedSchedules();
+    message.owners = (globalThis.Object.entries(object.owners ?? {}) as [string, string][]).reduce(
+      (acc: { [key: string]: string }, [key, value]: [string, string]) => {
+        if (value !== undefined) {
+          acc[key] = globalThis.String(value);
+        }
+        return acc;
+      },
+      {},
+    );
+    return message;
+  },
+};
+
+function createBaseSharedSchedules_OwnersEntry(): SharedSchedules_OwnersEntry {
+  return { key: "", value: "" };
+}
+
+export const SharedSchedules_OwnersEntry: MessageFns<SharedSchedules_OwnersEntry> = {
+  encode(message: SharedSchedules_OwnersEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== "") {
+      writer.uint32(18).string(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SharedSchedules_OwnersEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSharedSchedules_OwnersEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.value = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SharedSchedules_OwnersEntry>): SharedSchedules_OwnersEntry {
+    return SharedSchedules_OwnersEntry.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SharedSchedules_OwnersEntry>): SharedSchedules_OwnersEntry {
+    const message = createBaseSharedSchedules_OwnersEntry();
+    message.key = object.key ?? "";
+    message.value = object.value ?? "";
     return message;
   },
 };

@@ -56,7 +56,11 @@ export interface Remainder {
   /** The rerun is forced: these dependencies have not completed. */
   unmet: string[];
   /** Of the job or flow that is repeated. */
-  runChanges?: RunChanges | undefined;
+  runChanges?:
+    | RunChanges
+    | undefined;
+  /** The owner of the rerun, if that is not the caller. */
+  runsAs?: string | undefined;
 }
 
 export interface SubmitJobsRequest {
@@ -864,7 +868,7 @@ export const SubmitJobResponse: MessageFns<SubmitJobResponse> = {
 };
 
 function createBaseRemainder(): Remainder {
-  return { flowId: "", steps: [], outOfDate: [], elements: 0, unmet: [], runChanges: undefined };
+  return { flowId: "", steps: [], outOfDate: [], elements: 0, unmet: [], runChanges: undefined, runsAs: undefined };
 }
 
 export const Remainder: MessageFns<Remainder> = {
@@ -886,6 +890,9 @@ export const Remainder: MessageFns<Remainder> = {
     }
     if (message.runChanges !== undefined) {
       RunChanges.encode(message.runChanges, writer.uint32(50).fork()).join();
+    }
+    if (message.runsAs !== undefined) {
+      writer.uint32(58).string(message.runsAs);
     }
     return writer;
   },
@@ -951,6 +958,14 @@ export const Remainder: MessageFns<Remainder> = {
             message.runChanges = RunChanges.decode(reader, reader.uint32());
             continue;
           }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.runsAs = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -976,6 +991,7 @@ export const Remainder: MessageFns<Remainder> = {
     message.runChanges = (object.runChanges !== undefined && object.runChanges !== null)
       ? RunChanges.fromPartial(object.runChanges)
       : undefined;
+    message.runsAs = object.runsAs ?? undefined;
     return message;
   },
 };

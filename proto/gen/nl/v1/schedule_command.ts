@@ -57,6 +57,10 @@ export interface PutSchedule {
   keepRuns?:
     | number
     | undefined;
+  /** The team whose members may read and repair its runs. Requires feature level 10. */
+  team?:
+    | string
+    | undefined;
   /** JSON: the declared parameters, and the jobs with their placeholders. Empty without parameters. */
   parameters: string;
   source: string;
@@ -252,6 +256,7 @@ function createBasePutSchedule(): PutSchedule {
     doneBy: undefined,
     keepMillis: undefined,
     keepRuns: undefined,
+    team: undefined,
     parameters: "",
     source: "",
     takeOver: false,
@@ -326,6 +331,9 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     }
     if (message.keepRuns !== undefined) {
       writer.uint32(488).uint32(message.keepRuns);
+    }
+    if (message.team !== undefined) {
+      writer.uint32(666).string(message.team);
     }
     if (message.parameters !== "") {
       writer.uint32(162).string(message.parameters);
@@ -532,6 +540,14 @@ export const PutSchedule: MessageFns<PutSchedule> = {
             message.keepRuns = reader.uint32();
             continue;
           }
+          case 83: {
+            if (tag !== 666) {
+              break;
+            }
+
+            message.team = reader.string();
+            continue;
+          }
           case 20: {
             if (tag !== 162) {
               break;
@@ -626,6 +642,7 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     message.doneBy = object.doneBy ?? undefined;
     message.keepMillis = object.keepMillis ?? undefined;
     message.keepRuns = object.keepRuns ?? undefined;
+    message.team = object.team ?? undefined;
     message.parameters = object.parameters ?? "";
     message.source = object.source ?? "";
     message.takeOver = object.takeOver ?? false;

@@ -63,7 +63,11 @@ export interface ScheduleDefinition {
     | undefined;
   /** How long finished jobs are kept, or of how many runs; at most one. Requires feature level 9. */
   keepMillis?: number | undefined;
-  keepRuns?: number | undefined;
+  keepRuns?:
+    | number
+    | undefined;
+  /** The team whose members may read and repair its runs. Requires feature level 10. */
+  team?: string | undefined;
   jobs: ScheduledJob[];
   /**
    * For a schedule with parameters: JSON from which the server renders the jobs, in place of
@@ -158,7 +162,7 @@ export interface PutScheduleResponse {
 export interface RunEffect {
   /**
    * "dropped", "owed", "repeated", "released", "held", "stale", "running", "paused", "unplaceable",
-   * "expiring", "unreported", "forgotten"
+   * "expiring", "unreported", "forgotten", "shared", "volume"
    */
   kind: string;
   /** The schedule of the runs, which may be one that needs the changed one. */
@@ -569,6 +573,7 @@ function createBaseScheduleDefinition(): ScheduleDefinition {
     doneBy: undefined,
     keepMillis: undefined,
     keepRuns: undefined,
+    team: undefined,
     jobs: [],
     source: "",
     description: undefined,
@@ -626,6 +631,9 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
     }
     if (message.keepRuns !== undefined) {
       writer.uint32(488).uint32(message.keepRuns);
+    }
+    if (message.team !== undefined) {
+      writer.uint32(666).string(message.team);
     }
     for (const v of message.jobs) {
       ScheduledJob.encode(v!, writer.uint32(82).fork()).join();
@@ -786,6 +794,14 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
             message.keepRuns = reader.uint32();
             continue;
           }
+          case 83: {
+            if (tag !== 666) {
+              break;
+            }
+
+            message.team = reader.string();
+            continue;
+          }
           case 10: {
             if (tag !== 82) {
               break;
@@ -859,6 +875,7 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
     message.doneBy = object.doneBy ?? undefined;
     message.keepMillis = object.keepMillis ?? undefined;
     message.keepRuns = object.keepRuns ?? undefined;
+    message.team = object.team ?? undefined;
     message.jobs = object.jobs?.map((e) => ScheduledJob.fromPartial(e)) || [];
     message.source = object.source ?? "";
     message.description = object.description ?? undefined;
