@@ -15,11 +15,15 @@ export type LocalCluster = {
   readonly clusterId: string;
   readonly nodes: readonly LocalNode[];
   /** The `--driver` value at creation; absent = auto. */
-  readonly driver?: string;
+  readonly driver?: string | undefined;
   /** The most recent `--allow` value; absent = nothing. */
-  readonly allow?: readonly string[];
+  readonly allow?: readonly string[] | undefined;
   /** The variables with settings that `nl up` was given; absent = none. */
-  readonly settings?: SavedSettings;
+  readonly settings?: SavedSettings | undefined;
+  /** The other variables that its nodes read. They may contain credentials. */
+  readonly variables?: SavedSettings | undefined;
+  /** Set while agents run with other options than these. */
+  readonly restart?: Restart | undefined;
   /** The most recent `--listen` host; absent = loopback. */
   readonly host?: string;
   /** The log may still hold the old addresses, so each node is given the others' at startup. */
@@ -30,7 +34,15 @@ export type LocalCluster = {
 export type SavedSettings = Readonly<Record<string, string>>;
 
 /** Options that also apply to nodes that are started later. */
-export type Choices = Pick<LocalCluster, "driver" | "allow" | "settings">;
+export type Choices = Pick<LocalCluster, "driver" | "allow" | "settings" | "variables">;
+
+export type Restart = {
+  readonly nodes: readonly string[];
+  /** The node whose restart has begun. */
+  readonly current?: string | undefined;
+  /** The options that return if an agent fails. Absent once they have. */
+  readonly previous?: Choices;
+};
 
 export type LocalNode = {
   readonly id: string;

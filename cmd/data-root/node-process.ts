@@ -4,7 +4,6 @@ import { basename, join } from "node:path";
 import { hostRank, isHostDirectory } from "../../engine/model/node/host-directories.ts";
 import { nodeEnvironment } from "../../engine/model/node/runtime-environment.ts";
 import { selfCommand } from "../cli/process/self-command.ts";
-import type { SavedSettings } from "./cluster-file.ts";
 import { agentFile, nodeDirectory, nodeLog } from "./cluster-file.ts";
 import { livingProcess, waitForExit, writeProcessFile } from "./process-file.ts";
 
@@ -36,7 +35,7 @@ export function currentTaskHost(root: string, id: string): string | null {
 type Start = {
   readonly flags: readonly string[];
   /** Variables that override the current environment. */
-  readonly settings?: SavedSettings;
+  readonly settings?: Readonly<Record<string, string | undefined>>;
   readonly nl?: readonly string[];
 };
 

@@ -33,6 +33,7 @@ export type BringUp = Starting & {
 export type Up = {
   readonly leaderId: string;
   readonly featureLevel: number;
+  readonly started: readonly string[];
   /** Nodes that are not running. */
   readonly missing: readonly string[];
   /** Taken from the first started node, so that it is stable; empty if it has none. */
@@ -61,7 +62,13 @@ export async function bringUp(options: BringUp): Promise<Up> {
     if (leading !== undefined) rememberLeader(root, localRpcAddress(leading));
     const missing = cluster.nodes.filter(({ id }) => agentPid(root, id) === null);
     const { leaderId, featureLevel, webAddress } = leader;
-    return { leaderId, featureLevel, webAddress, missing: missing.map(({ id }) => id) };
+    return {
+      leaderId,
+      featureLevel,
+      webAddress,
+      started: started.map(({ node }) => node.id),
+      missing: missing.map(({ id }) => id),
+    };
   } catch (error) {
     if (!interrupted.aborted) throw error;
     await undo.now(started.map(({ node }) => node.id));

@@ -10,6 +10,7 @@ import { type LocalNode, nodeDirectory } from "../data-root/cluster-file.ts";
 import { agentPid, startAgent, stopAgent } from "../data-root/node-process.ts";
 import { ownDrivers } from "../data-root/own-drivers.ts";
 import { releasePorts } from "../data-root/ports.ts";
+import type { Steps } from "../print/steps.ts";
 import { readBootFile, writeBootFile } from "./at-boot/boot-file.ts";
 import { installedService } from "./at-boot/boot-state.ts";
 import { setCronLine } from "./at-boot/cron-line.ts";
@@ -61,6 +62,7 @@ export class LocalHost implements RollingHost {
   }
 
   async restart(): Promise<void> {
+    this.#options.change?.begin(this.nodeId);
     await this.#stop();
     await bringUp(this.#options);
   }
@@ -71,7 +73,8 @@ export class LocalHost implements RollingHost {
 
   /** Otherwise cron would start the old build at the next boot. Units are rewritten as they start. */
   async keep(): Promise<void> {
-    const { root, steps, world } = this.#options;
+    const { root, steps, world, change } = this.#options;
+    change?.finish(this.nodeId);
     rmSync(this.#copy, { force: true });
     const file = readBootFile(root);
     const [program = ""] = selfCommand();
@@ -82,10 +85,18 @@ export class LocalHost implements RollingHost {
   }
 
   async restore(): Promise<void> {
-    const { root, cluster, steps, world } = this.#options;
+    const { change } = this.#options;
+    change?.revert();
+    await this.#startAgain({ ...this.#options, cluster: change?.cluster ?? this.#options.cluster });
+    if (change?.isReverted) change.finish(this.nodeId);
+  }
+
+  async #startAgain(options: BringUp): Promise<void> {
+    const { root, steps, world, change } = options;
     const { nodeId } = this;
     if (this.#previous === null) {
-      if (agentPid(root, nodeId) === null) await startMissing(this.#options).finally(releasePorts);
+      if (change?.isReverted) await this.#stop();
+      if (agentPid(root, nodeId) === null) await startMissing(options).finally(releasePorts);
       return;
     }
     rmSync(this.#copy, { force: true });
@@ -93,7 +104,7 @@ export class LocalHost implements RollingHost {
     stopUnits(new NodeUnits(root, world.env), [nodeId]);
     await this.#stop();
     const nl = [this.#copy, ...this.#previous.words];
-    startAgent(root, nodeId, { ...agentOptions(root, cluster, this.#node), nl });
+    startAgent(root, nodeId, { ...agentOptions(options, this.#node), nl });
     steps.warn(`${nodeId} runs ${this.#copy} until its next start`);
   }
 
@@ -102,15 +113,18 @@ export class LocalHost implements RollingHost {
     this.#previous = null;
   }
 
-  async #stop(): Promise<void> {
-    const { root, steps } = this.#options;
-    const pid = agentPid(root, this.nodeId);
-    if (pid === null) return;
-    const agent = `the agent of ${this.nodeId}`;
-    const stop = async (): Promise<void> => {
-      if (await stopAgent(pid, STOP_LIMIT_MILLIS)) return;
-      throw nlFailure("refused", `${agent} (pid ${pid}) did not exit`, "see: nl status");
-    };
-    await steps.step(`stopping ${agent}`, stop, () => `stopped ${agent}; its jobs keep running`);
+  #stop(): Promise<void> {
+    return stopLocalAgent(this.#options.root, this.nodeId, this.#options.steps);
   }
+}
+
+export async function stopLocalAgent(root: string, id: string, steps: Steps): Promise<void> {
+  const pid = agentPid(root, id);
+  if (pid === null) return;
+  const agent = `the agent of ${id}`;
+  const stop = async (): Promise<void> => {
+    if (await stopAgent(pid, STOP_LIMIT_MILLIS)) return;
+    throw nlFailure("refused", `${agent} (pid ${pid}) did not exit`, "see: nl status");
+  };
+  await steps.step(`stopping ${agent}`, stop, () => `stopped ${agent}; its jobs keep running`);
 }

@@ -11,6 +11,10 @@ test("saved settings persist until another shell overrides them", () => {
   expect(changedSettings(next, first)).toEqual(["NL_NOTIFY_HOST", "NL_CONFIG"]);
 });
 
+test("a file is saved with its whole path", () => {
+  expect(savedSettings({ NL_HTTPS_KEY: "key.pem" })).toEqual({ NL_HTTPS_KEY: resolve("key.pem") });
+});
+
 test("a missing config file is reported with a way to start without it", () => {
   const kept = { NL_CONFIG: "/nowhere/node.yaml" };
 

@@ -15,6 +15,17 @@ const VARIABLES = [
     .map(envVariableName),
 ];
 
+/** A later start may be in another directory. */
+const PATH_VARIABLES = [
+  FILE,
+  ...Object.entries(SETTINGS).flatMap(([name, { valueHint }]) =>
+    valueHint === "FILE" ? [envVariableName(name)] : [],
+  ),
+];
+
+export const isSetting = (variable: string): boolean =>
+  variable === FILE || Object.keys(SETTINGS).map(envVariableName).includes(variable);
+
 /**
  * Merges the environment of `nl up` over the saved settings, so that a node started later from
  * another shell gets the same ones. An empty variable removes a saved setting.
@@ -23,7 +34,9 @@ export function savedSettings(env: World["env"], before: SavedSettings = {}): Sa
   const given = VARIABLES.flatMap((name) => {
     const value = env[name];
     if (value === undefined) return [];
-    return [[name, name === FILE && value !== "" ? resolve(value) : value] as const];
+    return [
+      [name, PATH_VARIABLES.includes(name) && value !== "" ? resolve(value) : value] as const,
+    ];
   });
   const all = Object.entries({ ...before, ...Object.fromEntries(given) });
   return Object.fromEntries(all.filter(([, value]) => value !== ""));

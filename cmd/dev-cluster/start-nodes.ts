@@ -2,21 +2,19 @@ import { existsSync } from "node:fs";
 import { type NlError, nlError } from "../../engine/model/error-code.ts";
 import { NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
-import {
-  type LocalCluster,
-  type LocalNode,
-  nodeDirectory,
-  type SavedSettings,
-} from "../data-root/cluster-file.ts";
+import type { World } from "../cli/world.ts";
+import { type LocalCluster, type LocalNode, nodeDirectory } from "../data-root/cluster-file.ts";
 import { agentPid, logBytes, startAgent } from "../data-root/node-process.ts";
 import { PORT_STEP, reserveFreePorts, reservePorts } from "../data-root/ports.ts";
 import type { Steps } from "../print/steps.ts";
-import { readBootFile } from "./at-boot/boot-file.ts";
+import { bootVariables, readBootFile } from "./at-boot/boot-file.ts";
 import { startUnits } from "./at-boot/managed-nodes.ts";
 import { NodeUnits } from "./at-boot/node-units.ts";
 import { movedFlags } from "./move-cluster.ts";
 import { ownerFlag } from "./owner-flag.ts";
-import { savedSettings, settingsOfNode } from "./saved-settings.ts";
+import { isSetting, savedSettings, settingsOfNode } from "./saved-settings.ts";
+import { isNodeVariable, mergeVariables, savedVariables } from "./saved-variables.ts";
+import type { SettingsChange } from "./settings-change.ts";
 
 export type Starting = {
   readonly root: string;
@@ -25,6 +23,8 @@ export type Starting = {
   /** Start only this node, and fail if it cannot start. */
   readonly only?: string;
   readonly steps: Steps;
+  /** Set by `nl up`. */
+  readonly change?: SettingsChange;
 };
 
 export type StartedNode = {
@@ -53,15 +53,13 @@ export async function startMissing(options: Starting): Promise<readonly StartedN
   return start(options, startable);
 }
 
-function start(
-  { root, cluster, steps }: Starting,
-  nodes: readonly LocalNode[],
-): readonly StartedNode[] {
+function start(options: Starting, nodes: readonly LocalNode[]): readonly StartedNode[] {
+  const { root, steps } = options;
   const started = nodes.map((node) => ({ node, logFrom: logBytes(root, node.id) }));
   const names = nodes.map(({ id }) => id);
   const managed = startUnits(new NodeUnits(root, process.env), names, steps);
   const pids = nodes.map(
-    (node) => managed.get(node.id) ?? startAgent(root, node.id, agentOptions(root, cluster, node)),
+    (node) => managed.get(node.id) ?? startAgent(root, node.id, agentOptions(options, node)),
   );
   const label = pids.length === 1 ? "pid" : "pids";
   if (pids.length > 0) steps.line(`  ✓ started ${names.join(" ")}  (${label} ${pids.join(" ")})`);
@@ -70,19 +68,25 @@ function start(
 
 /** The flags and variables of a node's agent. */
 export function agentOptions(
-  root: string,
-  cluster: LocalCluster,
+  { root, cluster, change }: Pick<Starting, "root" | "cluster" | "change">,
   node: LocalNode,
-): { readonly flags: readonly string[]; readonly settings: SavedSettings } {
+  shell: World["env"] = process.env,
+): { readonly flags: readonly string[]; readonly settings: World["env"] } {
   const { driver, allow = [] } = cluster;
   // A hand-edited file may have a single string instead of a list.
   const allowed = allow.length === 0 ? [] : ["--allow", String(allow)];
   const chosen = driver === undefined ? [] : ["--driver", driver];
   const position = cluster.nodes.findIndex(({ id }) => id === node.id);
-  const settings = settingsOfNode(savedSettings(process.env, cluster.settings), position);
+  // After a failed change, the shell still has the values that failed.
+  const names = Object.keys(shell).filter((name) => isSetting(name) || isNodeVariable(name));
+  const unset = Object.fromEntries(names.map((name) => [name, undefined]));
+  const given = change?.isReverted ? {} : shell;
+  const settings = settingsOfNode(savedSettings(given, cluster.settings), position);
+  const variables = mergeVariables(given, savedVariables(root, cluster));
+  const atBoot = bootVariables(readBootFile(root)?.env ?? {});
   return {
     flags: [...chosen, ...allowed, ...ownerFlag(root, cluster), ...movedFlags(root, cluster, node)],
-    settings: { ...readBootFile(root)?.env, ...settings },
+    settings: { ...(change?.isReverted && unset), ...atBoot, ...variables, ...settings },
   };
 }
 

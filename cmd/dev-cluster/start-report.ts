@@ -1,4 +1,5 @@
 import { cleanLine } from "../../engine/lib/clean-text.ts";
+import type { Steps } from "../print/steps.ts";
 
 const LOG_LINES_MAX = 10;
 
@@ -19,10 +20,14 @@ export function exitReason(logLines: readonly string[]): string {
 const ERROR = "error: ";
 const HINT = "hint: ";
 
+type Warned = readonly { readonly nodeId: string; readonly warnings: readonly string[] }[];
+
+export function printWarnings(nodes: Warned, { steps }: { readonly steps: Steps }): void {
+  for (const warning of mergedWarnings(nodes)) steps.warn(warning);
+}
+
 /** Deduplicates warnings, and names the affected nodes unless all are affected. */
-export function mergedWarnings(
-  nodes: readonly { readonly nodeId: string; readonly warnings: readonly string[] }[],
-): readonly string[] {
+export function mergedWarnings(nodes: Warned): readonly string[] {
   const holders = new Map<string, string[]>();
   for (const { nodeId, warnings } of nodes) {
     for (const warning of warnings) {

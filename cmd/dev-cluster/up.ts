@@ -19,25 +19,30 @@ import {
   LOOPBACK_HOST,
   type LocalCluster,
   readClusterFile,
-  rememberChoices,
+  type SavedSettings,
 } from "../data-root/cluster-file.ts";
 import { dataRoot, forPeople } from "../data-root/data-root.ts";
-import { agentPid } from "../data-root/node-process.ts";
 import { rejectClusterElsewhere } from "../data-root/other-machine.ts";
 import { withRootLock } from "../data-root/root-lock.ts";
 import { Steps } from "../print/steps.ts";
+import { applySettings } from "./apply-settings.ts";
 import { readBootFile } from "./at-boot/boot-file.ts";
 import { NodeUnits } from "./at-boot/node-units.ts";
 import { disableAtBoot, enableAtBoot } from "./at-boot/set-at-boot.ts";
-import { bringUp } from "./bring-up.ts";
 import { createLocalCluster, portBase } from "./create-cluster.ts";
 import { changeHost, checkHost, splitListenFlag } from "./listen-host.ts";
 import { moveAside } from "./move-aside.ts";
 import { moveCluster } from "./move-cluster.ts";
 import { printEndpoints } from "./print-endpoints.ts";
-import { changedSettings, requireFile, savedSettings } from "./saved-settings.ts";
-import type { Starting } from "./start-nodes.ts";
-import { reportOtherBuilds, upgradeNodes } from "./upgrade-nodes.ts";
+import { requireFile, savedSettings } from "./saved-settings.ts";
+import {
+  adoptBootVariables,
+  mergeVariables,
+  neededVariables,
+  unappliedVariables,
+} from "./saved-variables.ts";
+import { SettingsChange } from "./settings-change.ts";
+import { reportOtherBuilds } from "./upgrade-nodes.ts";
 
 export const up = command({
   name: "up",
@@ -69,7 +74,7 @@ export const up = command({
     fresh: switchFlag("Move existing data aside and start a new cluster"),
   },
   repeat: ["allow", "gpu"],
-  foreign: { "--notify-host": "restart with it: nl down && NL_NOTIFY_HOST=HOST nl up" },
+  foreign: { "--notify-host": "set it as a variable: NL_NOTIFY_HOST=HOST nl up" },
   takesCommand: true,
   run: runUp,
 });
@@ -127,7 +132,11 @@ async function start(options: {
   const gpus = invocation.isGiven("gpu") ? { NL_GPU: gpuFlag(invocation).join(",") } : {};
   const settings = savedSettings({ ...world.env, ...gpus }, known?.settings);
   requireFile(settings, world.env);
-  const choices = await readChoices(invocation, { ...world, env: { ...world.env, ...settings } });
+  const configured = { ...world, env: { ...world.env, ...settings } };
+  // Invalid settings are reported before a node starts or they are saved.
+  const { config } = await nodeSettings(invocation, configured);
+  const hasStore = config.objectStore !== null && config.objectStore !== "off";
+  const flags = await readChoices(invocation, configured);
   const host = invocation.text("listen") ?? known?.host ?? LOOPBACK_HOST;
   await checkHost(host, settings);
   const count = known?.nodes.length ?? Number(invocation.text("nodes") ?? "3");
@@ -138,33 +147,29 @@ async function start(options: {
       ? await createLocalCluster({ root, count, invocation, steps, world })
       : await reconcileWithFlags(known, invocation, root);
   if (interrupted.aborted) throw new Interrupted("the cluster was created but not started: nl up");
-  const changed = changedSettings(settings, known?.settings);
-  const chosen = changed.length === 0 ? choices : { ...choices, settings };
-  const cluster = await changeHost(host, {
-    root,
-    cluster: rememberChoices(root, found, chosen),
-    steps,
-  });
-  if (options.isAtBoot) await enableAtBoot(new NodeUnits(root, world.env), cluster, steps);
-  const isNew = known === null;
-  const flags = (["driver", "allow"] as const)
-    .filter((name) => String(cluster[name]) !== String(known?.[name]))
-    .map((name) => `--${name}`);
-  warnOfRunning([...flags, ...changed], { root, cluster, steps, world });
-  const starting = { root, cluster, isNew, steps, world };
-  const running = await bringUp(starting);
-  const result = invocation.isSet("upgrade") ? await upgradeNodes(starting, running) : running;
+  const before = adoptBootVariables(root, found);
+  const variables = neededVariables(mergeVariables(world.env, before.variables ?? {}), hasStore);
+  const choices = { ...flags, settings: unlessEmpty(settings), variables: unlessEmpty(variables) };
+  const change = new SettingsChange(root, before, choices);
+  change.follow(await changeHost(host, { root, cluster: change.cluster, steps }));
+  if (options.isAtBoot) await enableAtBoot(new NodeUnits(root, world.env), change.cluster, steps);
+  const applying = { root, change, isNew: known === null, steps, world };
+  const result = await applySettings(applying, invocation.isSet("upgrade"));
+  const { cluster } = change;
   const isNamed = invocation.text("data") !== null;
   const data = isNamed ? ` --data ${shellWord(root)}` : "";
-  reportOtherBuilds(starting, result, `nl up --upgrade${data}`);
+  reportOtherBuilds({ ...applying, cluster }, result, `nl up --upgrade${data}`);
+  // They differ from shell to shell, so they restart nothing by themselves.
+  const unapplied = unappliedVariables(root, cluster, hasStore);
+  if (unapplied.length > 0) {
+    const restart = asTyped(`nl cluster restart${data}`, world.env);
+    steps.warn(`changes to ${unapplied.join(" ")} are saved; to apply them: ${restart}`);
+  }
   printEndpoints({ root, isNamed, cluster, up: result, world });
 }
 
-/**
- * Reads flags and variables. Invalid settings are reported before a node starts or they are saved.
- */
+/** The settings that are saved as flags. */
 async function readChoices(typed: Invocation, world: World): Promise<Choices> {
-  await nodeSettings(typed, world);
   const { invocation } = await mergeSettings(typed, {
     ...world,
     env: { ...world.env, NL_CONFIG: "" },
@@ -176,15 +181,8 @@ async function readChoices(typed: Invocation, world: World): Promise<Choices> {
   };
 }
 
-type Meant = Pick<Starting, "root" | "cluster" | "steps"> & { readonly world: World };
-
-/** Running nodes keep the settings that they were started with. */
-function warnOfRunning(names: readonly string[], { root, cluster, steps, world }: Meant): void {
-  const running = cluster.nodes.map(({ id }) => id).filter((id) => agentPid(root, id) !== null);
-  if (names.length === 0 || running.length === 0) return;
-  const what = `changes to ${names.join(" ")} apply at the next start of ${running.join(" ")}`;
-  steps.warn(`${what}: ${asTyped("nl down, then nl up", world.env)}`);
-}
+const unlessEmpty = (values: SavedSettings): SavedSettings | undefined =>
+  Object.keys(values).length === 0 ? undefined : values;
 
 function heading(name: string, count: number, root: string): string {
   return `nl ${VERSION} · cluster "${name}" · ${counted(count, "node")} · data in ${root}`;

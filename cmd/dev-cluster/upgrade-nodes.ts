@@ -8,20 +8,12 @@ import {
 import { Interrupted } from "../cli/interrupted.ts";
 import { NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
-import { HostProgress } from "../cluster/add/host-progress.ts";
-import { ConnectedCluster } from "../cluster/rolling/connected-cluster.ts";
-import { warnOfDowngrade } from "../cluster/rolling/downgrade.ts";
-import { roll } from "../cluster/rolling/roll.ts";
-import { RollingLock } from "../cluster/rolling/rolling-lock.ts";
-import { connectTo } from "../connection/connect.ts";
-import { clientDirectory, localRpcAddress } from "../data-root/cluster-file.ts";
 import { agentPid } from "../data-root/node-process.ts";
 import type { BringUp, Up } from "./bring-up.ts";
 import { LocalHost } from "./local-host.ts";
+import { rollLocally, withLocalClient } from "./roll-locally.ts";
 
 type Agent = { readonly id: string; readonly pid: number };
-
-const TIMEOUT_MILLIS = 120_000;
 
 /** Warns of running nodes that have another build than this command. */
 export function reportOtherBuilds(options: BringUp, up: Up, command: string): void {
@@ -29,6 +21,13 @@ export function reportOtherBuilds(options: BringUp, up: Up, command: string): vo
   if (agents.length === 0) return;
   const { steps, world } = options;
   const running = `the nl that runs on ${agents.map(({ id }) => id).join(" ")}`;
+  const pending = options.change?.pending ?? [];
+  if (pending.length > 0) {
+    const verb = pending.length === 1 ? "runs" : "run";
+    steps.warn(
+      `${pending.join(" ")} still ${verb} with the previous settings; the new ones are saved`,
+    );
+  }
   if (up.featureLevel > FEATURE_LEVEL) {
     steps.warn(`this nl is older than ${running}`);
     return;
@@ -43,7 +42,7 @@ export function reportOtherBuilds(options: BringUp, up: Up, command: string): vo
 
 /** Restarts each agent that runs another file than this command. Tasks keep running. */
 export async function upgradeNodes(options: BringUp, before: Up): Promise<Up> {
-  const { root, cluster, steps, world } = options;
+  const { cluster, steps, world } = options;
   const ids = outdatedAgents(options).map(({ id }) => id);
   if (ids.length === 0) {
     steps.line("  ✓ nothing to upgrade: the running nodes have this build");
@@ -53,25 +52,14 @@ export async function upgradeNodes(options: BringUp, before: Up): Promise<Up> {
   rejectDowngrade(before.featureLevel);
   const outdated = cluster.nodes.filter(({ id }) => ids.includes(id));
   const hosts = outdated.map((node) => new LocalHost(node, options, true));
-  const addresses = cluster.nodes.map(localRpcAddress);
-  const client = await connectTo(addresses, clientDirectory(root), TIMEOUT_MILLIS);
-  const progress = new HostProgress(world, steps);
-  const connection = { client, world, progress, timeoutMillis: TIMEOUT_MILLIS };
-  const rolling = { goal: "upgraded", progress, interrupted: world.interrupted } as const;
-  try {
-    await warnOfDowngrade(hosts, connection);
-    const results = await RollingLock.during(client, (lock) =>
-      roll(hosts, { ...rolling, cluster: new ConnectedCluster(connection, lock) }),
-    );
-    if (world.interrupted.aborted) throw new Interrupted("to continue: nl up --upgrade");
-    const [error] = results.flatMap((result) => result.error ?? []);
-    if (error !== undefined) throw new NlFailure(error);
-    if (ids.length > 0) steps.line(`  ✓ upgraded ${results.map(({ node }) => node).join(" ")}`);
-    const status = await client.getStatus();
-    return status.ok ? { ...before, leaderId: status.value.leaderId } : before;
-  } finally {
-    client.close();
-  }
+  const { interrupted } = world;
+  const results = await rollLocally(hosts, { ...options, goal: "upgraded", interrupted });
+  if (interrupted.aborted) throw new Interrupted("to continue: nl up --upgrade");
+  const [error] = results.flatMap((result) => result.error ?? []);
+  if (error !== undefined) throw new NlFailure(error);
+  if (ids.length > 0) steps.line(`  ✓ upgraded ${results.map(({ node }) => node).join(" ")}`);
+  const status = await withLocalClient(options, (client) => client.getStatus());
+  return status.ok ? { ...before, leaderId: status.value.leaderId } : before;
 }
 
 export function rejectDowngrade(featureLevel: number): void {

@@ -1,4 +1,4 @@
-import { existsSync, type Stats, statSync } from "node:fs";
+import { existsSync, readFileSync, type Stats, statSync } from "node:fs";
 import { copyFile } from "node:fs/promises";
 import { join } from "node:path";
 import { orNull } from "../lib/result.ts";
@@ -19,6 +19,14 @@ export const runningExecutable = (pid = process.pid): string => `/proc/${pid}/ex
 /** Whether a process runs another file than this one does. False if that is unknown. */
 export const runsAnotherExecutable = (pid: number): boolean =>
   isSameFile(runningExecutable(pid), runningExecutable()) === false;
+
+/** The variables that a process was started with. Null if it has exited or is another user's. */
+export function readEnvironment(pid: number): Readonly<Record<string, string>> | null {
+  const text = orNull(() => readFileSync(`/proc/${pid}/environ`, "utf8"));
+  if (!text) return null;
+  const pairs = text.matchAll(/([^=\0]+)=([^\0]*)/g).map(([, name, value]) => [name, value]);
+  return Object.fromEntries(pairs);
+}
 
 /** A path that starts this very build, for as long as this process lives. */
 export const ownExecutable = (): string =>

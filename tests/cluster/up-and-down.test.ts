@@ -47,18 +47,6 @@ describe("nl up and nl down", () => {
     expect(cluster.processes()).toEqual(before);
   });
 
-  test("up with another driver reports that running nodes need a restart", async () => {
-    const another = await cluster.up("--driver", "auto");
-    const back = await cluster.up("--driver", "plain");
-
-    const sentence =
-      "! changes to --driver apply at the next start of n1 n2 n3: nl down, then nl up\n";
-    expect([another.stderr, back.stderr]).toEqual([
-      expect.stringContaining(sentence),
-      expect.stringContaining(sentence),
-    ]);
-  });
-
   test("run exits with the job's code and keeps stdout and stderr apart", async () => {
     const script = "echo to stdout; echo to stderr >&2; exit 7";
 

@@ -18,6 +18,7 @@ const USUAL_IDLE_MILLIS = 60_000;
 /** An agent in the test process would otherwise retire the built host, as one of another build. */
 export const CURRENT_HOST: HostChecks = {
   runsAnotherExecutable: () => false,
+  hasOtherDockerAccess: () => false,
   hasMissedScope: () => false,
   tryScope: async () => ok(undefined),
 };

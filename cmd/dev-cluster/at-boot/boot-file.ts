@@ -8,15 +8,11 @@ export type BootFile = {
   readonly method: "systemd" | "cron";
   /** The executable that the units or the crontab line start. */
   readonly program: string;
-  /** Variables of the user's shell that the nodes would lack at boot. May contain credentials. */
+  /** The user's `PATH` and `TZ`, which the nodes would lack at boot. */
   readonly env: Readonly<Record<string, string>>;
   /** Lingering was off before, so undoing the setup turns it off. */
   readonly hasEnabledLinger: boolean;
 };
-
-/** The variables that a node reads, apart from its settings. */
-const NODE_VARIABLES =
-  /^(?:PATH|TZ|(?:AWS|DOCKER|OTEL|SSL_CERT)_\w+|NODE_EXTRA_CA_CERTS|(?:HTTPS?|NO)_PROXY)$/i;
 
 export const bootFilePath = (root: string): string => join(root, "at-boot.json");
 
@@ -33,9 +29,9 @@ export function readBootFile(root: string): BootFile | null {
 export const writeBootFile = (root: string, file: BootFile): void =>
   replaceFile(bootFilePath(root), `${JSON.stringify(file, null, 2)}\n`);
 
-export const nodeVariables = (env: World["env"]): BootFile["env"] =>
+export const bootVariables = (env: World["env"]): BootFile["env"] =>
   Object.fromEntries(
     Object.entries(env).flatMap(([name, value]) =>
-      NODE_VARIABLES.test(name) && value !== undefined ? [[name, value]] : [],
+      ["PATH", "TZ"].includes(name) && value !== undefined ? [[name, value]] : [],
     ),
   );

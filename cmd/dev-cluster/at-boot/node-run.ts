@@ -10,6 +10,7 @@ import { agentPid } from "../../data-root/node-process.ts";
 import { rejectClusterElsewhere } from "../../data-root/other-machine.ts";
 import { writeProcessFile } from "../../data-root/process-file.ts";
 import { requireLocalNode } from "../local-node.ts";
+import { isNodeVariable } from "../saved-variables.ts";
 import { agentOptions, rejectionOf } from "../start-nodes.ts";
 
 /** The units run this instead of `nl agent`, so that they need no change when a setting changes. */
@@ -33,7 +34,9 @@ export const nodeRun = command({
     writeProcessFile(agentFile(root, node.id), pid);
     const rejection = await rejectionOf({ root, cluster, isNew: false }, node.id);
     if (rejection !== null) throw new NlFailure(rejection);
-    const { flags, settings } = agentOptions(root, cluster, node);
+    // The saved variables take precedence over those of the service manager.
+    const own = Object.entries(world.env).filter(([name]) => !isNodeVariable(name));
+    const { flags, settings } = agentOptions({ root, cluster }, node, Object.fromEntries(own));
     const argv = selfCommand("agent", "--dir", nodeDirectory(root, node.id), ...flags);
     process.execve?.(EXECUTABLE_PATH, argv, nodeEnvironment({ ...world.env, ...settings }));
     return EXIT_FAILED;

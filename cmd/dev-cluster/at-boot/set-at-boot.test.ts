@@ -83,12 +83,12 @@ describe("with systemd", () => {
     expect(read("linger")).toBe("yes\n");
   });
 
-  test("only the variables that a node reads are saved, in a private file", async () => {
+  test("only the variables that nl up does not save are kept for the boot, in a private file", async () => {
     const units = machine(TOOLS);
 
     await enableAtBoot(units, CLUSTER, steps);
 
-    expect(readBootFile(units.root)?.env).toEqual({ PATH: home, DOCKER_HOST: "unix:///docker" });
+    expect(readBootFile(units.root)?.env).toEqual({ PATH: home });
     expect(statSync(bootFilePath(units.root)).mode & 0o077).toBe(0);
   });
 

@@ -12,7 +12,7 @@ import type { Steps } from "../../print/steps.ts";
 import {
   type BootFile,
   bootFilePath,
-  nodeVariables,
+  bootVariables,
   readBootFile,
   writeBootFile,
 } from "./boot-file.ts";
@@ -46,7 +46,7 @@ export async function enableAtBoot(
   writeBootFile(root, {
     method,
     program,
-    env: nodeVariables(env),
+    env: bootVariables(env),
     hasEnabledLinger: hasEnabledLinger || before?.hasEnabledLinger === true,
   });
   units.remove(units.ids.filter((id) => method === "cron" || !ids.includes(id)));

@@ -14,7 +14,7 @@ test.each([
     "NL_ACCOUNT=ann=ann,bob=ACCOUNT NL_LABEL=zone=b nl up --allow plain --allow gpus",
   ],
 ])("under nl up, %p becomes a restart that keeps the saved settings", (remedy, restart) => {
-  expect(remedyHint(remedy, local).split("; ")[0]).toBe(`to grant it: nl down && ${restart}`);
+  expect(remedyHint(remedy, local).split("; ")[0]).toBe(`to grant it: ${restart}`);
 });
 
 test.each([local, null])("a missing account also has a remedy that needs no root", (cluster) => {
@@ -25,7 +25,7 @@ test.each([local, null])("a missing account also has a remedy that needs no root
 
 test("a remedy keeps its condition", () => {
   expect(remedyHint("if it is shared, nl agent --shared /a", local)).toBe(
-    "if it is shared, nl down && NL_SHARED=/a nl up",
+    "if it is shared, NL_SHARED=/a nl up",
   );
 });
 

@@ -35,7 +35,7 @@ function restartHint(remedy: string, local: Local | null): string {
   const [, node, flags = ""] = found;
   const before = remedy.slice(0, found.index);
   if (local !== null && (node === undefined || local.nodes.some(({ id }) => id === node))) {
-    return `${before || "to grant it: "}nl down && ${upCommand(parseFlags(flags), local)}`;
+    return `${before || "to grant it: "}${upCommand(parseFlags(flags), local)}`;
   }
   if (node === undefined) return `${before}start or restart a node with: nl agent ${flags}`;
   return `${remedy} (or nl cluster add HOST ${flags}), and keep its other values of these flags`;

@@ -78,5 +78,5 @@ const allowsUrl = ({ hosts }: NotificationSettings, { hostname, port, protocol }
   hosts.includes(`${hostname}:${port || (protocol === "http:" ? 80 : 443)}`);
 
 const howToAllow = (host: string): string =>
-  `start its nodes with NL_NOTIFY_HOST=${host} (after nl down, for nl up), or add it to ` +
+  `start its nodes with NL_NOTIFY_HOST=${host}, or add it to ` +
   "notify-host in their configuration file and run nl config reload";
