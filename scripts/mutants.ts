@@ -20,7 +20,15 @@ const STARTS_APART = 100_000;
 /** A copy that runs longer than this has stopped making progress. */
 const TIMEOUT_MILLIS = 600_000;
 const COPIED = [
-  ...["engine", "proto", "tests/sim", "tests/lineage", "tests/support", "tests/mutants/hunt.ts"],
+  ...[
+    "engine",
+    "proto",
+    "tests/sim",
+    "tests/lineage",
+    "tests/mail",
+    "tests/support",
+    "tests/mutants/hunt.ts",
+  ],
   ...["package.json", "tsconfig.json"],
 ];
 

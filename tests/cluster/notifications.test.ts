@@ -89,7 +89,7 @@ test("a failed partition of a scheduled pipeline is reported in one message", as
   const text = await until("a message arrives", () => chat.displayed[0] ?? null);
 
   expect(text.replaceAll(/\b[0-9a-z]{12}\b/g, "ID").split("\n")).toEqual([
-    "dev: part (ID) failed: 1 failed of 3",
+    expect.stringMatching(/^dev: etl [\d-]{10}: part \(ID\) failed: 1 failed of 3$/),
     "element 1 (b) failed: exit code 1",
     expect.stringMatching(/^schedule: etl, scheduled for \d{4}-/),
     "flow: etl (ID) failed; step: part",

@@ -12,6 +12,7 @@ import {
   CONDITIONS,
   type Dependency,
   type JobSpec,
+  type Notify,
   SPEC_FILES_BYTES_MAX,
   type SpecFile,
 } from "../../../engine/model/job-spec.ts";
@@ -95,7 +96,11 @@ function notifyFlag(invocation: Invocation): SpecChange {
   const added = orThrow(parseNotify([...new Set(invocation.list("notify"))]));
   if (added.length === 0) return (spec) => spec;
   if (added.some(({ to }) => to === TO_NONE)) return (spec) => ({ ...spec, notify: added });
-  return (spec) => ({ ...spec, notify: [...withoutNone(spec.notify), ...added] });
+  return (spec) => {
+    const own = withoutNone(spec.notify);
+    const isNew = ({ to }: Notify) => own.every((one) => one.to !== to || one.when === "success");
+    return { ...spec, notify: [...own, ...added.filter(isNew)] };
+  };
 }
 
 /** `--array` takes a count, or indexes in Slurm's syntax, which replace the items of a file. */

@@ -142,6 +142,7 @@ describe("specFlags", () => {
 
 test.each([
   ["command", "secret:chat", ["command", "secret:chat"]],
+  ["command", "command", ["command"]],
   ["command", "none", ["none"]],
   ["none", "command", ["command"]],
 ])("notify: %s with --notify %s gives %j", (written, flag, expected) => {

@@ -58,3 +58,9 @@ test("an empty list is accepted with a warning that names none", () => {
     { field: ["notify"], sentence: expect.stringContaining("write none") },
   ]);
 });
+
+test("an address without mailto: gets it as a hint", () => {
+  expect(parse({ to: "ann@example.com" })).toMatchObject({
+    error: { suggestion: "notify: mailto:ann@example.com" },
+  });
+});

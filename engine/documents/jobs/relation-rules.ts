@@ -6,7 +6,12 @@ import {
   type Notify,
 } from "../../model/job-spec.ts";
 import { NOTIFICATION_FORMATS } from "../../model/notifications/notification-format.ts";
-import { MAILTO, parseReceiver, TO_NONE } from "../../model/notifications/receiver.ts";
+import {
+  isMailAddress,
+  MAILTO,
+  parseReceiver,
+  TO_NONE,
+} from "../../model/notifications/receiver.ts";
 import { isWithin } from "./field-rules.ts";
 import { checkPlaceholders } from "./placeholder-rules.ts";
 import { isSecretName } from "./sandbox-rules.ts";
@@ -55,15 +60,7 @@ const checkTarget = (target: Notify): SpecError | null =>
 
 function checkReceiver({ to, secret, format }: Notify): SpecError | null {
   const receiver = to.length > ADDRESS_LENGTH_MAX ? null : parseReceiver(to);
-  if (receiver === null && to.startsWith(MAILTO)) {
-    const example = "notify: [mailto:ann@example.com, mailto:bob@example.com]";
-    return specError("notify", "must have one email address after mailto:", example);
-  }
-  if (receiver === null) {
-    const message =
-      'must be an http or https URL, secret:NAME, mailto:ADDRESS, "command" or "none"';
-    return specError("notify", message, "notify: https://hooks.example.com/x");
-  }
+  if (receiver === null) return notAReceiver(to);
   if (receiver.kind === "secret" && !isSecretName(receiver.name)) {
     return specError("notify", "must have the name of a secret after secret:", "nl secret ls");
   }
@@ -72,6 +69,16 @@ function checkReceiver({ to, secret, format }: Notify): SpecError | null {
     return specError(field, "does not apply to email", "remove it");
   }
   return null;
+}
+
+function notAReceiver(to: string): SpecError {
+  if (to.startsWith(MAILTO)) {
+    const example = "notify: [mailto:ann@example.com, mailto:bob@example.com]";
+    return specError("notify", "must have one email address after mailto:", example);
+  }
+  const message = 'must be an http or https URL, secret:NAME, mailto:ADDRESS, "command" or "none"';
+  const example = isMailAddress(to) ? MAILTO + to : "https://hooks.example.com/x";
+  return specError("notify", message, `notify: ${example}`);
 }
 
 function checkOptions(target: Notify): SpecError | null {
