@@ -7887,6 +7887,9 @@ components:
               expired:
                 type: boolean
                 description: Its jobs have been deleted
+              filesDeleted:
+                type: boolean
+                description: A node has deleted some of its artifacts for lack of space
               timezone:
                 type: string
                 description: The time zone that its jobs were given
@@ -8329,6 +8332,9 @@ components:
               expired:
                 type: boolean
                 description: Its jobs have been deleted
+              filesDeleted:
+                type: boolean
+                description: A node has deleted some of its artifacts for lack of space
               timezone:
                 type: string
                 description: The time zone that its jobs were given

@@ -2,11 +2,9 @@ import type { QuotaInfo } from "../../engine/client/client.ts";
 import { command, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import { EXIT_FAILED } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { usingClient, withClient } from "../connection/with-client.ts";
 import { numeric, type Printing, printRows } from "../print/print.ts";
-import { confirmQuota } from "./confirm-quota.ts";
 
 const LIMIT_MAX = 1_000_000;
 
@@ -33,7 +31,7 @@ export const quotaSet = command({
   ],
   args: {
     running: valueFlag("N", "Maximum running jobs; 0 for no limit"),
-    jobs: valueFlag("N", "Maximum unfinished jobs, and jobs that keep retains; 0 for no limit"),
+    jobs: valueFlag("N", "Maximum unfinished jobs; 0 for no limit"),
     share: valueFlag("N", "Fair-share weight when the cluster is full; 0 for none"),
   },
   positionals: { name: "USER", min: 1, max: 1 },
@@ -45,7 +43,6 @@ export const quotaSet = command({
       const known = quotas.find((one) => one.user === user && one.isOwn);
       const limits = readLimits(invocation, known);
       const quota = { user, ...limits };
-      if (!(await confirmQuota(client, quota, { invocation, world }))) return EXIT_FAILED;
       orFail(await client.setQuota(quota));
       const { running, jobs, share } = limits;
       const words = `running ${formatLimit(running)}, jobs ${formatLimit(jobs)}, share ${formatLimit(share)}`;
@@ -80,7 +77,6 @@ export const quotaRm = command({
   run: usingClient(async (client, { invocation, world }) => {
     const user = invocation.first();
     const quota = { user, running: 0, jobs: 0, share: 0 };
-    if (!(await confirmQuota(client, quota, { invocation, world }))) return EXIT_FAILED;
     orFail(await client.setQuota(quota));
     world.err(`${user} has no quota\n`);
     return 0;

@@ -6,6 +6,7 @@ import { canImport } from "../state/legacy/import-runs.ts";
 import type { Leadership } from "./leadership.ts";
 import { evictionOrder } from "./retention/eviction-order.ts";
 import { ExpiryPass, JOBS_PER_ENTRY_MAX, type Slices } from "./retention/expiry-pass.ts";
+import { notesOnEviction } from "./retention/keep-notes.ts";
 import { wholeRun } from "./retention/whole-run.ts";
 import type { LeaderSettings } from "./settings.ts";
 
@@ -93,7 +94,7 @@ export class CollectJobs {
   }
 
   #nextExcess(view: ClusterView): Deletion | null {
-    const { settings } = this.#leadership.options;
+    const { replica, settings } = this.#leadership.options;
     const excess = excessOf(view, settings);
     if (excess <= 0) return null;
     const groups = view.finishedJobs
@@ -109,7 +110,10 @@ export class CollectJobs {
       for (const { id } of wholeRun(view, job, JOBS_PER_ENTRY_MAX).filter(isOld)) ids.add(id);
       if (ids.size >= Math.min(excess, JOBS_PER_ENTRY_MAX)) break;
     }
-    return ids.size === 0 ? null : { kind: "collect-jobs", jobIds: [...ids], rule: "room" };
+    if (ids.size === 0) return null;
+    const jobs = [...ids].flatMap((id) => view.jobs.get(id) ?? []);
+    const keepNotes = notesOnEviction({ view, now: replica.time(), settings }, jobs);
+    return { kind: "collect-jobs", jobIds: [...ids], rule: "room", keepNotes };
   }
 }
 

@@ -123,6 +123,9 @@ export const CARRY_LEVEL = 10;
 /** From this level on, a schedule can have `team`, and a user can be invited. */
 export const SHARING_LEVEL = 10;
 
+/** From this level on, a schedule has the alert `keep`, and a run records the loss of its files. */
+export const KEEP_ALERT_LEVEL = 10;
+
 /** Clients up to this level do not send theirs. */
 export const DEFAULT_CLIENT_LEVEL = 8;
 

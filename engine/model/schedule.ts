@@ -98,7 +98,13 @@ export const hasAlertRules = (rules: AlertRules): boolean =>
 /** Why a scheduled time did not run. These alerts need no rule. */
 export type MissKind = "missed" | "refused" | "stuck";
 
-export type AlertKind = MissKind | "no_success_for" | "running_for" | "failing" | "done_by";
+export type AlertKind =
+  | MissKind
+  | "no_success_for"
+  | "running_for"
+  | "failing"
+  | "done_by"
+  | "keep";
 
 /** A condition of a schedule that needs attention. */
 export type Alert = {

@@ -105,6 +105,7 @@ const runNotes = (firing: ScheduleFiring): Partial<FiringRecord> => ({
   ...(firing.empty && { empty: true }),
   ...(firing.previousResult && { previousResult: firing.previousResult }),
   ...(firing.storedResult && { storedResult: firing.storedResult }),
+  ...(firing.hasLostFiles && { filesDeleted: true }),
 });
 
 export const backfillTimeRecord = (time: BackfillTime): BackfillTimeRecord => ({

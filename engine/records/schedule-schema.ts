@@ -26,6 +26,9 @@ const firing = z.strictObject({
     .describe("The earlier runs of this time, oldest first")
     .optional(),
   expired: boolean.describe("Its jobs have been deleted").optional(),
+  filesDeleted: boolean
+    .describe("A node has deleted some of its artifacts for lack of space")
+    .optional(),
   ...RUN_NOTES_SHAPE,
 });
 

@@ -2,6 +2,7 @@ import type { Edit, Mutant } from "./mutant.ts";
 
 const INPUTS = "engine/scheduler/inputs";
 const LEADER = "engine/leader/blobs";
+const PLAN = "engine/model/disk/plan-store.ts";
 
 const mutant = (id: string, what: string, ...edits: Edit[]): Mutant => ({
   id,
@@ -55,12 +56,12 @@ export const DATA_MUTANTS: readonly Mutant[] = [
   }),
   // No last copy is deleted while there is something else to do.
   mutant("L1", "copies that others have are not dropped first", {
-    file: `${LEADER}/choose-trimmed.ts`,
-    find: "this.#input.holdings.replicated()",
+    file: `${LEADER}/read-store.ts`,
+    find: "holdings.replicated()",
     replace: "[]",
   }),
   mutant("L2", "the user who stores the least gives up data", {
-    file: `${LEADER}/choose-trimmed.ts`,
+    file: PLAN,
     find: "a.bytes > b.bytes",
     replace: "a.bytes < b.bytes",
   }),
@@ -73,19 +74,19 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     "L4",
     "large output is not cut first",
     {
-      file: `${LEADER}/choose-trimmed.ts`,
+      file: `${LEADER}/read-store.ts`,
       find: "yield* part.largeOutputs.values();",
       replace: "",
     },
     {
-      file: `${LEADER}/choose-trimmed.ts`,
+      file: `${LEADER}/read-store.ts`,
       find: ".filter((blob) => !isLargeOutput(blob));",
       replace: ";",
     },
   ),
   mutant("L5", "a last copy is deleted although another server has space", {
     file: `${LEADER}/choose-trimmed.ts`,
-    find: "isLast && this.#input.mayMove(blob)",
+    find: "isLast && input.mayMove(blob)",
     replace: "false",
   }),
   mutant("L6", "data is deleted in place of what is about to be removed", {
@@ -94,18 +95,18 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     replace: "report.excessBytes",
   }),
   mutant("L7", "other users pay for needed data over the limit", {
-    file: `${LEADER}/choose-trimmed.ts`,
-    find: "this.#lackingBytes -= spared.neededBytes;",
+    file: PLAN,
+    find: "this.#lackingBytes -= neededBytes;",
     replace: "",
   }),
   mutant("L8", "a last copy is deleted while it is being moved", {
     file: `${LEADER}/choose-trimmed.ts`,
-    find: "this.#input.moving.has(blob.id)) continue;",
-    replace: "this.#input.moving.has(blob.id) && trimmed.push(blob)) continue;",
+    find: "input.moving.has(blob.id)) continue;",
+    replace: "input.moving.has(blob.id) && trimmed.push(blob)) continue;",
   }),
   mutant("L9", "a store over its limit frees nothing", {
-    file: `${LEADER}/choose-trimmed.ts`,
-    find: "if (this.#wantsMore) this.#takeFromLargestUsers();",
+    file: PLAN,
+    find: "else this.#take(next);",
     replace: "",
   }),
   // A drain relies only on holders that have responded since it began.

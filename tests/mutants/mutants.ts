@@ -2,6 +2,7 @@ import { AHEAD_MUTANTS } from "./ahead-mutants.ts";
 import { BUCKET_MUTANTS } from "./bucket-mutants.ts";
 import { COPY_MUTANTS } from "./copy-mutants.ts";
 import { DATA_MUTANTS } from "./data-mutants.ts";
+import { DISK_MUTANTS } from "./disk-mutants.ts";
 import { HISTORY_MUTANTS } from "./history-mutants.ts";
 import { LEASE_MUTANTS } from "./lease-mutants.ts";
 import { MEMORY_MUTANTS } from "./memory-mutants.ts";
@@ -37,4 +38,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...TRIGGER_MUTANTS,
   ...RERUN_MUTANTS,
   ...HISTORY_MUTANTS,
+  ...DISK_MUTANTS,
 ];

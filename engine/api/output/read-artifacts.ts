@@ -188,5 +188,8 @@ function noCopy(view: ClusterView, { id, jobId }: Attempt): NlError {
   const why = isTrimmed
     ? "were deleted to free disk space"
     : "are lost: the last copy was damaged, or its node was removed";
-  return nlError("not_found", `the artifacts of attempt ${id} ${why}`, `nl rerun ${jobId}`);
+  // The rerun of a scheduled job would store today's data under the old date.
+  const isOfRun = isTrimmed && view.jobs.get(jobId)?.scheduled != null;
+  const hint = isOfRun ? "nl help retention" : `nl rerun ${jobId}`;
+  return nlError("not_found", `the artifacts of attempt ${id} ${why}`, hint);
 }

@@ -89,7 +89,7 @@ export const putSchedule: Handler<"putSchedule"> = async (
     rejectProject(view, body.project) ??
     rejectWithoutProject(caller, body, known) ??
     rejectSize(body) ??
-    rejectKeep(view, authorOf(owner.principal), body) ??
+    rejectKeep(view, body) ??
     rejectOverLimit(view, owner, body) ??
     rejectTheirSecrets(view, owner, body) ??
     undeliverable ??

@@ -11,17 +11,17 @@ test.each([0, -1, 2.5, 10_001, "0s", "3 runs", "forever", true, null])(
   },
 );
 
-test("rejects more runs than the quota allows, unless the schedule already has that number", () => {
-  const cluster = new TestSchedule({ keepRuns: 50 }, FEATURE_LEVEL);
+test("rejects more runs than the cluster can store, whatever the quota", () => {
+  const cluster = new TestSchedule({}, FEATURE_LEVEL);
   cluster.run({ kind: "set-quota", user: "*", running: 0, jobs: 10, share: 0 });
+  const jobs = Array.from({ length: 100 }, () => putNightly({}).order.jobs).flat();
 
-  const messages = [10, 11, 50].map(
-    (keepRuns) => rejectKeep(cluster.state, "user/alice", putNightly({ keepRuns }))?.message,
+  const messages = [5_000, 5_001].map(
+    (keepRuns) => rejectKeep(cluster.state, putNightly({ keepRuns, jobs }))?.message,
   );
 
   expect(messages).toEqual([
     undefined,
-    "keep: the runs of nightly would have 11 jobs, but the owner's quota is 10",
-    undefined,
+    "keep: the runs of nightly would have 500100 jobs, but the cluster's limit is 500000",
   ]);
 });

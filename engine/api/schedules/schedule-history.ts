@@ -93,6 +93,7 @@ function resultFields(
     outOfDate: run.outOfDate?.join(", "),
     replaced: replaced && { runs: replaced.map((one) => ({ id: one.runId, state: one.state })) },
     isRepaired: isRunRepaired(view, run) || undefined,
+    hasLostFiles: run.hasLostFiles,
     isExpired: !jobs.some(({ id }) => view.jobs.has(id as JobId)) || undefined,
     ...(state === "running"
       ? { ...runTimes(stored), idleMillis: idleMillis(stored) }

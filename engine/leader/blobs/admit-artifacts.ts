@@ -1,5 +1,6 @@
 import { formatBytes } from "../../lib/format-bytes.ts";
 import { packBlob } from "../../model/blobs/blob-id.ts";
+import type { StoreSpace } from "../../model/blobs/blob-sync.ts";
 import { OVER_LIMIT_DETAIL } from "../../model/blobs/omitted-artifacts.ts";
 import { parseAttemptId, type UnixMillis } from "../../model/ids.ts";
 import type { BlobRecord } from "../../state/blobs/blob.ts";
@@ -7,7 +8,7 @@ import type { ClusterView } from "../../state/cluster-state.ts";
 import type { AttemptReport } from "../../state/command.ts";
 import type { TrimStores } from "./trim-stores.ts";
 
-/** Turns a success into a failure if trimming would delete its artifacts at once (ADR-0096). */
+/** Turns a success into a failure if no store can make space for its artifacts (ADR-0104). */
 export function admitArtifacts(
   view: ClusterView,
   reports: readonly AttemptReport[],
@@ -20,7 +21,7 @@ export function admitArtifacts(
   if (successes.length === 0) return reports;
   const finishing = new Set(successes.map(({ attemptId }) => parseAttemptId(attemptId).jobId));
   const losses = [...Map.groupBy(successes, ({ nodeId }) => nodeId)].flatMap(([nodeId, own]) =>
-    stores.forecastLosses(
+    stores.unadmitted(
       nodeId,
       own.map((report) => filesOf(view, report)),
       finishing,
@@ -29,7 +30,7 @@ export function admitArtifacts(
   const lost = new Set(losses.map(({ attemptId }) => attemptId));
   return reports.map((report) =>
     report.exitCode === 0 && lost.has(report.attemptId)
-      ? overLimit(report, stores.limitBytes(report.nodeId) ?? 0)
+      ? overLimit(report, stores.space(report.nodeId))
       : report,
   );
 }
@@ -46,11 +47,14 @@ const filesOf = (view: ClusterView, report: AttemptReport): BlobRecord =>
     sentAt: 0 as UnixMillis,
   };
 
-function overLimit(report: AttemptReport, limitBytes: number): AttemptReport {
+function overLimit(
+  report: AttemptReport,
+  { limitBytes = 0, followsDisk }: StoreSpace,
+): AttemptReport {
   const [size, limit] = [report.artifactBytes ?? 0, limitBytes].map(formatBytes);
   const note =
     `${report.nodeId} cannot free ${size} within its ${limit} (store-limit): ` +
-    "raise it, or write to a volume";
+    `${followsDisk ? "set it higher, free disk space" : "raise it"}, or write to a volume`;
   const detail = [OVER_LIMIT_DETAIL, note, report.detail].filter((part) => part !== "").join("; ");
   return { ...report, exitCode: 1, isOverruled: true, detail };
 }

@@ -5,6 +5,12 @@ import { SortedChunks } from "../../state/store/sorted-chunks.ts";
 
 type Entry = { readonly blob: BlobRecord; readonly createdAt: number; readonly fence: number };
 
+export function createdAt(view: ClusterView, { attemptId, sentAt }: BlobRecord): number {
+  const attempt = attemptId === "" ? undefined : view.attempt(attemptId);
+  // An attempt's data may be recorded just before its end is.
+  return attempt === undefined ? sentAt : (attempt.finishedAt ?? view.appliedAt);
+}
+
 /**
  * Blobs in the order in which their data was created. A copy, a move or an excerpt reaches a node
  * later than newer data, so the order of arrival would not do. Mutable.
@@ -35,12 +41,14 @@ export class BlobsByAge {
     for (const { blob } of this.#sorted) yield blob;
   }
 
+  newest(): BlobRecord | undefined {
+    return this.#sorted.fromEnd(0)?.blob;
+  }
+
   put(view: ClusterView, blob: BlobRecord): void {
     this.delete(blob.id);
     const attempt = blob.attemptId === "" ? undefined : view.attempt(blob.attemptId);
-    // An attempt's data may be recorded just before its end is.
-    const createdAt = attempt === undefined ? blob.sentAt : (attempt.finishedAt ?? view.appliedAt);
-    const entry = { blob, createdAt, fence: attempt?.fence ?? 0 };
+    const entry = { blob, createdAt: createdAt(view, blob), fence: attempt?.fence ?? 0 };
     this.#entries.set(blob.id, entry);
     this.#sorted.insert(entry);
   }

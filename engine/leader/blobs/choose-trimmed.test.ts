@@ -1,20 +1,27 @@
 import { describe, expect, test } from "bun:test";
 import { blobHash, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import { noChanges } from "../../model/blobs/blob-sync.ts";
+import type { UnixMillis } from "../../model/ids.ts";
 import type { BlobRecord } from "../../state/blobs/blob.ts";
 import { blobId, MIB, StoredData } from "../../state/testing/stored-data.ts";
 import { node } from "../../state/testing/test-cluster.ts";
+import { LEADER_DEFAULTS } from "../settings.ts";
 import { chooseTrimmed, type TrimInput } from "./choose-trimmed.ts";
 import { Holdings } from "./holdings.ts";
 
 const NOTHING = { redundant: [], trimmed: [], moves: [], heldBack: [] };
+const HOUR = 3_600_000;
 const BOB = { user: "bob" };
 
-/** The decision for n1, with job numbers in place of blobs. */
+/** The decision for n1 when no result is new any more, with job numbers in place of blobs. */
 function choose({ state: view, now }: StoredData, input: Partial<TrimInput>) {
   const { redundant, trimmed, moves, heldBack } = chooseTrimmed({
     view,
-    now,
+    now: (now + HOUR) as UnixMillis,
+    settings: LEADER_DEFAULTS,
+    limitBytes: Infinity,
+    followsDisk: false,
+    isSafe: () => false,
     suspects: new Set(),
     holdings: new Holdings(view, node(1)),
     excessBytes: 0,

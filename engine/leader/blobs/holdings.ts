@@ -1,6 +1,6 @@
 import { type BlobId, SEALED_CONTENTS } from "../../model/blobs/blob-id.ts";
 import { bytesOnDisk } from "../../model/blobs/store-limits.ts";
-import { type AttemptId, type NodeId, parseAttemptId } from "../../model/ids.ts";
+import { type AttemptId, type NodeId, parseAttemptId, type UnixMillis } from "../../model/ids.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
 import { isReplicated } from "../../state/blobs/blob-index.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
@@ -26,7 +26,12 @@ export type SourceHoldings = {
   bytes: number;
   readonly blobs: BlobsByAge;
   readonly largeOutputs: BlobsByAge;
+  readonly artifacts: BlobsByAge;
+  readonly runs: Map<UnixMillis, RunHoldings>;
 };
+
+/** The data of one scheduled time. */
+export type RunHoldings = { readonly at: UnixMillis; bytes: number; readonly blobs: BlobsByAge };
 
 /** Whether trimming leaves the head and tail of this blob. */
 export const isLargeOutput = ({ content, sizeBytes }: BlobRecord): boolean =>
@@ -41,6 +46,7 @@ export class Holdings {
   readonly #users = new Map<string, UserHoldings>();
   readonly #owners = new Map<BlobId, UserHoldings>();
   readonly #sources = new Map<BlobId, SourceHoldings>();
+  readonly #runs = new Map<BlobId, RunHoldings>();
   readonly #replicated = new Map<BlobId, BlobRecord>();
 
   constructor(view: ClusterView, holder: NodeId) {
@@ -65,18 +71,14 @@ export class Holdings {
     return this.#owners.get(id)?.principal ?? NO_OWNER;
   }
 
+  runOf(id: BlobId): RunHoldings | undefined {
+    return this.#runs.get(id);
+  }
+
   update(view: ClusterView, id: BlobId): void {
     const blob = view.records(BLOB).get(id);
     if (blob?.holders.includes(this.holder)) this.#put(view, blob);
     else this.#remove(id);
-  }
-
-  /** Calls `read` as if the node also held these blobs. */
-  assuming<T>(view: ClusterView, blobs: readonly BlobRecord[], read: () => T): T {
-    for (const blob of blobs) this.#put(view, blob);
-    const result = read();
-    for (const { id } of blobs) this.update(view, id);
-    return result;
   }
 
   /** An attempt's end, which dates its data, may be reported after that data is recorded. */
@@ -105,28 +107,37 @@ export class Holdings {
     };
     this.#users.set(principal, user);
     this.#owners.set(id, user);
-    const part = this.#sources.get(id) ?? partFor(user, jobOfBlob(view, blob));
+    const job = jobOfBlob(view, blob);
+    const part = this.#sources.get(id) ?? partFor(user, job);
     this.#sources.set(id, part);
-    for (const held of [user, part]) {
+    const run = this.#runs.get(id) ?? runFor(part, job);
+    if (run !== undefined) this.#runs.set(id, run);
+    for (const held of this.#groupsOf(id)) {
       if (!held.blobs.has(id)) held.bytes += bytesOnDisk(blob.sizeBytes);
       held.blobs.put(view, blob);
     }
     if (isLargeOutput(blob)) part.largeOutputs.put(view, blob);
+    if (blob.content === "files") part.artifacts.put(view, blob);
     if (isReplicated(blob)) this.#replicated.set(id, blob);
     else this.#replicated.delete(id);
+  }
+
+  #groupsOf(id: BlobId): readonly Pick<RunHoldings, "bytes" | "blobs">[] {
+    return [this.#owners, this.#sources, this.#runs].flatMap((groups) => groups.get(id) ?? []);
   }
 
   #remove(id: BlobId): void {
     const user = this.#owners.get(id);
     const part = this.#sources.get(id);
     if (user === undefined || part === undefined) return;
-    for (const held of [user, part]) {
+    const run = this.#runs.get(id);
+    for (const held of this.#groupsOf(id)) {
       held.bytes -= bytesOnDisk(held.blobs.get(id)?.sizeBytes ?? 0);
       held.blobs.delete(id);
     }
-    for (const index of [part.largeOutputs, this.#sources, this.#owners, this.#replicated]) {
-      index.delete(id);
-    }
+    const indexes = [this.#sources, this.#owners, this.#runs, this.#replicated];
+    for (const index of [part.largeOutputs, part.artifacts, ...indexes]) index.delete(id);
+    if (run?.blobs.size === 0) part.runs.delete(run.at);
     if (part.blobs.size === 0) user.sources.delete(sourceName(part.source));
     if (user.blobs.size === 0) this.#users.delete(user.principal);
   }
@@ -149,7 +160,15 @@ function partFor({ sources }: UserHoldings, job: Job | undefined): SourceHolding
     bytes: 0,
     blobs: new BlobsByAge(),
     largeOutputs: new BlobsByAge(),
+    artifacts: new BlobsByAge(),
+    runs: new Map<UnixMillis, RunHoldings>(),
   };
   sources.set(name, part);
   return part;
+}
+
+function runFor({ source, runs }: SourceHoldings, job: Job | undefined): RunHoldings | undefined {
+  const at = job?.scheduled?.at;
+  if (source === null || at === undefined) return undefined;
+  return runs.getOrInsertComputed(at, () => ({ at, bytes: 0, blobs: new BlobsByAge() }));
 }

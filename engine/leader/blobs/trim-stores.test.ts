@@ -5,13 +5,17 @@ import { type BlobOrders, type BlobReport, noChanges } from "../../model/blobs/b
 import { FEATURE_LEVEL, STORE_LEVEL } from "../../model/feature-level.ts";
 import { attemptId, type Index, type UnixMillis } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import { healthOf } from "../../state/alerts/schedule-health.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
 import { UNUSED_OBJECT_STORE } from "../../state/blobs/object-store.ts";
 import { storeShortage } from "../../state/blobs/store-shortage.ts";
 import type { CommandBody } from "../../state/command.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
+import { SCHEDULED_RUN } from "../../state/runs/scheduled-run.ts";
+import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { blobId, MIB } from "../../state/testing/stored-data.ts";
 import { job, node, reportOf, specWith } from "../../state/testing/test-cluster.ts";
+import { putNightly } from "../../state/testing/test-schedule.ts";
 import { LedCluster } from "../testing/led-cluster.ts";
 
 /** It gets a second copy only on a server with space. */
@@ -219,9 +223,10 @@ test("spares the copy of an object that was not found", () => {
 test("deletes nothing for cached inputs, or for a disk that has only just become low", () => {
   const { cluster, sync, produce } = startCluster();
   sync(1, { changes: produce(1, LARGE) });
+  sync(1, { changes: produce(2, LARGE) });
   const low = { isDiskLow: true, space: { ...NO_SPACE, lackingDiskBytes: MIB } };
 
-  const cached = sync(1, { excessBytes: MIB, space: { ...NO_SPACE, usedBytes: LARGE + MIB } });
+  const cached = sync(1, { excessBytes: MIB, space: { ...NO_SPACE, usedBytes: 2 * LARGE + MIB } });
   const early = sync(1, low);
   cluster.world.advance(20_000);
 
@@ -253,6 +258,76 @@ test("below feature level 7, three nodes that report at once do not all drop the
   cluster.world.advance(500);
 
   expect(holders(1)).toHaveLength(2);
+});
+
+describe("a schedule with keep, on a node with a store of 350 MiB", () => {
+  const limitBytes = 350 * MIB;
+
+  function withDumps() {
+    const started = startCluster();
+    const { cluster, view, run, sync } = started;
+    const spec = encodeSpec(specWith({ artifacts: ["*"], require: ["node=n1"] }));
+    const jobs = putNightly({}).order.jobs.map((one) => ({ ...one, spec }));
+    run(putNightly({ keepRuns: 30, jobs }));
+    /** Returns the kept data that the run has displaced. */
+    const dump = (number: number): readonly string[] => {
+      const instant = cluster.leader().replica.time();
+      const { revision } = view.records(SCHEDULE).get("nightly") ?? expect.unreachable();
+      const ids = { jobIds: [job(number)], flowId: job(number), mayChangeAny: true };
+      const times = { instant, nextAt: null, missedAt: null };
+      run({ kind: "fire-schedule", name: "nightly", revision, cause: "asked", ...times, ...ids });
+      const attempt = view.attempt(attemptId(job(number), 1)) ?? expect.unreachable();
+      const report = reportOf(attempt, { end: "exited", exitCode: 0, finishedAt: instant });
+      run({ kind: "report-attempts", reports: [report] });
+      const blobs = [{ id: blobId(number), sizeBytes: LARGE, content: "files" } as const];
+      const changes = { ...noChanges(node(1)), sealed: [{ attemptId: attempt.id, blobs }] };
+      const usedBytes = Math.min(number, 4) * LARGE;
+      const space = { ...NO_SPACE, usedBytes, limitBytes };
+      return sync(1, { changes, space, excessBytes: Math.max(0, usedBytes - limitBytes) }).remove;
+    };
+    const alert = () => healthOf(view, "nightly", view.appliedAt).alerts[0]?.detail;
+    return { ...started, dump, alert };
+  }
+
+  test("is warned before it loses a run, and then learns which", () => {
+    const { view, dump, alert } = withDumps();
+
+    const steps = [1, 2, 3, 4].map((number) => [dump(number), alert()]);
+
+    expect(steps).toEqual([
+      [[], undefined],
+      [[], undefined],
+      [[], expect.stringContaining("keep is at risk: kept runs use 300 MiB of 350 MiB on n1")],
+      [[blobId(1)], expect.stringMatching(/^keep was not met: n1 deleted the files of \d{4}-/)],
+    ]);
+    const runs = [...view.records(SCHEDULED_RUN).values()];
+    expect(runs.map(({ hasLostFiles }) => hasLostFiles === true)).toEqual([
+      true,
+      false,
+      false,
+      false,
+    ]);
+  });
+
+  test("is not at risk while another server has space for its runs", () => {
+    const { sync, dump, alert } = withDumps();
+    sync(2, { wantsCopies: false, space: { ...NO_SPACE, spareBytes: 10 * LARGE } });
+
+    const removed = [1, 2, 3, 4].flatMap(dump);
+
+    expect([removed, alert()]).toEqual([[], undefined]);
+  });
+
+  test("loses nothing to a disk that another program has filled", () => {
+    const { cluster, sync, dump } = withDumps();
+    for (const number of [1, 2]) dump(number);
+    const low = { isDiskLow: true, space: { ...NO_SPACE, lackingDiskBytes: MIB, limitBytes } };
+
+    sync(1, low);
+    cluster.world.advance(20_000);
+
+    expect(sync(1, low).remove).toEqual([]);
+  });
 });
 
 describe("a job that exits with 0 on a node with a store of 200 MiB", () => {

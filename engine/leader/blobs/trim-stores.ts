@@ -2,9 +2,12 @@ import { type BlobId, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import { type BlobReport, noChanges, type StoreSpace } from "../../model/blobs/blob-sync.ts";
 import type { BlobLocation } from "../../model/blobs/manifest.ts";
 import { bytesOnDisk } from "../../model/blobs/store-limits.ts";
-import { V1_LEVEL } from "../../model/feature-level.ts";
+import { protectedBytes } from "../../model/disk/kept-order.ts";
+import type { StoreLimit } from "../../model/disk/store-items.ts";
+import { KEEP_ALERT_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { AttemptId, JobId, NodeId } from "../../model/ids.ts";
 import { isReachable, locationOf } from "../../scheduler/inputs/blob-holders.ts";
+import type { KeepNote } from "../../state/alerts/keep-alert.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
 import {
   isObjectMissing,
@@ -18,10 +21,13 @@ import type { CommandBody } from "../../state/command.ts";
 import type { Fact } from "../../state/fact.ts";
 import { isFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import type { Leadership } from "../leadership.ts";
-import { chooseTrimmed, forecastTrimmed, reserveSpace, type Trimming } from "./choose-trimmed.ts";
+import { chooseTrimmed, reserveSpace, type TrimInput, type Trimming } from "./choose-trimmed.ts";
 import { takesCopies } from "./copy-need.ts";
 import { Holdings, isLargeOutput } from "./holdings.ts";
+import { hasKeepAlert, notesOnTrimming, reviewKeptData } from "./keep-risks.ts";
+import type { StoreInput } from "./read-store.ts";
 import type { RepairQueue } from "./repair-queue.ts";
+import { unfittingArtifacts } from "./unfitting-artifacts.ts";
 
 /** A blob is no longer spared for a copy that has failed this often. */
 const FAILURES_MAX = 5;
@@ -30,8 +36,13 @@ const LOW_DISK_DELAY = 2;
 /** What is freed after each such delay on a node of an earlier version, which reports no amount. */
 const LOW_DISK_STEP_BYTES = 64 * 1024 * 1024;
 
+/** A review takes much longer once kept data is at risk, and seldom finds more. */
+const CROWDED_REVIEW_FACTOR = 12;
+
 const NO_SPACE: StoreSpace = { usedBytes: 0, spareBytes: 0, lackingDiskBytes: 0 };
-const NOTHING: Trimming = { redundant: [], trimmed: [], moves: [], heldBack: [] };
+const NOTHING: Trimming = { redundant: [], trimmed: [], kept: [], moves: [], heldBack: [] };
+
+type Decision = Trimming & { readonly keepNotes: readonly KeepNote[] };
 
 export type NodeHealth = {
   readonly suspects: () => ReadonlySet<NodeId>;
@@ -48,7 +59,7 @@ export class TrimStores {
   readonly #leadership: Leadership;
   readonly #repairs: RepairQueue;
   readonly #health: NodeHealth;
-  /** Only for the nodes that have been short of space. */
+  /** Only for the nodes whose store has been nearly full, or whose disk has been low. */
   readonly #holdings = new Map<NodeId, Holdings>();
   readonly #spaces = new Map<NodeId, StoreSpace>();
   readonly #reportedAtMillis = new Map<NodeId, number>();
@@ -56,6 +67,10 @@ export class TrimStores {
   readonly #lowSinceMillis = new Map<NodeId, number>();
   /** After a decision that freed nothing, when the next one is due. */
   readonly #dueAtMillis = new Map<NodeId, number>();
+  /** When the risks to the kept runs of a node are reviewed next. */
+  readonly #reviewAtMillis = new Map<NodeId, number>();
+  /** The nodes whose kept data exceeds its protected share, so that their copies may not last. */
+  readonly #crowded = new Set<NodeId>();
   /** The last copies that are being moved, with their targets. */
   readonly #moves = new Map<BlobId, NodeId>();
   /** How often a move has failed, until the blob's record changes. */
@@ -148,25 +163,25 @@ export class TrimStores {
     return order;
   }
 
-  /** Undefined until the node has reported it to this leader. */
-  limitBytes(holder: NodeId): number | undefined {
-    return this.#spaces.get(holder)?.limitBytes;
+  /** As the node has last reported it to this leader. */
+  space(holder: NodeId): StoreSpace {
+    return this.#spaces.get(holder) ?? NO_SPACE;
   }
 
-  /** Those of a node's new blobs that trimming would leave without a copy once these jobs finish. */
-  forecastLosses(
+  /** Those of a node's new artifacts that no store admits once these jobs have finished. */
+  unadmitted(
     holder: NodeId,
     blobs: readonly BlobRecord[],
     finishing: ReadonlySet<JobId>,
   ): readonly BlobRecord[] {
     if (isObjectStoreWritable(this.#leadership.options.replica.view)) return [];
-    const taken = this.#forecast(holder, blobs, finishing) ?? [];
+    const taken = this.#unfitting(holder, blobs, finishing) ?? [];
     if (taken.length === 0) return [];
     const servers = this.#serversWithDiskSpace();
     const spareBytes = new Map(this.#spareBytesOn(servers));
     const unmoved = taken.filter((blob) => reserveSpace(spareBytes, blob) === undefined);
     const others = servers.filter((id) => id !== holder);
-    const takenOn = new Map(others.map((id) => [id, this.#forecast(id, unmoved, finishing)]));
+    const takenOn = new Map(others.map((id) => [id, this.#unfitting(id, unmoved, finishing)]));
     return unmoved.filter((blob) => {
       const keeps = (id: NodeId): boolean => takenOn.get(id)?.includes(blob) === false;
       // Any server may make a required copy, also a full one.
@@ -176,24 +191,46 @@ export class TrimStores {
     });
   }
 
-  /** Those of the blobs that the node would give up if it held them. Null if that is unknown. */
-  #forecast(
+  /** Null if the node's limit is unknown. */
+  #unfitting(
     holder: NodeId,
     blobs: readonly BlobRecord[],
     finishing: ReadonlySet<JobId>,
   ): readonly BlobRecord[] | null {
-    const { replica } = this.#leadership.options;
-    const { view } = replica;
-    const { usedBytes, limitBytes } = this.#spaces.get(holder) ?? NO_SPACE;
+    const { usedBytes, limitBytes, followsDisk = false } = this.space(holder);
     if (limitBytes === undefined) return null;
-    const addedBytes = blobs.reduce((sum, { sizeBytes }) => sum + bytesOnDisk(sizeBytes), 0);
-    if (addedBytes === 0 || usedBytes + addedBytes <= limitBytes) return [];
-    const holdings = this.#holdingsOf(holder);
-    const store = { view, now: replica.time(), suspects: this.#health.suspects(), holdings };
-    const taken = holdings.assuming(view, blobs, () =>
-      forecastTrimmed({ ...store, excessBytes: holdings.bytes - limitBytes }, finishing),
-    );
-    return blobs.filter((blob) => taken.has(blob));
+    const tight = blobs.filter(({ sizeBytes }) => usedBytes + bytesOnDisk(sizeBytes) > limitBytes);
+    if (tight.length === 0) return [];
+    const input = { ...this.#storeInput(holder), isCopyDue: () => false, finishing };
+    return unfittingArtifacts({ ...input, limitBytes, followsDisk }, tight);
+  }
+
+  #storeInput(holder: NodeId): StoreInput & StoreLimit & Pick<TrimInput, "spareBytes" | "mayMove"> {
+    const { replica, settings } = this.#leadership.options;
+    const { view } = replica;
+    const { limitBytes = Infinity, followsDisk = false } = this.space(holder);
+    const suspects = this.#health.suspects();
+    const servers = this.#serversWithDiskSpace();
+    const spareBytes = this.#spareBytesOn(servers);
+    const mayMove = (blob: BlobRecord): boolean => this.#failureCount(blob) < FAILURES_MAX;
+    const doubted = { holder, suspects: suspects.union(this.#crowded) };
+    const isSafe = (blob: BlobRecord): boolean =>
+      ["one", "enough"].includes(otherCopies(view, blob, doubted)) ||
+      isObjectStoreWritable(view) ||
+      (mayMove(blob) && reserveSpace(new Map(spareBytes), blob) !== undefined);
+    return {
+      view,
+      now: replica.time(),
+      settings,
+      suspects,
+      holdings: this.#holdingsOf(holder),
+      limitBytes,
+      followsDisk,
+      isCopyDue: (blob) => awaitsAdmission(view, blob) || this.#isCopyDue(blob, holder, servers),
+      isSafe,
+      spareBytes,
+      mayMove,
+    };
   }
 
   #holdingsOf(holder: NodeId): Holdings {
@@ -205,8 +242,13 @@ export class TrimStores {
   }
 
   #forget(id: NodeId): void {
-    const times = [this.#reportedAtMillis, this.#lowSinceMillis, this.#dueAtMillis];
-    for (const table of [this.#holdings, this.#spaces, ...times]) table.delete(id);
+    const times = [
+      this.#reportedAtMillis,
+      this.#lowSinceMillis,
+      this.#dueAtMillis,
+      this.#reviewAtMillis,
+    ];
+    for (const table of [this.#holdings, this.#spaces, this.#crowded, ...times]) table.delete(id);
   }
 
   #updateAges(attemptId: AttemptId): void {
@@ -215,37 +257,72 @@ export class TrimStores {
   }
 
   /** Null if no decision is due. */
-  #decide(holder: NodeId, report: BlobReport): Trimming | null {
-    const { replica, clock, settings } = this.#leadership.options;
-    const { view } = replica;
-    const nowMillis = clock.monotonicMillis();
+  #decide(holder: NodeId, report: BlobReport): Decision | null {
+    const { replica, clock } = this.#leadership.options;
     this.#spaces.set(holder, report.space ?? NO_SPACE);
-    this.#reportedAtMillis.set(holder, nowMillis);
+    this.#reportedAtMillis.set(holder, clock.monotonicMillis());
     const lackingDiskBytes = this.#lackingDiskBytes(holder, report);
-    if (this.#isProposing || !view.nodes.has(holder)) return null;
-    if (report.excessBytes === 0 && lackingDiskBytes === 0) return NOTHING;
+    if (this.#isProposing || !replica.view.nodes.has(holder)) return null;
+    const isShort = report.excessBytes > 0 || lackingDiskBytes > 0;
+    const trimming = isShort ? this.#choose(holder, report, lackingDiskBytes) : NOTHING;
+    if (trimming === null) return null;
+    const decision = this.#withKeepNotes(holder, trimming);
+    this.#log(holder, decision);
+    return decision;
+  }
+
+  #choose(holder: NodeId, report: BlobReport, lackingDiskBytes: number): Trimming | null {
+    const { clock, settings } = this.#leadership.options;
+    const nowMillis = clock.monotonicMillis();
     if (nowMillis < (this.#dueAtMillis.get(holder) ?? 0)) return null;
-    const holdings = this.#holdingsOf(holder);
+    const input = this.#storeInput(holder);
+    const heldBytes = input.holdings.bytes;
     // Cached inputs, and blobs that are being removed, leave the store without a decision.
-    const passingBytes = Math.max(0, (report.space?.usedBytes ?? 0) - holdings.bytes);
-    const servers = this.#serversWithDiskSpace();
+    const passingBytes = Math.max(0, (report.space?.usedBytes ?? 0) - heldBytes);
+    const excessBytes = report.excessBytes - passingBytes;
     const trimming = chooseTrimmed({
-      view,
-      now: replica.time(),
-      suspects: this.#health.suspects(),
-      holdings,
-      excessBytes: report.excessBytes - passingBytes,
+      ...input,
+      // A node of an earlier version reports only its excess.
+      limitBytes:
+        report.space?.limitBytes ?? (excessBytes > 0 ? heldBytes - excessBytes : Infinity),
+      excessBytes,
       lackingDiskBytes: lackingDiskBytes - passingBytes,
-      isCopyDue: (blob) => awaitsAdmission(view, blob) || this.#isCopyDue(blob, holder, servers),
-      spareBytes: this.#spareBytesOn(servers),
       moving: this.#moves,
-      mayMove: (blob) => this.#failureCount(blob) < FAILURES_MAX,
     });
     for (const { blob, target } of trimming.moves) this.#moves.set(blob.id, target);
     const isIdle = trimming.redundant.length + trimming.trimmed.length === 0;
     if (isIdle) this.#dueAtMillis.set(holder, nowMillis + settings.watchMillis);
-    this.#log(holdings, trimming);
     return trimming;
+  }
+
+  /** The first warning of a schedule gets an entry of its own, before any deletion. */
+  #withKeepNotes(holder: NodeId, trimming: Trimming): Decision {
+    const { view } = this.#leadership.options.replica;
+    if (view.featureLevel < KEEP_ALERT_LEVEL) return { ...trimming, keepNotes: [] };
+    const risks = this.#risks(holder, trimming.kept.length > 0);
+    if (risks.some(({ schedule }) => !hasKeepAlert(view, schedule)))
+      return { ...trimming, trimmed: [], kept: [], keepNotes: risks };
+    const followsDisk = this.#spaces.get(holder)?.followsDisk ?? false;
+    const losses = notesOnTrimming(view, { holder, followsDisk }, trimming.kept);
+    return { ...trimming, keepNotes: [...risks, ...losses] };
+  }
+
+  /** A review reads all kept runs, so it is repeated only now and then unless it is urgent. */
+  #risks(holder: NodeId, isUrgent: boolean): readonly KeepNote[] {
+    const { clock, settings } = this.#leadership.options;
+    const { usedBytes, limitBytes = Infinity } = this.space(holder);
+    if (usedBytes <= protectedBytes(limitBytes)) {
+      this.#crowded.delete(holder);
+      return [];
+    }
+    const nowMillis = clock.monotonicMillis();
+    if (!isUrgent && nowMillis < (this.#reviewAtMillis.get(holder) ?? 0)) return [];
+    const { isCrowded, notes } = reviewKeptData(this.#storeInput(holder));
+    if (isCrowded) this.#crowded.add(holder);
+    else this.#crowded.delete(holder);
+    const restMillis = settings.collectMillis * (isCrowded ? CROWDED_REVIEW_FACTOR : 1);
+    this.#reviewAtMillis.set(holder, nowMillis + restMillis);
+    return notes;
   }
 
   #lackingDiskBytes(holder: NodeId, { isDiskLow, space }: BlobReport): number {
@@ -324,14 +401,17 @@ export class TrimStores {
   }
 
   /** Null if nothing would change. */
-  #command(nodeId: NodeId, { redundant, trimmed, heldBack }: Trimming): CommandBody | null {
+  #command(
+    nodeId: NodeId,
+    { redundant, trimmed, heldBack, keepNotes }: Decision,
+  ): CommandBody | null {
     const { view } = this.#leadership.options.replica;
     const all = ids([...redundant, ...trimmed]);
     if (view.featureLevel < V1_LEVEL) {
       return all.length === 0 ? null : { kind: "record-blobs", ...noChanges(nodeId), trimmed: all };
     }
     const isSame = storeShortage(view, nodeId).heldBack.join() === heldBack.join();
-    if (all.length === 0 && isSame) return null;
+    if (all.length + keepNotes.length === 0 && isSame) return null;
     const suspects = this.#health.suspects();
     const hasCopy = (blob: BlobRecord): boolean =>
       otherCopies(view, blob, { holder: nodeId, suspects }) === "one";
@@ -344,12 +424,12 @@ export class TrimStores {
       heldCount: view.blobs.heldCount(nodeId),
       replicatedCount: view.blobs.replicatedCount(nodeId),
       heldBack,
+      keepNotes,
     };
   }
 
-  #log(holdings: Holdings, { redundant, trimmed }: Trimming): void {
+  #log(holder: NodeId, { redundant, trimmed }: Trimming): void {
     const { replica, logger } = this.#leadership.options;
-    const { holder } = holdings;
     for (const blob of [...redundant, ...trimmed]) {
       const action = trimmed.includes(blob) && isLargeOutput(blob) ? "cutting" : "deleting";
       logger.log("debug", `${action} job data to free space`, {
@@ -357,7 +437,7 @@ export class TrimStores {
         blob: blob.id,
         content: blob.content,
         attempt: blob.attemptId,
-        owner: holdings.owner(blob.id),
+        owner: this.#holdings.get(holder)?.owner(blob.id) ?? "",
         bytes: blob.sizeBytes,
         otherCopies: otherCopies(replica.view, blob, { holder }),
       });

@@ -1,7 +1,7 @@
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { timeBefore } from "../../state/runs/read-runs.ts";
 import type { JobSource } from "../../state/schedules/job-source.ts";
-import { lastRunsTest, unfinishedTimes } from "./last-runs.ts";
+import { hasKeep, keepingSchedule, lastRunsTest, unfinishedTimes } from "./last-runs.ts";
 
 /** Jobs or their data, grouped by source. All sizes have the same unit. */
 type Evictable<T> = {
@@ -41,14 +41,18 @@ export function* evictionOrder<T>(view: ClusterView, evictable: Evictable<T>): G
   yield* scheduled.items;
 }
 
-/** The most frequent schedule comes first. */
-export function byFrequency<G extends { readonly source: JobSource }>(
+/** Schedules without `keep` come first, and otherwise the most frequent one. */
+function byFrequency<G extends { readonly source: JobSource }>(
   view: ClusterView,
   groups: readonly G[],
 ): readonly G[] {
   return groups
-    .map((group) => ({ group, millis: intervalMillis(view, group.source) }))
-    .sort((a, b) => a.millis - b.millis)
+    .map((group) => {
+      const schedule = keepingSchedule(view, group.source);
+      const keeps = schedule !== undefined && hasKeep(schedule);
+      return { group, keeps, millis: intervalMillis(view, group.source) };
+    })
+    .sort((a, b) => Number(a.keeps) - Number(b.keeps) || a.millis - b.millis)
     .map(({ group }) => group);
 }
 

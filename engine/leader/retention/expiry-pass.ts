@@ -4,21 +4,13 @@ import type { Job } from "../../state/cluster-state.ts";
 import { FLOW } from "../../state/flows/flow.ts";
 import type { CollectJobs } from "../../state/jobs/collect-jobs.ts";
 import { hasStoredJob } from "../../state/lineage/flow-lifetime.ts";
-import { QUOTA, quotaOf } from "../../state/quotas/quota.ts";
 import type { JobSource } from "../../state/schedules/job-source.ts";
-import { byFrequency } from "./eviction-order.ts";
-import { keepingSchedule } from "./last-runs.ts";
-import { clusterRule, hasKeep, type RetentionInput, retentionRule } from "./retention-rule.ts";
+import { type RetentionInput, retentionRule } from "./retention-rule.ts";
 
 /** Jobs that ended after the log index `endedBy` are too new to delete. */
 type Input = RetentionInput & { readonly endedBy: Index };
 
-type Scan = {
-  readonly source: JobSource;
-  readonly ruleOf: typeof retentionRule;
-  readonly visit: (job: Job) => void;
-  lastKept?: Job;
-};
+type Scan = { readonly source: JobSource; lastKept?: Job };
 
 /** Each value ends a turn of the event loop, with or without a deletion to propose. */
 export type Slices = Generator<CollectJobs | null, undefined>;
@@ -34,7 +26,6 @@ const RULE_COST = 10;
 export class ExpiryPass {
   readonly #read: () => Input;
   readonly #jobIds: JobId[] = [];
-  #rule: CollectJobs["rule"] = "age";
   #scanned = 0;
 
   constructor(read: () => Input) {
@@ -43,41 +34,15 @@ export class ExpiryPass {
 
   *slices(): Slices {
     for (const { source } of this.#read().view.finishedJobs.groups()) {
-      yield* this.#scan(source, retentionRule, ({ id }) => this.#jobIds.push(id));
+      yield* this.#scan(source);
     }
-    if (this.#jobIds.length > 0) yield this.#endSlice();
-    this.#rule = "room";
-    yield* this.#enforceQuotas();
     if (this.#jobIds.length > 0) yield this.#endSlice();
     yield* this.#findEmptyFlows();
   }
 
-  /** The jobs that only `keep` retains fit in their owner's quota. Rare schedules are served first. */
-  *#enforceQuotas(): Slices {
-    const { view } = this.#read();
-    const limited = view.finishedJobs.groups().flatMap(({ source }) => {
-      const schedule = keepingSchedule(view, source);
-      if (schedule === undefined || !hasKeep(schedule)) return [];
-      const limit = quotaOf(view.records(QUOTA), schedule.principal)?.jobs;
-      return limit ? { source, owner: schedule.principal, limit } : [];
-    });
-    const used = new Map<string, number>();
-    for (const { source, owner, limit } of byFrequency(view, limited).toReversed()) {
-      let count = used.get(owner) ?? 0;
-      yield* this.#scan(source, clusterRule, () => {
-        count += 1;
-      });
-      used.set(owner, Math.min(count, limit));
-      if (count <= limit) continue;
-      yield* this.#scan(source, clusterRule, ({ id }) => {
-        if (count-- > limit) this.#jobIds.push(id);
-      });
-    }
-  }
-
-  /** Visits the expired jobs, oldest first. If its position is deleted, the next pass continues. */
-  *#scan(source: JobSource, ruleOf: typeof retentionRule, visit: (job: Job) => void): Slices {
-    const scan: Scan = { source, ruleOf, visit };
+  /** Finds the expired jobs, oldest first. If its position is deleted, the next pass continues. */
+  *#scan(source: JobSource): Slices {
+    const scan: Scan = { source };
     do {
       if (this.#isSliceFull) yield this.#endSlice();
     } while (this.#scanSlice(scan));
@@ -85,17 +50,17 @@ export class ExpiryPass {
 
   /** Returns whether the scan must continue in another slice. */
   #scanSlice(scan: Scan): boolean {
-    const { source, ruleOf, visit, lastKept } = scan;
+    const { source, lastKept } = scan;
     const input = this.#read();
     const { view, endedBy } = input;
     if (lastKept !== undefined && view.jobs.get(lastKept.id) !== lastKept) return false;
-    const { before, hasExpired } = ruleOf(input, source);
+    const { before, hasExpired } = retentionRule(input, source);
     this.#scanned += RULE_COST;
     for (const job of view.finishedJobs.of(source, lastKept?.id)) {
       // Every later job finished after this one was submitted.
       if (job.submittedAt >= before) return false;
-      if (job.updatedIndex <= endedBy && hasExpired(job)) visit(job);
-      if (this.#jobIds.at(-1) !== job.id) scan.lastKept = job;
+      if (job.updatedIndex <= endedBy && hasExpired(job)) this.#jobIds.push(job.id);
+      else scan.lastKept = job;
       this.#scanned += 1;
       if (this.#isSliceFull) return true;
     }
@@ -123,6 +88,6 @@ export class ExpiryPass {
   #endSlice(): CollectJobs | null {
     this.#scanned = 0;
     const jobIds = this.#jobIds.splice(0);
-    return jobIds.length === 0 ? null : { kind: "collect-jobs", jobIds, rule: this.#rule };
+    return jobIds.length === 0 ? null : { kind: "collect-jobs", jobIds, rule: "age" };
   }
 }

@@ -2,6 +2,7 @@ import { KEEP_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { lastSuccess } from "../../state/runs/read-runs.ts";
+import { SCHEDULED_RUN } from "../../state/runs/scheduled-run.ts";
 import type { JobSource } from "../../state/schedules/job-source.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 
@@ -14,29 +15,66 @@ export function keepingSchedule(view: ClusterView, source: JobSource): Schedule 
   return schedule?.createdIndex === source.createdIndex ? schedule : undefined;
 }
 
+export const hasKeep = ({ keepRuns, keepMillis }: Schedule): boolean =>
+  (keepRuns ?? keepMillis) !== undefined;
+
 /** Tests for the jobs of the last three runs, or fewer if `keep` says so, and of the last success. */
 export function lastRunsTest(view: ClusterView, source: JobSource): (job: Job) => boolean {
   const schedule = keepingSchedule(view, source);
   if (schedule === undefined) return () => false;
-  const from = startOfLastRuns(view, schedule, Math.min(schedule.keepRuns ?? LAST_RUNS, LAST_RUNS));
-  const successAt = lastSuccess(view, schedule)?.at;
+  const count = Math.min(schedule.keepRuns ?? LAST_RUNS, LAST_RUNS);
+  const startFor = startOfLastRuns(view, schedule, count);
+  const successes = [lastSuccess(view, schedule)?.at, lastSuccessWithOwnValues(view, schedule)];
   return ({ scheduled }) =>
-    scheduled !== null && (scheduled.at >= from || scheduled.at === successAt);
+    scheduled !== null &&
+    (scheduled.at >= startFor(scheduled.at) || successes.includes(scheduled.at));
 }
 
-/** The earliest of the last `count` finished runs that have jobs. Infinite if no run has any. */
-export function startOfLastRuns(view: ClusterView, schedule: Schedule, count: number): UnixMillis {
+/**
+ * For the time of a run, the earliest of the last `count` finished runs of its kind that have jobs.
+ * Runs with their own parameter values are a kind of their own, so that they displace no others.
+ */
+export function startOfLastRuns(
+  view: ClusterView,
+  schedule: Schedule,
+  count: number,
+): (at: UnixMillis) => UnixMillis {
   const { times, byTime } = view.scheduledJobs(schedule);
-  let start = Infinity as UnixMillis;
-  if (byTime.size <= count) return times.after(-Infinity) ?? start;
-  const unfinished = unfinishedTimes(view, schedule);
-  for (let left = count; left > 0; ) {
-    const at = times.before(start);
-    if (at === undefined) break;
-    start = at;
-    if (!unfinished.has(at)) left -= 1;
+  if (byTime.size <= count) {
+    const first = times.after(-Infinity) ?? (Infinity as UnixMillis);
+    return () => first;
   }
-  return start;
+  const { withOwnValues } = view.index(SCHEDULED_RUN).of(schedule);
+  const isOwn = ownValuesTest(view, schedule);
+  const unfinished = unfinishedTimes(view, schedule);
+  const startAmong = (all: typeof times, counts: (at: UnixMillis) => boolean): UnixMillis => {
+    let [start, left] = [Infinity as UnixMillis, count];
+    for (let at = all.before(start); at !== undefined && left > 0; at = all.before(at)) {
+      if (!counts(at)) continue;
+      start = at;
+      if (!unfinished.has(at)) left -= 1;
+    }
+    return start;
+  };
+  const regular = startAmong(times, (at) => !isOwn(at));
+  const own = startAmong(withOwnValues, (at) => byTime.has(at));
+  return (at) => (isOwn(at) ? own : regular);
+}
+
+/** Tests for the times whose runs have their own parameter values. */
+export function ownValuesTest(view: ClusterView, schedule: Schedule): (at: UnixMillis) => boolean {
+  const { withOwnValues } = view.index(SCHEDULED_RUN).of(schedule);
+  return (at) => withOwnValues.size > 0 && withOwnValues.before(at + 1) === at;
+}
+
+export function lastSuccessWithOwnValues(
+  view: ClusterView,
+  schedule: Schedule,
+): UnixMillis | undefined {
+  const { withOwnValues, completed } = view.index(SCHEDULED_RUN).of(schedule);
+  let at = withOwnValues.before(Infinity);
+  while (at !== undefined && completed.before(at + 1) !== at) at = withOwnValues.before(at);
+  return at;
 }
 
 export function unfinishedTimes(view: ClusterView, source: JobSource): ReadonlySet<UnixMillis> {

@@ -6,7 +6,13 @@ import { historyOf } from "../../state/runs/run-history.ts";
 import type { JobSource } from "../../state/schedules/job-source.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import type { LeaderSettings } from "../settings.ts";
-import { keepingSchedule, lastRunsTest, startOfLastRuns, unfinishedTimes } from "./last-runs.ts";
+import {
+  hasKeep,
+  keepingSchedule,
+  lastRunsTest,
+  startOfLastRuns,
+  unfinishedTimes,
+} from "./last-runs.ts";
 
 export type RetentionInput = {
   readonly view: ClusterView;
@@ -22,7 +28,7 @@ export type RetentionRule = {
 };
 
 /** The rule for jobs without `keep`. */
-export function clusterRule(input: RetentionInput, source: JobSource): RetentionRule {
+function clusterRule(input: RetentionInput, source: JobSource): RetentionRule {
   return ageRule(input, source, input.settings.jobsKeptMillis);
 }
 
@@ -40,8 +46,16 @@ export function retentionRule(input: RetentionInput, source: JobSource): Retenti
   return { ...rule, hasExpired: (job) => !unfinished.has(timeOf(job)) && rule.hasExpired(job) };
 }
 
-export const hasKeep = ({ keepRuns, keepMillis }: Schedule): boolean =>
-  (keepRuns ?? keepMillis) !== undefined;
+/** Tests for the jobs of the runs that `keep` retains, and of the last and unfinished runs. */
+export function keptTest(input: RetentionInput, source: JobSource): (job: Job) => boolean {
+  const schedule = keepingSchedule(input.view, source);
+  if (schedule === undefined) return () => false;
+  const isOfLastRuns = lastRunsTest(input.view, source);
+  const unfinished = unfinishedTimes(input.view, source);
+  const rule = hasKeep(schedule) ? retentionRule(input, source) : null;
+  return (job) =>
+    rule?.hasExpired(job) === false || isOfLastRuns(job) || unfinished.has(timeOf(job));
+}
 
 /** A removal or a rename can be a mistake, and the schedule may have kept runs for years. */
 function isJustRemoved({ view, now, settings }: RetentionInput, source: JobSource): boolean {
@@ -70,12 +84,12 @@ function ageRule(
 function countRule(input: RetentionInput, schedule: Schedule, count: number): RetentionRule {
   const { view } = input;
   const { byTime } = view.scheduledJobs(schedule);
-  const start = startOfLastRuns(view, schedule, count);
-  const [firstKept] = byTime.get(start) ?? [];
-  const keptOrder = firstKept === undefined ? Infinity : view.orderOf(firstKept);
+  const startFor = startOfLastRuns(view, schedule, count);
   const [atOnce, byAge] = [ageRule(input, schedule, 0), clusterRule(input, schedule)];
   const rules = new Map<UnixMillis, RetentionRule>();
   const ruleAt = (at: UnixMillis): RetentionRule => {
+    const [firstKept] = byTime.get(startFor(at)) ?? [];
+    const keptOrder = firstKept === undefined ? Infinity : view.orderOf(firstKept);
     const newest = [...(byTime.get(at) ?? [])].at(-1);
     const rule = newest === undefined || view.orderOf(newest) < keptOrder ? atOnce : byAge;
     rules.set(at, rule);
@@ -83,12 +97,13 @@ function countRule(input: RetentionInput, schedule: Schedule, count: number): Re
   };
   // Elements can be left of a run whose array has been deleted.
   const [oldest] = view.finishedJobs.of(schedule);
-  const hasSurplus = byTime.size > count || (oldest !== undefined && timeOf(oldest) < start);
+  const hasSurplus =
+    byTime.size > count || (oldest !== undefined && timeOf(oldest) < startFor(timeOf(oldest)));
   return {
     before: hasSurplus ? atOnce.before : -Infinity,
     hasExpired(job) {
       const at = timeOf(job);
-      return at < start && (rules.get(at) ?? ruleAt(at)).hasExpired(job);
+      return at < startFor(at) && (rules.get(at) ?? ruleAt(at)).hasExpired(job);
     },
   };
 }

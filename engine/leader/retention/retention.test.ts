@@ -2,6 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { noChanges } from "../../model/blobs/blob-sync.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
+import { healthOf } from "../../state/alerts/schedule-health.ts";
 import type { CommandBody } from "../../state/command.ts";
 import { FLOW } from "../../state/flows/flow.ts";
 import { SCHEDULE, type Schedule, type ScheduleSpec } from "../../state/schedules/schedule.ts";
@@ -22,21 +23,26 @@ const OPERATOR = { keepsLastRuns: false };
 const range = (first: number, last: number): number[] =>
   Array.from({ length: last - first + 1 }, (_, i) => first + i);
 
+const keepAlert = ({ state, now }: StoredData, name: string): string | undefined =>
+  healthOf(state, name, now).alerts.find(({ kind }) => kind === "keep")?.detail;
+
 /** Each run is one numbered job, with a mebibyte of files. */
 class Runs extends StoredData {
+  hasOwnValues = false;
+
   put(name: string, change: Partial<ScheduleSpec> = {}): void {
     expect(this.run({ ...putNightly({ overlap: "allow", ...change }), name }).kind).toBe("ok");
   }
 
   fire(name: string, number: number): void {
-    const { revision } = this.state.records(SCHEDULE).get(name) as Schedule;
+    const { revision, jobs } = this.state.records(SCHEDULE).get(name) as Schedule;
     const times = { instant: this.now, nextAt: (this.now + MINUTE) as UnixMillis, missedAt: null };
     const ids = { jobIds: [job(number)], flowId: job(number) };
     this.run({
       kind: "fire-schedule",
       name,
       revision,
-      cause: "due",
+      ...(this.hasOwnValues ? { cause: "asked", jobs } : { cause: "due" }),
       ...times,
       ...ids,
       mayChangeAny: false,
@@ -193,33 +199,87 @@ describe("the most frequent schedule loses its runs first", () => {
     ]);
   });
 
-  test("at its owner's quota, which counts only what the cluster would delete", () => {
+  test("unless it has keep, and the other schedule does not", () => {
+    const runs = monthly();
+    runs.put("poll", { keepRuns: 9 });
+    runs.runEvery(MINUTE, "poll", range(11, 15));
+
+    expect(runs.kept({ finishedMax: 9, jobsKeptMillis: 999 * DAY })).toEqual([
+      2,
+      5,
+      6,
+      7,
+      ...range(11, 15),
+    ]);
+    expect(keepAlert(runs, "poll")).toBeUndefined();
+  });
+
+  test("and the alert keep reports it", () => {
     const runs = mixed();
-    runs.run({ kind: "set-quota", user: "*", running: 0, jobs: 4, share: 0 });
 
-    expect(runs.kept()).toHaveLength(12);
-    runs.wait(8 * DAY);
-    expect(runs.kept()).toEqual([...range(1, 7), ...range(12, 15)]);
+    runs.kept({ finishedMax: 10 });
+
+    expect(keepAlert(runs, "poll")).toContain(
+      "keep was not met: the cluster reached its limit on jobs",
+    );
+    expect(keepAlert(runs, "monthly")).toBeUndefined();
+  });
+});
+
+test("a quota does not limit the jobs that keep retains", () => {
+  const runs = monthly({ keepRuns: 9 });
+
+  runs.run({ kind: "set-quota", user: "*", running: 0, jobs: 2, share: 0 });
+
+  expect(runs.kept()).toEqual(range(1, 7));
+});
+
+test.each([
+  [{ keepRuns: 2 }, [2, 6, 7, 11, 14, 15]],
+  [{}, [2, 5, 6, 7, 11, 13, 14, 15]],
+])("with %j, runs with their own values are counted separately", (keep, expected) => {
+  const runs = monthly(keep);
+  runs.hasOwnValues = true;
+  runs.runEvery(MINUTE, "monthly", [11]);
+  runs.runEvery(MINUTE, "monthly", range(12, 15), 1);
+
+  runs.wait(10 * DAY);
+
+  expect(runs.kept()).toEqual(expected);
+});
+
+test("a full store gives up ordinary data, and then the oldest runs of the largest schedule", () => {
+  const runs = monthly({ keepRuns: 9 });
+  runs.put("poll", { keepRuns: 4 });
+  runs.runEvery(MINUTE, "poll", range(11, 15));
+  runs.store(20, MIB, { user: "bob" });
+  runs.wait(DAY);
+  const { state: view, now } = runs;
+
+  const { trimmed, kept } = chooseTrimmed({
+    view,
+    now,
+    settings: LEADER_DEFAULTS,
+    suspects: new Set(),
+    holdings: new Holdings(view, node(1)),
+    limitBytes: 8 * MIB,
+    followsDisk: false,
+    excessBytes: 5 * MIB,
+    lackingDiskBytes: 0,
+    isCopyDue: () => false,
+    isSafe: () => false,
+    spareBytes: new Map(),
+    moving: new Set(),
+    mayMove: () => true,
   });
 
-  test("when a node is short of space", () => {
-    const { state: view, now } = mixed();
-
-    const { trimmed } = chooseTrimmed({
-      view,
-      now,
-      suspects: new Set(),
-      holdings: new Holdings(view, node(1)),
-      excessBytes: 6 * MIB,
-      lackingDiskBytes: 0,
-      isCopyDue: () => false,
-      spareBytes: new Map(),
-      moving: new Set(),
-      mayMove: () => true,
-    });
-
-    expect(trimmed.map((blob) => Number(jobOfBlob(view, blob)?.id))).toEqual([11, 12, 1, 3, 4, 13]);
-  });
+  const numbers = [trimmed, kept].map((blobs) =>
+    blobs.map((blob) => Number(jobOfBlob(view, blob)?.id)),
+  );
+  expect(numbers).toEqual([
+    [11, 20, 1, 3, 4],
+    [1, 3, 4],
+  ]);
 });
 
 test("a flow that lost its jobs at level 8 is deleted after the retention period", () => {

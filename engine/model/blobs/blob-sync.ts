@@ -40,7 +40,7 @@ export type StoreSpace = {
   readonly lackingDiskBytes: number;
   /** Absent for a node of an earlier version, and until a node has counted its store. */
   readonly limitBytes?: number | undefined;
-  /** The limit is a share of the available space, and not the setting `store-limit`. */
+  /** `store-limit` is not set, so the limit is a share of the available space. */
   readonly followsDisk?: boolean | undefined;
 };
 /** A copy that a reader found damaged or missing. */

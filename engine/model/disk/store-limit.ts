@@ -8,7 +8,7 @@ export type LimitReading = {
 };
 
 /** The other half is for running tasks, the log and other programs. */
-const STORE_SHARE = 0.5;
+export const STORE_SHARE = 0.5;
 /** A falling limit stops this far above what the store holds. */
 const HEADROOM = 1.1;
 

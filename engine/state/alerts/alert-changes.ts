@@ -13,6 +13,8 @@ import type { ScheduleHealth } from "./schedule-health.ts";
 
 /** Elements start in order, so the first few show whether an array has started. */
 const ELEMENTS_SEEN = 16;
+/** A store that is nearly full crosses its threshold with every run, which must not repeat the alert. */
+const KEEP_ALERT_MILLIS = 7 * 24 * 3_600_000;
 
 type Watched = {
   readonly view: ClusterView;
@@ -55,12 +57,18 @@ function resolution(watched: Watched, { kind, since }: Alert): string | null {
     if (runningLong(watched) !== null) return null;
     return "no run exceeds running_for any more";
   }
+  if (kind === "keep") return keepResolution(watched);
   if (schedule.paused) return "the schedule was paused";
   // A success ends it in `noteJobEnd`: times cannot order a success and a failure in one entry.
   if (kind === "failing") return schedule.alertFailing ? null : "the schedule was changed";
   if (kind === "no_success_for") return noSuccessResolution(watched, since);
   if (kind === "done_by") return deadlineResolution(watched.view, schedule, watched.health);
   return missResolution(watched, { kind, since });
+}
+
+function keepResolution({ health, now }: Watched): string | null {
+  const lastAt = Math.max(health.keepAtRiskAt ?? 0, health.keepLostAt ?? 0);
+  return now - lastAt < KEEP_ALERT_MILLIS ? null : "no kept run was at risk or deleted for a week";
 }
 
 function missResolution(watched: Watched, { kind, since }: Omit<Alert, "detail">): string | null {

@@ -1,5 +1,6 @@
 import {
   CARRY_LEVEL,
+  KEEP_ALERT_LEVEL,
   MAIL_LEVEL,
   MAINTENANCE_LEVEL,
   PIPELINES_LEVEL,
@@ -25,6 +26,9 @@ export type ScheduleHealth = {
   /** With `failingRuns`: the times of the last runs that failed since a run succeeded. */
   readonly failedRuns?: readonly UnixMillis[] | undefined;
   readonly deadline?: ExaminedDeadline | undefined;
+  /** When its kept runs were last found at risk, and when one was last deleted. */
+  readonly keepAtRiskAt?: UnixMillis | undefined;
+  readonly keepLostAt?: UnixMillis | undefined;
   /** How many scheduled times did not run, by cause. */
   readonly misses: Readonly<Record<MissKind, number>>;
   /** The active alerts, at most one of each kind, oldest first. */
@@ -42,6 +46,7 @@ export const ALERT_KIND_FIELD = choice<AlertKind>({
   running_for: 4,
   failing: 5,
   done_by: 7,
+  keep: 6,
 });
 
 export const SCHEDULE_HEALTH = recordKind<ScheduleHealth>({
@@ -63,6 +68,8 @@ export const SCHEDULE_HEALTH = recordKind<ScheduleHealth>({
       CARRY_LEVEL,
       group<ExaminedDeadline>({ at: number(), from: number(), lateAt: number() }),
     ),
+    keepAtRiskAt: omittable(KEEP_ALERT_LEVEL, number<UnixMillis>()),
+    keepLostAt: omittable(KEEP_ALERT_LEVEL, number<UnixMillis>()),
   },
 });
 

@@ -1,9 +1,11 @@
 import { type BlobId, type Holder, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
-import { V1_LEVEL } from "../../model/feature-level.ts";
-import type { NodeId } from "../../model/ids.ts";
+import { KEEP_ALERT_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { type NodeId, parseAttemptId } from "../../model/ids.ts";
+import { applyKeepNotes, type KeepNote, keepNotesToWire } from "../alerts/keep-alert.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
+import { recordLostFiles } from "../runs/follow-run.ts";
 import { BLOB, type BlobRecord } from "./blob.ts";
 import { BlobLifetime } from "./blob-lifetime.ts";
 import { otherCopies } from "./other-copies.ts";
@@ -23,12 +25,30 @@ type TrimBlobs = {
   readonly replicatedCount: number;
   /** Replaces the node's list. */
   readonly heldBack: readonly string[];
+  readonly keepNotes?: readonly KeepNote[];
 };
 
 export const TRIM_BLOBS: LogCommand<TrimBlobs, "trimBlobs"> = {
   kind: "trim-blobs",
   wireCase: "trimBlobs",
   level: V1_LEVEL,
+  encode: ({ redundant, copied, trimmed, heldBack, keepNotes = [], ...rest }) => ({
+    ...rest,
+    redundant: [...redundant],
+    copied: [...copied],
+    trimmed: [...trimmed],
+    heldBack: [...heldBack],
+    keepNotes: keepNotesToWire(keepNotes),
+  }),
+  decode: ({ nodeId, redundant, copied, trimmed, keepNotes, ...rest }) => ({
+    ...rest,
+    kind: "trim-blobs",
+    nodeId: nodeId as NodeId,
+    redundant: redundant as BlobId[],
+    copied: copied as BlobId[],
+    trimmed: trimmed as BlobId[],
+    ...(keepNotes.length > 0 && { keepNotes }),
+  }),
   describe: ({ nodeId, redundant, copied, trimmed }) =>
     `free space on ${nodeId}: ${redundant.length} redundant, ${copied.length + trimmed.length} trimmed`,
   apply: applyTrimBlobs,
@@ -51,7 +71,9 @@ function applyTrimBlobs(applying: Applying, command: TrimBlobs): Outcome {
   const stillCopied = heldBy(applying, holder, command.copied).flatMap((blob) =>
     ["one", "enough"].includes(otherCopies(state, blob, { holder })) ? blob.id : [],
   );
-  if (!isOutdated) giveUpCopies(applying, holder, [...stillCopied, ...command.trimmed]);
+  const chosen = isOutdated ? [] : [...stillCopied, ...command.trimmed];
+  const lost: ReadonlySet<string> = giveUpCopies(applying, holder, chosen);
+  applyKeepNotes(applying, command.keepNotes ?? [], (id) => lost.has(id));
   const shortage = storeShortage(state, holder);
   if (shortage.heldBack.join() !== heldBack.join()) {
     applying.put(STORE_SHORTAGE, { ...shortage, heldBack });
@@ -59,25 +81,53 @@ function applyTrimBlobs(applying: Applying, command: TrimBlobs): Outcome {
   return applying.done();
 }
 
-/** Removes the holder from these blobs for good, and counts those that it was the last to have. */
-export function giveUpCopies(applying: Applying, holder: Holder, ids: readonly BlobId[]): void {
+/**
+ * Removes the holder from these blobs for good, and counts those that it was the last to have.
+ * Returns those that no reliable holder has any more.
+ */
+export function giveUpCopies(
+  applying: Applying,
+  holder: Holder,
+  ids: readonly BlobId[],
+): ReadonlySet<BlobId> {
   const { state, at } = applying;
   const lifetime = new BlobLifetime(state, at);
+  const lost = new Set<BlobId>();
   for (const blob of heldBy(applying, holder, ids)) {
     // Checked here, because a job may have started to need the blob since the leader chose it.
     if (lifetime.isNeeded(blob)) continue;
     applying.put(BLOB, { ...without(blob, holder), isTrimmed: true });
     if (state.featureLevel < V1_LEVEL || holder === OBJECT_STORE) continue;
-    const isExpired = blob.content === "upload" && lifetime.isExpired(blob);
-    if (isExpired || otherCopies(state, blob, { holder }) !== "none") continue;
-    const shortage = storeShortage(state, holder);
-    applying.put(STORE_SHORTAGE, {
-      ...shortage,
-      deletedCount: shortage.deletedCount + 1,
-      deletedBytes: shortage.deletedBytes + blob.sizeBytes,
-      deletedAt: at,
-    });
+    const left = otherCopies(state, blob, { holder });
+    if (left === "none" || left === "unreliable") lost.add(blob.id);
+    if (left === "none") countLastCopy(applying, { holder, blob, lifetime });
   }
+  return lost;
+}
+
+type LastCopy = {
+  readonly holder: NodeId;
+  readonly blob: BlobRecord;
+  readonly lifetime: BlobLifetime;
+};
+
+function countLastCopy(applying: Applying, { holder, blob, lifetime }: LastCopy): void {
+  if (blob.content === "upload" && lifetime.isExpired(blob)) return;
+  const shortage = storeShortage(applying.state, holder);
+  applying.put(STORE_SHORTAGE, {
+    ...shortage,
+    deletedCount: shortage.deletedCount + 1,
+    deletedBytes: shortage.deletedBytes + blob.sizeBytes,
+    deletedAt: applying.at,
+  });
+  markRun(applying, blob);
+}
+
+function markRun(applying: Applying, { content, attemptId }: BlobRecord): void {
+  const { state } = applying;
+  if (state.featureLevel < KEEP_ALERT_LEVEL || content !== "files" || attemptId === "") return;
+  const job = state.jobs.get(parseAttemptId(attemptId).jobId);
+  if (job !== undefined) recordLostFiles(applying, job);
 }
 
 const heldBy = ({ state }: Applying, holder: Holder, ids: readonly BlobId[]): BlobRecord[] =>

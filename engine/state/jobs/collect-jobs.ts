@@ -1,5 +1,6 @@
 import { LINEAGE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
+import { applyKeepNotes, type KeepNote, keepNotesToWire } from "../alerts/keep-alert.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import { evictTombstones } from "../lineage/evict-tombstones.ts";
@@ -16,6 +17,7 @@ export type CollectJobs = {
   readonly rule: ExpiryRule;
   /** Flows that are left without jobs, such as those of an earlier feature level. */
   readonly flowIds?: readonly string[];
+  readonly keepNotes?: readonly KeepNote[];
 };
 
 const RULES = ["age", "room", "request"] as const satisfies readonly ExpiryRule[];
@@ -24,16 +26,18 @@ export const COLLECT_JOBS: LogCommand<CollectJobs, "collectJobs"> = {
   kind: "collect-jobs",
   wireCase: "collectJobs",
   level: 2,
-  encode: ({ jobIds, rule, flowIds = [] }) => ({
+  encode: ({ jobIds, rule, flowIds = [], keepNotes = [] }) => ({
     jobIds: [...jobIds],
     rule,
     flowIds: [...flowIds],
+    keepNotes: keepNotesToWire(keepNotes),
   }),
-  decode: ({ jobIds, rule, flowIds }) => ({
+  decode: ({ jobIds, rule, flowIds, keepNotes }) => ({
     kind: "collect-jobs",
     jobIds: jobIds as JobId[],
     rule: parseEnum(RULES, rule),
     ...(flowIds.length > 0 && { flowIds }),
+    ...(keepNotes.length > 0 && { keepNotes }),
   }),
   describe: ({ jobIds, rule, flowIds }) =>
     flowIds
@@ -58,6 +62,7 @@ function applyCollectJobs(applying: Applying, command: CollectJobs): Outcome {
     state,
     command.jobIds.flatMap((id) => state.jobs.get(id) ?? []),
   );
+  applyKeepNotes(applying, command.keepNotes ?? [], (id) => mayDelete(id as JobId));
   // Deciding first reads each lineage once. Earlier levels decide after each deletion.
   const decidesFirst = state.featureLevel >= LINEAGE_LEVEL;
   for (const jobId of decidesFirst ? command.jobIds.filter(mayDelete) : command.jobIds) {

@@ -79,6 +79,12 @@ export function recordJobEnd(applying: Applying, job: Job): void {
   }
 }
 
+/** Call when the last copy of the job's artifacts has been given up. */
+export function recordLostFiles(applying: Applying, job: Job): void {
+  const run = ownRecord(applying.state, job);
+  if (run !== undefined && !run.hasLostFiles) putRun(applying, { ...run, hasLostFiles: true });
+}
+
 /** Stores a record that the upgrade has not reached, while it can still be built in full. */
 export function recordBeforeRemoval(applying: Applying, job: Job): void {
   const { state } = applying;

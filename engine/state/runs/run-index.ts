@@ -7,7 +7,7 @@ import type { HistoryKey, ScheduledRun } from "./scheduled-run.ts";
 type Times = SortedChunks<UnixMillis, number>;
 
 /** `completed` has no empty runs, and `succeeded` no trials either. `needs` uses `followed`. */
-type Selection = "all" | "notEmpty" | "completed" | "succeeded" | "followed";
+type Selection = "all" | "notEmpty" | "completed" | "succeeded" | "followed" | "withOwnValues";
 
 /** The times of a schedule's records. */
 type RecordedTimes = Readonly<Record<Selection, Times>> & {
@@ -23,6 +23,7 @@ const createTimes = (): RecordedTimes => ({
   completed: new SortedChunks(ascending),
   succeeded: new SortedChunks(ascending),
   followed: new SortedChunks(ascending),
+  withOwnValues: new SortedChunks(ascending),
   timezones: new Set(),
 });
 
@@ -55,6 +56,7 @@ export class RunIndex {
     update(times.completed, after !== null && hasDoneWork(after));
     update(times.succeeded, after !== null && isSuccess(after));
     update(times.followed, after !== null && countsForNeeds(after));
+    update(times.withOwnValues, after?.hasOwnValues === true);
     if (times.all.size === 0) this.#times.delete(id);
     else this.#times.set(id, times);
     this.#countReferences(before, -1);

@@ -1,4 +1,4 @@
-import { CARRY_LEVEL, RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
+import { CARRY_LEVEL, KEEP_ALERT_LEVEL, RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
 import type { Timing } from "../../model/schedule.ts";
 import type { RunCause } from "../../model/triggers/triggers.ts";
@@ -77,6 +77,8 @@ type RareFields = {
   /** The `CarriedValue` that its jobs receive, and the last that it stored. */
   readonly receivedId: string | undefined;
   readonly storedId: string | undefined;
+  /** A node has deleted the last copy of some of its artifacts, for lack of space. */
+  readonly hasLostFiles: boolean | undefined;
 };
 
 type Carry = { readonly startedIndex: Index; readonly mayStore: boolean };
@@ -138,6 +140,7 @@ const RARE_FIELDS: FieldsOf<RareFields> = {
   carry: omittable(CARRY_LEVEL, group<Carry>({ startedIndex: number(), mayStore: flag() })),
   receivedId: omittable(CARRY_LEVEL, text()),
   storedId: omittable(CARRY_LEVEL, text()),
+  hasLostFiles: omittable(KEEP_ALERT_LEVEL, flag()),
 };
 const RARE_NAMES = Object.keys(RARE_FIELDS) as readonly (keyof RareFields)[];
 

@@ -99,7 +99,7 @@ export class BlobFiles implements BlobBytes {
       spareBytes: Math.max(0, Math.min(belowLimitBytes, spareDiskBytes)),
       lackingDiskBytes: Math.max(0, -spareDiskBytes),
       limitBytes: limitBytes ?? undefined,
-      followsDisk: limitBytes !== this.#options.limitBytes(),
+      followsDisk: this.#options.limitBytes() === null,
     };
   }
 

@@ -70,13 +70,15 @@ export function firingText(firing: Firing): string {
 }
 
 /** What the state of a run that started does not show: `out of date: publish`, `jobs deleted`. */
-export function runNotes(run: Noted & Pick<ScheduleFiring, "isExpired">): readonly string[] {
+export function runNotes(
+  run: Noted & Pick<ScheduleFiring, "isExpired" | "hasLostFiles">,
+): readonly string[] {
   return [
     run.emptyRuns && `${run.emptyRuns} in a row`,
     valueNote(run),
     run.outOfDate && `out of date: ${cleanLine(run.outOfDate)}`,
     run.missedAfter && `missed ${run.missedAfter} after it`,
-    run.isExpired && "jobs deleted",
+    run.isExpired ? "jobs deleted" : run.hasLostFiles && "files deleted",
   ].flatMap((note) => note || []);
 }
 

@@ -50,7 +50,9 @@ export async function compareHistories(world: World): Promise<Answers> {
     compareKept(world, ledger, read);
     compareDue(world, ledger, read);
     reads.set(ledger, read);
-    answers.set(`alerts of ${name}`, [missedRuns, ...alerts.map(({ kind }) => kind).sort()]);
+    // The alert `keep` reports what a limit has deleted, so it depends on the limits.
+    const kinds = alerts.map(({ kind }) => kind).filter((kind) => kind !== "keep");
+    answers.set(`alerts of ${name}`, [missedRuns, ...kinds.sort()]);
     answers.set(`runs of ${name}`, ledger.runs.size);
   }
   for (const [ledger, read] of reads) compareWaiting(world, ledger, read);

@@ -65,6 +65,16 @@ export interface TrimBlobs {
   heldCount: number;
   /** How many of them object storage or two other nodes had. With more, the same applies. */
   replicatedCount: number;
+  /** Feature level 10. */
+  keepNotes: KeepNote[];
+}
+
+/** What an entry means for the kept runs of one schedule. */
+export interface KeepNote {
+  schedule: string;
+  detail: string;
+  /** The kept blobs or jobs that the entry is to delete. Without any, the runs are only at risk. */
+  lostIds: string[];
 }
 
 /** Deletes the records of uploads that nothing refers to. */
@@ -522,7 +532,16 @@ export const StoredBlob: MessageFns<StoredBlob> = {
 };
 
 function createBaseTrimBlobs(): TrimBlobs {
-  return { nodeId: "", redundant: [], trimmed: [], heldBack: [], copied: [], heldCount: 0, replicatedCount: 0 };
+  return {
+    nodeId: "",
+    redundant: [],
+    trimmed: [],
+    heldBack: [],
+    copied: [],
+    heldCount: 0,
+    replicatedCount: 0,
+    keepNotes: [],
+  };
 }
 
 export const TrimBlobs: MessageFns<TrimBlobs> = {
@@ -547,6 +566,9 @@ export const TrimBlobs: MessageFns<TrimBlobs> = {
     }
     if (message.replicatedCount !== 0) {
       writer.uint32(56).uint32(message.replicatedCount);
+    }
+    for (const v of message.keepNotes) {
+      KeepNote.encode(v!, writer.uint32(66).fork()).join();
     }
     return writer;
   },
@@ -620,6 +642,14 @@ export const TrimBlobs: MessageFns<TrimBlobs> = {
             message.replicatedCount = reader.uint32();
             continue;
           }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.keepNotes.push(KeepNote.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -644,6 +674,86 @@ export const TrimBlobs: MessageFns<TrimBlobs> = {
     message.copied = object.copied?.map((e) => e) || [];
     message.heldCount = object.heldCount ?? 0;
     message.replicatedCount = object.replicatedCount ?? 0;
+    message.keepNotes = object.keepNotes?.map((e) => KeepNote.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseKeepNote(): KeepNote {
+  return { schedule: "", detail: "", lostIds: [] };
+}
+
+export const KeepNote: MessageFns<KeepNote> = {
+  encode(message: KeepNote, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.schedule !== "") {
+      writer.uint32(10).string(message.schedule);
+    }
+    if (message.detail !== "") {
+      writer.uint32(18).string(message.detail);
+    }
+    for (const v of message.lostIds) {
+      writer.uint32(26).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): KeepNote {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseKeepNote();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.schedule = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.detail = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.lostIds.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<KeepNote>): KeepNote {
+    return KeepNote.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<KeepNote>): KeepNote {
+    const message = createBaseKeepNote();
+    message.schedule = object.schedule ?? "";
+    message.detail = object.detail ?? "";
+    message.lostIds = object.lostIds?.map((e) => e) || [];
     return message;
   },
 };

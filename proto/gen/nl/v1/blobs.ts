@@ -75,7 +75,7 @@ export interface StoreSpace {
   limitBytes?:
     | number
     | undefined;
-  /** The limit is a share of the available space, and not the setting store-limit. */
+  /** store-limit is not set, so the limit is a share of the available space. */
   followsDisk?: boolean | undefined;
 }
 

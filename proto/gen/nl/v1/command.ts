@@ -10,6 +10,7 @@ import {
   FailWithoutInputs,
   FinishEvacuation,
   ForgetUploads,
+  KeepNote,
   RecordBlobs,
   SetObjectStore,
   TrimBlobs,
@@ -330,6 +331,8 @@ export interface CollectJobs {
   rule: string;
   /** Flows to delete if their runs have no stored job. Feature level 9. */
   flowIds: string[];
+  /** Feature level 10. */
+  keepNotes: KeepNote[];
 }
 
 /** A user removes a finished job. */
@@ -4095,7 +4098,7 @@ export const CancelJob: MessageFns<CancelJob> = {
 };
 
 function createBaseCollectJobs(): CollectJobs {
-  return { jobIds: [], rule: "", flowIds: [] };
+  return { jobIds: [], rule: "", flowIds: [], keepNotes: [] };
 }
 
 export const CollectJobs: MessageFns<CollectJobs> = {
@@ -4108,6 +4111,9 @@ export const CollectJobs: MessageFns<CollectJobs> = {
     }
     for (const v of message.flowIds) {
       writer.uint32(26).string(v!);
+    }
+    for (const v of message.keepNotes) {
+      KeepNote.encode(v!, writer.uint32(34).fork()).join();
     }
     return writer;
   },
@@ -4149,6 +4155,14 @@ export const CollectJobs: MessageFns<CollectJobs> = {
             message.flowIds.push(reader.string());
             continue;
           }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.keepNotes.push(KeepNote.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4169,6 +4183,7 @@ export const CollectJobs: MessageFns<CollectJobs> = {
     message.jobIds = object.jobIds?.map((e) => e) || [];
     message.rule = object.rule ?? "";
     message.flowIds = object.flowIds?.map((e) => e) || [];
+    message.keepNotes = object.keepNotes?.map((e) => KeepNote.fromPartial(e)) || [];
     return message;
   },
 };

@@ -382,7 +382,11 @@ export interface ScheduleFiring {
     | number
     | undefined;
   /** Set if it had failed, and a rerun or backfill has completed. */
-  isRepaired?: boolean | undefined;
+  isRepaired?:
+    | boolean
+    | undefined;
+  /** Set if a node has deleted some of its artifacts for lack of space. */
+  hasLostFiles?: boolean | undefined;
 }
 
 export interface ReplacedRuns {
@@ -398,7 +402,7 @@ export interface NextRun {
 /** An active alert. */
 export interface ScheduleAlert {
   schedule: string;
-  /** "missed", "refused", "stuck", "no_success_for", "running_for", "failing", "done_by" */
+  /** "missed", "refused", "stuck", "no_success_for", "running_for", "failing", "done_by", "keep" */
   kind: string;
   since: number;
   detail: string;
@@ -2747,6 +2751,7 @@ function createBaseScheduleFiring(): ScheduleFiring {
     emptyRuns: undefined,
     emptySince: undefined,
     isRepaired: undefined,
+    hasLostFiles: undefined,
   };
 }
 
@@ -2826,6 +2831,9 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
     }
     if (message.isRepaired !== undefined) {
       writer.uint32(760).bool(message.isRepaired);
+    }
+    if (message.hasLostFiles !== undefined) {
+      writer.uint32(712).bool(message.hasLostFiles);
     }
     return writer;
   },
@@ -3043,6 +3051,14 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
             message.isRepaired = reader.bool();
             continue;
           }
+          case 89: {
+            if (tag !== 712) {
+              break;
+            }
+
+            message.hasLostFiles = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3087,6 +3103,7 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
     message.emptyRuns = object.emptyRuns ?? undefined;
     message.emptySince = object.emptySince ?? undefined;
     message.isRepaired = object.isRepaired ?? undefined;
+    message.hasLostFiles = object.hasLostFiles ?? undefined;
     return message;
   },
 };

@@ -64,7 +64,9 @@ function preferred(
   const { copies, hasWorkingBucket, limitBytes } = contents;
   const isRedundant = ({ need, otherNodes, isInBucket }: Copy): boolean =>
     need === "none" && (otherNodes >= 2 || (isInBucket && hasWorkingBucket));
-  const isFree = (copy: Copy): boolean => copy.need === "none" && !awaitsCopy(copy, contents);
+  const isNew = (copy: Copy): boolean => mayBeNewResult(copy, contents);
+  const isFree = (copy: Copy): boolean =>
+    copy.need === "none" && !awaitsCopy(copy, contents) && !isNew(copy);
   const byOwner = Map.groupBy(
     kept.filter((copy) => !isRedundant(copy)),
     ({ owner }) => owner,
@@ -77,7 +79,8 @@ function preferred(
     storedBytes,
   );
   const aboveShare = (held: readonly Copy[]): number => {
-    const aboveBytes = total(held, storedBytes) - shareBytes - TOLERANCE_BYTES;
+    const heldBytes = total(held, (copy) => (isNew(copy) ? 0 : storedBytes(copy)));
+    const aboveBytes = heldBytes - shareBytes - TOLERANCE_BYTES;
     return Math.max(0, Math.min(aboveBytes, total(held.filter(isFree), freedBytes)));
   };
   const neededOverLimit = (held: readonly Copy[]): number => {
@@ -100,6 +103,15 @@ function preferred(
       total(own.filter(isFree).filter(comesFirst), freedBytes),
     ],
   ];
+}
+
+/** Each user's newest artifacts go after all other data. */
+function mayBeNewResult(copy: Copy, { copies }: StoreContents): boolean {
+  const isNewer = ({ blob, owner, writtenAt }: Copy): boolean =>
+    blob.content === "files" &&
+    owner === copy.owner &&
+    (writtenAt ?? 0) > (copy.writtenAt ?? Infinity);
+  return copy.blob.content === "files" && !copies.some(isNewer);
 }
 
 /** Such a copy may be spared, so it is no alternative. */

@@ -1,0 +1,244 @@
+import { Heap } from "../../lib/heap.ts";
+import { KEPT_SHARE, keptBytes, sum, unprotectedKept } from "./kept-order.ts";
+import { recentArtifacts } from "./new-artifacts.ts";
+import type { Store, StoreItem, StoreLimit, StoreUser } from "./store-items.ts";
+
+export type StoreReading = StoreLimit & {
+  readonly now: number;
+  /** How far the items are over the limit. */
+  readonly excessBytes: number;
+  /** How much a disk that has been low for a while lacks until the node accepts jobs again. */
+  readonly lackingDiskBytes: number;
+};
+
+export type StorePlan<Item> = {
+  readonly redundant: readonly Item[];
+  /** The copies to give up for good, in order. */
+  readonly taken: readonly Item[];
+  /** The users whose needed data stays in place of what is lacking, sorted. */
+  readonly heldBack: readonly string[];
+};
+
+/** Limit on the redundant copies of one decision. The next one continues. */
+const REDUNDANT_MAX = 250;
+/** Limit on the items among which one decision chooses. */
+const CANDIDATES_MAX = 10_000;
+
+/**
+ * Decides what a store gives up, the least valuable bytes first (ADR-0104): redundant copies,
+ * ordinary data of the largest user, unprotected kept data, and new results. Only the first two are
+ * given up for a low disk, because another program may have filled it.
+ */
+export function planStore<Item extends StoreItem>(
+  reading: StoreReading,
+  store: Store<Item>,
+): StorePlan<Item> {
+  const overLimit = (): StorePlan<Item> => new Draft(reading, store).planForLimit();
+  if (reading.lackingDiskBytes <= reading.excessBytes) return overLimit();
+  const draft = new Draft(reading, store);
+  const plan = draft.planForDisk();
+  // Otherwise the node would lose its data and still take no jobs.
+  return draft.endsShortage ? plan : { ...overLimit(), redundant: plan.redundant };
+}
+
+/** The schedules that will lose data when the store is full, sorted. */
+export function schedulesAtRisk<Item extends StoreItem>(
+  reading: StoreLimit & { readonly now: number },
+  store: Store<Item>,
+): readonly string[] {
+  const { pinnedId } = recentArtifacts(store, reading, reading.now);
+  const exposed = unprotectedKept(store, reading.limitBytes, { dropped: new Set(), pinnedId });
+  const losses = exposed.filter(({ item }) => !store.isSafe(item));
+  return [...new Set(losses.map(({ schedule }) => schedule))].sort();
+}
+
+/** One user's turn: what is left of the ordinary data, and the items that could be taken next. */
+type Share<Item> = {
+  readonly user: StoreUser<Item>;
+  bytes: number;
+  readonly candidates: Iterator<Item>;
+};
+
+class Draft<Item extends StoreItem> {
+  readonly #reading: StoreReading;
+  readonly #store: Store<Item>;
+  readonly #recent: ReadonlyMap<string, Item>;
+  readonly #pinnedId: string | undefined;
+  readonly #redundant = new Map<string, Item>();
+  readonly #taken = new Set<Item>();
+  readonly #heldBack: string[] = [];
+  /** Negative when more than enough is chosen. */
+  #lackingBytes = 0;
+  /** Needed data that counts as freed, so that nothing is deleted in its place. */
+  #exemptBytes = 0;
+
+  constructor(reading: StoreReading, store: Store<Item>) {
+    this.#reading = reading;
+    this.#store = store;
+    const { ordinary, pinnedId } = recentArtifacts(store, reading, reading.now);
+    this.#recent = new Map(ordinary.map((item) => [item.id, item]));
+    this.#pinnedId = pinnedId;
+  }
+
+  planForLimit(): StorePlan<Item> {
+    this.#lackingBytes = this.#reading.excessBytes;
+    this.#dropRedundant();
+    this.#takeOrdinary();
+    this.#takeKept();
+    this.#takeRecent();
+    return this.#finish();
+  }
+
+  planForDisk(): StorePlan<Item> {
+    this.#lackingBytes = this.#reading.lackingDiskBytes;
+    this.#dropRedundant();
+    this.#takeOrdinary();
+    return this.#finish();
+  }
+
+  get endsShortage(): boolean {
+    const mayEnd = this.#isFull || this.#lackingBytes + this.#exemptBytes <= 0;
+    return mayEnd && this.#canFreeDisk();
+  }
+
+  get #isFull(): boolean {
+    return this.#redundant.size === REDUNDANT_MAX || this.#taken.size === CANDIDATES_MAX;
+  }
+
+  get #wantsMore(): boolean {
+    return this.#lackingBytes > 0 && !this.#isFull;
+  }
+
+  #take(item: Item): void {
+    this.#taken.add(item);
+    this.#lackingBytes -= item.freedBytes;
+  }
+
+  #dropRedundant(): void {
+    if (!this.#wantsMore) return;
+    for (const item of this.#store.redundant()) {
+      this.#redundant.set(item.id, item);
+      this.#lackingBytes -= item.bytes;
+      if (!this.#wantsMore) return;
+    }
+  }
+
+  #takeOrdinary(): void {
+    if (!this.#wantsMore) return;
+    for (const next of this.#largestUsersFirst()) {
+      if ("principal" in next) this.#exempt(next);
+      else this.#take(next);
+      if (!this.#wantsMore) return;
+    }
+  }
+
+  #takeKept(): void {
+    if (!this.#wantsMore) return;
+    const spared = { dropped: this.#redundant, pinnedId: this.#pinnedId };
+    for (const { item } of unprotectedKept(this.#store, this.#reading.limitBytes, spared)) {
+      this.#take(item);
+      if (!this.#wantsMore) return;
+    }
+  }
+
+  #takeRecent(): void {
+    for (const item of this.#recent.values()) {
+      const mayTake = item.id !== this.#pinnedId && !this.#redundant.has(item.id);
+      if (mayTake && this.#wantsMore) this.#take(item);
+    }
+  }
+
+  /** Yields a user when it stores the most, but has nothing left to give up. */
+  *#largestUsersFirst(): Generator<Item | StoreUser<Item>> {
+    const shares = new Heap<Share<Item>>(
+      storesMore,
+      this.#store.users.map((user) => this.#share(user)),
+    );
+    for (let share = shares.pop(); share !== undefined; share = shares.pop()) {
+      const { done, value: item } = share.candidates.next();
+      if (done === true) {
+        yield share.user;
+        continue;
+      }
+      if (!this.#recent.has(item.id)) yield item;
+      share.bytes -= item.freedBytes;
+      shares.push(share);
+    }
+  }
+
+  #share(user: StoreUser<Item>): Share<Item> {
+    const isOwn = ({ owner, isKept }: Item): boolean => owner === user.principal && !isKept;
+    const dropped = [...this.#redundant.values()].filter(isOwn);
+    const candidates = Iterator.from(user.ordinary()).filter(
+      ({ id, claim }) => claim === "none" && !this.#redundant.has(id),
+    );
+    return { user, bytes: user.ordinaryBytes - sum(dropped, ({ bytes }) => bytes), candidates };
+  }
+
+  /** No other data pays for what this user cannot give up. */
+  #exempt({ principal, ordinary, schedules }: StoreUser<Item>): void {
+    const kept = schedules.flatMap(({ runs }) => runs.flatMap((run) => [...run.items()]));
+    const held = [...ordinary(), ...kept].filter(({ id }) => !this.#redundant.has(id));
+    const { copying = [], needed = [] } = Object.groupBy(held, ({ claim }) => claim);
+    this.#lackingBytes -= sum(copying, ({ bytes }) => bytes);
+    if (this.#lackingBytes <= 0) return;
+    const neededBytes = sum(needed, ({ bytes }) => bytes);
+    this.#lackingBytes -= neededBytes;
+    this.#exemptBytes += neededBytes;
+    // Uploads have a limit of their own.
+    if (needed.some(({ isArtifacts }) => isArtifacts) && this.#causesShortage(neededBytes))
+      this.#heldBack.push(principal);
+  }
+
+  /** A few small files must not stop their owner's jobs on a store that kept runs have filled. */
+  #causesShortage(neededBytes: number): boolean {
+    const { limitBytes } = this.#reading;
+    const sparedBytes =
+      keptBytes(this.#store) + sum([...this.#recent.values()], ({ bytes }) => bytes);
+    return neededBytes >= Math.min((1 - KEPT_SHARE) * limitBytes, sparedBytes);
+  }
+
+  /** Plays through the decisions that would follow, until the largest user has nothing to give. */
+  #canFreeDisk(): boolean {
+    let lackingBytes = this.#reading.lackingDiskBytes;
+    for (const { diskBytes } of this.#redundant.values()) lackingBytes -= diskBytes;
+    for (const next of this.#largestUsersFirst()) {
+      if (lackingBytes <= 0 || "principal" in next) break;
+      lackingBytes -= next.diskBytes;
+    }
+    return lackingBytes <= 0;
+  }
+
+  #finish(): StorePlan<Item> {
+    this.#returnSurplus();
+    const redundant = [...this.#redundant.values()];
+    return { redundant, taken: [...this.#taken], heldBack: this.#heldBack.sort() };
+  }
+
+  /** Returns the items that a larger one, chosen after them, has made it unnecessary to take. */
+  #returnSurplus(): void {
+    const returnIfSurplus = (item: Item): void => {
+      if (this.#lackingBytes + item.freedBytes > 0) return;
+      this.#taken.delete(item);
+      this.#lackingBytes += item.freedBytes;
+    };
+    const returnSome = (items: readonly Item[]): void => {
+      for (const item of items) if (!isCut(item)) returnIfSurplus(item);
+      const left = items.filter((item) => this.#taken.has(item));
+      if (left.every(isCut)) left.forEach(returnIfSurplus);
+    };
+    const isValued = ({ id, isKept }: Item): boolean => isKept || this.#recent.has(id);
+    const lastFirst = [...this.#taken].reverse();
+    returnSome(lastFirst.filter(isValued));
+    // No ordinary data outlasts kept data, unless that is too large for any store of this size.
+    const isKeptLost = this.#taken
+      .values()
+      .some(({ isKept, bytes }) => isKept && bytes <= this.#reading.limitBytes);
+    if (!isKeptLost) returnSome(lastFirst.filter((item) => !isValued(item)));
+  }
+}
+
+const storesMore = <Item>(a: Share<Item>, b: Share<Item>): boolean =>
+  a.bytes === b.bytes ? a.user.principal < b.user.principal : a.bytes > b.bytes;
+
+const isCut = ({ bytes, freedBytes }: StoreItem): boolean => freedBytes < bytes;

@@ -1,0 +1,49 @@
+import { KEEP_ALERT_LEVEL } from "../../model/feature-level.ts";
+import type { Applying } from "../applying.ts";
+import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
+import { changeAlert } from "./review-alerts.ts";
+import { healthOf, SCHEDULE_HEALTH } from "./schedule-health.ts";
+
+/** What an entry means for the kept runs of one schedule. The leader knows which runs are kept. */
+export type KeepNote = {
+  readonly schedule: string;
+  readonly detail: string;
+  /** The kept blobs or jobs that the entry is to delete. Without any, the runs are only at risk. */
+  readonly lostIds: readonly string[];
+};
+
+export const keepNotesToWire = (notes: readonly KeepNote[]): (KeepNote & { lostIds: string[] })[] =>
+  notes.map((note) => ({ ...note, lostIds: [...note.lostIds] }));
+
+/** A note on a deletion counts only if the entry has carried it out. */
+export function applyKeepNotes(
+  applying: Applying,
+  notes: readonly KeepNote[],
+  wasLost: (id: string) => boolean,
+): void {
+  if (applying.state.featureLevel < KEEP_ALERT_LEVEL) return;
+  for (const note of notes) {
+    const schedule = applying.state.records(SCHEDULE).get(note.schedule);
+    const counts = note.lostIds.length === 0 || note.lostIds.some(wasLost);
+    if (schedule !== undefined && counts) applyKeepNote(applying, schedule, note);
+  }
+}
+
+/** An alert sends one message for the risk and one for the first deletion. */
+function applyKeepNote(applying: Applying, schedule: Schedule, note: KeepNote): void {
+  const { state, at } = applying;
+  const { detail } = note;
+  const health = healthOf(state, schedule.id, at);
+  const active = health.alerts.find(({ kind }) => kind === "keep");
+  const isLoss = note.lostIds.length > 0;
+  const hadLoss = active !== undefined && (health.keepLostAt ?? -1) >= active.since;
+  const alert = { kind: "keep", since: active?.since ?? at, detail } as const;
+  const isCurrent = isLoss || !hadLoss;
+  applying.put(SCHEDULE_HEALTH, {
+    ...health,
+    alerts: health.alerts.map((one) => (one === active && isCurrent ? alert : one)),
+    ...(isLoss ? { keepLostAt: at } : { keepAtRiskAt: at }),
+  });
+  if (active === undefined || (isLoss && !hadLoss))
+    changeAlert(applying, schedule, { ...alert, schedule: schedule.id, state: "firing" });
+}
