@@ -24,10 +24,10 @@ export type Day = {
 };
 
 /**
- * The first weeks include a change of the clocks and a new month. The whole year is in the past,
- * because TLS checks the start of a certificate against the real time.
+ * A Monday, three weeks before a change of the clocks and a new month. The year must be within the
+ * last ten, because TLS checks the validity of certificates against the real time.
  */
-const FIRST_MIDNIGHT = Date.UTC(new Date().getUTCFullYear() - 2, MARCH, 15);
+const FIRST_MIDNIGHT = Date.UTC(2024, MARCH, 11);
 
 export function dayOf(number: number): Day {
   const midnight = new Date(FIRST_MIDNIGHT + number * DAY_MILLIS);

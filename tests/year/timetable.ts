@@ -37,16 +37,22 @@ export class Timetable {
   /** Call when `instant` is due. `onEnd` gets the id of the run's job, or null unless it completed. */
   async expectRun(
     instant: number,
-    onEnd: (jobId: string | null) => Promise<void> | void,
+    onEnd: (jobId: string | null, run: ScheduleFiring) => Promise<void> | void,
   ): Promise<void> {
     const year = this.#year;
     const what = `the run of ${this.name} for ${new Date(instant).toISOString()}`;
     const isExcused = year.disk.outsideBytes > 0;
     this.#due.add(instant);
+    if (isExcused) {
+      const isDecided = async () => (await this.#history()).some((run) => run.instant === instant);
+      await until(`${what} is decided`, isDecided);
+    }
     await year.expect(
       `${what} has ended`,
       () => this.#endedRun(instant),
-      async ({ state, outcome, detail, jobs: [job] }) => {
+      async (run) => {
+        const { state, outcome, detail, jobs } = run;
+        const [job] = jobs;
         const isCompleted = state === "completed";
         if (outcome !== "started") {
           check(isExcused, `${what} was ${outcome}: ${detail}`);
@@ -56,14 +62,16 @@ export class Timetable {
             year.inbox.hasJob(this.owner, job?.id ?? ""),
           );
         }
-        await onEnd(isCompleted ? (job?.id ?? "") : null);
+        await onEnd(isCompleted ? (job?.id ?? "") : null, run);
       },
     );
   }
 
-  async history(before = 0): Promise<readonly ScheduleFiring[]> {
+  async #history(): Promise<readonly ScheduleFiring[]> {
     const client = this.#year.cluster.client(this.owner);
-    const found = must(await client.getScheduleHistory(this.name, { limit: RECORDS_READ, before }));
+    const found = must(
+      await client.getScheduleHistory(this.name, { limit: RECORDS_READ, before: 0 }),
+    );
     return found.schedule?.history ?? [];
   }
 
@@ -74,7 +82,7 @@ export class Timetable {
   }
 
   async #endedRun(instant: number): Promise<ScheduleFiring | null> {
-    const history = await this.history();
+    const history = await this.#history();
     const extra = history.find((run) => run.cause === "due" && !this.#due.has(run.instant));
     if (extra !== undefined) {
       this.#due.add(extra.instant);
@@ -84,6 +92,6 @@ export class Timetable {
     if (run?.state !== "running") return run ?? null;
     if (this.#year.disk.outsideBytes > 0) return null;
     await awaitJob(this.#year, run.jobs[0]?.id ?? "");
-    return (await this.history()).find((one) => one.instant === instant) ?? null;
+    return (await this.#history()).find((one) => one.instant === instant) ?? null;
   }
 }

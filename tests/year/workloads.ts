@@ -3,7 +3,9 @@ import { dumps } from "./workloads/dumps.ts";
 import { experiments } from "./workloads/experiments.ts";
 import { invoices } from "./workloads/invoices.ts";
 import { kills } from "./workloads/kills.ts";
+import { orders } from "./workloads/orders.ts";
 import { outsideProgram } from "./workloads/outside-program.ts";
+import { prices } from "./workloads/prices.ts";
 import { runawayJobs } from "./workloads/runaway-jobs.ts";
 import { spaceReport } from "./workloads/space-report.ts";
 import { upgrade } from "./workloads/upgrade.ts";
@@ -15,6 +17,8 @@ export const WORKLOADS: readonly ((year: Year) => Promise<Workload> | Workload)[
   dumps,
   invoices,
   experiments,
+  orders,
+  prices,
   outsideProgram,
   runawayJobs,
   spaceReport,
