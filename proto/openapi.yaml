@@ -7180,6 +7180,8 @@ components:
                 $ref: "#/components/schemas/Latency"
               clockAheadMillis:
                 type: number
+              zoneRules:
+                type: string
             required:
               - nodeId
               - peerId

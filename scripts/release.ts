@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { $ } from "bun";
 import { parseWords, reject } from "./command-line.ts";
+import { staleZoneRules } from "./release/check-zone-rules.ts";
 import { fetchRuntime } from "./release/fetch-runtime.ts";
 import { thirdPartyLicences } from "./release/licences.ts";
 
@@ -37,6 +38,9 @@ const missing = ["git", "npm", "gzip", "sha256sum", "dpkg-deb"].filter((name) =>
 if (missing.length > 0) reject(`a release needs ${missing.join(", ")}; install and run this again`);
 
 const commit = await selectCommit(values.commit);
+// An earlier commit is rebuilt as it was.
+const stale = values.commit === undefined ? await staleZoneRules() : null;
+if (stale !== null) reject(stale);
 const out = resolve(values.out ?? join(root, "dist", "release"));
 if (values.out === undefined) rmSync(out, { recursive: true, force: true });
 mkdirSync(out, { recursive: true });

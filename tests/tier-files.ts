@@ -127,6 +127,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "tests/integrations/schemathesis.test.ts",
     "tests/integrations/slurm-comparison.test.ts",
     "tests/integrations/slurm-programs.test.ts",
+    "tests/integrations/time-zones.test.ts",
     "tests/sim/temporary/temporary-workers.test.ts",
   ],
 };

@@ -15,6 +15,7 @@ test("an older server leaves usage unknown without an error", async () => {
   const client: Partial<Client> = {
     getLiveUsage: rejected,
     getOverview: rejected,
+    getTimeZones: rejected,
     listQueue: rejected,
     whoAmI: rejected,
   };

@@ -1,4 +1,6 @@
 import type { Client } from "../engine/client/client.ts";
+import { zoneRules } from "../engine/lib/zone-rules.ts";
+import { adoptZoneTable } from "../engine/lib/zone-table.ts";
 import { TEXT_VIEWS, type View } from "../engine/ui/view/ui-state.ts";
 import { eventsPoll, nodeLoadPoll, nodeLogPoll, type SpecText, specPoll } from "./detail-polls.ts";
 import { listPolls, setReasons } from "./list-polls.ts";
@@ -24,6 +26,7 @@ export const createPolls = (client: Client, store: TopStore, specText: SpecText)
     nodeLoadPoll(client, store),
     specPoll(client, store, specText),
     viewerPoll(client, store),
+    zonesPoll(client, store),
     ...listPolls(client, store),
   ].map((poll) => ({
     ...poll,
@@ -62,6 +65,17 @@ const viewerPoll = (client: Client, store: TopStore): Poll => ({
   async read() {
     const answer = await client.whoAmI();
     if (answer.ok) store.setPolled({ viewer: answer.value });
+  },
+});
+
+const zonesPoll = (client: Client, store: TopStore): Poll => ({
+  pauseMillis: OVERVIEW_PAUSE_MILLIS,
+  isWanted: () => true,
+  async read() {
+    const answer = await client.getTimeZones(zoneRules().version);
+    if (!answer.ok) return;
+    adoptZoneTable(answer.value);
+    store.setPolled({});
   },
 });
 

@@ -5,7 +5,7 @@ import { Interrupted } from "../cli/interrupted.ts";
 import { EXIT_DIFFERENT, EXIT_FAILED } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext } from "../cli/world.ts";
-import { withClient } from "../connection/with-client.ts";
+import { withScheduleClient } from "../connection/with-schedule-client.ts";
 import { warnUnlessAtBoot } from "../dev-cluster/at-boot/boot-state.ts";
 import { isForPeople, outputFormat } from "../print/print.ts";
 import { readDesiredFiles } from "./desired-set.ts";
@@ -62,7 +62,7 @@ export const apply = command({
     }
     const format = outputFormat(invocation);
     const files = await readDesiredFiles(context);
-    return withClient(context, async (client) => {
+    return withScheduleClient(context, async (client) => {
       const options = { takeOver: invocation.isSet("take-over"), prune: invocation.isSet("prune") };
       const steps = await plan(client, files, options);
       if (invocation.isSet("dry-run")) return preview(steps, context);

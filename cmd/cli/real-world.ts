@@ -1,6 +1,8 @@
 import { createReadStream, existsSync, fstatSync, write as writeLater, writeSync } from "node:fs";
 import { asBuffer } from "../../engine/lib/as-buffer.ts";
 import { escapeControls } from "../../engine/lib/clean-text.ts";
+import { setZoneRules } from "../../engine/lib/zone-rules.ts";
+import { installedRules } from "../../engine/node/zones/installed-rules.ts";
 import { type OutputTarget, type OwnWrites, positionInFile } from "../print/output-target.ts";
 import { decodeLossless } from "./input/decode-text.ts";
 import { splitLines } from "./input/read-lines.ts";
@@ -25,6 +27,7 @@ const ROWS_DEFAULT = 24;
  */
 export function realWorld(): World {
   leaveMissingDirectory();
+  setZoneRules(installedRules);
   return {
     out: (text) => write(STDOUT, text),
     err: (text) => write(STDERR, text),

@@ -12,7 +12,7 @@ import { changedSettings } from "./saved-settings.ts";
 
 /** The variables that a node reads, apart from its settings, `PATH` and `TZ`. */
 const NODE_VARIABLES =
-  /^(?:(?:AWS|DOCKER|OTEL|SSL_CERT)_\w+|NODE_EXTRA_CA_CERTS|(?:HTTPS?|NO)_PROXY)$/i;
+  /^(?:(?:AWS|DOCKER|OTEL|SSL_CERT)_\w+|NODE_EXTRA_CA_CERTS|TZDIR|(?:HTTPS?|NO)_PROXY)$/i;
 /** These name one file or directory. A later start may be in another directory. */
 const PATH_VARIABLES =
   /^(?:NODE_EXTRA_CA_CERTS|SSL_CERT_FILE|DOCKER_(?:CERT_PATH|CONFIG)|AWS_\w+_FILE)$/;

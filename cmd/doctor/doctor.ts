@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { namedNode } from "../../engine/model/node/named-node.ts";
+import { installedRules } from "../../engine/node/zones/installed-rules.ts";
 import { tryDrivers } from "../../engine/task-host/server/run-task-host.ts";
 import { command, valueFlag } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
@@ -19,6 +20,7 @@ import { findDrivers, hasSandbox } from "./check-drivers.ts";
 import { findMachine, findNetwork } from "./check-machine.ts";
 import { findAgent, findRemotely, findStatus } from "./check-node.ts";
 import { nodesIn, withStoreLimit } from "./check-space.ts";
+import { findTimeZones } from "./check-time-zones.ts";
 import { type Finding, failure } from "./finding.ts";
 import { type MachineNode, machineNodes } from "./machine-nodes.ts";
 import { type ReachedCluster, reachCluster } from "./reach-cluster.ts";
@@ -81,6 +83,7 @@ async function checkMachine(context: CommandContext): Promise<number> {
         : ofMachine),
       ...here.filter(({ isJoined }) => isJoined).map(findAgent),
       ...findCluster(cluster, localNodeIds(invocation, world)),
+      findTimeZones(installedRules().version, cluster.ok ? cluster.value.status : null),
       ...findBoot(context),
     ];
     const code = report(findings, context);

@@ -11,6 +11,7 @@ import { orFail } from "../cli/nl-failure.ts";
 import { EXIT_NOT_MET } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
 import { usingClient, withClient } from "../connection/with-client.ts";
+import { usingScheduleClient } from "../connection/with-schedule-client.ts";
 import { fetchChanges, printChanges } from "../history/changes.ts";
 import { LIVE_STATES } from "../jobs/select/job-states.ts";
 import { isForPeople, numeric, outputFormat, type Printing, printRows } from "../print/print.ts";
@@ -63,7 +64,7 @@ export const flowShow = command({
   ],
   args: DATE_ARGS,
   positionals: { name: "FLOW", min: 1, max: 1 },
-  run: usingClient(async (client, { invocation, world }) => {
+  run: usingScheduleClient(async (client, { invocation, world }) => {
     const run = await runOfFlowWord(client, invocation.first(), { invocation, world });
     const { flow, steps } = run ?? orFail(await client.getFlow(invocation.first()));
     if (flow === undefined) return 0;

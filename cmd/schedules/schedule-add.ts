@@ -10,7 +10,7 @@ import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
-import { withClient } from "../connection/with-client.ts";
+import { withScheduleClient } from "../connection/with-schedule-client.ts";
 import { warnUnlessAtBoot } from "../dev-cluster/at-boot/boot-state.ts";
 import { completeSpec } from "../jobs/submit/run-job.ts";
 import { FIELD_ARGS, SPEC_REPEAT } from "../jobs/submit/spec-flags.ts";
@@ -55,7 +55,7 @@ export const scheduleAdd = command({
     const uploads = new Uploads({ invocation, world }, "fixed-times");
     const own = () => commandSpec(invocation);
     const wanted = await wantedSpec({ invocation, world, uploads, own });
-    return withClient({ invocation, world }, async (client) => {
+    return withScheduleClient({ invocation, world }, async (client) => {
       const job = await completeSpec(await wanted(client), client, { invocation, world, uploads });
       const spec = { ...job, name: invocation.text("name") ?? name };
       const whole = { ...schedule, jobs: [{ name, spec }] };

@@ -13,7 +13,7 @@ import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext } from "../cli/world.ts";
-import { withClient } from "../connection/with-client.ts";
+import { withScheduleClient } from "../connection/with-schedule-client.ts";
 import { stepFlag } from "../flows/step-flag.ts";
 import { displayLine } from "../print/display-line.ts";
 import { type Printing, printRecord, printRows } from "../print/print.ts";
@@ -54,7 +54,7 @@ export const scheduleBackfill = command({
     const options = readBackfillOptions(invocation);
     const name = invocation.first();
     const io = { invocation, world };
-    return withClient(io, async (client) => {
+    return withScheduleClient(io, async (client) => {
       if (invocation.toggle("cancel")) orFail(await client.cancelBackfill(name));
       if (options === null) return report(client, io, await fetchBackfill(client, name));
       const backfillId = mintJobId((n) => bunRandom().below(n));

@@ -3,7 +3,7 @@ import { scheduleRecord } from "../../engine/records/schedule-record.ts";
 import { backfillText, firingText, sharedText } from "../../engine/ui/view/schedule-text.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import { usingClient } from "../connection/with-client.ts";
+import { usingScheduleClient } from "../connection/with-schedule-client.ts";
 import { outputFormat, printRecord } from "../print/print.ts";
 import { zonedTime } from "../print/zoned-time.ts";
 import { alertRulesText, keepFields, lastSuccessText, whenText } from "./schedule-text.ts";
@@ -14,7 +14,7 @@ export const scheduleGet = command({
   operation: "Schedules.GetSchedule",
   examples: ["nl schedule get nightly", "nl schedule get nightly -o yaml"],
   positionals: { name: "NAME", min: 1, max: 1 },
-  run: usingClient(async (client, { invocation, world }) => {
+  run: usingScheduleClient(async (client, { invocation, world }) => {
     const { schedule, waitingRuns } = orFail(await client.getSchedule(invocation.first()));
     if (schedule?.definition === undefined) return 0;
     const { definition, principal, nextAt, history, waiting } = schedule;

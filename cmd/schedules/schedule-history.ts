@@ -4,7 +4,7 @@ import { jobDisplayName } from "../../engine/ui/view/job-rows.ts";
 import { runDuration } from "../../engine/ui/view/runs/run-text.ts";
 import { firingText, runNotes } from "../../engine/ui/view/schedule-text.ts";
 import { command, valueFlag } from "../cli/command.ts";
-import { usingClient } from "../connection/with-client.ts";
+import { usingScheduleClient } from "../connection/with-schedule-client.ts";
 import { isForPeople, numeric, outputFormat, type Printing, printRows } from "../print/print.ts";
 import { zonedTime } from "../print/zoned-time.ts";
 import { failuresByTime, readHistory } from "./read-history.ts";
@@ -18,7 +18,7 @@ export const scheduleHistory = command({
     limit: valueFlag("N", "Show only the latest N runs"),
   },
   positionals: { name: "NAME", min: 1, max: 1 },
-  run: usingClient(async (client, { invocation, world }) => {
+  run: usingScheduleClient(async (client, { invocation, world }) => {
     const name = invocation.first();
     const limit = invocation.integer("limit", 1, 1_000_000);
     const foldEmpty = isForPeople(outputFormat(invocation));

@@ -3,7 +3,7 @@ import { scheduleRecord } from "../../engine/records/schedule-record.ts";
 import { alertKinds, firingText } from "../../engine/ui/view/schedule-text.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import { usingClient } from "../connection/with-client.ts";
+import { usingScheduleClient } from "../connection/with-schedule-client.ts";
 import { type Printing, printRows } from "../print/print.ts";
 import { zonedTime } from "../print/zoned-time.ts";
 import { lastSuccessText, whenText } from "./schedule-text.ts";
@@ -13,7 +13,7 @@ export const scheduleLs = command({
   summary: "List schedules with their next run and last result",
   operation: "Schedules.ListSchedules",
   examples: ["nl schedule ls", "nl schedule ls -o json"],
-  run: usingClient(async (client, { invocation, world }) => {
+  run: usingScheduleClient(async (client, { invocation, world }) => {
     const { schedules } = orFail(await client.listSchedules());
     printRows(schedules, PRINTING, { invocation, world });
     if (schedules.some(({ nextAt }) => nextAt > 0)) {

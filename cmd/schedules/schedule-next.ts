@@ -2,7 +2,7 @@ import { parseInstant } from "../../engine/documents/parse-time.ts";
 import { command, valueFlag } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
-import { withClient } from "../connection/with-client.ts";
+import { withScheduleClient } from "../connection/with-schedule-client.ts";
 import { type Printing, printRows } from "../print/print.ts";
 import { zonedTime } from "../print/zoned-time.ts";
 
@@ -25,7 +25,7 @@ export const scheduleNext = command({
       throw new UsageError(`N must be an integer from 1 to ${COUNT_MAX}, not "${count}"`);
     }
     const after = parseStartTime(invocation.text("after"), world.now());
-    return withClient({ invocation, world }, async (client) => {
+    return withScheduleClient({ invocation, world }, async (client) => {
       const { schedule, next } = orFail(await client.getSchedule(name, { nextCount, after }));
       printRows(next, printing(schedule?.definition?.timezone ?? "UTC"), { invocation, world });
       return 0;

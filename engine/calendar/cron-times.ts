@@ -31,6 +31,9 @@ export function lastCronTimes(
   return [...new Set(all)].sort((a, b) => b - a).slice(0, count);
 }
 
+export const followsElapsedTime = (cron: string): boolean =>
+  cronExpressions(cron).every(runsEveryHour);
+
 /** An expression for every hour follows elapsed time. Any other runs once for each wall time. */
 const runsEveryHour = (expression: string): boolean =>
   /^(?:@hourly$|\S+\s+[*?]\s)/i.test(expression);

@@ -1,8 +1,9 @@
 import { expect, spyOn, test } from "bun:test";
-import { RUNTIME_RULES } from "../lib/zone-rules.ts";
+import { RUNTIME_RULES, setZoneRules } from "../lib/zone-rules.ts";
 import type { UnixMillis } from "../model/ids.ts";
 import type { When } from "../model/schedule.ts";
-import { lastInstants, nextInstant, nextInstants, undecidedInstant } from "./instants.ts";
+import { lastInstants, nextInstant, nextInstants } from "./instants.ts";
+import { undecidedInstant } from "./planned-time.ts";
 
 const at = (text: string): UnixMillis => Date.parse(`2026-12-${text}:00+01:00`) as UnixMillis;
 
@@ -31,7 +32,10 @@ const excepting = (when: When, days: number) => ({
   ),
 });
 
-const spyOnConversions = () => spyOn(RUNTIME_RULES, "offset");
+function spyOnConversions() {
+  setZoneRules(() => RUNTIME_RULES);
+  return spyOn(RUNTIME_RULES, "zone");
+}
 
 test.each<[When, number]>([
   [{ kind: "cron", cron: "* * * * *" }, 1],
@@ -49,8 +53,9 @@ test.each<[When, number]>([
 test("searches for the instant of inherited times again only when they change", () => {
   const calendar = excepting({ kind: "every", everyMillis: 2 * DAY_MILLIS }, 2);
   const heir = { ...calendar, nextAt: SUNDAY, lastAt: SUNDAY };
-  undecidedInstant(heir);
   using conversions = spyOnConversions();
+  undecidedInstant(heir);
+  conversions.mockClear();
 
   expect<number | null>(undecidedInstant({ ...heir })).toBe(SUNDAY + 800 * DAY_MILLIS);
   expect(conversions).not.toHaveBeenCalled();

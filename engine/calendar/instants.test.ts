@@ -1,4 +1,5 @@
-import { describe, expect, test } from "bun:test";
+import { beforeAll, describe, expect, test } from "bun:test";
+import { RUNTIME_RULES, setZoneRules } from "../lib/zone-rules.ts";
 import type { UnixMillis } from "../model/ids.ts";
 import type { Timing, When } from "../model/schedule.ts";
 import { lastInstants, nextInstants } from "./instants.ts";
@@ -82,6 +83,8 @@ function onceADay(readings: readonly Reading[], minutes: number): readonly strin
 }
 
 describe("when clocks change", () => {
+  beforeAll(() => setZoneRules(() => RUNTIME_RULES));
+
   test.each(ZONES)("%s: schedules follow local time", (zone) => {
     const clock = clockOf(zone);
     for (const day of changingDays(clock)) {

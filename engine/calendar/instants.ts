@@ -9,9 +9,6 @@ export type Calendar = Timing & Pick<Triggers, "except">;
 
 const DAY_MILLIS = 86_400_000;
 
-/** By the `except` of a schedule. The leader and every list need this until its first run. */
-const undecided = new WeakMap<object, { readonly key: string; readonly at: UnixMillis | null }>();
-
 /** The first instant after `after`; null if there are no more. */
 export function nextInstant(calendar: Calendar, after: UnixMillis): UnixMillis | null {
   let at = nextRegular(calendar, after);
@@ -41,23 +38,6 @@ export function lastInstants(
 export const isExcepted = ({ except, timezone }: Calendar, at: UnixMillis): boolean =>
   except?.includes(localDate(at, timezone)) === true;
 
-/**
- * The next instant of a stored schedule. Its `nextAt` is out of date if it was computed while that
- * instant was being decided, or if the schedule has just inherited its times.
- */
-export function undecidedInstant(
-  schedule: Calendar & { readonly nextAt: UnixMillis | null; readonly lastAt: UnixMillis },
-): UnixMillis | null {
-  const { nextAt, lastAt, when, timezone, startsAt, except } = schedule;
-  if (nextAt === null || nextAt > lastAt) return nextAt;
-  const key = JSON.stringify([lastAt, when, timezone, startsAt]);
-  const known = except && undecided.get(except);
-  if (known?.key === key) return known.at;
-  const at = nextInstant(schedule, lastAt);
-  if (except !== undefined) undecided.set(except, { key, at });
-  return at;
-}
-
 /** The first `count` instants after `after`. */
 export function nextInstants(
   timing: Calendar,
@@ -69,6 +49,13 @@ export function nextInstants(
     if (instants.push(at) >= count) break;
   }
   return instants;
+}
+
+/** The instant that is closest to `at`, which is `at` unless other rules have produced it. */
+export function nearestInstant(timing: Timing, at: UnixMillis): UnixMillis {
+  const next = nextRegular(timing, (at - 1) as UnixMillis) ?? at;
+  const [last = next] = next === at ? [] : lastRegular(timing, at, 1);
+  return at - last < next - at ? last : next;
 }
 
 /** An interval counts from the creation of its schedule, so its origin moves back by whole steps. */

@@ -1,13 +1,21 @@
+/** The offset `offsets[i]` applies from `bounds[i]` up to `bounds[i + 1]`. Both are milliseconds. */
+export type Zone = { readonly bounds: readonly number[]; readonly offsets: readonly number[] };
+
 /** One edition of the time zone database. */
 export type ZoneRules = {
   /** As IANA names it: `2026f`. */
   readonly version: string;
-  /** Milliseconds ahead of UTC; undefined if these rules do not cover that zone and time. */
-  readonly offset: (at: number, timezone: string) => number | undefined;
+  readonly names: () => readonly string[];
+  /** Ignores case. The runtime's data stands in for a zone or a time that is not covered. */
+  readonly zone: (name: string) => Zone | undefined;
 };
 
 /** Leaves every zone to the data of the JavaScript runtime, which may be years old. */
-export const RUNTIME_RULES: ZoneRules = { version: "", offset: () => undefined };
+export const RUNTIME_RULES: ZoneRules = {
+  version: "legacy",
+  names: () => [],
+  zone: () => undefined,
+};
 
 /** Creating a formatter takes far longer than using it. There are a few hundred zones. */
 const FORMATTERS_MAX = 1_024;
@@ -25,11 +33,24 @@ export const zoneRules = (): ZoneRules => provider();
 /** The milliseconds by which a zone is ahead of UTC. Every local time derives from this. */
 export function zoneOffset(at: number, timezone: string): number {
   if (timezone === "UTC") return 0;
-  return provider().offset(at, timezone) ?? runtimeOffset(at, timezone);
+  const zone = provider().zone(timezone);
+  return zone?.offsets[spanAt(zone, at)] ?? runtimeOffset(at, timezone);
+}
+
+/** The index of the last bound at or before `at`; -1 if there is none. */
+export function spanAt({ bounds }: Zone, at: number): number {
+  let [low, high] = [0, bounds.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((bounds[middle] ?? 0) <= at) low = middle + 1;
+    else high = middle;
+  }
+  return low - 1;
 }
 
 /** The offset in the runtime's own data. Throws if it does not know the zone. */
 export function runtimeOffset(at: number, timeZone: string): number {
+  if (timeZone === "UTC") return 0;
   if (formatters.size >= FORMATTERS_MAX) formatters.clear();
   const formatter =
     formatters.get(timeZone) ??

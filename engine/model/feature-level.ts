@@ -105,6 +105,12 @@ export const NODE_HOSTS_LEVEL = 9;
 /** From this level on, nodes report that they are fetching an attempt's inputs or sealing its files. */
 export const DATA_PROGRESS_LEVEL = 9;
 
+/**
+ * From this level on, servers use current time zone rules, and the log has the wall time of each
+ * run. Earlier leaders would repeat a run that other rules have planned.
+ */
+export const ZONE_RULES_LEVEL = 10;
+
 /** From this level on, `cron` can have several expressions. */
 export const CRON_LIST_LEVEL = 10;
 

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { undecidedInstant } from "../calendar/instants.ts";
+import { undecidedInstant } from "../calendar/planned-time.ts";
 import { ok, type Result } from "../lib/result.ts";
 import { uploadBlob } from "../model/blobs/blob-id.ts";
 import { failWith, type NlError } from "../model/error-code.ts";

@@ -13,8 +13,9 @@ import { noTasks } from "../executor/no-tasks.ts";
 import { createLeaderDuties } from "../leader/leader-duties.ts";
 import { LEADER_DEFAULTS } from "../leader/settings.ts";
 import { err, ok, type Result } from "../lib/result.ts";
+import { RUNTIME_RULES, setZoneRules } from "../lib/zone-rules.ts";
 import type { NlError } from "../model/error-code.ts";
-import { supportedLevel } from "../model/feature-level.ts";
+import { supportedLevel, ZONE_RULES_LEVEL } from "../model/feature-level.ts";
 import { NOBODY, type NodeId, type PeerId } from "../model/ids.ts";
 import type { NodeConfig } from "../model/node/node-config.ts";
 import { nodeLabels } from "../model/node/node-labels.ts";
@@ -62,6 +63,7 @@ import { NULL_TASK_HOST } from "./null-task-host.ts";
 import { NodeObjectStore } from "./object-store/node-object-store.ts";
 import { serverTaskHost } from "./server-task-host.ts";
 import { storageStartError } from "./storage-error.ts";
+import { installedRules } from "./zones/installed-rules.ts";
 
 /** Wires the modules of a server node together. It has no logic of its own. */
 
@@ -121,6 +123,9 @@ export async function startNode(given: NodeParts): Promise<Result<RunningNode, N
     await new Promise<void>((done) => parts.logStore.close(() => done()));
     return err(storageStartError(started.error));
   }
+  setZoneRules(() =>
+    replica.view.featureLevel < ZONE_RULES_LEVEL ? RUNTIME_RULES : installedRules(),
+  );
   for (const message of damageOf(replica)) logger.log("warn", message);
   const server = serverFor(peers, tls, platform.timers);
   const links = linksOf({ identity, tls, replica, server, ...platform });

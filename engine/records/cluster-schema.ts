@@ -47,6 +47,7 @@ const peer = z.strictObject({
   heartbeat: latency.optional(),
   logWrite: latency.optional(),
   clockAheadMillis: number,
+  zoneRules: text.optional(),
 } satisfies ShapeOf<PeerStatus>);
 
 const counts = z.strictObject({

@@ -15,6 +15,7 @@ export type Mutant = {
     | "bucket"
     | "lease"
     | "triggers"
+    | "zones"
     | { readonly tests: string };
   readonly edits: readonly Edit[];
 };

@@ -10,6 +10,11 @@ const trigger = (id: string, what: string, edit: Edit): Mutant => ({
   edits: [edit],
 });
 
+const zone = (id: string, what: string, edit: Edit): Mutant => ({
+  ...trigger(id, what, edit),
+  detectedBy: "zones",
+});
+
 /** Bugs of the triggers of schedules. */
 export const TRIGGER_MUTANTS: readonly Mutant[] = [
   trigger("TR1", "a run starts while the needed run is still running", {
@@ -37,5 +42,20 @@ export const TRIGGER_MUTANTS: readonly Mutant[] = [
     find: "if (isDelivered(state, schedule, runId))",
     replace:
       "if (isDelivered(state, schedule, runId) || schedule.running.some((id) => isLive(state, id)))",
+  }),
+  zone("ZN1", "a leader keeps the instant that other time zone rules have planned", {
+    file: "engine/calendar/planned-time.ts",
+    find: "if (nextAt > lastAt) return movedInstant(schedule, nextAt);",
+    replace: "if (nextAt > lastAt) return nextAt;",
+  }),
+  zone("ZN2", "a run that new time zone rules move into the past counts as late", {
+    file: "engine/leader/schedules/next-firing.ts",
+    find: "Math.max(0, (schedule.nextAt ?? 0) - nextAt);",
+    replace: "0;",
+  }),
+  zone("ZN3", "a firing does not store the next wall time", {
+    file: "engine/state/schedules/fire-schedule.ts",
+    find: "nextAt, nextWall: command.nextWall };",
+    replace: "nextAt };",
   }),
 ];

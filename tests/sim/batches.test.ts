@@ -52,6 +52,13 @@ describe("whole nodes", () => {
     expect(reports.reduce((sum, { coverage }) => sum + coverage.fired, 0)).toBeGreaterThan(60);
   });
 
+  test("run every wall time once while servers have different time zone rules", async () => {
+    const { reports, failures } = await runInParallel({ layer: "zones", from: 0, count: 8 });
+
+    expect(failures).toEqual([]);
+    expect(reports.reduce((sum, { coverage }) => sum + coverage.fired, 0)).toBeGreaterThan(16);
+  });
+
   test("keep the outcome of each scheduled run through edits, upgrades and full tables", async () => {
     const { reports, failures } = await runInParallel({ layer: "records", from: 0, count: 4 });
 

@@ -80,6 +80,12 @@ export class SimCluster<D extends Driver> {
     return leader?.peerId ?? null;
   }
 
+  /** The node whose code is running; null for that of the simulator. */
+  runningPeer(): PeerId | null {
+    const slot = this.#slots.find(({ process }) => process && process === SimProcess.running);
+    return slot?.member.peerId ?? null;
+  }
+
   start(peer: PeerId): void {
     const slot = this.#slot(peer);
     if (slot.process !== null || slot.retired) return;

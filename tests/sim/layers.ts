@@ -11,6 +11,7 @@ import { type CreateWorld, type Limits, NO_LIMITS, type Trace, type World } from
 import { SqliteSimulation } from "./sqlite/sqlite-simulation.ts";
 import { temporaryProfile } from "./temporary/temporary-profile.ts";
 import { triggerProfile } from "./triggers/trigger-profile.ts";
+import { zoneProfile } from "./zones/changing-rules.ts";
 
 const LYING_DISKS = { lostSyncChance: 0.05 };
 
@@ -25,6 +26,7 @@ const LAYERS: Readonly<Record<string, CreateWorld>> = {
   broken: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, brokenProfile),
   triggers: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, triggerProfile),
   clocks: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, clockProfile),
+  zones: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, zoneProfile),
   records: createRecordsWorld,
   temporary: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, temporaryProfile),
   // Must fail: it shows that the checkers detect lost fsyncs.

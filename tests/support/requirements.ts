@@ -45,6 +45,8 @@ export const TOOLS = {
   git: debian("git", "git"),
   ffmpeg: debian("ffmpeg", "ffmpeg", "fonts-dejavu-core"),
   php: debian("php", "php-cli"),
+  zdump: debian("zdump", "libc-bin", "tzdata"),
+  zic: debian("zic", "libc-bin"),
   sqlite: debian("sqlite3", "sqlite3"),
   ip: debian("ip", "iproute2"),
   mkfs: debian("mkfs.ext4", "e2fsprogs"),

@@ -22,7 +22,8 @@ import { Objects, PASSWORD } from "../testing/user-objects.ts";
 
 /** Fields that name nothing that a user owns, wherever they appear. */
 const PLAIN_FIELDS =
-  `command cron cursor driver entrypoint gpus image items labels message network node_id note
+  `known_version
+  command cron cursor driver entrypoint gpus image items labels message network node_id note
   on_lost overlap path placement prefer pull request_pem require result role search signal since_revision
   done_by previous_result states stdin timezone variable when workdir artifacts devices content source target
   format here machine umask given_limits explicit reserve result_format description approve verify`.split(

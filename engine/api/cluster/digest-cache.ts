@@ -1,11 +1,13 @@
 import {
   ClusterService,
   Digest,
+  type GetDigestRequest,
   type Latency,
   type PeerStatus,
 } from "../../../proto/gen/nl/v1/cluster.ts";
 import { pollDelayMillis } from "../../lib/poll-delay.ts";
 import { orNull } from "../../lib/result.ts";
+import { zoneRules } from "../../lib/zone-rules.ts";
 import type { Index, NodeId } from "../../model/ids.ts";
 import type { NodeContact } from "../../platform/leader-calls.ts";
 import { formatPrincipal } from "../../security/identity.ts";
@@ -42,6 +44,7 @@ export class DigestCache {
   #received: Received | null = null;
   /** Reports by the server that requested a digest while this node was the leader. */
   readonly #reports = new Map<NodeId, LatencyReport>();
+  readonly #zoneRules = new Map<string, string | undefined>();
   /** Null if this node's state has not been confirmed since it started. */
   #freshAtMillis: number | null = null;
   /** The commit index in the log at the start; infinite if that log was damaged or empty. */
@@ -113,9 +116,15 @@ export class DigestCache {
     return contacts;
   }
 
-  /** Records the log write latency that another server reports with its digest request. */
-  hear(nodeId: NodeId, logWrite: Latency | undefined): void {
+  /** Records what another server reports with its digest request. */
+  hear(nodeId: NodeId, { logWrite, zoneRules: version }: GetDigestRequest): void {
     this.#reports.set(nodeId, { logWrite, atMillis: this.#deps.platform.clock.monotonicMillis() });
+    this.#zoneRules.set(nodeId, version);
+  }
+
+  /** The version of the time zone rules that the server last reported. */
+  zoneRulesOf(nodeId: string): string | undefined {
+    return this.#zoneRules.get(nodeId);
   }
 
   /** The latency last reported by that server; undefined if the report is too old. */
@@ -177,6 +186,7 @@ export class DigestCache {
         request: ClusterService.getDigest.requestSerialize({
           lowDisk: this.#deps.diskShortage() !== null,
           logWrite: latencyMessage(this.#deps.replica.latencies().logWrite),
+          zoneRules: zoneRules().version,
         }),
         timeoutMillis: POLL_MILLIS,
       },

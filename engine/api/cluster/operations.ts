@@ -18,6 +18,7 @@ import { listNodeHosts, setNodeHost } from "./node-hosts.ts";
 import { pauseCluster, resumeCluster } from "./pause.ts";
 import { snapshotRoute } from "./snapshot-route.ts";
 import { getDigest, getStatus } from "./status.ts";
+import { getTimeZones } from "./time-zones.ts";
 import { transferLeader } from "./transfer-leader.ts";
 
 const JOIN_TOKEN_MILLIS = 3_600_000;
@@ -30,6 +31,25 @@ export const CLUSTER_OPERATIONS: readonly Operation[] = [
     route: "GET /v1/status",
     summary: "Get the cluster status as seen by this node",
     response: status,
+  }),
+  read(ClusterService.getTimeZones, getTimeZones, {
+    roles: USERS,
+    route: "GET /v1/time-zones",
+    summary: "Get the time zone rules that this server uses for schedules",
+    query: z.strictObject({
+      known: z.string().default("").describe("a version for which no zones are returned"),
+    }),
+    request: ({ query }) => ({ knownVersion: query.known }),
+    response: z.looseObject({
+      version: z.string(),
+      zones: z.array(
+        z.looseObject({
+          names: z.array(z.string()),
+          bounds: z.array(z.number()).describe("Unix milliseconds around each of the offsets"),
+          offsets: z.array(z.number()).describe("milliseconds ahead of UTC"),
+        }),
+      ),
+    }),
   }),
   // Followers fetch the status that only the leader has.
   read(ClusterService.getDigest, getDigest, { roles: SERVERS, runsOn: "leader" }),

@@ -1,6 +1,7 @@
 import type { ClusterStatus, PeerStatus } from "../../../proto/gen/nl/v1/cluster.ts";
 import { formatDuration } from "../../lib/format-duration.ts";
 import { err, ok } from "../../lib/result.ts";
+import { zoneRules } from "../../lib/zone-rules.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { NOBODY, type PeerId } from "../../model/ids.ts";
 import { clockOffsetText } from "../../model/node/clock-offset-text.ts";
@@ -39,7 +40,7 @@ export const getDigest: Handler<"getDigest"> = async (context, caller, request) 
   const { principal } = caller;
   if (principal.kind === "node") {
     context.duties.hearDisk(principal.nodeId, request.lowDisk);
-    context.digests.hear(principal.nodeId, request.logWrite);
+    context.digests.hear(principal.nodeId, request);
   }
   if (!(await isStillLeader(context))) return err(noLeader());
   const nodes = [...context.duties.contacts()].map(([nodeId, contact]) => ({
@@ -214,7 +215,7 @@ function peerMessages(
     const isLearner = !voters.has(id);
     const other = reportedPeers.find((peer) => peer.peerId === id);
     if (id === status.raft.id) {
-      const own = { ...names, logWrite: latencyMessage(logWrite) };
+      const own = { ...names, logWrite: latencyMessage(logWrite), zoneRules: zoneRules().version };
       const clockAheadMillis = strays.get(id) ?? 0;
       return { ...self(status, isLearner), clockAheadMillis, ...sentTo(other), ...own };
     }
@@ -225,6 +226,7 @@ function peerMessages(
         ...names,
         heartbeat: heartbeat && latencyMessage(heartbeat),
         logWrite: node && context.digests.logWriteOf(node.id),
+        zoneRules: context.digests.zoneRulesOf(names.nodeId),
         clockAheadMillis: strays.get(id) ?? 0,
       };
     }

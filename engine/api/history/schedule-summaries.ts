@@ -4,7 +4,8 @@ import type {
   RunMark,
   ScheduleSummary,
 } from "../../../proto/gen/nl/v1/history.ts";
-import { nextInstant, undecidedInstant } from "../../calendar/instants.ts";
+import { nextInstant } from "../../calendar/instants.ts";
+import { undecidedInstant } from "../../calendar/planned-time.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { SCHEDULE_STATUSES } from "../../model/schedule-status.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";

@@ -13,6 +13,7 @@ import { BACKFILL_PARALLEL_MAX } from "../../model/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { carries } from "../../state/runs/carry.ts";
 import { hasSucceeded, isBeforeRecords, runAt } from "../../state/runs/read-runs.ts";
+import { recordedTime } from "../../state/runs/recorded-time.ts";
 import { BACKFILL, type BackfillPlan } from "../../state/schedules/backfill.ts";
 import { unknownSchedule } from "../../state/schedules/rejection.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
@@ -44,7 +45,8 @@ export const backfillSchedule: Handler<"backfillSchedule"> = async (context, cal
     timers: platform.timers,
   });
   if (!found.ok) return found;
-  const { timing, times } = found.value;
+  const { timing } = found.value;
+  const times = found.value.times.map((at) => recordedTime(replica.view, schedule, at));
   const { timezone, revision } = schedule;
   const steps = await backfilledSteps(context, caller, { schedule, request, times });
   if (!steps.ok) return steps;

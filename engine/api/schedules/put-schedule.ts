@@ -3,7 +3,8 @@ import {
   SchedulesService,
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
-import { type Calendar, nextInstant } from "../../calendar/instants.ts";
+import { type Calendar, isExcepted, nextInstant } from "../../calendar/instants.ts";
+import { afterLast, plannedInstant, plannedWall } from "../../calendar/planned-time.ts";
 import { specError } from "../../documents/jobs/spec-error.ts";
 import { rejectOptions } from "../../documents/schedules/option-syntax.ts";
 import { rejectSchedule } from "../../documents/schedules/schedule-rules.ts";
@@ -16,6 +17,7 @@ import {
   DEFAULT_CLIENT_LEVEL,
   PIPELINES_LEVEL,
   V1_LEVEL,
+  ZONE_RULES_LEVEL,
 } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { ScheduleOptions } from "../../model/schedule.ts";
@@ -360,7 +362,8 @@ function orderOf(
     context.replica.clockTime(),
   );
   if (!times.ok) return times;
-  const { nextAt, ...calendar } = times.value;
+  const { nextAt, nextWall, ...calendar } = times.value;
+  const hasWallTimes = context.replica.view.featureLevel >= ZONE_RULES_LEVEL;
   const order = { ...calendar, ...run, jobs: jobs.value };
   return ok({
     kind: "put-schedule",
@@ -368,6 +371,7 @@ function orderOf(
     order,
     paused,
     nextAt,
+    nextWall: hasWallTimes ? nextWall : undefined,
     timeAheadMillis: context.replica.timeAheadMillis(),
     ...grouped,
   });
@@ -391,7 +395,7 @@ function timesAfter(
   { known, companions }: Pick<Wanted, "known" | "companions">,
   wanted: Omit<Calendar, "startsAt">,
   now: UnixMillis,
-): Result<Calendar & Pick<Schedule, "nextAt">, NlError> {
+): Result<Calendar & Pick<Schedule, "nextAt" | "nextWall">, NlError> {
   if (known === undefined || !isSameTime(declaredTiming(known), wanted)) {
     const { when } = wanted;
     const startsAt = when.kind === "every" ? intervalStart(when.everyMillis, companions, now) : now;
@@ -399,13 +403,20 @@ function timesAfter(
     const isPast = nextAt === null && wanted.when.kind !== "none";
     return isPast
       ? err(badSpec(specError("at", "is in the past")))
-      : ok({ ...wanted, startsAt, nextAt });
+      : ok({ ...wanted, startsAt, nextAt, nextWall: plannedWall(wanted, nextAt) });
   }
   const calendar = { ...wanted, startsAt: known.startsAt };
-  const keepsNext = !changedTriggers(known, wanted).includes("except");
+  const planned = plannedInstant(known);
+  if (!changedTriggers(known, wanted).includes("except")) {
+    const nextAt = planned && afterLast(known, planned);
+    return ok({ ...calendar, nextAt, nextWall: plannedWall(calendar, planned) });
+  }
   // A time that is overdue stays due when only the excepted dates change.
-  const after = Math.min(now, (known.nextAt ?? now) - 1) as UnixMillis;
-  return ok({ ...calendar, nextAt: keepsNext ? known.nextAt : nextInstant(calendar, after) });
+  const first = nextInstant(calendar, Math.min(now, (planned ?? now) - 1) as UnixMillis);
+  // Only a date that was excepted can bring an earlier time. Any other has run, by other rules.
+  const hasRun = first !== null && planned !== null && !isExcepted(known, first);
+  const nextAt = hasRun ? nextInstant(calendar, (planned - 1) as UnixMillis) : first;
+  return ok({ ...calendar, nextAt, nextWall: plannedWall(calendar, nextAt) });
 }
 
 export function admitJobs(

@@ -4,7 +4,7 @@ import {
   Schedule as ScheduleMessage,
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
-import { undecidedInstant } from "../../calendar/instants.ts";
+import { undecidedInstant } from "../../calendar/planned-time.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
 import { type AlertRules, SCHEDULE_DEFAULTS } from "../../model/schedule.ts";
 import { optionsToWire } from "../../model/schedule-options.ts";

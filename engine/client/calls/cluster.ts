@@ -25,6 +25,9 @@ export function clusterCalls(calls: UnaryCalls) {
     },
     undrainNode: (nodeId: string) => calls.call(NodesService.undrainNode, { nodeId }),
     getStatus: () => calls.call(ClusterService.getStatus, {}),
+    /** The rules that schedules follow. It has no zones if they are of `knownVersion`. */
+    getTimeZones: (knownVersion: string) =>
+      calls.call(ClusterService.getTimeZones, { knownVersion }),
     /** An empty `to` selects the most up-to-date follower. */
     transferLeader: (to: string) =>
       calls.call(ClusterService.transferLeader, { to }, { tryMillis: TRANSFER_MILLIS }),

@@ -1,3 +1,5 @@
+import { wallTime } from "../../calendar/wall-clock.ts";
+import { ZONE_RULES_LEVEL } from "../../model/feature-level.ts";
 import { mintJobId, type UnixMillis } from "../../model/ids.ts";
 import { SCHEDULE_HEALTH } from "../../state/alerts/schedule-health.ts";
 import { changesPause, currentPause, pausesOf } from "../../state/cluster/pause.ts";
@@ -106,15 +108,18 @@ export class FireSchedules {
   }
 
   #fire(schedule: Schedule, next: Extract<NextFiring, { kind: "fire" }>): void {
-    const { id: name, revision, jobs } = schedule;
+    const { id: name, revision, jobs, timezone, lastAt } = schedule;
     const { random, replica } = this.#leadership.options;
-    const { starts, kind: _, ...instant } = next;
+    const { starts, kind: _, nextWall, ...instant } = next;
     const flowId = mintJobId((n) => random.below(n));
     const jobIds = starts ? firingIds(flowId, jobs.length) : [];
     this.#proposed.add(name);
     const needs =
       next.cause === "due" ? neededTimes(replica.view, schedule, next.instant) : (next.needs ?? []);
-    const chosen = { ...instant, jobIds, flowId, needs, mayChangeAny: false };
+    const hasWallTimes =
+      replica.view.featureLevel >= ZONE_RULES_LEVEL && next.cause === "due" && timezone !== "UTC";
+    const walls = hasWallTimes && { wallTime: wallTime(next.instant, timezone), nextWall, lastAt };
+    const chosen = { ...instant, ...walls, jobIds, flowId, needs, mayChangeAny: false };
     this.#leadership.propose({ kind: "fire-schedule", name, revision, ...chosen }, (proposed) => {
       this.#proposed.delete(name);
       if (!this.#leadership.hasEnded) this.#checkIn(name, proposed.ok ? 0 : RETRY_MILLIS);

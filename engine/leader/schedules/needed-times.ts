@@ -4,6 +4,7 @@ import { EDITS_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { followedTime } from "../../state/runs/read-runs.ts";
+import { recordedTime } from "../../state/runs/recorded-time.ts";
 import { historyOf } from "../../state/runs/run-history.ts";
 import { type NeededTime, SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 
@@ -18,7 +19,7 @@ export const neededTimes = (
     const at = needed && neededTime(view, needed, instant);
     return needed === undefined || at === undefined
       ? { schedule, at: null, isExcepted: false }
-      : { schedule, at, isExcepted: isExcepted(needed, at) };
+      : { schedule, at: recordedTime(view, needed, at), isExcepted: isExcepted(needed, at) };
   });
 
 function neededTime(

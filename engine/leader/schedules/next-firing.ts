@@ -1,9 +1,5 @@
-import {
-  countInstants,
-  lastInstants,
-  nextInstant,
-  undecidedInstant,
-} from "../../calendar/instants.ts";
+import { countInstants, lastInstants, nextInstant } from "../../calendar/instants.ts";
+import { afterLast, plannedInstant, plannedWall } from "../../calendar/planned-time.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { isFull } from "../../model/limits.ts";
 import { CATCH_UP_ALL } from "../../model/schedule.ts";
@@ -25,7 +21,10 @@ export type NextFiring =
       readonly kind: "fire";
       /** False if this firing is skipped. */
       readonly starts: boolean;
-    } & Pick<FireSchedule, "cause" | "instant" | "nextAt" | "missedAt" | "missedCount" | "needs">);
+    } & Pick<
+      FireSchedule,
+      "cause" | "instant" | "nextAt" | "nextWall" | "missedAt" | "missedCount" | "needs"
+    >);
 
 /**
  * What the leader must propose for a schedule at `now`. Of the missed firings it starts the latest
@@ -35,7 +34,7 @@ export function nextFiring(schedule: Watched, now: UnixMillis, isIdle: boolean):
   const { paused, waiting } = schedule;
   const [waited] = waiting;
   if (paused) return { kind: "wait", until: null };
-  const nextAt = undecidedInstant(schedule);
+  const nextAt = plannedInstant(schedule);
   if (waited !== undefined && isIdle) {
     const instant = { instant: waited, nextAt, missedAt: null } as const;
     return { kind: "fire", starts: true, cause: "waiting", ...instant };
@@ -45,31 +44,46 @@ export function nextFiring(schedule: Watched, now: UnixMillis, isIdle: boolean):
     isFull("waitingRuns", waiting.length) || isFull("blockedRuns", schedule.blocked?.length ?? 0);
   const isQueueFull = schedule.catchUpMax === CATCH_UP_ALL && mustWait;
   if (nextAt === null || isQueueFull) return { kind: "wait", until: null };
-  const startsAt = (nextAt + delayOf(schedule, nextAt)) as UnixMillis;
+  const startsAt = (afterLast(schedule, nextAt) + delayOf(schedule, nextAt)) as UnixMillis;
   return startsAt > now ? { kind: "wait", until: startsAt } : due(schedule, nextAt, now);
 }
 
-function due(schedule: Watched, nextAt: UnixMillis, now: UnixMillis): NextFiring {
+function due(schedule: Watched, nextAt: UnixMillis, clockAt: UnixMillis): NextFiring {
   const { catchUpMax, jitterMillis } = schedule;
-  const following = nextInstant(schedule, nextAt);
-  const maySkip = catchUpMax !== CATCH_UP_ALL && following !== null && following <= now;
-  const newest = maySkip ? lastInstants(schedule, now, Math.max(catchUpMax, 1)) : [];
-  const instant = newest.findLast((at) => at >= nextAt) ?? nextAt;
-  const isLate = now - instant > LATE_MILLIS_MAX + jitterMillis;
-  const starts = catchUpMax > 0 || !(isLate || wasPausedAt(schedule, instant, now));
-  const missedCount = countInstants(schedule, nextAt, instant) + (starts ? 0 : 1);
+  // Time zone rules that move a run into the past do not make it late.
+  const movedMillis = Math.max(0, (schedule.nextAt ?? 0) - nextAt);
+  const now = Math.max(nextAt, clockAt - movedMillis) as UnixMillis;
+  const second = nextInstant(schedule, nextAt);
+  const chosen = second !== null && second <= now ? firstOwed(schedule, nextAt, now) : nextAt;
+  const isLate = now - chosen > LATE_MILLIS_MAX + jitterMillis;
+  const starts = catchUpMax > 0 || !(isLate || wasPausedAt(schedule, chosen + movedMillis, now));
+  const missedCount = countInstants(schedule, nextAt, chosen) + (starts ? 0 : 1);
+  const instant = afterLast(schedule, chosen);
+  const following = chosen === nextAt ? second : nextInstant(schedule, chosen);
+  // Nor do they make the runs after it late, of which none could have started before now.
+  const earliest = movedMillis > 0 ? Math.max(clockAt, instant + 1) : 0;
   return {
     kind: "fire",
     starts,
     cause: "due",
     instant,
-    nextAt: instant === nextAt ? following : nextInstant(schedule, instant),
-    missedAt: instant > nextAt || !starts ? nextAt : null,
+    nextAt: following && (Math.max(following, earliest) as UnixMillis),
+    nextWall: plannedWall(schedule, following),
+    missedAt: chosen > nextAt || !starts ? afterLast(schedule, nextAt) : null,
     ...(missedCount > 1 && { missedCount }),
   };
 }
 
-function wasPausedAt(schedule: Watched, instant: UnixMillis, now: UnixMillis): boolean {
+/** Of several due times from `nextAt` on, the first that `catch_up` starts. */
+function firstOwed(schedule: Watched, nextAt: UnixMillis, now: UnixMillis): UnixMillis {
+  const { catchUpMax } = schedule;
+  if (catchUpMax === CATCH_UP_ALL) return nextAt;
+  return (
+    lastInstants(schedule, now, Math.max(catchUpMax, 1)).findLast((at) => at >= nextAt) ?? nextAt
+  );
+}
+
+function wasPausedAt(schedule: Watched, instant: number, now: UnixMillis): boolean {
   const { watchedSince, when, lastAt } = schedule;
   if (watchedSince === undefined || instant >= watchedSince) return false;
   // That time is the cluster's, which can be far ahead of the clocks.

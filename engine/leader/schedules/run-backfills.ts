@@ -1,7 +1,13 @@
-import { nextInstant } from "../../calendar/instants.ts";
-import { mintJobId } from "../../model/ids.ts";
+import { nearestInstant, nextInstant } from "../../calendar/instants.ts";
+import { plannedWall } from "../../calendar/planned-time.ts";
+import { reachedAt, wallTime } from "../../calendar/wall-clock.ts";
+import { ZONE_RULES_LEVEL } from "../../model/feature-level.ts";
+import { mintJobId, type UnixMillis } from "../../model/ids.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
 import type { CommandBody } from "../../state/command.ts";
 import type { Fact } from "../../state/fact.ts";
+import { runAt } from "../../state/runs/read-runs.ts";
+import { recordedTime, wallTimeOf } from "../../state/runs/recorded-time.ts";
 import {
   canAdvance,
   countFinishedRuns,
@@ -63,15 +69,21 @@ export class RunBackfills {
     const { view } = replica;
     const { id: name, backfillId, nextAt: instant, to } = backfill;
     const calendar = { ...backfill, except: schedule.except };
-    const following = instant === null ? null : nextInstant(calendar, instant);
-    const nextAt = following !== null && following <= to ? following : null;
+    const own = instant && ownInstant(view, schedule, { backfill, at: instant });
+    const following = own && nextInstant(calendar, own);
+    const isLast =
+      following === null || following > ownInstant(view, schedule, { backfill, at: to });
+    const nextAt = isLast ? null : recordedTime(view, schedule, following);
     const runId = mintJobId((n) => random.below(n));
     const cursor = { name, backfillId, nextAt };
     const isRerunDue =
       rerunsSteps(backfill) &&
       mayTakeNext(view, schedule, countFinishedRuns(view, schedule, backfill));
     if (!isRerunDue || instant === null || planBackfillRun === undefined) {
-      return { kind: "advance-backfill", ...cursor, instant, runId };
+      const { timezone } = schedule;
+      const hasWall = own !== null && view.featureLevel >= ZONE_RULES_LEVEL && timezone !== "UTC";
+      const wall = hasWall && { wallTime: wallTime(own, timezone) };
+      return { kind: "advance-backfill", ...cursor, ...wall, instant, runId };
     }
     const rerun = planBackfillRun(view, schedule, { ...backfill, at: instant, flowId: runId });
     return { kind: "backfill-steps", ...cursor, instant, rerun };
@@ -92,4 +104,17 @@ export class RunBackfills {
       });
     });
   }
+}
+
+/** A time of the backfill by this leader's time zone rules. Other rules may have chosen it. */
+function ownInstant(
+  view: ClusterView,
+  schedule: Schedule,
+  { backfill, at }: { readonly backfill: Backfill; readonly at: UnixMillis },
+): UnixMillis {
+  const wall = plannedWall(backfill, at);
+  if (wall === undefined) return at;
+  const run = runAt(view, schedule, at);
+  const isMoved = run?.timezone === backfill.timezone && wallTimeOf(run) !== wall;
+  return isMoved ? reachedAt(wallTimeOf(run), run.timezone) : nearestInstant(backfill, at);
 }

@@ -1,4 +1,3 @@
-import { localDate, localTime } from "../../lib/local-time.ts";
 import { CARRY_LEVEL } from "../../model/feature-level.ts";
 import { itemVariables, withItem } from "../../model/job-fields/item-placeholders.ts";
 import { itemSizeError, itemValuesError } from "../../model/job-fields/item-rules.ts";
@@ -12,7 +11,9 @@ import { stateBeforeFinally } from "../lineage/flow-outcome.ts";
 import { currentFlow } from "../lineage/latest-runs.ts";
 import { withUnitVariables } from "../resources/unit-variables.ts";
 import { receivedValue } from "../runs/carry.ts";
-import { runForJob } from "../runs/read-runs.ts";
+import { runAt, runForJob } from "../runs/read-runs.ts";
+import { scheduledTimeText } from "../runs/recorded-time.ts";
+import { historyKey } from "../runs/run-history.ts";
 import { SCHEDULE } from "../schedules/schedule.ts";
 
 /** Why the item of an element must not be put into its command, or null. */
@@ -32,15 +33,19 @@ export function elementError(job: Job, spec: JobSpec): string | null {
 export function taskSpec(view: ClusterView, job: Job, spec: JobSpec): JobSpec {
   const keepsRights = isRestricted(spec) || hasAdminRights(view, job);
   const allowed = withUnitVariables(view, job, fenced(keepsRights ? spec : restricted(spec)));
-  return withLinks(job, withFlowState(view, job, withPreviousRun(view, job, allowed)));
+  const linked = withLinks(job, withFlowState(view, job, withPreviousRun(view, job, allowed)));
+  return withSchedule(view, job, linked);
 }
 
 function withPreviousRun(view: ClusterView, job: Job, spec: JobSpec): JobSpec {
   const run = view.featureLevel < CARRY_LEVEL ? undefined : runForJob(view, job);
   if (run === undefined) return spec;
   const value = receivedValue(view, job, run);
+  const { previousAt: at, timezone } = run;
   const variables = {
-    ...(run.previousAt && { NL_PREVIOUS_AT: localTime(run.previousAt, run.timezone) }),
+    ...(at && {
+      NL_PREVIOUS_AT: scheduledTimeText({ at, timezone }, runAt(view, historyKey(run), at)),
+    }),
     ...(value && { NL_PREVIOUS_RESULT: value }),
   };
   return { ...spec, env: { ...spec.env, ...variables } };
@@ -80,7 +85,7 @@ function withLinks(job: Job, spec: JobSpec): JobSpec {
   if (result !== "" && result !== STDOUT_RESULT && !artifacts.includes(result)) {
     return withLinks(job, { ...spec, artifacts: [...artifacts, result] });
   }
-  if (links === null) return withSchedule(job, spec);
+  if (links === null) return spec;
   const item = itemOf(job, spec.array);
   const element =
     item === undefined ? null : { item, index: links.index, layout: spec.array ?? {} };
@@ -92,15 +97,17 @@ function withLinks(job: Job, spec: JobSpec): JobSpec {
   const fills = spec.array?.placeholders === true && element !== null;
   const command = fills ? withItem(spec.command, element) : spec.command;
   // Otherwise every task would receive the items and indexes of the whole array.
-  return withSchedule(job, { ...spec, command, env: { ...spec.env, ...variables }, array: null });
+  return { ...spec, command, env: { ...spec.env, ...variables }, array: null };
 }
 
-function withSchedule({ scheduled }: Job, spec: JobSpec): JobSpec {
+function withSchedule(view: ClusterView, job: Job, spec: JobSpec): JobSpec {
+  const { scheduled } = job;
   if (scheduled === null) return spec;
+  const time = scheduledTimeText(scheduled, runForJob(view, job));
   const variables = {
     NL_SCHEDULE: scheduled.schedule,
-    NL_SCHEDULED_AT: localTime(scheduled.at, scheduled.timezone),
-    NL_SCHEDULED_DATE: localDate(scheduled.at, scheduled.timezone),
+    NL_SCHEDULED_AT: time,
+    NL_SCHEDULED_DATE: time.slice(0, "YYYY-MM-DD".length),
   };
   return { ...spec, env: { ...spec.env, ...variables } };
 }

@@ -45,6 +45,7 @@ export function recordStart(applying: Applying, start: Start): void {
     submittedAt: applying.at,
     replaced,
     missed: earlier?.missed,
+    wallTime: earlier?.timezone === timezone ? earlier.wallTime : undefined,
     hasOwnValues,
     ...startCarrying(applying, start),
   });

@@ -39,6 +39,7 @@ export function recorded(applying: Applying, schedule: Schedule, firing: Unstart
     detail,
     missed,
     ...(applying.state.featureLevel >= CARRY_LEVEL && firing.excuse),
+    wallTime: known?.state === "waiting" ? known.wallTime : undefined,
   });
   return schedule;
 }

@@ -1,4 +1,4 @@
-import { CARRY_LEVEL, KEEP_ALERT_LEVEL, RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
+import { CARRY_LEVEL, KEEP_ALERT_LEVEL, RUN_RECORDS_LEVEL, ZONE_RULES_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
 import type { Timing } from "../../model/schedule.ts";
 import type { RunCause } from "../../model/triggers/triggers.ts";
@@ -79,6 +79,8 @@ type RareFields = {
   readonly storedId: string | undefined;
   /** A node has deleted the last copy of some of its artifacts, for lack of space. */
   readonly hasLostFiles: boolean | undefined;
+  /** What the clocks of its zone showed at `at`, by the rules of the leader that decided it. */
+  readonly wallTime: number | undefined;
 };
 
 type Carry = { readonly startedIndex: Index; readonly mayStore: boolean };
@@ -141,6 +143,7 @@ const RARE_FIELDS: FieldsOf<RareFields> = {
   receivedId: omittable(CARRY_LEVEL, text()),
   storedId: omittable(CARRY_LEVEL, text()),
   hasLostFiles: omittable(KEEP_ALERT_LEVEL, flag()),
+  wallTime: omittable(ZONE_RULES_LEVEL, number()),
 };
 const RARE_NAMES = Object.keys(RARE_FIELDS) as readonly (keyof RareFields)[];
 

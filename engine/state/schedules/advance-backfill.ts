@@ -7,6 +7,7 @@ import type { Outcome } from "../command.ts";
 import { storedRunsAt } from "../legacy/stored-runs.ts";
 import type { LogCommand } from "../log-command.ts";
 import { hasSucceeded, runAt } from "../runs/read-runs.ts";
+import { recordWallTime } from "../runs/wall-times.ts";
 import { BACKFILL, type Backfill, rerunsSteps } from "./backfill.ts";
 import { activeJobs, isLive } from "./overlap.ts";
 import { SCHEDULE, type Schedule } from "./schedule.ts";
@@ -21,6 +22,8 @@ export type AdvanceBackfill = {
   /** The time after `instant`, which the leader computed. Null after the last one. */
   readonly nextAt: UnixMillis | null;
   readonly runId: JobId;
+  /** That of `instant`, by the leader's rules. */
+  readonly wallTime?: number | undefined;
 };
 
 export const ADVANCE_BACKFILL: LogCommand<AdvanceBackfill, "advanceBackfill"> = {
@@ -87,6 +90,7 @@ function applyAdvanceBackfill(applying: Applying, command: AdvanceBackfill): Out
     const jobIds = firingIds(runId, schedule.jobs.length);
     const key = { at: instant, runId, jobIds };
     const rejection = startRun(applying, { definition: schedule, cause: "backfill", key });
+    recordWallTime(applying, schedule, { at: instant, wallTime: command.wallTime });
     return withRun(backfill, { at: instant, runId, nextAt }, rejection);
   });
 }

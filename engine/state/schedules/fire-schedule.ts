@@ -25,6 +25,7 @@ import { runAt } from "../runs/read-runs.ts";
 import { recordDropped, recorded } from "../runs/record-firing.ts";
 import { hasDoneWork } from "../runs/run-state.ts";
 import { recordedCalendar } from "../runs/scheduled-run.ts";
+import { recordWallTime } from "../runs/wall-times.ts";
 import { blockedRun, blockRun, unblocked, withheldRun } from "./blocked-runs.ts";
 import { needsReview, needsStatus } from "./needs-status.ts";
 import { activeJobs, isLive } from "./overlap.ts";
@@ -42,6 +43,11 @@ export type FireSchedule = {
   readonly cause: (typeof CAUSES)[number];
   readonly instant: UnixMillis;
   readonly nextAt: UnixMillis | null;
+  /** The wall times of `instant` and `nextAt`, by the leader's rules. */
+  readonly wallTime?: number | undefined;
+  readonly nextWall?: number | undefined;
+  /** The schedule's, as the leader knew it. With other rules, a decided time can look new. */
+  readonly lastAt?: number | undefined;
   /** The first scheduled time that was missed and will not be caught up. */
   readonly missedAt: UnixMillis | null;
   /** How many times were missed from `missedAt` on, if more than one. */
@@ -115,6 +121,7 @@ function applyFireSchedule(applying: Applying, command: FireSchedule): Outcome {
   const decided = jobIds.length === 0 ? schedule : applyNeeds(applying, schedule, request);
   const hasCauses = applying.state.featureLevel >= V1_LEVEL;
   applying.put(SCHEDULE, hasCauses ? withManualWaiting(decided, command) : decided);
+  recordWallTime(applying, known, { at: command.instant, wallTime: command.wallTime });
   keepUnstartedRuns(applying, known, decided);
   noteFiring(applying, known, command);
   return applying.done();
@@ -130,8 +137,8 @@ const isSubmitted = ({ state }: Applying, [first]: readonly JobId[]): boolean =>
 type FireRequest = { readonly command: FireSchedule; readonly running: readonly JobId[] };
 
 function reject(applying: Applying, schedule: Schedule, request: FireRequest): Rejection | null {
-  const { name, cause, revision, instant } = request.command;
-  if (revision === schedule.revision) {
+  const { name, cause, revision, instant, lastAt = schedule.lastAt } = request.command;
+  if (revision === schedule.revision && lastAt === schedule.lastAt) {
     if (cause === "asked") return rejectRun(applying, schedule, request);
     const isNext =
       cause === "due" ? instant > schedule.lastAt : mayContinue(applying, schedule, request);
@@ -173,7 +180,7 @@ function advance(applying: Applying, schedule: Schedule, command: FireSchedule):
   const { cause, instant, nextAt, missedAt } = command;
   if (cause === "waiting") return { ...schedule, waiting: schedule.waiting.slice(1) };
   if (cause !== "due") return schedule;
-  const next = { ...schedule, lastAt: instant, nextAt };
+  const next = { ...schedule, lastAt: instant, nextAt, nextWall: command.nextWall };
   // A leader that had not yet applied the last firing reports that time as missed.
   if (missedAt === null || missedAt <= schedule.lastAt) return next;
   const { missedCount: count = 1, jobIds } = command;

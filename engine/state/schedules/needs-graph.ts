@@ -78,11 +78,11 @@ function withInheritedTimes({ state }: Applying, at: UnixMillis, schedule: Sched
   const copy = { ...schedule, when, timezone, startsAt, inheritsTimes: true };
   const known = schedules.get(schedule.id);
   if (known && isSameTiming(known, first) && !changedTriggers(known, copy).includes("except")) {
-    return { ...copy, nextAt: known.nextAt };
+    return { ...copy, nextAt: known.nextAt, nextWall: known.nextWall };
   }
   // Apply has no calendar: `undecidedInstant` finds the first time after this one.
   const lastAt = at > schedule.lastAt ? at : schedule.lastAt;
-  return { ...copy, lastAt, nextAt: lastAt };
+  return { ...copy, lastAt, nextAt: lastAt, nextWall: undefined };
 }
 
 /** The schedules that take their times from this one, also through others. */

@@ -4,6 +4,7 @@ import { pausedMillis } from "../cluster/pause.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { hasSucceeded, runAt } from "../runs/read-runs.ts";
 import type { Excuse, RunState } from "../runs/scheduled-run.ts";
+import { movedNeed } from "../runs/wall-times.ts";
 import { neededRun, neededState, pastEmptyRuns } from "./needed-run.ts";
 import { type BlockedRun, type NeededTime, SCHEDULE, type Schedule } from "./schedule.ts";
 
@@ -31,6 +32,7 @@ export function needsStatus(view: ClusterView, schedule: Schedule, run: Reviewed
   const met = metBySubstitutes(view, schedule, run);
   const [status = READY] = run.needs
     .filter((needed) => schedule.needs?.includes(needed.schedule))
+    .map((needed) => movedNeed(view, { schedule, at: run.at }, needed))
     // A backfill can add a run between the one that was found and the time of this one.
     .map((needed) => (view.featureLevel < NEEDS_LEVEL ? needed : neededRun(view, needed, run.at)))
     .map((needed) => pastEmptyRuns(view, needed, { dependent: schedule, at: run.at }))

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { undecidedInstant } from "../../calendar/instants.ts";
+import { undecidedInstant } from "../../calendar/planned-time.ts";
 import { V1_LEVEL } from "../../model/feature-level.ts";
 import { LIMITS } from "../../model/limits.ts";
 import { SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";

@@ -46,6 +46,7 @@ export type PutSchedule = InProject & {
   /** Null leaves it unchanged. */
   readonly paused: boolean | null;
   readonly nextAt: UnixMillis | null;
+  readonly nextWall?: number | undefined;
   /** Set for an administrator, who may use every secret and replace any schedule. */
   readonly mayUseAll: boolean;
   /** As in `Schedule`; omitted without parameters. */
@@ -118,6 +119,7 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
     principal,
     mayUseAll,
     nextAt,
+    nextWall: command.nextWall,
     revision: index,
     updatedAt: at,
   });
@@ -222,6 +224,7 @@ function putToWire(command: PutSchedule): PutMessage {
     dropped: [...(command.dropped ?? [])],
     paused: paused ?? undefined,
     nextAt: nextAt ?? undefined,
+    nextWall: command.nextWall,
   };
 }
 
@@ -236,6 +239,7 @@ function putFromWire(value: PutMessage): PutSchedule {
     ...(value.source !== "" && { parameters: value.parameters, source: value.source }),
     ...(value.project && { project: value.project }),
     ...(value.timeAheadMillis && { timeAheadMillis: value.timeAheadMillis }),
+    ...(value.nextWall && { nextWall: value.nextWall }),
     ...(value.takeOver && { takeOver: true }),
     ...(value.dropped.length > 0 && { dropped: value.dropped as DroppedTimes[] }),
     order: {

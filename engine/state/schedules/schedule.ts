@@ -6,6 +6,7 @@ import {
   PIPELINES_LEVEL,
   SHARING_LEVEL,
   V1_LEVEL,
+  ZONE_RULES_LEVEL,
 } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
 import type { AlertRules, RunOptions, Timing, When } from "../../model/schedule.ts";
@@ -90,6 +91,8 @@ export type Schedule = ScheduleSpec &
     readonly updatedAt: UnixMillis;
     /** Null if it never fires again. */
     readonly nextAt: UnixMillis | null;
+    /** The wall time that `nextAt` stands for, if time zone rules decide it. */
+    readonly nextWall?: number | undefined;
     /** The latest scheduled time that was decided. No earlier time fires again. */
     readonly lastAt: UnixMillis;
     /** Scheduled times that are queued until the running jobs finish. */
@@ -207,5 +210,6 @@ export const SCHEDULE = recordKind<Schedule>({
     doneBy: omittable(CARRY_LEVEL, word()),
     team: omittable(SHARING_LEVEL, word()),
     ownedSince: omittable(SHARING_LEVEL, number<Index>()),
+    nextWall: omittable(ZONE_RULES_LEVEL, number()),
   },
 });

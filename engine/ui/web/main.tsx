@@ -1,12 +1,17 @@
 import { createRoot } from "react-dom/client";
+import { zoneRules } from "../../lib/zone-rules.ts";
+import { adoptZoneTable, type ZoneTable } from "../../lib/zone-table.ts";
 import { App } from "./app.tsx";
 import { Live } from "./live.ts";
+import { request } from "./request.ts";
 import { Sampler } from "./samples.ts";
 import "uplot/dist/uPlot.min.css";
 import "./style.css";
 import "./reports.css";
 
 /** Entry point of the dashboard. */
+const ZONES_POLL_MILLIS = 60_000;
+
 const live = new Live();
 const sampler = new Sampler();
 live.subscribe(() => {
@@ -16,4 +21,12 @@ live.subscribe(() => {
 live.start();
 
 const root = document.getElementById("root");
-if (root !== null) createRoot(root).render(<App live={live} samples={sampler.samples} />);
+setInterval(loadZones, ZONES_POLL_MILLIS);
+void loadZones().then(() => {
+  if (root !== null) createRoot(root).render(<App live={live} samples={sampler.samples} />);
+});
+
+async function loadZones(): Promise<void> {
+  const answer = await request<ZoneTable>("GET", `/v1/time-zones?known=${zoneRules().version}`);
+  if (answer.ok) adoptZoneTable(answer.value);
+}

@@ -57,6 +57,8 @@ const DRIFT_MAX = 0.02;
  * process are dropped, and those for a frozen one wait until it thaws.
  */
 export class SimProcess implements Timers {
+  /** The one whose turn it is, for what a real process keeps in a global. */
+  static running: SimProcess | null = null;
   readonly #time: VirtualTime;
   readonly #afterTurn: () => void;
   readonly #onSelfKill: () => void;
@@ -104,12 +106,16 @@ export class SimProcess implements Timers {
       this.#waiting.push(turn);
       return false;
     }
+    const outer = SimProcess.running;
+    SimProcess.running = this;
     try {
       turn();
     } catch (error) {
       if (!(error instanceof ProcessDied)) throw error;
       this.#onSelfKill();
       return false;
+    } finally {
+      SimProcess.running = outer;
     }
     return true;
   }

@@ -5,8 +5,8 @@ import {
   isExcepted,
   lastInstants,
   nextInstant,
-  undecidedInstant,
 } from "../../../calendar/instants.ts";
+import { undecidedInstant } from "../../../calendar/planned-time.ts";
 import { localDate, localTime } from "../../../lib/local-time.ts";
 import { EDITS_LEVEL } from "../../../model/feature-level.ts";
 import type { UnixMillis } from "../../../model/ids.ts";

@@ -175,6 +175,25 @@ export interface RemoveMemberResponse {
   index: number;
 }
 
+export interface GetTimeZonesRequest {
+  /** If the server has this version, it returns no zones. */
+  knownVersion: string;
+}
+
+export interface TimeZones {
+  /** As IANA names it, such as 2026f. Below feature level 10 it is "legacy", without zones. */
+  version: string;
+  zones: TimeZone[];
+}
+
+export interface TimeZone {
+  names: string[];
+  /** Unix milliseconds: offsets[i] applies from bounds[i] up to bounds[i + 1]. */
+  bounds: number[];
+  /** Milliseconds ahead of UTC. */
+  offsets: number[];
+}
+
 export interface GetStatusRequest {
 }
 
@@ -337,6 +356,8 @@ export interface PeerStatus {
     | undefined;
   /** Offset from the clocks of a majority; 0 = within ten seconds, or unknown. */
   clockAheadMillis: number;
+  /** The version of its time zone rules, such as 2026f; absent if unknown. */
+  zoneRules?: string | undefined;
 }
 
 export interface JobCounts {
@@ -352,7 +373,11 @@ export interface GetDigestRequest {
   /** The calling node is low on disk space: it gets no new jobs, and avoids being the leader. */
   lowDisk: boolean;
   /** The calling node's log write latency. */
-  logWrite: Latency | undefined;
+  logWrite:
+    | Latency
+    | undefined;
+  /** The version of the caller's time zone rules. */
+  zoneRules?: string | undefined;
 }
 
 export interface Digest {
@@ -2063,6 +2088,235 @@ export const RemoveMemberResponse: MessageFns<RemoveMemberResponse> = {
   },
 };
 
+function createBaseGetTimeZonesRequest(): GetTimeZonesRequest {
+  return { knownVersion: "" };
+}
+
+export const GetTimeZonesRequest: MessageFns<GetTimeZonesRequest> = {
+  encode(message: GetTimeZonesRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.knownVersion !== "") {
+      writer.uint32(10).string(message.knownVersion);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetTimeZonesRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetTimeZonesRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.knownVersion = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<GetTimeZonesRequest>): GetTimeZonesRequest {
+    return GetTimeZonesRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<GetTimeZonesRequest>): GetTimeZonesRequest {
+    const message = createBaseGetTimeZonesRequest();
+    message.knownVersion = object.knownVersion ?? "";
+    return message;
+  },
+};
+
+function createBaseTimeZones(): TimeZones {
+  return { version: "", zones: [] };
+}
+
+export const TimeZones: MessageFns<TimeZones> = {
+  encode(message: TimeZones, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.version !== "") {
+      writer.uint32(10).string(message.version);
+    }
+    for (const v of message.zones) {
+      TimeZone.encode(v!, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TimeZones {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTimeZones();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.version = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.zones.push(TimeZone.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<TimeZones>): TimeZones {
+    return TimeZones.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<TimeZones>): TimeZones {
+    const message = createBaseTimeZones();
+    message.version = object.version ?? "";
+    message.zones = object.zones?.map((e) => TimeZone.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseTimeZone(): TimeZone {
+  return { names: [], bounds: [], offsets: [] };
+}
+
+export const TimeZone: MessageFns<TimeZone> = {
+  encode(message: TimeZone, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.names) {
+      writer.uint32(10).string(v!);
+    }
+    if (message.bounds.length !== 0) {
+      writer.uint32(18).fork();
+      for (const v of message.bounds) {
+        writer.uint64(v);
+      }
+      writer.join();
+    }
+    if (message.offsets.length !== 0) {
+      writer.uint32(26).fork();
+      for (const v of message.offsets) {
+        writer.sint32(v);
+      }
+      writer.join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TimeZone {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTimeZone();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.names.push(reader.string());
+            continue;
+          }
+          case 2: {
+            if (tag === 16) {
+              message.bounds.push(longToNumber(reader.uint64()));
+
+              continue;
+            }
+
+            if (tag === 18) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.bounds.push(longToNumber(reader.uint64()));
+              }
+
+              continue;
+            }
+
+            break;
+          }
+          case 3: {
+            if (tag === 24) {
+              message.offsets.push(reader.sint32());
+
+              continue;
+            }
+
+            if (tag === 26) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.offsets.push(reader.sint32());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<TimeZone>): TimeZone {
+    return TimeZone.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<TimeZone>): TimeZone {
+    const message = createBaseTimeZone();
+    message.names = object.names?.map((e) => e) || [];
+    message.bounds = object.bounds?.map((e) => e) || [];
+    message.offsets = object.offsets?.map((e) => e) || [];
+    return message;
+  },
+};
+
 function createBaseGetStatusRequest(): GetStatusRequest {
   return {};
 }
@@ -3309,6 +3563,7 @@ function createBasePeerStatus(): PeerStatus {
     heartbeat: undefined,
     logWrite: undefined,
     clockAheadMillis: 0,
+    zoneRules: undefined,
   };
 }
 
@@ -3364,6 +3619,9 @@ export const PeerStatus: MessageFns<PeerStatus> = {
     }
     if (message.clockAheadMillis !== 0) {
       writer.uint32(136).sint64(message.clockAheadMillis);
+    }
+    if (message.zoneRules !== undefined) {
+      writer.uint32(242).string(message.zoneRules);
     }
     return writer;
   },
@@ -3517,6 +3775,14 @@ export const PeerStatus: MessageFns<PeerStatus> = {
             message.clockAheadMillis = longToNumber(reader.sint64());
             continue;
           }
+          case 30: {
+            if (tag !== 242) {
+              break;
+            }
+
+            message.zoneRules = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3555,6 +3821,7 @@ export const PeerStatus: MessageFns<PeerStatus> = {
       ? Latency.fromPartial(object.logWrite)
       : undefined;
     message.clockAheadMillis = object.clockAheadMillis ?? 0;
+    message.zoneRules = object.zoneRules ?? undefined;
     return message;
   },
 };
@@ -3675,7 +3942,7 @@ export const JobCounts: MessageFns<JobCounts> = {
 };
 
 function createBaseGetDigestRequest(): GetDigestRequest {
-  return { lowDisk: false, logWrite: undefined };
+  return { lowDisk: false, logWrite: undefined, zoneRules: undefined };
 }
 
 export const GetDigestRequest: MessageFns<GetDigestRequest> = {
@@ -3685,6 +3952,9 @@ export const GetDigestRequest: MessageFns<GetDigestRequest> = {
     }
     if (message.logWrite !== undefined) {
       Latency.encode(message.logWrite, writer.uint32(18).fork()).join();
+    }
+    if (message.zoneRules !== undefined) {
+      writer.uint32(242).string(message.zoneRules);
     }
     return writer;
   },
@@ -3718,6 +3988,14 @@ export const GetDigestRequest: MessageFns<GetDigestRequest> = {
             message.logWrite = Latency.decode(reader, reader.uint32());
             continue;
           }
+          case 30: {
+            if (tag !== 242) {
+              break;
+            }
+
+            message.zoneRules = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3739,6 +4017,7 @@ export const GetDigestRequest: MessageFns<GetDigestRequest> = {
     message.logWrite = (object.logWrite !== undefined && object.logWrite !== null)
       ? Latency.fromPartial(object.logWrite)
       : undefined;
+    message.zoneRules = object.zoneRules ?? undefined;
     return message;
   },
 };
@@ -4765,6 +5044,16 @@ export const ClusterService = {
     responseSerialize: (value: ClusterStatus): Buffer => Buffer.from(ClusterStatus.encode(value).finish()),
     responseDeserialize: (value: Buffer): ClusterStatus => ClusterStatus.decode(value),
   },
+  /** The time zone rules that this server uses for schedules. */
+  getTimeZones: {
+    path: "/nl.v1.Cluster/GetTimeZones" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: GetTimeZonesRequest): Buffer => Buffer.from(GetTimeZonesRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): GetTimeZonesRequest => GetTimeZonesRequest.decode(value),
+    responseSerialize: (value: TimeZones): Buffer => Buffer.from(TimeZones.encode(value).finish()),
+    responseDeserialize: (value: Buffer): TimeZones => TimeZones.decode(value),
+  },
   /** Returns leader-only state to the other servers. Node certificates only. */
   getDigest: {
     path: "/nl.v1.Cluster/GetDigest" as const,
@@ -4926,6 +5215,8 @@ export const ClusterService = {
 
 export interface ClusterServer extends UntypedServiceImplementation {
   getStatus: handleUnaryCall<GetStatusRequest, ClusterStatus>;
+  /** The time zone rules that this server uses for schedules. */
+  getTimeZones: handleUnaryCall<GetTimeZonesRequest, TimeZones>;
   /** Returns leader-only state to the other servers. Node certificates only. */
   getDigest: handleUnaryCall<GetDigestRequest, Digest>;
   transferLeader: handleUnaryCall<TransferLeaderRequest, TransferLeaderResponse>;
@@ -4969,6 +5260,22 @@ export interface ClusterClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ClusterStatus) => void,
+  ): ClientUnaryCall;
+  /** The time zone rules that this server uses for schedules. */
+  getTimeZones(
+    request: GetTimeZonesRequest,
+    callback: (error: ServiceError | null, response: TimeZones) => void,
+  ): ClientUnaryCall;
+  getTimeZones(
+    request: GetTimeZonesRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: TimeZones) => void,
+  ): ClientUnaryCall;
+  getTimeZones(
+    request: GetTimeZonesRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: TimeZones) => void,
   ): ClientUnaryCall;
   /** Returns leader-only state to the other servers. Node certificates only. */
   getDigest(

@@ -76,7 +76,11 @@ export interface PutSchedule {
     | string
     | undefined;
   /** How far the time of the entry is ahead of the servers' clocks. Since feature level 8. */
-  timeAheadMillis?: number | undefined;
+  timeAheadMillis?:
+    | number
+    | undefined;
+  /** The wall time that next_at stands for, as if it were in UTC. Since feature level 10. */
+  nextWall?: number | undefined;
 }
 
 export interface DroppedTimes {
@@ -159,7 +163,19 @@ export interface FireSchedule {
    */
   needs: NeededTime[];
   /** For "asked": replaces the carried result as the run starts. Since feature level 10. */
-  previousResult?: string | undefined;
+  previousResult?:
+    | string
+    | undefined;
+  /** The wall time that next_at stands for, as if it were in UTC. Since feature level 10. */
+  nextWall?:
+    | number
+    | undefined;
+  /** The wall time of the instant by the leader's rules. Since feature level 10. */
+  wallTime?:
+    | number
+    | undefined;
+  /** The latest decided time that the leader knew. Since feature level 10. */
+  lastAt?: number | undefined;
 }
 
 export interface NeededTime {
@@ -208,6 +224,8 @@ export interface AdvanceBackfill {
     | undefined;
   /** The id from which the job ids are derived. */
   runId: string;
+  /** The wall time of the instant by the leader's rules. Since feature level 10. */
+  wallTime?: number | undefined;
 }
 
 export interface CancelBackfill {
@@ -264,6 +282,7 @@ function createBasePutSchedule(): PutSchedule {
     triggers: undefined,
     project: undefined,
     timeAheadMillis: undefined,
+    nextWall: undefined,
   };
 }
 
@@ -355,6 +374,9 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     }
     if (message.timeAheadMillis !== undefined) {
       writer.uint32(208).uint64(message.timeAheadMillis);
+    }
+    if (message.nextWall !== undefined) {
+      writer.uint32(640).uint64(message.nextWall);
     }
     return writer;
   },
@@ -604,6 +626,14 @@ export const PutSchedule: MessageFns<PutSchedule> = {
             message.timeAheadMillis = longToNumber(reader.uint64());
             continue;
           }
+          case 80: {
+            if (tag !== 640) {
+              break;
+            }
+
+            message.nextWall = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -652,6 +682,7 @@ export const PutSchedule: MessageFns<PutSchedule> = {
       : undefined;
     message.project = object.project ?? undefined;
     message.timeAheadMillis = object.timeAheadMillis ?? undefined;
+    message.nextWall = object.nextWall ?? undefined;
     return message;
   },
 };
@@ -1200,6 +1231,9 @@ function createBaseFireSchedule(): FireSchedule {
     jobs: [],
     needs: [],
     previousResult: undefined,
+    nextWall: undefined,
+    wallTime: undefined,
+    lastAt: undefined,
   };
 }
 
@@ -1243,6 +1277,15 @@ export const FireSchedule: MessageFns<FireSchedule> = {
     }
     if (message.previousResult !== undefined) {
       writer.uint32(178).string(message.previousResult);
+    }
+    if (message.nextWall !== undefined) {
+      writer.uint32(640).uint64(message.nextWall);
+    }
+    if (message.wallTime !== undefined) {
+      writer.uint32(648).uint64(message.wallTime);
+    }
+    if (message.lastAt !== undefined) {
+      writer.uint32(656).uint64(message.lastAt);
     }
     return writer;
   },
@@ -1364,6 +1407,30 @@ export const FireSchedule: MessageFns<FireSchedule> = {
             message.previousResult = reader.string();
             continue;
           }
+          case 80: {
+            if (tag !== 640) {
+              break;
+            }
+
+            message.nextWall = longToNumber(reader.uint64());
+            continue;
+          }
+          case 81: {
+            if (tag !== 648) {
+              break;
+            }
+
+            message.wallTime = longToNumber(reader.uint64());
+            continue;
+          }
+          case 82: {
+            if (tag !== 656) {
+              break;
+            }
+
+            message.lastAt = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1394,6 +1461,9 @@ export const FireSchedule: MessageFns<FireSchedule> = {
     message.jobs = object.jobs?.map((e) => ScheduledSpec.fromPartial(e)) || [];
     message.needs = object.needs?.map((e) => NeededTime.fromPartial(e)) || [];
     message.previousResult = object.previousResult ?? undefined;
+    message.nextWall = object.nextWall ?? undefined;
+    message.wallTime = object.wallTime ?? undefined;
+    message.lastAt = object.lastAt ?? undefined;
     return message;
   },
 };
@@ -1796,7 +1866,7 @@ export const StartBackfill: MessageFns<StartBackfill> = {
 };
 
 function createBaseAdvanceBackfill(): AdvanceBackfill {
-  return { name: "", backfillId: "", instant: undefined, nextAt: undefined, runId: "" };
+  return { name: "", backfillId: "", instant: undefined, nextAt: undefined, runId: "", wallTime: undefined };
 }
 
 export const AdvanceBackfill: MessageFns<AdvanceBackfill> = {
@@ -1815,6 +1885,9 @@ export const AdvanceBackfill: MessageFns<AdvanceBackfill> = {
     }
     if (message.runId !== "") {
       writer.uint32(42).string(message.runId);
+    }
+    if (message.wallTime !== undefined) {
+      writer.uint32(48).uint64(message.wallTime);
     }
     return writer;
   },
@@ -1872,6 +1945,14 @@ export const AdvanceBackfill: MessageFns<AdvanceBackfill> = {
             message.runId = reader.string();
             continue;
           }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.wallTime = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1894,6 +1975,7 @@ export const AdvanceBackfill: MessageFns<AdvanceBackfill> = {
     message.instant = object.instant ?? undefined;
     message.nextAt = object.nextAt ?? undefined;
     message.runId = object.runId ?? "";
+    message.wallTime = object.wallTime ?? undefined;
     return message;
   },
 };

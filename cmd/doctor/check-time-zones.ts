@@ -1,0 +1,29 @@
+import type { ClusterStatus } from "../../engine/client/client.ts";
+import { RUNTIME_RULES } from "../../engine/lib/zone-rules.ts";
+import { ZONE_RULES_LEVEL } from "../../engine/model/feature-level.ts";
+import { type Finding, fine, warning } from "./finding.ts";
+
+type Servers = Pick<ClusterStatus, "featureLevel"> & {
+  readonly peers: readonly Pick<ClusterStatus["peers"][number], "nodeId" | "zoneRules">[];
+};
+
+const CHECK = "time zones";
+
+/** `own` is the version of the rules on this machine. */
+export function findTimeZones(own: string, servers: Servers | null): Finding {
+  const here = `rules ${own} on this machine`;
+  if (servers === null) return fine(CHECK, here);
+  if (servers.featureLevel < ZONE_RULES_LEVEL) {
+    const until = `until the cluster reaches feature level ${ZONE_RULES_LEVEL}`;
+    return warning(CHECK, `${here}, but schedules use older rules ${until} (nl help upgrades)`);
+  }
+  const known = servers.peers.filter(
+    ({ zoneRules }) => zoneRules !== undefined && zoneRules !== RUNTIME_RULES.version,
+  );
+  const versions = [...Map.groupBy(known, ({ zoneRules }) => zoneRules)].map(
+    ([version, peers]) => `${version} on ${peers.map(({ nodeId }) => nodeId).join(", ")}`,
+  );
+  if (versions.length <= 1) return fine(CHECK, [here, ...versions].join("; "));
+  const effect = "so a schedule's time can depend on the leader; update tzdata on each";
+  return warning(CHECK, `the servers have different rules (${versions.join("; ")}), ${effect}`);
+}

@@ -1,0 +1,189 @@
+import { expect, test } from "bun:test";
+import { nextInstant } from "../../calendar/instants.ts";
+import { plannedWall, undecidedInstant } from "../../calendar/planned-time.ts";
+import { fixedRules, TEST_ZONE } from "../../calendar/testing/fixed-rules.ts";
+import { wallTime } from "../../calendar/wall-clock.ts";
+import { localTime } from "../../lib/local-time.ts";
+import { runtimeOffset, setZoneRules } from "../../lib/zone-rules.ts";
+import { ZONE_RULES_LEVEL } from "../../model/feature-level.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
+import { taskSpec } from "../../state/jobs/task-spec.ts";
+import { recordedTime } from "../../state/runs/recorded-time.ts";
+import type { FireSchedule } from "../../state/schedules/fire-schedule.ts";
+import { needsStatus } from "../../state/schedules/needs-status.ts";
+import { SCHEDULE, type Schedule, type ScheduleSpec } from "../../state/schedules/schedule.ts";
+import { job, START, TestCluster } from "../../state/testing/test-cluster.ts";
+import { putNightly } from "../../state/testing/test-schedule.ts";
+import { neededTimes } from "./needed-times.ts";
+import { nextFiring } from "./next-firing.ts";
+
+const HOUR = 3_600_000;
+const DAY = 24 * HOUR;
+const OLD_OFFSET = runtimeOffset(START, TEST_ZONE);
+/** The first midnight after `START` by the old rules. */
+const MIDNIGHT = Math.ceil((START + OLD_OFFSET) / DAY) * DAY - OLD_OFFSET;
+
+/** A leader whose rules can be replaced. Its state machine fails if it reads them. */
+class Leader extends TestCluster {
+  readonly started: string[] = [];
+  #hoursAhead = 0;
+  #fired = 0;
+
+  constructor() {
+    super({ nodes: 1, featureLevel: ZONE_RULES_LEVEL });
+    this.setRules(0);
+  }
+
+  setRules(hoursAhead: number): void {
+    this.#hoursAhead = hoursAhead;
+    setZoneRules(() => fixedRules(OLD_OFFSET + hoursAhead * HOUR));
+  }
+
+  get(name = "nightly"): Schedule {
+    return this.state.records(SCHEDULE).get(name) as Schedule;
+  }
+
+  put(cron: string, { name = "nightly", isLegacy = false, ...change }: Put = {}): void {
+    const when = { kind: "cron", cron } as const;
+    const put = putNightly({
+      when,
+      timezone: TEST_ZONE,
+      overlap: "allow",
+      catchUpMax: 0,
+      ...change,
+    });
+    const nextAt = nextInstant(put.order, MIDNIGHT as UnixMillis);
+    this.run({
+      ...put,
+      name,
+      nextAt,
+      ...(!isLegacy && { nextWall: plannedWall(put.order, nextAt) }),
+    });
+  }
+
+  /** Null if nothing is due. */
+  plan(now: number, name = "nightly"): FireSchedule | null {
+    const schedule = this.get(name);
+    const next = nextFiring(schedule, now as UnixMillis, true);
+    if (next.kind === "wait") return null;
+    const { starts, ...firing } = next;
+    const flowId = job(++this.#fired);
+    return {
+      ...firing,
+      kind: "fire-schedule",
+      name,
+      revision: schedule.revision,
+      lastAt: schedule.lastAt,
+      wallTime: wallTime(next.instant, TEST_ZONE),
+      needs: neededTimes(this.state, schedule, next.instant),
+      jobIds: starts ? [flowId] : [],
+      flowId,
+      mayChangeAny: false,
+    };
+  }
+
+  fire(command: FireSchedule | null): string {
+    if (command === null) return "not due";
+    setZoneRules(() => expect.unreachable("apply has read the time zone rules"));
+    const { kind } = this.run(command);
+    this.setRules(this.#hoursAhead);
+    if (kind === "ok" && command.jobIds.length > 0)
+      this.started.push(localTime(command.instant, TEST_ZONE).slice(11, 16));
+    return kind;
+  }
+
+  /** Polls from one hour of the old rules' first day to another. */
+  live(fromHour: number, untilHour: number): void {
+    for (let now = MIDNIGHT + fromHour * HOUR; now < MIDNIGHT + untilHour * HOUR; now += 60_000) {
+      for (let at = now; this.fire(this.plan(at + 1_000)) === "ok"; ) at += 1_000;
+    }
+  }
+}
+type Put = Partial<ScheduleSpec> & { readonly name?: string; readonly isLegacy?: boolean };
+
+test.each([
+  ["0 8 * * *", 7.5, 1, ["08:00", "08:00"]],
+  ["0 8 * * *", 8.5, -1, ["08:00", "08:00"]],
+  ["0 8 * * *", 2, -0.5, ["08:00", "08:00"]],
+  ["0 8,9 * * *", 8.5, 1, ["08:00", "09:00", "08:00", "09:00"]],
+  ["0 8,9 * * *", 8.5, -1, ["08:00", "09:00", "08:00", "09:00"]],
+  ["20,40 8 * * *", 8.1, 1, ["08:20", "08:40", "08:20", "08:40"]],
+])("%p runs each time once if at hour %d the rules move by %d", (cron, hour, ahead, times) => {
+  const leader = new Leader();
+  leader.put(cron);
+
+  leader.live(0, hour);
+  leader.setRules(ahead);
+  leader.live(hour, 36);
+
+  expect(leader.started).toEqual(times);
+});
+
+test.each([1, -1])("an hourly schedule keeps its pace when the rules move by %d", (ahead) => {
+  const leader = new Leader();
+  leader.put("0 * * * *");
+
+  leader.live(0, 2.5);
+  leader.setRules(ahead);
+  leader.live(2.5, 5.5);
+
+  expect(leader.started).toHaveLength(5);
+});
+
+test("new rules correct a time that an earlier feature level has planned", () => {
+  const leader = new Leader();
+  leader.put("0 8 * * *", { isLegacy: true });
+
+  leader.setRules(1);
+
+  expect<unknown>(undecidedInstant(leader.get())).toBe(MIDNIGHT + 7 * HOUR);
+});
+
+test("a leader that has not seen the last firing does not repeat it by other rules", () => {
+  const leader = new Leader();
+  leader.put("0 8 * * *");
+  const first = leader.plan(MIDNIGHT + 8 * HOUR);
+  leader.setRules(-1);
+  const second = leader.plan(MIDNIGHT + 9 * HOUR);
+
+  expect([leader.fire(first), leader.fire(second)]).toEqual(["ok", "refused"]);
+});
+
+test("a run keeps its date and is found again on a node with other rules", () => {
+  const leader = new Leader();
+  leader.put("30 23 * * *");
+  const at = (MIDNIGHT + 23.5 * HOUR) as UnixMillis;
+  const planned = localTime(at, TEST_ZONE);
+  leader.fire(leader.plan(at));
+
+  leader.setRules(1);
+
+  const started = leader.state.jobs.get(job(1));
+  expect(started && taskSpec(leader.state, started, specOf(started.spec)).env).toMatchObject({
+    NL_SCHEDULED_AT: planned,
+    NL_SCHEDULED_DATE: planned.slice(0, 10),
+  });
+  expect(recordedTime(leader.state, leader.get(), (at - HOUR) as UnixMillis)).toBe(at);
+});
+
+test.each([
+  ["nightly", 1],
+  ["nightly", -1],
+  ["report", 1],
+  ["report", -1],
+])("a need is met if the rules move after %s has fired, by %d", (first, ahead) => {
+  const leader = new Leader();
+  leader.put("0 8 * * *", { catchUpMax: 1 });
+  leader.put("0 8 * * *", { catchUpMax: 1, name: "report", needs: ["nightly"] });
+
+  leader.fire(leader.plan(MIDNIGHT + 8 * HOUR, first));
+  leader.setRules(ahead);
+  leader.fire(leader.plan(MIDNIGHT + 9 * HOUR, first === "report" ? "nightly" : "report"));
+  leader.assign(first === "report" ? 2 : 1);
+  leader.finish(first === "report" ? 2 : 1, 0);
+
+  const report = leader.get("report");
+  const statuses = report.blocked?.map((run) => needsStatus(leader.state, report, run).kind);
+  expect(statuses).toEqual(["ready"]);
+});
