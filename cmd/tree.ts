@@ -79,6 +79,7 @@ export const tree: NlGroup = group(
               add: async () => (await import("./schedules/schedule-add.ts")).scheduleAdd,
               ls: async () => (await import("./schedules/schedule-ls.ts")).scheduleLs,
               get: async () => (await import("./schedules/schedule-get.ts")).scheduleGet,
+              export: async () => (await import("./schedules/schedule-export.ts")).scheduleExport,
               next: async () => (await import("./schedules/schedule-next.ts")).scheduleNext,
               history: async () =>
                 (await import("./schedules/schedule-history.ts")).scheduleHistory,

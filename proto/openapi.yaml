@@ -3120,6 +3120,33 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+  /v1/time-zones:
+    get:
+      operationId: getTimeZones
+      tags:
+        - time-zones
+      summary: Get the time zone rules that this server uses for schedules
+      parameters:
+        - name: known
+          in: query
+          required: false
+          description: a version for which no zones are returned
+          schema:
+            default: ""
+            type: string
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/GetTimeZonesResponse"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
 components:
   securitySchemes:
     token:
@@ -9082,13 +9109,15 @@ components:
             - type: number
               const: 0
         keep:
-          description: "How long to keep the jobs and output of its runs, such as 90d, or how many runs (`nl help retention`)"
+          description: "How long to keep the jobs and output of its runs, such as 90d, 4w, 6mo (of 31 days) or 1y (of 366), or how many runs (`nl help retention`)"
           anyOf:
             - anyOf:
                 - type: string
                   pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
                 - type: number
                   const: 0
+            - type: string
+              pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d|w|mo|y))+$|^0+$
             - type: integer
               minimum: 1
               maximum: 10000
@@ -12160,4 +12189,37 @@ components:
         - late
         - next
         - index
+      additionalProperties: {}
+    GetTimeZonesResponse:
+      type: object
+      properties:
+        version:
+          type: string
+        zones:
+          type: array
+          items:
+            type: object
+            properties:
+              names:
+                type: array
+                items:
+                  type: string
+              bounds:
+                type: array
+                items:
+                  type: number
+                description: Unix milliseconds around each of the offsets
+              offsets:
+                type: array
+                items:
+                  type: number
+                description: milliseconds ahead of UTC
+            required:
+              - names
+              - bounds
+              - offsets
+            additionalProperties: {}
+      required:
+        - version
+        - zones
       additionalProperties: {}

@@ -18,6 +18,8 @@ export type Change = {
   /** Set if the resource gets a new owner. */
   readonly previousOwner?: string;
   readonly effects?: readonly RunEffect[] | undefined;
+  /** Of a schedule: its file has times, but names no time zone. */
+  readonly hasDefaultZone?: boolean;
   /** Of a named resource: the most that one job can reserve afterwards. */
   readonly amountMax?: number;
 };

@@ -2,6 +2,7 @@ import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { effectsField } from "../../engine/records/schedule-record.ts";
 import type { CommandContext, World } from "../cli/world.ts";
 import { isForPeople, outputFormat, type Printing, printRows } from "../print/print.ts";
+import { noteDefaultZone, setsZone } from "../schedules/note-default-zone.ts";
 import type { FieldChange } from "./field-changes.ts";
 import type { Step } from "./plan.ts";
 import { effectLines, withNetEffects } from "./run-effects.ts";
@@ -11,6 +12,10 @@ export function printSteps(all: readonly Step[], context: CommandContext): void 
   const { invocation, world } = context;
   const steps = withNetEffects(all);
   printRows(steps, printing(world), context);
+  noteDefaultZone(
+    steps.filter((step) => step.hasDefaultZone && setsZone(step)).map(({ name }) => name),
+    world,
+  );
   const warnings = effectLines(steps.flatMap(({ effects = [] }) => effects));
   if (!invocation.isSet("dry-run") || !isForPeople(outputFormat(invocation))) {
     world.err(warnings);

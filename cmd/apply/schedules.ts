@@ -1,5 +1,6 @@
 import type { Client, Schedule } from "../../engine/client/client.ts";
 import { assert } from "../../engine/lib/assert.ts";
+import { isMapping } from "../../engine/lib/is-mapping.ts";
 import { ok } from "../../engine/lib/result.ts";
 import type { Values } from "../../engine/model/job-fields/field.ts";
 import { LIMITS } from "../../engine/model/limits.ts";
@@ -23,7 +24,7 @@ export const schedules: Section = {
     const { readSchedule } = await import("../../engine/documents/schedules/read-schedule.ts");
     const read = await readSchedule(name, value, reading);
     if (!read.ok) return read;
-    return (await rejectDependencies(read.value)) ?? ok(desiredFor(read.value));
+    return (await rejectDependencies(read.value)) ?? ok(desiredFor(read.value, namesNoZone(value)));
   },
   list: async (client) =>
     orFail(await client.listSchedules()).schedules.flatMap(({ definition, principal }) => {
@@ -53,7 +54,10 @@ export async function willBePaused(
   return stored.ok && stored.value.schedule?.definition?.paused === true;
 }
 
-const desiredFor = (schedule: ScheduleDefinition): DesiredResource => ({
+const namesNoZone = (file: unknown): boolean =>
+  isMapping(file) && (file["cron"] ?? file["at"]) !== undefined && file["timezone"] === undefined;
+
+const desiredFor = (schedule: ScheduleDefinition, hasDefaultZone: boolean): DesiredResource => ({
   needs: schedule.needs,
   when: schedule.when,
   reserves: schedule.jobs.flatMap(({ spec }) => spec.reserve),
@@ -65,6 +69,7 @@ const desiredFor = (schedule: ScheduleDefinition): DesiredResource => ({
       change: planned.change as Change["change"],
       fields,
       effects,
+      hasDefaultZone,
       after: preview && fieldsOf(preview),
     };
     const time = nextAt === 0 ? "no future runs" : `next ${zonedTime(nextAt, schedule.timezone)}`;

@@ -10,6 +10,7 @@ import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
+import type { CommandContext } from "../cli/world.ts";
 import { withScheduleClient } from "../connection/with-schedule-client.ts";
 import { warnUnlessAtBoot } from "../dev-cluster/at-boot/boot-state.ts";
 import { completeSpec } from "../jobs/submit/run-job.ts";
@@ -20,6 +21,7 @@ import { zonedTime } from "../print/zoned-time.ts";
 import { TYPE_ARGS, TYPE_REPEAT, wantedSpec } from "../templates/type-flags.ts";
 import { typedSpec } from "../templates/typed-spec.ts";
 import { Uploads } from "../uploads/uploads.ts";
+import { noteDefaultZone, setsZone } from "./note-default-zone.ts";
 
 const FLAG_FIELDS = Object.entries<ScheduleField>(SCHEDULE_FIELDS).filter(([, { flag }]) => flag);
 
@@ -52,6 +54,7 @@ export const scheduleAdd = command({
   run: async (invocation, world) => {
     const name = invocation.first();
     const schedule = await readTiming(name, invocation, world.now());
+    const hasDefaultZone = schedule.when.kind !== "every" && !invocation.isGiven("timezone");
     const uploads = new Uploads({ invocation, world }, "fixed-times");
     const own = () => commandSpec(invocation);
     const wanted = await wantedSpec({ invocation, world, uploads, own });
@@ -66,21 +69,35 @@ export const scheduleAdd = command({
       }
       await uploads.send(client);
       const { change, nextAt, effects } = orFail(await client.putSchedule(whole, false));
-      const time = nextAt === 0 ? "never" : zonedTime(nextAt, schedule.timezone);
-      const next = (await willBePaused(client, schedule)) ? "paused" : time;
-      const columns = [
-        { title: "CHANGE", value: () => (change === "same" ? "-" : change) },
-        { title: "NAME", value: () => name },
-        { title: "NEXT", value: () => next },
-      ];
-      const data = { name, change, nextAt: nextAt === 0 ? null : new Date(nextAt).toISOString() };
-      printRows([data], { columns, data: () => data, name: () => name }, { invocation, world });
+      const isPaused = await willBePaused(client, schedule);
+      printChange({ ...schedule, change, nextAt, isPaused }, { invocation, world });
       world.err(effectLines(effects));
+      if (hasDefaultZone && setsZone(planned)) noteDefaultZone([name], world);
       if (change === "created") warnUnlessAtBoot({ invocation, world });
       return 0;
     });
   },
 });
+
+type Added = Pick<ScheduleDefinition, "name" | "timezone"> & {
+  readonly change: string;
+  readonly nextAt: number;
+  readonly isPaused: boolean;
+};
+
+function printChange(
+  { name, timezone, change, nextAt, isPaused }: Added,
+  io: CommandContext,
+): void {
+  const time = nextAt === 0 ? "never" : zonedTime(nextAt, timezone);
+  const columns = [
+    { title: "CHANGE", value: () => (change === "same" ? "-" : change) },
+    { title: "NAME", value: () => name },
+    { title: "NEXT", value: () => (isPaused ? "paused" : time) },
+  ];
+  const data = { name, change, nextAt: nextAt === 0 ? null : new Date(nextAt).toISOString() };
+  printRows([data], { columns, data: () => data, name: () => name }, io);
+}
 
 function commandSpec({ command: words }: Invocation): JobSpec {
   if (words.length > 0) return typedSpec(words);

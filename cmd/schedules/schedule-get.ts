@@ -10,7 +10,7 @@ import { alertRulesText, keepFields, lastSuccessText, whenText } from "./schedul
 
 export const scheduleGet = command({
   name: "get",
-  summary: "Show a schedule; -o yaml prints it in full, for nl apply",
+  summary: "Show a schedule and its state",
   operation: "Schedules.GetSchedule",
   examples: ["nl schedule get nightly", "nl schedule get nightly -o yaml"],
   positionals: { name: "NAME", min: 1, max: 1 },

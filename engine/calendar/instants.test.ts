@@ -138,6 +138,22 @@ describe("instants", () => {
     expect(lastInstants(one, ((next[4] ?? 0) - 1) as UnixMillis, 1)).toEqual(next.slice(3, 4));
   });
 
+  test.each([
+    ["L * *", ["05-31", "06-30", "07-31"]],
+    ["LW * *", ["05-31", "06-30", "07-30"]],
+    ["1W * *", ["05-03", "06-01", "07-01"]],
+    ["15W * *", ["05-14", "06-15", "07-15"]],
+    ["* * 1#2", ["05-10", "06-14", "07-12"]],
+    ["* * 5L", ["05-28", "06-25", "07-30"]],
+  ])("of the days %s are those of the manual", (days, dates) => {
+    const times = dates.map((date) => timeOf(`2027-${date}T06:00Z`));
+
+    expect(nextInstants(cron(`0 6 ${days}`), timeOf("2027-05-01T00:00Z"), 3)).toEqual(times);
+    expect(lastInstants(cron(`0 6 ${days}`), timeOf("2027-08-01T00:00Z"), 3)).toEqual(
+      times.toReversed(),
+    );
+  });
+
   test("of a list are those of its expressions, each once", () => {
     const list = cron("30 6 * * *; 0 15 * * *; 30 6,7 * * 5", "Asia/Tokyo");
     const times = ["24T15:00", "25T06:30", "25T07:30", "25T15:00", "26T06:30"].map((time) =>

@@ -1,11 +1,12 @@
-import { nearest } from "../lib/nearest.ts";
+import { onlyMisspelt } from "../lib/nearest.ts";
 import { succeeds } from "../lib/result.ts";
+import { zoneRules } from "../lib/zone-rules.ts";
 import type { CronError } from "./cron-error.ts";
 
 /** Null for a valid named time zone, as known to the cluster's machines. */
 export function timezoneError(name: string): CronError | null {
   if (/^[A-Za-z]/.test(name) && isKnown(name)) return null;
-  const suggestion = nearestZone(name);
+  const suggestion = correctZone(name);
   return {
     message: `"${name}" is not a time zone`,
     suggestion:
@@ -18,14 +19,22 @@ function isKnown(timeZone: string): boolean {
   return succeeds(() => new Intl.DateTimeFormat("en", { timeZone }));
 }
 
-/** Usually the name is slightly misspelled or lacks its continent. */
-function nearestZone(name: string): string | null {
-  const zones = Intl.supportedValuesOf("timeZone");
+/** Names such as `US/Eastern` and `Etc/GMT+1` name no city, and resemble what means something else. */
+const CITY_ZONE =
+  /^(?:Africa|America|Antarctica|Arctic|Asia|Atlantic|Australia|Europe|Indian|Pacific)\//;
+/** Many other cities differ from a shorter name by one letter. */
+const CITY_LETTERS_MIN = 5;
+
+/** For a city without its continent, or one wrong letter. A merely similar name is another place. */
+function correctZone(name: string): string | null {
+  const names = [...Intl.supportedValuesOf("timeZone"), ...zoneRules().names()];
+  const zones = new Map(names.map((zone) => [zone.toLowerCase(), zone]));
   const wanted = name.trim().replaceAll(" ", "_").toLowerCase();
-  const cities = new Map(zones.map((zone) => [cityOf(zone).toLowerCase(), zone]));
-  const lower = new Map(zones.map((zone) => [zone.toLowerCase(), zone]));
-  const city = cities.get(wanted) ?? cities.get(nearest(wanted, cities.keys()) ?? "");
-  return lower.get(nearest(wanted, lower.keys()) ?? "") ?? city ?? null;
+  const [named, another] = [...zones.keys()].filter((zone) => cityOf(zone) === wanted);
+  const meant = zones.has(wanted) ? wanted : (named ?? onlyMisspelt(wanted, zones.keys()) ?? "");
+  const zone = zones.get(meant) ?? "";
+  const isSafe = meant === wanted || cityOf(meant).length >= CITY_LETTERS_MIN;
+  return another === undefined && CITY_ZONE.test(zone) && isSafe ? zone : null;
 }
 
 const cityOf = (zone: string): string => zone.slice(zone.lastIndexOf("/") + 1);

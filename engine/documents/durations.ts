@@ -1,33 +1,42 @@
 import { err, ok, type Result } from "../lib/result.ts";
 
+const DAY_MILLIS = 86_400_000;
 const UNIT_MILLIS: Readonly<Record<string, number>> = {
   ms: 1,
   s: 1_000,
   m: 60_000,
   h: 3_600_000,
-  d: 86_400_000,
+  d: DAY_MILLIS,
+  w: 7 * DAY_MILLIS,
+  // The longest month and year, so that nothing is kept for less time than was requested.
+  mo: 31 * DAY_MILLIS,
+  y: 366 * DAY_MILLIS,
 };
 
-const PART = /(\d+(?:\.\d+)?)(ms|s|m|h|d)/g;
-const WHOLE = /^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$/;
+const PART = /(\d+(?:\.\d+)?)([a-z]+)/g;
 const LENGTH_MAX = 40;
 
-/** The texts that `parseDuration` accepts, for schemas. */
-export const DURATION_TEXT = new RegExp(`${WHOLE.source}|^0+$`);
+/** The texts that `parseDuration` and `parsePeriod` accept, also for schemas. */
+export const DURATION_TEXT = /^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$/;
+export const PERIOD_TEXT = /^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d|w|mo|y))+$|^0+$/;
 
 /**
  * Parses `90s`, `1h30m`, `500ms`, `2d`, or 0. Any other number needs a unit, because some tools
- * mean seconds and others milliseconds. The error is one sentence.
+ * mean seconds, and others minutes or milliseconds. The error is one sentence.
  */
-export function parseDuration(value: unknown): Result<number, string> {
-  if (typeof value !== "string" && typeof value !== "number") {
-    return err("must be a duration such as 90s, 5m or 1h30m");
-  }
-  const text = String(value).trim();
-  if (/^0+$/.test(text)) return ok(0);
-  if (/^\d+(?:\.\d+)?$/.test(text)) return err(`needs a unit: ${text.slice(0, 12)}s?`);
-  if (text.length > LENGTH_MAX || !WHOLE.test(text)) {
-    return err("must be a duration such as 90s, 5m or 1h30m");
+export const parseDuration = (value: unknown): Result<number, string> =>
+  parse(value, DURATION_TEXT);
+
+/** The same for how long something is kept, which can also be `2w`, `6mo` or `1y`. */
+export const parsePeriod = (value: unknown): Result<number, string> => parse(value, PERIOD_TEXT);
+
+function parse(value: unknown, syntax: RegExp): Result<number, string> {
+  const text = typeof value === "string" || typeof value === "number" ? String(value).trim() : "";
+  if (text.length > LENGTH_MAX || !syntax.test(text)) {
+    const isNumber = /^\d+(?:\.\d+)?$/.test(text);
+    return err(
+      isNumber ? "needs a unit: ms, s, m, h or d" : "must be a duration such as 90s, 5m or 1h30m",
+    );
   }
   let millis = 0;
   for (const [, amount, unit] of text.matchAll(PART)) {

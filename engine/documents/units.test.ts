@@ -40,7 +40,7 @@ describe("parseDuration", () => {
   });
 
   test.each([3600, "3600", 1.5])("%p is rejected for its missing unit", (given) => {
-    expect(parseDuration(given)).toEqual({ ok: false, error: `needs a unit: ${given}s?` });
+    expect(parseDuration(given)).toEqual({ ok: false, error: "needs a unit: ms, s, m, h or d" });
   });
 });
 

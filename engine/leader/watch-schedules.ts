@@ -1,6 +1,8 @@
+import type { UnixMillis } from "../model/ids.ts";
 import { alertChanges } from "../state/alerts/alert-changes.ts";
 import type { PassedDeadline } from "../state/alerts/deadline-alert.ts";
 import { SCHEDULE_HEALTH } from "../state/alerts/schedule-health.ts";
+import { recordedTime } from "../state/runs/recorded-time.ts";
 import { SCHEDULE, type Schedule } from "../state/schedules/schedule.ts";
 import type { Leadership } from "./leadership.ts";
 import { passedDeadline } from "./schedules/passed-deadline.ts";
@@ -17,7 +19,9 @@ export function watchSchedules(leadership: Leadership): void {
   const { replica } = leadership.options;
   const deadlineOf = (schedule: Schedule): PassedDeadline | null => {
     const health = schedule.doneBy && replica.view.records(SCHEDULE_HEALTH).get(schedule.id);
-    return health ? passedDeadline(schedule, health, replica.clockTime()) : null;
+    const passed = health ? passedDeadline(schedule, health, replica.clockTime()) : null;
+    if (!passed?.dueAt) return passed;
+    return { ...passed, dueAt: recordedTime(replica.view, schedule, passed.dueAt as UnixMillis) };
   };
   const needsReview = (schedule: Schedule): boolean => {
     if (deadlineOf(schedule) !== null) return true;

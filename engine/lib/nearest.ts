@@ -13,6 +13,12 @@ export function nearest(word: string, candidates: Iterable<string>): string | nu
   return best;
 }
 
+/** The candidate of which `word` has one letter wrong, unless there are several. */
+export function onlyMisspelt(word: string, candidates: Iterable<string>): string | null {
+  const [only = null, other] = [...candidates].filter((one) => editDistance(word, one, 2) < 2);
+  return other === undefined ? only : null;
+}
+
 /**
  * Insertions, deletions, substitutions and swaps of neighbours that turn `a` into `b` (optimal
  * string alignment); `limit` or more is reported as `limit`.

@@ -110,7 +110,7 @@ export const SCHEDULE_FIELDS = {
   },
   keep: {
     description:
-      "How long to keep the jobs and output of its runs, such as 90d, or how many runs (`nl help retention`)",
+      "How long to keep the jobs and output of its runs, such as 90d, 4w, 6mo (of 31 days) or 1y (of 366), or how many runs (`nl help retention`)",
     flag: "TIME|RUNS",
     options: {
       keepMillis: { type: "duration", default: undefined, level: KEEP_LEVEL },

@@ -13,9 +13,12 @@ import type { ScheduleSettings, SourceRecord } from "./schedule-schema.ts";
 export function scheduleDefinition(schedule: ScheduleSettings): Values | null {
   const { source, jobs } = schedule;
   if (jobs.some(({ spec }) => spec === null)) return null;
-  const run = source && (withWrittenValues(source.fields, writtenNumbers(source)) as Values);
+  const run = source && sourceFields(source);
   return { ...timingFields(schedule), ...(run ?? renderedFields(schedule)) };
 }
+
+export const sourceFields = (source: SourceRecord): Values =>
+  withWrittenValues(source.fields, writtenNumbers(source)) as Values;
 
 /** The spelling of each number in a source, unless the number has been edited. */
 export const writtenNumbers =

@@ -11,9 +11,12 @@ import { type Ran, runInProcess } from "../../cli/testing/run-in-process.ts";
 import type { World } from "../../cli/world.ts";
 import { withClient } from "../../connection/with-client.ts";
 
-type Options = Partial<World> & { readonly user?: "ci" | "ann"; readonly stdin?: string };
+type Options = Partial<World> & {
+  readonly user?: "ci" | "ann" | "viewer";
+  readonly stdin?: string;
+};
 
-/** A directory of files, and a cluster in this process with the operators ci and ann. */
+/** A directory of files, and a cluster in this process with the operators ci and ann, and a viewer. */
 export class Repository {
   readonly root = mkdtempSync(join(tmpdir(), "nl-repository-"));
   readonly #cluster: LiveCluster;
@@ -25,8 +28,9 @@ export class Repository {
   static async start(): Promise<Repository> {
     const cluster = await LiveCluster.start(1);
     const repository = new Repository(cluster);
-    for (const user of ["ci", "ann"]) {
-      const request = { user, role: "operator", now: Date.now() as UnixMillis } as const;
+    for (const user of ["ci", "ann", "viewer"]) {
+      const role = user === "viewer" ? user : "operator";
+      const request = { user, role, now: Date.now() as UnixMillis } as const;
       const client = value(await issueClientCertificate(cluster.authority, request));
       const identity = { ...client, caPem: cluster.authority.certificatePem };
       value(await saveIdentity(join(repository.root, `.${user}`, "client"), "client", identity));

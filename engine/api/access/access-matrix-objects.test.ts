@@ -21,14 +21,13 @@ import { Objects, PASSWORD } from "../testing/user-objects.ts";
  */
 
 /** Fields that name nothing that a user owns, wherever they appear. */
-const PLAIN_FIELDS =
-  `known_version
+const PLAIN_FIELDS = `known_version
   command cron cursor driver entrypoint gpus image items labels message network node_id note
   on_lost overlap path placement prefer pull request_pem require result role search signal since_revision
   done_by previous_result states stdin timezone variable when workdir artifacts devices content source target
   format here machine umask given_limits explicit reserve result_format description approve verify`.split(
-    /\s+/,
-  );
+  /\s+/,
+);
 
 /** The same, for field names that do name an object in other places. */
 const PLAIN_PATHS = [

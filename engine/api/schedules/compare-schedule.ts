@@ -1,10 +1,13 @@
 import type { PutScheduleResponse } from "../../../proto/gen/nl/v1/schedules.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
+import { joinCron } from "../../model/cron-list.ts";
 import { FROM_CALLER_LABEL } from "../../model/here.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
 import { changedOptions } from "../../model/schedule-options.ts";
 import { changedTriggers } from "../../model/triggers/triggers.ts";
 import { definitionOf } from "../../records/definition.ts";
+import { sourceFields } from "../../records/schedule-definition.ts";
+import type { SourceRecord } from "../../records/schedule-schema.ts";
 import { isRestrictedSpec } from "../../state/access/restricted-spec.ts";
 import { declaredTiming } from "../../state/schedules/needs-graph.ts";
 import { optionsOf, type PutSchedule } from "../../state/schedules/put-schedule.ts";
@@ -35,12 +38,22 @@ export function compareSchedule(
 /** Version 1.0.0 did not store the caller's label, so its absence is not a change. */
 function isSameSource(known = "", wanted = ""): boolean {
   if (known === wanted) return true;
+  if (known === "" || wanted === "") return false;
+  const [before, after] = [exportedSource(known), exportedSource(wanted)];
+  if (before === after) return true;
   if (known.includes(FROM_CALLER_LABEL) || !wanted.includes(FROM_CALLER_LABEL)) return false;
   const unlabelled = (key: string, value: object): unknown =>
     key === FROM_CALLER_LABEL || (key === "labels" && Bun.deepEquals(value, {}))
       ? undefined
       : value;
-  return known === JSON.stringify(JSON.parse(wanted, unlabelled));
+  return before === JSON.stringify(JSON.parse(after, unlabelled));
+}
+
+/** An export writes 3.10 as a string, which means the same. */
+function exportedSource(text: string): string {
+  // Every source has been validated.
+  const source = JSON.parse(text) as SourceRecord;
+  return JSON.stringify([sourceFields(source), source.templates]);
 }
 
 /** The same for the spec of a job. */
@@ -54,7 +67,9 @@ type Times = Pick<Schedule, "when" | "timezone">;
 export const isSameTime = (one: Times, other: Times): boolean =>
   one.timezone === other.timezone && timingText(one.when) === timingText(other.when);
 
-const timingText = (when: Schedule["when"]): string => Object.values(when).join(" ");
+/** A program can send a cron expression with other spaces than a file gives it. */
+const timingText = (when: Schedule["when"]): string =>
+  when.kind === "cron" ? joinCron([when.cron]) : Object.values(when).join(" ");
 
 /** The names of the fields that differ, as they are written in a schedule file. */
 function differences(known: Schedule, body: PutSchedule): readonly string[] {

@@ -1,9 +1,14 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import fc from "fast-check";
+import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
 import type { Client } from "../../client/client.ts";
+import { parseSpecDocument } from "../../documents/jobs/spec-document.ts";
 import { readSchedule } from "../../documents/schedules/read-schedule.ts";
 import { assert } from "../../lib/assert.ts";
+import { toYaml } from "../../lib/to-yaml.ts";
 import type { SCHEDULE_FIELDS } from "../../model/schedule-fields.ts";
 import { changedOptions, OPTION_ROWS } from "../../model/schedule-options.ts";
+import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
 import { scheduleRecord } from "../../records/schedule-record.ts";
 import { LiveCluster, value } from "../testing/live-cluster.ts";
 
@@ -12,7 +17,7 @@ const BASE = { cron: "@yearly", jobs: { a: { run: "true" } } };
 /** Values other than the default, as nl prints them. `defaults` is stored as part of the jobs. */
 const EXAMPLES: Record<Exclude<keyof typeof SCHEDULE_FIELDS, "defaults">, readonly unknown[]> = {
   description: ["Loads the orders"],
-  cron: ["0 0 2 1 *"],
+  cron: ["0 0 2 1 *", "0 0 2 1 *; 0 0 3 1 *"],
   every: ["300d"],
   at: ["2099-01-01T18:00:00Z"],
   timezone: ["Asia/Tokyo"],
@@ -82,6 +87,45 @@ test.each(CASES)("%s is changed to %j, read back and reset", async (field, examp
   expect(changed.definition?.[field]).toEqual(example);
   expect(repeated.change).toBe("same");
   expect((await get(field)).definition).toEqual(BASE);
+});
+
+test("the export of any combination of fields changes nothing when it is applied", async () => {
+  const fields = Object.entries(EXAMPLES).map(([field, all]) => [field, fc.constantFrom(...all)]);
+  const files = fc.record<Record<string, unknown>>(Object.fromEntries(fields), {
+    requiredKeys: [],
+  });
+  const exported = new Set<string>();
+  let count = 0;
+
+  const check = async ({ cron, every, at, ...others }: Record<string, unknown>) => {
+    const times = [{ cron }, { every }, { at }][count % 3];
+    const file = JSON.parse(JSON.stringify({ jobs: BASE.jobs, ...times, ...others }));
+    const name = `generated-${count++}`;
+    const schedule = await readSchedule(name, file, { written: () => null, find });
+    // Some fields exclude each other.
+    fc.pre(schedule.ok && (await client.putSchedule(schedule.value, false)).ok);
+    const { definition } = await get(name);
+    const parsed = value(await parseSpecDocument(toYaml(definition ?? {})));
+    for (const field of Object.keys(definition ?? {})) exported.add(field);
+    expect((await put(name, parsed.value)).change).toBe("same");
+  };
+  await fc.assert(fc.asyncProperty(files, check), { numRuns: 40, seed: 1 });
+
+  expect(exported).toEqual(new Set(Object.keys(EXAMPLES)));
+});
+
+test("a list in cron needs a cluster in which every leader can read it", async () => {
+  const held = await LiveCluster.start(1, { node: { holdLevel: 9 } });
+  await held.leader();
+  const schedule = scheduleToMessage(
+    await read("list", { ...BASE, cron: ["@yearly", "@monthly"] }),
+  );
+
+  const request = { schedule, dryRun: false, takeOver: false };
+  const reply = await (await held.client()).call(SchedulesService.putSchedule, request);
+  await held.stop();
+
+  expect(reply).toMatchObject({ error: { message: expect.stringContaining("a list in cron") } });
 });
 
 test("the examples set every option", async () => {

@@ -3,8 +3,10 @@ import {
   SchedulesService,
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { err } from "../../lib/result.ts";
+import { cronExpressions } from "../../model/cron-list.ts";
 import {
   CARRY_LEVEL,
+  CRON_LIST_LEVEL,
   FEATURE_LEVEL,
   FLOWS_LEVEL,
   NEEDS_LEVEL,
@@ -126,6 +128,9 @@ function levelOfPut(schedule: ScheduleDefinition, takeOver: boolean): number {
     takeOver || schedule.source !== undefined ? PIPELINES_LEVEL : 0,
     // Every version with schedules has the options of their first level.
     ...options.map((option) => (option.level > FLOWS_LEVEL ? option.level : 0)),
+    schedule.when.kind === "cron" && cronExpressions(schedule.when.cron).length > 1
+      ? CRON_LIST_LEVEL
+      : 0,
     hasTriggers(schedule) ? V1_LEVEL : 0,
     schedule.project ? PROJECTS_LEVEL : 0,
     levelOfJobs(schedule.jobs),

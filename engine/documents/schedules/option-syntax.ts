@@ -5,7 +5,7 @@ import { CATCH_UPS, type SCHEDULE_FIELDS } from "../../model/schedule-fields.ts"
 import { changedOptions, optionFields, pickOptions } from "../../model/schedule-options.ts";
 import { isTeamName } from "../../model/users/team-name.ts";
 import { parseDescription } from "../description.ts";
-import { parseDuration } from "../durations.ts";
+import { PERIOD_TEXT, parseDuration, parsePeriod } from "../durations.ts";
 import { NUMBER_SCHEMAS } from "../jobs/job-file-schema.ts";
 import { notOneOf, type SpecError, specError } from "../jobs/spec-error.ts";
 import { FAILING_RUNS_MAX, parseAlertRules } from "./alert-rules.ts";
@@ -35,7 +35,10 @@ const SYNTAX: Readonly<Record<OptionField, Syntax>> = {
     parse: parseCatchUp,
   },
   jitter: { schema: duration, parse: parseJitter },
-  keep: { schema: z.union([duration, z.int().min(1).max(KEEP_RUNS_MAX)]), parse: parseKeep },
+  keep: {
+    schema: z.union([duration, z.string().regex(PERIOD_TEXT), z.int().min(1).max(KEEP_RUNS_MAX)]),
+    parse: parseKeep,
+  },
   team: { schema: z.string(), parse: parseTeam },
   alert: {
     schema: z
@@ -98,12 +101,12 @@ function parseKeep(value: unknown): Parsed {
   const keepRuns = typeof value === "string" && /^\d+$/.test(value) ? Number(value) : value;
   const isCount = typeof keepRuns === "number" && Number.isInteger(keepRuns);
   if (isCount && keepRuns >= 1 && keepRuns <= KEEP_RUNS_MAX) return ok({ keepRuns });
-  const millis = parseDuration(value);
+  const millis = parsePeriod(value);
   if (millis.ok && millis.value > 0) return ok({ keepMillis: millis.value });
   return err(
     specError(
       "keep",
-      `must be a duration such as 12h or 90d, or a number of runs from 1 to ${KEEP_RUNS_MAX}`,
+      `must be a duration such as 12h, 90d, 4w, 6mo or 1y, or a number of runs from 1 to ${KEEP_RUNS_MAX}`,
     ),
   );
 }

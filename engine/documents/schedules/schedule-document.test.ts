@@ -68,10 +68,7 @@ describe("a schedule in a file", () => {
   });
 
   test.each([
-    [
-      { cron: "0 25 * * *" },
-      'cron: "25" is not a valid hour (0 to 23); did you mean "0 23 * * *"?',
-    ],
+    [{ cron: "0 25 * * *" }, 'cron: "25" is not a valid hour (0 to 23); for example'],
     [{ cron: "0 60 * * * *" }, "cron has five"],
     [{ cron: "0 2 * * MOM" }, 'did you mean "0 2 * * MON"?'],
     [{ cron: "CRON_TZ=Asia/Tokyo 0 2 * * *" }, 'timezone: Asia/Tokyo, and cron: "0 2 * * *"'],

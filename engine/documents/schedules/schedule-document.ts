@@ -1,4 +1,4 @@
-import { dailyAt } from "../../calendar/cron-error.ts";
+import { dailyAt } from "../../calendar/correct-cron.ts";
 import { instantOf } from "../../calendar/periods.ts";
 import { timezoneError } from "../../calendar/time-zones.ts";
 import { isMapping } from "../../lib/is-mapping.ts";

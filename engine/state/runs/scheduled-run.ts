@@ -1,4 +1,9 @@
-import { CARRY_LEVEL, KEEP_ALERT_LEVEL, RUN_RECORDS_LEVEL, ZONE_RULES_LEVEL } from "../../model/feature-level.ts";
+import {
+  CARRY_LEVEL,
+  KEEP_ALERT_LEVEL,
+  RUN_RECORDS_LEVEL,
+  ZONE_RULES_LEVEL,
+} from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
 import type { Timing } from "../../model/schedule.ts";
 import type { RunCause } from "../../model/triggers/triggers.ts";

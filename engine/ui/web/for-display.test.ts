@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { parse } from "yaml";
+import { toYaml } from "../../lib/to-yaml.ts";
 import { forDisplay } from "./for-display.ts";
-import { toYaml } from "./job-draft.ts";
 
 test("a page gets no direction override, and its definition keeps its meaning", () => {
   const definition = { run: "a\u202eb", env: { "A\u202e": "1" } };

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
-import { draftCommandLine, draftDocument, draftError, EMPTY_DRAFT, toYaml } from "./job-draft.ts";
+import { toYaml } from "../../lib/to-yaml.ts";
+import { draftCommandLine, draftDocument, draftError, EMPTY_DRAFT } from "./job-draft.ts";
 
 const draft = {
   ...EMPTY_DRAFT,

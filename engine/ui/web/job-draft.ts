@@ -1,6 +1,3 @@
-import { escapeControls } from "../../lib/clean-text.ts";
-import { isMapping } from "../../lib/is-mapping.ts";
-
 /** The form's raw field values. An empty field means the default. */
 export type JobDraft = {
   readonly run: string;
@@ -65,31 +62,6 @@ function parseVariables(text: string): Readonly<Record<string, string>> {
     return equals <= 0 ? [] : [[line.slice(0, equals).trim(), line.slice(equals + 1)]];
   });
   return Object.fromEntries(pairs);
-}
-
-/**
- * Writes strings and lists as JSON, which is valid YAML, so numeric-looking strings stay strings.
- */
-export function toYaml(document: JobDocument, indent = ""): string {
-  return Object.entries(document)
-    .map(([name, value]) =>
-      isMapping(value)
-        ? `${indent}${nameIn(name)}:\n${toYaml(value, `${indent}  `)}`
-        : `${indent}${nameIn(name)}: ${yamlScalar(value, indent)}\n`,
-    )
-    .map(escapeControls)
-    .join("");
-}
-
-/** Environment variable names can contain any character, so they may need quoting. */
-const nameIn = (name: string): string => (/^\w[\w./-]*$/.test(name) ? name : JSON.stringify(name));
-
-/** Uses a block scalar for multi-line text when YAML would preserve it exactly. */
-function yamlScalar(value: unknown, indent: string): string {
-  const isPlain = typeof value === "string" && /^[!-~][ -~\n]*[!-~]\n?$/.test(value);
-  if (!isPlain || !value.includes("\n")) return JSON.stringify(value);
-  const header = value.endsWith("\n") ? "|" : "|-";
-  return `${header}\n${value.trimEnd().replace(/^(?=.)/gm, `${indent}  `)}`;
 }
 
 export function draftCommandLine(draft: JobDraft): string {

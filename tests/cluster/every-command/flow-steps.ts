@@ -24,6 +24,7 @@ export async function manageSchedules(r: Runner): Promise<void> {
   await r.nl("apply -f cron.yaml", "echo-imported");
   await r.nl(["schedule", "add", "leap", "--cron", "0 4 29 2 *", "--", "echo", "leapt"], "leap");
   await r.nl("schedule next leap 1 --after 2030-01-01", "2032-02-29");
+  await r.nl("schedule export leap", 'cron: "0 4 29 2 *"');
   await r.nl("schedule run leap --follow", "leapt");
   await r.nl("schedule backfill leap --from 2024-02-29 --to 2024-02-29 --wait", "completed");
   await r.nl("schedule history leap", /2024-02-29.*completed/);

@@ -7,6 +7,7 @@ import { historyOf } from "../../../state/runs/run-history.ts";
 import { allHeirs, isSameTiming } from "../../../state/schedules/needs-graph.ts";
 import type { PutSchedule } from "../../../state/schedules/put-schedule.ts";
 import { SCHEDULE, type Schedule } from "../../../state/schedules/schedule.ts";
+import { exceptedMonths, shortKeep } from "./calendar-warnings.ts";
 import { keepEffects } from "./keep-effects.ts";
 import { ownerEffects } from "./owner-effects.ts";
 import { type Edit, effectOn } from "./run-effect.ts";
@@ -29,13 +30,21 @@ export function editEffects(view: ClusterView, request: Request): Required<Effec
   const unplaceable = unplaceableJobs(view, body, principal);
   const before = view.records(SCHEDULE).get(body.name);
   const ofOwner = ownerEffects(view, { ...body.order, id: body.name, principal }, before);
-  if (before === undefined) return { dropped: [], effects: [...ofOwner, ...unplaceable] };
+  if (before === undefined) {
+    const created = { before, after: newCalendar(view, body), now };
+    const warnings = [...exceptedMonths(created, []), ...shortKeep(created)];
+    return { dropped: [], effects: [...warnings, ...ofOwner, ...unplaceable] };
+  }
   const edit = { view, now, before, after: scheduleAfter(view, before, request) };
   const times = timeEffects([edit, ...heirEdits(edit, planned)]);
+  const ofTimes = times.flatMap(({ effects }) => effects);
+  const dropped = ofTimes.flatMap(({ kind, instants }) => (kind === "dropped" ? instants : []));
   return {
     dropped: times.flatMap(({ dropped = [] }) => dropped),
     effects: [
-      ...times.flatMap(({ effects }) => effects),
+      ...ofTimes,
+      ...exceptedMonths(edit, dropped),
+      ...shortKeep({ ...edit, after: { ...edit.after, keepMillis: body.order.keepMillis } }),
       ...waitingEffects(edit),
       ...leftRunning(edit),
       ...keepEffects(view, before, { keep: body.order, now }),
@@ -66,6 +75,12 @@ const losesValue = ({ id }: Schedule): RunEffect => ({
   instants: [],
   message: `the carried result stays with the name ${id}, so a renamed schedule starts without it; read it first with nl schedule get ${id}, and set it with nl schedule run NAME --previous-result VALUE`,
 });
+
+function newCalendar(view: ClusterView, { name, order }: PutSchedule) {
+  const first = order.when.kind === "none" ? order.needs?.[0] : undefined;
+  const { when, timezone, startsAt } = view.records(SCHEDULE).get(first ?? "") ?? order;
+  return { ...order, id: name, when, timezone, startsAt };
+}
 
 function scheduleAfter(view: ClusterView, before: Schedule, request: Request): Schedule {
   const { body, principal, now } = request;

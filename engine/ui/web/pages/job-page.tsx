@@ -1,6 +1,7 @@
 import { useContext } from "react";
 import type { Attempt, Job } from "../../../client/client.ts";
 import { formatDuration } from "../../../lib/format-duration.ts";
+import { toYaml } from "../../../lib/to-yaml.ts";
 import { awaitsApproval } from "../../../model/approval.ts";
 import { enforcedLimit } from "../../../model/here.ts";
 import type { JobDetail } from "../../../records/job-schema.ts";
@@ -15,7 +16,7 @@ import { cancelJob, hold, release, rerun } from "../actions.ts";
 import { Allowed } from "../allowed.tsx";
 import { copy } from "../copy.ts";
 import { withoutOverrides } from "../for-display.ts";
-import { type JobDocument, quoted, toYaml } from "../job-draft.ts";
+import { type JobDocument, quoted } from "../job-draft.ts";
 import { ApprovalRequest } from "../parts/approval-request.tsx";
 import { Changes } from "../parts/changes.tsx";
 import type { Question } from "../parts/confirm.tsx";

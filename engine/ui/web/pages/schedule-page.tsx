@@ -1,4 +1,5 @@
 import { useContext, useState } from "react";
+import { toYaml } from "../../../lib/to-yaml.ts";
 import { mayOffer } from "../../../model/users/may-offer.ts";
 import type { ScheduleRunsRecord } from "../../../records/history-schema.ts";
 import type { ScheduleRecord } from "../../../records/schedule-schema.ts";
@@ -7,7 +8,6 @@ import { changeSchedule } from "../actions.ts";
 import { Allowed, CurrentUser } from "../allowed.tsx";
 import { Backfill } from "../forms/repeat-forms.tsx";
 import { RunSchedule } from "../forms/run-schedule.tsx";
-import { toYaml } from "../job-draft.ts";
 import { Chart, type Curve } from "../parts/chart.tsx";
 import { Copied } from "../parts/copied.tsx";
 import { RunGrid, RunList } from "../parts/run-grid.tsx";

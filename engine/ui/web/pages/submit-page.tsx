@@ -1,11 +1,11 @@
 import { type ChangeEvent, type SubmitEvent, useId, useMemo, useState } from "react";
+import { toYaml } from "../../../lib/to-yaml.ts";
 import {
   draftCommandLine,
   draftDocument,
   draftError,
   EMPTY_DRAFT,
   type JobDraft,
-  toYaml,
 } from "../job-draft.ts";
 import { Copied } from "../parts/copied.tsx";
 import { FlowTemplates } from "../parts/flow-templates.tsx";

@@ -1,0 +1,86 @@
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import { Repository } from "../apply/testing/repository.ts";
+
+let repository: Repository;
+beforeAll(async () => {
+  repository = await Repository.start();
+});
+afterAll(() => repository.stop());
+
+const add = (name: string, flags: readonly string[], env = {}) =>
+  repository.nl(["schedule", "add", name, ...flags, "--", "echo", "tidied"], { env });
+
+const apply = (stdin: string, env = {}) => repository.nl(["apply", "-f", "-"], { stdin, env });
+
+test("prints only the definition", async () => {
+  await add("tidy", ["--cron", "@yearly"]);
+
+  const { out } = await repository.nl(["schedule", "export", "tidy"]);
+
+  expect(out).toBe(
+    'schedules:\n  tidy:\n    cron: "@yearly"\n    jobs:\n      tidy:\n        command: ["echo","tidied"]\n',
+  );
+  expect((await apply(out)).err).toBe("nothing to change\n");
+});
+
+test("the export of a project's uploads, scripts and parameters changes nothing", async () => {
+  const file = `project: reports
+schedules:
+  "007": {cron: ["0 1 1 1 *", "0 2 2 2 *"], upload: src, run: "a\\n  b\\n", env: {"1e3": "010"}}
+  next:
+    needs: "007"
+    parameters: [{name: v, default: 3.10}]
+    defaults: {env: {}, resources: {cpu: 0.50}}
+    jobs: {"true": {run: "echo \${v}", upload: src}, b: {run: b, env: {V: 1.10}, labels: {v: 010}}}`;
+  const directory = repository.write("project", { "all.yaml": file, "src/a": "a" });
+  const created = await repository.nl(["apply", "-f", directory]);
+
+  for (const format of ["yaml", "json"]) {
+    const { out } = await repository.nl(["schedule", "export", "007", "next", "-o", format]);
+
+    expect([created.code, (await apply(out)).err]).toEqual([0, "nothing to change\n"]);
+  }
+});
+
+test("exports nothing that has hidden values", async () => {
+  await add("private", ["--cron", "@yearly", "--env", "TOKEN=x"]);
+
+  const ran = await repository.nl(["schedule", "export", "private"], { user: "viewer" });
+
+  expect(ran).toMatchObject({ out: "", err: expect.stringContaining("hidden from you") });
+});
+
+test("notes once that schedules get UTC on a machine in another zone", async () => {
+  const london = { TZ: "Europe/London" };
+  const file = `schedules:
+    {a: &a {cron: "@yearly", run: a}, b: *a, c: {<<: *a, timezone: UTC}, d: {every: 99d, run: a}}`;
+
+  const [first, second] = [await apply(file, london), await apply(file, london)];
+  const added = await add("e", ["--cron", "@yearly"], london);
+  const inUtc = await add("f", ["--cron", "@yearly"], { TZ: "Etc/UTC" });
+
+  expect(first.err.match(/^note: .*/gm)).toEqual([
+    "note: the times of a, b are in UTC; for this machine's local time, set timezone to Europe/London",
+  ]);
+  expect(added.err).toContain("the times of e are in UTC");
+  expect(second.err + inUtc.err).not.toContain("UTC");
+});
+
+test.each([
+  ['cron: "0 6 1W * *", except: [2099-01-01]', "2099-01-01T06:00:00Z will be dropped by except"],
+  ['cron: "0 6 1,15 * *", except: [2099-01-01]', null],
+  ['cron: "0 6 1 * *", except: [2099-01-02, 2020-01-01]', null],
+  ['cron: "@monthly", keep: 12m', "is 12 minutes, which is shorter than the 28 days"],
+  ['cron: "@monthly", keep: 1mo', null],
+  ['cron: "@weekly", keep: 1w', null],
+  ['cron: "@yearly", keep: 1y', null],
+  ['cron: "0 6 * * 1-5", keep: 1d', null],
+])("warns of a new schedule with %s: %p", async (fields, warning) => {
+  const file = `schedules: {s${Bun.hash(fields)}: {${fields}, paused: true, run: a}}`;
+
+  const [first, second] = [await apply(file), await apply(file)];
+
+  const warnings = first.err.match(/^warning: .*/gm);
+  expect<unknown>(warnings).toEqual(warning && [expect.stringContaining(warning)]);
+  expect([first.code, second.err]).toEqual([0, "nothing to change\n"]);
+});

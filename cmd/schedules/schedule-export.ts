@@ -1,0 +1,39 @@
+import type { Client } from "../../engine/client/client.ts";
+import { toYaml } from "../../engine/lib/to-yaml.ts";
+import type { Values } from "../../engine/model/job-fields/field.ts";
+import { REDACTED } from "../../engine/model/redacted.ts";
+import { scheduleRecord } from "../../engine/records/schedule-record.ts";
+import { command } from "../cli/command.ts";
+import { nlFailure, orFail } from "../cli/nl-failure.ts";
+import { usingClient } from "../connection/with-client.ts";
+import { isJsonFormat, outputFormat } from "../print/print.ts";
+
+export const scheduleExport = command({
+  name: "export",
+  summary: "Print schedules as a short file for nl apply",
+  operation: "Schedules.GetSchedule",
+  examples: ["nl schedule export nightly > nightly.yaml", "nl schedule export etl report"],
+  positionals: { name: "NAME", min: 1, max: 10_000 },
+  run: usingClient(async (client, { invocation, world }) => {
+    const definitions = new Map<string, Values>();
+    for (const name of invocation.positionals) {
+      definitions.set(name, await definitionOf(client, name));
+    }
+    const file = { schedules: Object.fromEntries(definitions) };
+    world.out(isJsonFormat(outputFormat(invocation)) ? `${JSON.stringify(file)}\n` : toYaml(file));
+    return 0;
+  }),
+});
+
+async function definitionOf(client: Client, name: string): Promise<Values> {
+  const { schedule } = orFail(await client.getSchedule(name));
+  const definition = schedule && scheduleRecord(schedule).definition;
+  if (definition && !hasHiddenValue(definition)) return definition;
+  const message = `schedule ${name} has values that are hidden from you, so it cannot be exported`;
+  throw nlFailure("forbidden", message, "export it as its owner, or as an administrator");
+}
+
+const hasHiddenValue = (value: unknown): boolean =>
+  typeof value === "object" && value !== null
+    ? Object.values(value).some(hasHiddenValue)
+    : value === REDACTED || String(value).endsWith(`/${REDACTED}`);
