@@ -1,7 +1,7 @@
 import { KEEP_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import { lastSuccess } from "../../state/runs/read-runs.ts";
+import { hasEmptyRuns, lastSuccess, runAt } from "../../state/runs/read-runs.ts";
 import { SCHEDULED_RUN } from "../../state/runs/scheduled-run.ts";
 import type { JobSource } from "../../state/schedules/job-source.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
@@ -25,14 +25,17 @@ export function lastRunsTest(view: ClusterView, source: JobSource): (job: Job) =
   const count = Math.min(schedule.keepRuns ?? LAST_RUNS, LAST_RUNS);
   const startFor = startOfLastRuns(view, schedule, count);
   const successes = [lastSuccess(view, schedule)?.at, lastSuccessWithOwnValues(view, schedule)];
+  const isEmpty = emptyTest(view, schedule);
   return ({ scheduled }) =>
     scheduled !== null &&
+    !isEmpty(scheduled.at) &&
     (scheduled.at >= startFor(scheduled.at) || successes.includes(scheduled.at));
 }
 
 /**
  * For the time of a run, the earliest of the last `count` finished runs of its kind that have jobs.
  * Runs with their own parameter values are a kind of their own, so that they displace no others.
+ * Empty runs count for neither kind.
  */
 export function startOfLastRuns(
   view: ClusterView,
@@ -44,7 +47,8 @@ export function startOfLastRuns(
     const first = times.after(-Infinity) ?? (Infinity as UnixMillis);
     return () => first;
   }
-  const { withOwnValues } = view.index(SCHEDULED_RUN).of(schedule);
+  const { withOwnValues, notEmpty } = view.index(SCHEDULED_RUN).of(schedule);
+  const isEmpty = emptyTest(view, schedule);
   const isOwn = ownValuesTest(view, schedule);
   const unfinished = unfinishedTimes(view, schedule);
   const startAmong = (all: typeof times, counts: (at: UnixMillis) => boolean): UnixMillis => {
@@ -56,8 +60,11 @@ export function startOfLastRuns(
     }
     return start;
   };
-  const regular = startAmong(times, (at) => !isOwn(at));
-  const own = startAmong(withOwnValues, (at) => byTime.has(at));
+  const regular = startAmong(
+    hasEmptyRuns(view, schedule) ? notEmpty : times,
+    (at) => byTime.has(at) && !isOwn(at),
+  );
+  const own = startAmong(withOwnValues, (at) => byTime.has(at) && !isEmpty(at));
   return (at) => (isOwn(at) ? own : regular);
 }
 
@@ -66,6 +73,10 @@ export function ownValuesTest(view: ClusterView, schedule: Schedule): (at: UnixM
   const { withOwnValues } = view.index(SCHEDULED_RUN).of(schedule);
   return (at) => withOwnValues.size > 0 && withOwnValues.before(at + 1) === at;
 }
+
+/** Tests for the times whose runs had nothing to do. */
+export const emptyTest = (view: ClusterView, schedule: Schedule): ((at: UnixMillis) => boolean) =>
+  hasEmptyRuns(view, schedule) ? (at) => runAt(view, schedule, at)?.isEmpty === true : () => false;
 
 export function lastSuccessWithOwnValues(
   view: ClusterView,

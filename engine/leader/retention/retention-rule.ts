@@ -2,11 +2,13 @@ import type { UnixMillis } from "../../model/ids.ts";
 import { LIMITS } from "../../model/limits.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { finishTime, mayExpire } from "../../state/lineage/retention.ts";
+import { hasEmptyRuns } from "../../state/runs/read-runs.ts";
 import { historyOf } from "../../state/runs/run-history.ts";
 import type { JobSource } from "../../state/schedules/job-source.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import type { LeaderSettings } from "../settings.ts";
 import {
+  emptyTest,
   hasKeep,
   keepingSchedule,
   lastRunsTest,
@@ -38,12 +40,28 @@ export function retentionRule(input: RetentionInput, source: JobSource): Retenti
   const schedule = keepingSchedule(input.view, source);
   if (schedule === undefined || !hasKeep(schedule)) return clusterRule(input, source);
   const { keepRuns, keepMillis = 0 } = schedule;
-  const rule =
+  const kept =
     keepRuns === undefined
       ? ageRule(input, source, keepMillis)
       : countRule(input, schedule, keepRuns);
+  const rule = hasEmptyRuns(input.view, schedule) ? withEmptyRuns(input, schedule, kept) : kept;
   const unfinished = unfinishedTimes(input.view, schedule);
   return { ...rule, hasExpired: (job) => !unfinished.has(timeOf(job)) && rule.hasExpired(job) };
+}
+
+/** `keep` can shorten the cluster's period for an empty run, but not extend it. */
+function withEmptyRuns(
+  input: RetentionInput,
+  schedule: Schedule,
+  rule: RetentionRule,
+): RetentionRule {
+  const millis = Math.min(input.settings.jobsKeptMillis, schedule.keepMillis ?? Infinity);
+  const ofEmpty = ageRule(input, schedule, millis);
+  const isEmpty = emptyTest(input.view, schedule);
+  return {
+    before: Math.max(rule.before, ofEmpty.before),
+    hasExpired: (job) => (isEmpty(timeOf(job)) ? ofEmpty : rule).hasExpired(job),
+  };
 }
 
 /** Tests for the jobs of the runs that `keep` retains, and of the last and unfinished runs. */
@@ -53,8 +71,10 @@ export function keptTest(input: RetentionInput, source: JobSource): (job: Job) =
   const isOfLastRuns = lastRunsTest(input.view, source);
   const unfinished = unfinishedTimes(input.view, source);
   const rule = hasKeep(schedule) ? retentionRule(input, source) : null;
+  const isEmpty = emptyTest(input.view, schedule);
   return (job) =>
-    rule?.hasExpired(job) === false || isOfLastRuns(job) || unfinished.has(timeOf(job));
+    !isEmpty(timeOf(job)) &&
+    (rule?.hasExpired(job) === false || isOfLastRuns(job) || unfinished.has(timeOf(job)));
 }
 
 /** A removal or a rename can be a mistake, and the schedule may have kept runs for years. */

@@ -1,4 +1,6 @@
 import { lastInstants, nextInstant, nextInstants } from "../../calendar/instants.ts";
+import { instantOf } from "../../calendar/periods.ts";
+import { localDate } from "../../lib/local-time.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Timing } from "../../model/schedule.ts";
 import { examinedUntil, type PassedDeadline } from "../../state/alerts/deadline-alert.ts";
@@ -28,5 +30,7 @@ export function passedDeadline(
   const recent = nextInstants(daily, (now - DAYS_SEEN * DAY_MILLIS) as UnixMillis, DAYS_SEEN + 1);
   const [from = 0, at = next] = recent.filter((one) => one <= now).slice(-2);
   const [last = 0] = lastInstants(schedule, (at - 1) as UnixMillis, 1);
-  return { name, at, from, dueAt: last >= Math.max(from, startsAt) ? last : 0 };
+  const dueAt = last >= Math.max(from, startsAt) ? last : 0;
+  const dateFrom = dueAt === 0 ? null : instantOf(`${localDate(dueAt, timezone)} 00:00`, timezone);
+  return { name, at, from, dueAt, dateFrom: Math.min(from, dateFrom ?? from) };
 }

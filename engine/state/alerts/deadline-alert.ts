@@ -17,10 +17,12 @@ export type PassedDeadline = {
   readonly from: number;
   /** The last time of the schedule between the two; 0 = none. */
   readonly dueAt: number;
+  /** The start of that time's date, or `from` if that is earlier. */
+  readonly dateFrom: number;
 };
 
-/** The run that is late. A success for its time or a later one ends the alert. */
-type Late = { readonly at: number; readonly why: string };
+/** A success for `at` or later ends the alert; if that run turns out empty, one from `from` on. */
+type Late = { readonly from: number; readonly at: number; readonly why: string };
 
 /** A frequent poll is nearly always under way, and has then had no time to turn out empty. */
 const POLL_GRACE_MILLIS = 60_000;
@@ -38,13 +40,15 @@ export function examineDeadline(
   const { state, at: since } = applying;
   const { id, doneBy, paused, timezone } = schedule;
   const health = healthOf(state, id, since);
-  const { at, from } = deadline;
+  const { at } = deadline;
   if (doneBy === undefined || paused || at <= examinedUntil(schedule, health)) return null;
   const late = isOwed(state, schedule, { deadline, health })
     ? lateRun(state, schedule, deadline)
     : null;
   const examined =
-    late === null ? { from: 0, lateAt: 0, ...health.deadline, at } : { at, from, lateAt: late.at };
+    late === null
+      ? { from: 0, lateAt: 0, ...health.deadline, at }
+      : { at, from: late.from, lateAt: late.at };
   applying.put(SCHEDULE_HEALTH, { ...health, deadline: examined });
   if (late === null || health.alerts.some(({ kind }) => kind === "done_by")) return null;
   const detail = `not done by ${doneBy} (${timezone}): ${late.why}`;
@@ -59,10 +63,14 @@ export function deadlineResolution(
 ): string | null {
   if (schedule.doneBy === undefined || deadline === undefined) return "the schedule was changed";
   const { from, lateAt } = deadline;
-  const successAt = lastSuccess(view, schedule)?.at ?? 0;
   const hasTurnedEmpty = runAt(view, schedule, lateAt as UnixMillis)?.isEmpty === true;
-  return successAt >= (hasTurnedEmpty ? from : lateAt) ? "a run succeeded" : null;
+  return lastSuccessAt(view, schedule) >= (hasTurnedEmpty ? from : lateAt)
+    ? "a run succeeded"
+    : null;
 }
+
+const lastSuccessAt = (view: ClusterView, schedule: Schedule): number =>
+  lastSuccess(view, schedule)?.at ?? 0;
 
 /** The calendar has only the times since the last edit, and records have the earlier ones. */
 function isOwed(
@@ -80,25 +88,23 @@ function isOwed(
 }
 
 function lateRun(view: ClusterView, schedule: Schedule, deadline: PassedDeadline): Late | null {
-  const { from, dueAt } = deadline;
+  const { dueAt } = deadline;
+  if (lastSuccessAt(view, schedule) >= deadline.at) return null;
   const polls = isPolling(view, schedule);
+  // The polls of a Friday afternoon are not late on Saturday if Friday's work was found early.
+  const from = polls ? deadline.dateFrom : deadline.from;
   const graceFrom = polls ? deadline.at - POLL_GRACE_MILLIS : deadline.at;
-  if ((lastSuccess(view, schedule)?.at ?? 0) >= deadline.at) return null;
-  if (dueAt > schedule.lastAt && dueAt <= graceFrom && !runAt(view, schedule, dueAt as UnixMillis))
-    return { at: dueAt, why: `the run of ${utcTime(dueAt)} has not started` };
   const run = runsWithWork(view, schedule, deadline.at).find(
     ({ at, state }) => at <= graceFrom || (state !== "running" && state !== "waiting"),
   );
+  // A time has no record until it is decided, or if it was missed together with an earlier one.
+  const isOpen = !polls || (schedule.lastAt < dueAt && dueAt <= graceFrom);
+  if (isOpen && dueAt > (run?.at ?? 0) && !runAt(view, schedule, dueAt as UnixMillis))
+    return { from, at: dueAt, why: `the run of ${utcTime(dueAt)} has not started` };
   if (run === undefined || run.at < from)
-    return {
-      at: from,
-      why: `no run since ${utcTime(from)} has ${polls ? "had anything to do" : "started"}`,
-    };
-  if (isSuccess(run)) return null;
-  return {
-    at: run.at,
-    why: `the run of ${utcTime(run.at)} ${OUTCOMES[run.state] ?? "did not run"}`,
-  };
+    return { from, at: from, why: `no run since ${utcTime(from)} has had anything to do` };
+  const why = `the run of ${utcTime(run.at)} ${OUTCOMES[run.state] ?? "did not run"}`;
+  return isSuccess(run) ? null : { from, at: run.at, why };
 }
 
 const OUTCOMES: Readonly<Record<string, string>> = {

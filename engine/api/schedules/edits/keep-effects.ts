@@ -20,7 +20,7 @@ export function keepEffects(
   const finished = [...view.scheduledJobs(of).byTime.keys()]
     .sort((a, b) => b - a)
     .flatMap((at) => runAt(view, of, at) ?? [])
-    .filter(({ state }) => state !== "running");
+    .filter(({ state, isEmpty }) => state !== "running" && !isEmpty);
   const exposed = finished.filter(({ at, finishedAt }, newer) => {
     const isWithin = ({ keepRuns = 0, keepMillis }: Keep): boolean =>
       keepMillis === undefined ? newer < keepRuns : now - (finishedAt ?? at) < keepMillis;

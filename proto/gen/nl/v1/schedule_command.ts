@@ -115,6 +115,8 @@ export interface PassedDeadline {
   from: number;
   /** The last time of the schedule between the two; 0 = none. */
   dueAt: number;
+  /** The start of that time's date, or `from` if that is earlier. */
+  dateFrom: number;
 }
 
 /** Builds the next run records after an upgrade, and deletes expired ones of removed schedules. */
@@ -937,7 +939,7 @@ export const ReviewAlerts: MessageFns<ReviewAlerts> = {
 };
 
 function createBasePassedDeadline(): PassedDeadline {
-  return { name: "", at: 0, from: 0, dueAt: 0 };
+  return { name: "", at: 0, from: 0, dueAt: 0, dateFrom: 0 };
 }
 
 export const PassedDeadline: MessageFns<PassedDeadline> = {
@@ -953,6 +955,9 @@ export const PassedDeadline: MessageFns<PassedDeadline> = {
     }
     if (message.dueAt !== 0) {
       writer.uint32(32).uint64(message.dueAt);
+    }
+    if (message.dateFrom !== 0) {
+      writer.uint32(40).uint64(message.dateFrom);
     }
     return writer;
   },
@@ -1002,6 +1007,14 @@ export const PassedDeadline: MessageFns<PassedDeadline> = {
             message.dueAt = longToNumber(reader.uint64());
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.dateFrom = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1023,6 +1036,7 @@ export const PassedDeadline: MessageFns<PassedDeadline> = {
     message.at = object.at ?? 0;
     message.from = object.from ?? 0;
     message.dueAt = object.dueAt ?? 0;
+    message.dateFrom = object.dateFrom ?? 0;
     return message;
   },
 };
