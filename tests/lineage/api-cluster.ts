@@ -89,13 +89,15 @@ export class ApiCluster {
     this.#continueFrom(loaded.value);
   }
 
-  /** Continues as a new cluster from a backup, at the newest feature level. */
-  restore(): void {
+  /** Continues as a new cluster from a backup, at the newest feature level. By default, of the present state. */
+  restore(backup?: ReturnType<typeof encodeState>): void {
+    const saved = backup === undefined ? ok(this.state) : decodeState(backup);
+    assert(saved.ok, "a backup loads");
     const featureLevel = FEATURE_LEVEL;
     const node = nodeInfo(1, { featureLevel });
     const names = { clusterId: `c${this.now}`, clusterName: "test" };
     this.#continueFrom(
-      restoreState(this.state, { ...names, at: this.now, members: [node], featureLevel }),
+      restoreState(saved.value, { ...names, at: this.now, members: [node], featureLevel }),
     );
     this.apply({ kind: "register-node", node });
   }

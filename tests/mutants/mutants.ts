@@ -1,5 +1,6 @@
 import { AHEAD_MUTANTS } from "./ahead-mutants.ts";
 import { BUCKET_MUTANTS } from "./bucket-mutants.ts";
+import { CARRY_MUTANTS } from "./carry-mutants.ts";
 import { COPY_MUTANTS } from "./copy-mutants.ts";
 import { DATA_MUTANTS } from "./data-mutants.ts";
 import { DISK_MUTANTS } from "./disk-mutants.ts";
@@ -38,5 +39,6 @@ export const MUTANTS: readonly Mutant[] = [
   ...TRIGGER_MUTANTS,
   ...RERUN_MUTANTS,
   ...HISTORY_MUTANTS,
+  ...CARRY_MUTANTS,
   ...DISK_MUTANTS,
 ];

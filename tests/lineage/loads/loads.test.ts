@@ -1,0 +1,30 @@
+import { expect, test } from "bun:test";
+import { TEST_MILLIS } from "../../support/test-settings.ts";
+import { runsTier } from "../../support/tier.ts";
+import { runSequence } from "./sequence.ts";
+
+const FIRST_SEED = Number(process.env["NL_LINEAGE_FROM"] ?? 1);
+const SEQUENCES = Number(process.env["NL_LINEAGE_SEQUENCES"] ?? (runsTier("ci") ? 400 : 30));
+/** A run of more sequences continues after a failure, so that it finds all of them. */
+const STOPPING_MAX = 400;
+
+test(
+  "whatever fails, is rerun, backfilled, edited, handed over or restored, no row is skipped",
+  async () => {
+    const failed: number[] = [];
+
+    for (let count = 1; count <= SEQUENCES; count++) {
+      const seed = FIRST_SEED + count - 1;
+      await runSequence(seed).catch((error) => {
+        if (SEQUENCES <= STOPPING_MAX) throw error;
+        console.error(String(error));
+        failed.push(seed);
+      });
+      if (count % 1_000 === 0 || count === SEQUENCES)
+        console.log(`${count - failed.length} of ${count} sequences passed`);
+    }
+
+    expect(failed).toEqual([]);
+  },
+  TEST_MILLIS * Math.ceil(SEQUENCES / 500),
+);
