@@ -40,6 +40,8 @@ export const readSrunOptions = (words: readonly string[]): SlurmOptions =>
 
 /** Decides how `srun` runs in a job with these variables, or throws why it does not. */
 export function planStep(options: SlurmOptions, env: World["env"]): StepPlan {
+  // Slurm, too, takes every such word for the start of another program.
+  if (options.operands.includes(":")) throw unsupported("a step of several programs", ONE_PROGRAM);
   checkNodes(options, env);
   checkValues(options);
   const shape = readShape(options, env);
@@ -114,6 +116,7 @@ function checkValues(options: SlurmOptions): void {
   }
 }
 
+const ONE_PROGRAM = "start each with its own srun; to pass : as an argument, use sh -c";
 const ONE_NODE = "a job runs on one node; request one, or use an array";
 
 function countOf(options: SlurmOptions, name: string): number | null {

@@ -142,6 +142,13 @@ test.each([
   ["-n 2", "for i in 1 2; do srun -l \\\n  -n3 a & done", "3 tasks need 3 CPUs"],
   ["-N 2", "time srun ./solver", "srun in a job with 2 nodes"],
   ["-n 4 --ntasks-per-node=2", "a=$(srun -n4 b)", "srun in a job with 2 nodes"],
+  ["-w a,b --ntasks-per-node=2", "srun a", "srun in a job with 2 nodes"],
+  ["--nodelist=n[01-03],n02", "srun a", "srun in a job with 3 nodes"],
+  ["-w a,a -n 2", "srun a", ""],
+  ["-w n[3-1]", "srun a", "an unreadable list of hosts"],
+  ["-F /missing/hosts", "srun a", "an unreadable list of hosts"],
+  ["-n 2", "srun -n1 a : -n1 b", "a step of several programs"],
+  ["-n 2", "srun a b:c", ""],
   ["-n 2", "srun --mpi=pmix a", "use mpirun"],
   ["-N 2", "srun -N1 -n1 a --pty", ""],
   ["-n 2", 'srun -n "$SLURM_NTASKS" -c $((4 / 2)) --mem=1G a; echo srun --pty # ; srun -x', ""],
@@ -191,6 +198,7 @@ test.each([
   ["-n3 --ntasks-per-node=1", "3"],
   ["-N2-4 --ntasks-per-node=3", "6"],
   ["-N2 -n5", "5"],
+  ["-w a,b --ntasks-per-node=2", "4"],
 ])("with %s, the variables count all %s tasks, and srun rejects them", async (line, tasks) => {
   const { spec, warnings } = await read(line, [], {}, "srun -n $SLURM_NTASKS solve");
 

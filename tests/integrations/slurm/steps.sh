@@ -119,10 +119,8 @@ END
 job job.sh | grep -x second || echo waited
 #< waited
 #> second
-## a colon between commands [No heterogeneous steps]
+## a colon between commands
 job -n2 --wrap 'srun -n1 echo first : -n1 echo second 2>/dev/null || echo failed'
-#< failed
-#> first : -n1 echo second
 ## a missing program [Exit codes]
 job --wrap 'srun missing 2>/dev/null; echo $?'
 #< 2

@@ -16,6 +16,7 @@ import {
 import { hintFor, type OptionHints, SBATCH_HINTS, SUBMIT_HINTS } from "./option-hints.ts";
 import {
   type Counts,
+  countHosts,
   GPU_OPTIONS,
   IGNORED_TASKS,
   nodeCountVariables,
@@ -145,6 +146,7 @@ function unmetCounts({ nodes, tasks, perNode, nodeTasks }: Counts, text: string)
 
 /** Marks a job whose count of tasks or nodes was not applied, also because it is misspelled. */
 function ignoredTasks(left: Directives["options"]): Fields {
+  if (countHosts(left) === null) return { [IGNORED_TASKS]: "an unreadable list of hosts" };
   const ignored = [...left].find(isCountOverOne);
   return ignored === undefined ? {} : { [IGNORED_TASKS]: asWritten(...ignored) };
 }

@@ -1,4 +1,7 @@
+import { readFileSync } from "node:fs";
+import { orNull } from "../../../../engine/lib/result.ts";
 import type { JobSpec } from "../../../../engine/model/job-spec.ts";
+import { expandHosts } from "../../../slurm/host-list.ts";
 
 /** The tasks and nodes that a batch script requests, and the variables that count them. */
 
@@ -50,9 +53,20 @@ export function readCounts(options: Options, gpus: number): Counts {
   const ntasks = countOf(options, "ntasks");
   const perNode = countOf(options, "ntasks-per-node") ?? (tasksPerGpu(options) * gpus || null);
   const needed = ntasks !== null && perNode !== null ? Math.ceil(ntasks / perNode) : 1;
-  const nodes = Math.max(needed, Math.min(countOf(options, "nodes") ?? 1, ntasks ?? Infinity));
+  const requested = Math.max(countOf(options, "nodes") ?? 1, countHosts(options) ?? 1);
+  const nodes = Math.max(needed, Math.min(requested, ntasks ?? Infinity));
   const nodeTasks = perNode ?? Math.ceil((ntasks ?? 1) / nodes);
   return { nodes, tasks: ntasks ?? (perNode && perNode * nodes), perNode, nodeTasks };
+}
+
+/** The distinct hosts that the job names; null if their list or file cannot be read. */
+export function countHosts(options: Options): number | null {
+  const list = options.get("nodelist") ?? "";
+  // Slurm takes a list with a slash for the name of a file.
+  const file = options.get("nodefile") ?? (list.includes("/") ? list : null);
+  const read = (): string =>
+    file === null ? list : readFileSync(file, "utf8").replace(/#.*/g, "");
+  return orNull(() => new Set(expandHosts(read())).size);
 }
 
 /** Slurm sets these only for a job that specifies its tasks. Null stands for an absent option. */
