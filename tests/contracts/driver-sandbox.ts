@@ -96,6 +96,12 @@ export function providesEnvironment(lab: DriverLab): void {
     expect(outcome).toContain(hasRealIds ? "nl agent --allow uid=1" : "1\n");
   });
 
+  test("a program can raise its limit of open files", async () => {
+    const { stdout } = await lab.run(sh("ulimit -n; ulimit -Sn 2000; ulimit -n"));
+
+    expect(stdout).toBe("1024\n2000\n");
+  });
+
   test("runs programs from /tmp, which has the requested size", async () => {
     const tool = "printf '#!/bin/sh\\necho ran\\n' >/tmp/tool; chmod +x /tmp/tool; /tmp/tool";
     const size = "df -k /tmp | tail -1 | awk '{print $2}'";
@@ -284,14 +290,17 @@ function isWritable(path: string): boolean {
 
 export function reportsFullTmp(lab: DriverLab, isSupported = false): void {
   if (!isSupported) return;
-  test("reports that a failed task left its /tmp full", async () => {
+  test.each([
+    ["/tmp", "hasFilledTmp"],
+    ["/dev/shm", "hasFilledShm"],
+  ] as const)("reports that a failed task left its %s full", async (path, field) => {
     const failAfter = async (bytes: number) => {
-      const started = await lab.start(["sleep", "60"], { tmpBytes: 1 << 20 });
-      // The driver's own timer, after which it opens /tmp, fires first.
+      const started = await lab.start(["sleep", "60"], { tmpBytes: 1 << 20, shmBytes: 1 << 20 });
+      // The driver's own timer, after which it opens them, fires first.
       await Bun.sleep(20);
-      await lab.open(started, sh(`head -c ${bytes} /dev/zero >/tmp/x`));
+      await lab.open(started, sh(`head -c ${bytes} /dev/zero >${path}/x`));
       await started.task.kill();
-      return (await lab.end(started)).exit.hasFilledTmp;
+      return (await lab.end(started)).exit[field];
     };
 
     expect(await Promise.all([failAfter(2_000_000), failAfter(1000)])).toEqual([true, false]);

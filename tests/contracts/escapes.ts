@@ -10,7 +10,7 @@ const ESCAPES = [
   ["make a device", "mknod /tmp/d b 8 0"],
   ["read the kernel's memory", "head -c 1 /proc/kcore"],
   ["become root", "su -c true root || chroot / true"],
-  ["raise its own limits", "ulimit -n 100000"],
+  ["raise its own limits", "ulimit -c 1 || ulimit -n $(($(ulimit -Hn) + 1))"],
   ["reach the host's root", "ls /proc/1/root/root || ls /proc/1/root/home"],
   ["signal a process outside", `kill -0 ${process.pid}`],
   ["reach the daemon", "test -e /var/run/docker.sock"],

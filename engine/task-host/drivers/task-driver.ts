@@ -91,6 +91,8 @@ export type TaskExit = MeasuredUse & {
   readonly hasHitPids?: boolean;
   /** The task failed and left its /tmp full. */
   readonly hasFilledTmp?: boolean;
+  /** Likewise for /dev/shm. */
+  readonly hasFilledShm?: boolean;
   /** The names of the processes that nl killed after the main process had exited. */
   readonly killedProcesses?: readonly string[];
   /** Set if the task's outcome is unknown. The exit code and signal are then meaningless. */
@@ -223,8 +225,8 @@ export interface TaskDriver {
 /** The ID of `nobody`, the default user of tasks. */
 export const NOBODY_ID = 65534;
 
-/** For each process of a task, with every driver. */
-export const OPEN_FILES_MAX = 1024;
+/** The soft limit with every driver. As in a shell, a process may raise it to nl's hard limit. */
+export const OPEN_FILES_DEFAULT = 1024;
 
 /** These give the access of a tracer without a system call that the filter could deny. */
 export const INIT_MEMORY_FILES: readonly string[] = ["/proc/1/mem", "/proc/1/task/1/mem"];

@@ -42,6 +42,8 @@ async function hintFor(
 }
 
 const PIDS = "the job is limited to 128 processes and threads: raise the limit with --pids N";
+const TMP = "/tmp is limited to 64Mi: raise the limit with --tmp SIZE";
+const SHM = "/dev/shm is limited to 64Mi: raise the limit with --shm SIZE";
 const FULL = "No space left on device";
 const volumes = [{ source: "data", target: "/data", readOnly: false }];
 
@@ -56,8 +58,10 @@ test.each<[string, Run, string]>([
   ["bash: fork: retry: Resource temporarily unavailable", {}, PIDS],
   ["RuntimeError: can't start new thread", {}, PIDS],
   ["Cannot fork", { here: "/home/alice" }, ""],
-  [`dd: ${FULL}`, {}, "/tmp is limited to 64Mi: raise the limit with --tmp SIZE"],
-  [FULL, { tmpBytes: 2 ** 30 }, "/tmp is limited to 1Gi: raise the limit with --tmp SIZE"],
+  [`dd: ${FULL}`, {}, `${TMP}; ${SHM}`],
+  [FULL, { tmpBytes: 2 ** 30 }, `/tmp is limited to 1Gi: raise the limit with --tmp SIZE; ${SHM}`],
+  [`</torch_1>: ${FULL}`, { exit: { hasFilledShm: true } }, SHM],
+  [`/dev/shm/x: ${FULL}`, { exit: { hasFilledTmp: true } }, TMP],
   [`/dev/shm/x: ${FULL}`, {}, expect.stringContaining("--shm SIZE")],
   [`/data/x: ${FULL}`, { volumes }, ""],
   [FULL, { here: "/home/alice" }, ""],
@@ -65,7 +69,7 @@ test.each<[string, Run, string]>([
   ["[Errno 111] Connection refused", {}, expect.stringContaining("--network host")],
   ["Network is unreachable", { exitCode: 0 }, ""],
   ["bad address", { network: "bridge" }, ""],
-  ["OSError: [Errno 24] Too many open files", {}, "each process is limited to 1024 open files"],
+  ["OSError: [Errno 24] Too many open files", {}, expect.stringContaining("ulimit -n")],
   ["EMFILE", { here: "/home/alice" }, expect.stringContaining("ulimit -n")],
   ["Too many open files in system", {}, ""],
   ["", { end: "timeout", exit: { hasHitPids: true } }, `still running; ${PIDS}`],
@@ -159,7 +163,8 @@ test("does not reveal the first line of a script that the job's user cannot read
 test.each<[Run, string]>([
   [{ exit: { hasHitPids: true } }, PIDS],
   [{ exit: { hasHitPids: true }, exitCode: 0 }, ""],
-  [{ exit: { hasFilledTmp: true } }, "/tmp is limited to 64Mi: raise the limit with --tmp SIZE"],
+  [{ exit: { hasFilledTmp: true } }, TMP],
+  [{ exit: { hasFilledShm: true } }, SHM],
 ])("the hint for a silent job with %j", async (run, hint) => {
   expect(await hintFor("", run)).toBe(hint);
 });

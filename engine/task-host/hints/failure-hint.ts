@@ -3,7 +3,7 @@ import { enforcedLimit } from "../../model/here.ts";
 import { formatNumber } from "../../model/job-fields/format-value.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { shmBytesOf, tmpBytesOf } from "../drivers/process/sandbox.ts";
-import { OPEN_FILES_MAX, type TaskExit } from "../drivers/task-driver.ts";
+import { OPEN_FILES_DEFAULT, type TaskExit } from "../drivers/task-driver.ts";
 import type { TaskOutput } from "../output/task-output.ts";
 import type { Outcome } from "../tasks/task-end.ts";
 import { etcHint } from "./etc-hint.ts";
@@ -14,7 +14,7 @@ type Ended = {
   readonly spec: JobSpec;
   readonly driver: string;
   readonly outcome: Outcome;
-  readonly exit: Pick<TaskExit, "hasHitPids" | "hasFilledTmp">;
+  readonly exit: Pick<TaskExit, "hasHitPids" | "hasFilledTmp" | "hasFilledShm">;
   readonly output: TaskOutput;
   /** Null for an adopted task. */
   readonly sandbox: SandboxView | null;
@@ -34,6 +34,8 @@ const NOT_FOUND = /not found|No ?such ?file|ENOENT|can(?:no|')t (?:open|find)|do
 const NO_UV = /\buvx?\W{0,2}(?: failed)?: (?:command |executable file )?(?:not found|No such file)/;
 const NO_FILE = /No such file or directory/;
 
+const FILES_HINT = `each process starts with a limit of ${OPEN_FILES_DEFAULT} open files: raise the limit with ulimit -n`;
+
 const LAST_BYTES = 4096;
 
 /**
@@ -50,11 +52,11 @@ export async function failureHint(ended: Ended): Promise<string> {
   const lines = await lastLines(ended.output);
   const matching = (sign: RegExp): string[] => lines.filter((line) => sign.test(line));
   if (pids && (exit.hasHitPids || matching(NO_PROCESS).length > 0)) return pids;
-  if (matching(NO_DESCRIPTOR).length > 0) return filesHint(spec);
+  if (matching(NO_DESCRIPTOR).length > 0) return FILES_HINT;
   if (ended.driver === "plain") return workHint(spec, lines);
-  if (exit.hasFilledTmp) return limited("/tmp", tmpBytesOf(spec), "--tmp");
   return (
-    writeHint(ended, matching) ||
+    spaceHint(ended, matching(NO_SPACE)) ||
+    readOnlyHint(lines) ||
     networkHint(spec, matching) ||
     filterHint(outcome, lines) ||
     (await missingFileHint(ended, matching(NOT_FOUND))) ||
@@ -80,13 +82,10 @@ function absenceHint({ spec, outcome }: Ended, matching: (sign: RegExp) => strin
     : "if the missing file is in your directory, check .gitignore: an upload leaves out ignored files";
 }
 
-function writeHint({ spec, sandbox }: Ended, matching: (sign: RegExp) => string[]): string {
-  const readOnly =
-    "a job can write only to /tmp and its volumes: use --tmp SIZE or --volume SOURCE:DIR";
-  const isTmpOnDisk = sandbox?.mounts.some(({ target }) => target === "/tmp");
-  const full = matching(NO_SPACE).filter((line) => !isTmpOnDisk || line.includes("/dev/shm"));
-  return spaceHint(spec, full) || (matching(READ_ONLY).length > 0 ? readOnly : "");
-}
+const readOnlyHint = (lines: readonly string[]): string =>
+  lines.some((line) => READ_ONLY.test(line))
+    ? "a job can write only to /tmp and its volumes: use --tmp SIZE or --volume SOURCE:DIR"
+    : "";
 
 async function missingFileHint(
   { sandbox, driver }: Ended,
@@ -102,12 +101,6 @@ function pidsHint(spec: JobSpec): string {
   return `the job is limited to ${pids} processes and threads: raise the limit with --pids N`;
 }
 
-/** No flag raises it. Only with `here` is it a soft limit. */
-function filesHint({ here }: JobSpec): string {
-  const limit = `each process is limited to ${OPEN_FILES_MAX} open files`;
-  return here === "" ? limit : `${limit}: raise the limit with ulimit -n`;
-}
-
 /** Reads both streams, because test runners and `2>&1` print errors on standard output. */
 async function lastLines(output: TaskOutput): Promise<readonly string[]> {
   const { signal } = new AbortController();
@@ -119,14 +112,21 @@ async function lastLines(output: TaskOutput): Promise<readonly string[]> {
   return `${chunks.stderr}\n${chunks.stdout}`.split("\n");
 }
 
-/** A volume is as large as its disk, so no flag helps if the error names a file in one. */
-function spaceHint(spec: JobSpec, errors: readonly string[]): string {
+/**
+ * A job leaves nothing full if it deletes its files, or if one allocation was too large. Its output
+ * does not show where that was, so the hint then names each candidate. No flag helps in a volume.
+ */
+function spaceHint({ spec, sandbox, exit }: Ended, errors: readonly string[]): string {
+  if (exit.hasFilledTmp) return tmpHint(spec);
+  if (exit.hasFilledShm) return shmHint(spec);
   const line = errors.at(-1);
-  if (line === undefined) return "";
-  if (line.includes("/dev/shm")) return limited("/dev/shm", shmBytesOf(spec), "--shm");
-  const isInVolume = spec.volumes.some(({ target }) => line.includes(target));
-  return isInVolume ? "" : limited("/tmp", tmpBytesOf(spec), "--tmp");
+  if (line === undefined || spec.volumes.some(({ target }) => line.includes(target))) return "";
+  const isTmpOnDisk = sandbox?.mounts.some(({ target }) => target === "/tmp");
+  return isTmpOnDisk ? shmHint(spec) : `${tmpHint(spec)}; ${shmHint(spec)}`;
 }
+
+const tmpHint = (spec: JobSpec): string => limited("/tmp", tmpBytesOf(spec), "--tmp");
+const shmHint = (spec: JobSpec): string => limited("/dev/shm", shmBytesOf(spec), "--shm");
 
 const limited = (path: string, bytes: number, flag: string): string =>
   `${path} is limited to ${formatNumber("size", bytes)}: raise the limit with ${flag} SIZE`;

@@ -3,7 +3,8 @@ import { parseAttemptId } from "../../../model/ids.ts";
 import type { JobSpec } from "../../../model/job-spec.ts";
 import { assignedGpus, withRenumberedGpus } from "../../gpus/assigned-gpus.ts";
 import { sharedMountRules } from "../allowed-ids.ts";
-import { OPEN_FILES_MAX, type TaskLaunch } from "../task-driver.ts";
+import { openFilesLimit } from "../process/process-limits.ts";
+import type { TaskLaunch } from "../task-driver.ts";
 import type { DaemonCapabilities } from "./capabilities.ts";
 import { configuredProxies } from "./proxies.ts";
 import { chosenUser } from "./user.ts";
@@ -82,11 +83,15 @@ export function containerOptions(plan: ContainerPlan): ContainerCreateOptions {
   };
 }
 
+/** systemd's default. A rootless daemon cannot start a container with more than its own limit. */
+const OPEN_FILES_MAX = 524_288;
+
 /** A container with no persistent state and access only to what the spec lists. */
 function hostConfig(plan: ContainerPlan): ContainerCreateOptions["HostConfig"] {
   const { launch, capabilities } = plan;
   const { spec } = launch;
   const targets = new Set(launch.mounts.map(({ target }) => target));
+  const files = openFilesLimit();
   const maySetUid = sharedMountRules(launch).length === 0;
   const seccomp = maySetUid ? capabilities.seccomp : capabilities.seccompWithoutSetUid;
   // The alternative, relabelling, would change users' directories and lock other services out.
@@ -101,7 +106,7 @@ function hostConfig(plan: ContainerPlan): ContainerCreateOptions["HostConfig"] {
     IpcMode: "private",
     ShmSize: spec.shmBytes || TMPFS_BYTES,
     Ulimits: [
-      { Name: "nofile", Soft: OPEN_FILES_MAX, Hard: OPEN_FILES_MAX },
+      { Name: "nofile", Soft: files.soft, Hard: Math.min(files.hard, OPEN_FILES_MAX) },
       { Name: "core", Soft: 0, Hard: 0 },
     ],
     Tmpfs: targets.has("/tmp") ? {} : { "/tmp": tmpOptions(plan) },

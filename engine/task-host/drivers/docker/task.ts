@@ -2,7 +2,7 @@ import type Dockerode from "dockerode";
 import type { JobSpec } from "../../../model/job-spec.ts";
 import type { TaskSignal } from "../../../model/task-signals.ts";
 import { NOT_MEASURED } from "../../../model/usage/measured-use.ts";
-import { watchTmp } from "../../hints/watch-tmp.ts";
+import { watchScratch } from "../../hints/watch-scratch.ts";
 import { containerProcesses, meterContainer } from "../../usage/container-meter.ts";
 import { largerUse } from "../../usage/usage-sample.ts";
 import { signalOf } from "../exit-signal.ts";
@@ -37,7 +37,7 @@ type Parts = {
 export function containerTask(parts: Parts): RunningTask {
   const { container, outputAtLeast } = parts;
   const meter = meterContainer(container);
-  const tmp = watchTmp(
+  const scratch = watchScratch(
     parts.launch,
     () => containerProcesses(container.id).find((pid) => innermostPid(pid) === 1) ?? null,
   );
@@ -54,8 +54,8 @@ export function containerTask(parts: Parts): RunningTask {
       reported.oomKilled ||
       (isUnexplained && (await hasOomEvent(parts.docker, container)));
     const ended = { ...reported, oomKilled };
-    const hasFilledTmp = tmp(ended.exitCode !== 0);
-    const exit = { ...ended, ...largerUse(ended, meter.stop()), hasFilledTmp, hasHitPids: pids() };
+    const filled = scratch(ended.exitCode !== 0);
+    const exit = { ...ended, ...largerUse(ended, meter.stop()), ...filled, hasHitPids: pids() };
     await Promise.race([outputEnded, Bun.sleep(STREAM_END_MILLIS)]);
     return exit;
   };

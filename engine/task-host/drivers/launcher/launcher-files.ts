@@ -27,19 +27,26 @@ const inPrivateMounts = MOUNT_COMMANDS.map((command): Source => {
   };
 });
 
-let working: Source | null = null;
+/** AppArmor's profile for bubblewrap lets it execute only a file that has or had a path. */
+export type LauncherCopy = "any" | "with a path";
+
+const working = new Map<LauncherCopy, Source>();
 
 /**
  * Calls `spawn` with the files that the launcher needs from `PLAN_FD` on. Starts share no
  * writable copy of the launcher: unless nl is root, a job owns /proc/1/exe, and can change its mode.
  * Throws if this machine cannot execute the launcher.
  */
-export function withLauncherFiles<T>(plan: Uint8Array, spawn: (fds: readonly number[]) => T): T {
-  working ??= findSource();
+export function withLauncherFiles<T>(
+  plan: Uint8Array,
+  spawn: (fds: readonly number[]) => T,
+  preferred: LauncherCopy = "any",
+): T {
+  const source = working.getOrInsertComputed(preferred, findSource);
   try {
-    return withFiles(working, plan, spawn);
+    return withFiles(source, plan, spawn);
   } catch (error) {
-    working = null;
+    working.delete(preferred);
     throw error;
   }
 }
@@ -55,22 +62,23 @@ function withFiles<T>(source: Source, plan: Uint8Array, spawn: (fds: readonly nu
 }
 
 /** `vm.memfd_noexec`, a `noexec` mount or a security module can each rule out some of them. */
-function findSource(): Source {
+function findSource(preferred: LauncherCopy): Source {
   const runtime = `/run/user/${process.getuid?.()}`;
   const own = [dirname(process.execPath), orNull(homedir) ?? "/"];
   const directories = [...new Set(["/dev/shm", runtime, tmpdir(), "/var/tmp", ...own])];
   const onDisk = directories.map((directory) => () => openUnlinked(directory));
-  const errors: unknown[] = [];
-  for (const source of [inMemory, ...onDisk, ...inPrivateMounts]) {
+  const withPath = [...onDisk, ...inPrivateMounts];
+  let memoryError: unknown;
+  for (const source of preferred === "any" ? [inMemory, ...withPath] : [...withPath, inMemory]) {
     try {
       runOnce(source, onDisk.includes(source));
       return source;
     } catch (error) {
-      errors.push(error);
+      if (source === inMemory) memoryError = error;
     }
   }
   throw new Error(
-    `nl's launcher runs neither from memory (${errors[0]}) nor from ${directories.join(", ")}: ` +
+    `nl's launcher runs neither from memory (${memoryError}) nor from ${directories.join(", ")}: ` +
       "set the sysctl vm.memfd_noexec to 1, or see nl help requirements",
   );
 }

@@ -1,5 +1,6 @@
 import { closeSync } from "node:fs";
 import { errnoText } from "../../libc.ts";
+import type { LauncherCopy } from "./launcher-files.ts";
 import { AT_FDCWD, O, SIG } from "./linux.ts";
 
 /** The launcher reports to the task host on this descriptor. */
@@ -44,6 +45,7 @@ const NONE: Handled = [];
 export class Plan {
   /** The error log of a program that leaves stderr to the job. Empty if there is none. */
   logFile = "";
+  launcherCopy: LauncherCopy = "any";
   readonly #steps: Step[] = [];
   readonly #files: number[] = [];
   #message = "cannot start the launcher";

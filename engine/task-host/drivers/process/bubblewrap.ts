@@ -22,6 +22,7 @@ export function bubblewrapSandbox(): Sandbox {
     const flags = [...namespaces(launch), ...capabilities(role), ...files(plan, launch, role)];
     const argv = ["bwrap", ...flags, "--", LAUNCHER_PATH, 0];
     const path = findProgram("bwrap") ?? "/usr/bin/bwrap";
+    plan.launcherCopy = "with a path";
     plan.onFailure(`cannot run ${path}`);
     // The launcher inside starts after these two steps.
     plan.call("lseek", PLAN_FD, plan.steps.length + 2);

@@ -3,7 +3,7 @@ import { InvariantError } from "../../../lib/assert.ts";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import type { MeasuredUse } from "../../../model/usage/measured-use.ts";
 import { afterAwakeMillis } from "../../after-millis.ts";
-import { watchTmp } from "../../hints/watch-tmp.ts";
+import { watchScratch } from "../../hints/watch-scratch.ts";
 import { createPipe, createSocketPair, widenPipe } from "../../libc.ts";
 import { Changes } from "../../tasks/changes.ts";
 import { meterProcess } from "../../usage/process-meter.ts";
@@ -60,7 +60,7 @@ type Start = {
   readonly terminal?: TerminalSize | null;
 };
 
-type EncodedPlan = { readonly bytes: Uint8Array; readonly files: readonly number[] };
+type EncodedPlan = Pick<Plan, "files" | "launcherCopy"> & { readonly bytes: Uint8Array };
 
 /** A running task, with the details that its driver needs. */
 export type LaunchedProcess = Omit<RunningTask, "open"> & {
@@ -120,7 +120,7 @@ function writePlan(plan: Plan, start: Start): Result<EncodedPlan, StartFailure> 
       isNamespace: sandbox.isNamespace,
     });
     entry.value(plan);
-    return ok({ bytes: encodePlan(plan), files: plan.files });
+    return ok({ bytes: encodePlan(plan), files: plan.files, launcherCopy: plan.launcherCopy });
   } catch (error) {
     if (error instanceof InvariantError || !(error instanceof Error)) throw error;
     return notStarted(start, error.message);
@@ -190,12 +190,15 @@ function spawn(plan: EncodedPlan, start: Start): Result<Spawned, StartFailure> {
   const given = [...own, status.writeFd] as const;
   let child: Spawned["child"] | undefined;
   try {
-    child = withLauncherFiles(plan.bytes, (fds) =>
-      Bun.spawn([LAUNCHER_PATH], {
-        ...launcherOptions(launch),
-        stdio: [...given, ...fds, ...plan.files],
-        detached: true,
-      }),
+    child = withLauncherFiles(
+      plan.bytes,
+      (fds) =>
+        Bun.spawn([LAUNCHER_PATH], {
+          ...launcherOptions(launch),
+          stdio: [...given, ...fds, ...plan.files],
+          detached: true,
+        }),
+      plan.launcherCopy,
     );
     input.feed(child.exited);
     return ok(watch(child, [stdout.readFd, stderr.readFd, status.readFd], launch));
@@ -225,21 +228,24 @@ function spawnOn(
   const flushed = new Changes();
   let bytes = 0;
   try {
-    const child = withLauncherFiles(plan.bytes, (fds) =>
-      Bun.spawn([LAUNCHER_PATH], {
-        ...launcherOptions(start.launch),
-        stdio: [null, null, null, status.writeFd, ...fds, ...plan.files],
-        terminal: {
-          cols,
-          rows,
-          exit: () => end(),
-          drain: () => flushed.notify(),
-          data: (_, chunk) => {
-            bytes += chunk.length;
-            void early.write(Uint8Array.from(chunk));
+    const child = withLauncherFiles(
+      plan.bytes,
+      (fds) =>
+        Bun.spawn([LAUNCHER_PATH], {
+          ...launcherOptions(start.launch),
+          stdio: [null, null, null, status.writeFd, ...fds, ...plan.files],
+          terminal: {
+            cols,
+            rows,
+            exit: () => end(),
+            drain: () => flushed.notify(),
+            data: (_, chunk) => {
+              bytes += chunk.length;
+              void early.write(Uint8Array.from(chunk));
+            },
           },
-        },
-      }),
+        }),
+      plan.launcherCopy,
     );
     const { terminal } = child;
     if (terminal === undefined) throw new Error("cannot allocate a terminal for the command");
@@ -386,16 +392,16 @@ function runningTask(
   // After the exit the pid may be reused. Remaining processes are killed below.
   const hasEnded = (): boolean => child.exitCode !== null || child.signalCode !== null;
   const meter = meterProcess(child, cgroup?.metered ?? null, startedAtMillis);
-  const tmp = sandbox.isNamespace ? watchTmp(launch, () => initBelow(child.pid)) : null;
+  const scratch = sandbox.isNamespace ? watchScratch(launch, () => initBelow(child.pid)) : null;
   const wait = new BackgroundWait(launch.spec.killGraceMillis);
   const exited = async (): Promise<TaskExit> => {
     const { exitCode, killedProcesses } = await endProcesses(sandbox, spawned, { tree, wait });
     await spawned.outputEnded();
     const exit = exitOf(exitCode, child, cgroup);
     const use = meter.finish();
-    const hasFilledTmp = tmp?.(exit.exitCode !== 0) ?? false;
+    const filled = scratch?.(exit.exitCode !== 0);
     void cgroup?.remove();
-    return { ...exit, ...use, hasFilledTmp, killedProcesses };
+    return { ...exit, ...use, ...filled, killedProcesses };
   };
   return {
     pid: child.pid,

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { release } from "node:os";
 import { AT_FDCWD, ERRNO, O, RLIMIT } from "../launcher/linux.ts";
 import type { Plan } from "../launcher/plan.ts";
-import { OPEN_FILES_MAX, type TaskLaunch } from "../task-driver.ts";
+import { OPEN_FILES_DEFAULT, type TaskLaunch } from "../task-driver.ts";
 import { limitMark } from "./process-table.ts";
 import { marksOf } from "./sandbox.ts";
 
@@ -28,13 +28,20 @@ export function setLimits(plan: Plan, { launch, joinFiles, isNamespace }: Limite
     plan.close(fd);
   });
   setLimit(plan, RLIMIT.CORE, [0, 0]);
-  // As in a shell, a job with `here` may raise its limit of open files.
-  const filesMax = launch.account === undefined ? OPEN_FILES_MAX : ownLimit("open files").hard;
-  setLimit(plan, RLIMIT.NOFILE, [OPEN_FILES_MAX, filesMax]);
+  const { soft, hard } = openFilesLimit();
+  setLimit(plan, RLIMIT.NOFILE, [soft, hard]);
   // A probe has no marks, so all probes would get the same value.
   if (!isNamespace && joinFiles.length === 0 && "NL_JOB_ID" in launch.env) {
     setLimit(plan, RLIMIT.LOCKS, [limitMark(marksOf(launch.env)), ownLimit("file locks").hard]);
   }
+}
+
+let filesMax: number | null = null;
+
+/** The limit of each process of a task. */
+export function openFilesLimit(): { readonly soft: number; readonly hard: number } {
+  filesMax ??= Number(ownLimit("open files").hard);
+  return { soft: Math.min(OPEN_FILES_DEFAULT, filesMax), hard: filesMax };
 }
 
 /** Earlier kernels count all threads of the account against a limit, not those of one sandbox. */

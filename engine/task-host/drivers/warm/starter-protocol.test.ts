@@ -30,6 +30,7 @@ test("decodes the same events wherever the output is split", () => {
       waitStatus: 256,
       isReusable: true,
       hasFilledTmp: true,
+      hasFilledShm: false,
       cpuTimeMillis: 2,
       peakMemoryBytes: 3072,
     };

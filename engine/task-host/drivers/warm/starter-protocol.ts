@@ -7,6 +7,7 @@ export type ElementEnd = {
   /** Nothing of the element is left. */
   readonly isReusable: boolean;
   readonly hasFilledTmp: boolean;
+  readonly hasFilledShm: boolean;
   /** Of the processes that have exited. The peak is that of the largest one. */
   readonly cpuTimeMillis: number;
   readonly peakMemoryBytes: number;
@@ -78,6 +79,7 @@ export class StarterDecoder {
         waitStatus: word(1),
         isReusable: (word(2) & 1) !== 0,
         hasFilledTmp: (word(2) & 2) !== 0,
+        hasFilledShm: (word(2) & 4) !== 0,
         cpuTimeMillis: word(3),
         peakMemoryBytes: word(4) * 1024,
       });

@@ -126,14 +126,14 @@ sub run {
   close $_ for $empty, $to_stdout, $to_stderr;
   my %pipes = (1 => $stdout, 2 => $stderr);
   my $unsent = relay(\%pipes);
-  my $is_full = $is_isolated && $status && is_full("/tmp");
+  my ($is_tmp_full, $is_shm_full) = map { $is_isolated && $status && is_full($_) } qw(/tmp /dev/shm);
   my $is_reusable = $is_isolated ? clean_up() : !reap(WNOHANG);
   for my $stream (sort keys %pipes) {
     ioctl $pipes{$stream}, FIONREAD, my $size = pack "L";
     $unsent .= chunk(\%pipes, $stream, unpack "L", $size) if unpack "L", $size;
   }
   my $cpu_millis = int(($cpu_micros + 999) / 1000);
-  my $flags = ($is_reusable ? 1 : 0) | ($is_full ? 2 : 0);
+  my $flags = ($is_reusable ? 1 : 0) | ($is_tmp_full ? 2 : 0) | ($is_shm_full ? 4 : 0);
   $unsent .= header(EXITED, $status, $flags, $cpu_millis, $peak_kibibytes);
   while (send_some($unsent)) {
     vec(my $writable = "", fileno $host, 1) = 1;

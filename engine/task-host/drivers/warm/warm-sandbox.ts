@@ -217,9 +217,9 @@ export class WarmSandbox {
       const hasHitPids = (cgroup?.rejectedForks(this.#counters.read) ?? 0) > 0;
       if (!isClean || hasHitPids || !this.isReusable) await this.discard();
       const exit = isOwn ? this.#exitOf(end) : exitWithStarter(end);
-      const hasFilledTmp = isOwn && end.hasFilledTmp;
+      const filled = isOwn && { hasFilledTmp: end.hasFilledTmp, hasFilledShm: end.hasFilledShm };
       const { killedProcesses } = background;
-      return { ...exit, ...use, oomKilled, hasHitPids, hasFilledTmp, killedProcesses };
+      return { ...exit, ...use, oomKilled, hasHitPids, ...filled, killedProcesses };
     });
     // An element that was stopped or entered may have left anything behind.
     const spend = (): boolean => {
