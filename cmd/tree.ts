@@ -143,12 +143,13 @@ export const tree: NlGroup = group(
       node: () =>
         group(
           {
-            meta: { name: "node", description: "List nodes; kill or start local ones" },
+            meta: { name: "node", description: "List nodes; kill, start or move local ones" },
             subCommands: {
               ls: async () => (await import("./nodes/node-ls.ts")).nodeLs,
               logs: async () => (await import("./nodes/node-logs.ts")).nodeLogs,
               kill: async () => (await import("./dev-cluster/node-kill.ts")).nodeKill,
               start: async () => (await import("./dev-cluster/node-start.ts")).nodeStart,
+              move: async () => (await import("./nodes/node-move.ts")).nodeMove,
               run: async () => (await import("./dev-cluster/at-boot/node-run.ts")).nodeRun,
             },
           },

@@ -124,6 +124,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "tests/integrations/python-client.test.ts",
     "tests/integrations/real-programs.test.ts",
     "tests/integrations/recipes.test.ts",
+    "tests/integrations/runbook-recovery.test.ts",
     "tests/integrations/schemathesis.test.ts",
     "tests/integrations/slurm-comparison.test.ts",
     "tests/integrations/slurm-programs.test.ts",

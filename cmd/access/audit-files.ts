@@ -1,13 +1,8 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { valueFlag } from "../cli/command.ts";
-import type { Invocation } from "../cli/invocation.ts";
-import { nlFailure, orFail } from "../cli/nl-failure.ts";
-import type { World } from "../cli/world.ts";
-import { readClusterFile } from "../data-root/cluster-file.ts";
-import { dataRoot } from "../data-root/data-root.ts";
-
-export const DIR_FLAG = valueFlag("DIR", "Data directory of a node that was not created by nl up");
+import { nlFailure } from "../cli/nl-failure.ts";
+import type { CommandContext } from "../cli/world.ts";
+import { machineServers } from "../nodes/machine-nodes.ts";
 
 export type NodeAudit = {
   readonly node: string;
@@ -18,15 +13,12 @@ export type NodeAudit = {
 };
 
 /** The audit log files of the nodes on this machine. */
-export function auditFiles(invocation: Invocation, world: World): readonly NodeAudit[] {
-  const directory = invocation.text("dir");
-  const root = dataRoot(invocation.text("data"), world.env);
-  const nodes =
-    directory === null
-      ? (orFail(readClusterFile(root))?.nodes ?? []).map(({ id }) => [id, join(root, id)] as const)
-      : [[directory, directory] as const];
+export function auditFiles(context: CommandContext): readonly NodeAudit[] {
+  const given = context.invocation.text("dir");
+  // A copy of the audit log alone is enough.
+  const nodes = given === null ? machineServers(context) : [{ nodeId: given, directory: given }];
   const found = nodes
-    .map(([node, home]) => ({
+    .map(({ nodeId: node, directory: home }) => ({
       node,
       applied: join(home, "audit", "applied.jsonl"),
       rejected: join(home, "audit", "refused.jsonl"),
@@ -36,6 +28,6 @@ export function auditFiles(invocation: Invocation, world: World): readonly NodeA
   throw nlFailure(
     "not_found",
     "no audit log found on this machine",
-    "specify a node's data directory with --dir DIR",
+    "run this on a server, as the owner of its data directory, or specify that: --dir DIR",
   );
 }

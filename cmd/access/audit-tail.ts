@@ -3,8 +3,9 @@ import { auditFilesOf } from "../../engine/security/audit/audit-file.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { createWaitLimit } from "../cli/input/wait-timeout.ts";
 import { EXIT_INTERRUPTED } from "../cli/report-error.ts";
+import { NODE_DIR_ARG } from "../nodes/machine-nodes.ts";
 import { numeric, outputFormat, PrintedList, type Printing } from "../print/print.ts";
-import { auditFiles, DIR_FLAG, type NodeAudit } from "./audit-files.ts";
+import { auditFiles, type NodeAudit } from "./audit-files.ts";
 import { GrowingLines } from "./growing-lines.ts";
 
 const LINES = 20;
@@ -20,10 +21,10 @@ export const auditTail = command({
   args: {
     lines: valueFlag("N", `Number of most recent entries to show (default ${LINES})`, "n"),
     follow: switchFlag("Keep printing new entries", "f"),
-    dir: DIR_FLAG,
+    dir: NODE_DIR_ARG,
   },
   run: async (invocation, world) => {
-    const audit = new Audit(auditFiles(invocation, world));
+    const audit = new Audit(auditFiles({ invocation, world }));
     const count = invocation.integer("lines", 1, LINES_MAX) ?? LINES;
     const list = new PrintedList(PRINTING, outputFormat(invocation), world);
     list.add((await audit.next(count)).slice(-count));

@@ -3,20 +3,21 @@ import { verifyAuditFile } from "../../engine/security/audit/audit-chain.ts";
 import { auditFilesOf } from "../../engine/security/audit/audit-file.ts";
 import { command } from "../cli/command.ts";
 import { type NlFailure, nlFailure } from "../cli/nl-failure.ts";
-import { auditFiles, DIR_FLAG } from "./audit-files.ts";
+import { NODE_DIR_ARG } from "../nodes/machine-nodes.ts";
+import { auditFiles } from "./audit-files.ts";
 
 export const auditVerify = command({
   name: "verify",
   summary: "Verify that no audit log entry was changed or removed",
   operation: "local",
   examples: ["nl audit verify", "nl audit verify /var/lib/nl/n1/audit/applied.jsonl"],
-  args: { dir: DIR_FLAG },
+  args: { dir: NODE_DIR_ARG },
   positionals: { name: "FILE", min: 0, max: 1 },
   run: async (invocation, world) => {
     const [file] = invocation.positionals;
     const chains =
       file === undefined
-        ? auditFiles(invocation, world).flatMap(({ applied, rejected }) => [applied, rejected])
+        ? auditFiles({ invocation, world }).flatMap(({ applied, rejected }) => [applied, rejected])
         : [file];
     for (const chain of chains) {
       let last: string | null = null;

@@ -23,6 +23,7 @@ import { connectAsNode, untilShutdown } from "./drain-on-exit.ts";
 import { ephemeralDirectory } from "./ephemeral-directory.ts";
 import { joinedDirectory } from "./join-defaults.ts";
 import { hideJoinSecret, JOIN_ARGS, joinOrMove } from "./join-or-move.ts";
+import { readMovedMembers } from "./moved-members.ts";
 import { awaitSavedAddress } from "./own-address.ts";
 import { runDoctor } from "./run-doctor.ts";
 import { nodeSettings } from "./settings/node-settings.ts";
@@ -137,6 +138,8 @@ async function serve(options: Serving): Promise<number> {
   const isWorker = isWorkerOnly(directory);
   const waiting = { bindHost: config.bindHost, logger, stopping };
   if (!isWorker && !(await awaitSavedAddress(directory, waiting))) return 0;
+  if (config.membersAt.length === 0)
+    Object.assign(config, { membersAt: readMovedMembers(directory) });
   const start = isWorker ? startWorking : startServing;
   const { node, opened, temporary } = await start({ ...options, reload });
   options.logCopy.start(directory);

@@ -38,7 +38,7 @@ export async function awaitSavedAddress(
   let host = await missingHost(directory, options);
   if (host === null) return true;
   logger.log("warn", `waiting for the address ${host}, which is not on this machine yet`, {
-    hint: "if it has changed, start the node with --listen HOST:PORT; behind NAT, add --bind 0.0.0.0",
+    hint: "if it has changed, run nl node move --listen HOST:PORT; behind NAT, add --bind 0.0.0.0",
   });
   while (host !== null && !stopping.aborted) {
     await setTimeout(POLL_MILLIS);
@@ -48,7 +48,7 @@ export async function awaitSavedAddress(
 }
 
 /** Null also for unreadable addresses and a wrong `--bind`, which the start of the node reports. */
-async function missingHost(directory: string, binding: Binding): Promise<string | null> {
+export async function missingHost(directory: string, binding: Binding): Promise<string | null> {
   const saved = readNodeAddresses(directory);
   if (!saved.ok) return null;
   const { host } = splitAddress(saved.value.rpcAddress);

@@ -7,12 +7,13 @@ import { type ExaminedNode, examineNode, type Verdict } from "../../engine/offli
 import { type Recovered, recoverNode } from "../../engine/offline/recover-node.ts";
 import { openStoppedNode } from "../../engine/offline/stopped-node.ts";
 import { counted } from "../../engine/ui/view/format.ts";
-import { command, valueFlag } from "../cli/command.ts";
+import { command } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { type NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import { EXIT_FAILED } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
 import { givenAddresses } from "../connection/connect.ts";
+import { NODE_DIR_ARG } from "../nodes/machine-nodes.ts";
 import {
   hasHealthyMajority,
   memberNames,
@@ -25,13 +26,13 @@ export const clusterRecover = command({
   name: "recover",
   summary: "Recover from one node after permanent loss of quorum (last resort)",
   operation: "local",
-  examples: ["nl cluster recover --dir /var/lib/nl/n1"],
-  args: { dir: valueFlag("DIR", "Data directory of the node") },
+  examples: ["nl cluster recover", "nl cluster recover --dir /var/lib/nl/n1"],
+  args: { dir: NODE_DIR_ARG },
   run: runRecover,
 });
 
 async function runRecover(invocation: Invocation, world: World): Promise<number> {
-  const directory = stoppedNodeDirectory(invocation);
+  const directory = stoppedNodeDirectory({ invocation, world });
   const { node, verdict } = await examined(directory);
   await requireAlone(directory, node);
   await requireNoLeaderAt(directory, givenAddresses(invocation, world));

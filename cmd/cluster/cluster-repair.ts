@@ -6,12 +6,13 @@ import {
   type Verdict,
 } from "../../engine/offline/examine-node.ts";
 import { openStoppedNode } from "../../engine/offline/stopped-node.ts";
-import { command, switchFlag, valueFlag } from "../cli/command.ts";
+import { command, switchFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { EXIT_FAILED } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
 import { givenAddresses } from "../connection/connect.ts";
+import { NODE_DIR_ARG } from "../nodes/machine-nodes.ts";
 import { type Printing, printRows } from "../print/print.ts";
 import {
   hasHealthyMajority,
@@ -27,14 +28,14 @@ export const clusterRepair = command({
   operation: "local",
   examples: ["nl cluster repair --dir /var/lib/nl/n1 --dry-run"],
   args: {
-    dir: valueFlag("DIR", "Data directory of the node"),
+    dir: NODE_DIR_ARG,
     "dry-run": switchFlag("Check the data without changing it"),
   },
   run: runRepair,
 });
 
 async function runRepair(invocation: Invocation, world: World): Promise<number> {
-  const directory = stoppedNodeDirectory(invocation);
+  const directory = stoppedNodeDirectory({ invocation, world });
   const settings = await checkSettings(directory);
   const found = examineNode(directory);
   const rows = [...found.files, ...settings];

@@ -154,7 +154,11 @@ function startLines({ root, oldNodes, servers, program }: Restored): readonly st
     const flag = config === null ? "" : ` --config ${config}`;
     return `  ${program} agent --dir ${shellWord(join(root, id))}${flag}`;
   });
-  return ["start the new one: on each machine, with a copy of its files", ...commands];
+  return [
+    "start the new one: on each machine, with a copy of its files",
+    ...commands,
+    `to run each as a service, with upgrades and restarts: ${program} cluster add --server --dir DIR HOST`,
+  ];
 }
 
 function resumeLines({ root, report, servers, program }: Restored): readonly string[] {

@@ -15,7 +15,8 @@ import {
 import { ClusterStatus } from "../../proto/gen/nl/v1/cluster.ts";
 import { value } from "../../tests/contracts/loopback-lab.ts";
 import { isMissing } from "../../tests/support/requirements.ts";
-import { queryMembers, requireNodeData, requireNoLeaderAt } from "./stopped-node.ts";
+import { requireNodeData } from "../nodes/machine-nodes.ts";
+import { queryMembers, requireNoLeaderAt } from "./stopped-node.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "nl-stopped-node-"));
 const servers = new FakeServers();

@@ -1,16 +1,16 @@
-import { readdirSync, readFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { connect as connectTls } from "node:tls";
 import type { Credentials } from "../../engine/client/diagnose-dial.ts";
 import { connect } from "../../engine/client/grpc-client.ts";
 import type { OtherMember } from "../../engine/offline/examine-node.ts";
 import { certificateDirectory } from "../../engine/security/certificates/certificate-files.ts";
 import { nodeServerName } from "../../engine/security/certificates/server-name.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure, nlFailure } from "../cli/nl-failure.ts";
-import { UsageError } from "../cli/usage-error.ts";
+import type { CommandContext } from "../cli/world.ts";
 import { rejectNodeElsewhere } from "../data-root/other-machine.ts";
 import { livingProcess } from "../data-root/process-file.ts";
+import { machineNodes, machineServers, onlyNode } from "../nodes/machine-nodes.ts";
 
 /** Shared checks of the commands that work on the directory of a stopped node. */
 
@@ -24,28 +24,12 @@ export type MemberAnswer = OtherMember & {
   readonly isRunning: boolean;
 };
 
-/** Any one of these files marks a node's directory, even if the others are lost. */
-const NODE_FILES = ["node.json", "log.sqlite", "mark"];
-
-/** The absolute path of `--dir`, which must be the data directory of a stopped node. */
-export function stoppedNodeDirectory(invocation: Invocation): string {
-  const given = invocation.text("dir");
-  if (given === null) throw new UsageError("--dir is missing", "specify the node's data directory");
-  const directory = resolve(given);
-  requireNodeData(directory);
+/** The directory of the server on this machine, which must be stopped. */
+export function stoppedNodeDirectory(context: CommandContext): string {
+  const isNamed = context.invocation.isGiven("dir");
+  const { directory } = onlyNode(isNamed ? machineNodes(context) : machineServers(context));
   requireStopped(directory);
   return directory;
-}
-
-export function requireNodeData(directory: string): void {
-  // Throws if this user cannot read the directory; otherwise every file would seem to be missing.
-  const names = readdirSync(directory);
-  if (NODE_FILES.some((name) => names.includes(name))) return;
-  throw nlFailure(
-    "refused",
-    `${directory} is not the data directory of an nl node`,
-    "specify a node's directory, which contains node.json and log.sqlite",
-  );
 }
 
 export function requireStopped(directory: string): void {

@@ -147,7 +147,7 @@ export async function readPem(path: string): Promise<string> {
   }
 }
 
-async function requestTimeout(invocation: Invocation): Promise<number> {
+export async function requestTimeout(invocation: Invocation): Promise<number> {
   const text = invocation.text("request-timeout");
   if (text === null) return REQUEST_TIMEOUT_MILLIS;
   const { durationFlag } = await import("../cli/input/duration-flag.ts");

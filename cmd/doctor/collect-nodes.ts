@@ -3,9 +3,9 @@ import type { Result } from "../../engine/lib/result.ts";
 import type { NlError } from "../../engine/model/error-code.ts";
 import { LOG_LINES, type LogTail } from "../../engine/model/node/diagnosis.ts";
 import { readLogTail } from "../../engine/node/node-log.ts";
+import type { MachineNode } from "../nodes/machine-nodes.ts";
 import { findRemotely } from "./check-node.ts";
 import type { Finding } from "./finding.ts";
-import type { MachineNode } from "./machine-nodes.ts";
 import type { ReachedCluster } from "./reach-cluster.ts";
 
 export type NodeReport = {

@@ -13,17 +13,17 @@ import { withClient } from "../connection/with-client.ts";
 import { clusterFile } from "../data-root/cluster-file.ts";
 import { dataRoot, nearestExisting } from "../data-root/data-root.ts";
 import { localNodeIds } from "../dev-cluster/restart-hint.ts";
+import { type MachineNode, machineNodes, NODE_DIR_ARG } from "../nodes/machine-nodes.ts";
 import { isForPeople, outputFormat, printRecord } from "../print/print.ts";
 import { ProgressLine } from "../print/progress-line.ts";
 import { findBoot, findCluster } from "./check-cluster.ts";
 import { findDrivers, hasSandbox } from "./check-drivers.ts";
 import { findMachine, findNetwork } from "./check-machine.ts";
-import { findAgent, findRemotely, findStatus } from "./check-node.ts";
+import { findAgent, findRemotely, findStatus, findStrayClock, wasRemoved } from "./check-node.ts";
 import { nodesIn, withStoreLimit } from "./check-space.ts";
 import { findTimeZones } from "./check-time-zones.ts";
 import { type Finding, failure } from "./finding.ts";
-import { type MachineNode, machineNodes } from "./machine-nodes.ts";
-import { type ReachedCluster, reachCluster } from "./reach-cluster.ts";
+import { listMembers, type ReachedCluster, reachCluster } from "./reach-cluster.ts";
 import { realDrivers } from "./real-drivers.ts";
 import { writeBundle } from "./write-bundle.ts";
 
@@ -40,12 +40,19 @@ export const doctor = command({
   args: {
     node: valueFlag("NODE", "Run the checks on this node of the cluster (administrators only)"),
     bundle: valueFlag("FILE", "Also write a support bundle of the cluster, without secrets"),
+    dir: NODE_DIR_ARG,
   },
   run(invocation, world) {
     const name = invocation.text("node");
     if (name === null) return checkMachine({ invocation, world });
     if (invocation.isGiven("bundle")) {
       throw new UsageError("--node cannot be used with --bundle", "a bundle covers every node");
+    }
+    if (invocation.isGiven("dir")) {
+      throw new UsageError(
+        "--node cannot be used with --dir",
+        "--dir is for a node on this machine",
+      );
     }
     return checkNode(name, { invocation, world });
   },
@@ -67,12 +74,17 @@ async function checkMachine(context: CommandContext): Promise<number> {
   const { invocation, world } = context;
   const root = dataRoot(invocation.text("data"), world.env);
   const here = machineNodes(context);
-  const hasCluster = existsSync(clusterFile(root));
+  const hasCluster = existsSync(clusterFile(root)) && !invocation.isGiven("dir");
   const own = hasCluster ? undefined : (here.find(({ isRunning }) => isRunning) ?? here[0]);
   const cluster = await reachCluster(context, own);
   try {
+    const members = cluster.ok ? await listMembers(cluster.value) : null;
+    const clock = cluster.ok ? findStrayClock(cluster.value.status, here) : null;
     const directory = own?.directory ?? root;
-    const ofMachine = await findHere(directory, here);
+    const ofMachine = (await findHere(directory, here)).map(
+      (finding) => (finding.check === "clock" && clock) || finding,
+    );
+    const joined = here.filter(({ isJoined }) => isJoined);
     const findings = [
       ...(cluster.ok
         ? await withStoreLimit(
@@ -81,14 +93,15 @@ async function checkMachine(context: CommandContext): Promise<number> {
             idsIn(directory, here, cluster.value),
           )
         : ofMachine),
-      ...here.filter(({ isJoined }) => isJoined).map(findAgent),
+      ...(await Promise.all(joined.map((node) => findAgent(node, members)))),
       ...findCluster(cluster, localNodeIds(invocation, world)),
       findTimeZones(installedRules().version, cluster.ok ? cluster.value.status : null),
       ...findBoot(context),
     ];
     const code = report(findings, context);
     const file = invocation.text("bundle");
-    if (file !== null) await writeBundle(file, { root, findings, cluster, here }, world);
+    const present = here.filter((node) => !wasRemoved(node, members));
+    if (file !== null) await writeBundle(file, { root, findings, cluster, here: present }, world);
     return code;
   } finally {
     if (cluster.ok) cluster.value.client.close();

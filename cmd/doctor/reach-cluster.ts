@@ -7,7 +7,8 @@ import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { openClient } from "../connection/connect.ts";
-import type { MachineNode } from "./machine-nodes.ts";
+import type { MachineNode } from "../nodes/machine-nodes.ts";
+import type { Members } from "./check-node.ts";
 
 export type ReachedCluster = {
   /** The caller closes it. */
@@ -22,16 +23,27 @@ export async function reachCluster(
   { invocation, world }: CommandContext,
   node: MachineNode | undefined,
 ): Promise<Result<ReachedCluster, NlError>> {
+  if (node !== undefined && invocation.isGiven("dir")) return reachAsNode(node);
   const selected = await reach(() => openClient(invocation, world));
   if (selected.ok) return selected;
   const { error } = selected;
   if (error.code !== "no_cluster" || node === undefined) {
     return err({ ...error, hint: asTyped(error.hint, world.env) });
   }
+  return reachAsNode(node);
+}
+
+function reachAsNode(node: MachineNode): Promise<Result<ReachedCluster, NlError>> {
   return reach(() => {
     const { rpcAddress } = orFail(readNodeAddresses(node.directory));
     return connectAsNode({ ...node, rpcAddress }, { bindHost: null })(NODE_TIMEOUT_MILLIS);
   });
+}
+
+/** Null if the call fails. It needs no quorum. */
+export async function listMembers({ client, status }: ReachedCluster): Promise<Members | null> {
+  const listed = await client.listNodes({ stale: true });
+  return listed.ok ? { clusterId: status.clusterId, nodes: listed.value.nodes } : null;
 }
 
 async function reach(open: () => Promise<Client>): Promise<Result<ReachedCluster, NlError>> {

@@ -4,7 +4,7 @@ import type { DriverStatus } from "../../engine/platform/task-host.ts";
 import { hostDrivers, scopedHostDrivers } from "../../engine/task-host/client/host-drivers.ts";
 import { selfCommand } from "../cli/process/self-command.ts";
 import { currentTaskHost } from "../data-root/node-process.ts";
-import type { MachineNode } from "./machine-nodes.ts";
+import type { MachineNode } from "../nodes/machine-nodes.ts";
 
 /**
  * The drivers of each task host that gets new jobs on this machine. Without one, those that a new

@@ -8,10 +8,10 @@ import { compareNaturally } from "../../engine/model/node/compare-naturally.ts";
 import { VERSION } from "../cli/version.ts";
 import type { World } from "../cli/world.ts";
 import { type LocalCluster, readClusterFile } from "../data-root/cluster-file.ts";
+import type { MachineNode } from "../nodes/machine-nodes.ts";
 import { ProgressLine } from "../print/progress-line.ts";
 import { collectNodes, type NodeReport } from "./collect-nodes.ts";
 import type { Finding } from "./finding.ts";
-import type { MachineNode } from "./machine-nodes.ts";
 import type { ReachedCluster } from "./reach-cluster.ts";
 import { safeLogLine } from "./safe-log-line.ts";
 

@@ -1,12 +1,14 @@
-import { existsSync } from "node:fs";
+import { existsSync, rmdirSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
+import { orNull } from "../../../engine/lib/result.ts";
 import { ROLES } from "../../../engine/security/identity.ts";
 import { command, valueFlag } from "../../cli/command.ts";
 import { type NlFailure, nlFailure, orFail } from "../../cli/nl-failure.ts";
 import { programName } from "../../cli/program-name.ts";
 import { UsageError } from "../../cli/usage-error.ts";
-import { withClient } from "../../connection/with-client.ts";
+import { certificateUser } from "../user-name.ts";
+import { withCredentialsOrServerKey } from "./server-owner.ts";
 
 export const certsIssue = command({
   name: "issue",
@@ -15,12 +17,17 @@ export const certsIssue = command({
   examples: [
     "nl certs issue --user alice --role operator",
     "nl certs issue --user ci --role submitter --out ci-certs --note 'build server'",
+    "nl certs issue --user boss --role admin --dir /var/lib/nl/n1",
   ],
   args: {
     user: valueFlag("NAME", "User to issue the certificate for"),
     role: valueFlag("ROLE", `Role: ${ROLES.join(", ")}`),
     out: valueFlag("DIR", "Output directory (default: the user's name)"),
     note: valueFlag("TEXT", "Description of the certificate's purpose"),
+    dir: valueFlag(
+      "DIR",
+      "Use the CA key of the server in this directory instead of your certificate",
+    ),
   },
   run: async (invocation, world) => {
     const user = invocation.text("user");
@@ -36,16 +43,19 @@ export const certsIssue = command({
       "../../../engine/security/certificates/certificate-files.ts"
     );
     // Create the directory first, so that no certificate is issued that cannot be saved.
-    await mkdir(directory, { recursive: true, mode: 0o700 });
+    const created = await mkdir(directory, { recursive: true, mode: 0o700 });
     const { requestPem, keyPem } = await createKeyRequest();
-    return withClient({ invocation, world }, async (client) => {
-      const note = invocation.text("note") ?? "";
+    return withCredentialsOrServerKey({ invocation, world }, async (client, server) => {
+      const origin =
+        server && `with the CA key of ${server.nodeId}, by ${certificateUser(world.env)}`;
+      const note = invocation.text("note") ?? origin ?? "";
       const issued = orFail(await client.issueCertificate({ user, role, requestPem, note }));
       const { certificatePem, caPem, serial, expiresAt } = issued;
       const saved = await saveIdentity(directory, "client", { certificatePem, keyPem, caPem });
       if (!saved.ok) throw unsaved(saved.error.path);
       world.out(`${directory}\n`);
       const end = new Date(expiresAt).toISOString().slice(0, 16).replace("T", " ");
+      if (origin !== null) world.err(`issued ${origin}\n`);
       world.err(
         `${user} (${role}), serial ${serial}, expires ${end} UTC.\n` +
           "Give this directory to the user, who can then run:\n" +
@@ -53,6 +63,9 @@ export const certsIssue = command({
           `  ${programName(world.env)} --addr HOST:PORT whoami\n`,
       );
       return 0;
+    }).catch((cause: unknown) => {
+      if (created !== undefined) orNull(() => rmdirSync(directory));
+      throw cause;
     });
   },
 });

@@ -21,6 +21,7 @@ import { RemoteHost } from "../rolling/remote-host.ts";
 import { reportResults } from "../rolling/report-results.ts";
 import { type HostResult, roll, stepError } from "../rolling/roll.ts";
 import { RollingLock } from "../rolling/rolling-lock.ts";
+import { binaryLevel, requireLevel } from "./binary-level.ts";
 import { type AddPlan, HostAddition } from "./host-addition.ts";
 import { HostProgress } from "./host-progress.ts";
 import type { NodeFlags } from "./messages.ts";
@@ -73,6 +74,8 @@ async function runAdd(invocation: Invocation, world: World): Promise<number> {
   return withClient({ invocation, world }, async (client) => {
     // Fail before any host is contacted if the cluster is down.
     const servers = await listServers(client);
+    const { clusterId, featureLevel } = orFail(await client.getStatus());
+    requireLevel(binaryLevel(binary), featureLevel);
     const plan: AddPlan = {
       client,
       world,
@@ -83,7 +86,8 @@ async function runAdd(invocation: Invocation, world: World): Promise<number> {
       progress: new HostProgress(world),
       logins: new Turns(world.errIsTerminal ? 1 : PARALLEL_HOSTS),
       servers,
-      clusterId: orFail(await client.getStatus()).clusterId,
+      clusterId,
+      featureLevel,
       isReboot: false,
       claimed: new Set(),
     };

@@ -9,7 +9,8 @@ import { joinAddresses, LOOPBACK_ONLY } from "../join-addresses.ts";
 import { listServers, openNode } from "../rolling/open-node.ts";
 import { type RemoteChange, RemoteHost } from "../rolling/remote-host.ts";
 import { type HostResult, stepError } from "../rolling/roll.ts";
-import type { Replies } from "./messages.ts";
+import { reportedLevel, requireLevel } from "./binary-level.ts";
+import type { FoundNode, HostObstacle, NodeFlags, Replies } from "./messages.ts";
 import { type NodeBinary, requireSystem } from "./node-binary.ts";
 import { greetHost, sendBinary } from "./open-host.ts";
 import { awaitTestJob, submitTestJob } from "./run-test-job.ts";
@@ -24,6 +25,10 @@ export type AddPlan = RemoteChange & {
   readonly claimed: Set<string>;
 };
 
+const OLD_BINARY = {
+  problem: "which nl cluster add did not install",
+  hint: "this binary is too old to adopt it; omit --binary",
+};
 const TOKEN_MILLIS = 10 * 60_000;
 const REMOVAL_MILLIS = 60_000;
 
@@ -124,6 +129,8 @@ export class HostAddition {
     const open = await openNode(this.#host, opening).catch(asFailure);
     if (open instanceof NlFailure) return null;
     await open.session.close();
+    // The new binary decides whether it can adopt the node.
+    if (open.node?.isManaged === false) return null;
     return this.#existingHost({ ...open, isCurrent: false });
   }
 
@@ -132,6 +139,7 @@ export class HostAddition {
     this.#directory = directory;
     const member = await this.#existingMember(inspected);
     if (member === null) return null;
+    if (inspected.node !== null) this.#reportAdoption(inspected.node);
     const { nodeId } = member;
     this.#nodeId = nodeId;
     return new RemoteHost({ name: this.#host, nodeId, directory, isCurrent }, this.#plan);
@@ -152,7 +160,9 @@ export class HostAddition {
     this.#begin("copy the binary");
     await sendBinary(session, bytes, { host: this.#host, progress });
     this.#begin("run the binary");
-    this.#canDiagnose = (await session.receive("ready")).protocol !== undefined;
+    const ready = await session.receive("ready");
+    requireLevel(reportedLevel(ready), this.#plan.featureLevel);
+    this.#canDiagnose = ready.protocol !== undefined;
   }
 
   /** Null if the host has no node, or one that the cluster has removed. */
@@ -169,17 +179,19 @@ export class HostAddition {
     if (member === undefined) return null;
     const replace = `to replace it, first run: nl cluster leave ${nodeId}`;
     if (member.seat === "leaving") throw reject("which is leaving", "try again when it has left");
-    if (!node.isManaged) throw reject("which nl cluster add did not install", replace);
+    const adoption = node.isManaged ? undefined : (node.adoption ?? OLD_BINARY);
+    if (typeof adoption === "object") throw reject(adoption.problem, adoption.hint);
     if (isServer && member.peerId === 0) throw reject("which is a worker", replace);
-    for (const [flag, value] of Object.entries({ name: nodeId, listen: member.rpcAddress })) {
-      if ((flags[flag] || value) === value) continue;
-      const remove = `to replace the node, first run: nl cluster remove ${this.#host}`;
-      throw reject(
-        `whose --${flag} is ${value} and cannot be changed`,
-        `omit --${flag}, or ${remove}`,
-      );
-    }
+    const conflict = identityConflict(member, flags, this.#host);
+    if (conflict !== null) throw reject(conflict.problem, conflict.hint);
     return member;
+  }
+
+  #reportAdoption({ nodeId, adoption }: FoundNode): void {
+    if (adoption === "running") this.#done(`adopting ${nodeId} with the settings of its agent`);
+    if (adoption !== "stopped") return;
+    const text = `adopting ${nodeId}, which is stopped: it gets only the flags of this command`;
+    this.#plan.progress.warn(this.#host, text);
   }
 
   async #join(session: SshSession): Promise<string> {
@@ -317,6 +329,23 @@ export class HostAddition {
   #done(text: string): void {
     this.#plan.progress.done(this.#host, text);
   }
+}
+
+function identityConflict(
+  { nodeId, rpcAddress }: Member,
+  { name, listen }: NodeFlags,
+  host: string,
+): HostObstacle | null {
+  if (name && name !== nodeId) {
+    const remove = `to replace the node, first run: nl cluster remove ${host}`;
+    return {
+      problem: `whose --name is ${nodeId} and cannot be changed`,
+      hint: `omit --name, or ${remove}`,
+    };
+  }
+  if (!listen || listen === rpcAddress) return null;
+  const move = `run on that machine: nl node move --listen ${listen}`;
+  return { problem: `whose --listen is ${rpcAddress}`, hint: `omit --listen, or ${move}` };
 }
 
 /** `connection` is SSH_CONNECTION: the address and port of the client, then of the host. */

@@ -1,13 +1,10 @@
 import { existsSync, readdirSync, renameSync, rmdirSync, rmSync } from "node:fs";
-import { basename, dirname, join, resolve } from "node:path";
+import { basename, dirname, resolve } from "node:path";
 import { orNull } from "../../../engine/lib/result.ts";
-import { tryParseJson } from "../../../engine/lib/try-parse-json.ts";
 import { isWorkerOnly, KnownServers } from "../../../engine/node/known-servers.ts";
 import { directoryOwner } from "../../../engine/node/open-node.ts";
 import type { DriverStatus } from "../../../engine/platform/task-host.ts";
 import { measureFreeBytes } from "../../../engine/storage/disk/free-space.ts";
-import { replaceFile } from "../../../engine/storage/small-files/replace-file.ts";
-import { tryReadFile } from "../../../engine/storage/small-files/try-read-file.ts";
 import { joinedDirectory, ownAddresses, requireServer } from "../../agent/join-defaults.ts";
 import { joinOrMove } from "../../agent/join-or-move.ts";
 import { machineName } from "../../agent/service-unit.ts";
@@ -18,18 +15,13 @@ import { nlFailure, orFail } from "../../cli/nl-failure.ts";
 import type { World } from "../../cli/world.ts";
 import { nearestExisting, withoutLinks } from "../../data-root/data-root.ts";
 import { ownDrivers } from "../../data-root/own-drivers.ts";
+import { planAdoption } from "./adoption.ts";
+import { type Installation, readInstallation, saveInstallation } from "./installation.ts";
 import type { FoundNode, NodeFlags, Replies, Requests } from "./messages.ts";
 import { NodeService, UNSUPERVISED } from "./node-service.ts";
 import { PreviousBinary } from "./previous-binary.ts";
 import { rebootMachine } from "./reboot-machine.ts";
 import { replacedSettings } from "./replaced-settings.ts";
-
-/** `added.json` in the directory of a node that `nl cluster add` installed. */
-type Installation = Pick<Replies["started"], "how" | "warning"> & {
-  /** Hosts may share their home directories, but never a node. */
-  readonly machine: string;
-  readonly flags: NodeFlags;
-};
 
 const MIB = 2 ** 20;
 
@@ -45,6 +37,8 @@ export class HostNode {
   readonly #previous: PreviousBinary;
   /** What `replace` has started, and `keep` saves. */
   #trial: Installation | null = null;
+  /** The flags of a running node that `replace` adopts. */
+  #adopted: NodeFlags | null = null;
 
   /** `program` is where the running binary is to be installed. */
   constructor(program: string, flags: NodeFlags, world: World) {
@@ -63,8 +57,9 @@ export class HostNode {
   async inspect(): Promise<FoundNode | null> {
     this.#service.requireOwnUnit();
     const found = this.find();
+    const node = found === null || found.isManaged ? found : this.#planAdoption(found);
     await nodeSettings(invocationWith(this.#flags()), this.#world);
-    return found;
+    return node;
   }
 
   /** The node in the directory. Throws if that belongs to another machine. */
@@ -83,7 +78,7 @@ export class HostNode {
   }
 
   replacedSettings(): readonly string[] {
-    return replacedSettings(this.#installation()?.flags ?? {}, this.#flags());
+    return replacedSettings(this.#savedFlags(), this.#flags());
   }
 
   isCurrent(servers?: Requests["start"]["servers"]): boolean {
@@ -107,6 +102,7 @@ export class HostNode {
     { token, addresses, isServer, rpcAddresses = [] }: Requests["join"],
     onAddress: (rpcAddress: string) => void,
   ): Promise<string> {
+    this.#adopted = null;
     const flags = {
       ...this.#flags(),
       roles: this.#given["roles"] ?? (isServer ? "server,worker" : "worker"),
@@ -151,6 +147,14 @@ export class HostNode {
   async replace({ servers }: Requests["start"]): Promise<Replies["started"]> {
     const flags = this.#flags();
     if (this.#hasLost(servers)) new KnownServers(this.directory).learn(servers);
+    // From here on, a restoration starts the node as a service, with the settings that it had.
+    if (this.#installation() === null)
+      this.#save({
+        machine: machineName(),
+        flags: this.#savedFlags(),
+        how: UNSUPERVISED,
+        warning: "",
+      });
     this.#previous.save(this.#service.runningBinary);
     renameSync(process.execPath, this.#program);
     const started = await this.#service.start(flags);
@@ -210,7 +214,18 @@ export class HostNode {
 
   /** A flag replaces its saved value, and an empty value removes that. */
   #flags(): NodeFlags {
-    return withoutEmpty({ ...this.#installation()?.flags, ...this.#given });
+    return withoutEmpty({ ...this.#savedFlags(), ...this.#given });
+  }
+
+  #savedFlags(): NodeFlags {
+    return this.#installation()?.flags ?? this.#adopted ?? {};
+  }
+
+  #planAdoption(found: FoundNode): FoundNode {
+    const plan = planAdoption(this.directory, { service: this.#service, given: this.#given });
+    if (!plan.ok) return { ...found, adoption: plan.error };
+    this.#adopted = plan.value;
+    return { ...found, adoption: plan.value === null ? "stopped" : "running" };
   }
 
   /** A node below its limit would join, but never run a job. */
@@ -234,13 +249,11 @@ export class HostNode {
   }
 
   #installation(): Installation | null {
-    const text = tryReadFile(join(this.directory, "added.json"));
-    const read: Partial<Installation> = Object(tryParseJson(text ?? ""));
-    return read.flags === undefined ? null : (read as Installation);
+    return readInstallation(this.directory);
   }
 
   #save(installation: Installation): void {
-    replaceFile(join(this.directory, "added.json"), `${JSON.stringify(installation, null, 2)}\n`);
+    saveInstallation(this.directory, installation);
   }
 }
 

@@ -1,6 +1,7 @@
 import { writeSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { tryParseJson } from "../../../engine/lib/try-parse-json.ts";
+import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { command } from "../../cli/command.ts";
 import { createWaitLimit } from "../../cli/input/wait-timeout.ts";
 import { EXIT_FAILED } from "../../cli/report-error.ts";
@@ -31,7 +32,7 @@ export const installNode = command({
       const request = line?.done === false ? Object(tryParseJson(line.value)) : null;
       return request?.kind === "wait" ? next() : request;
     };
-    reply("ready", { protocol: ROLLING_PROTOCOL, bootId: bootId() });
+    reply("ready", { protocol: ROLLING_PROTOCOL, bootId: bootId(), featureLevel: FEATURE_LEVEL });
     const first = await next();
     if (first?.kind !== "inspect" && first?.kind !== "find") return EXIT_FAILED;
     const node = new HostNode(invocation.first(), first.flags, world);

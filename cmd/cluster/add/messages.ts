@@ -65,7 +65,11 @@ export type Replies = {
   /** From the shell: the binary is complete. */
   readonly copied: object;
   /** The binary runs. That of 1.0.0 has no `protocol`, and knows neither `find` nor `diagnose`. */
-  readonly ready: { readonly protocol?: number; readonly bootId?: string };
+  readonly ready: {
+    readonly protocol?: number;
+    readonly bootId?: string;
+    readonly featureLevel?: number;
+  };
   readonly kept: object;
   readonly done: object;
   readonly inspected: {
@@ -90,4 +94,9 @@ export type FoundNode = {
   readonly nodeId: string;
   /** `nl cluster add` installed it, so its settings are known. */
   readonly isManaged: boolean;
+  /** Otherwise: whether it can be adopted. The settings of a stopped node are unknown. Since 1.3.0. */
+  readonly adoption?: "running" | "stopped" | HostObstacle;
 };
+
+/** `problem` continues the sentence "DIR contains node ID, ". */
+export type HostObstacle = { readonly problem: string; readonly hint: string };

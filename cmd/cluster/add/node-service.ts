@@ -9,6 +9,7 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
+import { homedir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { orNull, type Result } from "../../../engine/lib/result.ts";
 import { tryReadFile } from "../../../engine/storage/small-files/try-read-file.ts";
@@ -33,6 +34,10 @@ const UNIT = "nl.service";
 
 /** How a node runs that nothing starts at boot. */
 export const UNSUPERVISED = "background process";
+
+/** Where the remote script puts the binary for this account. */
+export const installedProgram = (): string =>
+  process.getuid?.() === 0 ? "/usr/local/lib/nl/nl" : join(homedir(), ".local/lib/nl/nl");
 
 type Started = Pick<Replies["started"], "how" | "warning">;
 
@@ -84,7 +89,7 @@ export class NodeService {
 
   /** A machine has one unit of this name, which must not be taken from another node. */
   requireOwnUnit(): void {
-    if (this.#hasOwnUnit()) return;
+    if (this.hasOwnUnit()) return;
     // The unit of the Debian package is in another directory.
     if (!existsSync(this.#unit) && !this.#systemctl("is-enabled", this.#name).ok) return;
     throw nlFailure(
@@ -99,14 +104,14 @@ export class NodeService {
     const words = ["--dir", this.#directory, ...flagWords(flags)];
     const pid = this.#agentPid;
     const hasSystemd = this.#hasSystemd();
-    if (hasSystemd && this.#hasOwnUnit()) this.#systemctl("stop", this.#name);
+    if (hasSystemd && this.hasOwnUnit()) this.#systemctl("stop", this.#name);
     if (pid !== null && this.#agentPid === pid) await stopAgent(pid, STOP_LIMIT_MILLIS);
     return hasSystemd ? this.#startUnit(words) : this.#startInBackground(words);
   }
 
   /** Stops the node with its tasks, and removes what `start` installed. */
   async remove(): Promise<void> {
-    if (this.#hasOwnUnit()) {
+    if (this.hasOwnUnit()) {
       this.#systemctl("disable", "--now", this.#name);
       this.#systemctl("reset-failed", this.#name);
       rmSync(this.#unit);
@@ -132,7 +137,7 @@ export class NodeService {
     return this.mayShareHome || isListed || isRunByOthers(this.#program);
   }
 
-  #hasOwnUnit(): boolean {
+  hasOwnUnit(): boolean {
     const unit = tryReadFile(this.#unit)?.replaceAll("\n", " ") ?? "";
     return unit.includes(` agent --dir ${quoted(this.#directory)} `);
   }

@@ -2,7 +2,7 @@ import { nlFailure } from "../../cli/nl-failure.ts";
 import type { World } from "../../cli/world.ts";
 import type { HostProgress } from "./host-progress.ts";
 import type { Replies } from "./messages.ts";
-import { REMOTE_SCRIPT } from "./remote-script.ts";
+import { type Guard, remoteScript } from "./remote-script.ts";
 import type { SshSession } from "./ssh-session.ts";
 
 /** The first steps of `nl cluster add` and `nl cluster remove` on a host. */
@@ -20,9 +20,13 @@ export function requireSsh({ env }: Pick<World, "env">, alternative: string): vo
 }
 
 /** Logs in, which may prompt for a password, and returns what the host reports about itself. */
-export function greetHost(session: SshSession, progress: HostProgress): Promise<Replies["host"]> {
+export function greetHost(
+  session: SshSession,
+  progress: HostProgress,
+  guard: Guard | null = null,
+): Promise<Replies["host"]> {
   return progress.whilePaused(async () => {
-    await session.write(REMOTE_SCRIPT);
+    await session.write(remoteScript(guard));
     return session.receive("host");
   });
 }

@@ -3,6 +3,7 @@ import { createInterface } from "node:readline";
 import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import { tryParseJson } from "../../../engine/lib/try-parse-json.ts";
 import { isSshDestination } from "../../../engine/model/node/ssh-destination.ts";
+import { createWaitLimit } from "../../cli/input/wait-timeout.ts";
 import { nlFailure } from "../../cli/nl-failure.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { World } from "../../cli/world.ts";
@@ -86,6 +87,12 @@ export class SshSession {
       this.#errors = "";
       return reply;
     }
+  }
+
+  /** Ends the input, and waits for the shell. Returns whether it succeeded within the limit. */
+  async finish(limitMillis: number): Promise<boolean> {
+    this.#child.stdin.end();
+    return (await createWaitLimit(AbortSignal.timeout(limitMillis)).within(this.#closed)) === 0;
   }
 
   /** Lets the host clean up, which it does at the end of its input. */

@@ -15,6 +15,25 @@ export function describeDowngrade(nodes: readonly Pick<Node, "id" | "version">[]
   return `this nl (${VERSION}) is older than the nl of ${newer.id} (${cleanLine(newer.version)})`;
 }
 
+/** `supportedLevel` is null if the binary's level is unknown. */
+export function describeRise(
+  level: number,
+  {
+    supportedLevel,
+    hasLocalNodes,
+  }: { readonly supportedLevel: number | null; readonly hasLocalNodes: boolean },
+): string {
+  const rise =
+    supportedLevel === null ? `may rise from ${level}` : `rises from ${level} to ${supportedLevel}`;
+  const hold = hasLocalNodes
+    ? `NL_HOLD_LEVEL=${level} nl up --upgrade`
+    : `nl cluster add --hold-level ${level} HOST`;
+  return (
+    `after the last node, the feature level ${rise} unless a node holds it, and there is no way back ` +
+    `to the earlier release; to postpone that, interrupt this and first run: ${hold}`
+  );
+}
+
 /** For the commands with which earlier releases roll back, which must keep working. */
 export async function warnOfDowngrade(
   hosts: readonly CheckedHost[],

@@ -139,7 +139,7 @@ async function findLocal(nodeId: string, { local, binary, isReboot }: Search): P
   const node = local?.cluster.nodes.find(({ id }) => id === nodeId);
   if (local === null || node === undefined) {
     const hint =
-      "if nl cluster add installed it: nl cluster upgrade HOST; otherwise see nl help upgrades";
+      "if nl cluster add installed it: nl cluster upgrade HOST; otherwise adopt it: nl cluster add --dir DIR HOST";
     return unreached("-", nodeId, nlError("not_found", "no SSH destination is recorded", hint));
   }
   const reject = (reason: string, hint: string): Found =>

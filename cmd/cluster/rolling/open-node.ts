@@ -6,6 +6,7 @@ import type { HostProgress } from "../add/host-progress.ts";
 import type { Replies, Requests } from "../add/messages.ts";
 import { type NodeBinary, requireSystem } from "../add/node-binary.ts";
 import { greetHost, sendBinary } from "../add/open-host.ts";
+import type { Guard } from "../add/remote-script.ts";
 import { checkDestination, SshSession } from "../add/ssh-session.ts";
 import type { Turns } from "../add/turns.ts";
 
@@ -21,6 +22,8 @@ type Opening = Logins & {
   readonly binary: NodeBinary | null;
   readonly request: Requests["inspect"];
   readonly signal: AbortSignal;
+  /** Has the host's shell undo a change that is not kept. */
+  readonly guard?: Guard | null;
 };
 
 export type OpenNode = Replies["ready"] &
@@ -41,7 +44,7 @@ export async function openNode(host: string, opening: Opening): Promise<OpenNode
     const { session, system } = await logins.take(async () => {
       if (signal.aborted) throw nlFailure("refused", "interrupted");
       opened = new SshSession(host, world);
-      return { session: opened, system: await greetHost(opened, progress) };
+      return { session: opened, system: await greetHost(opened, progress, opening.guard) };
     });
     const { sha256 } = system;
     if (binary !== null) requireSystem(binary, system);

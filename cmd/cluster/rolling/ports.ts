@@ -1,7 +1,11 @@
 import type { DriverStatus } from "../../../engine/platform/task-host.ts";
+import { NlFailure } from "../../cli/nl-failure.ts";
 import type { NodeState } from "./plan-rolling.ts";
 
 /** What a rolling change acts on. Each method throws an `NlFailure` if it fails. */
+
+/** The host has rejected the reboot, so its node still runs. */
+export class RebootRejected extends NlFailure {}
 
 /** One node on its machine. */
 export interface RollingHost {

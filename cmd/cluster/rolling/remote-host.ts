@@ -1,6 +1,7 @@
 import { pause } from "../../../engine/client/pause.ts";
 import type { DriverStatus } from "../../../engine/platform/task-host.ts";
 import { asFailure, NlFailure, nlFailure } from "../../cli/nl-failure.ts";
+import { reportedLevel, requireLevel } from "../add/binary-level.ts";
 import {
   KEEPALIVE_MILLIS,
   type NodeFlags,
@@ -11,7 +12,7 @@ import {
 import type { NodeBinary } from "../add/node-binary.ts";
 import { Turns } from "../add/turns.ts";
 import { type Logins, type OpenNode, openNode } from "./open-node.ts";
-import type { RollingHost } from "./ports.ts";
+import { RebootRejected, type RollingHost } from "./ports.ts";
 
 export type RemoteChange = Logins & {
   /** Null keeps the installed binary. */
@@ -19,6 +20,7 @@ export type RemoteChange = Logins & {
   readonly flags: NodeFlags;
   readonly isReboot: boolean;
   readonly clusterId: string;
+  readonly featureLevel: number;
   readonly servers: Requests["start"]["servers"];
   readonly timeoutMillis: number;
 };
@@ -49,21 +51,22 @@ export class RemoteHost implements RollingHost {
     this.#change = change;
   }
 
-  get #canRestore(): boolean {
+  get #isRolling(): boolean {
     return (this.#open?.protocol ?? 0) >= ROLLING_PROTOCOL;
   }
 
   async prepare(): Promise<void> {
-    const { progress, world } = this.#change;
+    const { binary, featureLevel, progress, world } = this.#change;
     const open = await this.#connect(world.interrupted);
+    if (binary !== null) requireLevel(reportedLevel(open), featureLevel);
     for (const change of open.replaced ?? []) progress.warn(this.name, `this ${change}`);
-    if (this.#canRestore && this.#change.binary !== null) await this.#call("test", {}, "done");
+    if (this.#isRolling && this.#change.binary !== null) await this.#call("test", {}, "done");
   }
 
   async restart(): Promise<void> {
     const { isReboot, progress, servers } = this.#change;
     if (isReboot) return this.#reboot();
-    const kind = this.#canRestore ? "replace" : "start";
+    const kind = this.#isRolling ? "replace" : "start";
     const { how, warning } = await this.#call(kind, { servers }, "started");
     progress.done(this.name, `running as a ${how}`);
     if (warning !== "") progress.warn(this.name, warning);
@@ -75,15 +78,19 @@ export class RemoteHost implements RollingHost {
   }
 
   async keep(): Promise<void> {
-    if (this.#canRestore) await this.#call("keep", {}, "kept");
+    if (this.#isRolling) await this.#call("keep", {}, "kept");
+    // Only the host's shell understands it.
+    else await this.#open?.session.send("keep", {});
   }
 
+  /** The host restores its node when the session ends (`remote-script.ts`). */
   async restore(): Promise<void> {
-    if (!this.#canRestore) throw nlFailure("refused", "this binary is too old to restore a node");
-    if ((await this.#call("restore", {}, "done").catch(asFailure)) instanceof NlFailure) {
-      await this.#connect(AbortSignal.timeout(RESTORE_MILLIS));
-      await this.#call("restore", {}, "done");
-    }
+    clearInterval(this.#keepalive);
+    if (await this.#open?.session.finish(RESTORE_MILLIS)) return;
+    // The connection was lost. This waits for the restoration, or does it if the shell was killed.
+    const installed = { ...this.#change, binary: null, flags: {} };
+    await this.#connect(AbortSignal.timeout(RESTORE_MILLIS), installed);
+    if (this.#isRolling) await this.#call("restore", {}, "done");
   }
 
   async close(): Promise<void> {
@@ -93,11 +100,12 @@ export class RemoteHost implements RollingHost {
     await session?.close();
   }
 
-  async #connect(signal: AbortSignal): Promise<OpenNode> {
+  async #connect(signal: AbortSignal, change = this.#change): Promise<OpenNode> {
     await this.close();
-    const { flags, clusterId } = this.#change;
+    const { binary, flags, clusterId, servers } = change;
     const request = { flags: { ...flags, dir: this.directory } };
-    const open = await openNode(this.name, { ...this.#change, request, signal });
+    const guard = binary && { directory: this.directory, servers };
+    const open = await openNode(this.name, { ...change, request, signal, guard });
     this.#open = open;
     if (open.node?.nodeId !== this.nodeId || open.node.clusterId !== clusterId) {
       throw nlFailure("wrong_state", `${this.directory} no longer contains node ${this.nodeId}`);
@@ -114,7 +122,7 @@ export class RemoteHost implements RollingHost {
     const before = this.#open?.bootId;
     const reply = await this.#call("reboot", { isCheck: false }, "done").catch(asFailure);
     // The shutdown can end the session before the reply. A rejection has a hint.
-    if (reply instanceof NlFailure && reply.error.hint) throw reply;
+    if (reply instanceof NlFailure && reply.error.hint) throw new RebootRejected(reply.error);
     const signal = AbortSignal.any([world.interrupted, AbortSignal.timeout(timeoutMillis)]);
     let reason = "it has not shut down";
     while (!signal.aborted) {

@@ -108,3 +108,13 @@ test.each([
 
   expect(order).toEqual(expected);
 });
+
+test("a rejected reboot leaves no drain", async () => {
+  const fleet = new FakeFleet();
+  fleet.rejectsReboot = "w2";
+
+  const [first] = await fleet.run("rebooted");
+
+  expect(first).toMatchObject({ node: "w2", result: "failed" });
+  expect(fleet.node("w2").drain).toBe("none");
+});

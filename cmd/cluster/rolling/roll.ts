@@ -9,7 +9,7 @@ import {
   type Outage,
   planRolling,
 } from "./plan-rolling.ts";
-import type { RollingCluster, RollingHost } from "./ports.ts";
+import { RebootRejected, type RollingCluster, type RollingHost } from "./ports.ts";
 
 export type Rolling = {
   /** `upgraded` also stands for changed settings. */
@@ -147,6 +147,7 @@ class HostTurn {
       this.#begin(CHECK);
       return { result: resultOf(host, goal), nodes: await cluster.observe() };
     } catch (cause) {
+      if (cause instanceof RebootRejected) this.#state = "running";
       await this.#undo();
       if (!(cause instanceof NlFailure)) throw cause;
       const reason = interrupted.aborted ? nlError("refused", "interrupted") : cause.error;

@@ -4,6 +4,7 @@ import { switchFlag } from "../../cli/command.ts";
 import { givenDuration } from "../../cli/input/duration-flag.ts";
 import { ignoringClosedPipe } from "../../cli/interrupted.ts";
 import { nlFailure, orFail } from "../../cli/nl-failure.ts";
+import { asTyped } from "../../cli/program-name.ts";
 import type { CommandContext } from "../../cli/world.ts";
 import { withClient } from "../../connection/with-client.ts";
 import { readClusterFile } from "../../data-root/cluster-file.ts";
@@ -11,16 +12,16 @@ import { dataRoot } from "../../data-root/data-root.ts";
 import { rejectClusterElsewhere } from "../../data-root/other-machine.ts";
 import { withRootLock } from "../../data-root/root-lock.ts";
 import type { BringUp } from "../../dev-cluster/bring-up.ts";
-import { rejectDowngrade } from "../../dev-cluster/upgrade-nodes.ts";
 import { findNode } from "../../nodes/drain.ts";
 import { outputFormat } from "../../print/print.ts";
 import { Steps } from "../../print/steps.ts";
+import { binaryLevel, requireLevel } from "../add/binary-level.ts";
 import { HostProgress } from "../add/host-progress.ts";
 import type { NodeBinary } from "../add/node-binary.ts";
 import { PARALLEL_HOSTS } from "../add/open-host.ts";
 import { Turns } from "../add/turns.ts";
 import { ConnectedCluster, type Connection } from "./connected-cluster.ts";
-import { describeDowngrade } from "./downgrade.ts";
+import { describeDowngrade, describeRise } from "./downgrade.ts";
 import { findHosts, type HostAddress } from "./find-hosts.ts";
 import { recordHosts } from "./node-hosts.ts";
 import { observeNodes } from "./observe-nodes.ts";
@@ -68,8 +69,9 @@ async function createRun(
   const nodes = selectNodes(orFail(await client.listNodes()).nodes, request.names);
   const { clusterId, featureLevel } = orFail(await client.getStatus());
   const skipped = new Set(request.skip?.map((name) => findNode(nodes, name).id));
+  const supportedLevel = request.binary && binaryLevel(request.binary);
+  requireLevel(supportedLevel, featureLevel);
   if (request.binary?.isDefault) {
-    rejectDowngrade(featureLevel);
     const reason = describeDowngrade(nodes.filter(({ id }) => !skipped.has(id)));
     const hint = "install a newer nl; to downgrade, name the binary: --binary FILE";
     if (reason !== null) throw nlFailure("wrong_state", reason, hint);
@@ -79,6 +81,16 @@ async function createRun(
   const cluster = orFail(readClusterFile(root));
   const isHere = cluster?.clusterId === clusterId && succeeds(() => rejectClusterElsewhere(root));
   const local: BringUp | null = isHere ? { root, cluster, isNew: false, steps, world } : null;
+  if (request.binary !== null && (supportedLevel ?? Infinity) > featureLevel)
+    steps.warn(
+      asTyped(
+        describeRise(featureLevel, {
+          supportedLevel,
+          hasLocalNodes: (local?.cluster.nodes.length ?? 0) > 0,
+        }),
+        world.env,
+      ),
+    );
   return {
     ...request,
     client,
@@ -86,6 +98,7 @@ async function createRun(
     nodes,
     skipped,
     clusterId,
+    featureLevel,
     local,
     flags: {},
     isReboot: request.goal === "rebooted",

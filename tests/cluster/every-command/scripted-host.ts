@@ -6,6 +6,7 @@ import {
   type Requests,
   ROLLING_PROTOCOL,
 } from "../../../cmd/cluster/add/messages.ts";
+import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { directoryOwner } from "../../../engine/node/open-node.ts";
 
 /**
@@ -39,7 +40,7 @@ async function serve(host: Host): Promise<void> {
   const [system = "", loaders = "", sum = ""] = printed.split("\n");
   reply("host", { system, loaders, connection: "", sha256: sum.slice(0, 64) });
   reply("copied", {});
-  reply("ready", { protocol: ROLLING_PROTOCOL });
+  reply("ready", { protocol: ROLLING_PROTOCOL, featureLevel: FEATURE_LEVEL });
   for await (const line of createInterface({ input: process.stdin })) {
     if (line.startsWith('{"kind"')) answer(JSON.parse(line), host);
   }

@@ -43,6 +43,8 @@ export async function useLocalTools(r: Runner): Promise<void> {
     `cluster init --dir single --listen 127.0.0.1:${r.cluster.portBase + 6}`,
     "with one server, n1",
   );
+  const moved = `127.0.0.1:${r.cluster.portBase + 7}`;
+  await r.nl(`node move --dir single/n1 --listen ${moved}`, `n1 has the address ${moved}`);
   await r.nl("service install --dir single/n1 --unit-dir units", "wrote");
   expect(await Bun.file(r.lab.path("units/nl.service")).text()).toContain("single/n1");
   const stdin = `${JSON.stringify({ kind: "find", flags: { dir: r.lab.path("single/n1") } })}\n`;

@@ -1,6 +1,7 @@
+import { nlError } from "../../../../engine/model/error-code.ts";
 import { nlFailure } from "../../../cli/nl-failure.ts";
 import type { NodeState } from "../plan-rolling.ts";
-import type { RollingCluster, RollingHost } from "../ports.ts";
+import { RebootRejected, type RollingCluster, type RollingHost } from "../ports.ts";
 import { type HostResult, type Rolling, roll } from "../roll.ts";
 
 type FakeNode = {
@@ -40,6 +41,7 @@ export class FakeFleet {
   readonly harm: string[] = [];
   calls: string[] = [];
   unreachable = "";
+  rejectsReboot = "";
   isLevelHeld = false;
   #isLevelRaised = false;
   #mishap: Mishap | null = null;
@@ -117,6 +119,8 @@ export class FakeFleet {
   }
 
   #restart(node: FakeNode, goal: Rolling["goal"]): void {
+    if (node.nodeId === this.rejectsReboot)
+      throw new RebootRejected(nlError("refused", "a password is required"));
     const voters = this.nodes.filter(({ role, isUp }) => role !== "worker" && isUp);
     if (voters.includes(node) && voters.length < 3)
       this.harm.push(`${node.nodeId} cost the quorum`);

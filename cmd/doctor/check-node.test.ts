@@ -1,0 +1,21 @@
+import { expect, test } from "bun:test";
+import type { ClusterStatus } from "../../engine/client/client.ts";
+import { findAgent, findStrayClock } from "./check-node.ts";
+
+const NODE = { directory: "/none", nodeId: "n2", clusterId: "c", isRunning: false, isJoined: true };
+
+test.each([
+  ["its cluster does not list it", { clusterId: "c", nodes: [] }, "ok"],
+  ["another cluster does not list it", { clusterId: "other", nodes: [] }, "warning"],
+  ["the members are unknown", null, "warning"],
+] as const)("a stopped node is missed unless it has left: %s", async (_, members, state) => {
+  expect(await findAgent(NODE, members)).toMatchObject({ state });
+});
+
+test("the clock of this machine is wrong if the cluster reports that of its node", () => {
+  const peers = [{ nodeId: "n2", clockAheadMillis: 300_000 }];
+  const status = { clusterId: "c", peers } as ClusterStatus;
+
+  expect(findStrayClock(status, [NODE])?.detail).toBe("n2 is 5m00s ahead of the other servers");
+  expect(findStrayClock(status, [{ ...NODE, nodeId: "n1" }])).toBeNull();
+});
