@@ -82,7 +82,7 @@ test("redirects are not followed, and no other host is contacted", async () => {
   const before = taken.length;
 
   expect(await send(`${server.url}moved`)).toBe("the webhook returned status 302");
-  expect(await send("http://localhost:9/")).toContain("NL_NOTIFY_HOST=localhost");
+  expect(await send("http://localhost:9/")).toContain("NL_NOTIFY_HOST=OTHERS,localhost");
   expect(taken.slice(before).map(({ path }) => path)).toEqual(["/moved"]);
 });
 

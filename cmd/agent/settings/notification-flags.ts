@@ -1,6 +1,10 @@
+import { existsSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
 import type { NotificationSettings } from "../../../engine/model/notifications/notification-settings.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
+import { INSTALLATION_FILE } from "../../cluster/add/installation.ts";
+import { clusterFile } from "../../data-root/cluster-file.ts";
 import { mailFlags } from "./mail-flags.ts";
 import { urlFlag } from "./url-flag.ts";
 
@@ -19,5 +23,12 @@ export function notificationFlags(given: Invocation): NotificationSettings {
     command: given.text("notify-command"),
     ...(url !== null && { dashboardUrl: url }),
     ...(mail !== null && { mail }),
+    ...managerOf(given.text("dir")),
   };
+}
+
+function managerOf(directory: string | null): Pick<NotificationSettings, "managedBy"> {
+  if (directory === null) return {};
+  if (existsSync(clusterFile(dirname(resolve(directory))))) return { managedBy: "up" };
+  return existsSync(join(directory, INSTALLATION_FILE)) ? { managedBy: "cluster add" } : {};
 }

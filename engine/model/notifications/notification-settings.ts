@@ -10,6 +10,8 @@ export type NotificationSettings = {
   /** The URL that messages link to, without a trailing slash; absent = that of the leader. */
   readonly dashboardUrl?: string;
   readonly mail?: MailSettings;
+  /** The command that sets up this node, and therefore changes these settings; absent = neither. */
+  readonly managedBy?: "up" | "cluster add";
 };
 
 export type MailSettings = {
@@ -36,20 +38,24 @@ export function mayNotify(to: string, settings: NotificationSettings): Result<Re
   if (receiver === null) return err("is not an http or https URL");
   if (receiver.kind === "command" && settings.command === null) {
     return err(
-      "this cluster has no notification command: start its nodes with NL_NOTIFY_COMMAND=PROGRAM",
+      `this cluster has no notification command: ${howToSet(settings, "notify-command", "PROGRAM")}`,
     );
   }
   if (receiver.kind === "webhook" && !allowsUrl(settings, receiver.url)) {
     const { hostname } = receiver.url;
-    return err(`this cluster does not allow webhooks to ${hostname}: ${howToAllow(hostname)}`);
+    return err(
+      `this cluster does not allow webhooks to ${hostname}: ${howToAllow(settings, hostname)}`,
+    );
   }
   if (receiver.kind !== "mail") return ok(receiver);
   if (settings.mail === undefined) {
-    return err("this cluster has no mail server: set notify-smtp on its nodes (nl help email)");
+    return err(
+      `this cluster has no mail server: ${howToSet(settings, "notify-smtp", "URL")} (nl help email has the other settings)`,
+    );
   }
   if (isListed(settings.mail.domains, receiver.domain)) return ok(receiver);
   return err(
-    `this cluster does not allow email to ${receiver.domain}: add it to notify-domain on its nodes (nl help email)`,
+    `this cluster does not allow email to ${receiver.domain}: ${howToSet(settings, "notify-domain", `OTHERS,${receiver.domain}`)}${OTHERS}`,
   );
 }
 
@@ -66,7 +72,7 @@ export function allowedSecretUrl(
   }
   if (allowsUrl(settings, receiver.url)) return ok(receiver.url.href);
   return err(
-    `this cluster does not allow webhooks to the host in secret ${name}: ${howToAllow("HOST")}`,
+    `this cluster does not allow webhooks to the host in secret ${name}: ${howToAllow(settings, "HOST")}`,
   );
 }
 
@@ -77,6 +83,17 @@ const allowsUrl = ({ hosts }: NotificationSettings, { hostname, port, protocol }
   isListed(hosts, hostname) ||
   hosts.includes(`${hostname}:${port || (protocol === "http:" ? 80 : 443)}`);
 
-const howToAllow = (host: string): string =>
-  `start its nodes with NL_NOTIFY_HOST=${host}, or add it to ` +
-  "notify-host in their configuration file and run nl config reload";
+/** A new value replaces the list. Its entries are not quoted, because a host can be a credential. */
+const OTHERS = " (OTHERS are those that it allows now)";
+
+const howToAllow = (settings: NotificationSettings, host: string): string =>
+  settings.hosts.length === 0
+    ? howToSet(settings, "notify-host", host)
+    : howToSet(settings, "notify-host", `OTHERS,${host}`) + OTHERS;
+
+function howToSet({ managedBy }: NotificationSettings, flag: string, value: string): string {
+  const variable = `NL_${flag.toUpperCase().replaceAll("-", "_")}=${value}`;
+  if (managedBy === "up") return `on the cluster's machine, run ${variable} nl up`;
+  if (managedBy === "cluster add") return `run nl cluster add --${flag} ${value} SERVER...`;
+  return `start its servers with ${variable}, or set ${flag} in their configuration file and run nl config reload`;
+}
