@@ -6,8 +6,9 @@ import {
   tryStat,
 } from "../../engine/task-host/executable.ts";
 import { Interrupted } from "../cli/interrupted.ts";
-import { NlFailure, nlFailure } from "../cli/nl-failure.ts";
+import { NlFailure } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
+import { requireLevel } from "../cluster/add/binary-level.ts";
 import { agentPid } from "../data-root/node-process.ts";
 import type { BringUp, Up } from "./bring-up.ts";
 import { LocalHost } from "./local-host.ts";
@@ -49,7 +50,7 @@ export async function upgradeNodes(options: BringUp, before: Up): Promise<Up> {
     // An earlier upgrade may still hold the level.
     if (before.featureLevel >= FEATURE_LEVEL) return before;
   }
-  rejectDowngrade(before.featureLevel);
+  requireLevel(FEATURE_LEVEL, before.featureLevel);
   const outdated = cluster.nodes.filter(({ id }) => ids.includes(id));
   const hosts = outdated.map((node) => new LocalHost(node, options, true));
   const { interrupted } = world;
@@ -60,15 +61,6 @@ export async function upgradeNodes(options: BringUp, before: Up): Promise<Up> {
   if (ids.length > 0) steps.line(`  ✓ upgraded ${results.map(({ node }) => node).join(" ")}`);
   const status = await withLocalClient(options, (client) => client.getStatus());
   return status.ok ? { ...before, leaderId: status.value.leaderId } : before;
-}
-
-export function rejectDowngrade(featureLevel: number): void {
-  if (featureLevel <= FEATURE_LEVEL) return;
-  throw nlFailure(
-    "wrong_state",
-    `this nl supports feature level ${FEATURE_LEVEL}, but the cluster is at ${featureLevel}`,
-    "install a newer nl; a cluster cannot be downgraded (nl help upgrades)",
-  );
 }
 
 export const otherBuilds = (options: BringUp): readonly Agent[] =>
