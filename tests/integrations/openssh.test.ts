@@ -334,7 +334,7 @@ Host *-dropping\nProxyCommand ${SHORT_PROXY}\n`,
       expect((await add("--name", worker)).stdout).toContain("unchanged");
       expect((await add("--name", "other")).stderr).toContain(`whose --name is ${worker} and`);
       expect((await add("--listen", `${plain.address}:9171`)).stderr).toContain(
-        `whose --listen is ${plain.address}:7171 and`,
+        `nl node move --listen ${plain.address}:9171`,
       );
     });
 
