@@ -66,6 +66,7 @@ export function createNodeData(options: Options): NodeData {
     mayBundle: () => keeper.mayBundle,
     limitBytes: () => config.storeLimitBytes,
     spareBytes: () => disk.spareBytes(),
+    minFreeBytes: () => config.minFreeBytes,
     releaseUpload: (id) => uploads.release(blobHash(id)),
   });
   const onBadCopy = (id: BlobId, holder: Holder): void => keeper.checker.suspect(id, holder);

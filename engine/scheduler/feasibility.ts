@@ -54,7 +54,8 @@ export function permanentObstacle(capacity: Capacity, demand: Demand): Obstacle 
 /** An obstacle for every job with these requirements, however small. */
 export function unsuitedFor(capacity: Capacity, requirements: NodeRequirements): Obstacle | null {
   const closed = closedTo(capacity);
-  if (closed !== null) return closed;
+  const isExempt = closed?.kind === "low-disk" && requirements.mayPruneCache === true;
+  if (closed !== null && !isExempt) return closed;
   if (!hasDriver(capacity, requirements))
     return { kind: "no-driver", drivers: requirements.drivers };
   const need = firstLack(requirements.needs, capacity.node.labels, requirements.principal);

@@ -25,7 +25,7 @@ export class FreeCapacity {
     this.#unsuited = new UnsuitedRows(capacities);
     this.#turn = capacities.reduce((newest, { turn }) => Math.max(newest, turn), 0);
     this.#openCount = capacities.filter(
-      (capacity) => closedTo(capacity) === null && capacity.freeSlots > 0,
+      (capacity) => takesSomeJobs(capacity) && capacity.freeSlots > 0,
     ).length;
   }
 
@@ -67,7 +67,7 @@ export class FreeCapacity {
   keep(capacity: Capacity, demand: Demand): void {
     const { freeBytes, members } = capacity.memory;
     for (const member of freeBytes < demand.memoryBytes ? members : [capacity]) {
-      if (member.isReserved || closedTo(member) !== null) continue;
+      if (member.isReserved || !takesSomeJobs(member)) continue;
       member.isReserved = true;
       if (member.freeSlots > 0) this.#openCount -= 1;
       this.#onLess(member);
@@ -92,7 +92,9 @@ export class FreeCapacity {
     const suited = this.#capacities.filter(
       (capacity) => capacity.node.slots > 0 && unsuitedFor(capacity, attemptable) === null,
     );
-    const openings = new CandidateNodes(suited);
+    // A job that may prune a cache can be any job, so a low disk is its last resort.
+    const spacious = suited.filter(({ isLowOnDisk }) => !isLowOnDisk);
+    const openings = new CandidateNodes(spacious.length > 0 ? spacious : suited);
     this.#openings.set(requirements, openings);
     return openings;
   }
@@ -107,6 +109,9 @@ export class FreeCapacity {
       : { ...requirements, drivers: [] };
   }
 }
+
+const takesSomeJobs = (capacity: Capacity): boolean =>
+  (closedTo(capacity)?.kind ?? "low-disk") === "low-disk";
 
 /** Includes every form in which a job may request them. */
 const labelsOf = ({ id, labels }: NodeRecord): readonly string[] =>

@@ -113,6 +113,18 @@ describe("plan: node choice", () => {
     expect(placed(made)).toEqual(["1.1 n5"]);
   });
 
+  test("a job that can prune user-cache goes to a low disk, if no other node suits it", () => {
+    const labels = { "nl.volume/user-cache": "" };
+    const cluster = clusterOf({ labels }, { labels });
+    const volumes = [{ source: "user-cache", target: "/cache", readOnly: false }];
+    cluster.submit(1, { volumes });
+    cluster.submit(2, { volumes, artifacts: ["*"] });
+    const placedWith = (...low: number[]) =>
+      placed(planFor(cluster, { lowOnDisk: new Set(low.map(node)) }));
+
+    expect([placedWith(1), placedWith(1, 2)]).toEqual([["1.1 n2", "2.1 n2"], ["1.1 n1"]]);
+  });
+
   test.each<[Partial<JobSpec>, readonly string[]]>([
     [{ driver: "process" }, ["bubblewrap"]],
     [{ driver: "process" }, ["unshare"]],

@@ -109,13 +109,16 @@ describe("a cluster in which every node is low on disk", () => {
 
     const submitted = await dry.nl(["submit", "--", "true"]);
     const jobs = await listAll(client);
+    const pruning = await dry.nl(["submit", "--volume", "user-cache:/cache", "--", "true"]);
     const after = await client.getStatus();
     dry.closeClients();
     await own.close();
 
     expect(submitted.code).toBe(7);
     expect(submitted.stderr).toMatch(/^error: only \d+ MiB free .*\nhint: .*\ncode: low_disk\n$/);
+    expect(submitted.stderr).toContain("nl rm");
     expect(jobs).toEqual([]);
+    expect(pruning.code).toBe(0);
     const termOf = (status: typeof before) => (status.ok ? status.value.term : 0);
     const leaderOf = (status: typeof before) => (status.ok ? status.value.leaderId : "nobody");
     expect(leaderOf(after)).toBe(leaderOf(before));

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { runsTier } from "../support/tier.ts";
+import { runHostHistory } from "./host-history.ts";
 import { StoreHistory } from "./store-history.ts";
 
 const SEEDS = Array.from({ length: runsTier("ci") ? 1_500 : 100 }, (_, i) => i + 1);
@@ -23,4 +24,10 @@ test("a store gives up the least valuable bytes first, and kept data never witho
   expect(new Set(seen.map(([name]) => name))).toEqual(
     new Set(["keptLoss", "rejection", "lowDiskDeletion", "heldBack", "risk"]),
   );
+});
+
+test("a task host frees its cache first, and stops only a task that has grown or is opaque", () => {
+  const causes = SEEDS.flatMap((seed) => withSeed(seed, () => runHostHistory(seed)));
+
+  expect(new Set(causes)).toEqual(new Set(["grown", "cache", "opaque"]));
 });

@@ -31,6 +31,7 @@ type Schedule = {
 };
 
 const EVENTS = 120;
+const MIN_FREE_BYTES = 500;
 const ROUNDS_MAX = 4;
 const USERS = ["ann", "bob", "cy", "dan"];
 
@@ -174,11 +175,20 @@ export class StoreHistory {
     const setBytes = this.#setBytes;
     const [storedBytes, spareBytes] = [total(this.#items), this.#spareBytes - taskBytes];
     const previousBytes = this.#limitBytes;
-    const limitBytes = nextStoreLimit(previousBytes, { setBytes, storedBytes, spareBytes });
+    const limitBytes = nextStoreLimit(previousBytes, {
+      setBytes,
+      storedBytes,
+      spareBytes,
+      minFreeBytes: MIN_FREE_BYTES,
+    });
     const halfBytes = Math.floor((storedBytes + spareBytes) / 2);
     must(
       limitBytes >= Math.min(halfBytes, setBytes ?? Infinity),
       "the limit leaves the disk unused",
+    );
+    must(
+      limitBytes >= MIN_FREE_BYTES / 10,
+      "the store has no space for the output of running jobs",
     );
     const mayRise = previousBytes === null || limitBytes === setBytes || limitBytes <= halfBytes;
     must(limitBytes <= (previousBytes ?? 0) || mayRise, "the limit rises without space for it");

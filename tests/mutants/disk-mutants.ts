@@ -11,8 +11,8 @@ const mutant = (id: string, what: string, { file, ...edit }: Edit): Mutant => ({
 export const DISK_MUTANTS: readonly Mutant[] = [
   mutant("K1", "the limit falls below what the store holds", {
     file: "store-limit",
-    find: "const HEADROOM = 1.1;",
-    replace: "const HEADROOM = 0.9;",
+    find: "const HEADROOM = 0.1;",
+    replace: "const HEADROOM = -0.1;",
   }),
   mutant("K2", "the limit rises with the store", {
     file: "store-limit",
@@ -68,5 +68,25 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     file: "kept-order",
     find: 'claim === "none" && ',
     replace: "",
+  }),
+  mutant("K13", "a task is stopped before the unpack cache is freed", {
+    file: "plan-host",
+    find: ' || stop.kind !== "none"',
+    replace: "",
+  }),
+  mutant("K14", "a task that has not grown is stopped", {
+    file: "plan-host",
+    find: "bytesOf(task) > GROWN_BYTES_MAX",
+    replace: "true",
+  }),
+  mutant("K15", "an opaque task is stopped as soon as the disk is low", {
+    file: "plan-host",
+    find: "isAlmostFull(reading) ?",
+    replace: "isLow(reading) ?",
+  }),
+  mutant("K16", "an empty store on a low disk has a limit of 0", {
+    file: "store-limit",
+    find: "Math.max(storedBytes, minFreeBytes)",
+    replace: "storedBytes",
   }),
 ];

@@ -1,4 +1,5 @@
 import { unreachable } from "../../lib/assert.ts";
+import { lowDiskRemedy } from "../../model/disk/low-disk-remedy.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { ProposeFailure } from "../../replica/replica.ts";
 import type { ExpiredJob, ExpiryRule } from "../../state/store/expired-jobs.ts";
@@ -51,7 +52,7 @@ export const overloaded = (): NlError =>
 /** Why a command did not reach the log. A `low-disk` failure had no effect. */
 export type Unproposed =
   | ProposeFailure
-  | { readonly kind: "low-disk"; readonly shortage: string }
+  | { readonly kind: "low-disk"; readonly shortage: string; readonly nodeId: string }
   /** Rejected by a check in the API, before it was proposed. */
   | { readonly kind: "rejected"; readonly error: NlError };
 
@@ -72,7 +73,7 @@ export function proposeError(failure: Unproposed, subject: string): NlError {
       return nlError(
         "low_disk",
         failure.shortage,
-        "nothing was changed; free up disk space on that node, then try again",
+        `nothing was changed; ${lowDiskRemedy(failure.nodeId)}`,
         RETRY_LOW_DISK_MILLIS,
       );
     case "rejected":

@@ -1,5 +1,6 @@
 import { assert } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { mayPruneCache } from "../../model/disk/user-cache.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { Index } from "../../model/ids.ts";
 import type { Applied } from "../../replica/replica.ts";
@@ -7,6 +8,7 @@ import { rejectJobIds } from "../../state/access/id-owners.ts";
 import { notYourUpload } from "../../state/access/rejection.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { Command, CommandBody, Outcome } from "../../state/command.ts";
+import { decodeSpec } from "../../state/jobs/spec-codec.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import { restrictJobs } from "../access/node-account.ts";
 import { hasLimits, isAddition, rejectOverLimit } from "../quotas/record-limits.ts";
@@ -36,8 +38,8 @@ export function propose(
 ): Promise<Result<Applied, Unproposed>> {
   const body = restrictJobs(wanted, caller, context.replica.view);
   const shortage = ADDING.has(body.kind) ? context.diskShortage() : null;
-  if (shortage !== null && context.leadership.leads) {
-    return Promise.resolve(err({ kind: "low-disk", shortage }));
+  if (shortage !== null && context.leadership.leads && !submitsPruning(body)) {
+    return Promise.resolve(err({ kind: "low-disk", shortage, nodeId: context.nodeId }));
   }
   const key = `uploads ${authorOf(caller.principal)}`;
   const hashes = uploadsNamedBy(context.replica.view, body);
@@ -52,6 +54,12 @@ export function propose(
     return { applied };
   });
   return checked.then(({ applied }) => applied);
+}
+
+function submitsPruning(body: CommandBody): boolean {
+  const [only, ...others] = body.kind === "submit-jobs" ? body.jobs : [];
+  const spec = only === undefined || others.length > 0 ? null : decodeSpec(only.spec);
+  return spec?.ok === true && mayPruneCache(spec.value);
 }
 
 /** Each job of a batch is rejected on its own; any other command as a whole. */

@@ -4,6 +4,7 @@ import { assert } from "../../lib/assert.ts";
 import { bulkEncoder } from "../../lib/bulk-encoder.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { type BlobId, isBlobId, uploadBlob } from "../../model/blobs/blob-id.ts";
+import { lowDiskRemedy } from "../../model/disk/low-disk-remedy.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import { LARGE_FILES_LEVEL, STORE_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
@@ -54,7 +55,7 @@ export const putUpload: Handler<"putUpload"> = async (context, caller, request) 
   // A query takes no disk space, and the leader sends one before it accepts a job.
   const isQuery = request.data.length === 0 && request.patch === undefined;
   const shortage = forwarded && isQuery ? null : context.diskShortage();
-  if (shortage !== null) return failWith("low_disk", shortage, "upload through another node");
+  if (shortage !== null) return failWith("low_disk", shortage, lowDiskRemedy(context.nodeId));
   const userBytes = Math.max(USER_LIMITS.uploadBytes, context.uploads.limitBytes);
   const limitBytes = hasLimits(caller) ? userBytes : Number.POSITIVE_INFINITY;
   const [taken, copied] = await Promise.all([

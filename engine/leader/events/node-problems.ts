@@ -1,3 +1,4 @@
+import { lowDiskRemedy } from "../../model/disk/low-disk-remedy.ts";
 import type { PeerId } from "../../model/ids.ts";
 import { clockOffsetText } from "../../model/node/clock-offset-text.ts";
 import { isUp, type StatusWithCause } from "../../model/node/node-status.ts";
@@ -11,12 +12,14 @@ export type NodeProblems = Partial<Record<(typeof ALERT_KINDS)[number], string>>
 
 /** A status names only the worst problem, which must not resolve the alerts of the others. */
 export function nodeProblems(
+  nodeId: string,
   { status, cause }: StatusWithCause,
   { lowOnDisk, failures }: NodeContact,
 ): NodeProblems {
   if (status === "retired") return {};
   if (!isUp(status)) return { down: cause };
-  const known = { down: "", low_disk: lowOnDisk ? "its disk is almost full" : "" };
+  const lowDisk = `its disk is almost full: ${lowDiskRemedy(nodeId)}`;
+  const known = { down: "", low_disk: lowOnDisk ? lowDisk : "" };
   if (status === "no driver") return { ...known, failing: "no driver works, so no job can start" };
   if (failures?.isFailing) return { ...known, failing: failures.evidence };
   return status === "ready" || status === "server only" ? { ...known, failing: "" } : known;

@@ -103,7 +103,7 @@ test("failures are a problem only with proof, and a retired worker has none", ()
   const contact = { lastHeardMillis: 0, suspect: false, lowOnDisk: false, isPeerDown: false };
   const problems = (status: "ready" | "failing" | "retired") => {
     const failures = { evidence: "3 failed", isFailing: status !== "ready", scopes: [] };
-    return nodeProblems({ status, cause: "" }, { ...contact, failures });
+    return nodeProblems("n1", { status, cause: "" }, { ...contact, failures });
   };
 
   expect([problems("failing").failing, problems("ready").failing]).toEqual(["3 failed", ""]);

@@ -100,7 +100,7 @@ export class ObserveNodes {
     if (this.#isPremature(node, observed.status, contact)) return null;
     const before = recorded?.alerts ?? [];
     const alerts = this.#alerts(nodeId, before, {
-      ...nodeProblems(observed, contact),
+      ...nodeProblems(nodeId, observed, contact),
       ...(this.#view.featureLevel >= CLOCK_ALERTS_LEVEL &&
         clockProblems(node.peerId, contact, clocks)),
     });

@@ -5,25 +5,26 @@ export type LimitReading = {
   readonly storedBytes: number;
   /** Free space beyond `min-free`. Negative on a low disk. */
   readonly spareBytes: number;
+  readonly minFreeBytes: number;
 };
 
 /** The other half is for running tasks, the log and other programs. */
 export const STORE_SHARE = 0.5;
-/** A falling limit stops this far above what the store holds. */
-const HEADROOM = 1.1;
+/**
+ * A falling limit stops above what the store holds, by this share of that or of `min-free`. Without
+ * the latter, an empty store on a low disk would delete the output of the jobs that are running.
+ */
+const HEADROOM = 0.1;
 
 /**
  * The limit of a store. It falls only as fast as the store shrinks, so neither an upgrade nor the
  * writes of another program delete anything. `previousBytes` is null after a start.
  */
 export function nextStoreLimit(previousBytes: number | null, reading: LimitReading): number {
-  const { setBytes, storedBytes, spareBytes } = reading;
+  const { setBytes, storedBytes, spareBytes, minFreeBytes } = reading;
   const availableBytes = Math.max(0, storedBytes + spareBytes);
   if (setBytes !== null && setBytes <= availableBytes) return setBytes;
-  const heldBytes = Math.min(
-    previousBytes ?? Infinity,
-    setBytes ?? Infinity,
-    HEADROOM * storedBytes,
-  );
+  const floorBytes = storedBytes + HEADROOM * Math.max(storedBytes, minFreeBytes);
+  const heldBytes = Math.min(previousBytes ?? Infinity, setBytes ?? Infinity, floorBytes);
   return Math.floor(Math.max(STORE_SHARE * availableBytes, heldBytes));
 }

@@ -45,7 +45,7 @@ export type NodeConfig = {
   /** Time from sending the last acknowledged heartbeat until TERM, and until KILL. */
   readonly leaseMillis: number;
   readonly leaseKillMillis: number;
-  /** With less free disk space, a node accepts no new jobs and stores no new output. */
+  /** With less free disk space, a node accepts no new jobs. */
   readonly minFreeBytes: number;
   /** The maximum number of concurrent tasks on this node. */
   readonly slots: number;

@@ -1,4 +1,5 @@
 import { type Need, needsOf } from "../../model/constraints.ts";
+import { mayPruneCache } from "../../model/disk/user-cache.ts";
 import { hereNeeds } from "../../model/here.ts";
 import type { DriverChoice, JobSpec, Placement } from "../../model/job-spec.ts";
 import { PLAIN_FOR_EVERYONE } from "../../model/node/plain-access.ts";
@@ -37,6 +38,8 @@ export type NodeRequirements = {
   readonly placement: Placement | "";
   /** Only temporary workers can fail to meet it. */
   readonly tenure: Tenure | null;
+  /** It can run on a node that is low on disk space. */
+  readonly mayPruneCache?: boolean;
 };
 
 type KeyedRequirements = { readonly requirements: NodeRequirements; readonly key: string };
@@ -137,7 +140,9 @@ function readRequirements(
   const principal = mayBeOwner || isHere ? submitter : "";
   const labels = needs.map(({ label, writes }) => [label, writes]);
   const claims = claimsOf(decoded.value);
+  const prunes = mayPruneCache(decoded.value);
   const key = JSON.stringify([
+    prunes,
     driver,
     isRestricted,
     principal,
@@ -149,7 +154,16 @@ function readRequirements(
   ]);
   const known = recentRequirements.get(key);
   if (known !== undefined) return { requirements: known, key };
-  const requirements = { ...base, needs, claims, principal, requires, prefers, placement };
+  const requirements = {
+    ...base,
+    needs,
+    claims,
+    principal,
+    requires,
+    prefers,
+    placement,
+    mayPruneCache: prunes,
+  };
   recentRequirements.set(key, requirements);
   return { requirements, key };
 }

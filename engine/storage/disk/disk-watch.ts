@@ -89,7 +89,7 @@ export class DiskWatch implements DiskSpace {
     const wanted = Math.ceil(enoughBytes(this.#minFreeBytes()) / MIB);
     return (
       `only ${free} MiB free on the disk of ${this.#directory}: the node accepts no new jobs ` +
-      `and stores no new output until ${wanted} MiB are free`
+      `until ${wanted} MiB are free`
     );
   }
 

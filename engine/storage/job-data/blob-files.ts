@@ -30,6 +30,7 @@ type Options = Omit<BundleOptions, "directory"> & {
   readonly limitBytes: () => number | null;
   /** Of the disk; absent = unlimited, null = unknown. */
   readonly spareBytes?: () => number | null;
+  readonly minFreeBytes?: () => number;
   /** Forgets who sent an upload. False if it is too new to remove. */
   readonly releaseUpload: (id: BlobId) => boolean;
   /** False while the node may still be rolled back to a version that cannot read bundles. */
@@ -79,9 +80,12 @@ export class BlobFiles implements BlobBytes {
     const spareBytes = this.#spareBytes();
     if (!this.#isCounted || spareBytes === Infinity) return setBytes;
     if (spareBytes === null) return this.#limitBytes ?? setBytes;
-    const storedBytes = this.#storedBytes;
-    const reading = { setBytes, storedBytes, spareBytes: spareBytes + this.#deletingBytes };
-    this.#limitBytes = nextStoreLimit(this.#limitBytes, reading);
+    this.#limitBytes = nextStoreLimit(this.#limitBytes, {
+      setBytes,
+      storedBytes: this.#storedBytes,
+      spareBytes: spareBytes + this.#deletingBytes,
+      minFreeBytes: this.#options.minFreeBytes?.() ?? 0,
+    });
     return this.#limitBytes;
   }
 

@@ -168,7 +168,13 @@ export class UploadFiles implements UploadStore {
 
   #lowDisk(totalBytes: number, writtenBytes: number): NlError | null {
     const lack = lackOfSpace(totalBytes, writtenBytes, this.#options.spareBytes);
-    return lack === null ? null : nlError("low_disk", lack, "free some space, or upload less");
+    return lack === null
+      ? null
+      : nlError(
+          "low_disk",
+          lack,
+          "free disk space on the node, delete finished jobs with nl rm, or upload less",
+        );
   }
 
   /** Frees the space at once, before a low disk costs other data. */

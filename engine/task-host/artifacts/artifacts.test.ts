@@ -200,7 +200,7 @@ test.each([
   expect(Object.keys(await kept())).toEqual(["small"]);
 });
 
-test("too many artifacts are a failure, but a name that is not UTF-8 is only noted", async () => {
+test("too many artifacts are a failure, and so is a name that is not UTF-8", async () => {
   const spec = specOf({ artifacts: ["*"] });
   const [work, task] = [
     join(directory, "artifacts-work"),
@@ -215,7 +215,7 @@ test("too many artifacts are a failure, but a name that is not UTF-8 is only not
 
   const many = await collectArtifacts(spec, task);
 
-  expect(misnamed).toMatchObject({ failure: null, note: expect.stringContaining("UTF-8") });
+  expect(misnamed).toMatchObject({ failure: "unsaved", note: expect.stringContaining("UTF-8") });
   expect(many).toMatchObject({ failure: "limit", note: expect.stringContaining("10000") });
 });
 

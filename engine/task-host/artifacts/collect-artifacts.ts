@@ -144,7 +144,7 @@ async function fitsWhole(spec: JobSpec, task: FinishedTask, kept: Kept): Promise
 
 function failureOf({ leftOut, unreadable, foreign }: Gaps): Collected["failure"] {
   if (leftOut.has("size") || leftOut.has("count")) return "limit";
-  const isUnsaved = leftOut.has("space") || leftOut.has("unknown");
+  const isUnsaved = [...leftOut.keys()].some((cause) => cause !== "unchanged");
   return isUnsaved || unreadable.length + foreign.length > 0 ? "unsaved" : null;
 }
 
@@ -152,7 +152,7 @@ function failureOf({ leftOut, unreadable, foreign }: Gaps): Collected["failure"]
 const writeIndex = (path: string, entries: readonly ArtifactFile[]): void =>
   writeFileSync(path, JSON.stringify(entries), { mode: 0o600 });
 
-export type Cause = "size" | "count" | "space" | "unchanged" | "unknown" | "other";
+export type Cause = "size" | "count" | "space" | "unchanged" | "unknown" | "unsearched" | "other";
 
 /** What a collection lacks. */
 export type Gaps = {
@@ -190,16 +190,26 @@ async function* readableMatches(
   for await (const { entry, path } of entriesIn(spec, directory)) {
     const matching = globs.filter(({ matches }) => matches(path));
     const mayContainMatches = mayContain(entry, path);
+    const isMatch = matching.length > 0;
+    const name = artifactName(path, spec.workdir);
     if (!("stats" in entry)) {
-      gaps.unsearched += Number(mayContainMatches);
+      noteUnsearched(gaps, { name, isMatch, mayContainMatches });
       continue;
     }
-    const isMatch = matching.length > 0;
     for (const { glob } of matching) gaps.unused.delete(glob);
-    const name = artifactName(path, spec.workdir);
     if ((isMatch || mayContainMatches) && !isReadable(entry)) gaps.unreadable.push(name);
     else if (isMatch) yield* unlessForeign({ entry, name }, ownerId, gaps);
   }
+}
+
+/** All files of a directory that matches are artifacts, so they are left out for certain. */
+function noteUnsearched(
+  gaps: Gaps,
+  found: { readonly name: string; readonly isMatch: boolean; readonly mayContainMatches: boolean },
+): void {
+  const { name, isMatch, mayContainMatches } = found;
+  if (isMatch) gaps.leftOut.getOrInsert("unsearched", { count: 0, name }).count += 1;
+  else gaps.unsearched += Number(mayContainMatches);
 }
 
 function* unlessForeign(match: Match, ownerId: number | undefined, gaps: Gaps): Generator<Match> {
@@ -289,10 +299,12 @@ function leftOutNotes({ leftOut }: Gaps, { limitBytes }: Kept): readonly string[
   const reasons: Record<Cause, string> = {
     size: `over the node's limit of ${formatBytes(limitBytes)} (artifact-limit): raise it, or write to a volume`,
     count: `over the limit of ${FILES_MAX} files: put them in an archive`,
-    space: "not enough disk space for the node to stay above min-free: free some space",
+    space:
+      "not enough disk space for the node to stay above min-free: free disk space, or write to a volume on another disk",
     unchanged: `unchanged since the upload, in a directory of over ${FILES_MAX} files or ${formatBytes(limitBytes)}`,
     unknown: "its directory was unreadable or too large before the attempt, so it may be older",
-    other: "the name is not UTF-8, or the file was replaced or changed meanwhile",
+    unsearched: "the directory is unreadable, too deep or too large: put it in an archive",
+    other: "the name is not UTF-8 (rename it), or the file was replaced or changed meanwhile",
   };
   return [...leftOut].map(([cause, { count, name }]) =>
     skippedNote(

@@ -109,6 +109,8 @@ export type StartFailure = {
 export interface RunningTask {
   /** The main process as the host sees it; 0 for a container. */
   readonly pid: number;
+  /** The processes of a container as the host sees them. Empty if they are on another machine. */
+  readonly processes?: () => readonly number[];
   /** Resolves after all output has been delivered and all processes of the task have exited. */
   readonly exited: Promise<TaskExit>;
   /** True when the totals are a lower bound: the task was adopted. */

@@ -56,6 +56,15 @@ export class InputCache {
     this.#hasFreeSpace = hasFreeSpace;
   }
 
+  /** Includes the inputs that have been forgotten, but are still being read. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  get isEmpty(): boolean {
+    return this.#entries.size === 0;
+  }
+
   /**
    * Null if the caller must decode the input itself. The users of an input take turns, because they
    * share a thread: the first starts sooner, and a short job frees its copy before it reaches the disk.

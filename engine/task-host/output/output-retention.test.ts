@@ -36,14 +36,15 @@ async function read(path: string) {
   return { kept, causes, ends };
 }
 
-test("new output is stored only while the disk has the configured free space (S17)", () => {
-  const ample = new OutputRetention({ directory, settings: { minFreeBytes: 0 } });
-  const low = new OutputRetention({
-    directory,
-    settings: { minFreeBytes: Number.MAX_SAFE_INTEGER },
-  });
+test("new output is stored until less than a quarter of min-free is left (S17)", () => {
+  const stores = (freeBytes: number): boolean =>
+    new OutputRetention({
+      directory,
+      settings: { minFreeBytes: 400 },
+      freeBytes: () => freeBytes,
+    }).hasFreeSpace();
 
-  expect([ample.hasFreeSpace(), low.hasFreeSpace()]).toEqual([true, false]);
+  expect([100, 99].map(stores)).toEqual([true, false]);
 });
 
 test("the oldest outputs are trimmed to their head and tail first", async () => {

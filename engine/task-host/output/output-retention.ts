@@ -1,11 +1,13 @@
-import { existsSync, readdirSync, rmSync, statfsSync, statSync } from "node:fs";
+import { existsSync, readdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { type HostReading, isAlmostFull, isLow } from "../../model/disk/plan-host.ts";
+import { measureFreeBytes } from "../../storage/disk/free-space.ts";
 import { hasArtifacts } from "../artifacts/artifact-index.ts";
 import type { HostSettings } from "../server/host-settings.ts";
 import { markTrimmed, trimOutput } from "./trim-output.ts";
 
 /** A disk fills little in this time, while a task may write thousands of times. */
-const POLL_MILLIS = 1_000;
+const POLL_MILLIS = 250;
 /** Limit on the finished output that is not in the store yet. Running tasks have their own limits. */
 export const OUTPUTS_BYTES_MAX = 8 * 1024 * 1024 * 1024;
 /** Bytes kept at the head and at the tail of each stream when an output is first trimmed. */
@@ -44,14 +46,14 @@ export class OutputRetention {
     this.#quotaBytes = options.quotaBytes ?? OUTPUTS_BYTES_MAX;
   }
 
-  /** Whether new output is stored. A shortage is checked each time, because it costs output. */
+  /** Whether new output is stored. A full disk is checked each time, because it costs output. */
   readonly hasFreeSpace = (): boolean => {
     const now = performance.now();
     if (now - this.#checkedAt >= POLL_MILLIS) {
       this.#checkedAt = now;
       this.#freeSpace();
     } else if (this.#hasFreeSpace) return true;
-    this.#hasFreeSpace = this.#freeBytes() >= this.#options.settings.minFreeBytes;
+    this.#hasFreeSpace = !isAlmostFull(this.#reading());
     return this.#hasFreeSpace;
   };
 
@@ -90,10 +92,10 @@ export class OutputRetention {
   #freeSpace(): void {
     for (let done = 0; done < TRIMMED_MAX; done++) {
       const exceedsQuota = this.#bytes > this.#quotaBytes;
-      const freeBytes = this.#freeBytes();
-      if (!exceedsQuota && freeBytes >= this.#options.settings.minFreeBytes) return;
+      const reading = this.#reading();
+      if (!exceedsQuota && !isLow(reading)) return;
       const oldest = (sizes: ReadonlyMap<string, number>): string | undefined =>
-        sizes.entries().find(([, bytes]) => exceedsQuota || bytes > freeBytes)?.[0];
+        sizes.entries().find(([, bytes]) => exceedsQuota || bytes > reading.freeBytes)?.[0];
       const [whole, ends] = [oldest(this.#whole), oldest(this.#ends)];
       const [little] = exceedsQuota ? this.#little.keys() : [];
       const last = ends ?? little;
@@ -114,15 +116,10 @@ export class OutputRetention {
     this.#bytes += bytes;
   }
 
-  #freeBytes(): number {
-    if (this.#options.freeBytes !== undefined) return this.#options.freeBytes();
-    try {
-      const { bavail, bsize } = statfsSync(this.#options.directory);
-      return bavail * bsize;
-    } catch {
-      // If the free space is unknown, let the write succeed or fail.
-      return Number.POSITIVE_INFINITY;
-    }
+  /** If the free space is unknown, the write succeeds or fails by itself. */
+  #reading(): HostReading {
+    const { directory, settings, freeBytes = () => measureFreeBytes(directory) } = this.#options;
+    return { freeBytes: freeBytes() ?? Infinity, minFreeBytes: settings.minFreeBytes };
   }
 }
 

@@ -115,7 +115,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-type World = Partial<Pick<TaskWorld, "leaseHolds" | "hasFreeSpace" | "onEnd" | "prepare">>;
+type World = Partial<Pick<TaskWorld, "leaseHolds" | "watchDisk" | "onEnd" | "prepare">>;
 
 function prepared(spec: Partial<JobSpec> = {}, world: World = {}) {
   const driver = new FakeDriver();
@@ -134,7 +134,8 @@ function prepared(spec: Partial<JobSpec> = {}, world: World = {}) {
       now: () => Date.now() as UnixMillis,
       nodeKey: "key",
       leaseHolds: world.leaseHolds ?? (() => true),
-      hasFreeSpace: world.hasFreeSpace ?? (() => true),
+      watchDisk: world.watchDisk ?? (() => () => undefined),
+      userCache: () => undefined,
       prepare:
         world.prepare ??
         (async ({ spec: wanted }) => ok({ ...EMPTY_SANDBOX, variables: {}, spec: wanted })),
@@ -406,31 +407,18 @@ test("a signal that cannot be sent does not abandon the task", async () => {
   expect(task.status).toMatchObject({ end: "cancelled", signal: "SIGKILL" });
 });
 
-test("a task that fills its node's disk is terminated, and a small one is not", async () => {
-  const hasCapacity = (): boolean => false;
-  const [small, large] = [
-    create({ artifacts: ["*"] }, { hasFreeSpace: hasCapacity }),
-    create({ artifacts: ["/tmp/*"] }, { hasFreeSpace: hasCapacity }),
-  ];
-  for (const [name, mebibytes] of [
-    ["work", 1],
-    ["tmp", 65],
-  ] as const) {
-    mkdirSync(join(directory, `artifacts-${name}`));
-    writeFileSync(
-      join(directory, `artifacts-${name}`, "x"),
-      Buffer.alloc(mebibytes * 1024 * 1024, 1),
-    );
-  }
-  small.driver.go();
-  large.driver.go();
+test("a task that the disk guard stops is killed, with the cause and a remedy", async () => {
+  const watchDisk: TaskWorld["watchDisk"] = ({ stop }) => {
+    void stop("cache");
+    return () => undefined;
+  };
+  const { task, driver } = create({ artifacts: ["*"] }, { watchDisk });
 
-  await large.task.ended;
+  driver.go();
+  await task.ended;
 
-  expect(large.task.status).toMatchObject({ end: "output-limit", signal: "SIGKILL" });
-  expect(small.running.signals).toEqual([]);
-  small.running.exit({});
-  await small.task.ended;
+  const detail = expect.stringContaining("prune it with a job");
+  expect(task.status).toMatchObject({ end: "output-limit", signal: "SIGKILL", detail });
 });
 
 test("S20: a command that succeeds is a node failure if its output cannot be synced", async () => {

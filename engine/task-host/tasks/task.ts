@@ -6,7 +6,6 @@ import { enforcedLimit } from "../../model/here.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
 import { parseAttemptId } from "../../model/ids.ts";
 import { STDOUT_RESULT } from "../../model/job-spec.ts";
-import { LIMITS } from "../../model/limits.ts";
 import { NOTHING_RAN } from "../../model/run-facts.ts";
 import type { TaskSignal } from "../../model/task-signals.ts";
 import { TRACE_VARIABLE, traceIdOf, traceParentOf } from "../../model/trace-ids.ts";
@@ -16,7 +15,9 @@ import { afterAwakeMillis, afterMillis } from "../after-millis.ts";
 import { hasArtifacts } from "../artifacts/artifact-index.ts";
 import { type ArtifactLimits, collectArtifacts } from "../artifacts/collect-artifacts.ts";
 import { stdoutResult } from "../artifacts/stdout-result.ts";
-import { watchDisk } from "../artifacts/watch-disk.ts";
+import { diskEnding } from "../disk/disk-endings.ts";
+import type { GuardedTask } from "../disk/disk-guard.ts";
+import { mayFillDisk, processesOf } from "../disk/task-writes.ts";
 import type { DriverLadder } from "../drivers/driver-ladder.ts";
 import { NODE_MARK } from "../drivers/process/sandbox.ts";
 import {
@@ -83,8 +84,9 @@ export type TaskWorld = {
   readonly nodeKey: string;
   readonly now: () => UnixMillis;
   readonly leaseHolds: () => boolean;
-  /** Returns false if the disk is low on space. */
-  readonly hasFreeSpace: () => boolean;
+  /** Returns a function that stops watching. */
+  readonly watchDisk: (task: GuardedTask) => () => void;
+  readonly userCache: () => string | undefined;
   readonly limits?: ArtifactLimits | undefined;
   /** Prepares the task's sandbox in its directory. */
   readonly prepare: (
@@ -114,16 +116,6 @@ const SENDER_DISCONNECTED: Ending = {
   detail: "the client disconnected before the end of the input",
 };
 
-const DISK_FULL: Ending = {
-  end: "output-limit",
-  detail: "the node's disk is nearly full, and the job's /work or /tmp used much of it",
-};
-
-const TMP_FULL: Ending = {
-  end: "output-limit",
-  detail: `/tmp is limited to ${LIMITS.diskTmpBytes / 1024 ** 3}Gi: write larger files to /work or a volume`,
-};
-
 type Parts = {
   readonly request: TaskRequest;
   readonly directory: string;
@@ -149,6 +141,8 @@ export class Task {
   #copyArtifacts: PreparedSandbox["copyArtifacts"];
   #running: RunningTask | null = null;
   #began: Began | null = null;
+  /** Null for an adopted task. */
+  #preparedAt: number | null = null;
   /** Null unless nl is stopping the task. */
   #ending: Ending | null = null;
   /** Resolves to whether the task was alive at the first signal. */
@@ -279,6 +273,7 @@ export class Task {
       if (!sandbox.ok) return sandbox;
       const { variables, externalFiles, copyArtifacts, ...found } = sandbox.value;
       this.#externalFiles = externalFiles;
+      this.#preparedAt = Date.now();
       this.#copyArtifacts = copyArtifacts;
       const { spec, mounts, uid, etcPaths } = found;
       this.#sandbox = { spec, mounts, uid, etcPaths };
@@ -324,10 +319,6 @@ export class Task {
     this.#stop({ end: "start-timeout", detail }, 0);
   }
 
-  get #filesDirectory(): string {
-    return this.#externalFiles?.directory ?? this.#directory;
-  }
-
   async #supervise(running: RunningTask, began: Began): Promise<void> {
     this.#running = running;
     this.#began = began;
@@ -347,13 +338,7 @@ export class Task {
     });
     if (this.#ending !== null) this.#signalFirst(running, graceMillis);
     this.input?.watch(() => this.#stop(SENDER_DISCONNECTED, killGraceMillis));
-    const cancelWatch = watchDisk({
-      spec: this.request.spec,
-      directory: this.#filesDirectory,
-      hasFreeSpace: this.#world.hasFreeSpace,
-      onFull: () => this.#stop(DISK_FULL, 0),
-      onTmpFull: () => this.#stop(TMP_FULL, 0),
-    });
+    const cancelWatch = this.#watchDisk(running, began);
     const exit = await running.exited;
     cancelWatch();
     cancelTimeout();
@@ -391,6 +376,24 @@ export class Task {
       collected.note,
     ];
     await this.#end({ ...final, detail: notes.filter((note) => note !== "").join("; ") });
+  }
+
+  #watchDisk(running: RunningTask, began: Began): () => void {
+    const task: GuardedTask = {
+      id: this.request.attemptId,
+      directory: this.#directory,
+      outputDirectory: this.output.directory,
+      externalDirectory: this.#externalFiles?.directory,
+      cacheDirectory: this.#world.userCache(),
+      startedAt: this.#preparedAt ?? began.at,
+      processes: () => processesOf(running),
+      stop: (cause) => {
+        this.#stop(diskEnding(cause), 0);
+        return this.ended;
+      },
+    };
+    const isWatched = mayFillDisk(this.request.spec, this.#status.driver, task);
+    return isWatched ? this.#world.watchDisk(task) : () => undefined;
   }
 
   /** Null unless the job's result is its standard output. */

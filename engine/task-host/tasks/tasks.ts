@@ -22,15 +22,16 @@ import type {
   Turn,
 } from "../../platform/task-host.ts";
 import { afterMillis } from "../after-millis.ts";
+import { DiskGuard } from "../disk/disk-guard.ts";
 import type { DriverLadder } from "../drivers/driver-ladder.ts";
 import type { TaskDriver } from "../drivers/task-driver.ts";
 import { ExecSessions } from "../exec/exec-sessions.ts";
-import { InputCache } from "../files/input-cache.ts";
 import { JobDirectory } from "../files/job-directory.ts";
 import { preparePlain, sweepExternalFiles } from "../files/prepare-plain.ts";
 import { prepareSandbox } from "../files/prepare-sandbox.ts";
 import { sealedPaths } from "../files/sealed.ts";
 import { SecretFiles } from "../files/secret-files.ts";
+import { userCacheOf } from "../files/user-volume.ts";
 import { prepareHere } from "../here/prepare-here.ts";
 import { bootMillis } from "../lease/boot-clock.ts";
 import type { LeaseFile } from "../lease/lease-file.ts";
@@ -83,7 +84,7 @@ export class Tasks {
   readonly #listeners = new Set<(status: TaskStatus) => void>();
   readonly #leftovers = new Leftovers();
   readonly #secrets: SecretFiles;
-  readonly #inputCache: InputCache;
+  readonly #disk: DiskGuard;
   readonly #lease: LeaseGuard;
   /** Accepted but not yet in the journal. They are not reported, as they may still be rejected. */
   readonly #unwritten = new Map<AttemptId, Promise<boolean>>();
@@ -100,7 +101,8 @@ export class Tasks {
   constructor(options: Options) {
     this.#options = options;
     this.#secrets = new SecretFiles(options.directory);
-    this.#inputCache = new InputCache(options.directory, options.outputRetention.hasFreeSpace);
+    const settings = options.limits ?? { minFreeBytes: 0 };
+    this.#disk = new DiskGuard({ directory: options.directory, settings });
     this.#lease = new LeaseGuard({
       file: options.leaseFile,
       // `taskSpec` sends `on_lost: fail` as `rerun`, so only `wait` tasks outlive the lease.
@@ -358,7 +360,8 @@ export class Tasks {
       now: () => Date.now() as UnixMillis,
       nodeKey: hostKeyOf(dirname(this.#options.directory)),
       leaseHolds: () => this.#lease.mayRun(task()),
-      hasFreeSpace: this.#options.outputRetention.hasFreeSpace,
+      watchDisk: (guarded) => this.#disk.watch(guarded),
+      userCache: () => userCacheOf(task().request, () => readPermissions(this.#options.directory)),
       limits: this.#options.limits,
       prepare: (...args) => this.#prepare(...args),
       onStarted: (attemptId, driver, began) => {
@@ -380,11 +383,11 @@ export class Tasks {
     const secrets = this.#secrets;
     const own = [...permissions.sealed, hostDirectory, secrets.directory];
     const sealed = sealedPaths(own, process.env);
-    const { hasFreeSpace } = this.#options.outputRetention;
+    const { hasFreeSpace, inputCache: cache } = this.#disk;
     const preparing = {
       ...task,
       request,
-      cache: this.#inputCache,
+      cache,
       permissions,
       sealed,
       hostDirectory,

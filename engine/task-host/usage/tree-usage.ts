@@ -33,7 +33,7 @@ export function treeSample(rootPid: number): UsageSample {
   };
 }
 
-function treeOf(rootPid: number): readonly number[] {
+export function treeOf(rootPid: number): readonly number[] {
   const pids = [rootPid];
   if (HAS_CHILDREN_FILES) {
     for (const pid of pids) if (pids.length < PROCESSES_MAX) pids.push(...childrenOf(pid));

@@ -61,6 +61,7 @@ export function containerTask(parts: Parts): RunningTask {
   };
   return {
     pid: 0,
+    processes: () => containerProcesses(container.id),
     exited: exited(),
     outputAtLeast,
     usage: () => meter.live(),
