@@ -38,6 +38,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "tests/cluster/diagnosis.test.ts",
     "tests/cluster/failing-disk.test.ts",
     "tests/cluster/failover.test.ts",
+    "tests/cluster/first-minute.test.ts",
     "tests/cluster/first-use.test.ts",
     "tests/cluster/here-files.test.ts",
     "tests/cluster/job-data.test.ts",

@@ -12,7 +12,7 @@ import { type BringUp, bringUp, type Up } from "./bring-up.ts";
 import { LocalHost, stopLocalAgent } from "./local-host.ts";
 import { rollLocally, withLocalClient } from "./roll-locally.ts";
 import type { SettingsChange } from "./settings-change.ts";
-import { printWarnings } from "./start-report.ts";
+import { printNodes } from "./start-report.ts";
 import { otherBuilds, upgradeNodes } from "./upgrade-nodes.ts";
 
 type Applying = Omit<BringUp, "cluster"> & { readonly change: SettingsChange };
@@ -126,7 +126,11 @@ async function reportRestarted(options: BringUp, ids: readonly string[], up: Up)
   const jobs = `; ${counted(running, "job")} ${running === 1 ? "keeps" : "keep"} running`;
   steps.line(`  ✓ restarted ${ids.join(" ")}${running === 0 ? "" : jobs}`);
   const unreported = statuses.filter(({ nodeId }) => !up.started.includes(nodeId));
-  if (unreported.length > 0) printWarnings(unreported, options);
+  if (unreported.length > 0) {
+    const listed = await withLocalClient(options, (client) => client.listNodes());
+    const node = listed.ok ? listed.value.nodes.find(({ id }) => ids.includes(id)) : undefined;
+    printNodes(unreported, node?.drivers ?? [], options);
+  }
   const { leaderId, webAddress } = first ?? up;
   return { ...up, leaderId, webAddress };
 }

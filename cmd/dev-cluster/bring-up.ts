@@ -14,7 +14,7 @@ import { agentPid, logSince } from "../data-root/node-process.ts";
 import { releasePorts } from "../data-root/ports.ts";
 import { missingQuorum } from "./missing-quorum.ts";
 import { type StartedNode, type Starting, startMissing } from "./start-nodes.ts";
-import { exitReason, mergedWarnings } from "./start-report.ts";
+import { exitReason, printNodes } from "./start-report.ts";
 import { stopStartedNodes } from "./stop-started-nodes.ts";
 
 /** Only matters on a busy machine: an exited node or a missing quorum is detected immediately. */
@@ -96,9 +96,7 @@ async function untilUp(waiting: Waiting): Promise<ClusterStatus> {
       (ready) => syncSummary(waiting, ready),
     );
     webAddress = statuses[0]?.webAddress ?? webAddress;
-    const warnings = mergedWarnings(statuses);
-    for (const warning of warnings) steps.warn(warning);
-    if (warnings.length === 0) printDrivers(waiting, nodes);
+    printNodes(statuses, nodes[0]?.drivers ?? [], waiting.options);
   }
   const { isNew, only } = waiting.options;
   if (!isNew && only === undefined && waiting.live.length > 0) await printResumed(waiting);
@@ -119,13 +117,6 @@ function syncSummary({ live, options }: Waiting, { statuses }: Ready): string {
   const all = options.cluster.nodes.length;
   const subject = live.length === all ? `${all} of ${all}` : names;
   return `${subject} in sync at index ${index}, ready for jobs`;
-}
-
-function printDrivers({ options }: Waiting, nodes: readonly Node[]): void {
-  const [best, ...others] = nodes[0]?.drivers ?? [];
-  if (best === undefined) return;
-  const also = others.length === 0 ? "" : ` (also available: ${others.join(", ")})`;
-  options.steps.line(`  ✓ jobs run in ${best}${also}`);
 }
 
 async function printResumed({ options, client }: Waiting): Promise<void> {

@@ -7,7 +7,15 @@ import {
   type LocalCluster,
 } from "../data-root/cluster-file.ts";
 import { forPeople } from "../data-root/data-root.ts";
+import { wrapLine } from "../print/wrap-line.ts";
 import type { Up } from "./bring-up.ts";
+
+/** Of every line that `nl up` prints. */
+export const COLUMNS_MAX = 100;
+
+/** A longer command has its explanation on the next line. */
+const COMMAND_COLUMNS_MAX = 50;
+const VALUE_INDENT = " ".repeat("  rpc    ".length);
 
 type Printing = {
   readonly root: string;
@@ -24,14 +32,15 @@ export function printEndpoints(printing: Printing): void {
   const { nodes } = cluster;
   const ids = nodes.length === 1 ? nodes[0]?.id : `{${nodes.map(({ id }) => id).join(",")}}`;
   const without = up.missing.length === 0 ? "" : `, without ${up.missing.join(", ")}`;
-  world.err(`
+  const text = `
 Cluster is up${without}.
   rpc    ${nodes.map((node) => advertisedAddresses(cluster, node).rpcAddress).join(" ")}${webLine(up)}
   logs   ${forPeople(root, world.env)}/${ids}/nl.log${settingsLine(cluster, world)}${hereLine(cluster)}${exposure(cluster)}
 
 Try
 ${tries(printing).join("\n")}
-`);
+`;
+  world.err(text.replace(/.+/g, (line) => wrapLine(line, COLUMNS_MAX, VALUE_INDENT)));
 }
 
 const webLine = ({ webAddress }: Up): string =>
@@ -61,7 +70,8 @@ function settingsLine({ settings = {} }: LocalCluster, { env }: World): string {
   const names = Object.keys(settings);
   if (names.length === 0) return "";
   const unset = `${names[0]}= ${programName(env)} up`;
-  return `\n  set    ${names.join(" ")}, for all nodes (to unset: ${unset})`;
+  const [set, how] = [`  set    ${names.join(" ")}, for all nodes`, `(to unset: ${unset})`];
+  return `\n${set}${set.length + how.length < COLUMNS_MAX ? " " : `\n${VALUE_INDENT}`}${how}`;
 }
 
 function tries({ root, isNamed, cluster, up, world }: Printing): readonly string[] {
@@ -80,6 +90,12 @@ function tries({ root, isNamed, cluster, up, world }: Printing): readonly string
     rows.push([`${nl} node kill ${up.leaderId}`, "kill the leader, watch another take over"]);
   }
   rows.push([`${nl} down`, "stop the cluster and keep its data"]);
-  const width = Math.max(30, ...rows.map(([words]) => words.length));
-  return rows.map(([words, what]) => `  ${words.padEnd(width)}   ${what}`);
+  const fitting = rows
+    .map(([words]) => words.length)
+    .filter((length) => length <= COMMAND_COLUMNS_MAX);
+  const width = Math.max(30, ...fitting);
+  return rows.map(([words, what]) => {
+    const command = words.length > width ? `${words}\n  ${" ".repeat(width)}` : words.padEnd(width);
+    return `  ${command}   ${what}`;
+  });
 }

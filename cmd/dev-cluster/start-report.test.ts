@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
-import { exitReason, mergedWarnings } from "./start-report.ts";
+import { driverFallback } from "../../engine/task-host/drivers/driver-fallback.ts";
+import { exitReason, mergedWarnings, printNodes } from "./start-report.ts";
 
 test("a node that failed to start is reported with its own error and hint", () => {
   const printed = [
@@ -31,3 +32,50 @@ test("a warning of all nodes is printed once, others with their node names", () 
 
   expect(merged).toEqual(["no Docker", "n1: damaged"]);
 });
+
+const LIMITS = ["memory"];
+
+test.each([
+  [{ docker: LIMITS, unshare: LIMITS }, ["✓ jobs run in Docker containers"]],
+  [
+    { docker: [] },
+    ["✓ jobs run in Docker containers", "no limits on CPU and memory; for details, run nl doctor"],
+  ],
+  [
+    { unshare: [] },
+    [
+      "✓ jobs run in a sandbox, with this machine's programs",
+      "no container images, no limits on CPU and memory; for details, run nl doctor",
+    ],
+  ],
+  [
+    { plain: [] },
+    [
+      "WARNING: no sandbox: jobs run as plain processes, without isolation",
+      "for the reason and the fix, run nl doctor",
+    ],
+  ],
+  [
+    {},
+    [
+      "WARNING: no sandbox: jobs without an image cannot run here",
+      "for the reason and the fix, run nl doctor",
+    ],
+  ],
+])(
+  "the drivers %j are described without reasons",
+  (working: Record<string, string[]>, expected) => {
+    const drivers = (["docker", "unshare", "plain"] as const).map((name) => {
+      const usable = name in working;
+      return { name, usable, detail: usable ? "" : "a (long) reason", limits: working[name] ?? [] };
+    });
+    const warnings = [driverFallback(drivers, "auto", false), "low disk"].filter(Boolean);
+    const lines: string[] = [];
+    const print = (line: string): void => void lines.push(line.trim());
+    const steps = { line: print, note: print, warn: print };
+
+    printNodes([{ nodeId: "n1", warnings }], Object.keys(working), { steps, world: { env: {} } });
+
+    expect(lines).toEqual([...expected, "low disk"]);
+  },
+);

@@ -1,4 +1,7 @@
 import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { type Fallback, readFallback } from "../../engine/task-host/drivers/driver-fallback.ts";
+import { asTyped } from "../cli/program-name.ts";
+import type { World } from "../cli/world.ts";
 import type { Steps } from "../print/steps.ts";
 
 const LOG_LINES_MAX = 10;
@@ -22,8 +25,50 @@ const HINT = "hint: ";
 
 type Warned = readonly { readonly nodeId: string; readonly warnings: readonly string[] }[];
 
-export function printWarnings(nodes: Warned, { steps }: { readonly steps: Steps }): void {
-  for (const warning of mergedWarnings(nodes)) steps.warn(warning);
+/**
+ * Prints where jobs run, and the nodes' other warnings. `drivers` are those of one node, best first.
+ * The reasons for a driver are left to `nl doctor`.
+ */
+export function printNodes(
+  nodes: Warned,
+  drivers: readonly string[],
+  {
+    steps,
+    world,
+  }: { readonly steps: Pick<Steps, "line" | "note" | "warn">; readonly world: Pick<World, "env"> },
+): void {
+  const fallbacks = nodes.flatMap(({ warnings }) =>
+    warnings.flatMap((one) => readFallback(one) ?? []),
+  );
+  const worst = fallbacks.find(({ kind }) => kind === "none") ?? fallbacks[0];
+  const doctor = asTyped("nl doctor", world.env);
+  if (worst?.kind === "none") {
+    steps.warn(`WARNING: no sandbox: ${worst.effect}`);
+    steps.note(`for the reason and the fix, run ${doctor}`);
+  } else if (drivers.length > 0) {
+    const { where, lacks } = describeSandbox(drivers, worst);
+    steps.line(`  ✓ jobs run in ${where}`);
+    if (lacks.length > 0) steps.note(`${lacks.join(", ")}; for details, run ${doctor}`);
+  }
+  const others = nodes.map((node) => ({
+    ...node,
+    warnings: node.warnings.filter((warning) => readFallback(warning) === null),
+  }));
+  for (const warning of mergedWarnings(others)) steps.warn(warning);
+}
+
+function describeSandbox(
+  drivers: readonly string[],
+  fallback: Extract<Fallback, { kind: "sandbox" }> | undefined,
+): { readonly where: string; readonly lacks: readonly string[] } {
+  const isDocker = (fallback?.driver ?? drivers[0]) === "docker";
+  return {
+    where: isDocker ? "Docker containers" : "a sandbox, with this machine's programs",
+    lacks: [
+      ...(drivers.includes("docker") ? [] : ["no container images"]),
+      ...(fallback?.hasLimits === false ? ["no limits on CPU and memory"] : []),
+    ],
+  };
 }
 
 /** Deduplicates warnings, and names the affected nodes unless all are affected. */

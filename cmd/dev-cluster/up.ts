@@ -33,7 +33,7 @@ import { createLocalCluster, portBase } from "./create-cluster.ts";
 import { changeHost, checkHost, splitListenFlag } from "./listen-host.ts";
 import { moveAside } from "./move-aside.ts";
 import { moveCluster } from "./move-cluster.ts";
-import { printEndpoints } from "./print-endpoints.ts";
+import { COLUMNS_MAX, printEndpoints } from "./print-endpoints.ts";
 import { requireFile, savedSettings } from "./saved-settings.ts";
 import {
   adoptBootVariables,
@@ -128,7 +128,7 @@ async function start(options: {
 }): Promise<void> {
   const { invocation, world, root, known } = options;
   const { interrupted } = world;
-  const steps = new Steps(world);
+  const steps = new Steps(world, COLUMNS_MAX);
   const gpus = invocation.isGiven("gpu") ? { NL_GPU: gpuFlag(invocation).join(",") } : {};
   const settings = savedSettings({ ...world.env, ...gpus }, known?.settings);
   requireFile(settings, world.env);

@@ -2,12 +2,14 @@ import { Interrupted } from "../cli/interrupted.ts";
 import type { World } from "../cli/world.ts";
 import { cut } from "./cut.ts";
 import { afterControl, CLEAR_LINE } from "./terminal-controls.ts";
+import { wrapLine } from "./wrap-line.ts";
 
 const SPINNER = ["⠋", "⠙", "⠹", "⠸", "⠼", "⠴", "⠦", "⠧", "⠇", "⠏"] as const;
 const FRAME_MILLIS = 80;
 const TEXT_COLUMNS = 72;
 const TIME_COLUMNS = 8;
 const SPINNER_COLUMNS = 5;
+const INDENT = "    ";
 
 /**
  * Prints progress steps on stderr with the elapsed time: a spinner and then a tick on a terminal,
@@ -15,17 +17,27 @@ const SPINNER_COLUMNS = 5;
  */
 export class Steps {
   readonly #world: World;
+  readonly #columns: number;
   readonly #startedAt = performance.now();
   #timer: ReturnType<typeof setInterval> | null = null;
 
-  constructor(world: World) {
+  /** Lines are wrapped at `columns`. */
+  constructor(world: World, columns = Number.POSITIVE_INFINITY) {
     this.#world = world;
+    this.#columns = columns;
   }
 
   /** Prints a line followed by the elapsed time. */
   line(text: string): void {
     const width = this.#world.errIsTerminal ? this.#world.errColumns - TIME_COLUMNS : TEXT_COLUMNS;
-    this.#world.err(`${text.padEnd(Math.min(TEXT_COLUMNS, width))}  ${this.#elapsed()}\n`);
+    const [first = "", ...more] = wrapLine(text, this.#columns - TIME_COLUMNS, INDENT).split("\n");
+    const timed = `${first.padEnd(Math.min(TEXT_COLUMNS, width))}  ${this.#elapsed()}`;
+    this.#world.err(`${[timed, ...more].join("\n")}\n`);
+  }
+
+  /** Adds a remark to the previous line. */
+  note(text: string): void {
+    this.#world.err(`${wrapLine(INDENT + text, this.#columns, INDENT)}\n`);
   }
 
   /** Shows `doing` until `work` finishes, then its result with a tick. Errors are rethrown. */
@@ -45,7 +57,9 @@ export class Steps {
 
   warn(text: string): void {
     if (this.#timer !== null) this.#world.err(CLEAR_LINE);
-    this.#world.err(`  ! ${text}\n`);
+    for (const line of `  ! ${text}`.split("\n")) {
+      this.#world.err(`${wrapLine(line, this.#columns, INDENT)}\n`);
+    }
   }
 
   #spin(doing: string): void {

@@ -6,6 +6,9 @@ import { allowedBy } from "./driver-ladder.ts";
 /** The detail of a Docker daemon on another machine, or outside the container that nl runs in. */
 export const UNSEEN_FILES = "the daemon cannot see nl's files, such as uploads and artifacts";
 
+const PLAIN_EFFECT = "run as plain processes, without isolation";
+const NO_DRIVER_EFFECT = "cannot run here";
+
 /** An ordinary user can create cgroups only where their service manager delegates them. */
 function unlimited(driver: DriverStatus["name"] | undefined, isRoot: boolean): string {
   if (driver === "docker") {
@@ -46,10 +49,25 @@ export function driverFallback(
   return why === "" ? "" : `${SANDBOX_HINT} ${chosen} (${why})`;
 }
 
+/** What a warning of `driverFallback` means for jobs, without its reasons. */
+export type Fallback =
+  | { readonly kind: "sandbox"; readonly driver: string; readonly hasLimits: boolean }
+  | { readonly kind: "none"; readonly effect: string };
+
+/** Null for any other warning. A node's status has only the text. */
+export function readFallback(warning: string): Fallback | null {
+  const [effect = ""] = warning.split(" (");
+  if (effect.endsWith(PLAIN_EFFECT) || effect.endsWith(NO_DRIVER_EFFECT))
+    return { kind: "none", effect };
+  if (!effect.startsWith(SANDBOX_HINT)) return null;
+  const driver = effect.slice(SANDBOX_HINT.length).trim();
+  return { kind: "sandbox", driver, hasLimits: !warning.includes(`${driver}: memory and cpu are`) };
+}
+
 function effectWithoutSandbox(drivers: readonly DriverStatus[], hasPlain: boolean): string {
   const [jobs, effect] = hasPlain
-    ? ["jobs", "run as plain processes, without isolation"]
-    : ["jobs without an image", "cannot run here"];
+    ? ["jobs", PLAIN_EFFECT]
+    : ["jobs without an image", NO_DRIVER_EFFECT];
   return `${drivers.some(runsOnlyWithoutFiles) ? "jobs with files" : jobs} ${effect}`;
 }
 
