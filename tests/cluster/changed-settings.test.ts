@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { currentTaskHost } from "../../cmd/data-root/node-process.ts";
+import { runsTier } from "../support/tier.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { isAlive } from "./harness/processes.ts";
@@ -114,15 +115,24 @@ test.each(["one", "three"] as const)("%s: if an agent fails, the settings return
   await expectJobUntouched(cluster);
 });
 
+/** SIGINT lets the last restart finish, which completes the command. */
+const EVERY_INTERRUPTION = [1, 2, 3]
+  .flatMap((turn) => [
+    ["three", turn, "SIGINT", "has stopped"] as const,
+    ["three", turn, "SIGKILL", "stops"] as const,
+    ["three", turn, "SIGKILL", "has stopped"] as const,
+  ])
+  .filter(([, turn, signal]) => turn < 3 || signal !== "SIGINT");
+
+let changeCount = 0;
+
 test.each([
   ["one", 1, "SIGKILL", "stops"],
   ["one", 1, "SIGKILL", "has stopped"],
-  ["three", 1, "SIGINT", "has stopped"],
-  ["three", 2, "SIGKILL", "stops"],
-  ["three", 3, "SIGKILL", "has stopped"],
+  ...(runsTier("release") ? EVERY_INTERRUPTION : [["three", 2, "SIGKILL", "stops"] as const]),
 ] as const)("%s: at restart %d, %s while the agent %s is repaired by nl up", async (...row) => {
   const [name, turn, signal, moment] = row;
-  const [cluster, value] = [clusters()[name], `${40 + turn + moment.length}d`];
+  const [cluster, value] = [clusters()[name], `${40 + changeCount++}d`];
   await interrupt(cluster, value, [turn, signal, moment]);
 
   const repeated = await up(cluster);
