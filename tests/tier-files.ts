@@ -99,6 +99,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "tests/contracts/warm-sandbox.test.ts",
     "tests/faults/seeds.test.ts",
     "tests/integrations/actionlint.test.ts",
+    "tests/integrations/dashboard-sign-on.test.ts",
     "tests/integrations/gnu-parallel.test.ts",
     "tests/integrations/man-pages.test.ts",
     "tests/integrations/object-storage.test.ts",

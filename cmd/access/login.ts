@@ -86,7 +86,7 @@ async function requestIdToken(
   invocation: Invocation,
   world: World,
 ): Promise<string> {
-  const { Provider } = await import("../../engine/client/oidc/provider.ts");
+  const { Provider } = await import("../../engine/security/tokens/provider.ts");
   const { deviceFlow } = await import("../../engine/client/oidc/device-flow.ts");
   const { browserFlow } = await import("../../engine/client/oidc/browser-flow.ts");
   const clientSecret =

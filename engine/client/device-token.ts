@@ -1,8 +1,8 @@
 import type { Result } from "../lib/result.ts";
 import type { NlError } from "../model/error-code.ts";
+import { type LoginOptions, Provider } from "../security/tokens/provider.ts";
 import type { IdentityProvider } from "./log-in.ts";
 import { deviceFlow } from "./oidc/device-flow.ts";
-import { type LoginOptions, Provider } from "./oidc/provider.ts";
 
 /**
  * Obtains a token with the OAuth device authorization flow (RFC 8628). `show` prints the URL to

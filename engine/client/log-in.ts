@@ -1,6 +1,7 @@
 import { isMapping } from "../lib/is-mapping.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import { failWith, type NlError, nlError } from "../model/error-code.ts";
+import type { IdentityProvider } from "../security/tokens/provider.ts";
 import { callHttps, type HttpsResponse, type Trust } from "./call-https.ts";
 import { CLUSTER_SERVER_NAME } from "./cluster-server-name.ts";
 import { certificateWith, fingerprintOf, parseAnswer, parseRejection } from "./join-cluster.ts";
@@ -8,14 +9,7 @@ import { certificateWith, fingerprintOf, parseAnswer, parseRejection } from "./j
 /** No pause is needed between attempts, because the node waits for a leader before it responds. */
 const LOGIN_ATTEMPTS_MAX = 3;
 
-/** The identity provider that authenticates a cluster's users. */
-export type IdentityProvider = {
-  readonly issuer: string;
-  readonly audience: string;
-  /** The prefix of its users' names, and the claims that the cluster reads. Older servers omit both. */
-  readonly prefix?: string;
-  readonly claims?: readonly string[];
-};
+export type { IdentityProvider };
 
 export type LoggedIn = {
   readonly certificatePem: string;

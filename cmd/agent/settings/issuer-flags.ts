@@ -1,3 +1,4 @@
+import { resolve } from "node:path";
 import { isMapping } from "../../../engine/lib/is-mapping.ts";
 import { tryParseJson } from "../../../engine/lib/try-parse-json.ts";
 import {
@@ -88,7 +89,8 @@ function singleIssuer(given: Invocation): IssuerSettings | null {
     const hint = "without an audience, tokens issued for other applications would be accepted";
     throw new UsageError("--oidc-issuer requires --oidc-audience TEXT", hint);
   }
-  return { url, audience, ...rules };
+  const file = given.text("oidc-web-client");
+  return { url, audience, ...rules, ...(file && { webClientFile: resolve(file) }) };
 }
 
 function readIssuerRules(given: Invocation): typeof ISSUER_DEFAULTS {

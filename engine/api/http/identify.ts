@@ -1,6 +1,7 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { parseTraceParent, TRACE_HEADER } from "../../model/trace-ids.ts";
+import type { VerifiedToken } from "../../security/tokens/tokens.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { WebDeps } from "./web-deps.ts";
 
@@ -23,17 +24,21 @@ export async function identify(
   const token = apiToken ?? session;
   if (token === undefined) return err(unauthenticated());
   const verified = await access.verify(token, apiToken === undefined ? "session" : "api");
-  if (!verified.ok) return verified;
-  const { user, credential } = verified.value;
-  return ok({
-    principal: user,
-    credential,
-    deadlineMillis: platform.clock.monotonicMillis() + DEADLINE_MILLIS,
-    signal: request.signal,
-    forwarded: false,
-    traceId: requestTraceId(request),
-  });
+  return verified.ok ? ok(webCaller({ platform }, request, verified.value)) : verified;
 }
+
+export const webCaller = (
+  { platform }: Pick<WebDeps, "platform">,
+  request: Request,
+  { user, credential }: VerifiedToken,
+): WebCaller => ({
+  principal: user,
+  credential,
+  deadlineMillis: platform.clock.monotonicMillis() + DEADLINE_MILLIS,
+  signal: request.signal,
+  forwarded: false,
+  traceId: requestTraceId(request),
+});
 
 export const requestTraceId = ({ headers }: Request): string | undefined =>
   parseTraceParent(headers.get(TRACE_HEADER) ?? undefined)?.traceId;
@@ -48,7 +53,7 @@ export const TOKEN_SEPARATOR = "~";
 export const cookieTokens = (request: Request, clusterId: string): readonly string[] =>
   readCookie(request, sessionCookie(clusterId))?.split(TOKEN_SEPARATOR) ?? [];
 
-function readCookie(request: Request, name: string): string | undefined {
+export function readCookie(request: Request, name: string): string | undefined {
   const cookies = (request.headers.get("cookie") ?? "").split(/; */);
   return cookies.find((cookie) => cookie.startsWith(`${name}=`))?.slice(name.length + 1);
 }

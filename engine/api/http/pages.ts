@@ -24,7 +24,7 @@ const POLICY = [
   "frame-ancestors 'none'",
 ].join("; ");
 
-const HEADERS = {
+export const PAGE_HEADERS = {
   "content-security-policy": POLICY,
   "x-content-type-options": "nosniff",
   "referrer-policy": "no-referrer",
@@ -61,7 +61,7 @@ function answer(request: Request, { type, body }: Asset): Response {
   const isZipped = request.headers.get("accept-encoding")?.includes("gzip") === true;
   return new Response(isZipped ? Bun.gzipSync(body) : body, {
     headers: {
-      ...HEADERS,
+      ...PAGE_HEADERS,
       "content-type": `${type}; charset=utf-8`,
       etag: tag,
       vary: "accept-encoding",

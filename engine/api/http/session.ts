@@ -20,8 +20,15 @@ export async function login(deps: WebDeps, request: Request): Promise<Response> 
   }
   const session = await deps.access.issueSession(guest);
   if (!session.ok) return problemResponse(session.error);
-  return turnTo(deps, cookie(deps, session.value.token, attributes(deps, url, guest.until)));
+  return turnTo(deps, sessionHeader(deps, request, session.value));
 }
+
+/** The value of `Set-Cookie` that starts a session. */
+export const sessionHeader = (
+  deps: WebDeps,
+  request: Request,
+  { token, expiresAt }: { readonly token: string; readonly expiresAt: number },
+): string => cookie(deps, token, attributes(deps, new URL(request.url), expiresAt));
 
 /** Makes the browser act as the team `?name=`, or as the session's own user if that is empty. */
 export async function chooseTeam(deps: WebDeps, request: Request): Promise<Response> {

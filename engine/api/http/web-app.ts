@@ -16,6 +16,7 @@ import { problemResponse } from "./problem.ts";
 import type { Route } from "./route.ts";
 import { rejectOtherSites } from "./same-site.ts";
 import { chooseTeam, endSession, login } from "./session.ts";
+import { beginSignOn, CALLBACK_PATH, finishSignOn, listIssuers } from "./single-sign-on.ts";
 import type { WebDeps } from "./web-deps.ts";
 
 /** Connection details that a listener passes along with a request. */
@@ -50,6 +51,9 @@ export function createWebApp(deps: WebDeps): WebApp {
   app.get("/login", ({ req }) => login(deps, req.raw));
   app.post("/logout", ({ req }) => endSession(deps, req.raw));
   app.post("/team", ({ req }) => chooseTeam(deps, req.raw));
+  app.get("/login/issuers", () => listIssuers(deps));
+  app.get("/login/sso", ({ req }) => beginSignOn(deps, req.raw));
+  app.get(CALLBACK_PATH, ({ req }) => finishSignOn(deps, req.raw));
   servePages(app, deps.loadAssets);
   for (const route of ROUTES) {
     const path = route.path.replace("{id}", ":id").replace("{path}", ":path{[^]+}");

@@ -4,7 +4,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
-import type { Fields, Provider } from "./provider.ts";
+import type { Fields, Provider } from "../../security/tokens/provider.ts";
 
 const LOGIN_MILLIS_MAX = 10 * 60_000;
 
@@ -13,23 +13,14 @@ const LOGIN_MILLIS_MAX = 10 * 60_000;
  * browser on this machine.
  */
 export async function browserFlow(provider: Provider): Promise<Result<string, NlError>> {
-  const endpoint = provider.endpoint("authorization");
-  if (endpoint === null) return err(provider.unsupported("authorization code"));
+  if (provider.endpoint("authorization") === null)
+    return err(provider.unsupported("authorization code"));
   const state = randomUUID();
   const redirected = Promise.withResolvers<Fields>();
   const redirectUri = (): string =>
     `http://127.0.0.1:${(server.address() as AddressInfo).port}/callback`;
-  const loginUrl = (): string => {
-    const url = new URL(endpoint);
-    const query = {
-      ...provider.authorization,
-      response_type: "code",
-      redirect_uri: redirectUri(),
-      state,
-    };
-    for (const [name, value] of Object.entries(query)) url.searchParams.set(name, value);
-    return url.href;
-  };
+  const loginUrl = (): string =>
+    provider.authorizationUrl({ redirect_uri: redirectUri(), state }) ?? "";
   const server = createServer(({ url = "" }, response) => {
     const query = URL.parse(url, "http://127.0.0.1")?.searchParams;
     // Any page can send the browser here; only the provider knows the state.

@@ -2,7 +2,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { cleanLine } from "../../lib/clean-text.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
-import type { Fields, Provider } from "./provider.ts";
+import type { Fields, Provider } from "../../security/tokens/provider.ts";
 
 const INTERVAL_SECONDS = 5;
 const EXPIRY_SECONDS = 1_800;

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
+import { Provider } from "../../security/tokens/provider.ts";
 import { browserFlow } from "./browser-flow.ts";
 import { deviceFlow } from "./device-flow.ts";
-import { Provider } from "./provider.ts";
 
 /** Like Keycloak, the issuer lists a scope of its realm that the client may not request. */
 async function logIn(flow: typeof deviceFlow, unassignedScope: string) {

@@ -22,6 +22,8 @@ export type IssuerSettings = {
   readonly roles: Readonly<Partial<Record<Role, readonly string[]>>>;
   /** Limits the role from a group and the role from a record alike. */
   readonly maxRole: Role;
+  /** The file with the id and secret of the dashboard's own client. */
+  readonly webClientFile?: string;
 };
 
 export const ISSUER_DEFAULTS: Omit<IssuerSettings, "url" | "audience"> = {

@@ -435,6 +435,10 @@ export const SETTING_ROWS = {
         description: "Highest role for the issuer's users, even with a user record (default admin)",
       },
       "oidc-prefix": { valueHint: "WORD", description: "Name the issuer's users WORD:NAME" },
+      "oidc-web-client": {
+        valueHint: "FILE",
+        description: "File with the dashboard's OIDC client id and secret (default: the audience)",
+      },
       "oidc-issuers": {
         valueHint: "JSON",
         description: "List of further OIDC issuers (nl help single-sign-on)",

@@ -9,11 +9,13 @@ import type { Role } from "../identity.ts";
 import { type Issuer, issuerOf } from "./issuer.ts";
 import {
   deriveTokenKeys,
+  signLoginState,
   signToken,
   type TokenKeys,
   type TokenUse,
   type User,
   type VerifiedToken,
+  verifyLoginState,
   verifyToken,
 } from "./tokens.ts";
 
@@ -190,6 +192,31 @@ export class Access {
     this.#codes.delete(code);
     if (known === undefined || known.expiresAt <= this.#clock.now()) return null;
     return known.guest;
+  }
+
+  /** The issuers that the dashboard offers. One with a prefix may serve only programs, as in CI. */
+  webIssuers(): readonly Issuer[] {
+    return this.#issuers().filter(
+      ({ prefix, settings }) => prefix === "" || settings.webClientFile,
+    );
+  }
+
+  /** Signs what a browser keeps during a login, for any server to read. */
+  async signLoginState(state: object, seconds: number): Promise<Result<string, NlError>> {
+    const keys = await this.#loadKeys();
+    if (!keys.ok) return keys;
+    const [signing] = keys.value;
+    if (signing === undefined) return err(noAuthority({ kind: "malformed" }));
+    return ok(await signLoginState(signing, state, this.#clock.now() + seconds * 1_000));
+  }
+
+  /** Null if it is invalid or has expired. */
+  async verifyLoginState(signed: string): Promise<unknown> {
+    const keys = await this.#loadKeys();
+    const all = (keys.ok ? keys.value : []).map((one) =>
+      verifyLoginState(one, signed, this.#clock.now()),
+    );
+    return (await Promise.all(all)).find((state) => state !== null) ?? null;
   }
 
   /** Drops cached tokens when their CA or issuer is no longer trusted. */

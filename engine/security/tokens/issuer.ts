@@ -56,6 +56,10 @@ export class Issuer {
     this.#clock = clock;
   }
 
+  get settings(): IssuerSettings {
+    return this.#settings;
+  }
+
   get prefix(): string {
     return this.#settings.prefix;
   }
@@ -66,9 +70,13 @@ export class Issuer {
     return url === GOOGLE ? [url, new URL(url).host] : [url];
   }
 
-  async verify(token: string): Promise<Result<VerifiedToken, NlError>> {
+  /** Only the dashboard's own login passes another audience. */
+  async verify(
+    token: string,
+    audience = this.#settings.audience,
+  ): Promise<Result<VerifiedToken, NlError>> {
     const { errors, jwtVerify } = await import("jose");
-    const { audience, maxRole } = this.#settings;
+    const { maxRole } = this.#settings;
     const keys = await this.#loadKeys();
     if (!keys.ok) return keys;
     try {

@@ -117,6 +117,34 @@ export async function verifyToken(
   }
 }
 
+/** Its audience is no `TokenUse`, so it never authenticates anyone. */
+const LOGIN_STATE = "login-state";
+
+export async function signLoginState(
+  keys: TokenKeys,
+  state: object,
+  until: number,
+): Promise<string> {
+  const { SignJWT } = await import("jose");
+  return new SignJWT({ state })
+    .setProtectedHeader({ alg: ALGORITHM })
+    .setAudience(LOGIN_STATE)
+    .setExpirationTime(Math.floor(until / 1_000))
+    .sign(keys.privateKey);
+}
+
+/** Null unless these keys have signed it and it has not expired. */
+export async function verifyLoginState(
+  keys: TokenKeys,
+  signed: string,
+  now: UnixMillis,
+): Promise<unknown> {
+  const { jwtVerify } = await import("jose");
+  const options = { algorithms: [ALGORITHM], audience: LOGIN_STATE, currentDate: new Date(now) };
+  const verified = await jwtVerify(signed, keys.publicKey, options).catch(() => null);
+  return verified?.payload["state"] ?? null;
+}
+
 /**
  * Derived, so that sessions opened by earlier versions have one too. The signature is left out: it
  * has several valid spellings.

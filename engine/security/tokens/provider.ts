@@ -3,7 +3,15 @@ import { cleanLine } from "../../lib/clean-text.ts";
 import { isMapping } from "../../lib/is-mapping.ts";
 import type { Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
-import type { IdentityProvider } from "../log-in.ts";
+
+/** The identity provider that authenticates a cluster's users. */
+export type IdentityProvider = {
+  readonly issuer: string;
+  readonly audience: string;
+  /** The prefix of its users' names, and the claims that the cluster reads. Older servers omit both. */
+  readonly prefix?: string;
+  readonly claims?: readonly string[];
+};
 
 export type Fields = Readonly<Record<string, unknown>>;
 type Form = Readonly<Record<string, string>>;
@@ -13,6 +21,11 @@ export type LoginOptions = {
   readonly show: (text: string) => void;
   readonly signal: AbortSignal;
   readonly clientSecret?: string | undefined;
+  /** How to supply the secret. By default, as for `nl login`. */
+  readonly secretHint?: string;
+  /** These continue a login that another process has begun. */
+  readonly verifier?: string;
+  readonly hasClaimScopes?: boolean;
 };
 
 const TIMEOUT_MILLIS = 15_000;
@@ -24,7 +37,7 @@ export class Provider {
   readonly #identityProvider: IdentityProvider;
   readonly #metadata: Fields;
   /** PKCE, RFC 7636. Keycloak can require it in the device flow too; others ignore it there. */
-  readonly #verifier = randomBytes(32).toString("base64url");
+  readonly #verifier: string;
   /** Dex and Okta send groups only for a scope of that name. */
   #claimScopes: readonly string[];
 
@@ -32,17 +45,19 @@ export class Provider {
     this.#identityProvider = identityProvider;
     this.options = options;
     this.#metadata = metadata;
-    this.#claimScopes = (identityProvider.claims ?? []).filter(
+    this.#verifier = options.verifier ?? randomBytes(32).toString("base64url");
+    const claims = options.hasClaimScopes === false ? [] : (identityProvider.claims ?? []);
+    this.#claimScopes = claims.filter(
       (claim) => !SCOPES.includes(claim) && this.#lists("scopes_supported", claim),
     );
   }
 
-  /** Discovers the provider's endpoints, and runs a flow that returns an ID token. */
-  static async logIn(
+  /** Discovers the provider's endpoints, and runs a flow or a part of one. */
+  static async logIn<T>(
     identityProvider: IdentityProvider,
     options: LoginOptions,
-    flow: (provider: Provider) => Promise<Result<string, NlError>>,
-  ): Promise<Result<string, NlError>> {
+    flow: (provider: Provider) => Promise<Result<T, NlError>>,
+  ): Promise<Result<T, NlError>> {
     const { issuer } = identityProvider;
     try {
       const url = `${issuer.replace(/\/$/, "")}/.well-known/openid-configuration`;
@@ -74,6 +89,14 @@ export class Provider {
       code_challenge_method: "S256",
       ...(takesClaims ? { claims: JSON.stringify({ id_token: idToken }) } : {}),
     };
+  }
+
+  /** Where a browser starts the authorization code flow. Null if the provider does not have it. */
+  authorizationUrl(parameters: Form): string | null {
+    const url = URL.parse(this.endpoint("authorization") ?? "");
+    const query = { ...this.authorization, response_type: "code", ...parameters };
+    for (const [name, value] of Object.entries(query)) url?.searchParams.set(name, value);
+    return url?.href ?? null;
   }
 
   /**
@@ -111,8 +134,9 @@ export class Provider {
     const why = cleanLine(`${description ?? error ?? code ?? "it sent no ID token"}`);
     // Google reports a missing secret as an invalid request.
     const isClient = /_client$/.test(`${error}`) || why.includes("client_secret");
+    const { secretHint = "set NL_CLIENT_SECRET or --client-secret" } = this.options;
     const hint = isClient
-      ? `if the client ${this.#identityProvider.audience} has a secret, set NL_CLIENT_SECRET or --client-secret`
+      ? `if the client ${this.#identityProvider.audience} has a secret, ${secretHint}`
       : "log in again";
     return nlError(
       "unauthenticated",
