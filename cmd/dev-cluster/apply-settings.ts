@@ -25,11 +25,15 @@ const REVERTED = "the previous settings are back; correct the new ones and repea
  */
 export async function applySettings(applying: Applying, isUpgrade: boolean): Promise<Up> {
   const { change } = applying;
-  const wanted = change.pending;
+  let wanted = change.pending;
   let up: Up;
   try {
     up = await startStopped(applying);
-    if (isUpgrade) up = await upgradeNodes(optionsOf(applying), up);
+    if (isUpgrade) {
+      up = await upgradeNodes(optionsOf(applying), up);
+      // The upgrade has reported its own restarts.
+      wanted = change.pending;
+    }
     await restartRunning(applying);
   } catch (error) {
     if (!(error instanceof NlFailure) || !change.isReverted) throw error;
@@ -67,13 +71,17 @@ async function startStopped(applying: Applying): Promise<Up> {
     const up = await bringUp({ ...optionsOf(applying), world: patient });
     const failed = stopped.filter((id) => up.missing.includes(id));
     if (failed.length > 0 && change.cluster.restart?.previous !== undefined) {
-      throw nlFailure("refused", `${failed.join(" ")} did not start with the new settings`);
+      throw nlFailure("refused", `${failed.join(" ")} did not start`);
     }
     for (const id of stopped) change.finish(id);
     return up;
   } catch (error) {
-    if (error instanceof NlFailure) change.revert();
-    throw error;
+    if (!(error instanceof NlFailure) || change.cluster.restart?.previous === undefined)
+      throw error;
+    change.revert();
+    // The quorum that this error may describe is about to return.
+    steps.warn(error.message);
+    throw nlFailure("refused", "the nodes did not start with the new settings");
   }
 }
 

@@ -70,7 +70,7 @@ function settingsLine({ settings = {} }: LocalCluster, { env }: World): string {
   const names = Object.keys(settings);
   if (names.length === 0) return "";
   const unset = `${names[0]}= ${programName(env)} up`;
-  const [set, how] = [`  set    ${names.join(" ")}, for all nodes`, `(to unset: ${unset})`];
+  const [set, how] = [`  set    ${names.join(" ")},`, `for all nodes (to unset: ${unset})`];
   return `\n${set}${set.length + how.length < COLUMNS_MAX ? " " : `\n${VALUE_INDENT}`}${how}`;
 }
 
