@@ -222,7 +222,7 @@ class Waiting {
       this.#voterCount = null;
       const sentence = `${node.id} did not start: ${exitReason(logSince(root, node.id, logFrom))}`;
       if (only !== undefined) throw nlFailure("refused", sentence, SEE_STATUS);
-      steps.warn(sentence);
+      steps.reportFailure(sentence);
     }
     const nodes = cluster.nodes.length + this.#joinedCount;
     const live = cluster.nodes.filter(({ id }) => agentPid(root, id) !== null).length;

@@ -47,7 +47,7 @@ export async function startMissing(options: Starting): Promise<readonly StartedN
     const rejection = await rejectionOf(options, node.id);
     if (rejection === null) startable.push(node);
     else if (only !== undefined) throw new NlFailure(rejection);
-    else steps.warn(`${rejection.message}; ${asTyped(rejection.hint, process.env)}`);
+    else steps.reportFailure(`${rejection.message}; ${asTyped(rejection.hint, process.env)}`);
   }
   await checkPorts(startable, startable.length === cluster.nodes.length);
   return start(options, startable);

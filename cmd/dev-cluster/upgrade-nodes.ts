@@ -37,8 +37,8 @@ export function reportOtherBuilds(options: BringUp, up: Up, command: string): vo
     up.featureLevel < FEATURE_LEVEL ||
     agents.every(({ pid }) => modifiedAt(pid) < modifiedAt(process.pid));
   const relation = isNewer ? "is newer than" : "is another build than";
-  const hint = `to upgrade while jobs keep running: ${asTyped(command, world.env)}`;
-  steps.warn(`this nl ${relation} ${running}; ${hint}`);
+  steps.warn(`this nl ${relation} ${running}; run ${asTyped(command, world.env)}`);
+  steps.note("jobs keep running during an upgrade");
 }
 
 /** Restarts each agent that runs another file than this command. Tasks keep running. */

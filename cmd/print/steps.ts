@@ -56,10 +56,13 @@ export class Steps {
   }
 
   warn(text: string): void {
+    this.reportFailure(wrapLine(text, this.#columns - INDENT.length, INDENT));
+  }
+
+  /** A warning that is never wrapped, so that it can be searched for like an error. */
+  reportFailure(text: string): void {
     if (this.#timer !== null) this.#world.err(CLEAR_LINE);
-    for (const line of `  ! ${text}`.split("\n")) {
-      this.#world.err(`${wrapLine(line, this.#columns, INDENT)}\n`);
-    }
+    this.#world.err(`  ! ${text}\n`);
   }
 
   #spin(doing: string): void {

@@ -24,7 +24,10 @@ export const runsAnotherExecutable = (pid: number): boolean =>
 export function readEnvironment(pid: number): Readonly<Record<string, string>> | null {
   const text = orNull(() => readFileSync(`/proc/${pid}/environ`, "utf8"));
   if (!text) return null;
-  const pairs = text.matchAll(/([^=\0]+)=([^\0]*)/g).map(([, name, value]) => [name, value]);
+  const pairs = text.split("\0").flatMap((entry) => {
+    const at = entry.indexOf("=");
+    return at < 1 ? [] : [[entry.slice(0, at), entry.slice(at + 1)]];
+  });
   return Object.fromEntries(pairs);
 }
 

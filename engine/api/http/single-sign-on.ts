@@ -101,8 +101,12 @@ export async function finishSignOn(deps: WebDeps, request: Request): Promise<Res
   return response;
 }
 
-const baseOf = ({ deps, request }: Visit): string =>
-  deps.proxyUrl?.href.replace(/\/$/, "") ?? new URL(request.url).origin;
+/** The URL of a request over HTTPS does not have its host. */
+function baseOf({ deps, request }: Visit): string {
+  const url = new URL(request.url);
+  const named = URL.parse(`${url.protocol}//${request.headers.get("host") ?? ""}`) ?? url;
+  return deps.proxyUrl?.href.replace(/\/$/, "") ?? named.origin;
+}
 
 async function sendToIssuer(
   visit: Visit,
