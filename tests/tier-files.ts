@@ -60,6 +60,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "tests/cluster/pipeline.test.ts",
     "tests/cluster/plain-files.test.ts",
     "tests/cluster/recording.test.ts",
+    "tests/cluster/time-zones.test.ts",
     "tests/cluster/recover.test.ts",
     "tests/cluster/recovered-by-mistake.test.ts",
     "tests/cluster/repaired-nodes.test.ts",

@@ -1,3 +1,4 @@
+import { localZone } from "../../engine/lib/local-time.ts";
 import { timelineRecord } from "../../engine/records/history-record.ts";
 import { versioned } from "../../engine/records/versioned.ts";
 import { chartWidth, timelineLines } from "../../engine/ui/view/history/timeline-lines.ts";
@@ -62,7 +63,7 @@ export const timeline = command({
       } else if (answer.total === 0) {
         world.err("no stored job ran or waited in that period; try an earlier --since\n");
       } else {
-        const { timeZone: timezone } = new Intl.DateTimeFormat().resolvedOptions();
+        const timezone = localZone();
         printLines(timelineLines(answer, { by, columns: world.columns, timezone }), world);
       }
       return 0;

@@ -1,9 +1,9 @@
-import { afterAll, expect, test } from "bun:test";
+import { afterAll, expect, spyOn, test } from "bun:test";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { spanAt } from "../../lib/zone-rules.ts";
-import { newerRules } from "./installed-rules.ts";
+import { installedRules, newerRules } from "./installed-rules.ts";
 import { parseTzif } from "./parse-tzif.ts";
 import { shippedRules } from "./shipped-rules.ts";
 
@@ -50,6 +50,23 @@ test("the shipped rules stand in for a missing directory, a missing file and a d
   expect(hoursIn(machine("9999a", whole), "Asia/Kolkata")).toBe(5.5);
   expect(hoursIn(machine("9999a", whole.subarray(0, 60)), "America/Vancouver")).toBe(-7);
   for (const length of whole.keys()) expect(parseTzif(whole.subarray(0, length))).toBeUndefined();
+});
+
+test("a running process notices a system update within a minute", () => {
+  const directory = machine("9999a", zoneFile(-3, "<-03>3"));
+  using clock = spyOn(performance, "now");
+  const versionAt = (millis: number): string => {
+    clock.mockReturnValue(millis);
+    process.env["TZDIR"] = directory;
+    const { version } = installedRules();
+    delete process.env["TZDIR"];
+    return version;
+  };
+
+  const before = versionAt(1e12);
+  writeFileSync(join(directory, "tzdata.zi"), "# version 9999b\n");
+
+  expect([before, versionAt(1e12 + 60_000)]).toEqual(["9999a", "9999b"]);
 });
 
 test.each([

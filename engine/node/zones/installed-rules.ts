@@ -14,7 +14,7 @@ let installed: { readonly rules: ZoneRules; readonly readAtMillis: number } | un
 /** The newer of this machine's rules and those that ship with nl. */
 export function installedRules(): ZoneRules {
   const now = performance.now();
-  if (installed === undefined || now - installed.readAtMillis >= REREAD_MILLIS) {
+  if (installed === undefined || Math.abs(now - installed.readAtMillis) >= REREAD_MILLIS) {
     installed = { rules: newerRules(process.env["TZDIR"] || MACHINE_DIRECTORY), readAtMillis: now };
   }
   return installed.rules;
