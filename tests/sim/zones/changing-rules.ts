@@ -74,10 +74,18 @@ class ChangingRules implements ScheduleWorkload {
         { name: "main", spec: encodeSpec(specWith({ driver: "plain", command })), secrets: [] },
       ],
     };
-    const next = { nextAt: this.#firstAt as UnixMillis, nextWall: this.#firstAt + offsetMillis };
+    this.#put(order, { at: this.#firstAt, offsetMillis });
+  }
+
+  #put(order: ScheduleSpec, { at, offsetMillis }: { at: number; offsetMillis: number }): void {
+    const next = { nextAt: at as UnixMillis, nextWall: at + offsetMillis };
     const put = { kind: "put-schedule", name: SCHEDULE_NAME, order, paused: null } as const;
     this.#commands.until({ ...put, ...next, mayUseAll: true }, () =>
-      this.#cluster.time.after(SETTLE_MILLIS, () => this.#changeRules()),
+      this.#cluster.time.after(SETTLE_MILLIS, () => {
+        // The API plans each try of a request anew, so it stores no time that has long passed.
+        if ((this.#createdAt ?? 0) >= at) this.#put(order, { at: at + STEP_MILLIS, offsetMillis });
+        else this.#changeRules();
+      }),
     );
   }
 
