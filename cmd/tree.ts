@@ -238,6 +238,7 @@ export const tree: NlGroup = group(
             meta: { name: "user", description: "Manage users and their roles" },
             subCommands: {
               ls: async () => (await import("./access/user-ls.ts")).userLs,
+              invite: async () => (await import("./access/user-invite.ts")).userInvite,
               set: async () => (await import("./access/user-set.ts")).userSet,
               disable: async () => (await import("./access/user-disable.ts")).userDisable,
               enable: async () => (await import("./access/user-disable.ts")).userEnable,

@@ -3147,6 +3147,33 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+  /v1/invitations/redeem:
+    post:
+      operationId: redeemInvitation
+      tags:
+        - invitations
+      summary: Exchange an invitation for a certificate or a browser session
+      security: []
+      parameters: []
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/RedeemInvitationRequest"
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/RedeemInvitationResponse"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
 components:
   securitySchemes:
     token:
@@ -12222,4 +12249,51 @@ components:
       required:
         - version
         - zones
+      additionalProperties: {}
+    RedeemInvitationRequest:
+      type: object
+      properties:
+        token:
+          type: string
+          description: the token in the link
+        requestPem:
+          default: ""
+          description: "PKCS #10; without it, the response sets a session cookie"
+          type: string
+      required:
+        - token
+      additionalProperties: false
+    RedeemInvitationResponse:
+      type: object
+      properties:
+        user:
+          type: string
+        role:
+          type: string
+        teams:
+          type: array
+          items:
+            type: string
+        certificatePem:
+          type: string
+          description: empty for a browser session
+        caPem:
+          type: string
+        serial:
+          type: string
+        expiresAt:
+          type: number
+        addresses:
+          type: array
+          items:
+            type: string
+      required:
+        - user
+        - role
+        - teams
+        - certificatePem
+        - caPem
+        - serial
+        - expiresAt
+        - addresses
       additionalProperties: {}

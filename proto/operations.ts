@@ -3,11 +3,13 @@
 export const OPERATIONS = {
   "Access.CreateLogin": {"roles":{"admin":"all","operator":"all","submitter":"all","viewer":"all"},"runsOn":"any","retry":"idempotent"},
   "Access.CreateToken": {"roles":{"admin":"all","operator":"all","submitter":"all","viewer":"all"},"runsOn":"leader","retry":"idempotent"},
+  "Access.InviteUser": {"roles":{"admin":"all"},"runsOn":"leader","retry":"idempotent"},
   "Access.IssueCertificate": {"roles":{"admin":"all"},"runsOn":"leader","retry":"idempotent"},
   "Access.ListCredentials": {"roles":{"admin":"all","operator":"own","submitter":"own","viewer":"own"},"runsOn":"any","retry":"safe"},
   "Access.ListTeams": {"roles":{"admin":"all","operator":"all","submitter":"own","viewer":"own"},"runsOn":"any","retry":"safe"},
   "Access.ListUsers": {"roles":{"admin":"all","operator":"all"},"runsOn":"any","retry":"safe"},
   "Access.LogIn": {"roles":{"admin":"all","operator":"all","submitter":"all","viewer":"all"},"runsOn":"leader","retry":"never"},
+  "Access.RedeemInvitation": {"roles":{"server":"all"},"runsOn":"leader","retry":"never"},
   "Access.RemoveTeam": {"roles":{"admin":"all"},"runsOn":"leader","retry":"never"},
   "Access.RemoveUser": {"roles":{"admin":"all"},"runsOn":"leader","retry":"never"},
   "Access.RenewCertificate": {"roles":{"admin":"all","operator":"all","submitter":"all","viewer":"all"},"runsOn":"leader","retry":"idempotent"},

@@ -30,6 +30,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "tests/cluster/binary.test.ts",
     "tests/cluster/broken-invariant.test.ts",
     "tests/cluster/changed-settings.test.ts",
+    "tests/cluster/colleagues.test.ts",
     "tests/cluster/coreutils.test.ts",
     "tests/cluster/corrupted-node.test.ts",
     "tests/cluster/dashboard-schedules.test.ts",

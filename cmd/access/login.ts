@@ -1,6 +1,7 @@
 import { createReadStream } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import type { IdentityProvider } from "../../engine/client/log-in.ts";
+import { hasInvitation } from "../../engine/model/users/invitation.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { readUpTo } from "../cli/input/read-up-to.ts";
 import { Interrupted } from "../cli/interrupted.ts";
@@ -19,9 +20,10 @@ const TOKEN_BYTES_MAX = 16 * 1024;
 
 export const login = command({
   name: "login",
-  summary: "Log in for 12 hours with single sign-on (OIDC) or a token file",
+  summary: "Log in with an invitation, or for 12 hours with single sign-on or a token file",
   operation: "Access.LogIn",
   examples: [
+    "nl login 'https://10.0.0.1:7181/#invite=…'",
     "nl login nl.example.com",
     "nl login 10.0.0.1:7181 --fingerprint FXBwKcAIMUAH9DqhTg4UDPUduoCanYJ41cSaKjYrCmc",
     "nl login nl.example.com token.txt",
@@ -41,11 +43,12 @@ export const login = command({
   positionals: { name: "ADDRESS [FILE]", min: 1, max: 2 },
   run: async (invocation, world) => {
     const [typed = "", file] = invocation.positionals;
+    exemptLoopbackFromProxy(process.env);
+    if (hasInvitation(typed)) return withInvitation(invocation, world);
     const unused = ["issuer", "client-secret", "browser"].find((name) => invocation.isGiven(name));
     if (file !== undefined && unused !== undefined) {
       throw new UsageError(`--${unused} cannot be used with a token file`, "leave one of them out");
     }
-    exemptLoopbackFromProxy(process.env);
     const named = typed.replace(/^https:\/\/|\/+$/g, "");
     const address = /:\d+$/.test(named) ? named : `${named}:${HTTPS_PORT}`;
     const root = dataRoot(invocation.text("data"), world.env);
@@ -79,6 +82,16 @@ export const login = command({
     return 0;
   },
 });
+
+async function withInvitation(invocation: Invocation, world: World): Promise<number> {
+  const flags = ["fingerprint", "issuer", "client-secret", "browser"];
+  if (invocation.positionals.length > 1 || flags.some((name) => invocation.isGiven(name))) {
+    throw new UsageError("an invitation takes no file or flags", "nl login 'LINK'");
+  }
+  const { acceptInvitation } = await import("./accept-invitation.ts");
+  await acceptInvitation(invocation.first(), world);
+  return 0;
+}
 
 /** The device flow is preferred, because it also works over SSH. */
 async function requestIdToken(

@@ -92,6 +92,22 @@ export async function logIn(
   }
 }
 
+/** Exchanges an invitation for a certificate. It works once, so it is never retried. */
+export async function redeemInvitation(
+  address: string,
+  {
+    trust,
+    ...request
+  }: { readonly trust: Trust; readonly token: string; readonly requestPem: string },
+): Promise<Result<LoggedIn & { readonly teams: readonly string[] }, NlError>> {
+  const body = JSON.stringify(request);
+  const answer = await callHttps(address, { path: "/v1/invitations/redeem", body, trust });
+  if (!answer.ok) return err(notReached(address, answer.error));
+  const login = loggedIn(answer.value, address);
+  const { teams } = parseAnswer(answer.value.text);
+  return login.ok ? ok({ ...login.value, teams: Array.isArray(teams) ? teams : [] }) : login;
+}
+
 function loggedIn({ status, text }: HttpsResponse, address: string): Result<LoggedIn, NlError> {
   const answer = parseAnswer(text);
   if (status !== 200) return err(parseRejection({ ...answer, message: answer["detail"] }));

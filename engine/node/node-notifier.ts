@@ -1,5 +1,5 @@
 import type { Api } from "../api/pipeline/api.ts";
-import { isLoopback } from "../model/node/is-loopback.ts";
+import { ownDashboard } from "../model/node/dashboard-address.ts";
 import type { NodeConfig } from "../model/node/node-config.ts";
 import { NotificationSender } from "../notifications/notification-sender.ts";
 import type { Clock } from "../platform/clock.ts";
@@ -19,10 +19,8 @@ export function createNotifier(options: NotifierOptions): Notifier {
   const { config, httpAddress, listeners, clock, api } = options;
   return new NotificationSender({
     settings: () => config.notifications,
-    // A local cluster is used from this machine, where plain HTTP avoids a certificate warning.
     ownDashboard: () =>
-      config.proxyUrl ??
-      ((isLoopback(httpAddress) && listeners.webAddress) || `https://${httpAddress}`),
+      ownDashboard({ proxyUrl: config.proxyUrl, httpAddress, webAddress: listeners.webAddress }),
     open: ({ name, ...sealed }) => listeners.vault.open(name, sealed),
     readExcerpt: (request) => api().readExcerpt(request),
     readChanges: (owner, ids) => api().readChanges(owner, ids),

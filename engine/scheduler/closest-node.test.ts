@@ -23,6 +23,7 @@ type Agent = {
   readonly roles?: string | undefined;
   readonly isDraining?: boolean | undefined;
   readonly cpuMillis?: number;
+  readonly directories?: typeof NO_PERMISSIONS.folders;
 };
 
 const CONFIG = defaultNodeConfig({ cores: 2, profile: "development" });
@@ -33,6 +34,7 @@ function register(cluster: TestCluster, number: number, agent: Agent): void {
   const permissions = {
     ...NO_PERMISSIONS,
     machine: host,
+    folders: agent.directories ?? [],
     accounts: account === undefined ? [] : [{ ...unix, needsAdmin: account === "bob=root" }],
     shared: shared === undefined ? [] : [shared],
   };
@@ -234,3 +236,22 @@ test("two values of one label are rejected, and explained in a job that is alrea
   expect(validateSpec({ ...specFrom({}), require: require.slice(0, 3) }).ok).toBe(true);
   expect(reason([{ host: "desk" }], { ...specFrom({}), require })).toStartWith(message);
 });
+
+test.each([
+  ["/data/in/a", true, "/data/in"],
+  ["/data/in/a", false, "/data"],
+  ["/database", true, undefined],
+])(
+  "the hint for %s (read-only: %p) names the offered directory %p",
+  (source, readOnly, offered) => {
+    const directories = [
+      { path: "/data", readOnly: false },
+      { path: "/data/in", readOnly: true },
+    ];
+    const spec = { ...specFrom({}), volumes: [{ source, target: "/in", readOnly }] };
+
+    const [outcome] = submit([{ host: "desk", directories }], encodeSpec(spec));
+
+    expect(/mount the offered directory (\S+)/.exec(outcome?.remedy ?? "")?.[1]).toBe(offered);
+  },
+);

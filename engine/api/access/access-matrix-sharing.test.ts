@@ -1,8 +1,10 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { once } from "node:events";
+import { join } from "node:path";
 import { HistoryService } from "../../../proto/gen/nl/v1/history.ts";
 import { JobsService, ReadOutputRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { PutScheduleRequest, SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
+import { until } from "../../../tests/cluster/harness/until.ts";
 import { runsTier } from "../../../tests/support/tier.ts";
 import type { GrpcClient } from "../../client/grpc-client.ts";
 import { SHARING_LEVEL } from "../../model/feature-level.ts";
@@ -248,4 +250,54 @@ test("only the owner sets the team, and a take-over by an earlier client drops i
 
   expect([changed, removed]).toMatchObject(Array(2).fill({ error: { code: "forbidden" } }));
   expect(value(await root.getSchedule(name)).schedule?.definition?.team).toBeUndefined();
+});
+
+test.each(["submitter", "operator"] as const)(
+  "every server audits the %s who reruns",
+  async (role) => {
+    const user = role === "operator" ? "olga" : "bea";
+    const client = await cluster.client({ user, role });
+    const request = { jobId: await new Runs(ann, "data").job(), newJobId: newJobId() };
+
+    value(await client.rerunJob({ ...request, spec: null, onlyFailed: false }));
+
+    for (const { id } of cluster.nodes) {
+      const path = join(cluster.directoryOf(id), "audit", "applied.jsonl");
+      const line = await until(
+        "the entry is audited",
+        async () =>
+          (await Bun.file(path).text()).split("\n").find((one) => one.includes(request.newJobId)) ??
+          null,
+      );
+      expect(line).toContain(`"by":"user/${user}","as":"user/ann"`);
+    }
+  },
+);
+
+test("a member cannot set the carried value, and sees only those of shared runs", async () => {
+  const spec = { ...PRIVATE_SPEC, carry: true, result: "out.json" };
+  const schedule = scheduleOf(newJobId(), spec);
+  const { name } = schedule;
+  const run = (client: GrpcClient, previousResult: string) =>
+    client.call(SchedulesService.runSchedule, {
+      name,
+      jobId: newJobId(),
+      parameters: {},
+      previousResult,
+    });
+  const bea = await cluster.client({ user: "bea", role: "submitter" });
+  value(await ann.putSchedule(schedule, false));
+  const [first = ""] = value(await run(ann, "111111")).jobIds;
+  value(await ann.waitJob(first, AbortSignal.timeout(50_000)));
+  value(await ann.removeSchedule(name));
+  value(await ann.putSchedule({ ...schedule, team: "data" }, false));
+  value(await run(ann, "222222"));
+
+  const set = await run(bea, "333333");
+
+  const seenBy = async (client: GrpcClient) =>
+    value(await client.getSchedule(name)).schedule?.history.map((one) => one.previousResult);
+  expect(set).toMatchObject({ error: { code: "forbidden" } });
+  expect(await seenBy(ann)).toEqual(["111111", "222222"]);
+  expect(await seenBy(bea)).toEqual([undefined, "222222"]);
 });

@@ -42,7 +42,7 @@ import {
 } from "../../security/certificates/certificates.ts";
 import { ROLES, type Role } from "../../security/identity.ts";
 import { accessOf } from "../../security/roles.ts";
-import { deriveTokenKeys, signToken, type TokenUse } from "../../security/tokens/tokens.ts";
+import { deriveTokenKeys, signToken } from "../../security/tokens/tokens.ts";
 import type { Route } from "../http/route.ts";
 import { ROUTES } from "../operations/registry.ts";
 import { LiveCluster, newJobId, specOf, teamCertificate, value } from "../testing/live-cluster.ts";
@@ -70,6 +70,7 @@ const AROUND_TEAM = [
 type Caller = (typeof USERS | typeof AROUND_TEAM)[number];
 const TARGETS = ["own", "other"] as const;
 type Target = (typeof TARGETS)[number];
+type TokenUse = "api" | "session";
 
 const DAY = 24 * 3_600_000;
 const now = Date.now() as UnixMillis;
@@ -337,6 +338,7 @@ function bodyFor(path: string, target: Target): object {
   if (path.endsWith("/exec")) return { command: ["true"] };
   if (path.endsWith("/backfill")) return BACKFILL;
   if (path.endsWith("/signal")) return {};
+  if (path.endsWith("/redeem")) return { token: "none" };
   if (path === "/v1/schedules/{id}") return { cron: "@daily", run: "true" };
   return path === "/v1/credentials/revoke" ? { id: `token/${tokens[target]}` } : { to: "nobody" };
 }

@@ -14,6 +14,7 @@ import {
 import { accessOf } from "../../security/roles.ts";
 import { CREDENTIAL, type CredentialRecord, holderOf } from "../../state/access/credential.ts";
 import { USER } from "../../state/access/user.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
 import type { Handler } from "../operations/handler.ts";
 import { withView } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
@@ -56,11 +57,14 @@ export const logIn: Handler<"logIn"> = async (context, caller, { requestPem }) =
   const wanted = { kind: "login" } as const;
   const issued = await certify(context, caller, { wanted, requestPem, note: "nl login" });
   if (!issued.ok) return issued;
-  const { nodes } = context.replica.view;
-  const servers = [...nodes.values()].filter(({ roles }) => roles.includes("server"));
-  const addresses = servers.map(({ rpcAddress }) => rpcAddress);
+  const addresses = serverAddresses(context.replica.view);
   return ok({ ...issued.value, user: principal.name, role: principal.role, addresses });
 };
+
+export const serverAddresses = ({ nodes }: ClusterView): string[] =>
+  [...nodes.values()]
+    .filter(({ roles }) => roles.includes("server"))
+    .map(({ rpcAddress }) => rpcAddress);
 
 export async function certify(
   context: ApiContext,

@@ -4,7 +4,7 @@ import { UpkeepService } from "../../../proto/gen/nl/v1/upkeep.ts";
 import { done } from "../../records/cluster-schema.ts";
 import { ROLES } from "../../security/identity.ts";
 import { idempotentWrite, type Operation, read, write } from "../operations/declare.ts";
-import { ADMINS, OPERATORS, OWN_USER, USERS } from "../operations/grants.ts";
+import { ADMINS, OPERATORS, OWN_USER, SERVERS, USERS } from "../operations/grants.ts";
 import { createLogin, createToken, describeCaller } from "./access.ts";
 import {
   issueCertificate,
@@ -13,6 +13,9 @@ import {
   renewCertificate,
   revokeCredential,
 } from "./credentials.ts";
+import { invitationRoute } from "./invitation-route.ts";
+import { inviteUser } from "./invite-user.ts";
+import { redeemInvitation } from "./redeem-invitation.ts";
 import { rotateAuthority } from "./rotate-authority.ts";
 import { listTeams, removeTeam, setTeam, useTeam } from "./teams.ts";
 import { listUsers, removeUser, setUser } from "./users.ts";
@@ -32,6 +35,11 @@ export const ACCESS_OPERATIONS: readonly Operation[] = [
   idempotentWrite(AccessService.issueCertificate, issueCertificate, { roles: ADMINS }),
   idempotentWrite(AccessService.renewCertificate, renewCertificate, { roles: USERS }),
   idempotentWrite(AccessService.useTeam, useTeam, { roles: USERS }),
+  idempotentWrite(AccessService.inviteUser, inviteUser, { roles: ADMINS }),
+  write(AccessService.redeemInvitation, redeemInvitation, {
+    roles: SERVERS,
+    routes: [invitationRoute],
+  }),
   // Requires a token from the identity provider, not a credential that the cluster issued.
   write(AccessService.logIn, logIn, {
     roles: USERS,

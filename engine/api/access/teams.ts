@@ -7,6 +7,7 @@ import { TEAM } from "../../state/access/team.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { type Handler, withView } from "../operations/handler.ts";
 import { actorOf, auditedAs } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { certify } from "./credentials.ts";
 import { needsLevel } from "./errors.ts";
@@ -25,14 +26,21 @@ export const listTeams = withView<"listTeams">(({ caller, view }) => {
 });
 
 export const setTeam: Handler<"setTeam"> = async (context, caller, { name, members }) => {
-  const { view } = context.replica;
-  const rejection = rejectTeam(view, name) ?? rejectMembers(members);
+  const rejection = rejectTeamOf(context, name, members);
   if (rejection !== null) return err(rejection);
-  const isNew = !view.records(TEAM).has(name);
-  if (isNew && context.access.hasIssuerPrefix(TEAM_PREFIX)) return err(PREFIX_TAKEN);
   const body = { kind: "set-team", name, members: [...new Set(members)].sort() } as const;
   return proposeOne(context, caller, { body, subject: `setting team ${name}` });
 };
+
+/** Null if a team of this name may have these members. */
+export function rejectTeamOf(
+  { replica: { view }, access }: ApiContext,
+  name: string,
+  members: readonly string[],
+): NlError | null {
+  const isTaken = !view.records(TEAM).has(name) && access.hasIssuerPrefix(TEAM_PREFIX);
+  return rejectTeam(view, name) ?? rejectMembers(members) ?? (isTaken ? PREFIX_TAKEN : null);
+}
 
 export const removeTeam: Handler<"removeTeam"> = async (context, caller, { name }) => {
   const rejection = rejectTeam(context.replica.view, name);

@@ -18,7 +18,7 @@ import { unknownSchedule } from "../../state/schedules/rejection.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { findFlow } from "../flows/flows.ts";
 import { jobSummaryMessage } from "../jobs/job-message.ts";
-import { maySeeValues, redactJob } from "../jobs/redact-job.ts";
+import { redactJob, valuesSince } from "../jobs/redact-job.ts";
 import { whyWaiting } from "../jobs/why-waiting.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
@@ -107,8 +107,8 @@ export function* listScheduleRuns(
 ): Sliced<Result<ListScheduleRunsResponse, NlError>> {
   const schedule = view.records(SCHEDULE).get(request.name);
   if (schedule === undefined) return err(unknownSchedule(request.name));
-  const withValues = maySeeValues(caller, schedule);
-  return ok(yield* scheduleRuns(view, schedule, { ...request, now, withValues }));
+  const since = valuesSince(caller, schedule);
+  return ok(yield* scheduleRuns(view, schedule, { ...request, now, valuesSince: since }));
 }
 
 export function* listScheduleSummaries(

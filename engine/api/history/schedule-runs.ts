@@ -23,7 +23,7 @@ const STEP_RECORDS = 4;
 
 type Request = Omit<ListScheduleRunsRequest, "name"> & {
   readonly now: number;
-  readonly withValues?: boolean;
+  readonly valuesSince?: number;
 };
 
 /** A grid of runs and steps. */
@@ -38,7 +38,7 @@ export function* scheduleRuns(
     scheduleHistory(view, schedule, {
       limit,
       before,
-      withValues: request.withValues === true,
+      valuesSince: request.valuesSince,
       foldsEmpty: true,
     }),
     ({ jobs }) => STEP_RECORDS * jobs.length,

@@ -2,7 +2,8 @@ import { type Job as JobMessage, JobsService } from "../../../proto/gen/nl/v1/jo
 import { attemptNotes } from "../../model/notes/job-notes.ts";
 import type { Owned } from "../../security/ownership.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import { type Caller, mayUse } from "../pipeline/caller.ts";
+import type { Schedule } from "../../state/schedules/schedule.ts";
+import { type Caller, mayUse, mayUseByRole } from "../pipeline/caller.ts";
 import { jobSummaryMessage, withoutSecrets } from "./job-message.ts";
 
 /**
@@ -10,6 +11,12 @@ import { jobSummaryMessage, withoutSecrets } from "./job-message.ts";
  */
 export const maySeeValues = (caller: Caller, object: Owned): boolean =>
   mayUse(caller, JobsService.readOutput.path, object);
+
+/** The caller sees the carried values of the runs that started after this log index. */
+export function valuesSince(caller: Caller, schedule: Schedule): number {
+  if (mayUseByRole(caller, JobsService.readOutput.path, schedule)) return 0;
+  return maySeeValues(caller, schedule) ? (schedule.ownedSince ?? 0) : Number.POSITIVE_INFINITY;
+}
 
 export const redactJob = (caller: Caller, job: Job, message: JobMessage): JobMessage =>
   maySeeValues(caller, job) ? message : withoutSecrets(message);

@@ -8,7 +8,7 @@ import { valueText } from "../../state/runs/carried-value.ts";
 import { historyOf } from "../../state/runs/run-history.ts";
 import { unknownSchedule } from "../../state/schedules/rejection.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
-import { maySeeValues } from "../jobs/redact-job.ts";
+import { maySeeValues, valuesSince } from "../jobs/redact-job.ts";
 import type { Handler } from "../operations/handler.ts";
 import { readView } from "../pipeline/read.ts";
 import { removalEffects } from "./edits/edit-effects.ts";
@@ -45,7 +45,7 @@ export const getSchedule: Handler<"getSchedule"> = async (
   const history = scheduleHistory(view, schedule, {
     limit: Math.min(historyLimit || HISTORY_DEFAULT, HISTORY_PAGE_MAX),
     before: historyBefore || Number.POSITIVE_INFINITY,
-    withValues: detail === "all",
+    valuesSince: valuesSince(caller, schedule),
     foldsEmpty: foldEmpty,
   });
   const carried = detail === "all" ? carriedMessage(view, schedule) : undefined;

@@ -20,8 +20,8 @@ import { isRunRepaired } from "../history/repairs.ts";
 export type HistoryPage = {
   readonly limit: number;
   readonly before: number;
-  /** Includes the carried results. */
-  readonly withValues?: boolean;
+  /** Includes the carried results of the runs that started after this log index. */
+  readonly valuesSince?: number | undefined;
   /** Consecutive empty runs share the entry of the last one, and count as one towards `limit`. */
   readonly foldsEmpty?: boolean | undefined;
 };
@@ -30,14 +30,14 @@ export type HistoryPage = {
 export function scheduleHistory(
   view: ClusterView,
   schedule: Schedule,
-  { limit, before, withValues, foldsEmpty }: HistoryPage,
+  { limit, before, valuesSince = Number.POSITIVE_INFINITY, foldsEmpty }: HistoryPage,
 ): ScheduleFiring[] {
   const entries: ScheduleFiring[] = [];
   for (let until = before; entries.length < limit; ) {
     const [run] = runsBefore(view, schedule, until);
     if (run === undefined) break;
     const folded = foldsEmpty && run.isEmpty ? emptyRunsUpTo(view, run) : {};
-    const values = withValues && carriedFields(view, run);
+    const values = (run.carry?.startedIndex ?? 0) > valuesSince && carriedFields(view, run);
     entries.push({ ...firingMessage(view, schedule, run), ...folded, ...values });
     until = folded.emptySince ?? run.at;
   }

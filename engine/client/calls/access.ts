@@ -1,5 +1,6 @@
 import {
   AccessService,
+  type InviteUserRequest,
   type IssueCertificateRequest,
   type SetUserRequest,
 } from "../../../proto/gen/nl/v1/access.ts";
@@ -28,6 +29,8 @@ export const accessCalls = (calls: UnaryCalls) => ({
   listCredentials: () => calls.call(AccessService.listCredentials, {}),
   /** `id`: `token/ID` or `certificate/SERIAL`. */
   revokeCredential: (id: string) => calls.call(AccessService.revokeCredential, { id }),
+  /** An empty `role` is that of an existing user, or submitter. An empty `team` is none. */
+  inviteUser: (request: InviteUserRequest) => calls.call(AccessService.inviteUser, request),
   listUsers: () => calls.call(AccessService.listUsers, {}),
   /** An empty `role` or an omitted `disabled` leaves that field unchanged. */
   setUser: (request: SetUserRequest) => calls.call(AccessService.setUser, request),

@@ -1,6 +1,7 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
+import { INVITATION_PREFIX } from "../../model/users/invitation.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { CertificateFileError } from "../certificates/certificate-files.ts";
 import { type Authority, certifyClient } from "../certificates/certificates.ts";
@@ -54,6 +55,7 @@ export class Access {
   readonly #verified = {
     api: new Map<string, VerifiedToken>(),
     session: new Map<string, VerifiedToken>(),
+    invitation: new Map<string, VerifiedToken>(),
   };
   readonly #issuers: () => readonly Issuer[];
   /** Cached for as long as the CAs that they are derived from are unchanged. */
@@ -85,6 +87,12 @@ export class Access {
     const id = randomWord(ID_BYTES).replace(/^-/, "_");
     const { user, expiresAt: until, parent } = grant;
     return this.#issue(user, { id, use: "api", until, parent });
+  }
+
+  /** Its ID has the length of any token's, so that it is listed and revoked in the same way. */
+  issueInvitation(user: User, until: UnixMillis): Promise<Result<IssuedToken, NlError>> {
+    const id = INVITATION_PREFIX + randomWord(ID_BYTES).slice(INVITATION_PREFIX.length);
+    return this.#issue(user, { id, use: "invitation", until, parent: null });
   }
 
   /** Issues a session token for a browser, with the ID of the certificate that opened it. */

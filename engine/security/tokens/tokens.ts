@@ -12,8 +12,8 @@ import { type Principal, parsePrincipal, type Role } from "../identity.ts";
 import { type PresentedCredential, parseMaxRole } from "../presented-credential.ts";
 import { caFingerprint } from "./join-token.ts";
 
-/** What a token is for: API access by a program, or a browser session. */
-export type TokenUse = "api" | "session";
+/** What a token is for: API access by a program, a browser session, or obtaining a credential once. */
+export type TokenUse = "api" | "session" | "invitation";
 
 export type User = Extract<Principal, { kind: "user" }>;
 
@@ -96,7 +96,7 @@ export async function verifyToken(
     const user = parsePrincipal(`user/${payload.sub}:${String(payload["role"])}`);
     if (user?.kind !== "user") return { why: "the token does not identify a user" };
     const expiresAt = ((payload.exp ?? 0) * 1_000) as UnixMillis;
-    const kind = use === "api" ? "token" : "session";
+    const kind = use === "session" ? "session" : "token";
     const maxRole = parseMaxRole(payload["maxRole"]);
     const credential = {
       kind,
@@ -105,7 +105,7 @@ export async function verifyToken(
       maxRole,
       expiresAt,
     } as const;
-    const endsWith = use === "api" ? payload["parent"] : sessionId(token);
+    const endsWith = use === "session" ? sessionId(token) : payload["parent"];
     return {
       user,
       credential: typeof endsWith === "string" ? { ...credential, endsWith } : credential,

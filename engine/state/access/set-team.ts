@@ -1,3 +1,4 @@
+import { SHARING_LEVEL } from "../../model/feature-level.ts";
 import { isFull, LIMITS } from "../../model/limits.ts";
 import { teamUser } from "../../model/users/team-name.ts";
 import type { Applying } from "../applying.ts";
@@ -11,21 +12,28 @@ type SetTeam = {
   readonly kind: "set-team";
   readonly name: string;
   readonly members: readonly string[];
+  /** The present members stay, also those that were added while this entry was in flight. */
+  readonly adds?: boolean | undefined;
 };
 
 export const SET_TEAM: LogCommand<SetTeam, "setTeam"> = {
   kind: "set-team",
   wireCase: "setTeam",
   level: TEAM.level,
-  describe: ({ name, members }) => `set team ${name}: ${members.join(", ") || "no members"}`,
+  describe: ({ name, members, adds }) =>
+    `${adds ? "add to" : "set"} team ${name}: ${members.join(", ") || "no members"}`,
   apply: applySetTeam,
 };
 
-function applySetTeam(applying: Applying, { name, members }: SetTeam): Outcome {
+function applySetTeam(applying: Applying, command: SetTeam): Outcome {
+  const { name, adds } = command;
   const { state, at: updatedAt, principal } = applying;
   const existed = state.records(TEAM).has(name);
   const rejection = existed ? null : rejectNewTeam(applying, name);
   if (rejection !== null) return { kind: "refused", rejection };
+  const kept =
+    adds && state.featureLevel >= SHARING_LEVEL && state.records(TEAM).get(name)?.members;
+  const members = kept ? [...new Set([...kept, ...command.members])].sort() : command.members;
   applying.put(TEAM, { id: name, members, updatedAt, principal });
   revokeFormerMembers(applying);
   return applying.done(existed);

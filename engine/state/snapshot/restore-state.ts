@@ -1,5 +1,7 @@
 import { OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import { following, type Index, type JobId } from "../../model/ids.ts";
+import { isInvitation } from "../../model/users/invitation.ts";
+import { CREDENTIAL } from "../access/credential.ts";
 import { Applying } from "../applying.ts";
 import { OBJECT_STORE_STATE } from "../blobs/object-store.ts";
 import { FORMER_NODE } from "../cluster/former-node.ts";
@@ -57,6 +59,9 @@ export function restoreState(
     if (!kind.isRestored && !(keepsAuthority && ACCESS_KINDS.includes(kind))) continue;
     for (const record of saved.table(kind).values()) state.table(kind).put(record);
   }
+  // An invitation may have been used since the backup.
+  for (const { id } of [...state.records(CREDENTIAL).values()].filter(isInvitation))
+    state.table(CREDENTIAL).remove(id);
   const applying = new Applying({
     state,
     index: appliedIndex,

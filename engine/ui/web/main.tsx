@@ -1,8 +1,10 @@
 import { createRoot } from "react-dom/client";
 import { zoneRules } from "../../lib/zone-rules.ts";
 import { adoptZoneTable, type ZoneTable } from "../../lib/zone-table.ts";
+import { hasInvitation } from "../../model/users/invitation.ts";
 import { App } from "./app.tsx";
 import { Live } from "./live.ts";
+import { InvitationPage } from "./pages/invitation-page.tsx";
 import { request } from "./request.ts";
 import { Sampler } from "./samples.ts";
 import "uplot/dist/uPlot.min.css";
@@ -18,13 +20,19 @@ live.subscribe(() => {
   const { status, updatedAt } = live.model;
   if (status !== null) sampler.take(status, updatedAt);
 });
-live.start();
+// A link that is pasted into an open tab changes only the fragment.
+addEventListener("hashchange", () => hasInvitation(location.hash) && location.reload());
 
 const root = document.getElementById("root");
-setInterval(loadZones, ZONES_POLL_MILLIS);
-void loadZones().then(() => {
-  if (root !== null) createRoot(root).render(<App live={live} samples={sampler.samples} />);
-});
+if (hasInvitation(location.hash)) {
+  if (root !== null) createRoot(root).render(<InvitationPage />);
+} else {
+  live.start();
+  setInterval(loadZones, ZONES_POLL_MILLIS);
+  void loadZones().then(() => {
+    if (root !== null) createRoot(root).render(<App live={live} samples={sampler.samples} />);
+  });
+}
 
 async function loadZones(): Promise<void> {
   const answer = await request<ZoneTable>("GET", `/v1/time-zones?known=${zoneRules().version}`);

@@ -40,6 +40,9 @@ export async function manageCredentials(r: Runner, issuer: LoopbackIssuer): Prom
   await r.nl("token create --role viewer --note listed", /\S{20}/);
   const tokens = JSON.parse(await r.nl("token ls -o json", "listed"));
   await r.nl(`token revoke ${tokens[0].id}`, `token ${tokens[0].id} revoked`);
+  const link = await r.nl("user invite bea", /#invite=.*works only on the cluster's machine/s);
+  const bea = { env: { HOME: r.lab.path("bea-home"), NL_DATA_DIR: "" } };
+  await r.nl(["login", link], "bea (submitter)", bea);
   await r.nl("ui", /^http:\S+\/login\?code=\S+\n/);
 
   const { fingerprint } = JSON.parse(await r.nl("certs show -o json", "fingerprint"));

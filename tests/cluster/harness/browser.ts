@@ -5,7 +5,7 @@ import { until } from "./until.ts";
 const PHONE = 360;
 const AXE = readFileSync(require.resolve("axe-core/axe.min.js"), "utf8");
 
-const ARGUMENTS = [
+export const BROWSER_ARGUMENTS = [
   // These stop the browser from contacting anything but the page under test.
   ...["--disable-quic", "--no-first-run", "--disable-background-networking"],
   ...["--disable-component-update", "--disable-sync"],
@@ -14,7 +14,7 @@ const ARGUMENTS = [
 ];
 
 export const launchBrowser = (): Promise<Browser> =>
-  chromium.launch({ executablePath: Bun.which("chromium") ?? "", args: ARGUMENTS });
+  chromium.launch({ executablePath: Bun.which("chromium") ?? "", args: BROWSER_ARGUMENTS });
 
 /** A page's accessibility violations in both colour schemes, and overflow at phone width. */
 export async function accessibilityViolations(

@@ -24,7 +24,7 @@ function sharing(view: ClusterView, after: Owned, before?: Owned): RunEffect[] {
   if (!view.records(TEAM).has(team)) {
     return effect(
       `team ${team} does not exist, so schedule ${id} is shared with nobody until an administrator ` +
-        `creates it: nl team set ${team} --members NAMES`,
+        `creates it: nl user invite NAME --team ${team}`,
     );
   }
   const keepsOwner = before?.principal === principal;

@@ -10,6 +10,9 @@ export function LockedPage() {
       <p>To sign in from a terminal with access to the cluster, run:</p>
       <pre>nl ui</pre>
       <p>Then open the URL that it prints.</p>
+      <p>
+        Without a terminal, ask an administrator for an invitation: <code>nl user invite</code>
+      </p>
     </main>
   );
 }

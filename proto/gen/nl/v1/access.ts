@@ -227,6 +227,37 @@ export interface UseTeamRequest {
   requestPem: string;
 }
 
+export interface InviteUserRequest {
+  name: string;
+  /** Empty = the role of an existing user, otherwise submitter. */
+  role: string;
+  /** A team to add the user to, which is created if it does not exist; empty = none. */
+  team: string;
+}
+
+export interface InviteUserResponse {
+  /** Returned only once; the cluster does not store it. */
+  link: string;
+  /** The invitation is listed and revoked as the token with this id. */
+  tokenId: string;
+  role: string;
+  expiresAt: number;
+  warnings: string[];
+}
+
+export interface RedeemInvitationRequest {
+  token: string;
+  /** PKCS #10, PEM, for a certificate; empty for a browser session. */
+  requestPem: string;
+}
+
+export interface RedeemInvitationResponse {
+  /** Has no certificate for a browser session. */
+  login: LogInResponse | undefined;
+  sessionToken: string;
+  teams: string[];
+}
+
 function createBaseCreateTokenRequest(): CreateTokenRequest {
   return { user: "", role: "", lifetimeMillis: 0, note: "" };
 }
@@ -2626,6 +2657,336 @@ export const UseTeamRequest: MessageFns<UseTeamRequest> = {
   },
 };
 
+function createBaseInviteUserRequest(): InviteUserRequest {
+  return { name: "", role: "", team: "" };
+}
+
+export const InviteUserRequest: MessageFns<InviteUserRequest> = {
+  encode(message: InviteUserRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.role !== "") {
+      writer.uint32(18).string(message.role);
+    }
+    if (message.team !== "") {
+      writer.uint32(26).string(message.team);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): InviteUserRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseInviteUserRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.role = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.team = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<InviteUserRequest>): InviteUserRequest {
+    return InviteUserRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<InviteUserRequest>): InviteUserRequest {
+    const message = createBaseInviteUserRequest();
+    message.name = object.name ?? "";
+    message.role = object.role ?? "";
+    message.team = object.team ?? "";
+    return message;
+  },
+};
+
+function createBaseInviteUserResponse(): InviteUserResponse {
+  return { link: "", tokenId: "", role: "", expiresAt: 0, warnings: [] };
+}
+
+export const InviteUserResponse: MessageFns<InviteUserResponse> = {
+  encode(message: InviteUserResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.link !== "") {
+      writer.uint32(10).string(message.link);
+    }
+    if (message.tokenId !== "") {
+      writer.uint32(18).string(message.tokenId);
+    }
+    if (message.role !== "") {
+      writer.uint32(26).string(message.role);
+    }
+    if (message.expiresAt !== 0) {
+      writer.uint32(32).uint64(message.expiresAt);
+    }
+    for (const v of message.warnings) {
+      writer.uint32(42).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): InviteUserResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseInviteUserResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.link = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.tokenId = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.role = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.expiresAt = longToNumber(reader.uint64());
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.warnings.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<InviteUserResponse>): InviteUserResponse {
+    return InviteUserResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<InviteUserResponse>): InviteUserResponse {
+    const message = createBaseInviteUserResponse();
+    message.link = object.link ?? "";
+    message.tokenId = object.tokenId ?? "";
+    message.role = object.role ?? "";
+    message.expiresAt = object.expiresAt ?? 0;
+    message.warnings = object.warnings?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseRedeemInvitationRequest(): RedeemInvitationRequest {
+  return { token: "", requestPem: "" };
+}
+
+export const RedeemInvitationRequest: MessageFns<RedeemInvitationRequest> = {
+  encode(message: RedeemInvitationRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.token !== "") {
+      writer.uint32(10).string(message.token);
+    }
+    if (message.requestPem !== "") {
+      writer.uint32(18).string(message.requestPem);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RedeemInvitationRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRedeemInvitationRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.token = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.requestPem = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<RedeemInvitationRequest>): RedeemInvitationRequest {
+    return RedeemInvitationRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<RedeemInvitationRequest>): RedeemInvitationRequest {
+    const message = createBaseRedeemInvitationRequest();
+    message.token = object.token ?? "";
+    message.requestPem = object.requestPem ?? "";
+    return message;
+  },
+};
+
+function createBaseRedeemInvitationResponse(): RedeemInvitationResponse {
+  return { login: undefined, sessionToken: "", teams: [] };
+}
+
+export const RedeemInvitationResponse: MessageFns<RedeemInvitationResponse> = {
+  encode(message: RedeemInvitationResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.login !== undefined) {
+      LogInResponse.encode(message.login, writer.uint32(10).fork()).join();
+    }
+    if (message.sessionToken !== "") {
+      writer.uint32(18).string(message.sessionToken);
+    }
+    for (const v of message.teams) {
+      writer.uint32(26).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RedeemInvitationResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRedeemInvitationResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.login = LogInResponse.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.sessionToken = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.teams.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<RedeemInvitationResponse>): RedeemInvitationResponse {
+    return RedeemInvitationResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<RedeemInvitationResponse>): RedeemInvitationResponse {
+    const message = createBaseRedeemInvitationResponse();
+    message.login = (object.login !== undefined && object.login !== null)
+      ? LogInResponse.fromPartial(object.login)
+      : undefined;
+    message.sessionToken = object.sessionToken ?? "";
+    message.teams = object.teams?.map((e) => e) || [];
+    return message;
+  },
+};
+
 /** Manages users and their credentials: tokens, sessions and certificates. */
 export type AccessService = typeof AccessService;
 export const AccessService = {
@@ -2789,6 +3150,31 @@ export const AccessService = {
       Buffer.from(IssueCertificateResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): IssueCertificateResponse => IssueCertificateResponse.decode(value),
   },
+  /**
+   * Returns a link with which a user obtains a certificate or a browser session once. Requires
+   * feature level 10.
+   */
+  inviteUser: {
+    path: "/nl.v1.Access/InviteUser" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: InviteUserRequest): Buffer => Buffer.from(InviteUserRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): InviteUserRequest => InviteUserRequest.decode(value),
+    responseSerialize: (value: InviteUserResponse): Buffer => Buffer.from(InviteUserResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): InviteUserResponse => InviteUserResponse.decode(value),
+  },
+  /** Called by the server that received the token of an invitation. */
+  redeemInvitation: {
+    path: "/nl.v1.Access/RedeemInvitation" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: RedeemInvitationRequest): Buffer =>
+      Buffer.from(RedeemInvitationRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): RedeemInvitationRequest => RedeemInvitationRequest.decode(value),
+    responseSerialize: (value: RedeemInvitationResponse): Buffer =>
+      Buffer.from(RedeemInvitationResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): RedeemInvitationResponse => RedeemInvitationResponse.decode(value),
+  },
 } as const;
 
 export interface AccessServer extends UntypedServiceImplementation {
@@ -2823,6 +3209,13 @@ export interface AccessServer extends UntypedServiceImplementation {
   removeTeam: handleUnaryCall<RemoveTeamRequest, RemoveTeamResponse>;
   /** Exchanges a member's personal certificate for that member's certificate of the team. */
   useTeam: handleUnaryCall<UseTeamRequest, IssueCertificateResponse>;
+  /**
+   * Returns a link with which a user obtains a certificate or a browser session once. Requires
+   * feature level 10.
+   */
+  inviteUser: handleUnaryCall<InviteUserRequest, InviteUserResponse>;
+  /** Called by the server that received the token of an invitation. */
+  redeemInvitation: handleUnaryCall<RedeemInvitationRequest, RedeemInvitationResponse>;
 }
 
 export interface AccessClient extends Client {
@@ -3066,6 +3459,41 @@ export interface AccessClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: IssueCertificateResponse) => void,
+  ): ClientUnaryCall;
+  /**
+   * Returns a link with which a user obtains a certificate or a browser session once. Requires
+   * feature level 10.
+   */
+  inviteUser(
+    request: InviteUserRequest,
+    callback: (error: ServiceError | null, response: InviteUserResponse) => void,
+  ): ClientUnaryCall;
+  inviteUser(
+    request: InviteUserRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: InviteUserResponse) => void,
+  ): ClientUnaryCall;
+  inviteUser(
+    request: InviteUserRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: InviteUserResponse) => void,
+  ): ClientUnaryCall;
+  /** Called by the server that received the token of an invitation. */
+  redeemInvitation(
+    request: RedeemInvitationRequest,
+    callback: (error: ServiceError | null, response: RedeemInvitationResponse) => void,
+  ): ClientUnaryCall;
+  redeemInvitation(
+    request: RedeemInvitationRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: RedeemInvitationResponse) => void,
+  ): ClientUnaryCall;
+  redeemInvitation(
+    request: RedeemInvitationRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: RedeemInvitationResponse) => void,
   ): ClientUnaryCall;
 }
 

@@ -637,6 +637,8 @@ export interface TeamMember {
 export interface SetTeam {
   name: string;
   members: string[];
+  /** The present members stay. Since feature level 10. */
+  adds?: boolean | undefined;
 }
 
 export interface RemoveTeam {
@@ -7358,7 +7360,7 @@ export const TeamMember: MessageFns<TeamMember> = {
 };
 
 function createBaseSetTeam(): SetTeam {
-  return { name: "", members: [] };
+  return { name: "", members: [], adds: undefined };
 }
 
 export const SetTeam: MessageFns<SetTeam> = {
@@ -7368,6 +7370,9 @@ export const SetTeam: MessageFns<SetTeam> = {
     }
     for (const v of message.members) {
       writer.uint32(18).string(v!);
+    }
+    if (message.adds !== undefined) {
+      writer.uint32(24).bool(message.adds);
     }
     return writer;
   },
@@ -7401,6 +7406,14 @@ export const SetTeam: MessageFns<SetTeam> = {
             message.members.push(reader.string());
             continue;
           }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.adds = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7420,6 +7433,7 @@ export const SetTeam: MessageFns<SetTeam> = {
     const message = createBaseSetTeam();
     message.name = object.name ?? "";
     message.members = object.members?.map((e) => e) || [];
+    message.adds = object.adds ?? undefined;
     return message;
   },
 };

@@ -1,0 +1,32 @@
+import { ROLES } from "../../engine/security/identity.ts";
+import { command, valueFlag } from "../cli/command.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { asTyped } from "../cli/program-name.ts";
+import { usingClient } from "../connection/with-client.ts";
+
+export const userInvite = command({
+  name: "invite",
+  summary: "Create a link with which a colleague logs in once, in a terminal or a browser",
+  operation: "Access.InviteUser",
+  examples: ["nl user invite bea --team data", "nl user invite cy --team data --role viewer"],
+  args: {
+    role: valueFlag("ROLE", `Role of a new user: ${ROLES.join(", ")} (default submitter)`),
+    team: valueFlag("TEAM", "Add the user to this team, and create it if necessary"),
+  },
+  positionals: { name: "NAME", min: 1, max: 1 },
+  run: usingClient(async (client, { invocation, world }) => {
+    const name = invocation.first();
+    const team = invocation.text("team") ?? "";
+    const request = { name, team, role: invocation.text("role") ?? "" };
+    const { link, role, tokenId, expiresAt, warnings } = orFail(await client.inviteUser(request));
+    const end = new Date(expiresAt).toISOString().slice(0, 16).replace("T", " ");
+    world.out(`${link}\n`);
+    world.err(
+      `invited ${name} (${role})${team && `, team ${team}`}; the link works once, until ${end} UTC\n` +
+        `${name} opens it in a browser, or runs: nl login 'LINK'\n` +
+        `to revoke it: ${asTyped(`nl token revoke ${tokenId}`, world.env)}\n` +
+        warnings.map((warning) => `warning: ${warning}\n`).join(""),
+    );
+    return 0;
+  }),
+});
