@@ -16,6 +16,7 @@ export type Mutant = {
     | "lease"
     | "triggers"
     | "zones"
+    | "clocks"
     | { readonly tests: string };
   readonly edits: readonly Edit[];
 };

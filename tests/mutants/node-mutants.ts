@@ -79,11 +79,18 @@ export const NODE_MUTANTS: readonly Mutant[] = [
       },
     ],
   },
-  node("N13", "a leader stamps with its own clock, whatever the others' show", {
-    file: "engine/replica/log-time.ts",
-    find: "agree(own, median) ? own : median",
-    replace: "own",
-  }),
+  {
+    id: "N13",
+    what: "a leader stamps with its own clock, whatever the others' show",
+    detectedBy: "clocks",
+    edits: [
+      {
+        file: "engine/replica/log-time.ts",
+        find: "agree(own, median) ? own : median",
+        replace: "own",
+      },
+    ],
+  },
   {
     id: "N14",
     what: "an instant of a schedule is proposed until it is decided, and each proposal starts it",
