@@ -1,6 +1,7 @@
 import { reexec } from "../cmd/cli/process/self-command.ts";
 import { isNodeEnvironment, nodeEnvironment } from "../engine/model/node/runtime-environment.ts";
 import { benchData } from "./bench/data.ts";
+import { benchDiskGuard } from "./bench/disk-guard.ts";
 import { benchFailover } from "./bench/failover.ts";
 import { benchHistory } from "./bench/history.ts";
 import { reportJobRates } from "./bench/job-rate.ts";
@@ -27,7 +28,7 @@ import { benchTransfers } from "./bench/transfers.ts";
 
 /** `bun run bench submit`, `bun run bench up`, …: see scripts/bench/README.md. */
 
-const USAGE = `usage: bun run bench release|submit|raft|up|jobs|map|data|transfers|large-file|nodes|workers|measuring|memory|snapshot|failover|soak|slow-disk|top|history|schedules|records [options]
+const USAGE = `usage: bun run bench release|submit|raft|up|jobs|map|data|transfers|large-file|disk-guard|nodes|workers|measuring|memory|snapshot|failover|soak|slow-disk|top|history|schedules|records [options]
 options: --rounds N --seconds S --only TEXT --no-etcd --distinct --binary PATH
          --baseline PATH --profile DIR --data DIR --kills N --minutes N --jobs N --workers N`;
 
@@ -40,6 +41,7 @@ const BENCHES = new Map([
   ["data", benchData],
   ["transfers", benchTransfers],
   ["large-file", benchLargeFile],
+  ["disk-guard", benchDiskGuard],
   ["nodes", benchNodes],
   ["workers", benchWorkers],
   ["measuring", benchMeasuring],

@@ -25,6 +25,7 @@ const COPIED = [
     "proto",
     "tests/sim",
     "tests/lineage",
+    "tests/disk",
     "tests/mail",
     "tests/support",
     "tests/mutants/hunt.ts",

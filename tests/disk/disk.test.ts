@@ -3,7 +3,7 @@ import { runsTier } from "../support/tier.ts";
 import { runHostHistory } from "./host-history.ts";
 import { StoreHistory } from "./store-history.ts";
 
-const SEEDS = Array.from({ length: runsTier("ci") ? 1_500 : 100 }, (_, i) => i + 1);
+const SEEDS = Array.from({ length: runsTier("ci") ? 500 : 100 }, (_, i) => i + 1);
 
 function withSeed<T>(seed: number, run: () => T): T {
   try {

@@ -10,7 +10,7 @@ import type {
   StoreLimit,
   StoreUser,
 } from "../../engine/model/disk/store-items.ts";
-import { nextStoreLimit } from "../../engine/model/disk/store-limit.ts";
+import { isHeld, nextStoreLimit } from "../../engine/model/disk/store-limit.ts";
 import { SeededRng } from "../../engine/raft/testing/chaos.ts";
 import { checkPlan, checkSettled, HOUR, must, total } from "./store-checks.ts";
 
@@ -48,6 +48,7 @@ export class StoreHistory {
   #items: readonly Item[] = [];
   #outsideBytes = 0;
   #limitBytes: number | null = null;
+  #isLimitSaved = false;
   #now = 0;
   #count = 0;
   /** The leader has seen the disk low for long enough. */
@@ -159,7 +160,7 @@ export class StoreHistory {
       "write",
       "release",
     ] as const);
-    if (event === "restart") this.#limitBytes = null;
+    if (event === "restart" && !this.#isLimitSaved) this.#limitBytes = null;
     if (event === "fill")
       this.#outsideBytes += Math.max(0, this.#spareBytes + this.#random.below(400) - 100);
     if (event === "write") this.#outsideBytes += this.#random.below(Math.max(1, this.#spareBytes));
@@ -193,6 +194,12 @@ export class StoreHistory {
     const mayRise = previousBytes === null || limitBytes === setBytes || limitBytes <= halfBytes;
     must(limitBytes <= (previousBytes ?? 0) || mayRise, "the limit rises without space for it");
     this.#limitBytes = limitBytes;
+    this.#isLimitSaved = isHeld(limitBytes, {
+      setBytes,
+      storedBytes,
+      spareBytes,
+      minFreeBytes: MIN_FREE_BYTES,
+    });
     return { limitBytes, followsDisk: setBytes === null };
   }
 

@@ -18,13 +18,21 @@ const HEADROOM = 0.1;
 
 /**
  * The limit of a store. It falls only as fast as the store shrinks, so neither an upgrade nor the
- * writes of another program delete anything. `previousBytes` is null after a start.
+ * writes of another program delete anything. `previousBytes` is null after a start,
+ * unless the limit was held.
  */
 export function nextStoreLimit(previousBytes: number | null, reading: LimitReading): number {
-  const { setBytes, storedBytes, spareBytes, minFreeBytes } = reading;
-  const availableBytes = Math.max(0, storedBytes + spareBytes);
-  if (setBytes !== null && setBytes <= availableBytes) return setBytes;
+  const { setBytes, storedBytes, minFreeBytes } = reading;
   const floorBytes = storedBytes + HEADROOM * Math.max(storedBytes, minFreeBytes);
   const heldBytes = Math.min(previousBytes ?? Infinity, setBytes ?? Infinity, floorBytes);
-  return Math.floor(Math.max(STORE_SHARE * availableBytes, heldBytes));
+  return Math.floor(Math.max(targetBytes(reading), heldBytes));
+}
+
+/** Whether only the contents of the store keep its limit this high. */
+export const isHeld = (limitBytes: number, reading: LimitReading): boolean =>
+  limitBytes > targetBytes(reading);
+
+function targetBytes({ setBytes, storedBytes, spareBytes }: LimitReading): number {
+  const availableBytes = Math.max(0, storedBytes + spareBytes);
+  return setBytes !== null && setBytes <= availableBytes ? setBytes : STORE_SHARE * availableBytes;
 }

@@ -6,12 +6,12 @@ import { BadCopyError } from "../../model/blobs/bad-copy-error.ts";
 import { type BlobId, isBlobId, isUpload, packBlob } from "../../model/blobs/blob-id.ts";
 import type { StoredBlob, StoreSpace } from "../../model/blobs/blob-sync.ts";
 import { BUNDLED_BYTES_MAX, bytesOnDisk, lackOfSpace } from "../../model/blobs/store-limits.ts";
-import { nextStoreLimit } from "../../model/disk/store-limit.ts";
 import { blobPath, STORE_DIRECTORY, UPLOADS_DIRECTORY } from "../../model/node/host-directories.ts";
 import type { BlobFile } from "../../platform/artifact-reader.ts";
 import type { BlobBytes, BlobPage, BlobRange, BlobSlice } from "../../platform/blob-store.ts";
 import { syncDirectory } from "../small-files/sync-directory.ts";
 import { BlobBundles, type BundleOptions } from "./blob-bundles.ts";
+import { LimitFile } from "./limit-file.ts";
 import { WriteBack } from "./write-back.ts";
 
 const SHARDS = 256;
@@ -46,6 +46,7 @@ export class BlobFiles implements BlobBytes {
   /** For files that are being written or deleted. Emptied at startup. */
   readonly #scratch: string;
   readonly #bundles: BlobBundles;
+  readonly #limit: LimitFile;
   readonly #created = new Set<string>();
   /** The bytes in each directory: counted by each listing, and adjusted in between. */
   readonly #usedBytes = new Map<string, number>();
@@ -55,10 +56,10 @@ export class BlobFiles implements BlobBytes {
   #deletingBytes = 0;
   /** Until the first listing has ended, the store seems smaller than it is. */
   #isCounted = false;
-  #limitBytes: number | null = null;
 
   constructor(options: Options) {
     this.#options = options;
+    this.#limit = new LimitFile(options.directory);
     this.#scratch = join(options.directory, STORE_DIRECTORY, "tmp");
     const directory = join(options.directory, STORE_DIRECTORY, "bundles");
     this.#bundles = new BlobBundles({ ...options, directory });
@@ -79,14 +80,13 @@ export class BlobFiles implements BlobBytes {
     const setBytes = this.#options.limitBytes();
     const spareBytes = this.#spareBytes();
     if (!this.#isCounted || spareBytes === Infinity) return setBytes;
-    if (spareBytes === null) return this.#limitBytes ?? setBytes;
-    this.#limitBytes = nextStoreLimit(this.#limitBytes, {
+    if (spareBytes === null) return this.#limit.bytes ?? setBytes;
+    return this.#limit.update({
       setBytes,
       storedBytes: this.#storedBytes,
       spareBytes: spareBytes + this.#deletingBytes,
       minFreeBytes: this.#options.minFreeBytes?.() ?? 0,
     });
-    return this.#limitBytes;
   }
 
   get excessBytes(): number {

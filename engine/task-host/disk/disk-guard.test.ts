@@ -122,7 +122,8 @@ test("counts an open file without a name, also against the limit on /tmp", async
   const underLimit = async (diskTmpBytes: number) => {
     using _limits = overrideLimits({ diskTmpBytes });
     watch("spill", { processes });
-    return await at(10);
+    await at(10);
+    return await at(9);
   };
 
   await at(10);

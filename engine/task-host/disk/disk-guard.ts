@@ -75,7 +75,7 @@ export class DiskGuard {
       other.meter.sharesCache = true;
       meter.sharesCache = true;
     }
-    this.#watched.set(task.id, { task, meter, awaitsBaseline: false, mostFreeBytes: Infinity });
+    this.#watched.set(task.id, { task, meter, awaitsBaseline: false, mostFreeBytes: 0 });
     if (!this.#isPolling) void this.#poll();
     return () => void this.#watched.delete(task.id);
   }
@@ -112,7 +112,12 @@ export class DiskGuard {
   /** One step. The next decision waits until this one has freed its space. */
   async #relieve(reading: HostReading): Promise<void> {
     const tasks = await this.#measureTasks(reading);
-    const step = planHost(this.#read(), { hasUnpackCache: !this.inputCache.isEmpty, tasks });
+    // Space may have been freed meanwhile. If it has fallen, the tasks may need a fuller measurement.
+    const freeBytes = Math.max(reading.freeBytes, this.#read().freeBytes);
+    const step = planHost(
+      { ...reading, freeBytes },
+      { hasUnpackCache: !this.inputCache.isEmpty, tasks },
+    );
     if (step.kind === "none") return;
     this.#rest = { untilMillis: 0, aboveBytes: 0 };
     if (step.kind === "stop-task") return this.#stop(step.id, step.cause);
@@ -126,10 +131,10 @@ export class DiskGuard {
     const startedAtMillis = performance.now();
     const { untilMillis, aboveBytes } = this.#rest;
     if (startedAtMillis < untilMillis && reading.freeBytes > aboveBytes) return [];
-    const isAffected = ({ task }: Watched): boolean =>
-      isLow(reading) || task.cacheDirectory !== undefined;
-    const affected = [...this.#watched.values()].filter(isAffected);
-    const tasks = await Promise.all(affected.map(({ meter }) => meter.growth()));
+    const meters = [...this.#watched.values()].map(({ meter }) => meter);
+    const tasks = await Promise.all(
+      meters.map((meter) => (isLow(reading) ? meter.growth() : meter.cacheGrowth())),
+    );
     const stepBytes = Math.min(GROWN_BYTES_MAX / 2, reading.freeBytes / 8);
     this.#rest = {
       untilMillis: startedAtMillis + (performance.now() - startedAtMillis) / MEASURING_SHARE,
@@ -145,7 +150,6 @@ export class DiskGuard {
   async #limitTmp({ freeBytes }: HostReading): Promise<void> {
     this.#isMeasuringTmp = true;
     for (const watched of [...this.#watched.values()]) {
-      // The first reading is always due, because an adopted task may have a full /tmp.
       const isDue = watched.mostFreeBytes - freeBytes >= LIMITS.diskTmpBytes / 10;
       watched.mostFreeBytes = isDue ? freeBytes : Math.max(watched.mostFreeBytes, freeBytes);
       if (isDue && (await watched.meter.tmpBytes()) > LIMITS.diskTmpBytes)

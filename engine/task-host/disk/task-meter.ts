@@ -4,7 +4,7 @@ import { orNull } from "../../lib/result.ts";
 import type { TaskSpace } from "../../model/disk/plan-host.ts";
 import { diskTmpPath } from "../files/disk-tmp.ts";
 import { fieldOf, readKernelFile } from "../usage/kernel-files.ts";
-import { measureDirectories } from "./measure-directories.ts";
+import { type DirectorySize, measureDirectories } from "./measure-directories.ts";
 import { measureDeletedFiles } from "./open-files.ts";
 
 /** Where a running task can write to the disk. */
@@ -23,11 +23,7 @@ export type WritablePaths = {
   readonly processes: () => readonly number[];
 };
 
-type Sizes = {
-  readonly ownBytes: number;
-  readonly cacheBytes: number;
-  readonly writtenBytes: number;
-};
+type Baseline = { ownBytes?: number; cacheBytes?: number; writtenBytes?: number };
 
 /** The kernel stamps files with a clock that can lag by a tick. */
 const TICK_MILLIS = 10;
@@ -38,7 +34,8 @@ export class TaskMeter {
   /** Another task has had the same cache, so growth there is not necessarily this task's. */
   sharesCache = false;
   readonly #device: number;
-  #baseline: Sizes | null = null;
+  /** A size that was not recorded is taken from the files that are older than the task. */
+  #baseline: Baseline = {};
 
   /** Only files on `device` count. */
   constructor(files: WritablePaths, device: number) {
@@ -48,21 +45,30 @@ export class TaskMeter {
 
   /** From now on, only what the task adds counts as growth. */
   async recordBaseline(): Promise<void> {
-    this.#baseline = (await this.#measure()).present;
+    const [own, cache] = [await this.#measureOwn(), await this.#measureCache()];
+    this.#baseline = {
+      ownBytes: own.bytes,
+      cacheBytes: cache.bytes,
+      writtenBytes: this.#writtenBytes(),
+    };
   }
 
   async growth(): Promise<TaskSpace> {
-    const { present, initial, isOpaque } = await this.#measure();
-    this.#baseline ??= initial;
-    const added = (key: keyof Sizes): number =>
-      Math.max(0, present[key] - (this.#baseline?.[key] ?? 0));
-    const isBounded = this.sharesCache && present.writtenBytes > 0;
-    const grownCacheBytes = Math.min(
-      added("cacheBytes"),
-      isBounded ? added("writtenBytes") : Infinity,
-    );
-    const grownBytes = added("ownBytes") + grownCacheBytes;
-    return { id: this.files.id, grownBytes, grownCacheBytes, isOpaque };
+    const [cached, own] = [await this.cacheGrowth(), await this.#measureOwn()];
+    this.#baseline.ownBytes ??= own.oldBytes;
+    const grownBytes = cached.grownBytes + Math.max(0, own.bytes - this.#baseline.ownBytes);
+    return { ...cached, grownBytes, isOpaque: cached.isOpaque || own.isOpaque };
+  }
+
+  /** Leaves out the task's own files, which do not matter until the disk is low. */
+  async cacheGrowth(): Promise<TaskSpace> {
+    const { bytes, oldBytes, isOpaque } = await this.#measureCache();
+    this.#baseline.cacheBytes ??= oldBytes;
+    const { cacheBytes, writtenBytes = 0 } = this.#baseline;
+    const allWrittenBytes = this.sharesCache ? this.#writtenBytes() : 0;
+    const mostBytes = allWrittenBytes > 0 ? allWrittenBytes - writtenBytes : Infinity;
+    const grownBytes = Math.max(0, Math.min(bytes - cacheBytes, mostBytes));
+    return { id: this.files.id, grownBytes, grownCacheBytes: grownBytes, isOpaque };
   }
 
   /** The size of its /tmp on disk. */
@@ -74,20 +80,26 @@ export class TaskMeter {
     return named.bytes + (await measureDeletedFiles(processes(), this.#device)).tmpBytes;
   }
 
-  /** `initial` is what the task is taken to have started with. */
-  async #measure(): Promise<{ present: Sizes; initial: Sizes; isOpaque: boolean }> {
-    const { cacheDirectory, processes, startedAt } = this.files;
-    const newFrom = startedAt - TICK_MILLIS;
-    const own = await measureDirectories(this.#ownDirectories(), newFrom);
-    const cache = await measureDirectories([cacheDirectory].filter(this.#isOnDevice), newFrom);
-    const pids = processes();
-    const deleted = await measureDeletedFiles(pids, this.#device);
-    const writtenBytes = pids.reduce((sum, pid) => sum + writtenBy(pid), 0);
+  async #measureOwn(): Promise<DirectorySize> {
+    const named = await measureDirectories(
+      this.#ownDirectories(),
+      this.files.startedAt - TICK_MILLIS,
+    );
+    const deleted = await measureDeletedFiles(this.files.processes(), this.#device);
     return {
-      present: { ownBytes: own.bytes + deleted.bytes, cacheBytes: cache.bytes, writtenBytes },
-      initial: { ownBytes: own.oldBytes, cacheBytes: cache.oldBytes, writtenBytes: 0 },
-      isOpaque: own.isOpaque || cache.isOpaque || deleted.isOpaque,
+      ...named,
+      bytes: named.bytes + deleted.bytes,
+      isOpaque: named.isOpaque || deleted.isOpaque,
     };
+  }
+
+  #measureCache(): Promise<DirectorySize> {
+    const { cacheDirectory, startedAt } = this.files;
+    return measureDirectories([cacheDirectory].filter(this.#isOnDevice), startedAt - TICK_MILLIS);
+  }
+
+  #writtenBytes(): number {
+    return this.files.processes().reduce((sum, pid) => sum + writtenBy(pid), 0);
   }
 
   #ownDirectories(): readonly string[] {
