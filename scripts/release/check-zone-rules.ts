@@ -6,9 +6,9 @@ import manifest from "../../package.json";
 const PACKAGE = "moment-timezone";
 
 /** Why the time zone rules inside nl are not fit for a release; null if they are current. */
-export async function staleZoneRules(): Promise<string | null> {
+export async function staleZoneRules(directory = "/usr/share/zoneinfo"): Promise<string | null> {
   const { version } = shippedRules();
-  const machine = newerRules(process.env["TZDIR"] || "/usr/share/zoneinfo").version;
+  const machine = newerRules(directory).version;
   if (isOlder(version, machine)) {
     return `nl ships the time zone rules ${version}, but this machine has ${machine}; update ${PACKAGE}`;
   }

@@ -15,10 +15,12 @@ import {
   runsBefore,
   timeBefore,
 } from "../../state/runs/read-runs.ts";
+import { zoneOfRun } from "../../state/runs/recorded-time.ts";
 import { historyOf, presentSchedule } from "../../state/runs/run-history.ts";
 import { allJobsOf, jobsOfRun } from "../../state/runs/run-jobs.ts";
 import { hasStarted } from "../../state/runs/run-state.ts";
 import { SCHEDULED_RUN, type ScheduledRun } from "../../state/runs/scheduled-run.ts";
+import { SHIFT_MILLIS_MAX } from "../../state/runs/wall-times.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 
 /** What is needed to find the runs of a schedule, also of one that was removed. */
@@ -96,7 +98,8 @@ function lastStoredTime(view: ClusterView, schedule: RunSource): UnixMillis | un
 
 /** What a user passes as `--date` for this run: its date, or its time if that is ambiguous. */
 export function dateOfRun(view: ClusterView, schedule: RunSource, at: number): string {
-  const timezone = runAt(view, schedule, at as UnixMillis)?.timezone || schedule.timezone;
+  const own = runAt(view, schedule, at as UnixMillis);
+  const timezone = (own && zoneOfRun(own)) || schedule.timezone;
   const isUnique = (text: string): boolean =>
     runsInOwnZone(view, schedule, (zone) => periodOfText(text, zone)).every(
       (run) => run.at === at || !isSelectable(run),
@@ -151,10 +154,16 @@ function* runsInOwnZone(
     ...view.scheduledJobs(schedule).timezones,
   ]);
   zones.delete("");
+  const periods = new Map<string, Period | null>();
   for (const zone of zones) {
-    yield* runsIn(view, schedule, periodIn(zone)).filter(
-      ({ timezone }) => (timezone || schedule.timezone) === zone,
-    );
+    const period = periodIn(zone);
+    const margin = zone === "UTC" ? 0 : SHIFT_MILLIS_MAX;
+    const around = period && ({ from: period.from - margin, to: period.to + margin } as Period);
+    yield* runsIn(view, schedule, around).filter((run) => {
+      if ((run.timezone || schedule.timezone) !== zone) return false;
+      const own = periods.getOrInsertComputed(zoneOfRun(run) || zone, periodIn);
+      return own !== null && run.at >= own.from && run.at <= own.to;
+    });
   }
 }
 

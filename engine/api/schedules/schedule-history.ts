@@ -6,6 +6,7 @@ import { idleMillis, runTimes } from "../../state/jobs/run-times.ts";
 import { ownRuns } from "../../state/lineage/latest-runs.ts";
 import { valueText } from "../../state/runs/carried-value.ts";
 import { runsBefore } from "../../state/runs/read-runs.ts";
+import { zoneOfRun } from "../../state/runs/recorded-time.ts";
 import { historyKey } from "../../state/runs/run-history.ts";
 import { jobsOfRun } from "../../state/runs/run-jobs.ts";
 import { firingOutcome, hasStarted, isFlowRun } from "../../state/runs/run-state.ts";
@@ -60,7 +61,7 @@ function firingMessage(view: ClusterView, schedule: Schedule, run: ScheduledRun)
   const time = {
     instant: run.at,
     outcome: firingOutcome(run),
-    timezone: run.timezone || undefined,
+    timezone: zoneOfRun(run) || undefined,
     empty: run.isEmpty,
     missedAfter: missedAfter(view, schedule, run) || undefined,
   };

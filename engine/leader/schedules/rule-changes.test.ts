@@ -1,4 +1,6 @@
 import { expect, test } from "bun:test";
+import { findRun } from "../../api/schedules/find-run.ts";
+import { scheduleMessage } from "../../api/schedules/schedule-message.ts";
 import { nextInstant } from "../../calendar/instants.ts";
 import { plannedWall, undecidedInstant } from "../../calendar/planned-time.ts";
 import { fixedRules, TEST_ZONE } from "../../calendar/testing/fixed-rules.ts";
@@ -7,6 +9,7 @@ import { localTime } from "../../lib/local-time.ts";
 import { runtimeOffset, setZoneRules } from "../../lib/zone-rules.ts";
 import { ZONE_RULES_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
+import { firingRecord } from "../../records/schedule-record.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { taskSpec } from "../../state/jobs/task-spec.ts";
 import { recordedTime } from "../../state/runs/recorded-time.ts";
@@ -15,6 +18,7 @@ import { needsStatus } from "../../state/schedules/needs-status.ts";
 import { SCHEDULE, type Schedule, type ScheduleSpec } from "../../state/schedules/schedule.ts";
 import { job, START, TestCluster } from "../../state/testing/test-cluster.ts";
 import { putNightly } from "../../state/testing/test-schedule.ts";
+import { advanceCursor } from "./backfill-cursor.ts";
 import { neededTimes } from "./needed-times.ts";
 import { nextFiring } from "./next-firing.ts";
 
@@ -186,4 +190,37 @@ test.each([
   const report = leader.get("report");
   const statuses = report.blocked?.map((run) => needsStatus(leader.state, report, run).kind);
   expect(statuses).toEqual(["ready"]);
+});
+
+test("a backfill passes each time once, also a missed one", () => {
+  const leader = new Leader();
+  leader.setRules(1);
+  leader.put("0 7,8 * * *", { catchUpMax: 1 });
+  leader.fire(leader.plan(MIDNIGHT + 7 * HOUR));
+  const times = [6, 7, 30, 31].map((hours) => (MIDNIGHT + hours * HOUR) as UnixMillis);
+
+  const steps = times.map((nextAt) => {
+    const cursor = { ...leader.get(), nextAt, to: (MIDNIGHT + 31 * HOUR) as UnixMillis };
+    return advanceCursor(leader.state, leader.get(), cursor);
+  });
+
+  expect(steps).toEqual(times.map((own, i) => ({ own, nextAt: times[i + 1] ?? null })));
+});
+
+test("a run is listed and selected by the date that its jobs were given", () => {
+  const leader = new Leader();
+  leader.setRules(0.5);
+  leader.put("@daily");
+  const at = MIDNIGHT + 23.5 * HOUR;
+  const date = localTime(at, TEST_ZONE).slice(0, 10);
+  leader.fire(leader.plan(at));
+
+  leader.setRules(-0.5);
+
+  const { history } = scheduleMessage(leader.get(), leader.state, "names");
+  expect(history.map(firingRecord)).toMatchObject([{ date }]);
+  expect<unknown>(findRun(leader.state, leader.get(), { date, now: at })).toEqual({
+    ok: true,
+    value: at,
+  });
 });

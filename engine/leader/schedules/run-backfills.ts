@@ -1,13 +1,8 @@
-import { nearestInstant, nextInstant } from "../../calendar/instants.ts";
-import { plannedWall } from "../../calendar/planned-time.ts";
-import { reachedAt, wallTime } from "../../calendar/wall-clock.ts";
+import { wallTime } from "../../calendar/wall-clock.ts";
 import { ZONE_RULES_LEVEL } from "../../model/feature-level.ts";
-import { mintJobId, type UnixMillis } from "../../model/ids.ts";
-import type { ClusterView } from "../../state/cluster-state.ts";
+import { mintJobId } from "../../model/ids.ts";
 import type { CommandBody } from "../../state/command.ts";
 import type { Fact } from "../../state/fact.ts";
-import { runAt } from "../../state/runs/read-runs.ts";
-import { recordedTime, wallTimeOf } from "../../state/runs/recorded-time.ts";
 import {
   canAdvance,
   countFinishedRuns,
@@ -16,6 +11,7 @@ import {
 import { BACKFILL, type Backfill, rerunsSteps } from "../../state/schedules/backfill.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import type { Leadership } from "../leadership.ts";
+import { advanceCursor } from "./backfill-cursor.ts";
 
 const RETRY_MILLIS = 500;
 /** Retry delay after a run was rejected for the time being, for example by a quota. */
@@ -67,13 +63,8 @@ export class RunBackfills {
   #command(schedule: Schedule, backfill: Backfill): CommandBody {
     const { replica, random, planBackfillRun } = this.#leadership.options;
     const { view } = replica;
-    const { id: name, backfillId, nextAt: instant, to } = backfill;
-    const calendar = { ...backfill, except: schedule.except };
-    const own = instant && ownInstant(view, schedule, { backfill, at: instant });
-    const following = own && nextInstant(calendar, own);
-    const isLast =
-      following === null || following > ownInstant(view, schedule, { backfill, at: to });
-    const nextAt = isLast ? null : recordedTime(view, schedule, following);
+    const { id: name, backfillId, nextAt: instant } = backfill;
+    const { own, nextAt } = advanceCursor(view, schedule, backfill);
     const runId = mintJobId((n) => random.below(n));
     const cursor = { name, backfillId, nextAt };
     const isRerunDue =
@@ -104,17 +95,4 @@ export class RunBackfills {
       });
     });
   }
-}
-
-/** A time of the backfill by this leader's time zone rules. Other rules may have chosen it. */
-function ownInstant(
-  view: ClusterView,
-  schedule: Schedule,
-  { backfill, at }: { readonly backfill: Backfill; readonly at: UnixMillis },
-): UnixMillis {
-  const wall = plannedWall(backfill, at);
-  if (wall === undefined) return at;
-  const run = runAt(view, schedule, at);
-  const isMoved = run?.timezone === backfill.timezone && wallTimeOf(run) !== wall;
-  return isMoved ? reachedAt(wallTimeOf(run), run.timezone) : nearestInstant(backfill, at);
 }

@@ -11,9 +11,11 @@ import type { ScheduledRun } from "./scheduled-run.ts";
 /** Other time zone rules give a run another instant, but the same wall time (ADR-0105). */
 
 const QUARTER_HOUR_MILLIS = 900_000;
-/** The amounts by which two editions of the rules can differ, up to three hours. */
+/** The most by which the offsets of two editions are taken to differ. */
+export const SHIFT_MILLIS_MAX = 12 * QUARTER_HOUR_MILLIS;
+/** The smallest first. */
 const SHIFTS = Array.from(
-  { length: 25 },
+  { length: (2 * SHIFT_MILLIS_MAX) / QUARTER_HOUR_MILLIS + 1 },
   (_, i) => (i % 2 === 0 ? i / 2 : -(i + 1) / 2) * QUARTER_HOUR_MILLIS,
 );
 

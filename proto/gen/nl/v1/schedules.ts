@@ -338,7 +338,10 @@ export interface ScheduleFiring {
   state?:
     | string
     | undefined;
-  /** The time zone that its jobs were given, if that is known. */
+  /**
+   * The time zone that its jobs were given, if that is known. If its rules have changed since,
+   * a fixed zone with the offset that they saw.
+   */
   timezone?:
     | string
     | undefined;
