@@ -1,4 +1,5 @@
 import { until } from "../cluster/harness/until.ts";
+import { sum } from "../faults/measure-usage.ts";
 import { DAY_MILLIS } from "./calendar.ts";
 import { type Alert, isFiring } from "./inbox.ts";
 import { type KnownFile, readHash } from "./jobs.ts";
@@ -133,7 +134,7 @@ export class KeptRuns {
     const alertStart = this.#alerts().length - this.#current().length;
     if (alertStart === this.#markedInAlert) return;
     this.#markedInAlert = alertStart;
-    const rows = (await cluster.nl(owner, "schedule", "history", name, "-n", "50")).split("\n");
+    const rows = (await cluster.nl(owner, "schedule", "history", name, "--limit=50")).split("\n");
     for (const date of dates) {
       const row = rows.find((one) => one.startsWith(date));
       check(row?.includes("files deleted") === true, `the history does not mark ${date}: ${row}`);
@@ -167,5 +168,4 @@ export class KeptRuns {
   }
 }
 
-const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
 const mebibytes = (bytes: number): string => (bytes / MIB).toFixed(1);

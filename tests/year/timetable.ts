@@ -41,30 +41,23 @@ export class Timetable {
   ): Promise<void> {
     const year = this.#year;
     const what = `the run of ${this.name} for ${new Date(instant).toISOString()}`;
-    const isExcused = year.disk.outsideBytes > 0;
+    const wasHeld = year.isDiskHeld;
     this.#due.add(instant);
-    if (isExcused) {
-      const isDecided = async () => (await this.#history()).some((run) => run.instant === instant);
-      await until(`${what} is decided`, isDecided);
-    }
-    await year.expect(
-      `${what} has ended`,
-      () => this.#endedRun(instant),
-      async (run) => {
-        const { state, outcome, detail, jobs } = run;
-        const [job] = jobs;
-        const isCompleted = state === "completed";
-        if (outcome !== "started") {
-          check(isExcused, `${what} was ${outcome}: ${detail}`);
-          await until(`${this.owner} is alerted to ${what}`, () => this.#hasMissAlert(instant));
-        } else if (!isCompleted) {
-          await until(`${this.owner} learns that ${what} has failed`, () =>
-            year.inbox.hasJob(this.owner, job?.id ?? ""),
-          );
-        }
-        await onEnd(isCompleted ? (job?.id ?? "") : null, run);
-      },
-    );
+    const decided = await until(`${what} is decided`, () => this.#recordOf(instant));
+    await year.onceDiskIsFree(async () => {
+      const { outcome, detail, jobs } = decided;
+      if (outcome !== "started") {
+        check(wasHeld, `${what} was ${outcome}: ${detail}`);
+        await until(`${this.owner} is alerted to ${what}`, () => this.#hasMissAlert(instant));
+        return onEnd(null, decided);
+      }
+      const job = await awaitJob(year, jobs[0]?.id ?? "");
+      const run = (await this.#recordOf(instant)) ?? decided;
+      if (run.state === "completed") return onEnd(job.id, run);
+      const isReported = (): boolean => year.inbox.hasJob(this.owner, job.id);
+      await until(`${this.owner} learns that ${what} has failed`, isReported);
+      return onEnd(null, { ...run, detail: job.detail });
+    });
   }
 
   async #history(): Promise<readonly ScheduleFiring[]> {
@@ -81,17 +74,13 @@ export class Timetable {
     return alerts.some(({ since }) => Date.parse(since) > instant - DAY_MILLIS);
   }
 
-  async #endedRun(instant: number): Promise<ScheduleFiring | null> {
+  async #recordOf(instant: number): Promise<ScheduleFiring | null> {
     const history = await this.#history();
     const extra = history.find((run) => run.cause === "due" && !this.#due.has(run.instant));
     if (extra !== undefined) {
       this.#due.add(extra.instant);
       this.#year.fail(`${this.name} ran for ${new Date(extra.instant).toISOString()}`);
     }
-    const run = history.find((one) => one.instant === instant);
-    if (run?.state !== "running") return run ?? null;
-    if (this.#year.disk.outsideBytes > 0) return null;
-    await awaitJob(this.#year, run.jobs[0]?.id ?? "");
-    return (await this.#history()).find((one) => one.instant === instant) ?? null;
+    return history.find((one) => one.instant === instant) ?? null;
   }
 }

@@ -98,13 +98,11 @@ export class YearCluster {
     return usedBytes(["store", "uploads"].map((name) => join(this.local.root, id, name)));
   }
 
-  async areAll(status: string): Promise<boolean> {
-    const { nodes } = must(await this.client("admin").listNodes());
-    return nodes.every((node) => node.status === status);
-  }
-
   async awaitAll(status: string): Promise<void> {
-    await until(`every node is ${status}`, () => this.areAll(status));
+    await until(`every node is ${status}`, async () => {
+      const { nodes } = must(await this.client("admin").listNodes());
+      return nodes.every((node) => node.status === status);
+    });
   }
 
   #environment(user: User): Readonly<Record<string, string>> {

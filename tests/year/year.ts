@@ -1,9 +1,8 @@
-import { until } from "../cluster/harness/until.ts";
 import { type Day, dayOf } from "./calendar.ts";
 import type { Inbox } from "./inbox.ts";
 import type { SharedClock } from "./shared-clock.ts";
 import type { YearCluster } from "./year-cluster.ts";
-import { ENOUGH_BYTES, MIB, MIN_FREE_BYTES, type YearDisk } from "./year-disk.ts";
+import { MIB, MIN_FREE_BYTES, type YearDisk } from "./year-disk.ts";
 
 /** What happens at a local time, such as `02:30`. It throws if the ledger disagrees with nl. */
 export type Appointment = readonly [time: string, run: () => Promise<void> | void];
@@ -45,11 +44,14 @@ export class Year {
   today: Day = dayOf(0);
   /** The last day on which something other than the store took much of the disk. */
   squeezedOn = Number.NEGATIVE_INFINITY;
+  /** The most that the schedules write in one night. */
+  nightlyBytesMax = 0;
   /** The bytes that each schedule has to keep, by the ledgers. */
   readonly keptBytes = new Map<string, number>();
   /** By day, the lowest default limit of a store while new data was stored. */
   readonly #lowestLimits = new Map<number, number>();
   readonly #postponed: (() => Promise<void>)[] = [];
+  #isDiskHeld = false;
 
   constructor(parts: Parts) {
     this.days = parts.days;
@@ -90,32 +92,31 @@ export class Year {
     return Math.min(...days.map((day) => this.#lowestLimits.get(day) ?? Infinity));
   }
 
-  /** Whether the outside program keeps every node from accepting jobs. */
-  async isDiskHeld(): Promise<boolean> {
-    const { outsideBytes, freeBytes } = this.disk;
-    return outsideBytes > 0 && freeBytes < ENOUGH_BYTES && (await this.cluster.areAll("disk full"));
+  /** The outside program writes until this much is free, so that no node accepts jobs. */
+  async holdDisk(freeBytes: number): Promise<void> {
+    this.squeezedOn = this.today.number;
+    this.#isDiskHeld = true;
+    this.disk.fillTo(freeBytes);
+    await this.cluster.awaitAll("disk full");
   }
 
-  /** Waits for a result and checks it, either now or when the outside program releases the disk. */
-  async expect<T>(
-    what: string,
-    probe: () => Promise<T | null>,
-    check: (result: T) => Promise<void> | void,
-  ): Promise<void> {
-    const outcome = await until(what, async () => {
-      const result = await probe();
-      return result === null ? await this.isDiskHeld() : { result };
-    });
-    if (outcome === true) this.#postponed.push(() => this.expect(what, probe, check));
-    else await check(outcome.result);
+  get isDiskHeld(): boolean {
+    return this.#isDiskHeld;
+  }
+
+  /** Makes a check now, or else when the outside program releases the disk. */
+  async onceDiskIsFree(verify: () => Promise<void>): Promise<void> {
+    if (this.#isDiskHeld) this.#postponed.push(verify);
+    else await verify();
   }
 
   /** The cluster must then recover unaided. */
   async releaseDisk(): Promise<void> {
     this.disk.release();
+    this.#isDiskHeld = false;
     this.squeezedOn = this.today.number;
     await this.cluster.awaitAll("ready");
-    for (const check of this.#postponed.splice(0)) await check();
+    for (const verify of this.#postponed.splice(0)) await verify();
   }
 }
 

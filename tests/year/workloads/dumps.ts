@@ -1,3 +1,4 @@
+import type { ScheduleFiring } from "../../../engine/client/client.ts";
 import type { Day } from "../calendar.ts";
 import { createFile, removeFile } from "../jobs.ts";
 import { KeptRuns } from "../kept-runs.ts";
@@ -27,17 +28,17 @@ export async function dumps(year: Year): Promise<Workload> {
     run: 'cp "/world/shop-$NL_SCHEDULED_DATE" shop.dump',
   });
 
-  const sizeOn = ({ number }: Day): number => {
-    const share = SHARES[Math.floor((number / year.days) * SHARES.length)] ?? 0;
-    return (share * year.cluster.setup.nodes * STORE_BYTES) / keepDays;
-  };
+  const bytesPerShare = (year.cluster.setup.nodes * STORE_BYTES) / keepDays;
+  year.nightlyBytesMax += Math.max(...SHARES) * bytesPerShare;
+  const sizeOn = ({ number }: Day): number =>
+    (SHARES[Math.floor((number / year.days) * SHARES.length)] ?? 0) * bytesPerShare;
   const planDump = (day: Day) => {
     const name = `shop-${day.date}`;
     const file = createFile(year, name, sizeOn(day));
-    const onEnd = async (jobId: string | null): Promise<void> => {
+    const onEnd = async (jobId: string | null, run: ScheduleFiring): Promise<void> => {
       removeFile(year, name);
-      if (jobId !== null) await kept.add({ ...file, jobId, date: day.date, at: year.clock.now() });
-      else check(year.squeezedOn >= day.number, `the dump of ${day.date} has failed`);
+      check(jobId !== null, `the dump of ${day.date} has failed: ${run.detail}`);
+      await kept.add({ ...file, jobId, date: day.date, at: year.clock.now() });
     };
     return [TIME, () => timetable.expectRun(day.at(TIME), onEnd)] as const;
   };

@@ -1,3 +1,4 @@
+import type { ScheduleFiring } from "../../../engine/client/client.ts";
 import type { Day } from "../calendar.ts";
 import { awaitSuccess, createFile, IN_DOCKER, newJobId, removeFile } from "../jobs.ts";
 import { KeptRuns } from "../kept-runs.ts";
@@ -31,10 +32,10 @@ export async function invoices(year: Year): Promise<Workload> {
 
   const planRun = (day: Day): Appointment => {
     const file = createFile(year, "accounts", FILE_BYTES);
-    const onEnd = async (jobId: string | null): Promise<void> => {
+    const onEnd = async (jobId: string | null, run: ScheduleFiring): Promise<void> => {
       removeFile(year, "accounts");
-      if (jobId !== null) await kept.add({ ...file, jobId, date: day.date, at: year.clock.now() });
-      else check(year.squeezedOn >= day.number, `the invoices of ${day.date} have failed`);
+      check(jobId !== null, `the invoices of ${day.date} have failed: ${run.detail}`);
+      await kept.add({ ...file, jobId, date: day.date, at: year.clock.now() });
     };
     return ["01:00", () => timetable.expectRun(day.at("01:00"), onEnd)];
   };

@@ -33,8 +33,8 @@ export function orders(year: Year): Workload {
     const isBroken = BROKEN_DAYS.includes(day.ofCycle);
     last += 1 + (day.number % 5);
     writeFileSync(path("orders"), `${last} ${isBroken ? "broken" : "ok"}\n`);
-    return timetable.expectRun(day.at(TIME), (jobId) => {
-      check((jobId === null) === isBroken, `the load has ${isBroken ? "not " : ""}failed`);
+    return timetable.expectRun(day.at(TIME), (jobId, { detail }) => {
+      check((jobId === null) === isBroken, `the load has ${jobId ? "not " : ""}failed: ${detail}`);
       for (let row = cursor + 1; row <= last; row++) expected += `${row}\n`;
       const [found, wanted] = [readFileSync(path("warehouse"), "utf8"), expected];
       if (isBroken) failures += 1;

@@ -1,17 +1,19 @@
 import { mkdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { until } from "../../cluster/harness/until.ts";
+import { sum } from "../../faults/measure-usage.ts";
 import type { Day } from "../calendar.ts";
 import { isFiring } from "../inbox.ts";
 import { createFile, withBystander } from "../jobs.ts";
 import { MISS_ALERTS } from "../timetable.ts";
 import type { Appointment, Workload, Year } from "../year.ts";
-import { entriesOf, MIB, MIN_FREE_BYTES } from "../year-disk.ts";
+import { ENOUGH_BYTES, entriesOf, MIB, MIN_FREE_BYTES } from "../year-disk.ts";
 
 /** Low, and too low for deleting job data to end that. Running jobs still keep their output. */
 const LOW_BYTES = 0.4 * MIN_FREE_BYTES;
 /** The nodes need their ballast. */
 const FULL_BYTES = 4 * MIB;
+const SLIGHT_DAY = 6;
 const SLOW_DAYS = { first: 11, last: 14 };
 const SUDDEN_DAY = 17;
 const OSCILLATIONS = 3;
@@ -20,16 +22,30 @@ const SHORTAGE_ALERTS = ["low_disk", ...MISS_ALERTS];
 /** Another program fills the disk: over days, suddenly and repeatedly, and almost completely. */
 export function outsideProgram(year: Year): Workload {
   const { cluster, disk, inbox } = year;
-  let holds = 0;
+  let [holds, shortages] = [0, 0];
   const hold = async (freeBytes: number): Promise<void> => {
-    year.squeezedOn = year.today.number;
-    disk.fillTo(freeBytes);
-    await cluster.awaitAll("disk full");
+    await year.holdDisk(freeBytes);
     holds += 1;
   };
+  /** Leaves space for the night's files: in a task's directory, in its store and as a copy. */
   const creep = (): void => {
+    const leastBytes = MIN_FREE_BYTES + 4 * MIB + 3 * year.nightlyBytesMax;
     year.squeezedOn = year.today.number;
-    disk.fillTo((disk.freeBytes + MIN_FREE_BYTES) / 2);
+    disk.fillTo((disk.freeBytes + leastBytes) / 2);
+  };
+  /** If a node can end the shortage with data that nobody keeps, it must. */
+  const takeSlightlyTooMuch = async (): Promise<void> => {
+    const freeBytes = MIN_FREE_BYTES - MIB;
+    const keptBytes = sum([...year.keptBytes.values()]);
+    const mostBytes = Math.max(...cluster.nodeIds.map((id) => cluster.jobDataBytes(id)));
+    if (freeBytes + mostBytes - keptBytes < ENOUGH_BYTES + 2 * MIB) return;
+    try {
+      disk.fillTo(freeBytes);
+      await until("ordinary data ends the shortage", () => disk.freeBytes >= ENOUGH_BYTES);
+      shortages += 1;
+    } finally {
+      await year.releaseDisk();
+    }
   };
   const awaitAlerts = (what: string, isWanted: boolean): Promise<unknown> =>
     until(`low_disk ${what} for every node`, () =>
@@ -80,6 +96,7 @@ export function outsideProgram(year: Year): Workload {
     if (ofCycle >= SLOW_DAYS.first && ofCycle < SLOW_DAYS.last) return [["18:00", creep]];
     if (ofCycle === SLOW_DAYS.last) return [["18:00", holdOvernight]];
     if (ofCycle === SLOW_DAYS.last + 1) return [["09:30", release]];
+    if (ofCycle === SLIGHT_DAY) return [["14:00", takeSlightlyTooMuch]];
     if (ofCycle !== SUDDEN_DAY) return [];
     return [
       ["14:00", oscillate],
@@ -89,7 +106,7 @@ export function outsideProgram(year: Year): Workload {
   return {
     name: "outside program",
     plan: (day) => [...(year.isUpgraded(day) ? plan(day) : []), ["23:30", findFalseAlerts]],
-    finish: () => `held the disk ${holds} times`,
+    finish: () => `held the disk ${holds} times; nl ended ${shortages} small shortages`,
   };
 }
 
