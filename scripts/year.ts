@@ -15,10 +15,11 @@ const { values } = parseWords({
     variant: { type: "string", default: "one-node" },
   },
 });
-const days = parseCount("days", values.days, CYCLE_DAYS);
 const variant =
   new Map(Object.entries(VARIANTS)).get(values.variant) ??
   reject(`--variant must be ${Object.keys(VARIANTS).join(", ")}, not "${values.variant}"`);
+// In fewer days, the dumps could outgrow the stores only if each took most of one.
+const days = parseCount("days", values.days, CYCLE_DAYS * variant.nodes);
 if (process.getuid?.() !== 0) reject("mounting the small disk needs root");
 
 console.log(`${days} days, ${values.variant}, commit ${sourceCommit() ?? "unknown"}`);
