@@ -1,8 +1,5 @@
-import { existsSync } from "node:fs";
-import { join } from "node:path";
 import type { Lab } from "../cluster/harness/lab.ts";
 import { LAST_RELEASE } from "../cluster/harness/old-build.ts";
-import { until } from "../cluster/harness/until.ts";
 import { CYCLE_DAYS, type Day, dayOf } from "./calendar.ts";
 import { Inbox } from "./inbox.ts";
 import { SharedClock } from "./shared-clock.ts";
@@ -64,9 +61,7 @@ async function startYear(lab: Lab, variant: Variant, days: number): Promise<Year
   const cluster = await YearCluster.create(lab, variant);
   cluster.install(release === "never" ? binary : released);
   await cluster.up();
-  await until("every node has its ballast", () =>
-    cluster.nodeIds.every((id) => existsSync(join(cluster.local.root, id, "ballast"))),
-  );
+  await cluster.awaitBallasts();
   // Each store grows until it is as large as the free space above `min-free`.
   disk.resize(MIN_FREE_BYTES + (nodes + 1) * STORE_BYTES + nodes * OVERHEAD_BYTES);
 

@@ -2,6 +2,7 @@ import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { join } from "node:path";
 import { compileSource, extractRelease, type Release } from "../cluster/harness/old-build.ts";
 import { clockModule, type SharedClock } from "./shared-clock.ts";
+import { BALLAST_BYTES } from "./year-disk.ts";
 
 /** A file, a pattern that must match in it, and the replacement. */
 type Edit = readonly [path: string, pattern: RegExp, replacement: string];
@@ -57,9 +58,15 @@ const EDITS: readonly Edit[] = [
   setting("leader/settings.ts", "collectMillis", 250),
   setting("blobs/settings.ts", "batchMillis", 50),
   setting("blobs/settings.ts", "pollMillis", 250),
+  setting("blobs/settings.ts", "retryMillis", 100),
+  setting("blobs/settings.ts", "releaseMillis", 100),
   setting("blobs/settings.ts", "cacheMillis", 1_000),
   setting("blobs/settings.ts", "auditMillis", 30_000),
   setting("blobs/settings.ts", "scrubPollMillis", 2_000),
+
+  // The reserve for a full disk is small compared with a store.
+  constant("storage/disk/assess-disk.ts", "BALLAST_BYTES", BALLAST_BYTES),
+  constant("storage/disk/assess-disk.ts", "FULL_BYTES", BALLAST_BYTES),
 
   // Files that are rotated or compacted reach their limits within the first months.
   constant("security/audit/audit-file.ts", "FILE_BYTES_MAX", 16 * KIB),

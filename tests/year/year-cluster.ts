@@ -1,4 +1,4 @@
-import { chmodSync, chownSync, copyFileSync, mkdirSync, readFileSync, renameSync } from "node:fs";
+import { chmodSync, chownSync, copyFileSync, existsSync, mkdirSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { taskHosts } from "../../cmd/data-root/node-process.ts";
 import { connect, type GrpcClient } from "../../engine/client/grpc-client.ts";
@@ -96,6 +96,14 @@ export class YearCluster {
 
   jobDataBytes(id: string): number {
     return usedBytes(["store", "uploads"].map((name) => join(this.local.root, id, name)));
+  }
+
+  get ballasts(): number {
+    return this.nodeIds.filter((id) => existsSync(join(this.local.root, id, "ballast"))).length;
+  }
+
+  async awaitBallasts(): Promise<void> {
+    await until("every node has its ballast", () => this.ballasts === this.setup.nodes);
   }
 
   async awaitAll(status: string): Promise<void> {

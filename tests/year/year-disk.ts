@@ -5,6 +5,7 @@ import { mountSmallDisk } from "../support/small-disk.ts";
 
 export const MIB = 1024 * 1024;
 export const MIN_FREE_BYTES = 128 * MIB;
+export const BALLAST_BYTES = 4 * MIB;
 /** A low disk stays low up to here. */
 export const ENOUGH_BYTES = 1.1 * MIN_FREE_BYTES;
 

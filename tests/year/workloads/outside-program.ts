@@ -7,12 +7,12 @@ import { isFiring } from "../inbox.ts";
 import { createFile, withBystander } from "../jobs.ts";
 import { MISS_ALERTS } from "../timetable.ts";
 import type { Appointment, Workload, Year } from "../year.ts";
-import { ENOUGH_BYTES, entriesOf, MIB, MIN_FREE_BYTES } from "../year-disk.ts";
+import { BALLAST_BYTES, ENOUGH_BYTES, entriesOf, MIB, MIN_FREE_BYTES } from "../year-disk.ts";
 
 /** Low, and too low for deleting job data to end that. Running jobs still keep their output. */
 const LOW_BYTES = 0.4 * MIN_FREE_BYTES;
 /** The nodes need their ballast. */
-const FULL_BYTES = 4 * MIB;
+const FULL_BYTES = BALLAST_BYTES / 2;
 const SLIGHT_DAY = 6;
 const SLOW_DAYS = { first: 11, last: 14 };
 const SUDDEN_DAY = 17;
@@ -77,9 +77,11 @@ export function outsideProgram(year: Year): Workload {
   const fillCompletely = async (): Promise<void> => {
     try {
       await hold(FULL_BYTES);
+      await until("a ballast is released", () => cluster.ballasts < cluster.setup.nodes);
     } finally {
       await year.releaseDisk();
     }
+    await cluster.awaitBallasts();
   };
 
   let reviewedAlerts = 0;

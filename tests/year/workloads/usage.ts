@@ -5,7 +5,7 @@ import { findGrowth, medianUsage, type Resource, type Usage } from "../../faults
 import { anonymousBytes, sum } from "../../faults/measure-usage.ts";
 import { CYCLE_DAYS } from "../calendar.ts";
 import { check, STORE_BYTES, type Workload, type Year } from "../year.ts";
-import { entriesOf, MIB, usedBytes } from "../year-disk.ts";
+import { BALLAST_BYTES, entriesOf, MIB, usedBytes } from "../year-disk.ts";
 import { lastKillDay } from "./kills.ts";
 
 type Sample = Partial<Usage> & { readonly jobDataMiB: number };
@@ -21,6 +21,7 @@ export function usage(year: Year): Workload {
   const { cluster } = year;
   const samples: Sample[] = [];
   const startedAt = performance.now();
+  const releasedBytes = cluster.setup.nodes * BALLAST_BYTES;
   let highestLimit = STORE_BYTES;
   printRow(["day", "seconds", ...OF_PROCESSES, ...OF_DIRECTORIES, "job data MiB"]);
 
@@ -33,8 +34,9 @@ export function usage(year: Year): Workload {
       const jobDataMiB = Math.max(...recent.map((sample) => sample.jobDataMiB));
       printRow([samples.length, (performance.now() - startedAt) / 1000, ...cells, jobDataMiB]);
     }
-    // A limit that has fallen may stay as high as it was.
-    highestLimit = Math.max(highestLimit, ...cluster.nodeIds.map((id) => year.limitOf(id)));
+    // A limit that has fallen may stay as high as it was, also while the ballasts were released.
+    const limits = cluster.nodeIds.map((id) => year.limitOf(id) + releasedBytes / 2);
+    highestLimit = Math.max(highestLimit, ...limits);
     if (year.today.ofCycle !== CYCLE_DAYS - 2 || !year.isUpgraded()) return;
     await until(`every store is within ${(highestLimit / MIB).toFixed(1)} MiB`, () =>
       cluster.nodeIds.every((id) => cluster.jobDataBytes(id) <= 1.1 * highestLimit),
