@@ -73,6 +73,12 @@ export const PARTS: readonly Part[] = [
     summary: "Random faults during an upgrade from the newest release",
     ...serial("tests/faults/seeds.test.ts"),
   },
+  {
+    name: "weeks",
+    tier: "ci",
+    summary: "The first four weeks of the year",
+    ...script("year.ts --variant one-node --days 28"),
+  },
 
   {
     name: "long",
@@ -145,6 +151,19 @@ export const PARTS: readonly Part[] = [
     tier: "release",
     summary: "The same for 8 minutes, with small tables",
     ...script("soak.ts --minutes 8 --small-limits"),
+  },
+  {
+    name: "year-one-node",
+    tier: "release",
+    summary: "A year on a small disk, without root",
+    ...script("year.ts --variant one-node"),
+  },
+  {
+    name: "year-three-nodes",
+    tier: "release",
+    summary: "The same with root, Docker and an upgrade",
+    programs: { docker: "docker.io" },
+    ...script("year.ts --variant three-nodes"),
   },
 ];
 

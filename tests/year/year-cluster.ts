@@ -1,4 +1,12 @@
-import { chmodSync, chownSync, copyFileSync, existsSync, mkdirSync, readFileSync, renameSync } from "node:fs";
+import {
+  chmodSync,
+  chownSync,
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+} from "node:fs";
 import { join } from "node:path";
 import { taskHosts } from "../../cmd/data-root/node-process.ts";
 import { connect, type GrpcClient } from "../../engine/client/grpc-client.ts";
