@@ -301,3 +301,26 @@ test("a member cannot set the carried value, and sees only those of shared runs"
   expect(await seenBy(ann)).toEqual(["111111", "222222"]);
   expect(await seenBy(bea)).toEqual([undefined, "222222"]);
 });
+
+test("an edit by an earlier client keeps the team", async () => {
+  const name = await new Runs(ann, "data").schedule();
+  const schedule = scheduleToMessage({ ...scheduleOf(name), timezone: "Asia/Tokyo" });
+  const request = PutScheduleRequest.fromPartial({ schedule, clientLevel: SHARING_LEVEL - 1 });
+
+  value(await ann.call(SchedulesService.putSchedule, request));
+
+  expect(value(await ann.getSchedule(name)).schedule?.definition?.team).toBe("data");
+});
+
+test("sharing and inviting wait until every server supports them", async () => {
+  const earlier = await LiveCluster.start(1, { node: { holdLevel: SHARING_LEVEL - 1 } });
+  const admin = await earlier.client();
+  await earlier.leader(admin);
+
+  const shared = await admin.putSchedule({ ...scheduleOf("s"), team: "data" }, false);
+  const invited = await admin.inviteUser({ name: "bea", role: "", team: "data" });
+  await earlier.stop();
+
+  const tooOld = { error: { message: expect.stringContaining(`level ${SHARING_LEVEL}`) } };
+  expect([shared, invited]).toMatchObject([tooOld, tooOld]);
+});
