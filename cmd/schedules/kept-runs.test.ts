@@ -19,34 +19,12 @@ async function nl(line: string): Promise<string> {
   return out + err;
 }
 
-test("a quota warns only if it lowers the limit of an owner with keep", async () => {
-  const changes = [
-    ["set ann --jobs 5", false],
-    ["set * --jobs 50", true],
-    ["set * --running 2", false],
-    ["set ci --jobs 90", false],
-    ["set * --jobs 40", false],
-    ["set ci --jobs 80", true],
-    ["rm ci", true],
-    ["rm *", false],
-  ] as const;
+test("a lower quota costs no kept runs, so it neither warns nor prompts", async () => {
+  const words = ["quota", "set", "*", "--jobs", "5"];
 
-  for (const [change, warns] of changes) {
-    const output = await nl(`quota ${change}`);
-    expect([change, /warning: .*: invoices\n/.test(output)]).toEqual([change, warns]);
-  }
-});
+  const { code, err } = await repository.nl(words, { inIsTerminal: true });
 
-test("on a terminal, such a quota needs confirmation", async () => {
-  const inputLines = async function* () {
-    yield "n";
-  };
-  const words = ["quota", "set", "ci", "--jobs", "77"];
-
-  const { code } = await repository.nl(words, { inIsTerminal: true, inputLines });
-
-  expect(code).toBe(1);
-  expect(await nl("quota ls")).not.toContain("77");
+  expect([code, err]).toEqual([0, "quota of *: running -, jobs 5, share -\n"]);
 });
 
 test("a removal names the runs that keep retained", async () => {
