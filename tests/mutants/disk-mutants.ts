@@ -86,7 +86,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
   }),
   mutant("K16", "an empty store on a low disk has a limit of 0", {
     file: "store-limit",
-    find: "Math.max(storedBytes, minFreeBytes)",
-    replace: "storedBytes",
+    find: "HEADROOM * minFreeBytes",
+    replace: "0",
   }),
 ];

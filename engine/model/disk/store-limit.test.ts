@@ -8,6 +8,7 @@ test.each([
   ["is above a large store after an upgrade", null, null, 80, 10, 88],
   ["stops above the store when another program fills the disk", 100, null, 80, -5, 88],
   ["leaves an empty store space for running jobs", 100, null, 0, -5, 5],
+  ["does not let a small store take the rest of the available space", null, null, 10, 4, 11],
   ["does not rise with a store that outgrows it", 88, null, 100, -5, 88],
   ["never exceeds the setting", null, 70, 80, -20, 70],
 ])("the limit %s", (_, previous, setBytes, storedBytes, spareBytes, expected) => {

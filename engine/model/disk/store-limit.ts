@@ -11,8 +11,8 @@ export type LimitReading = {
 /** The other half is for running tasks, the log and other programs. */
 export const STORE_SHARE = 0.5;
 /**
- * A falling limit stops above what the store holds, by this share of that or of `min-free`. Without
- * the latter, an empty store on a low disk would delete the output of the jobs that are running.
+ * A falling limit stops this share above what the store holds. It also stops at this share of
+ * `min-free`, so that an empty store on a low disk keeps the output of the jobs that are running.
  */
 const HEADROOM = 0.1;
 
@@ -23,7 +23,7 @@ const HEADROOM = 0.1;
  */
 export function nextStoreLimit(previousBytes: number | null, reading: LimitReading): number {
   const { setBytes, storedBytes, minFreeBytes } = reading;
-  const floorBytes = storedBytes + HEADROOM * Math.max(storedBytes, minFreeBytes);
+  const floorBytes = Math.max(storedBytes + HEADROOM * storedBytes, HEADROOM * minFreeBytes);
   const heldBytes = Math.min(previousBytes ?? Infinity, setBytes ?? Infinity, floorBytes);
   return Math.floor(Math.max(targetBytes(reading), heldBytes));
 }
