@@ -1,5 +1,5 @@
 import { afterAll, describe, expect, test } from "bun:test";
-import { existsSync, mkdtempSync, readdirSync, symlinkSync } from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, readlinkSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { ok } from "../../engine/lib/result.ts";
 import { CLONE } from "../../engine/task-host/drivers/launcher/linux.ts";
@@ -15,6 +15,7 @@ import { bubblewrapSandbox } from "../../engine/task-host/drivers/process/bubble
 import { launchProcess } from "../../engine/task-host/drivers/process/launch-process.ts";
 import { plainSandbox } from "../../engine/task-host/drivers/process/plain.ts";
 import { ProcessDriver } from "../../engine/task-host/drivers/process/process-driver.ts";
+import { initBelow } from "../../engine/task-host/drivers/process/process-table.ts";
 import {
   isRoot,
   type Sandbox,
@@ -34,6 +35,7 @@ function labOf(sandbox: Sandbox): DriverLab {
 }
 
 const plain = labOf(plainSandbox());
+const confined = labOf(bubblewrapSandbox());
 
 /** Why a plan with these steps did not start a command. */
 async function failureOf(steps: SandboxEntry): Promise<string> {
@@ -140,3 +142,17 @@ describe.skipIf(isMissing("unshare"))("the launcher's sandbox", () => {
     expect(own).toBe(await view(bubblewrap));
   });
 });
+
+test.skipIf(isMissing("bubblewrap"))(
+  "bubblewrap gets a launcher that AppArmor can name",
+  async () => {
+    const started = await confined.start(["sleep", "60"]);
+
+    const program = readlinkSync(`/proc/${initBelow(started.task.pid)}/exe`);
+    await started.task.kill();
+    await confined.end(started);
+
+    expect(program).toContain("nl-launcher");
+    expect(program).not.toStartWith("/memfd:");
+  },
+);

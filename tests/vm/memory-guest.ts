@@ -5,7 +5,11 @@ import { debianMirror } from "../support/debian-mirror.ts";
 import { TOOL_CACHE } from "../support/requirements.ts";
 
 /** A Debian kernel with a few unpacked packages and Bun in its initial RAM disk. */
-export type MemoryGuest = { readonly release: string; readonly machine: keyof typeof MACHINES };
+export type MemoryGuest = {
+  readonly release: string;
+  readonly machine: keyof typeof MACHINES;
+  readonly extraPackages?: readonly string[];
+};
 
 const MACHINES = {
   amd64: { bun: "linux-x64", console: "ttyS0", qemu: ["qemu-system-x86_64", "-cpu", "Nehalem"] },
@@ -24,8 +28,10 @@ const PACKAGES = [
 /** Runs in the unpacked tree. Of the kernel's modules, only a bridge network needs any. */
 const TRIM = `
 mv boot/vmlinuz-* ../kernel
-find . -name tun.ko -o -name veth.ko | xargs cp -t boot
-rm -rf lib/modules usr/share usr/lib/*/gconv usr/lib/linux-image-*
+find . -name 'tun.ko*' -o -name 'veth.ko*' | xargs cp -t boot
+find boot -name '*.xz' | xargs -r unxz
+find usr/share -mindepth 1 -maxdepth 1 ! -name 'apparmor*' | xargs rm -r
+rm -rf lib/modules usr/lib/*/gconv usr/lib/linux-image-*
 ln -s /bin/busybox usr/bin/awk
 printf 'root:x:0:0::/:/bin/sh\\ndaemon:x:1:1::/:/bin/sh\\nnobody:x:65534:65534::/:/bin/sh\\n' >etc/passwd
 touch etc/shells etc/resolv.conf`;
@@ -76,9 +82,10 @@ export async function runInGuest(
   }
 }
 
-async function baseOf({ release, machine }: MemoryGuest): Promise<string> {
+async function baseOf({ release, machine, extraPackages = [] }: MemoryGuest): Promise<string> {
   const extras = release === "bullseye" ? [] : ["passt", "bubblewrap", "runc"];
-  const packages = [...PACKAGES, ...extras, `linux-image-cloud-${machine}`].join(",");
+  const kernel = `linux-image-cloud-${machine}`;
+  const packages = [...PACKAGES, ...extras, ...extraPackages, kernel].join(",");
   const recipe = Bun.hash(JSON.stringify([release, packages, TRIM, Bun.version])).toString(36);
   const directory = join(TOOL_CACHE, `memory-guest-${recipe}`);
   if (existsSync(directory)) return directory;
