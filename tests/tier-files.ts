@@ -92,6 +92,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "tests/contracts/here.test.ts",
     "tests/contracts/launcher.test.ts",
     "tests/contracts/measured-use.test.ts",
+    "tests/contracts/private-files.test.ts",
     "tests/contracts/sandbox-boundary.test.ts",
     "tests/contracts/sandbox-escapes.test.ts",
     "tests/contracts/task-driver-user.test.ts",

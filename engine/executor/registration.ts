@@ -1,6 +1,7 @@
 import type { Result } from "../lib/result.ts";
 import type { NlError } from "../model/error-code.ts";
 import type { Index } from "../model/ids.ts";
+import { capabilityLabels } from "../model/node/driver-capabilities.ts";
 import type { NodeRecord } from "../state/cluster-state.ts";
 import type { RegisterNode } from "../state/command.ts";
 import type { ExecutorOptions } from "./executor.ts";
@@ -86,8 +87,9 @@ export class Registration {
     if (!registration.roles.includes("worker")) return { ...registration, nodeId, drivers: [] };
     const { drivers } = this.#tasks;
     if (drivers === null) return null;
-    const usable = drivers.filter((driver) => driver.usable).map((driver) => driver.name);
-    return { ...registration, nodeId, drivers: usable };
+    const usable = drivers.filter((driver) => driver.usable);
+    const labels = { ...registration.labels, ...capabilityLabels(usable) };
+    return { ...registration, nodeId, labels, drivers: usable.map((driver) => driver.name) };
   }
 }
 

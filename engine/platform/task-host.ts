@@ -58,6 +58,8 @@ export type DriverStatus = {
   readonly detail: string;
   /** Limits that are enforced on this machine: memory, cpu, pids … */
   readonly limits: readonly string[];
+  /** The capabilities that it lacks on this machine (`driver-capabilities.ts`). */
+  readonly lacks?: readonly string[];
 };
 
 /** Times on the clock that counts suspend, in milliseconds. */

@@ -615,7 +615,7 @@ var note = (kind, text) => ({ kind, text, localFile: "" });
 var LISTED_MAX = 3;
 var GROUPS_MAX = 100;
 var OVERFLOW = "";
-var REPORTED_ONCE = ["hint", "isolation"];
+var REPORTED_ONCE = ["hint", "isolation", "driver"];
 
 class NoteGroups {
   #groups = new Map;

@@ -144,11 +144,11 @@ export class WhyWaiting {
 
   #withUnable(job: Job, reasons: Reasons): Reasons {
     const unable = this.#avoidedNodes().unable(job);
-    if (unable === null) return reasons;
-    const { nodeIds, reason } = unable;
-    const nodes = reasons.nodes.map((one) =>
-      nodeIds.includes(one.nodeId) ? { ...one, reason } : one,
-    );
+    if (unable.size === 0) return reasons;
+    const nodes = reasons.nodes.map((one) => ({
+      ...one,
+      reason: unable.get(one.nodeId) ?? one.reason,
+    }));
     return { ...reasons, nodes };
   }
 

@@ -127,10 +127,12 @@ export const decodeUsage = (wire: WireUsage): TaskUsage => ({
 export const encodeDriver = (driver: DriverStatus): WireDriver => ({
   ...driver,
   limits: [...driver.limits],
+  lacks: [...(driver.lacks ?? [])],
 });
 
-export const decodeDriver = (wire: WireDriver): DriverStatus => ({
+export const decodeDriver = ({ lacks, ...wire }: WireDriver): DriverStatus => ({
   ...wire,
+  ...(lacks.length > 0 && { lacks }),
   name: wire.name as DriverStatus["name"],
 });
 

@@ -4,6 +4,7 @@ import type { Owned } from "../../security/ownership.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { type Caller, mayUse, mayUseByRole } from "../pipeline/caller.ts";
+import { driverNotes } from "./driver-notes.ts";
 import { jobSummaryMessage, withoutSecrets } from "./job-message.ts";
 
 /**
@@ -24,7 +25,8 @@ export const redactJob = (caller: Caller, job: Job, message: JobMessage): JobMes
 /** A job's state, outcome and notes, without its spec and attempts. */
 export function briefJob(caller: Caller, job: Job, view: ClusterView): JobMessage {
   const summary = jobSummaryMessage(job, view);
-  const notes = attemptNotes({ ...summary, attempts: view.attemptsOf(job.id) });
+  const attempts = view.attemptsOf(job.id);
+  const notes = [...driverNotes(job, view), ...attemptNotes({ ...summary, attempts })];
   const brief = { ...summary, spec: undefined };
   return redactJob(caller, job, notes.length === 0 ? brief : { ...brief, attemptNotes: { notes } });
 }

@@ -3,7 +3,7 @@ import { type HintSpec, notFoundHints } from "./not-found-hints.ts";
 
 /** Something that the owner of a finished job should know, and that its exit code does not show. */
 export type Note = {
-  /** `outcome`, `restart`, `isolation` or `hint`. A newer server may send others. */
+  /** `outcome`, `restart`, `isolation`, `driver` or `hint`. A newer server may send others. */
   readonly kind: string;
   /** A hint is a whole sentence. Any other text continues a sentence that starts with the job. */
   readonly text: string;

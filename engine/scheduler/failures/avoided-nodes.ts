@@ -1,4 +1,5 @@
 import type { NodeId, UnixMillis } from "../../model/ids.ts";
+import type { DriverKind } from "../../model/node/driver-capabilities.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { withEarlierRuns } from "../../state/lineage/find-lineage.ts";
 import type { Demand } from "../../state/store/demand.ts";
@@ -6,8 +7,9 @@ import { type Capacity, demandOf } from "../capacity.ts";
 import { permanentObstacle } from "../feasibility.ts";
 import type { HeldBackJobs } from "../inputs/held-back-jobs.ts";
 import { MissingUnits } from "../missing-units.ts";
+import { arrayKind } from "./array-kind.ts";
+import { DriverNodes, type DriverOffer } from "./driver-nodes.ts";
 import { programScope, startScope } from "./failure-scope.ts";
-import { PlainNodes, type Unable } from "./plain-nodes.ts";
 
 /** A node that keeps failing the jobs of one scope. */
 export type Avoidance = {
@@ -40,6 +42,8 @@ export const RETRY_WAIT_MILLIS = 30_000;
 
 const NONE: readonly never[] = [];
 const NOTHING: Avoided = { failing: NONE, tried: NONE };
+const ALL_ABLE: ReadonlyMap<NodeId, string> = new Map();
+const RECOVERED = { isSuspect: false, awaitsExemptionEnd: false };
 
 /** Keeps jobs off the nodes that would probably fail them. Valid for one plan. */
 export class AvoidedNodes {
@@ -50,17 +54,21 @@ export class AvoidedNodes {
   readonly #input: AvoidInput;
   readonly #capacities: readonly Capacity[];
   readonly #heldBack: HeldBackJobs;
-  readonly #plain: PlainNodes;
+  readonly #drivers: DriverNodes;
   readonly #units: MissingUnits;
   readonly #byScope: ReadonlyMap<string, readonly Avoidance[]>;
-  readonly #suitable = new Map<Demand, readonly NodeId[]>();
+  readonly #suitable = {
+    now: new Map<Demand, readonly NodeId[]>(),
+    soon: new Map<Demand, readonly NodeId[]>(),
+  };
+  readonly #unableByArray = new Map<string, Map<Demand, ReadonlyMap<NodeId, string>>>();
   readonly #byArray = new Map<string, readonly Avoidance[]>();
 
   constructor(input: AvoidInput, capacities: readonly Capacity[], heldBack: HeldBackJobs) {
     this.#input = input;
     this.#capacities = capacities;
     this.#heldBack = heldBack;
-    this.#plain = new PlainNodes(input.view);
+    this.#drivers = new DriverNodes(input.view);
     this.#units = new MissingUnits(input.view);
     this.#byScope = Map.groupBy(input.avoidances ?? NONE, ({ scope }) => scope);
   }
@@ -75,19 +83,23 @@ export class AvoidedNodes {
     return { failing, tried: isWaiting ? this.#triedAmong(healthy, job) : NONE };
   }
 
-  /** The nodes whose driver cannot run the job, if another node can. */
-  unable(job: Job): Unable | null {
-    const unable = this.#plain.unableToRun(job);
-    if (unable === null) return null;
-    const nodeIds = leavingOne(this.#fitting(demandOf(job)), (id) => unable.nodeIds.includes(id));
-    return { ...unable, nodeIds };
+  /**
+   * The nodes whose driver cannot run the job if another node's can, and those that would give an
+   * element another kind of driver than its array has. Each reason follows the name of its node.
+   */
+  unable(job: Job): ReadonlyMap<NodeId, string> {
+    if (this.#drivers.areAlike) return ALL_ABLE;
+    const array = job.links?.array;
+    if (!array) return this.#findUnable(job);
+    const byDemand = this.#unableByArray.getOrInsertComputed(array, () => new Map());
+    return byDemand.getOrInsertComputed(demandOf(job), () => this.#findUnable(job));
   }
 
   /** The nodes that are closed to this job, though perhaps not to others with its demand. */
   excluded(job: Job): readonly NodeId[] {
     const heldBack = this.#heldBack.closedNodes(job);
     const unable = this.unable(job);
-    return unable === null ? heldBack : [...heldBack, ...unable.nodeIds];
+    return unable.size === 0 ? heldBack : [...heldBack, ...unable.keys()];
   }
 
   /** The nodes on which the job may not start now. A trial is no job's second failure. */
@@ -164,17 +176,38 @@ export class AvoidedNodes {
     return closed.length === 0 ? suitable : suitable.filter((id) => !closed.includes(id));
   }
 
-  #fitting(demand: Demand): readonly NodeId[] {
-    const suitable =
-      this.#suitable.get(demand) ??
+  /** A node that is closed only for a moment still counts as able, so the job waits for it. */
+  #findUnable(job: Job): ReadonlyMap<NodeId, string> {
+    const offers = [...this.#drivers.offers(job, this.#fitting(demandOf(job), "soon"))];
+    const able = offers.filter(([, { obstacle }]) => obstacle === "");
+    if (able.length === 0) return ALL_ABLE;
+    const kind = this.#kindOfArray(job, able);
+    const reasons = offers.map(([id, offer]) => {
+      const isOther = kind !== undefined && offer.kind !== kind;
+      const other = `would use the ${offer.kind} driver, but this array uses the ${kind} driver`;
+      return [id, offer.obstacle || (isOther ? other : "")] as const;
+    });
+    return new Map(reasons.filter(([, reason]) => reason !== ""));
+  }
+
+  /** An array leaves a kind of driver whose nodes all keep failing it. */
+  #kindOfArray(job: Job, able: readonly [NodeId, DriverOffer][]): DriverKind | undefined {
+    if (!job.links?.array) return undefined;
+    const healthy = able.filter(([id]) => this.#strictAmong([id], job).length === 0);
+    const offers = new Map(healthy.length > 0 ? healthy : able);
+    return arrayKind(this.#input.view, job.links.array, offers);
+  }
+
+  #fitting(demand: Demand, when: "now" | "soon" = "now"): readonly NodeId[] {
+    return this.#suitable[when].getOrInsertComputed(demand, () =>
       this.#capacities
+        .map((capacity) => (when === "now" ? capacity : { ...capacity, ...RECOVERED }))
         .filter((capacity) => permanentObstacle(capacity, demand) === null)
         .filter(({ node }) => {
           return this.#units.on(node, demand.requirements.claims)?.kind !== "too-few-units";
         })
-        .map(({ node }) => node.id);
-    this.#suitable.set(demand, suitable);
-    return suitable;
+        .map(({ node }) => node.id),
+    );
   }
 }
 

@@ -1,7 +1,8 @@
-import { describe, expect, spyOn, test } from "bun:test";
+import { describe, expect, mock, spyOn, test } from "bun:test";
 import { err } from "../../lib/result.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import { type Capability, capabilityLabels } from "../../model/node/driver-capabilities.ts";
 import { restricted } from "../../model/restricted.ts";
 import type { DriverStatus } from "../../platform/task-host.ts";
 import { DriverLadder, type DriverPolicy } from "./driver-ladder.ts";
@@ -293,4 +294,19 @@ describe("with a Docker that failed the probe job", () => {
 
     expect(await chosen(steps, job(spec))).toBe(expected);
   });
+});
+
+test("reports what each usable driver lacks now", async () => {
+  const unshare = {
+    ...driver("unshare", true),
+    lacks: mock((): readonly Capability[] => ["bridge"]),
+  };
+  const steps = new DriverLadder([driver("docker", "without-image"), unshare], ALLOWED);
+  const labels = async () => capabilityLabels(await steps.statuses());
+
+  const before = await labels();
+  unshare.lacks.mockReturnValue([]);
+
+  expect(before).toEqual({ "nl.lacks/docker": "default-image", "nl.lacks/unshare": "bridge" });
+  expect(await labels()).toEqual({ "nl.lacks/docker": "default-image" });
 });

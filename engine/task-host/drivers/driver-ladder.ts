@@ -2,8 +2,8 @@ import { unreachable } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { DEFAULT_IMAGE, type DriverChoice, type JobSpec } from "../../model/job-spec.ts";
 import { sandboxRemedy } from "../../model/needs-sandbox.ts";
+import { autoOrder, type Capability, needsOwnFiles } from "../../model/node/driver-capabilities.ts";
 import { mayRunPlain, type PlainAccess } from "../../model/node/plain-access.ts";
-import { RUNTIME_PATH } from "../../model/node/runtime-path.ts";
 import { privilegedPrincipal } from "../../model/restricted.ts";
 import type { DriverStatus, TaskRequest } from "../../platform/task-host.ts";
 import type { DriverProbe, StartFailure, TaskDriver } from "./task-driver.ts";
@@ -72,12 +72,15 @@ export class DriverLadder {
    * The status of each driver, best first. A driver that is not allowed is reported as unusable.
    */
   async statuses(): Promise<readonly DriverStatus[]> {
-    const statuses = this.all().map(async ({ name }) => {
+    const statuses = this.all().map(async (driver) => {
+      const { name } = driver;
       const rejection = this.#rejection(name);
       if (rejection !== null) return { name, usable: false, detail: rejection, limits: [] };
-      const { status, runsUnnamed } = await this.#probe(name);
+      const probe = await this.#probe(name);
+      const { status, runsUnnamed } = probe;
       if (name === "docker") this.#isDockerReported = status.usable && runsUnnamed;
-      return status;
+      const lacks = status.usable ? [...lacksOf(probe), ...(driver.lacks?.() ?? [])] : [];
+      return lacks.length === 0 ? status : { ...status, lacks };
     });
     return Promise.all(statuses);
   }
@@ -130,15 +133,12 @@ export class DriverLadder {
     return steps.filter((name) => (name === "docker") === this.#isDockerReported);
   }
 
-  /**
-   * A Docker that failed the probe job still runs the jobs that need none of nl's files. For those
-   * it is better than no sandbox, and best if they depend on something that a container provides.
-   */
+  /** A job that Docker can run gets no weaker driver, and the node's own default image if it has one. */
   #demoteDocker(spec: JobSpec): readonly DriverName[] {
-    const sandboxes = allowedBy("process");
-    if (needsOwnFiles(spec)) return [...sandboxes, "plain", "docker"];
     const hasOwnImage = (this.#policy.defaultImage ?? DEFAULT_IMAGE) !== DEFAULT_IMAGE;
-    return hasOwnImage || mayNeedContainer(spec) ? ["docker"] : [...sandboxes, "docker"];
+    if (hasOwnImage && !needsOwnFiles(spec)) return ["docker"];
+    const order = autoOrder(spec, ["files"]);
+    return order.slice(0, order.indexOf("docker") + 1).flatMap(allowedBy);
   }
 
   /** A job with `here` needs an account instead of a driver permission: see `prepareSandbox`. */
@@ -250,18 +250,11 @@ function stepsFor(spec: JobSpec): readonly DriverName[] {
   return spec.image === "" ? allowedBy(spec.driver) : allowedBy(spec.driver).slice(0, 1);
 }
 
-/** Whether nl mounts files of its own directory. Inputs and results imply an upload and artifacts. */
-const needsOwnFiles = (spec: JobSpec): boolean =>
-  spec.upload !== "" ||
-  spec.artifacts.length > 0 ||
-  spec.files.length > 0 ||
-  spec.secrets.some(({ variable }) => variable === "") ||
-  [...spec.entrypoint, ...spec.command].some((word) => word.includes(RUNTIME_PATH));
-
-/** A process sandbox rejects some values of these fields. A volume may be hidden from the daemon. */
-const mayNeedContainer = ({ network, devices, gpus, user, volumes }: JobSpec): boolean =>
-  devices.length > 0 ||
-  (volumes.length === 0 && (network === "bridge" || gpus !== "" || user !== ""));
+/** A usable driver's probe shows what it lacks. */
+const lacksOf = ({ runsUnnamed, isImpaired }: DriverProbe): readonly Capability[] => [
+  ...(runsUnnamed ? [] : (["default-image"] as const)),
+  ...(isImpaired ? (["files"] as const) : []),
+];
 
 /** The drivers that a choice allows, best first. */
 export function allowedBy(choice: DriverChoice): readonly DriverName[] {

@@ -1,6 +1,7 @@
 import type { Result } from "../../lib/result.ts";
 import type { AttemptId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import type { Capability } from "../../model/node/driver-capabilities.ts";
 import type { Account } from "../../model/permissions.ts";
 import type { TaskSignal } from "../../model/task-signals.ts";
 import type { MeasuredUse } from "../../model/usage/measured-use.ts";
@@ -76,6 +77,10 @@ export type TaskLaunch = {
   readonly gpuDevices?: readonly string[];
   /** The paths that the node adds to the /etc of a process sandbox. */
   readonly etcPaths?: readonly string[] | undefined;
+  /** Paths of the node that no task may see, such as nl's own directories. */
+  readonly sealed?: readonly string[];
+  /** Set by the process driver: the paths of its sandbox that are covered. */
+  readonly hiddenPaths?: readonly string[];
   /** Set by the process driver, so that the sandbox can show the task its CPU limit. */
   readonly cgroup?: CgroupPaths | undefined;
 };
@@ -197,6 +202,9 @@ export interface TaskDriver {
 
   /** Runs the probe job (`probe-job.ts`). Never throws: an unusable driver reports the cause. */
   probe(): Promise<DriverProbe>;
+
+  /** The capabilities that it lacks now, besides those that its probe shows. */
+  lacks?(): readonly Capability[];
 
   /**
    * Starts the task. Nothing runs until `mayStart`, called immediately before the task starts, has

@@ -45,7 +45,7 @@ export type PreparedSandbox = Pick<
   TaskLaunch,
   "spec" | "mounts" | "stdin" | "uid" | "gid" | "mayBeRoot" | "allowedIds" | "account" | "etcPaths"
 > &
-  Pick<TaskLaunch, "isOwnAccount"> &
+  Pick<TaskLaunch, "isOwnAccount" | "sealed"> &
   Pick<GivenSecrets, "variables"> & {
     readonly externalFiles?: ExternalFiles;
     readonly copyArtifacts?: CopyArtifacts | undefined;
@@ -129,6 +129,7 @@ async function prepare(preparing: Preparing): Promise<Result<PreparedSandbox, St
     isOwnAccount: (owner ?? ownUser(spec))?.uid === process.getuid?.(),
     mayBeRoot: permissions.rootUser,
     etcPaths: etcPaths.value,
+    sealed: preparing.sealed,
     allowedIds: allowedIds(request, permissions, ownUser(spec)),
     spec: { ...spec, user: name, workdir: startDirectory(spec) },
     mounts: [...mounts.value, ...upload.value, ...artifacts, ...files, ...runtime].sort(byDepth),

@@ -57,6 +57,7 @@ export const MS = {
   BIND: 0x1000,
   REC: 0x4000,
   UNBINDABLE: 0x20000,
+  PRIVATE: 0x40000,
   SLAVE: 0x80000,
 } as const;
 

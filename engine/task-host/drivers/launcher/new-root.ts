@@ -129,6 +129,8 @@ export class NewRoot {
   }
 
   #restrict(target: string, { source, flags: added }: Bind): void {
+    // A later mount of the host would arrive without the restrictions.
+    if (added & MS.RDONLY) this.#plan.call("mount", 0, target, 0, MS.REC | MS.PRIVATE);
     for (const { path, flags } of this.#table.boundWith(source)) {
       // A mount that the launcher cannot reach is out of the job's reach too.
       const errors = path === "" ? [] : [ERRNO.EACCES];

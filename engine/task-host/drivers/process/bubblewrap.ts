@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { unreachable } from "../../../lib/assert.ts";
 import { openContent } from "../../libc.ts";
 import { LAUNCHER_PATH } from "../launcher/launcher-files.ts";
-import { AT_FDCWD } from "../launcher/linux.ts";
+import { AT_FDCWD, CLONE, ERRNO, MS } from "../launcher/linux.ts";
 import { PLAN_FD, type Plan } from "../launcher/plan.ts";
 import { type Capability, emptyBoundingSet } from "../launcher/privileges.ts";
 import { closeLauncherFiles, variablesOf } from "../launcher/processes.ts";
@@ -19,7 +19,10 @@ import { findProgram, SYSTEM_PATH } from "./system-path.ts";
  */
 export function bubblewrapSandbox(): Sandbox {
   return namespaceSandbox({ name: "bubblewrap", programs: ["bwrap"] }, (plan, launch, role) => {
-    const flags = [...namespaces(launch), ...capabilities(role), ...files(plan, launch, role)];
+    const system = systemLayout(launch);
+    if (isRoot()) stopLaterMounts(plan, system, launch);
+    const mounts = files(plan, { launch, system }, role);
+    const flags = [...namespaces(launch), ...capabilities(role), ...mounts];
     const argv = ["bwrap", ...flags, "--", LAUNCHER_PATH, 0];
     const path = findProgram("bwrap") ?? "/usr/bin/bwrap";
     plan.launcherCopy = "with a path";
@@ -48,8 +51,29 @@ function capabilities(role: Role): readonly string[] {
   return ["--cap-drop", "ALL", ...kept.flatMap((name) => ["--cap-add", `CAP_${name}`])];
 }
 
-function files(plan: Plan, launch: TaskLaunch, role: Role): readonly string[] {
-  const system = systemLayout(launch);
+/**
+ * bubblewrap lets the host's later mounts into a read-only directory, without that restriction. So
+ * it starts in a namespace in which those directories receive none, if root may create one.
+ */
+function stopLaterMounts(plan: Plan, system: readonly SystemEntry[], { mounts }: TaskLaunch): void {
+  const sources = [
+    ...system.flatMap((entry) => (entry.kind === "bind" && entry.isDirectory ? entry.source : [])),
+    ...mounts.flatMap(({ source, readOnly }) => (readOnly ? source : [])),
+  ];
+  plan.onFailure("cannot keep later mounts out of the sandbox");
+  plan.unless([ERRNO.EPERM, ERRNO.EACCES], ["unshare", CLONE.NEWNS], () =>
+    plan.unless([ERRNO.EPERM, ERRNO.EACCES], ["mount", 0, "/", 0, MS.REC | MS.SLAVE], () => {
+      for (const source of sources) {
+        plan.call("mount", source, source, 0, MS.BIND | MS.REC);
+        plan.call("mount", 0, source, 0, MS.REC | MS.PRIVATE);
+      }
+    }),
+  );
+}
+
+type Layout = { readonly launch: TaskLaunch; readonly system: readonly SystemEntry[] };
+
+function files(plan: Plan, { launch, system }: Layout, role: Role): readonly string[] {
   // Unless nl is root, process 1 has the task's user. A starter protects its memory itself.
   const hidden = isRoot() || role === "starter" ? [] : INIT_MEMORY_FILES;
   return [
@@ -93,6 +117,8 @@ function systemFlags(plan: Plan, entry: SystemEntry): readonly string[] {
       return file(readFileSync(entry.source));
     case "text":
       return file(entry.text);
+    case "empty directory":
+      return ["--tmpfs", entry.target, "--remount-ro", entry.target];
     default:
       return unreachable(entry);
   }

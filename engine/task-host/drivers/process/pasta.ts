@@ -37,8 +37,10 @@ const LINK_LOCAL_RULE = Uint8Array.of(
 );
 
 /** Why this network is unavailable on this machine, or null if it is available. */
-export function pastaError({ spec }: TaskLaunch): string | null {
-  if (spec.network !== "bridge") return null;
+export const pastaError = ({ spec }: TaskLaunch): string | null =>
+  spec.network === "bridge" ? bridgeError() : null;
+
+export function bridgeError(): string | null {
   if (!isInstalled("pasta")) {
     return "--network bridge needs pasta on this machine: install passt (Debian: apt install passt), or use --driver docker";
   }

@@ -2,6 +2,7 @@ import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { err, ok } from "../../../lib/result.ts";
 import { sandboxOption, sandboxRemedy } from "../../../model/needs-sandbox.ts";
+import { isImageUser } from "../../../model/node/driver-capabilities.ts";
 import {
   needsPrivateDirectory,
   REJECTED_STEP_FILE,
@@ -14,7 +15,6 @@ import { accountEntry, accountPlan } from "./account-entry.ts";
 import { elementRequest, runMainProgram } from "./main-program.ts";
 import { PrivateDirectories } from "./private-directories.ts";
 import { isRoot, type Sandbox, type SandboxEntry } from "./sandbox.ts";
-import { isImageUser } from "./unsupported-options.ts";
 
 const REJECTED_STEP = "srun rejected a step, which did not run: the job's output has the reason";
 

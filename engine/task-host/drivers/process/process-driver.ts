@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import { enforcedLimit } from "../../../model/here.ts";
 import type { AttemptId } from "../../../model/ids.ts";
+import type { Capability } from "../../../model/node/driver-capabilities.ts";
 import { withGpuAccess } from "../../gpus/gpu-devices.ts";
 import { rejectIds } from "../allowed-ids.ts";
 import type {
@@ -12,11 +13,14 @@ import type {
   TaskDriver,
   TaskLaunch,
 } from "../task-driver.ts";
+import { unlessAborted } from "../unless-aborted.ts";
 import { isOwnWarmName, isWarmName, WarmSandboxes } from "../warm/warm-sandboxes.ts";
 import { withAccountGroups } from "./account-groups.ts";
 import type { Cgroups, TaskCgroup } from "./cgroups.ts";
 import { execInTask } from "./exec.ts";
+import { withHiddenPaths } from "./hidden-paths.ts";
 import { launchProcess } from "./launch-process.ts";
+import { bridgeError } from "./pasta.ts";
 import { probeSandbox } from "./probe-sandbox.ts";
 import { markedProcesses, sendSignal } from "./process-table.ts";
 import { isRoot, possibleMarks, type Sandbox } from "./sandbox.ts";
@@ -57,23 +61,25 @@ export class ProcessDriver implements TaskDriver {
     return { status, runsUnnamed: usable, hasTimedOut: outcome.kind === "interrupted" };
   }
 
+  lacks(): readonly Capability[] {
+    if (!this.#sandbox.isNamespace) return [];
+    // An ordinary user gets bubblewrap only where the launcher may not create a bridge's namespace.
+    const hasBridge = bridgeError() === null && (isRoot() || this.name !== "bubblewrap");
+    return [...(hasBridge ? [] : (["bridge"] as const)), ...(isRoot() ? (["root"] as const) : [])];
+  }
+
   async start(
     requested: TaskLaunch,
     gate: { readonly mayStart: () => boolean; readonly signal: AbortSignal },
   ): Promise<Result<RunningTask, StartFailure>> {
-    const withGpus = await withGpuAccess(requested, { hasOwnDevices: this.#sandbox.isNamespace });
-    if (!withGpus.ok) return err({ kind: "not-started", detail: withGpus.error });
-    const withGroups = await withAccountGroups(withGpus.value);
-    if (!withGroups.ok) return err({ kind: "not-started", detail: withGroups.error });
-    const launch = withGroups.value;
+    const completed = await this.#complete(requested, gate.signal);
+    if (gate.signal.aborted) return err({ kind: "aborted", detail: "" });
+    if (!completed.ok) return err({ kind: "not-started", detail: completed.error });
+    const launch = completed.value;
     // Unless nl is root, the task's IDs exist only inside its sandbox.
-    if (launch.allowedIds !== undefined && isRoot()) {
-      const foreign = await rejectIds(
-        { uids: [launch.uid], gids: [launch.gid] },
-        launch.allowedIds,
-      );
-      if (foreign !== null) return err(foreign);
-    }
+    const ids = { uids: [launch.uid], gids: [launch.gid] };
+    const foreign = await rejectIds(ids, isRoot() ? launch.allowedIds : undefined);
+    if (foreign !== null) return err(foreign);
     const warm = await this.#warm.start(launch, gate);
     if (warm?.ok) {
       this.#warmAttempts.add(launch.attemptId);
@@ -97,6 +103,16 @@ export class ProcessDriver implements TaskDriver {
     const open = (program: ExecLaunch) =>
       execInTask({ ...parts, mainPid: task.mainPid() }, program);
     return ok(this.#watch({ ...task, open }, launch));
+  }
+
+  /** Adds what only the node knows. An error is one sentence. */
+  async #complete(launch: TaskLaunch, signal: AbortSignal): Promise<Result<TaskLaunch, string>> {
+    const { isNamespace } = this.#sandbox;
+    const withGpus = await withGpuAccess(launch, { hasOwnDevices: isNamespace });
+    if (!withGpus.ok) return withGpus;
+    if (!isNamespace) return withAccountGroups(withGpus.value);
+    const searching = withHiddenPaths(withGpus.value);
+    return unlessAborted(signal, searching).catch((error: unknown) => err(String(error)));
   }
 
   #watch(task: RunningTask, launch: TaskLaunch): RunningTask {

@@ -1,6 +1,6 @@
 import { lstatSync, readlinkSync, realpathSync, statSync } from "node:fs";
 import type { TaskLaunch } from "../task-driver.ts";
-import { cpuLimit, isCopied, nodeFiles } from "./node-files.ts";
+import { cpuLimit, isCopied, isWithin, nodeFiles } from "./node-files.ts";
 import { ownSystemFiles } from "./system-files.ts";
 import { PACKAGE_STORES } from "./system-path.ts";
 
@@ -9,6 +9,7 @@ export type SystemEntry = { readonly target: string } & (
   | { readonly kind: "bind"; readonly source: string; readonly isDirectory: boolean }
   | { readonly kind: "link" | "copy"; readonly source: string }
   | { readonly kind: "text"; readonly text: string }
+  | { readonly kind: "empty directory" }
 );
 
 /** Links into /usr on most systems, and real directories on others. */
@@ -24,14 +25,17 @@ const scans = new Map<string, { readonly at: number; readonly entries: readonly 
 /** The programs, /etc and /sys of a sandbox, in the order in which they are created. */
 export function systemLayout(launch: TaskLaunch): readonly SystemEntry[] {
   const own = Object.entries(ownSystemFiles(launch));
+  const entries = nodeEntries(launch);
   return [
-    ...recentScan(launch),
+    ...entries,
+    ...(launch.hiddenPaths ?? []).flatMap((path) => coverOf(path, entries)),
     ...cpuLimit(launch.cgroup).map(({ source, target }) => bindOf(source, target)),
     ...own.map(([name, text]): SystemEntry => ({ kind: "text", target: `/etc/${name}`, text })),
   ];
 }
 
-function recentScan(launch: TaskLaunch): readonly SystemEntry[] {
+/** What a sandbox has of the node's own files. */
+export function nodeEntries(launch: TaskLaunch): readonly SystemEntry[] {
   const targets = launch.mounts.map(({ target }) => target);
   const key = JSON.stringify([statSync("/etc").mtimeMs, launch.etcPaths, targets]);
   const [known, at] = [scans.get(key), performance.now()];
@@ -53,6 +57,16 @@ function scan(launch: TaskLaunch): readonly SystemEntry[] {
     ),
     ...links.map((link): SystemEntry => ({ ...link, kind: "link" })),
   ];
+}
+
+/** Nothing covers a path that has been deleted since it was found. /dev/null cannot be opened there. */
+function coverOf(target: string, entries: readonly SystemEntry[]): readonly SystemEntry[] {
+  const outer = entries.find((entry) => isWithin(target, entry.target));
+  if (outer?.kind !== "bind") return [];
+  const source = `${outer.source}${target.slice(outer.target.length)}`;
+  const found = lstatSync(source, { throwIfNoEntry: false });
+  if (found === undefined || found.isSymbolicLink()) return [];
+  return [found.isDirectory() ? { kind: "empty directory", target } : bindOf("/dev/null", target)];
 }
 
 function mergedDirectory(target: string): readonly SystemEntry[] {

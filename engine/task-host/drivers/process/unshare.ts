@@ -18,6 +18,7 @@ import { type SystemEntry, systemLayout } from "./system-layout.ts";
 const NAMESPACES = CLONE.NEWNS | CLONE.NEWPID | CLONE.NEWIPC | CLONE.NEWUTS | CLONE.NEWCGROUP;
 const HOSTNAME = "job";
 const READ_ONLY = NO_PRIVILEGES | MS.RDONLY;
+const EMPTY_DIRECTORY = { type: "tmpfs", flags: READ_ONLY, options: "mode=755" };
 
 const SIOCSIFFLAGS = 0x8914;
 /** A `struct ifreq` with the name of the interface and IFF_UP. */
@@ -88,6 +89,7 @@ function addEntry(root: NewRoot, entry: SystemEntry): void {
   else if (entry.kind === "text") root.write(entry.target, entry.text);
   else if (entry.kind === "link") root.link(entry.target, entry.source);
   else if (entry.kind === "copy") root.copy(entry.target, entry.source);
+  else if (entry.kind === "empty directory") root.mount(entry.target, EMPTY_DIRECTORY);
   else unreachable(entry.kind);
 }
 

@@ -1,12 +1,10 @@
 import { posix } from "node:path";
+import { isImageUser, SYSTEM_DIRECTORY } from "../../../model/node/driver-capabilities.ts";
 import { hasLinkBelow } from "../../files/job-directory.ts";
 import { assignedGpus } from "../../gpus/assigned-gpus.ts";
 import { enclosingMount, type Mount, type TaskLaunch } from "../task-driver.ts";
 import { SYSTEM_FILES } from "./node-files.ts";
 import { isRoot } from "./sandbox.ts";
-
-/** Host directories in a process sandbox. The loader's files affect programs that run as root. */
-const SYSTEM = /^\/(?:(?:usr|bin|sbin|lib\w*|proc|dev|sys)(?:\/.*)?|etc(?:\/ld\.so.*)?)?$/;
 
 /** Paths that determine which code runs in the sandbox before it drops root privileges. */
 const LOADED_BY_ROOT = /^\/etc\/(?:nsswitch\.conf|ld-musl.*|alternatives(?:\/.*)?)$/;
@@ -28,13 +26,10 @@ export function unsupportedOption({ spec, uid, mounts }: TaskLaunch): string | n
   return mountError(mounts);
 }
 
-/** Whether the user is a name that only an image can resolve. */
-export const isImageUser = (user: string): boolean => !/^(?:[\d:]*|nobody)$/.test(user);
-
 function mountError(mounts: readonly Mount[]): string | null {
   const targets = mounts.map(({ target }) => posix.normalize(target).replace(/(.)\/$/, "$1"));
   const system = targets.find(
-    (target) => SYSTEM.test(target) || (isRoot() && LOADED_BY_ROOT.test(target)),
+    (target) => SYSTEM_DIRECTORY.test(target) || (isRoot() && LOADED_BY_ROOT.test(target)),
   );
   if (system !== undefined) {
     return (

@@ -289,7 +289,7 @@ export interface JobNotes {
 }
 
 export interface JobNote {
-  /** restart, isolation, hint */
+  /** restart, isolation, driver, hint */
   kind: string;
   /** A hint is a whole sentence. Any other text continues a sentence that starts with the job. */
   text: string;

@@ -49,6 +49,8 @@ export interface DriverStatus {
   usable: boolean;
   detail: string;
   limits: string[];
+  /** The capabilities that the driver lacks on this machine, such as bridge. */
+  lacks: string[];
 }
 
 export interface StartTaskRequest {
@@ -393,7 +395,7 @@ export const TaskHostHelloResponse: MessageFns<TaskHostHelloResponse> = {
 };
 
 function createBaseDriverStatus(): DriverStatus {
-  return { name: "", usable: false, detail: "", limits: [] };
+  return { name: "", usable: false, detail: "", limits: [], lacks: [] };
 }
 
 export const DriverStatus: MessageFns<DriverStatus> = {
@@ -409,6 +411,9 @@ export const DriverStatus: MessageFns<DriverStatus> = {
     }
     for (const v of message.limits) {
       writer.uint32(34).string(v!);
+    }
+    for (const v of message.lacks) {
+      writer.uint32(42).string(v!);
     }
     return writer;
   },
@@ -458,6 +463,14 @@ export const DriverStatus: MessageFns<DriverStatus> = {
             message.limits.push(reader.string());
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.lacks.push(reader.string());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -479,6 +492,7 @@ export const DriverStatus: MessageFns<DriverStatus> = {
     message.usable = object.usable ?? false;
     message.detail = object.detail ?? "";
     message.limits = object.limits?.map((e) => e) || [];
+    message.lacks = object.lacks?.map((e) => e) || [];
     return message;
   },
 };

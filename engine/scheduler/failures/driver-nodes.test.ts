@@ -2,6 +2,7 @@ import { expect, mock, test } from "bun:test";
 import { PLAIN_FILES_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import { capabilityLabels } from "../../model/node/driver-capabilities.ts";
 import { job, nodeInfo, TestCluster } from "../../state/testing/test-cluster.ts";
 import { PLAN_LIMITS, plan } from "../plan.ts";
 import { WhyWaiting } from "../why-waiting.ts";
@@ -112,4 +113,31 @@ test("an idle node without a sandbox does not make a plan read the whole queue",
   plan({ ...situation(cluster), policy: "least-loaded", limits: PLAN_LIMITS, hasInputs });
 
   expect(hasInputs.mock.calls.length).toBeLessThan(1_100);
+});
+
+test.each<[string, string, string, Partial<JobSpec>]>([
+  ["unshare", "bridge", "bridge network", BRIDGE],
+  ["unshare", "", "container driver", { user: "postgres" }],
+  [
+    "unshare",
+    "",
+    "container driver",
+    { files: [{ path: "/usr/bin/a", content: "", executable: true }] },
+  ],
+  ["unshare", "root", "root user", { user: "0" }],
+  ["docker", "default-image", "default image", { driver: "docker" }],
+  ["docker", "files", "see nl's files", { ...FILES, image: "alpine" }],
+])("a job avoids %s that lacks %j, and the explanation names the %s", (name, lack, text, spec) => {
+  const cluster = createCluster(["docker"]);
+  const labels = capabilityLabels([{ name, lacks: lack === "" ? [] : [lack] }]);
+  cluster.run({
+    kind: "register-node",
+    node: nodeInfo(1, { drivers: [name], labels, featureLevel: EARLIER }),
+  });
+
+  cluster.submit(3, spec);
+  cluster.submit(4, name === "docker" ? { image: "alpine" } : {});
+
+  expect(assigned(cluster)).toEqual(["4 on n1"]);
+  expect(new WhyWaiting(situation(cluster)).of(job(3))?.nodes[0]?.reason).toContain(text);
 });
