@@ -86,6 +86,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "tests/contracts/bridge.test.ts",
     "tests/contracts/corrupted-files.test.ts",
     "tests/contracts/corrupted-host.test.ts",
+    "tests/contracts/docker-leftovers.test.ts",
     "tests/contracts/docker-registry.test.ts",
     "tests/contracts/docker-sandbox.test.ts",
     "tests/contracts/frozen-host.test.ts",

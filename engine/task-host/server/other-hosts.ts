@@ -28,7 +28,7 @@ export function beginsOnlyHere(directory: string, attemptId: AttemptId): boolean
   );
 }
 
-function hasTrace(directory: string, attemptId: AttemptId): boolean {
+export function hasTrace(directory: string, attemptId: AttemptId): boolean {
   if (existsSync(attemptDirectory(directory, attemptId))) return true;
   const journal = join(directory, JOURNAL_FILE);
   return existsSync(journal) && readFileSync(journal).includes(`"${attemptId}"`);

@@ -157,7 +157,10 @@ export async function tryDrivers(parent = tmpdir()): Promise<readonly DriverStat
   const cgroups = Cgroups.open(hostKey);
   try {
     const settings = { choice: "auto", plainFor: "everyone", defaultImage: DEFAULT_IMAGE } as const;
-    return await ladderOf(settings, { directory, hostKey, cgroups }).statuses();
+    const ladder = ladderOf(settings, { directory, hostKey, cgroups });
+    const statuses = await ladder.statuses();
+    await Promise.all(ladder.all().map((driver) => driver.close?.()));
+    return statuses;
   } finally {
     await cgroups?.removeAll();
     rmSync(directory, { recursive: true, force: true });

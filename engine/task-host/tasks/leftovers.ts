@@ -6,7 +6,12 @@ import type { TaskDriver } from "../drivers/task-driver.ts";
 const TIMEOUT_MILLIS = 200;
 /** Timeout for a hung daemon. The next host sweeps what remains. */
 const REMOVE_MILLIS_MAX = 1_000;
+/** A daemon may still be creating a container for a host that was killed. */
+const SECOND_SWEEP_MILLIS = 5_000;
+/** Later sweeps find what a daemon that was stopped or busy has kept. */
+const SWEEP_MILLIS = 300_000;
 
+type Sweeper = Pick<TaskDriver, "sweep" | "outlivesHost">;
 type Remover = Pick<TaskDriver, "remove">;
 
 /** Removes the resources of finished tasks shortly after they end. */
@@ -22,6 +27,15 @@ export class Leftovers {
       await driver.remove(attemptId).catch(() => undefined);
     };
     this.#waiting.set(attemptId, remove);
+  }
+
+  /** Sweeps now and, if the driver's tasks belong to a daemon, for as long as the host runs. */
+  keepSweeping(driver: Sweeper, isKnown: (attemptId: AttemptId) => boolean): void {
+    const sweep = async (pauseMillis: number): Promise<void> => {
+      await driver.sweep(isKnown).catch(() => undefined);
+      if (driver.outlivesHost) setTimeout(() => void sweep(SWEEP_MILLIS), pauseMillis).unref();
+    };
+    void sweep(SECOND_SWEEP_MILLIS);
   }
 
   /** Called when the host is about to exit. */

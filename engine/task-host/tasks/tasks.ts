@@ -1,5 +1,5 @@
 import { existsSync, readdirSync, renameSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
 import {
@@ -24,7 +24,6 @@ import type {
 import { afterMillis } from "../after-millis.ts";
 import { DiskGuard } from "../disk/disk-guard.ts";
 import type { DriverLadder } from "../drivers/driver-ladder.ts";
-import type { TaskDriver } from "../drivers/task-driver.ts";
 import { ExecSessions } from "../exec/exec-sessions.ts";
 import { JobDirectory } from "../files/job-directory.ts";
 import { preparePlain, sweepExternalFiles } from "../files/prepare-plain.ts";
@@ -40,7 +39,7 @@ import { type InlineFiles, restoreFiles } from "../output/durable-output.ts";
 import type { OutputRetention } from "../output/output-retention.ts";
 import { ReaderHold } from "../output/reader-hold.ts";
 import { TaskOutput } from "../output/task-output.ts";
-import { hostKeyOf } from "../server/host-key.ts";
+import { nodeKeyOf } from "../server/host-key.ts";
 import { beginsOnlyHere } from "../server/other-hosts.ts";
 import { readPermissions } from "../server/permissions-file.ts";
 import { findRunning } from "./find-running.ts";
@@ -299,10 +298,11 @@ export class Tasks {
       } else this.#adopt(known);
     }
     void outputRetention.recover(finished);
-    for (const driver of ladder.allowed()) void this.#sweep(driver);
+    const isLive = (attemptId: AttemptId): boolean => this.#entries.get(attemptId)?.kind === "live";
+    for (const driver of ladder.allowed()) this.#leftovers.keepSweeping(driver, isLive);
     this.#removeOrphans();
     void sweepExternalFiles(this.#options.directory);
-    this.#secrets.sweep((attemptId) => this.#entries.get(attemptId)?.kind === "live");
+    this.#secrets.sweep(isLive);
     this.#lease.enforce();
   }
 
@@ -358,7 +358,7 @@ export class Tasks {
     return {
       ladder,
       now: () => Date.now() as UnixMillis,
-      nodeKey: hostKeyOf(dirname(this.#options.directory)),
+      nodeKey: nodeKeyOf(this.#options.directory),
       leaseHolds: () => this.#lease.mayRun(task()),
       watchDisk: (guarded) => this.#disk.watch(guarded),
       userCache: () => userCacheOf(task().request, () => readPermissions(this.#options.directory)),
@@ -449,14 +449,6 @@ export class Tasks {
       } catch {
         // The next host tries again.
       }
-    }
-  }
-
-  async #sweep(driver: TaskDriver): Promise<void> {
-    try {
-      await driver.sweep((attemptId) => this.#entries.get(attemptId)?.kind === "live");
-    } catch {
-      // The daemon is unavailable. Leftovers are harmless, and the next host sweeps them.
     }
   }
 

@@ -4,6 +4,7 @@ import type { JobSpec } from "../../../model/job-spec.ts";
 import { assignedGpus, withRenumberedGpus } from "../../gpus/assigned-gpus.ts";
 import { sharedMountRules } from "../allowed-ids.ts";
 import { openFilesLimit } from "../process/process-limits.ts";
+import { NODE_MARK } from "../process/sandbox.ts";
 import type { TaskLaunch } from "../task-driver.ts";
 import type { DaemonCapabilities } from "./capabilities.ts";
 import { configuredProxies } from "./proxies.ts";
@@ -48,6 +49,7 @@ export const containerName = ({
 
 export const labelsOf = (hostKey: string, launch: TaskLaunch): Record<string, string> => ({
   "nl.host": hostKey,
+  "nl.node": launch.env[NODE_MARK] ?? "",
   "nl.cluster": launch.clusterId,
   "nl.job": parseAttemptId(launch.attemptId).jobId,
   "nl.attempt": launch.attemptId,

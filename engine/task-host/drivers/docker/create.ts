@@ -1,5 +1,6 @@
 import type Dockerode from "dockerode";
 import type { ContainerCreateOptions } from "dockerode";
+import { unlessAborted } from "../unless-aborted.ts";
 import { isAlreadySo } from "./failure.ts";
 
 const CLEANUP_PAUSE_MILLIS = 1000;
@@ -8,14 +9,24 @@ const DISCARD_MILLIS = 1000;
 /**
  * dockerode would also put every option into the URL, including passwords in the environment, and
  * daemons and proxies log URLs.
+ *
+ * The daemon completes a request whose client has left, so an abort keeps the request open and
+ * removes its container.
  */
-export function createContainer(
+export async function createContainer(
   docker: Dockerode,
   { name, ...body }: ContainerCreateOptions,
-  abortSignal: AbortSignal,
+  signal: AbortSignal,
 ): Promise<Dockerode.Container> {
-  const request = { _query: { name }, _body: body, abortSignal };
-  return docker.createContainer(request);
+  signal.throwIfAborted();
+  const request: object = { _query: { name }, _body: body };
+  const creating = docker.createContainer(request);
+  try {
+    return await unlessAborted(signal, creating);
+  } catch (error) {
+    void creating.then(discard).catch(() => undefined);
+    throw error;
+  }
 }
 
 export async function discard(container: Dockerode.Container): Promise<void> {

@@ -2,9 +2,11 @@ import type Dockerode from "dockerode";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import { type AttemptId, parseAttemptId } from "../../../model/ids.ts";
 import { DEFAULT_IMAGE } from "../../../model/job-spec.ts";
+import { nodeKeyOf } from "../../server/host-key.ts";
 import type { HostSettings } from "../../server/host-settings.ts";
 import { UNSEEN_FILES } from "../driver-fallback.ts";
-import { runProbeJob } from "../probe-job.ts";
+import { type ProbeOutcome, runProbeJob } from "../probe-job.ts";
+import { NODE_MARK } from "../process/sandbox.ts";
 import { Slots } from "../slots.ts";
 import type {
   BeforeAdoption,
@@ -25,8 +27,9 @@ import { discard, discardQuietly } from "./create.ts";
 import { FailedPulls } from "./failed-pulls.ts";
 import { CONFLICT, httpStatus, missingImage, noAnswer, startFailure } from "./failure.ts";
 import { findImage, prepareImage } from "./image.ts";
-import { probeDaemon } from "./probe.ts";
+import { guessCapabilities, probeDaemon } from "./probe.ts";
 import { aborted, type Starting, startContainer } from "./start.ts";
+import { sweepContainers } from "./sweep.ts";
 import { containerTask } from "./task.ts";
 import { ImageUsers } from "./user.ts";
 import { type DaemonLife, DaemonWatch } from "./watch.ts";
@@ -76,6 +79,7 @@ export class DockerDriver implements TaskDriver {
   #jobTrial: JobTrial | null = null;
   /** The attempt of the latest probe job, which no journal knows. */
   #probeAttempt: AttemptId | null = null;
+  #probeRemoval: Promise<void> = Promise.resolve();
 
   constructor(host: DockerHost) {
     this.#host = host;
@@ -172,17 +176,25 @@ export class DockerDriver implements TaskDriver {
   async sweep(isKnown: (attemptId: AttemptId) => boolean): Promise<void> {
     const connected = await this.#connect();
     if (!connected.ok) return;
-    const filters = { label: [`nl.host=${this.#host.hostKey}`] };
-    const containers = await connected.value.listContainers({ all: true, filters });
-    for (const { Id: id, Labels: labels } of containers) {
+    await sweepContainers(connected.value, this.#host, (labels) => {
+      if ("nl.trial" in labels) return this.#trial !== null;
       const attemptId = (labels["nl.attempt"] ?? "") as AttemptId;
-      if (!isKnown(attemptId) && attemptId !== this.#probeAttempt)
-        await discard(connected.value.getContainer(id));
-    }
+      return isKnown(attemptId) || attemptId === this.#probeAttempt;
+    });
+  }
+
+  /** Lets a probe finish, so that it leaves no container. */
+  async close(): Promise<void> {
+    const settled = async (): Promise<void> => {
+      await Promise.allSettled([this.#trial, this.#jobTrial?.failure]);
+      await this.#probeRemoval;
+    };
+    await unlessAborted(AbortSignal.timeout(PROBE_MILLIS), settled()).catch(() => undefined);
   }
 
   async #prove(docker: Dockerode): Promise<Result<DaemonCapabilities, string>> {
-    if (this.#proof !== null && !this.#proof.life.aborted) return ok(this.#proof.capabilities);
+    const isProven = this.#trial === null && this.#proof?.life.aborted === false;
+    if (isProven && this.#proof !== null) return ok(this.#proof.capabilities);
     this.#trial ??= this.#runTrial(docker).finally(() => {
       this.#trial = null;
     });
@@ -191,11 +203,31 @@ export class DockerDriver implements TaskDriver {
 
   async #runTrial(docker: Dockerode): Promise<Result<DaemonCapabilities, string>> {
     const life = this.#watch.life(docker);
+    this.#jobTrial = null;
+    const best = await this.#tryBest(docker, life);
+    if (best !== null) return ok(best);
     const signal = AbortSignal.timeout(TRIAL_MILLIS);
     const tried = await unlessAborted(signal, probeDaemon(docker, this.#host, signal));
     this.#proof = tried.ok ? { life, capabilities: tried.value } : null;
-    this.#jobTrial = null;
     return tried;
+  }
+
+  /** Most daemons support everything, which the probe job proves by itself. Null if it fails. */
+  async #tryBest(docker: Dockerode, life: DaemonLife): Promise<DaemonCapabilities | null> {
+    const signal = AbortSignal.timeout(TRIAL_MILLIS);
+    const imageId = (await findImage(docker, this.#defaultImage, signal))?.id;
+    if (imageId === undefined) return null;
+    const guess = { host: this.#host, imageId, users: this.#users, signal };
+    const capabilities = await unlessAborted(signal, guessCapabilities(docker, guess));
+    this.#proof = { life, capabilities };
+    const outcome = await unlessAborted(signal, this.#probeJob(signal)).catch(() => null);
+    if (outcome?.kind !== "passed" && outcome?.kind !== "no-programs") {
+      this.#proof = null;
+      return null;
+    }
+    const validUntil = Number.POSITIVE_INFINITY;
+    this.#jobTrial = { imageId, failure: Promise.resolve(""), validUntil };
+    return capabilities;
   }
 
   async #tryImage(imageId: string): Promise<string> {
@@ -215,20 +247,28 @@ export class DockerDriver implements TaskDriver {
 
   /** Returns why the job failed, or an empty string. Throws if the daemon did not respond. */
   async #runProbeJob(signal: AbortSignal): Promise<string> {
-    const start = (launch: TaskLaunch) => {
-      this.#probeAttempt = launch.attemptId;
-      return this.start(launch, { mayStart: () => true, signal });
-    };
-    const driver = { hasMounts: true, start, remove: (id: AttemptId) => this.remove(id) };
-    const run = () => runProbeJob(driver, this.#host.directory, signal);
-    const first = await run();
+    const first = await this.#probeJob(signal);
     // A busy daemon fails some starts, and a failure moves jobs to a driver with other programs.
-    const outcome = first.kind === "failed" ? await run() : first;
+    const outcome = first.kind === "failed" ? await this.#probeJob(signal) : first;
     if (outcome.kind === "interrupted") throw new Error(outcome.detail);
     if (outcome.kind === "passed") return "";
     // An image needs no shell, and its container did start with the mount.
     if (outcome.kind === "no-programs") return "";
     return this.#unseenFiles() || outcome.detail;
+  }
+
+  #probeJob(signal: AbortSignal): Promise<ProbeOutcome> {
+    const start = (launch: TaskLaunch) => {
+      this.#probeAttempt = launch.attemptId;
+      const env = { [NODE_MARK]: nodeKeyOf(this.#host.directory) };
+      return this.start({ ...launch, env }, { mayStart: () => true, signal });
+    };
+    // The node's registration does not wait for the removal. If that fails, a sweep repeats it.
+    const remove = async (id: AttemptId): Promise<void> => {
+      if (this.#probeAttempt === id) this.#probeAttempt = null;
+      this.#probeRemoval = this.remove(id).catch(() => undefined);
+    };
+    return runProbeJob({ hasMounts: true, start, remove }, this.#host.directory, signal);
   }
 
   get avoidsMounts(): boolean {

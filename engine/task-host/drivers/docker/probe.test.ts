@@ -115,6 +115,22 @@ test("one failed probe job does not move jobs to another driver", async () => {
   expect(await driver.probe()).toMatchObject({ isImpaired: false, status: { detail: "" } });
 });
 
+test("a daemon that passes the probe job needs one other container, which never starts", async () => {
+  hasDefaultImage = true;
+  let createCount = 0;
+  rejection = () => (++createCount > 1 ? "one too many" : "");
+  const driver = new DockerDriver({ hostKey: "test", directory });
+  const start = spyOn(driver, "start").mockImplementation(async ({ attemptId, onOutput }) => {
+    await onOutput("stdout", Buffer.from(attemptId));
+    return ok({ exited: Promise.resolve({ exitCode: 42, lostDetail: "" }) } as RunningTask);
+  });
+
+  const probes = await Promise.all([driver.probe(), driver.probe()]);
+
+  expect(probes.map(({ status }) => status.limits.length)).toEqual([3, 3]);
+  expect([createCount, startCount, start.mock.calls.length]).toEqual([1, 0, 1]);
+});
+
 test("a daemon without cgroups is not taken for one that cannot see files", async () => {
   rejection = ({ HostConfig: host }) => (host?.Memory ? "no cgroups" : "");
 

@@ -4,6 +4,7 @@ import type Dockerode from "dockerode";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import type { AttemptId } from "../../../model/ids.ts";
 import { SPEC_DEFAULTS } from "../../../model/job-fields/spec-defaults.ts";
+import { nodeKeyOf } from "../../server/host-key.ts";
 import { SET_UID_RULES } from "../seccomp/seccomp-rules.ts";
 import { EMPTY_SANDBOX, INIT_MEMORY_FILES, type TaskLaunch } from "../task-driver.ts";
 import { unlessAborted } from "../unless-aborted.ts";
@@ -21,6 +22,7 @@ import { CONFLICT, errorText, httpStatus } from "./failure.ts";
 import { emptyImage } from "./image.ts";
 import { dockerSeccompProfile } from "./seccomp.ts";
 import { unenforcedLimits } from "./unenforced-limits.ts";
+import type { ImageUsers } from "./user.ts";
 
 const HOSTS = "127.0.0.1\tlocalhost\n::1\tlocalhost ip6-localhost ip6-loopback\n";
 const CONFLICT_PAUSE_MILLIS = 100;
@@ -28,6 +30,27 @@ const CONFLICT_PAUSE_MILLIS = 100;
 type TrialOptions = Dockerode.ContainerCreateOptions & { readonly name: string };
 
 type Host = { readonly hostKey: string; readonly directory: string };
+
+type Guess = {
+  readonly host: Host;
+  readonly imageId: string;
+  readonly users: ImageUsers;
+  readonly signal: AbortSignal;
+};
+
+/**
+ * The best capabilities that this daemon may have, which only a job can confirm. One container that
+ * never starts reveals both the masked paths and the image's accounts.
+ */
+export async function guessCapabilities(
+  docker: Dockerode,
+  { host, imageId: image, users, signal }: Guess,
+): Promise<DaemonCapabilities> {
+  const capabilities = await bestCapabilities(docker, host.directory);
+  const readAccounts = (container: Dockerode.Container) => users.accounts(container, image);
+  const trial = { docker, host, image, capabilities, signal };
+  return { ...capabilities, maskedPaths: await pathsToMask(trial, readAccounts) };
+}
 
 /**
  * Detects which options and limits this daemon supports, by starting containers configured like
@@ -38,8 +61,7 @@ export async function probeDaemon(
   host: Host,
   signal: AbortSignal,
 ): Promise<Result<DaemonCapabilities, string>> {
-  const best = await bestCapabilities(docker, host.directory);
-  const capabilities = withSecurityOptions(best, await docker.info());
+  const capabilities = await bestCapabilities(docker, host.directory);
   let image = await anyImage(docker);
   for (;;) {
     const tried = await tryFallbacks({ docker, host, image, capabilities, signal });
@@ -75,6 +97,14 @@ const driverFallback = (best: DaemonCapabilities): readonly DaemonCapabilities[]
 ];
 
 async function bestCapabilities(docker: Dockerode, directory: string): Promise<DaemonCapabilities> {
+  const [best, info] = await Promise.all([engineCapabilities(docker, directory), docker.info()]);
+  return withSecurityOptions(best, info);
+}
+
+async function engineCapabilities(
+  docker: Dockerode,
+  directory: string,
+): Promise<DaemonCapabilities> {
   const hostsFile = join(directory, "hosts");
   writeFileSync(hostsFile, HOSTS);
   // The task's user must be able to read it, regardless of the umask.
@@ -112,7 +142,10 @@ type Trial = {
 };
 
 /** A list replaces the daemon's default, which only a created container reveals. */
-async function pathsToMask(trial: Trial): Promise<readonly string[] | null> {
+async function pathsToMask(
+  trial: Trial,
+  onCreated?: (container: Dockerode.Container) => Promise<unknown>,
+): Promise<readonly string[] | null> {
   const { docker, capabilities, signal } = trial;
   const options = trialOptions({
     ...trial,
@@ -120,6 +153,7 @@ async function pathsToMask(trial: Trial): Promise<readonly string[] | null> {
   });
   try {
     const container = await createTrial(trial, options);
+    await onCreated?.(container);
     const defaults = (await container.inspect({ abortSignal: signal })).HostConfig.MaskedPaths;
     return defaults?.length ? [...defaults, ...INIT_MEMORY_FILES] : null;
   } catch (error) {
@@ -140,8 +174,8 @@ function trialOptions({ host, image, capabilities }: Trial): TrialOptions {
     image: defaults,
     capabilities,
   });
-  // Omit the task labels, so that a sweep does not remove the container.
-  return { ...options, name: `nl-trial-${host.hostKey}`, Labels: { "nl.trial": host.hostKey } };
+  const labels = { "nl.trial": host.hostKey, "nl.node": nodeKeyOf(host.directory) };
+  return { ...options, name: `nl-trial-${host.hostKey}`, Labels: labels };
 }
 
 /** Waits for the name, which a busy daemon frees long after the removal of the previous trial. */
