@@ -30,7 +30,11 @@ const SEARCHES_MAX = 64;
 const LOCAL = "/usr/local";
 const GROUP_ACCESS = constants.S_IRGRP | constants.S_IXGRP;
 
+/** Saves the work for each element of an array. */
+const SHARED_MILLIS = 1000;
+
 const searches = new Map<string, Known>();
+const ofArrays = new Map<string, Promise<string[]>>();
 
 /** Adds `hiddenPaths` to a launch. An error is one sentence. */
 export async function withHiddenPaths(launch: TaskLaunch): Promise<Result<TaskLaunch, string>> {
@@ -39,13 +43,21 @@ export async function withHiddenPaths(launch: TaskLaunch): Promise<Result<TaskLa
   const hasChosenIds = isRoot() && (launch.uid !== NOBODY_ID || launch.gid !== NOBODY_ID);
   const remedy = hasChosenIds ? "remove --user, or use --driver docker" : "use --driver docker";
   try {
-    const hiddenPaths = await findHiddenPaths(launch, hasChosenIds);
+    const hiddenPaths = await sharedInArray(launch, () => findHiddenPaths(launch, hasChosenIds));
     if (hiddenPaths.length <= HIDDEN_MAX) return ok({ ...launch, hiddenPaths });
     const what = `${hiddenPaths.length} private files of this node, such as ${hiddenPaths[0]}`;
     return err(`a process sandbox cannot hide ${what}: make their directory private, or ${remedy}`);
   } catch (error) {
     return err(`cannot search this node for private files (${String(error)}): ${remedy}`);
   }
+}
+
+function sharedInArray(launch: TaskLaunch, find: () => Promise<string[]>): Promise<string[]> {
+  const { array, uid, gid, mounts } = launch;
+  if (!array) return find();
+  const key = JSON.stringify([array, uid, gid, mounts.map(({ target }) => target)]);
+  const forget = (): void => void setTimeout(() => ofArrays.delete(key), SHARED_MILLIS).unref();
+  return ofArrays.getOrInsertComputed(key, () => find().finally(forget));
 }
 
 async function findHiddenPaths(launch: TaskLaunch, hasChosenIds: boolean): Promise<string[]> {
