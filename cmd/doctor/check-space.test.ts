@@ -123,12 +123,18 @@ test("names what it had no time to measure", () => {
 });
 
 test("adds the limit only if every node reports one", async () => {
-  const nodes = [{ nodeId: "n1", storeLimitBytes: 36 * MIB }, { nodeId: "n2" }];
+  const nodes = [
+    { nodeId: "n1", storeLimitBytes: 36 * MIB },
+    { nodeId: "n2" },
+    { nodeId: "n3", storeLimitBytes: 37 * MIB },
+  ];
   const client = { getLiveUsage: async () => ok({ nodes }) } as unknown as Client;
   const findings = findSpace(root);
 
   const [limited] = await withStoreLimit(findings, client, ["n1"]);
+  const [shared] = await withStoreLimit(findings, client, ["n1", "n3"]);
 
   expect(limited?.detail).toContain(" job data (limit 36.0 MiB), ");
+  expect(shared?.detail).toContain(" job data (limit 36.0 MiB per node), ");
   expect(await withStoreLimit(findings, client, ["n1", "n2"])).toEqual(findings);
 });

@@ -55,7 +55,9 @@ export async function withStoreLimit(
     (id) => nodes.find(({ nodeId }) => nodeId === id)?.storeLimitBytes ?? [],
   );
   if (limits.length === 0 || limits.length < nodeIds.length) return findings;
-  const detail = space.detail.replace(" job data", `$& (limit ${formatBytes(sum(limits))})`);
+  // The limits of nodes that share a disk count the same free space, so their sum means nothing.
+  const limit = formatBytes(Math.min(...limits)) + (limits.length > 1 ? " per node" : "");
+  const detail = space.detail.replace(" job data", `$& (limit ${limit})`);
   return findings.map((finding) => (finding === space ? { ...space, detail } : finding));
 }
 
