@@ -72,6 +72,9 @@ export function deadlineResolution(
 const lastSuccessAt = (view: ClusterView, schedule: Schedule): number =>
   lastSuccess(view, schedule)?.at ?? 0;
 
+/** A backfill replaces the record of a time, and with it the cause. */
+const CALENDAR_CAUSES: readonly string[] = ["time", "needs", "backfill"];
+
 /** The calendar has only the times since the last edit, and records have the earlier ones. */
 function isOwed(
   view: ClusterView,
@@ -82,7 +85,7 @@ function isOwed(
   const since = Math.max(from, health.watchedSince);
   if (dueAt >= since && !runAt(view, schedule, dueAt as UnixMillis)?.isExcepted) return true;
   const recorded = runsBefore(view, schedule, at).find(
-    (run) => run.at < since || ((run.cause === "time" || run.cause === "needs") && !run.isExcepted),
+    (run) => run.at < since || (CALENDAR_CAUSES.includes(run.cause) && !run.isExcepted),
   );
   return recorded !== undefined && recorded.at >= since;
 }
