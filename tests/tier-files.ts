@@ -42,6 +42,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "tests/cluster/first-minute.test.ts",
     "tests/cluster/first-use.test.ts",
     "tests/cluster/here-files.test.ts",
+    "tests/cluster/incremental-load.test.ts",
     "tests/cluster/job-data.test.ts",
     "tests/cluster/job-inputs.test.ts",
     "tests/cluster/job-lifecycle.test.ts",

@@ -44,8 +44,9 @@ describe.skipIf(isMissing("sandbox"))("the manual", () => {
   });
 
   for (const page of pages) {
-    const usesCurl = stepsOf(join(MANUAL, page)).some(({ command }) => /\bcurl\b/.test(command));
-    test.skipIf(usesCurl && isMissing("curl"))(
+    const commands = stepsOf(join(MANUAL, page)).map(({ command }) => command);
+    const tools = (["curl", "sqlite"] as const).filter((tool) => commands.join().includes(tool));
+    test.skipIf(isMissing(...tools))(
       `${page}: every command succeeds and prints what the page shows`,
       async () => void (await runPage(page, { lab, env })),
     );

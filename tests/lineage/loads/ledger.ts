@@ -41,7 +41,7 @@ export type Ledger = {
   watchedSince: number;
   changedAt: number;
   timedAt: number;
-  /** The times that it had under earlier definitions. */
+  /** The times that it had under earlier definitions, and those of its backfills. */
   readonly formerTimes: number[];
   lastDeadline: number;
   /** While the alert `done_by` is active: the late time, and the start of its day. */

@@ -8,6 +8,9 @@ const SEQUENCES = Number(process.env["NL_LINEAGE_SEQUENCES"] ?? (runsTier("ci") 
 /** A run of more sequences continues after a failure, so that it finds all of them. */
 const STOPPING_MAX = 400;
 
+test("a deadline alerts for a time that was backfilled and then edited away", () =>
+  runSequence(4_078));
+
 test(
   "whatever fails, is rerun, backfilled, edited, handed over or restored, no row is skipped",
   async () => {

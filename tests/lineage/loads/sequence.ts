@@ -120,7 +120,7 @@ function compareCalm(world: World): void {
   if (!ledger.definition.polls) return;
   const report = nl.state.records(SCHEDULE).get("report");
   const last = report && runAt(nl.state, report, report.lastAt);
-  if (last === undefined || last.state === "missed") return;
+  if (last === undefined || last.state === "missed" || last.at < ledger.changedAt) return;
   const isReported = lastSuccessAt(ledger, last.at + 1) <= Math.max(0, ...ledger.reports);
   world.expect("a useful poll has released the report", isReported, true);
 }

@@ -16,7 +16,7 @@ import { job, node, reportOf } from "../../../engine/state/testing/test-cluster.
 import { PutScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";
 import { SimRandom } from "../../sim/world/sim-random.ts";
 import { ApiCluster } from "../api-cluster.ts";
-import { MINUTE } from "../weeks/definition.ts";
+import { DAY, MINUTE } from "../weeks/definition.ts";
 import { Leader } from "../weeks/leader.ts";
 import { callerNamed } from "../weeks/world.ts";
 import { Mismatch } from "../world.ts";
@@ -207,6 +207,7 @@ export class World {
     if (given !== undefined) ledger.value = { text: given, at, order };
     const isOnRecord = (time: number): boolean =>
       runAt(nl.state, load, time as UnixMillis) !== undefined;
+    if (runCause === "backfill") ledger.formerTimes.push(at);
     const isPast = runCause === "backfill" && at <= lastSuccessAt(ledger);
     const earlier = isPast ? ledger.byTime.get(at) : undefined;
     const previousAt = lastSuccessAt(ledger, at) || undefined;
@@ -255,8 +256,11 @@ export class World {
         .map((run) => run.at),
     );
     const followedAt = Math.max(0, ...reports.filter((one) => one < at));
+    // After an edit, the calendar's latest time may precede runs of the former one.
+    const [due = 0] = timesBetween(this.ledger.definition.times, at - 4 * DAY, at).slice(-1);
     const hasData =
-      isSuccess(byTime.get(latest)) || lastSuccessAt(this.ledger, at + 1) > followedAt;
+      [latest, due].some((time) => isSuccess(byTime.get(time))) ||
+      lastSuccessAt(this.ledger, at + 1) > followedAt;
     this.trace.push(`  report starts for ${new Date(at).toISOString()}`);
     this.expect("a report has new data", hasData, true);
     reports.push(at);

@@ -1,0 +1,207 @@
+import { heapStats } from "bun:jsc";
+import { expect, test } from "bun:test";
+import { backfillSchedule } from "../../../engine/api/schedules/backfill-schedule.ts";
+import { runSchedule } from "../../../engine/api/schedules/change-schedule.ts";
+import { putSchedule } from "../../../engine/api/schedules/put-schedule.ts";
+import { getSchedule } from "../../../engine/api/schedules/read-schedules.ts";
+import { parseSchedule } from "../../../engine/documents/schedules/schedule-document.ts";
+import { assert } from "../../../engine/lib/assert.ts";
+import { CARRIED_BYTES_MAX } from "../../../engine/model/carried-result.ts";
+import { CARRY_LEVEL, FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
+import { overrideLimits } from "../../../engine/model/limits.ts";
+import { scheduleToMessage } from "../../../engine/model/wire/schedule-message.ts";
+import type { Role } from "../../../engine/security/identity.ts";
+import { CARRIED_VALUE } from "../../../engine/state/runs/carried-value.ts";
+import { encodeState } from "../../../engine/state/snapshot/state-walk.ts";
+import { job, node, reportOf } from "../../../engine/state/testing/test-cluster.ts";
+import {
+  BackfillScheduleRequest,
+  GetScheduleRequest,
+  PutScheduleRequest,
+} from "../../../proto/gen/nl/v1/schedules.ts";
+import { SimRandom } from "../../sim/world/sim-random.ts";
+import { TEST_MILLIS } from "../../support/test-settings.ts";
+import { ALICE, ApiCluster } from "../api-cluster.ts";
+import { DAY, HOUR, MINUTE } from "../weeks/definition.ts";
+import { Leader } from "../weeks/leader.ts";
+
+const POLL = { every: "1m", run: "poll", result: "n.json", carry: true, empty_on_exit: 99 };
+const EMPTY = 99;
+const FAILED = 1;
+
+/** The schedule `poll`, with the real duties of a leader. */
+class Poll {
+  readonly nl = new ApiCluster();
+  readonly #leader = new Leader(this.nl, new SimRandom(1, "poll"));
+
+  static async create(fields: object = {}): Promise<Poll> {
+    const poll = new Poll();
+    poll.nl.onFacts = (facts) => poll.#leader.onFacts(facts);
+    await poll.put(fields);
+    return poll;
+  }
+
+  async put(fields: object, clientLevel = FEATURE_LEVEL): Promise<void> {
+    const parsed = parseSchedule("poll", { ...POLL, ...fields });
+    assert(parsed.ok, "the definition is valid");
+    const schedule = scheduleToMessage(parsed.value);
+    const request = PutScheduleRequest.fromPartial({ schedule, clientLevel });
+    expect(await putSchedule(this.nl.context, ALICE, request)).toMatchObject({ ok: true });
+  }
+
+  /** One run for each: a text is its result, and a number its exit code. */
+  run(outcomes: readonly (string | number)[], everyMillis = MINUTE): void {
+    const { nl } = this;
+    for (const outcome of outcomes) {
+      this.pass(everyMillis);
+      const [ready] = nl.state.ready(nl.now);
+      assert(ready !== undefined, "a run has started");
+      const assignment = { jobId: ready.id, number: 1, nodeId: node(1), cause: "first" } as const;
+      nl.apply({ kind: "assign-attempts", assignments: [assignment] });
+      const exit =
+        typeof outcome === "string"
+          ? { exitCode: 0, carriedResult: outcome }
+          : { exitCode: outcome };
+      const facts = { end: "exited", startedAt: nl.now, finishedAt: nl.now, ...exit } as const;
+      const reports = [...nl.state.liveAttempts(node(1))].map((one) => reportOf(one, facts));
+      nl.apply({ kind: "report-attempts", reports });
+    }
+  }
+
+  /** Up to a second after the next multiple of `millis` since the schedule began. */
+  pass(millis: number): void {
+    this.#until = (this.#until ?? this.nl.now + 1_000) + millis;
+    this.nl.wait(this.#until - this.nl.now);
+    Array.from(this.#leader.turns());
+  }
+
+  #until: number | undefined;
+
+  async get(fields: Partial<GetScheduleRequest> = {}, caller = ALICE) {
+    const request = GetScheduleRequest.fromPartial({ name: "poll", ...fields });
+    const read = await getSchedule(this.nl.context, caller, request);
+    assert(read.ok && read.value.schedule !== undefined, "the schedule exists");
+    return { ...read.value.schedule, removalEffects: read.value.removalEffects };
+  }
+}
+
+const user = (name: string, role: Role) => ({
+  ...ALICE,
+  principal: { kind: "user", name, role } as const,
+});
+
+test("the value is shown to those who may read the output, and set by those who may use -p", async () => {
+  const poll = await Poll.create();
+  poll.run(['"hunter2"', '"hunter3"']);
+
+  for (const role of ["viewer", "submitter", "operator"] as const) {
+    const caller = user("bea", role);
+    const request = { name: "poll", jobId: job(1), parameters: {}, previousResult: "1" };
+    expect(JSON.stringify(await poll.get({}, caller)).includes("hunter")).toBe(role === "operator");
+    expect(await runSchedule(poll.nl.context, caller, request)).toMatchObject({
+      error: { code: "forbidden" },
+    });
+  }
+});
+
+test("consecutive empty runs are one entry of the history, also across pages", async () => {
+  const poll = await Poll.create();
+  poll.run([EMPTY, EMPTY, "1", EMPTY, EMPTY, EMPTY]);
+
+  const { history: last } = await poll.get({ foldEmpty: true, historyLimit: 1 });
+  const { history } = await poll.get({ foldEmpty: true, historyBefore: last[0]?.emptySince ?? 0 });
+
+  expect([...history, ...last]).toMatchObject([
+    { emptyRuns: 2 },
+    { storedResult: "1" },
+    { emptyRuns: 3 },
+  ]);
+});
+
+test("empty runs displace no run from keep, and go after the cluster's period", async () => {
+  const poll = await Poll.create({ every: "1d", keep: 2 });
+
+  poll.run(["1", "2", "3", ...Array(20).fill(EMPTY)], DAY);
+
+  const jobs = [...poll.nl.state.jobs.values()];
+  expect(jobs.filter(({ state }) => state === "completed")).toHaveLength(2);
+  expect(jobs.length).toBeLessThan(2 + 10);
+});
+
+test("an empty run ends failing, but not no_success_for", async () => {
+  const poll = await Poll.create({ alert: { no_success_for: "2m", failing: true } });
+  const alerts = async () => (await poll.get()).alerts.map(({ kind }) => kind).sort();
+
+  poll.run(Array(5).fill(FAILED));
+  const before = await alerts();
+  poll.run([EMPTY, EMPTY]);
+
+  expect([before, await alerts()]).toEqual([["failing", "no_success_for"], ["no_success_for"]]);
+});
+
+test("a backfill cannot be parallel, and a removal warns of the value", async () => {
+  const poll = await Poll.create();
+  poll.run(["1"]);
+  const range = { from: "2024-03-01", to: "2024-03-01", maxParallel: 2, backfillId: job(1) };
+  const request = BackfillScheduleRequest.fromPartial({ name: "poll", ...range });
+
+  const backfill = await backfillSchedule(poll.nl.context, ALICE, request);
+
+  expect(backfill).toMatchObject({ error: { message: expect.stringContaining("has carry") } });
+  const { removalEffects } = await poll.get({ withRemovalEffects: true });
+  expect(removalEffects.map(({ kind }) => kind)).toContain("forgotten");
+});
+
+test("an earlier client's edit keeps the deadline", async () => {
+  const plain = { carry: false, empty_on_exit: undefined };
+  const poll = await Poll.create({ ...plain, alert: { done_by: "7:00" } });
+
+  await poll.put({ ...plain, run: "other" }, CARRY_LEVEL - 1);
+
+  expect((await poll.get()).definition?.doneBy).toBe("07:00");
+});
+
+const IS_MONTH = process.env["NL_LINEAGE_YEAR"] === "1";
+const MONTH = { every: "1m", everyMillis: MINUTE, limits: { tombstones: 5_000 } };
+const SHORT = {
+  every: "4h",
+  everyMillis: 4 * HOUR,
+  limits: { tombstones: 10, deletedFlows: 10, runRecords: 10 },
+};
+
+test(
+  "memory is level over 30 days of polls that each carry a new value of the largest size",
+  async () => {
+    const { every, everyMillis, limits } = IS_MONTH ? MONTH : SHORT;
+    using _ = overrideLimits(limits);
+    const poll = await Poll.create({ every });
+    const sizes = [];
+
+    for (let day = 1; day <= 30; day++) {
+      const text = (at: number) => `"${`${day} ${at}`.padEnd(CARRIED_BYTES_MAX - 2)}"`;
+      poll.run(
+        Array.from({ length: DAY / everyMillis }, (_, at) => text(at)),
+        everyMillis,
+      );
+      if (day % 5 !== 0) continue;
+      const { state } = poll.nl;
+      Bun.gc(true);
+      const { heapSize, extraMemorySize } = heapStats();
+      const values = [...state.records(CARRIED_VALUE).values()].length;
+      sizes.push({
+        day,
+        jobs: state.jobs.size,
+        values,
+        heapSize,
+        extraMemorySize,
+        snapshot: encodeState(state).length,
+      });
+    }
+
+    if (IS_MONTH) console.table(sizes);
+    const [middle, end] = [sizes[2], sizes[5]];
+    expect(end?.snapshot).toBeLessThan(1.1 * (middle?.snapshot ?? 0));
+    if (IS_MONTH) expect(end?.heapSize).toBeLessThan(1.2 * (middle?.heapSize ?? 0));
+  },
+  TEST_MILLIS * (IS_MONTH ? 10 : 1),
+);
