@@ -31,7 +31,7 @@ export const COMPARED_SCRIPTS: readonly ComparedScript[] = ["requests.sh", "step
   });
 
 /** Differences that a script cannot show in a few seconds, or on one node. */
-const UNCOMPARED_DIFFERENCES: readonly string[] = ["Arrays", "Signals"];
+const UNCOMPARED_DIFFERENCES: readonly string[] = ["Arrays", "No heterogeneous steps", "Signals"];
 
 export const DIFFERENCES: ReadonlySet<string> = new Set([
   ...COMPARED_SCRIPTS.flatMap(({ difference }) => difference || []),
