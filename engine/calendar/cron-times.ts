@@ -1,6 +1,6 @@
 import { Cron } from "croner";
 import { zoneOffset } from "../lib/zone-rules.ts";
-import { cronExpressions } from "../model/cron-list.ts";
+import { cronExpressions, runsEveryHour } from "../model/cron-list.ts";
 import type { UnixMillis } from "../model/ids.ts";
 import { occurrences, reachedAt } from "./wall-clock.ts";
 
@@ -33,10 +33,6 @@ export function lastCronTimes(
 
 export const followsElapsedTime = (cron: string): boolean =>
   cronExpressions(cron).every(runsEveryHour);
-
-/** An expression for every hour follows elapsed time. Any other runs once for each wall time. */
-const runsEveryHour = (expression: string): boolean =>
-  /^(?:@hourly$|\S+\s+[*?]\s)/i.test(expression);
 
 const instantsOf = (expression: string, wall: number, timezone: string): readonly UnixMillis[] =>
   runsEveryHour(expression) ? occurrences(wall, timezone) : [reachedAt(wall, timezone)];

@@ -19,6 +19,7 @@ import { specOf } from "../state/jobs/spec-of.ts";
 import { flowState } from "../state/lineage/flow-outcome.ts";
 import { changesOfJob } from "../state/lineage/run-changes.ts";
 import type { NotificationContent } from "../state/notifications/notification.ts";
+import { zoneOfJob } from "../state/runs/recorded-time.ts";
 import { SCHEDULE } from "../state/schedules/schedule.ts";
 import { SECRET } from "../state/secrets/secret.ts";
 
@@ -45,7 +46,7 @@ export function buildMessage(
   const [{ target, subject }] = contents;
   const secrets = targetSecrets(view, contents[0]);
   if (!secrets.ok) return secrets;
-  const subjects = contents.map((content) => content.subject);
+  const subjects = contents.map((content) => withZoneOfRun(view, content.subject));
   const nodes = subjects.flatMap((one) => (one.kind === "node" ? dated(view, one) : []));
   const budget = { lookups: LOOKUPS_MAX };
   const report = (job: EndedJob) => (alreadyReported ? brief(job) : reported(view, job, budget));
@@ -59,6 +60,15 @@ export function buildMessage(
     ...(nodes.length > 0 && { nodes }),
     ...(alreadyReported && { alreadyReported }),
   });
+}
+
+/** The time zone rules may have changed since the run was planned. */
+function withZoneOfRun(view: ClusterView, subject: Subject): Subject {
+  const { job } = subject;
+  const stored = job && view.jobs.get(job.id as JobId);
+  if (!job?.scheduled || stored?.scheduled?.at !== job.scheduled.at) return subject;
+  const timezone = zoneOfJob(view, stored) ?? job.scheduled.timezone;
+  return { ...subject, job: { ...job, scheduled: { ...job.scheduled, timezone } } };
 }
 
 function dated<One extends Extract<Subject, { alert: object }>>(

@@ -10,3 +10,7 @@ export const joinCron = (expressions: readonly string[]): string =>
     .flatMap(cronExpressions)
     .map((expression) => expression.replace(/\s+/g, " "))
     .join("; ");
+
+/** An expression for every hour follows elapsed time. Any other runs once for each wall time. */
+export const runsEveryHour = (expression: string): boolean =>
+  /^(?:@hourly$|\S+\s+[*?]\s)/i.test(expression);

@@ -14,6 +14,7 @@ import { itemOf } from "../../state/arrays/element-id.ts";
 import type { Attempt, ClusterView, Job, JobRun, SpecRecord } from "../../state/cluster-state.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
 import { SpecCache } from "../../state/jobs/spec-cache.ts";
+import { zoneOfJob } from "../../state/runs/recorded-time.ts";
 import { dataLocations } from "../blobs/data-locations.ts";
 import { reservedUnits } from "../resources/pool-messages.ts";
 import { usedBy } from "../usage/used-by.ts";
@@ -38,7 +39,7 @@ function specMessage(spec: SpecRecord): SpecMessage {
 /** A job with its whole spec and its attempts. */
 export function jobMessage(job: Job, view: ClusterView, waitingFor = ""): JobMessage {
   return {
-    ...row(job, specMessage(job.spec)),
+    ...row(view, job, specMessage(job.spec)),
     attempts: view.attemptsOf(job.id).map((attempt) => attemptMessage(attempt, view)),
     used: usedBy(job, view),
     data: dataLocations(job, view),
@@ -81,9 +82,9 @@ export function hideAddress(to: string): string {
 }
 
 /** A job without its attempts. */
-export function jobListMessage(job: Job): JobMessage {
+export function jobListMessage(job: Job, view: ClusterView): JobMessage {
   const spec = specMessage(job.spec);
-  return row(job, isElement(job) ? elementSpec(spec) : spec);
+  return row(view, job, isElement(job) ? elementSpec(spec) : spec);
 }
 
 /**
@@ -91,12 +92,12 @@ export function jobListMessage(job: Job): JobMessage {
  * and command truncated. An array includes its size.
  */
 export const jobSummaryMessage = (job: Job, view: ClusterView): JobMessage => ({
-  ...row(job, summary(job.spec)),
+  ...row(view, job, summary(job.spec)),
   submittedOrder: view.orderOf(job.id),
   waitingFor: startProgress(view, job) ?? "",
 });
 
-function row(job: Job, spec: SpecMessage): JobMessage {
+function row(view: ClusterView, job: Job, spec: SpecMessage): JobMessage {
   const run: Partial<JobRun> = job.run ?? {};
   const { links } = job;
   const item = isElement(job) ? itemOf(job, specMessage(job.spec).array) : undefined;
@@ -126,7 +127,7 @@ function row(job: Job, spec: SpecMessage): JobMessage {
     elements: progressOf(job, spec),
     schedule: job.scheduled?.schedule,
     scheduledAt: job.scheduled?.at,
-    scheduleTimezone: job.scheduled?.timezone,
+    scheduleTimezone: zoneOfJob(view, job),
     runCause: job.runCause,
     approval: job.approval,
     cancelledBy: job.cancelledBy,

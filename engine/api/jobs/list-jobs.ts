@@ -51,7 +51,7 @@ export const listJobs: Handler<"listJobs"> = async (context, caller, request) =>
     if (request.search !== undefined)
       return { ...jobSummaryMessage(job, view), ...latestRow(view, job) };
     const message = {
-      ...jobListMessage(job),
+      ...jobListMessage(job, view),
       waitingFor: why.inWords(job.id),
       used: usedBy(job, view),
       newerRun: newerRun(view, job)?.id,

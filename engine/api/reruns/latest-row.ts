@@ -8,6 +8,7 @@ import type { Generation } from "../../state/lineage/generation.ts";
 import { newerRun, originalFlow, ownRuns } from "../../state/lineage/latest-runs.ts";
 import { isRerun } from "../../state/lineage/run.ts";
 import { isRunReplaced } from "../../state/runs/read-runs.ts";
+import { zoneOfJob } from "../../state/runs/recorded-time.ts";
 
 /** What a table row needs in order to show only the latest run of each job, grouped by run. */
 export function latestRow(view: ClusterView, job: Job): Partial<JobMessage> {
@@ -35,7 +36,8 @@ export function isCurrentFailure(view: ClusterView, job: Job): boolean {
 }
 
 export function jobOrigin(view: ClusterView, job: Job): JobOrigin | undefined {
-  const { schedule = "", timezone = "" } = job.scheduled ?? {};
+  const schedule = job.scheduled?.schedule ?? "";
+  const timezone = zoneOfJob(view, job) ?? "";
   const own = originalFlow(view, job);
   const flowId = own && firstFlowId(view, own);
   const name = schedule || ((flowById(view, flowId) ?? flowById(view, own))?.name ?? own);

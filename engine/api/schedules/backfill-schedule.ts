@@ -13,7 +13,7 @@ import { BACKFILL_PARALLEL_MAX } from "../../model/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { carries } from "../../state/runs/carry.ts";
 import { hasSucceeded, isBeforeRecords, runAt } from "../../state/runs/read-runs.ts";
-import { recordedTime } from "../../state/runs/recorded-time.ts";
+import { movedWall, recordedTime } from "../../state/runs/recorded-time.ts";
 import { BACKFILL, type BackfillPlan } from "../../state/schedules/backfill.ts";
 import { unknownSchedule } from "../../state/schedules/rejection.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
@@ -43,6 +43,7 @@ export const backfillSchedule: Handler<"backfillSchedule"> = async (context, cal
   const found = await backfillTimes(schedule, request, {
     now: replica.clockTime(),
     timers: platform.timers,
+    movedWall: (at) => movedWall(replica.view, schedule, at),
   });
   if (!found.ok) return found;
   const { timing } = found.value;

@@ -211,8 +211,8 @@ function readable(
   return failWith("not_found", notStarted(schedule, run), historyHint(schedule));
 }
 
-const runName = (schedule: RunSource, { at, timezone }: ScheduledRun): string =>
-  `the run of ${schedule.id} for ${localTime(at, timezone || schedule.timezone)}`;
+const runName = (schedule: RunSource, run: ScheduledRun): string =>
+  `the run of ${schedule.id} for ${localTime(run.at, zoneOfRun(run) || schedule.timezone)}`;
 
 const notStarted = (schedule: RunSource, run: ScheduledRun): string =>
   `${runName(schedule, run)} did not start (${[run.state, run.detail].filter(Boolean).join(": ")})`;

@@ -10,6 +10,7 @@ import { latestScheduledJob } from "../../state/legacy/rebuilt-run.ts";
 import { ownRuns } from "../../state/lineage/latest-runs.ts";
 import { changesOfJob } from "../../state/lineage/run-changes.ts";
 import { runAt, runsBefore } from "../../state/runs/read-runs.ts";
+import { zoneOfRun } from "../../state/runs/recorded-time.ts";
 import { historyKey, RUN_HISTORY } from "../../state/runs/run-history.ts";
 import { jobsOfRun } from "../../state/runs/run-jobs.ts";
 import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
@@ -68,7 +69,7 @@ export const getRun: Handler<"getRun"> = async (context, caller, { name, date })
     name,
     schedule: name,
     scheduledAt: at,
-    timezone: run.timezone || source.timezone,
+    timezone: zoneOfRun(run) || source.timezone,
     principal: schedule?.principal ?? "",
     ...runInfo(run, jobs),
     runChanges: jobs[0] && changesOfJob(view, jobs[0]),

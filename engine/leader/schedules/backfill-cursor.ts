@@ -4,8 +4,7 @@ import { reachedAt } from "../../calendar/wall-clock.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Timing } from "../../model/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { runAt } from "../../state/runs/read-runs.ts";
-import { recordedTime, wallTimeOf } from "../../state/runs/recorded-time.ts";
+import { movedWall, recordedTime } from "../../state/runs/recorded-time.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 
 /** The times of a backfill are those of existing records, which other zone rules may have chosen. */
@@ -21,11 +20,9 @@ export function advanceCursor(
   const { nextAt: instant } = cursor;
   if (instant === null) return { own: null, nextAt: null };
   const ownInstant = (at: UnixMillis): UnixMillis => {
-    const wall = plannedWall(cursor, at);
-    if (wall === undefined) return at;
-    const run = runAt(view, schedule, at);
-    const isMoved = run?.timezone === cursor.timezone && wallTimeOf(run) !== wall;
-    return isMoved ? reachedAt(wallTimeOf(run), run.timezone) : nearestInstant(cursor, at);
+    if (plannedWall(cursor, at) === undefined) return at;
+    const wall = cursor.timezone === schedule.timezone ? movedWall(view, schedule, at) : undefined;
+    return wall === undefined ? nearestInstant(cursor, at) : reachedAt(wall, cursor.timezone);
   };
   const [own, last] = [ownInstant(instant), ownInstant(cursor.to)];
   const calendar = { ...cursor, except: schedule.except };

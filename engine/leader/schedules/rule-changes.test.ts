@@ -1,23 +1,31 @@
 import { expect, test } from "bun:test";
+import { jobMessage } from "../../api/jobs/job-message.ts";
+import { jobOrigin } from "../../api/reruns/latest-row.ts";
+import { backfillTimes } from "../../api/schedules/backfill-times.ts";
 import { findRun } from "../../api/schedules/find-run.ts";
 import { scheduleMessage } from "../../api/schedules/schedule-message.ts";
 import { nextInstant } from "../../calendar/instants.ts";
 import { plannedWall, undecidedInstant } from "../../calendar/planned-time.ts";
 import { fixedRules, TEST_ZONE } from "../../calendar/testing/fixed-rules.ts";
 import { wallTime } from "../../calendar/wall-clock.ts";
+import { assert } from "../../lib/assert.ts";
 import { localTime } from "../../lib/local-time.ts";
 import { runtimeOffset, setZoneRules } from "../../lib/zone-rules.ts";
 import { ZONE_RULES_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
+import { dayOf } from "../../notifications/report.ts";
 import { firingRecord } from "../../records/schedule-record.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { taskSpec } from "../../state/jobs/task-spec.ts";
-import { recordedTime } from "../../state/runs/recorded-time.ts";
+import { endedJob } from "../../state/notifications/ended-job.ts";
+import type { NotificationContent } from "../../state/notifications/notification.ts";
+import { movedWall, recordedTime } from "../../state/runs/recorded-time.ts";
 import type { FireSchedule } from "../../state/schedules/fire-schedule.ts";
 import { needsStatus } from "../../state/schedules/needs-status.ts";
 import { SCHEDULE, type Schedule, type ScheduleSpec } from "../../state/schedules/schedule.ts";
 import { job, START, TestCluster } from "../../state/testing/test-cluster.ts";
 import { putNightly } from "../../state/testing/test-schedule.ts";
+import { buildMessage } from "../notification-message.ts";
 import { advanceCursor } from "./backfill-cursor.ts";
 import { neededTimes } from "./needed-times.ts";
 import { nextFiring } from "./next-firing.ts";
@@ -31,7 +39,7 @@ const MIDNIGHT = Math.ceil((START + OLD_OFFSET) / DAY) * DAY - OLD_OFFSET;
 /** A leader whose rules can be replaced. Its state machine fails if it reads them. */
 class Leader extends TestCluster {
   readonly started: string[] = [];
-  #hoursAhead = 0;
+  #rules = fixedRules(OLD_OFFSET);
   #fired = 0;
 
   constructor() {
@@ -40,8 +48,14 @@ class Leader extends TestCluster {
   }
 
   setRules(hoursAhead: number): void {
-    this.#hoursAhead = hoursAhead;
-    setZoneRules(() => fixedRules(OLD_OFFSET + hoursAhead * HOUR));
+    this.#rules = fixedRules(OLD_OFFSET + hoursAhead * HOUR);
+    setZoneRules(() => this.#rules);
+  }
+
+  /** The same rules throughout, by which the clocks go back by an hour at `at`. */
+  setClocksBack(at: number): void {
+    const zone = { bounds: [-Infinity, at, Infinity], offsets: [OLD_OFFSET, OLD_OFFSET - HOUR] };
+    this.#rules = { ...this.#rules, version: `back at ${at}`, zone: () => zone };
   }
 
   get(name = "nightly"): Schedule {
@@ -91,7 +105,7 @@ class Leader extends TestCluster {
     if (command === null) return "not due";
     setZoneRules(() => expect.unreachable("apply has read the time zone rules"));
     const { kind } = this.run(command);
-    this.setRules(this.#hoursAhead);
+    setZoneRules(() => this.#rules);
     if (kind === "ok" && command.jobIds.length > 0)
       this.started.push(localTime(command.instant, TEST_ZONE).slice(11, 16));
     return kind;
@@ -223,4 +237,88 @@ test("a run is listed and selected by the date that its jobs were given", () => 
     ok: true,
     value: at,
   });
+});
+
+test("jobs and notifications show a run with the time that it was given", () => {
+  const leader = new Leader();
+  leader.setRules(0.5);
+  leader.put("@daily");
+  const at = MIDNIGHT + 23.5 * HOUR;
+  const given = localTime(at, TEST_ZONE);
+  leader.fire(leader.plan(at));
+  const started = leader.state.jobs.get(job(1));
+  assert(started !== undefined, "the run has a job");
+  const subject = { kind: "job", job: endedJob(leader.state, started) };
+  const content = { target: { to: "command", secret: "" }, subject } as NotificationContent;
+
+  leader.setRules(-0.5);
+
+  const zones = [
+    jobMessage(started, leader.state).scheduleTimezone,
+    jobOrigin(leader.state, started)?.timezone,
+  ];
+  const message = buildMessage(leader.state, [content]);
+  expect(zones.map((zone = "") => localTime(at, zone))).toEqual([given, given]);
+  expect(message.ok && message.value.jobs.map(dayOf)).toEqual([given.slice(0, 10)]);
+});
+
+test("a backfill finds a run by the instant that other rules gave it, or by its wall time", async () => {
+  const leader = new Leader();
+  leader.put("0 8,9 * * *");
+  const at = MIDNIGHT + 800 * DAY + 8 * HOUR;
+  const time = localTime(at, TEST_ZONE);
+  leader.fire(leader.plan(at));
+  leader.setRules(1);
+  const timesOf = async (from: string): Promise<unknown> => {
+    const found = await backfillTimes(
+      leader.get(),
+      { from, to: from },
+      {
+        now: (at + DAY) as UnixMillis,
+        timers: { after: () => expect.unreachable() },
+        movedWall: (one) => movedWall(leader.state, leader.get(), one),
+      },
+    );
+    return found.ok && found.value.times;
+  };
+
+  expect(await timesOf(time)).toEqual([at - HOUR]);
+  expect(await timesOf(`${time.slice(0, 10)} 09:00`)).toEqual([at]);
+});
+
+const REPEATED_HOURS = [
+  ["the clocks go back", (leader: Leader) => leader.setClocksBack(MIDNIGHT + 2 * HOUR)],
+  ["the rules move back", (leader: Leader) => leader.setRules(-1)],
+] as const;
+
+test.each(REPEATED_HOURS)("an hourly run waits for its own need after %s", (_, change) => {
+  const leader = new Leader();
+  leader.put("0 * * * *");
+  leader.put("0 * * * *", { name: "report", needs: ["nightly"] });
+  leader.fire(leader.plan(MIDNIGHT + HOUR));
+  leader.assign(1);
+  leader.finish(1, 0);
+  leader.fire(leader.plan(MIDNIGHT + HOUR, "report"));
+
+  change(leader);
+  leader.fire(leader.plan(MIDNIGHT + 2 * HOUR, "report"));
+
+  const report = leader.get("report");
+  const statuses = report.blocked?.map((run) => needsStatus(leader.state, report, run).kind);
+  expect(statuses?.map((kind) => kind === "ready")).toEqual([true, false]);
+});
+
+test.each(REPEATED_HOURS)("an hourly backfill passes each instant after %s", (_, change) => {
+  const leader = new Leader();
+  leader.put("0 * * * *");
+  leader.fire(leader.plan(MIDNIGHT + HOUR));
+  const times = [0, 1, 2, 3].map((hours) => (MIDNIGHT + hours * HOUR) as UnixMillis);
+
+  change(leader);
+
+  const steps = times.map((nextAt) => {
+    const cursor = { ...leader.get(), nextAt, to: (MIDNIGHT + 3 * HOUR) as UnixMillis };
+    return advanceCursor(leader.state, leader.get(), cursor);
+  });
+  expect(steps).toEqual(times.map((own, i) => ({ own, nextAt: times[i + 1] ?? null })));
 });

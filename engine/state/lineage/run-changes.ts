@@ -14,6 +14,7 @@ import { beforeGrowth } from "../jobs/submitted-spec.ts";
 import { perState } from "../per-state.ts";
 import { definitionVersion } from "../runs/definition-version.ts";
 import { isRunReplaced, runForJob } from "../runs/read-runs.ts";
+import { scheduledTimeText } from "../runs/recorded-time.ts";
 import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
 import { TRIAL_RUN_INDEX } from "../schedules/schedule-link.ts";
 import { scheduledSpecs } from "../schedules/start-run.ts";
@@ -81,13 +82,13 @@ function described(
   const takeOver = isReplaced ? undefined : takeOverOf(view, job);
   const hasChanges = isReplaced || takeOver !== undefined || steps.changedSteps.length > 0;
   if (job.scheduled === null || !hasChanges) return undefined;
-  const { schedule, at, timezone } = job.scheduled;
+  const { schedule } = job.scheduled;
   const changedSteps = [...steps.changedSteps];
   return {
     ...steps,
     changedSteps,
     schedule,
-    date: localTime(at, timezone),
+    date: scheduledTimeText(job.scheduled, runForJob(view, job)),
     isReplaced,
     ...(takeOver && { takeOver }),
   };

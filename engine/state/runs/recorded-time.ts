@@ -1,11 +1,12 @@
 import { localTime, timeWithOffset } from "../../lib/local-time.ts";
 import { runtimeOffset, zoneOffset } from "../../lib/zone-rules.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import type { ClusterView } from "../cluster-state.ts";
+import type { ClusterView, Job } from "../cluster-state.ts";
 import type { Schedule } from "../schedules/schedule.ts";
+import { runAt, runForJob } from "./read-runs.ts";
 import { hasStarted } from "./run-state.ts";
 import type { ScheduledRun } from "./scheduled-run.ts";
-import { timeOfWall } from "./wall-times.ts";
+import { hasUniqueWallTimes, timeOfWall } from "./wall-times.ts";
 
 /** These functions read this node's time zone rules, so apply never calls them. */
 
@@ -16,6 +17,18 @@ export function recordedTime(view: ClusterView, schedule: Schedule, at: UnixMill
   if (schedule.timezone === "UTC") return at;
   const wallTime = at + zoneOffset(at, schedule.timezone);
   return timeOfWall(view, schedule, { at, wallTime }, wallTimeOf);
+}
+
+/** The wall time of the run at `at`, if this node's rules give that instant another one. */
+export function movedWall(
+  view: ClusterView,
+  schedule: Schedule,
+  at: UnixMillis,
+): number | undefined {
+  const run = hasUniqueWallTimes(schedule) ? runAt(view, schedule, at) : undefined;
+  if (run?.timezone !== schedule.timezone) return undefined;
+  const wall = wallTimeOf(run);
+  return wall === at + zoneOffset(at, run.timezone) ? undefined : wall;
 }
 
 /** The wall time that a run's jobs are given, or would be. */
@@ -42,4 +55,11 @@ export function zoneOfRun(run: ScheduledRun): string {
     return timezone;
   // These names count westwards.
   return `Etc/GMT${hours > 0 ? "-" : "+"}${Math.abs(hours)}`;
+}
+
+/** Like `zoneOfRun`; undefined unless a schedule has started the job. */
+export function zoneOfJob(view: ClusterView, job: Job): string | undefined {
+  const timezone = job.scheduled?.timezone;
+  const run = timezone === "UTC" ? undefined : runForJob(view, job);
+  return run !== undefined && run.timezone === timezone ? zoneOfRun(run) : timezone;
 }

@@ -1,5 +1,7 @@
+import { cronExpressions, runsEveryHour } from "../../model/cron-list.ts";
 import { ZONE_RULES_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
+import type { Timing } from "../../model/schedule.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import type { NeededTime, Schedule } from "../schedules/schedule.ts";
@@ -30,6 +32,10 @@ export function recordWallTime(applying: Applying, schedule: Schedule, stamp: St
   putRun(applying, { ...run, wallTime });
 }
 
+/** An hourly schedule has two runs with one wall time when the clocks go back. */
+export const hasUniqueWallTimes = ({ when }: Pick<Timing, "when">): boolean =>
+  when.kind === "cron" && !cronExpressions(when.cron).some(runsEveryHour);
+
 /** The time of the record near `at` that has this wall time; `at` if there is none. */
 export function timeOfWall(
   view: ClusterView,
@@ -37,7 +43,7 @@ export function timeOfWall(
   { at, wallTime }: Stamp,
   wallOf = (run: ScheduledRun): number | undefined => run.wallTime,
 ): UnixMillis {
-  if (wallTime === undefined || schedule.when.kind !== "cron") return at;
+  if (wallTime === undefined || !hasUniqueWallTimes(schedule)) return at;
   const shift = SHIFTS.find((millis) => {
     const run = runAt(view, schedule, (at + millis) as UnixMillis);
     return run?.timezone === schedule.timezone && wallOf(run) === wallTime;
