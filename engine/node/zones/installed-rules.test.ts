@@ -52,6 +52,12 @@ test("the shipped rules stand in for a missing directory, a missing file and a d
   for (const length of whole.keys()) expect(parseTzif(whole.subarray(0, length))).toBeUndefined();
 });
 
+test("an alias without a file, as without Debian's tzdata-legacy, follows its zone", () => {
+  const directory = machine("9999a\nL America/Vancouver Canada/Pacific", zoneFile(-3, "<-03>3"));
+
+  expect(hoursIn(directory, "canada/pacific")).toBe(-3);
+});
+
 test("a running process notices a system update within a minute", () => {
   const directory = machine("9999a", zoneFile(-3, "<-03>3"));
   using clock = spyOn(performance, "now");

@@ -23,14 +23,19 @@ export function installedRules(): ZoneRules {
 /** Of the same version, the directory's rules win, because a distribution may have patched them. */
 export function newerRules(directory: string): ZoneRules {
   const shipped = shippedRules();
-  const version = versionIn(directory);
+  const text = (name: string) => orNull(() => readFileSync(join(directory, name), "latin1"));
+  // Linux has the version in the first line of `tzdata.zi`, and macOS in `+VERSION`.
+  const source = text("tzdata.zi") ?? text("+VERSION") ?? "";
+  const version = /^(?:# version )?(\d{4}[a-z]{1,3})\b/.exec(source)?.[1];
   if (version === undefined || isOlder(version, shipped.version)) return shipped;
   const fileNames = new Map(shipped.names().map((name) => [name.toLowerCase(), name]));
   const zones = new Map<string, Zone | undefined>();
-  const read = (name: string): Zone | undefined => {
+  const readFile = (name: string): Zone | undefined => {
     const file = orNull(() => readFileSync(join(directory, name)));
-    return (file && parseTzif(file)) ?? shipped.zone(name);
+    return file === null ? undefined : parseTzif(file);
   };
+  const read = (name: string): Zone | undefined =>
+    readFile(name) ?? readFile(targetOf(name, source)) ?? shipped.zone(name);
   return {
     version,
     names: shipped.names,
@@ -44,10 +49,6 @@ export function newerRules(directory: string): ZoneRules {
 /** `2026z` is followed by `2026za`. */
 export const isOlder = (version: string, other: string): boolean => version < other;
 
-/** Linux has the version in the first line of `tzdata.zi`, and macOS in `+VERSION`. */
-function versionIn(directory: string): string | undefined {
-  const text = (name: string) => orNull(() => readFileSync(join(directory, name), "latin1"));
-  return /^(?:# version )?(\d{4}[a-z]{1,3})\b/.exec(
-    text("tzdata.zi") ?? text("+VERSION") ?? "",
-  )?.[1];
-}
+/** Debian and Ubuntu have the files of aliases such as `US/Pacific` in an optional package. */
+const targetOf = (alias: string, source: string): string =>
+  source.matchAll(/^L (\S+) (\S+)$/gm).find(([, , name]) => name === alias)?.[1] ?? alias;
