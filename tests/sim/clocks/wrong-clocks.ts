@@ -77,7 +77,7 @@ export class WrongClocks implements ScheduleWorkload {
   onFacts(facts: readonly Fact[], view: ClusterView): void {
     for (const fact of facts) {
       const job = fact.kind === "job-changed" ? view.jobs.get(fact.jobId) : undefined;
-      if (!job?.scheduled) continue;
+      if (job?.scheduled?.schedule !== SCHEDULE_NAME) continue;
       const { at } = job.scheduled;
       const known = this.#runs.get(at) ?? job.id;
       must(known === job.id, NAME, () => `${at} has started ${known} and ${job.id}`);

@@ -37,7 +37,7 @@ export const zoneProfile = (random: SimRandom): NodeProfile => ({
  * edition is a quarter of an hour ahead of the last, and so makes one more time due. The runs must
  * never outnumber the times that were due by any server's rules, and in the end must equal them.
  */
-class ChangingRules implements ScheduleWorkload {
+export class ChangingRules implements ScheduleWorkload {
   readonly #cluster: SimCluster<SimNode>;
   readonly #random: SimRandom;
   readonly #commands: RepeatedCommands;
@@ -98,7 +98,7 @@ class ChangingRules implements ScheduleWorkload {
     this.#createdAt ??= view.records(SCHEDULE).get(SCHEDULE_NAME)?.lastAt ?? null;
     for (const fact of facts) {
       const job = fact.kind === "job-changed" ? view.jobs.get(fact.jobId) : undefined;
-      if (job?.scheduled) this.#runs.add(job.id);
+      if (job?.scheduled?.schedule === SCHEDULE_NAME) this.#runs.add(job.id);
     }
     const due = this.#dueCount(view.appliedAt);
     const started = [...this.#runs].filter((id) => view.jobs.has(id)).length;
