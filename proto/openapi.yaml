@@ -3095,7 +3095,7 @@ paths:
         - name: search
           in: query
           required: false
-          description: "words in the name, owner or description"
+          description: "words in the name, owner, team or description"
           schema:
             default: ""
             type: string
@@ -12091,9 +12091,11 @@ components:
                   - recovered
                   - repaired
                   - running
+                  - pending
                   - cancelled
                   - skipped
                   - completed
+                  - empty
                   - new
                   - paused
               at:
@@ -12189,7 +12191,7 @@ components:
               - since
               - detail
             additionalProperties: {}
-          description: The first ten with the status late or missed
+          description: "The first ten with the status late, missed or alert"
         next:
           type: array
           items:

@@ -231,7 +231,7 @@ export const scheduleSummaries = z
     summaries: z.array(scheduleSummary).describe("By status, then by name"),
     total: number.describe("The number of schedules that match"),
     counts: z.array(z.strictObject({ status: text, count: number })),
-    late: lateSchedules.describe("The first ten with the status late or missed"),
+    late: lateSchedules.describe("The first ten with the status late, missed or alert"),
     next: z.array(z.strictObject({ schedule: text, at: time })).describe("The next ten"),
     index: number,
   })

@@ -23,9 +23,16 @@ afterAll(async () => {
 /** A daily time, some hours from now, so that no schedule fires during the test. */
 const inHours = (hours: number): string => `0 ${(new Date().getUTCHours() + hours) % 24} * * *`;
 
-const QUIET = Array.from({ length: 25 }, (_, at) => `quiet-${at}`);
+const QUIET = Array.from({ length: 23 }, (_, at) => `quiet-${at}`);
 const SCHEDULES = {
   ...Object.fromEntries(QUIET.map((name) => [name, { cron: inHours(9), run: "true" }])),
+  poll: { cron: inHours(9), run: "exit 99", empty_on_exit: 99 },
+  release: {
+    cron: inHours(9),
+    team: "data",
+    parameters: [{ name: "region", default: "eu" }],
+    jobs: { ship: { run: "true", approve: "Ship?" } },
+  },
   "zz-first": { cron: inHours(3), run: "true" },
   "zz-broken": { cron: inHours(9), jobs: { load: { run: "false" }, sum: { run: "true" } } },
   "zz-fixed": { cron: inHours(9), run: "false" },
@@ -62,11 +69,12 @@ describe.skipIf(isMissing("chromium"))("schedules in the dashboard", () => {
   beforeAll(async () => {
     await cluster.up("--nodes", "1", "--driver", "plain");
     await apply(SCHEDULES);
-    for (const name of ["zz-broken", "zz-fixed"])
+    for (const name of ["zz-broken", "zz-fixed", "poll"])
       await cluster.nl(["schedule", "run", name, "--wait"]);
     await apply({ "zz-fixed": { ...SCHEDULES["zz-fixed"], run: "true" } });
     await nl("rerun zz-fixed --current --wait");
     await nl("schedule backfill zz-dump --from 2024-01-01 --to 2024-01-01 --wait");
+    await nl("schedule run release");
     browser = await launchBrowser();
     page = await (await browser.newContext({ viewport: LAPTOP })).newPage();
     await page.goto(await nl("ui"));
@@ -74,7 +82,7 @@ describe.skipIf(isMissing("chromium"))("schedules in the dashboard", () => {
 
   test("the overview shows what failed, is late, was repaired and starts next, without scrolling", async () => {
     const region = (name: string) => page.getByRole("region", { name, exact: true });
-    await region("Late").getByRole("link", { name: "zz-silent" }).waitFor();
+    await region("Late or alerting").getByRole("link", { name: "zz-silent" }).waitFor();
 
     const rows = await page.getByRole("rowheader").all();
     const boxes = await Promise.all(rows.map((row) => row.boundingBox()));
@@ -84,6 +92,9 @@ describe.skipIf(isMissing("chromium"))("schedules in the dashboard", () => {
     expect(await statusRows("failed")).toEqual(["zz-broken"]);
     expect(await statusRows("late")).toEqual(["zz-silent"]);
     expect(await statusRows("repaired")).toEqual(["zz-fixed"]);
+    expect(await statusRows("empty")).toEqual(["poll"]);
+    expect(await statusRows("pending")).toEqual(["release"]);
+    expect(await region("Approval of ship").textContent()).toStartWith("release › ship");
     expect(await region("Next").getByRole("link").first().textContent()).toBe("zz-first");
     expect(await page.getByText("Raft").count()).toBe(0);
     expect(await accessibilityViolations(page, "Overview")).toEqual([]);
@@ -139,5 +150,18 @@ describe.skipIf(isMissing("chromium"))("schedules in the dashboard", () => {
       .click();
     await page.getByRole("heading", { level: 1, name: "check" }).waitFor();
     await page.getByText(`2024-01-01 01:00 ${ZONE}`).waitFor();
+  });
+
+  test("a member of its team can run a schedule, and is not offered its parameters", async () => {
+    const member = await (await browser.newContext({ viewport: LAPTOP })).newPage();
+    await member.goto(await nl("user invite bea --team data"));
+    await member.getByRole("main").getByRole("button").click();
+    await member.getByText("bea (submitter)").waitFor();
+
+    const response = member.waitForResponse("**/v1/schedules/release/run");
+    await member.getByRole("button", { name: "Run now" }).click();
+
+    expect((await response).status()).not.toBe(403);
+    expect(await member.getByRole("dialog").count()).toBe(0);
   });
 });

@@ -116,7 +116,11 @@ export const HISTORY_OPERATIONS: readonly Operation[] = [
     summary: "List schedules with a status, their last day and their next day; problems first",
     query: z.strictObject({
       limit: count(LIMITS.schedules).default(0).describe("the number of schedules; 100 by default"),
-      search: z.string().max(200).default("").describe("words in the name, owner or description"),
+      search: z
+        .string()
+        .max(200)
+        .default("")
+        .describe("words in the name, owner, team or description"),
       status: text.describe("only schedules with this status, such as failed"),
     }),
     request: ({ query }) => query,

@@ -1,7 +1,8 @@
 import { formatDuration } from "../../lib/format-duration.ts";
-import type { ScheduleStatus } from "../../model/schedule-status.ts";
+import { awaitsApproval } from "../../model/approval.ts";
+import { isAboutTime, type ScheduleStatus } from "../../model/schedule-status.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { runsBefore } from "../../state/runs/read-runs.ts";
+import { lastSuccess, runAt, runsBefore } from "../../state/runs/read-runs.ts";
 import { jobsOfRun } from "../../state/runs/run-jobs.ts";
 import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
@@ -27,9 +28,8 @@ export type ScheduleFacts = {
   readonly now: number;
 };
 
-/** Older records are read only to find the latest result and the usual duration. */
+/** Limit on the records that are searched for the latest result, and on the unfinished jobs. */
 const RECORDS_MAX = 200;
-const LATE_ALERTS: readonly string[] = ["stuck", "no_success_for", "running_for", "done_by"];
 
 /** The most urgent thing that is true of a schedule. Runs with own parameter values do not count. */
 export function scheduleStatus(facts: ScheduleFacts): Finding {
@@ -39,20 +39,55 @@ export function scheduleStatus(facts: ScheduleFacts): Finding {
   const result = day.find(hasResult) ?? records().find(hasResult);
   if (result?.state === "failed") return about(result, "failed", failure(result));
   const latest = records().next().value;
-  const found =
-    lateness({ ...facts, day }) ??
+  const unfinished = unfinishedRuns(view, schedule);
+  return (
+    lateness(facts, unfinished) ??
     (schedule.paused ? undefined : missedRun(latest)) ??
     alertOf(facts, () => true, "alert") ??
-    earlierFailure(view, day);
-  if (found !== undefined) return found;
-  const active = [...day, latest].find((run) => run !== undefined && isActive(run));
-  if (active !== undefined) return about(active, "running", "");
-  return idleStatus(schedule, latest?.state === "skipped" ? latest : result);
+    earlierFailure(view, day) ??
+    activity(view, unfinished) ??
+    idleStatus(schedule, latest?.state === "skipped" ? latest : result, day)
+  );
 }
 
-function idleStatus({ paused }: Schedule, run: ScheduledRun | undefined): Finding {
+/** Oldest first. They can be far back, because each time that they have blocked has a record. */
+function unfinishedRuns(view: ClusterView, schedule: Schedule): readonly ScheduledRun[] {
+  const { waiting, blocked = [] } = schedule;
+  const started = view
+    .scheduledJobs(schedule)
+    .unfinished.values()
+    .take(RECORDS_MAX)
+    .flatMap((id) => [view.jobs.get(id)?.scheduled?.at].filter((at) => at !== undefined));
+  return [...new Set([...started, ...waiting, ...blocked.map(({ at }) => at)])]
+    .sort((a, b) => a - b)
+    .flatMap((at) => runAt(view, schedule, at) ?? [])
+    .filter((run) => isRegular(run) && isActive(run));
+}
+
+function activity(view: ClusterView, unfinished: readonly ScheduledRun[]): Finding | undefined {
+  const running = unfinished.findLast((run) => waitOf(view, run) === "");
+  const run = running ?? unfinished[0];
+  return run && about(run, running ? "running" : "pending", waitOf(view, run));
+}
+
+/** What an unfinished run waits for; empty if one of its jobs is running. */
+function waitOf(view: ClusterView, run: ScheduledRun): string {
+  if (run.state === "waiting") return `waiting for ${run.detail || "an earlier run"}`;
+  const jobs = jobsOfRun(view, run);
+  if (jobs.some(({ state }) => state === "running" || state === "assigned")) return "";
+  return jobs.some(awaitsApproval) ? "waiting for approval" : "waiting to start a job";
+}
+
+/** The empty runs of a poll do not hide the work that it has found in the last day. */
+function idleStatus(
+  { paused }: Schedule,
+  latest: ScheduledRun | undefined,
+  day: readonly ScheduledRun[],
+): Finding {
   if (paused) return { status: "paused", at: 0, detail: "" };
-  if (run === undefined) return { status: "new", at: 0, detail: "" };
+  if (latest === undefined) return { status: "new", at: 0, detail: "" };
+  const run = latest.isEmpty ? day.find((one) => hasResult(one) && !one.isEmpty) : latest;
+  if (run === undefined) return about(latest, "empty", "nothing to do");
   const { state } = run;
   return about(run, state === "cancelled" || state === "skipped" ? state : "completed", "");
 }
@@ -74,24 +109,20 @@ const about = (run: ScheduledRun, status: ScheduleStatus, detail: string): Findi
 const failure = ({ failedStep }: ScheduledRun): string =>
   failedStep === undefined ? "a run failed" : `step ${failedStep} failed`;
 
-function lateness(facts: ScheduleFacts): Finding | undefined {
+function lateness(facts: ScheduleFacts, unfinished: readonly ScheduledRun[]): Finding | undefined {
   const { view, schedule, now } = facts;
   const at = overdueTime(view, schedule, now);
   if (at !== null) return { status: "late", at, detail: "the run has not started" };
-  // A run that began over a day ago is followed by a record for each time that it has blocked.
-  const older = runsBefore(view, schedule, facts.day.at(-1)?.at).take(RECORDS_MAX);
-  for (const run of [...facts.day, ...older].filter(isActive).reverse()) {
+  for (const run of unfinished) {
     const detail = delayOf(facts, run);
     if (detail !== "") return about(run, "late", detail);
   }
-  return alertOf(facts, (kind) => LATE_ALERTS.includes(kind), "late");
+  return alertOf(facts, isAboutTime, "late");
 }
 
 /** Why an unfinished run is late; empty if it is not. */
 function delayOf({ view, schedule, now }: ScheduleFacts, run: ScheduledRun): string {
-  if (run.state === "waiting") {
-    return isLongWait(view, run.at, now) ? `waiting for ${run.detail ?? "an earlier run"}` : "";
-  }
+  if (run.state === "waiting") return isLongWait(view, run.at, now) ? waitOf(view, run) : "";
   const waits = jobsOfRun(view, run).map((job) => waitingSince(job, spansOf(view, job, now)));
   if (waits.some((since) => since !== null && isLongWait(view, since, now))) {
     return "waiting for a node";
@@ -100,19 +131,20 @@ function delayOf({ view, schedule, now }: ScheduleFacts, run: ScheduledRun): str
   if (run.finishedAt !== null || run.submittedAt === null) return "";
   const usual = usualMillis(view, schedule);
   if (usual === undefined || !isLongRun(now - run.submittedAt, usual)) return "";
-  return `still running; usually takes ${formatDuration(usual)}`;
+  return `${waitOf(view, run) || "still running"}; usually takes ${formatDuration(usual)}`;
 }
 
+/** Of the last successes. An empty run or a trial says nothing about the time that the work takes. */
 function usualMillis(view: ClusterView, schedule: Schedule): number | undefined {
-  const durations = runsBefore(view, schedule)
-    .take(RECORDS_MAX)
-    .flatMap(({ state, submittedAt, finishedAt, idleMillis = 0 }) =>
-      state === "completed" && submittedAt !== null && finishedAt !== null
-        ? [finishedAt - submittedAt - idleMillis]
-        : [],
-    )
-    .take(USUAL_RUNS.max)
-    .toArray();
+  const durations: number[] = [];
+  let run = lastSuccess(view, schedule);
+  for (let count = 0; run !== undefined && count < USUAL_RUNS.max; count++) {
+    const { at, submittedAt, finishedAt, idleMillis = 0 } = run;
+    if (submittedAt !== null && finishedAt !== null) {
+      durations.push(finishedAt - submittedAt - idleMillis);
+    }
+    run = lastSuccess(view, schedule, at);
+  }
   return durations.length < USUAL_RUNS.min ? undefined : median(durations);
 }
 

@@ -1,7 +1,8 @@
 import { expect, test } from "bun:test";
+import { CARRY_LEVEL } from "../../model/feature-level.ts";
 import { RecordedSchedule } from "../../state/testing/recorded-schedule.ts";
-import { job } from "../../state/testing/test-cluster.ts";
-import { minute, putNightly } from "../../state/testing/test-schedule.ts";
+import { job, node } from "../../state/testing/test-cluster.ts";
+import { minute, putNightly, scheduledJob } from "../../state/testing/test-schedule.ts";
 import { overview } from "./overview.ts";
 import { scheduleSummaries } from "./schedule-summaries.ts";
 import type { Sliced } from "./slices.ts";
@@ -93,20 +94,96 @@ test("a run is late if it has not started, waits for a node, or takes unusually 
   const cluster = new RecordedSchedule({ when: { kind: "every", everyMillis: HOUR } });
   expect(statusOf(cluster, minute(1))).toBe("new: ");
   expect(statusOf(cluster, minute(3))).toBe("late: the run has not started");
-  for (const number of [1, 2, 3]) {
-    cluster.fire(number);
-    cluster.assign(number);
-    const times = { startedAt: cluster.now, finishedAt: cluster.now };
-    cluster.report(number, { end: "exited", exitCode: 0, ...times });
-  }
+  for (const number of [1, 2, 3]) instantRun(cluster, number, 0);
 
   cluster.fire(60);
   const start = cluster.now;
 
-  expect(statusOf(cluster, start + 1)).toBe("running: ");
+  expect(statusOf(cluster, start + 1)).toBe("pending: waiting to start a job");
   expect(statusOf(cluster, start + 6 * MINUTE)).toBe("late: waiting for a node");
   cluster.assign(60);
+  expect(statusOf(cluster, start + 1)).toBe("running: ");
   expect(statusOf(cluster, start + 6 * MINUTE)).toStartWith("late: still running; usually takes");
+});
+
+const EMPTY = 99;
+const polling = (): RecordedSchedule =>
+  new RecordedSchedule({ jobs: [scheduledJob({ emptyOnExit: EMPTY })] }, CARRY_LEVEL);
+
+/** Runs the job of one time, which takes no time. */
+function instantRun(cluster: RecordedSchedule, number: number, exitCode: number): void {
+  cluster.fire(number);
+  cluster.assign(number);
+  const times = { startedAt: cluster.now, finishedAt: cluster.now };
+  cluster.report(number, { end: "exited", exitCode, ...times });
+}
+
+test.each([
+  { exitCodes: [EMPTY, EMPTY], status: "empty", mark: "empty" },
+  { exitCodes: [0, EMPTY], status: "completed", mark: "completed" },
+  { exitCodes: [EMPTY, 0], status: "completed", mark: "completed" },
+  { exitCodes: [1, EMPTY], status: "recovered", mark: "failed" },
+])("an empty run is neither a success nor a problem: %j", ({ exitCodes, status, mark }) => {
+  const cluster = polling();
+  for (const [at, exitCode] of exitCodes.entries()) instantRun(cluster, at + 1, exitCode);
+
+  const { summaries } = summariesOf(cluster, minute(2) + 1);
+
+  expect(summaries).toMatchObject([{ status, marks: [{ state: mark }] }]);
+});
+
+test("a run that has found work is not late because empty runs are quick", () => {
+  const cluster = polling();
+  for (const number of [1, 2, 3]) instantRun(cluster, number, EMPTY);
+
+  cluster.fire(60);
+  cluster.assign(60);
+
+  expect(statusOf(cluster, cluster.now + 6 * MINUTE)).toBe("running: ");
+});
+
+test.each([0, 1])("a run with its own values that exits with %d is only a trial", (exitCode) => {
+  const cluster = new RecordedSchedule();
+  const { id: name, revision, jobs } = cluster.schedule;
+  const times = { instant: minute(1), nextAt: minute(2), missedAt: null };
+  const run = { name, revision, jobs, jobIds: [job(1)], flowId: job(1), mayChangeAny: false };
+  cluster.run({ kind: "fire-schedule", cause: "asked", ...times, ...run });
+  cluster.exit(1, exitCode);
+
+  const { summaries } = summariesOf(cluster, minute(1) + 1);
+
+  expect(summaries).toMatchObject([{ status: "new", marks: [{ state: "trial" }] }]);
+});
+
+test("a run that hangs decides the status, however many times it has blocked", () => {
+  const cluster = new RecordedSchedule();
+  for (const number of [1, 2, 3]) instantRun(cluster, number, 0);
+  cluster.fire(4);
+  cluster.assign(4);
+
+  for (let number = 5; number < 300; number++) cluster.fire(number);
+  cluster.fire(3_000);
+
+  expect(statusOf(cluster, minute(3_000))).toStartWith("late: still running");
+});
+
+test("a run that waits for approval is not running", () => {
+  const cluster = new RecordedSchedule({ jobs: [scheduledJob({ approve: "Go?" })] });
+
+  cluster.fire(1);
+
+  expect(statusOf(cluster, minute(1))).toBe("pending: waiting for approval");
+});
+
+test("an alert that is not about time is listed with its detail", () => {
+  const cluster = polling();
+  const keepNotes = [{ schedule: "nightly", detail: "keep is at risk", lostIds: [] }];
+  const lists = { redundant: [], copied: [], trimmed: [], heldBack: [], keepNotes };
+  cluster.run({ kind: "trim-blobs", nodeId: node(1), heldCount: 0, replicatedCount: 0, ...lists });
+
+  const { late } = summariesOf(cluster, minute(1));
+
+  expect(late).toMatchObject([{ schedule: "nightly", kind: "alert", detail: "keep is at risk" }]);
 });
 
 test("lists problems first, searches, and has one upcoming time for each hour", () => {

@@ -7,7 +7,7 @@ import type {
 import { nextInstant } from "../../calendar/instants.ts";
 import { undecidedInstant } from "../../calendar/planned-time.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import { SCHEDULE_STATUSES } from "../../model/schedule-status.ts";
+import { isLateOrAlerting, SCHEDULE_STATUSES } from "../../model/schedule-status.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { runsBefore } from "../../state/runs/read-runs.ts";
 import { jobsOfRun } from "../../state/runs/run-jobs.ts";
@@ -62,7 +62,7 @@ export function* scheduleSummaries(
     total: matching.length,
     counts: Array.from(byStatus, ([status, some]) => ({ status, count: some.length })),
     late: all
-      .filter(({ status }) => status === "late" || status === "missed")
+      .filter(({ status }) => isLateOrAlerting(status))
       .slice(0, SHORT_LIST_MAX)
       .map(({ schedule, status, at, detail }) => ({
         schedule: schedule.id,
@@ -77,8 +77,8 @@ export function* scheduleSummaries(
 
 const rank = ({ status }: Finding): number => SCHEDULE_STATUSES.indexOf(status);
 
-function hasWords({ id, principal, description }: Schedule, search: string): boolean {
-  const text = `${id} ${principal.replace(/^user\//, "")} ${description}`.toLowerCase();
+function hasWords({ id, principal, team = "", description }: Schedule, search: string): boolean {
+  const text = `${id} ${principal.replace(/^user\//, "")} ${team} ${description}`.toLowerCase();
   return search
     .toLowerCase()
     .split(/\s+/)
@@ -107,7 +107,7 @@ function* summaryOf(
   const marks = yield* mapInSlices(
     day.toReversed(),
     () => 1,
-    (one) => ({ at: one.at, state: isRunRepaired(view, one) ? "repaired" : one.state, count: 1 }),
+    (one) => ({ at: one.at, state: markState(view, one), count: 1 }),
   );
   const hours = Map.groupBy(marks, (mark) => Math.floor(mark.at / HOUR_MILLIS));
   const upcoming = yield* mapInSlices(
@@ -126,6 +126,12 @@ function* summaryOf(
     marks: Array.from(hours.values(), worstMark),
     upcoming,
   };
+}
+
+function markState(view: ClusterView, run: ScheduledRun): string {
+  if (run.hasOwnValues) return "trial";
+  if (isRunRepaired(view, run)) return "repaired";
+  return run.isEmpty ? "empty" : run.state;
 }
 
 function worstMark(marks: readonly RunMark[]): RunMark {

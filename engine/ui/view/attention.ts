@@ -1,6 +1,7 @@
 import type { ClusterStatus, Job } from "../../client/client.ts";
 import { formatDuration } from "../../lib/format-duration.ts";
 import { awaitsApproval } from "../../model/approval.ts";
+import { isAboutTime } from "../../model/schedule-status.ts";
 import { counted } from "./format.ts";
 import { jobDisplayName } from "./job-rows.ts";
 import type { Model } from "./model.ts";
@@ -18,6 +19,8 @@ export type Attention = {
   readonly hasRecovered: boolean;
   readonly repaired: number;
   readonly late: number;
+  /** The alerts that do not count as late. */
+  readonly otherAlerts: number;
 };
 
 const DAY_MILLIS = 86_400_000;
@@ -61,6 +64,7 @@ function findAttention({ jobs, polled: { overview }, status, updatedAt }: Model)
   const lateTotal = (overview?.overdueTotal ?? 0) + (overview?.waitingTotal ?? 0);
   const overdueRuns = (overview?.lateSchedules ?? []).filter(({ kind }) => kind === "overdue");
   const alerts = [...(status?.alerts ?? []), ...overdueRuns].map(alertText);
+  const otherAlerts = (status?.alerts ?? []).filter(({ kind }) => !isAboutTime(kind)).length;
   const undecided = all.filter(awaitsApproval).slice(0, UNDECIDED_MAX);
   const open = unresolved(recent, all);
   const first = [...undecided, ...open.slice(0, FAILED_MAX), ...late.slice(0, LATE_MAX)];
@@ -70,7 +74,8 @@ function findAttention({ jobs, polled: { overview }, status, updatedAt }: Model)
     failed: (overview?.failedTotal ?? 0) + failed.filter((job) => job.finishedAt > since).length,
     hasRecovered: open.length === 0 && listsAllFailures(overview),
     repaired: overview?.repairedTotal ?? 0,
-    late: lateTotal - (reported.length - late.length) + alerts.length,
+    late: lateTotal - (reported.length - late.length) + alerts.length - otherAlerts,
+    otherAlerts,
   };
 }
 

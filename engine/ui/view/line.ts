@@ -20,7 +20,7 @@ export const EMPTY_LINE: Line = [];
 
 export const lineText = (line: Line): string => line.map(({ text }) => text).join("");
 
-const lineWidth = (line: Line): number =>
+export const lineWidth = (line: Line): number =>
   line.reduce((width, { text }) => width + cellWidth(text), 0);
 
 /** Aligns `left` and `right` to the ends of a `width`-cell line, truncating `left` if needed. */

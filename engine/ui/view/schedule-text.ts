@@ -134,8 +134,8 @@ export function firingMark(firing: Started & Pick<Firing, "isRepaired">): {
   readonly glyph: string;
   readonly tone: Tone;
 } {
-  if (firing.isRepaired) return statusMark("repaired");
-  const state = runState(firing);
+  const state = firing.isRepaired ? "repaired" : runState(firing);
+  if (state === "repaired" || state === "empty") return statusMark(state);
   return SIGNIFICANT_FIRST.includes(state) ? stateTone({ state }) : { glyph: "–", tone: "warn" };
 }
 

@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { until } from "./until.ts";
 
+/** Phones of up to 640 pixels share one layout, so the narrowest common one stands for all. */
 const PHONE = 360;
 const AXE = readFileSync(require.resolve("axe-core/axe.min.js"), "utf8");
 

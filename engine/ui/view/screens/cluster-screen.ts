@@ -1,10 +1,19 @@
 import { formatLatency } from "../../../lib/format-duration.ts";
 import { statusOf } from "../../../model/node/node-status.ts";
 import { type Attention, approvalsText, cachedAttention } from "../attention.ts";
-import { fitRight, formatAge, formatCount } from "../format.ts";
+import { counted, fitRight, formatAge, formatCount } from "../format.ts";
 import type { Scene } from "../frame.ts";
 import { jobWindow } from "../job-list.ts";
-import { bold, EMPTY_LINE, type Line, plainLine, rule, type Span, span } from "../line.ts";
+import {
+  bold,
+  EMPTY_LINE,
+  type Line,
+  lineWidth,
+  plainLine,
+  rule,
+  type Span,
+  span,
+} from "../line.ts";
 import { nodeNotes } from "../node-notes.ts";
 import { hasPeers, quorumOf } from "../peer-rows.ts";
 import { BAR_LEGEND } from "../usage/usage-bar.ts";
@@ -13,6 +22,8 @@ import { withPane } from "./side-pane.ts";
 
 const ALERTS_MAX = 2;
 const NOTES_MAX = 2;
+/** The dashes and spaces of a rule with two texts. */
+const RULE_CELLS = 7;
 const ROWS_PER_EVENT = 8;
 /** Older events leave their rows to the jobs. */
 const EVENT_AGE_MILLIS_MAX = 24 * 3_600_000;
@@ -22,12 +33,13 @@ export function clusterScreen(scene: Scene, rows: number): readonly Line[] {
   const { model, size } = scene;
   const attention = cachedAttention(model);
   const totals = model.status === null ? [] : totalsLine(attention, approvalsText(model.status));
+  const hasLegend = lineWidth([...totals, ...BAR_LEGEND]) + RULE_CELLS <= size.columns;
   const top = [
     ...nodeTable(scene, Math.floor(rows / 3)),
     ...(hasPeers(model.status) ? [quorumLine(scene)] : []),
     ...noteLines(scene),
     ...eventLines(scene, Math.floor(rows / ROWS_PER_EVENT)),
-    rule(size.columns, totals, BAR_LEGEND),
+    rule(size.columns, totals, hasLegend ? BAR_LEGEND : []),
     ...attention.alerts.slice(0, ALERTS_MAX).map((alert) => plainLine(`!  ${alert}`, "warn")),
   ];
   const left = rows - top.length;
@@ -56,6 +68,9 @@ function failuresSpan({ failed, hasRecovered, repaired }: Attention): Span {
 const totalsLine = (attention: Attention, approvals: string): Line => [
   failuresSpan(attention),
   ...(attention.late === 0 ? [] : [bold(`  ! ${formatCount(attention.late)} late`, "warn")]),
+  ...(attention.otherAlerts === 0
+    ? []
+    : [bold(`  ! ${counted(attention.otherAlerts, "alert")}`, "warn")]),
   ...(approvals === "" ? [] : [bold(`  ! ${approvals}`, "warn")]),
 ];
 

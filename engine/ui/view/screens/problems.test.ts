@@ -33,6 +33,15 @@ test("a waiting approval and a warning stand out, but the hint about the sandbox
   expect(text).not.toContain("docker");
 });
 
+test("only an alert about time counts as late, and the totals displace the legend", () => {
+  const alert = (kind: string) => ({ schedule: "etl", kind, since: NOW, detail: "why" });
+  const alerts = ["done_by", "keep", "failing"].map(alert);
+
+  const text = draw(withStatus({ alerts, awaitingApproval: 2 }));
+
+  expect(text).toMatch(/! 1 late {2}! 2 alerts {2}! 2 jobs need approval ─+$/m);
+});
+
 test("a single server shows no quorum, term or index", () => {
   const text = draw(withStatus({ peers: sampleStatus().peers.slice(0, 1) }));
 

@@ -1,6 +1,5 @@
 import { useContext, useState } from "react";
 import { toYaml } from "../../../lib/to-yaml.ts";
-import { mayOffer } from "../../../model/users/may-offer.ts";
 import type { ScheduleRunsRecord } from "../../../records/history-schema.ts";
 import type { ScheduleRecord } from "../../../records/schedule-schema.ts";
 import { sharedText } from "../../view/schedule-text.ts";
@@ -14,7 +13,7 @@ import { RunGrid, RunList } from "../parts/run-grid.tsx";
 import { clockTime } from "../times.ts";
 import { every, placeholderOf, useRequest } from "../use-request.ts";
 import { EmptyPage } from "./empty-page.tsx";
-import { ScheduleActions, ScheduleStatus, timingText } from "./schedules-page.tsx";
+import { offersValues, ScheduleActions, ScheduleStatus, timingText } from "./schedules-page.tsx";
 
 const POLL_MILLIS = 3_000;
 const RUNS = 36;
@@ -30,7 +29,7 @@ export function SchedulePage({ name, now }: SchedulePageProps) {
   const change = `${acts} ${every(POLL_MILLIS, now)}`;
   const { value: schedule, problem } = useRequest<ScheduleRecord>(path, change);
   const runs = useRequest<ScheduleRunsRecord>(`${path}/runs?limit=${RUNS}`, change);
-  const maySetValues = mayOffer(useContext(CurrentUser), "Schedules.PutSchedule", schedule?.by);
+  const viewer = useContext(CurrentUser);
   if (schedule === null) {
     return <EmptyPage title={`Schedule ${name}`}>{placeholderOf(problem)}</EmptyPage>;
   }
@@ -43,7 +42,7 @@ export function SchedulePage({ name, now }: SchedulePageProps) {
           <ScheduleActions
             schedule={schedule}
             onChange={(action) =>
-              action === "run" && schedule.parameters.length > 0 && maySetValues
+              action === "run" && offersValues(viewer, schedule)
                 ? setForm("run")
                 : void changeSchedule(name, action).then(refresh)
             }

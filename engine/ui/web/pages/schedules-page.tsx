@@ -1,4 +1,5 @@
-import { memo, useCallback, useState } from "react";
+import { memo, useCallback, useContext, useState } from "react";
+import { mayOffer, type Viewer } from "../../../model/users/may-offer.ts";
 import type {
   ScheduleSummariesRecord,
   ScheduleSummaryRecord,
@@ -9,11 +10,12 @@ import {
   backfillText,
   firingMark,
   firingText,
+  sharedText,
   shortestSpan,
   withTriggers,
 } from "../../view/schedule-text.ts";
 import { changeSchedule } from "../actions.ts";
-import { Allowed } from "../allowed.tsx";
+import { Allowed, CurrentUser } from "../allowed.tsx";
 import { RunSchedule } from "../forms/run-schedule.tsx";
 import { Link } from "../parts/link.tsx";
 import { StatusCounts, StatusLink } from "../parts/status-link.tsx";
@@ -39,12 +41,13 @@ export function SchedulesPage({ now, search, status }: SchedulesPageProps) {
   const [limit, setLimit] = useState(PAGE_ROWS);
   const [formFor, setFormFor] = useState<string | null>(null);
   const refresh = useCallback(() => setActs((count) => count + 1), []);
+  const viewer = useContext(CurrentUser);
   const onChange = useCallback(
-    ({ name, parameters }: ScheduleRecord, change: Change): void =>
-      change === "run" && parameters.length > 0
-        ? setFormFor(name)
-        : void changeSchedule(name, change).then(refresh),
-    [refresh],
+    (schedule: ScheduleRecord, change: Change): void =>
+      change === "run" && offersValues(viewer, schedule)
+        ? setFormFor(schedule.name)
+        : void changeSchedule(schedule.name, change).then(refresh),
+    [refresh, viewer],
   );
   const { value, problem } = useRequest<ScheduleSummariesRecord>(
     `/v1/schedule-summaries${queryString({ search, status, limit: String(limit) })}`,
@@ -63,7 +66,7 @@ export function SchedulesPage({ now, search, status }: SchedulesPageProps) {
           type="search"
           value={search}
           maxLength={200}
-          placeholder="A name, owner or description"
+          placeholder="A name, owner, team or description"
           onChange={({ target }) => go({ view: "schedules", search: target.value, status }, true)}
         />
         {list && <StatusCounts counts={list.counts} search={search} selected={status} />}
@@ -93,6 +96,10 @@ export function SchedulesPage({ now, search, status }: SchedulesPageProps) {
 }
 
 type Change = "run" | "pause" | "resume";
+
+/** Whether "Run now" opens the form for parameters. The members of its team cannot set them. */
+export const offersValues = (viewer: Viewer | null, { parameters, by }: ScheduleRecord): boolean =>
+  parameters.length > 0 && mayOffer(viewer, "Schedules.PutSchedule", by);
 
 type TableProps = {
   readonly list: ScheduleSummariesRecord;
@@ -129,7 +136,7 @@ type RowProps = Omit<ItemProps, "schedule"> & { readonly summary: ScheduleSummar
 
 function ScheduleRow({ summary, now, onChange }: RowProps) {
   const { schedule, at, detail } = summary;
-  const { name, timezone, by, history, nextAt, paused, backfill } = schedule;
+  const { name, timezone, by, team, history, nextAt, paused, backfill } = schedule;
   const details = [
     at && relativeTime(Date.parse(at), now),
     detail,
@@ -163,8 +170,9 @@ function ScheduleRow({ summary, now, onChange }: RowProps) {
       <td title={nextAt === null ? undefined : timeIn(timezone, nextAt)}>
         {paused ? "paused" : next}
       </td>
-      <td className="muted" title={by}>
+      <td className="muted" title={team ? sharedText(team, by) : by}>
         {by.replace(/^user\//, "")}
+        {team && `, ${team}`}
       </td>
       <td className="actions">
         <ScheduleActions schedule={schedule} onChange={onChange} />

@@ -1,6 +1,7 @@
 import type { Job } from "../../../client/client.ts";
 import { awaitsApproval } from "../../../model/approval.ts";
 import { approvalText, jobDisplayName } from "../../view/job-rows.ts";
+import { originPrefix } from "../../view/runs/run-text.ts";
 import { decide } from "../actions.ts";
 import { Allowed } from "../allowed.tsx";
 import type { Question } from "./confirm.tsx";
@@ -14,12 +15,12 @@ type RequestProps = {
 /** The question of a job that waits for approval, with its two answers. Otherwise nothing. */
 export function ApprovalRequest({ job, onPrompt }: RequestProps) {
   if (job === undefined || !awaitsApproval(job)) return null;
+  const name = [originPrefix(job), jobDisplayName(job)].filter(Boolean).join(" › ");
   const request = { id: job.id, name: jobDisplayName(job), question: approvalText(job) };
   return (
     <section className="title card approval" aria-label={`Approval of ${request.name}`}>
       <span>
-        <Link to={{ view: "job", id: job.id }}>{request.name}</Link> needs approval:{" "}
-        {request.question}
+        <Link to={{ view: "job", id: job.id }}>{name}</Link> needs approval: {request.question}
       </span>
       <Allowed to="Jobs.ApproveJob" owner={job.principal}>
         <span className="actions">

@@ -1,6 +1,7 @@
 import { type ReactNode, useContext } from "react";
 import type { Job } from "../../../client/client.ts";
 import { formatDuration } from "../../../lib/format-duration.ts";
+import { isLateOrAlerting } from "../../../model/schedule-status.ts";
 import type { OverviewRecord, ScheduleSummariesRecord } from "../../../records/history-schema.ts";
 import { formatAge, formatCount } from "../../view/format.ts";
 import { wholeJobs } from "../../view/job-counts.ts";
@@ -63,18 +64,19 @@ function Failed({ overview, model, now, length }: ListsProps) {
 
 /** A late job is not listed next to its late schedule. */
 function Late({ overview, list, model, now, length }: ListsProps) {
-  const isLate = ({ status }: { readonly status: string }): boolean =>
-    status === "late" || status === "missed";
-  const names = new Set(list.summaries.filter(isLate).map(({ schedule }) => schedule.name));
+  const lateSchedules = list.summaries.filter(({ status }) => status === "late");
+  const names = new Set(lateSchedules.map(({ schedule }) => schedule.name));
   const reported = [...overview.overdue, ...overview.waiting];
   const jobs = reported.flatMap(({ job, ...late }) =>
     job === null || names.has(job.schedule ?? "") ? [] : [{ job: jobFromRecord(job), ...late }],
   );
-  const schedules = list.counts.filter(isLate).reduce((sum, { count }) => sum + count, 0);
+  const schedules = list.counts
+    .filter(({ status }) => isLateOrAlerting(status))
+    .reduce((sum, { count }) => sum + count, 0);
   const unreported = overview.overdueTotal + overview.waitingTotal - reported.length;
   return (
     <Panel
-      title="Late"
+      title="Late or alerting"
       total={schedules + jobs.length + unreported}
       tone="warn"
       none="No schedule or job is late."

@@ -106,7 +106,8 @@ function Row({ row, now }: { readonly row: ScheduleSummaryRecord; readonly now: 
 function nextText({ schedule, upcoming }: ScheduleSummaryRecord, now: number): string {
   if (schedule.paused) return "paused";
   const at = Date.parse(upcoming[0] ?? schedule.nextAt ?? "");
-  return at > now ? dayAndTime(at, now) : "-";
+  if (at > now) return dayAndTime(at, now);
+  return schedule.webhook ? "webhook" : "-";
 }
 
 const position = (at: number, now: number): { readonly left: string } => ({
@@ -123,13 +124,22 @@ function ticksAround(now: number): readonly number[] {
   return ticks;
 }
 
-const LEGEND = ["completed", "repaired", "failed", "missed", "running", "upcoming"];
+/** One state for each shape, with the states that share it. */
+const LEGEND = {
+  completed: "completed",
+  empty: "empty, skipped or trial",
+  repaired: "repaired",
+  failed: "failed",
+  missed: "missed, waiting or cancelled",
+  running: "unfinished",
+  upcoming: "upcoming",
+};
 
 export const AxisLegend = () => (
   <p className="legend marks muted">
-    {LEGEND.map((state) => (
+    {Object.entries(LEGEND).map(([state, label]) => (
       <span key={state}>
-        <i className={`mark-${state} tone-${statusMark(state).tone}`} /> {state}
+        <i className={`mark-${state} tone-${statusMark(state).tone}`} /> {label}
       </span>
     ))}
     <span>Times are in {Intl.DateTimeFormat().resolvedOptions().timeZone}</span>

@@ -336,7 +336,7 @@ export interface ListScheduleSummariesResponse {
   total: number;
   /** Of the schedules that match the search. */
   counts: StatusCount[];
-  /** The first ten of those with the status "late" or "missed", which is their kind. */
+  /** The first ten of those with the status "late", "missed" or "alert", which is their kind. */
   late: ScheduleAlert[];
   /** The ten schedules that start next, whether they match or not. */
   next: NextRun[];
@@ -349,8 +349,8 @@ export interface ScheduleSummary {
     | Schedule
     | undefined;
   /**
-   * "failed", "late", "missed", "alert", "recovered", "repaired", "running", "cancelled", "skipped",
-   * "completed", "new" or "paused".
+   * "failed", "late", "missed", "alert", "recovered", "repaired", "running", "pending", "cancelled",
+   * "skipped", "completed", "empty", "new" or "paused".
    */
   status: string;
   /** The scheduled time of the run that decides the status, or the start of its alert; 0 = neither. */
@@ -368,7 +368,10 @@ export interface ScheduleSummary {
 /** The worst of the runs of an hour. */
 export interface RunMark {
   at: number;
-  /** The state of a run that started, "repaired", or the outcome of one that did not. */
+  /**
+   * The state of a run that started, or the outcome of one that did not. Or else "repaired",
+   * "empty", or "trial" for a run with its own parameter values.
+   */
   state: string;
   /** The number of runs in that hour. */
   count: number;
