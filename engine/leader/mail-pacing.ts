@@ -1,11 +1,11 @@
+import { MAIL_WINDOW_MILLIS, type MailNote, SENT_MAIL } from "../state/notifications/sent-mail.ts";
 import type { Leadership } from "./leadership.ts";
 import { type Batch, hasSameOptions, type Pending } from "./notification-batch.ts";
 
 /** The notifications of one message. `alreadyReported` makes it the summary of a storm. */
 export type Delivery = { readonly batch: Batch; readonly alreadyReported?: readonly string[] };
 
-/** Within this time, a receiver gets at most `MAILS_MAX` emails and one summary. */
-const WINDOW_MILLIS = 10 * 60_000;
+/** Within the window, a receiver gets at most this many emails and one summary. */
 const MAILS_MAX = 20;
 /** A summary waits until the storm pauses for this long, or until it has waited the maximum. */
 const QUIET_MILLIS = 5_000;
@@ -19,7 +19,7 @@ type Window = { readonly titles: string[]; hasSummary: boolean };
 
 /**
  * Chooses the next email for a receiver: one topic at a time, and a summary once a storm exceeds the
- * limit. A new leader starts to count again.
+ * limit. A new leader continues the count from the state.
  */
 export class MailPacing {
   readonly #leadership: Leadership;
@@ -33,6 +33,12 @@ export class MailPacing {
   constructor(leadership: Leadership, wake: () => void) {
     this.#leadership = leadership;
     this.#wake = wake;
+    const { replica } = leadership.options;
+    const sent = [...replica.view.records(SENT_MAIL).values()].sort((a, b) => a.at - b.at);
+    for (const mail of sent) {
+      const leftMillis = MAIL_WINDOW_MILLIS - Math.max(0, replica.time() - mail.at);
+      if (leftMillis > 0) this.#count(mail, leftMillis);
+    }
   }
 
   /** Null if all of the receiver's notifications must wait. */
@@ -52,13 +58,20 @@ export class MailPacing {
     return null;
   }
 
-  onDelivered({ batch: [{ receiver, topic }], alreadyReported }: Delivery): void {
+  /** Returns what the next leader needs to count the email too. */
+  onDelivered({ batch: [{ receiver, topic }], alreadyReported }: Delivery): MailNote {
+    const mail = { receiver, title: alreadyReported ? "" : topic.title };
+    this.#count(mail, MAIL_WINDOW_MILLIS);
+    return mail;
+  }
+
+  #count({ receiver, title }: MailNote, forMillis: number): void {
     const window = this.#windows.get(receiver) ?? { titles: [], hasSummary: false };
     this.#windows.set(receiver, window);
-    if (alreadyReported) window.hasSummary = true;
-    else window.titles.push(topic.title);
-    this.#leadership.after(WINDOW_MILLIS, () => {
-      if (alreadyReported) window.hasSummary = false;
+    if (title === "") window.hasSummary = true;
+    else window.titles.push(title);
+    this.#leadership.after(forMillis, () => {
+      if (title === "") window.hasSummary = false;
       else window.titles.shift();
       if (window.titles.length === 0 && !window.hasSummary) this.#windows.delete(receiver);
       this.#wake();

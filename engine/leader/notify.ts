@@ -16,6 +16,7 @@ import {
   storedContent,
 } from "../state/notifications/notification.ts";
 import { RECORD_DELIVERY, successfulDelivery } from "../state/notifications/record-delivery.ts";
+import type { MailNote } from "../state/notifications/sent-mail.ts";
 import type { Leadership } from "./leadership.ts";
 import { type Delivery, MailPacing } from "./mail-pacing.ts";
 import { type Batch, type Pending, requestBatch } from "./notification-batch.ts";
@@ -149,13 +150,14 @@ export class NotifyDuty {
   #onDelivered(delivery: Delivery): void {
     const { batch } = delivery;
     const [{ receiver }] = batch;
-    if (isMail(batch)) this.#mail.onDelivered(delivery);
+    const mail = isMail(batch) ? this.#mail.onDelivered(delivery) : undefined;
     this.#backoffs.delete(receiver);
     this.#leadership.options.onDelivery?.("delivered", batch.length);
     const failing = this.#view.records(FAILING_RECEIVER).get(receiver);
     if (failing !== undefined) this.#leadership.propose(successfulDelivery(failing), () => {});
     const ids = batch.map(({ id }) => id);
-    this.#drop(ids, () => this.#continueAfter(batch));
+    const isRecorded = mail !== undefined && this.#view.featureLevel >= MAIL_LEVEL;
+    this.#drop(ids, () => this.#continueAfter(batch), isRecorded ? { mail } : {});
   }
 
   #onFailed(batch: Batch, error: DeliveryError): void {
@@ -217,12 +219,13 @@ export class NotifyDuty {
   }
 
   /** If a proposal fails, its notifications are sent again: delivery is at least once. */
-  #drop(ids: readonly string[], done: () => void): void {
+  #drop(ids: readonly string[], done: () => void, note: { mail?: MailNote } = {}): void {
     if (ids.length === 0) {
       done();
       return;
     }
-    this.#leadership.propose({ kind: "drop-notices", ids: ids.slice(0, IDS_PER_ENTRY) }, () => {
+    const body = { kind: "drop-notices", ids: ids.slice(0, IDS_PER_ENTRY), ...note } as const;
+    this.#leadership.propose(body, () => {
       if (this.#leadership.hasEnded) return;
       this.#drop(ids.slice(IDS_PER_ENTRY), done);
       this.#gather();

@@ -114,7 +114,7 @@ export const ZONE_RULES_LEVEL = 10;
 /** From this level on, `cron` can have several expressions. */
 export const CRON_LIST_LEVEL = 10;
 
-/** From this level on, there are `notify: none` and `failing: N`, and a mail server's reply is stored. */
+/** From this level on, there are `notify: none` and `failing: N`, and emails and their rejections are recorded. */
 export const MAIL_LEVEL = 10;
 
 /** From this level on, clocks raise node alerts. An earlier leader would never resolve them. */

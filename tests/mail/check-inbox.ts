@@ -88,11 +88,12 @@ function checkSummary({ subject, text }: Delivered): readonly string[] {
 }
 
 function checkRate(mail: Delivered, inbox: readonly Delivered[]): readonly string[] {
-  const earlier = inbox.filter(
-    ({ to, term, at }) => to === mail.to && term === mail.term && at < mail.at,
-  );
+  const earlier = inbox.filter(({ to, at }) => to === mail.to && at < mail.at);
   const within = (millis: number) => earlier.filter(({ at }) => at > mail.at - millis).length;
-  if (within(WINDOW_MILLIS) > 20) return ["it exceeds the limit"];
+  const recorded = earlier.filter(({ isRepeated }) => !isRepeated);
+  if (recorded.filter(({ at }) => at > mail.at - WINDOW_MILLIS).length > 20) {
+    return ["it exceeds the limit"];
+  }
   // The leader counts an email from the end of its session.
   return isSummary(mail) && within(WINDOW_MILLIS + 1_000) < 20
     ? ["it is a summary before the limit"]

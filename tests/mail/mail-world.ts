@@ -9,7 +9,12 @@ import type { CommandBody } from "../../engine/state/command.ts";
 import { NOTIFICATION } from "../../engine/state/notifications/notification.ts";
 import { START, TestCluster } from "../../engine/state/testing/test-cluster.ts";
 
-export type Delivered = Mail & { readonly to: string; readonly at: number; readonly term: number };
+export type Delivered = Mail & {
+  readonly to: string;
+  readonly at: number;
+  /** Its leader was replaced before it had recorded the email, so the next one sends it again. */
+  isRepeated: boolean;
+};
 
 const SESSION_MILLIS = 100;
 
@@ -53,10 +58,13 @@ export class MailWorld {
         done();
       });
     const send = (message: Message, done: (error: DeliveryError | null) => void): void => {
-      const mail = { ...written(message), to: message.to, at: this.now, term };
+      const mail = { ...written(message), to: message.to, at: this.now, isRepeated: false };
       const error = this.reject(mail);
       if (error === null) this.inbox.push(mail);
-      timers.after(SESSION_MILLIS, () => done(error));
+      timers.after(SESSION_MILLIS, () => {
+        mail.isRepeated = leadership.hasEnded;
+        done(error);
+      });
     };
     const replica = { view: this.cluster.state, time: () => this.now, propose };
     const options = { replica, timers, clock, notifier: { send }, logger: { log: () => {} } };

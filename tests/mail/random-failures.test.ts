@@ -191,7 +191,7 @@ function randomHistory(seed: number): History {
       history.run(definition, random.chance(failureRate) ? failure : "completed");
       world.advance(random.pick([0, 0, 500]));
     }
-    const kinds = ["down", "a_new_kind"].filter(() => random.chance(0.4));
+    const kinds = ["down", "clock", "a_new_kind"].filter(() => random.chance(0.4));
     history.setNodeAlerts(`host${random.below(2)}`, kinds);
     if (random.chance(0.1)) world.changeLeader();
     world.advance(random.pick([1_000, MINUTE, 15 * MINUTE, 100 * MINUTE]));
@@ -222,6 +222,22 @@ test("300 schedules that fail together give 20 emails and a summary that names t
   expect(history.problems()).toEqual([]);
 });
 
+test("the limit of a storm holds across leader changes, and ends after 10 minutes", () => {
+  const definitions = numbered(60);
+  const history = new History(definitions);
+  const { world } = history;
+
+  for (const definition of [...definitions, ...definitions]) {
+    history.run(definition, "failed");
+    world.advance(3_000);
+    world.changeLeader();
+  }
+
+  expect(world.inbox.map(isSummary)).toEqual([...Array(20).fill(false), true]);
+  expect(world.inbox.at(-1)?.text).toContain("separate emails: etl0, etl1,");
+  expect(history.problems()).toEqual([]);
+});
+
 test("after an outage, the failures of a frequent schedule do not hide another one", () => {
   const [frequent, backup] = [{ name: "etl1" }, { name: "etl2" }];
   const history = new History([frequent, backup]);
@@ -235,6 +251,17 @@ test("after an outage, the failures of a frequent schedule do not hide another o
     "test: etl1 1970-01-01: load failed (300 times)",
     "test: etl2 1970-01-01: load failed: exit code 1",
   ]);
+});
+
+test.each(["clock", "clocks_disagree"])("the end of the alert %s is about the clock", (kind) => {
+  const history = new History([]);
+
+  for (const kinds of [[kind], []]) {
+    history.setNodeAlerts("host1", kinds);
+    history.world.advance(MINUTE);
+  }
+
+  expect(history.world.inbox[1]?.subject).toMatch(/resolved \(\w+\): .*its clock/);
 });
 
 test("a rejected recipient or message delays no other email, and is retried for a day", () => {

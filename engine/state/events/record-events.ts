@@ -23,6 +23,12 @@ type RecordEvents = {
   readonly nodes: readonly NodeObservation[];
 };
 
+/** For the alerts that a node's status does not show. Levels below 10 have none of them. */
+const RESOLUTIONS: Readonly<Record<string, string>> = {
+  clock: "its clock agrees with the other servers",
+  clocks_disagree: "its clock no longer makes schedules wait",
+};
+
 export const RECORD_EVENTS: LogCommand<RecordEvents, "recordEvents"> = {
   kind: "record-events",
   wireCase: "recordEvents",
@@ -56,7 +62,8 @@ function changeAlerts(
 ): NodeHealth["alerts"] {
   for (const { kind, since } of before) {
     if (alerts.some((alert) => alert.kind === kind)) continue;
-    const detail = status === REMOVED ? "it left the cluster" : `its status is ${status}`;
+    const resolution = RESOLUTIONS[kind] ?? `its status is ${status}`;
+    const detail = status === REMOVED ? "it left the cluster" : resolution;
     addNodeNotification(applying, { node, kind, state: "resolved", detail, since });
   }
   return alerts.map(({ kind, detail }) => {

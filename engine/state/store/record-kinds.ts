@@ -24,6 +24,7 @@ import { NODE } from "../nodes/node.ts";
 import { DEFAULT_RECEIVERS } from "../notifications/default-receivers.ts";
 import { FAILING_RECEIVER } from "../notifications/failing-receiver.ts";
 import { NOTIFICATION } from "../notifications/notification.ts";
+import { SENT_MAIL } from "../notifications/sent-mail.ts";
 import { QUOTA } from "../quotas/quota.ts";
 import { LABEL_USAGE, USAGE } from "../quotas/usage.ts";
 import { RESERVATION } from "../resources/reservation.ts";
@@ -84,6 +85,7 @@ export const RECORD_KINDS: readonly RecordKind[] = [
   NODE_RECEIVER,
   DEFAULT_RECEIVERS,
   CARRIED_VALUE,
+  SENT_MAIL,
 ];
 
 /** The kinds that decide whether a credential is accepted. */

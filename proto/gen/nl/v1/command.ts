@@ -300,6 +300,14 @@ export interface ReleaseJob {
 /** Removes notifications that were delivered or cannot be delivered. */
 export interface DropNotices {
   ids: string[];
+  /** The email that has delivered them (level 10). */
+  mail: MailNote | undefined;
+}
+
+export interface MailNote {
+  receiver: string;
+  /** Of its topic; empty for a summary. */
+  title: string;
 }
 
 /** Records that a delivery to a receiver failed, or succeeded again. */
@@ -3808,13 +3816,16 @@ export const ReleaseJob: MessageFns<ReleaseJob> = {
 };
 
 function createBaseDropNotices(): DropNotices {
-  return { ids: [] };
+  return { ids: [], mail: undefined };
 }
 
 export const DropNotices: MessageFns<DropNotices> = {
   encode(message: DropNotices, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     for (const v of message.ids) {
       writer.uint32(10).string(v!);
+    }
+    if (message.mail !== undefined) {
+      MailNote.encode(message.mail, writer.uint32(18).fork()).join();
     }
     return writer;
   },
@@ -3840,6 +3851,14 @@ export const DropNotices: MessageFns<DropNotices> = {
             message.ids.push(reader.string());
             continue;
           }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.mail = MailNote.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3858,6 +3877,74 @@ export const DropNotices: MessageFns<DropNotices> = {
   fromPartial(object: DeepPartial<DropNotices>): DropNotices {
     const message = createBaseDropNotices();
     message.ids = object.ids?.map((e) => e) || [];
+    message.mail = (object.mail !== undefined && object.mail !== null) ? MailNote.fromPartial(object.mail) : undefined;
+    return message;
+  },
+};
+
+function createBaseMailNote(): MailNote {
+  return { receiver: "", title: "" };
+}
+
+export const MailNote: MessageFns<MailNote> = {
+  encode(message: MailNote, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.receiver !== "") {
+      writer.uint32(10).string(message.receiver);
+    }
+    if (message.title !== "") {
+      writer.uint32(18).string(message.title);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): MailNote {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseMailNote();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.receiver = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.title = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<MailNote>): MailNote {
+    return MailNote.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<MailNote>): MailNote {
+    const message = createBaseMailNote();
+    message.receiver = object.receiver ?? "";
+    message.title = object.title ?? "";
     return message;
   },
 };
