@@ -1,6 +1,6 @@
 import type { Client, Comparison } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
-import { changeText, NO_CHANGES } from "../../engine/model/notes/change-text.ts";
+import { changeText, NO_CHANGES, UNRECORDED } from "../../engine/model/notes/change-text.ts";
 import { formatAge } from "../../engine/ui/view/format.ts";
 import type { World } from "../cli/world.ts";
 
@@ -26,7 +26,7 @@ export function printChanges(comparisons: readonly Comparison[], world: World): 
     const since = `since the last success of ${name} (${successId}, ${age} ago)`;
     const lines =
       changes.length === 0
-        ? [`${NO_CHANGES} ${since}`]
+        ? [`${NO_CHANGES} ${since}`, UNRECORDED]
         : [`changed ${since}:`, ...changes.map((change) => `- ${changeText(change)}`)];
     world.out(`\n${lines.map(cleanLine).join("\n")}\n`);
   }

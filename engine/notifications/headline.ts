@@ -10,6 +10,8 @@ export type Headline = {
   readonly severities: readonly Severity[];
   readonly days: readonly string[];
   readonly jobs: readonly ReportedJob[];
+  /** Oldest first. */
+  readonly alerts: readonly ReportedAlert[];
   /** Such as `etl 2026-12-24: load failed; extract completed`. */
   readonly text: string;
 };
@@ -43,7 +45,7 @@ export function headlinesOf(message: Message): readonly Headline[] {
     clauses.sort((a, b) => rank(a.severity) - rank(b.severity));
     const days = [...jobs.map(dayOf), ...alerts.map(({ day }) => day)];
     const text = `${topic.title} ${dayRange(days)}: ${clauses.map((one) => one.text).join("; ")}`;
-    return { topic, severities: clauses.map(({ severity }) => severity), days, jobs, text };
+    return { topic, severities: clauses.map(({ severity }) => severity), days, jobs, alerts, text };
   });
   return headlines.sort((a, b) => rank(a.severities[0]) - rank(b.severities[0]));
 }

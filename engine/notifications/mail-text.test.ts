@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import type { UnixMillis } from "../model/ids.ts";
 import type { Message, ReportedJob } from "../platform/notifier.ts";
 import { excerptJobs, mailOf } from "./mail-text.ts";
+import type { Report } from "./report.ts";
 import { sampleJob, sampleMessage } from "./testing/sample-message.ts";
 
 const AT = Date.parse("2026-12-23T23:30:00Z") as UnixMillis;
@@ -19,12 +20,12 @@ const step = (name: string, change: Partial<ReportedJob> = {}): ReportedJob =>
 const alert = (state: "firing" | "resolved") =>
   ({ schedule: "etl", kind: "late", state, detail: "why", since: AT, day: "2026-12-24" }) as const;
 
-const mail = (change: Partial<Message>) =>
+const mail = (change: Partial<Report>) =>
   mailOf({
     ...sampleMessage("mailto:a@example.com", { jobs: [], output: 5, ...change }),
     dashboard: "https://nl",
     excerptByJob: new Map(change.jobs?.map(({ id }) => [id, `printed by ${id}`])),
-    changesByJob: new Map(),
+    changesByJob: change.changesByJob ?? new Map(),
   });
 
 test.each<[string, Partial<Message>]>([
@@ -34,9 +35,22 @@ test.each<[string, Partial<Message>]>([
   ["a waits for approval: Go?", { jobs: [step("a", { question: "Go?", flowState: "running" })] }],
   ["alert (late): why", { alerts: [alert("firing")] }],
   ["alert (late); resolved (late)", { alerts: [alert("firing"), alert("resolved")] }],
-  ["alert (late)", { alerts: [alert("resolved"), alert("firing")] }],
+  ["alert (late): why", { alerts: [alert("resolved"), alert("firing")] }],
+  ["alert (late): worse", { alerts: [alert("firing"), { ...alert("firing"), detail: "worse" }] }],
 ])("the subject has the schedule, its local date and %j", (expected, change) => {
   expect(mail(change).subject).toBe(`dev: etl 2026-12-24: ${expected}`);
+});
+
+test("a summary has the detail of an alert, which can be that files were deleted", () => {
+  const { text } = mail({ alerts: [alert("firing")], alreadyReported: [] });
+
+  expect(text).toContain("etl 2026-12-24: alert (late): why\n");
+});
+
+test("a failure without changes does not suggest that its script is the same", () => {
+  const { text } = mail({ jobs: [step("a")], changesByJob: new Map([["a", []]]) });
+
+  expect(text).toMatch(/nothing that nl records has changed.*such as a script/);
 });
 
 test("each failed step has its output", () => {

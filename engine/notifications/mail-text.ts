@@ -10,7 +10,6 @@ import {
 } from "./headline.ts";
 import {
   alertLine,
-  alertsOf,
   byRun,
   contextLines,
   excerptHeading,
@@ -56,11 +55,9 @@ function draftOf(report: Report): Draft {
   return report.alreadyReported ? summary(report, headlines) : oneTopic(report, first);
 }
 
-function oneTopic(report: Report, { text, jobs }: Headline): Draft {
-  const alerts = alertsOf(report);
-  const causes = jobs.length > 0 ? jobs.map(causeOf) : alerts.map(({ detail }) => `: ${detail}`);
-  // A cause follows the clause that it explains, so there must be no other.
-  const [cause = ""] = causes.length === 1 && !text.includes(";") ? causes : [];
+function oneTopic(report: Report, headline: Headline): Draft {
+  const { text, jobs, alerts } = headline;
+  const cause = soleCause(headline);
   const runs = byRun(failedFirst(jobs)).flatMap((steps) => [
     asLines([...steps.flatMap((job) => jobLines(report, job)), ...contextLines(steps)]),
     ...steps.map((job) => excerptOf(report, job)),
@@ -75,6 +72,16 @@ function oneTopic(report: Report, { text, jobs }: Headline): Draft {
       urlOf(report),
     ],
   };
+}
+
+/**
+ * A cause follows the clause that it explains, so there must be no other. The last detail of an
+ * alert replaces the earlier ones, as a deletion does its risk.
+ */
+function soleCause({ severities, jobs, alerts }: Headline): string {
+  const [job] = jobs;
+  if (severities.length > 1 || jobs.length > 1) return "";
+  return job === undefined ? `: ${alerts.at(-1)?.detail}` : causeOf(job);
 }
 
 const causeOf = (job: ReportedJob): string =>
@@ -95,9 +102,10 @@ function summary(report: Report, headlines: readonly Headline[]): Draft {
     return length === 0 ? [] : `${length} ${severity === "alert" ? "alerted" : severity}`;
   });
   const days = dayRange(headlines.flatMap((one) => one.days));
-  const lines = headlines.map(({ text, jobs }) => {
-    const ids = failedFirst(jobs).map(({ id }) => id);
-    return ids.length === 0 ? text : `${text} [${someOf(ids, SUMMARY_IDS_MAX)}]`;
+  const lines = headlines.map((headline) => {
+    const ids = failedFirst(headline.jobs).map(({ id }) => id);
+    const end = ids.length === 0 ? soleCause(headline) : ` [${someOf(ids, SUMMARY_IDS_MAX)}]`;
+    return `${headline.text}${end}`;
   });
   return {
     subject: `${cluster}: summary of ${nouns.join(", ")}, ${days}: ${counts.join(", ")}`,

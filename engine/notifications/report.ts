@@ -1,5 +1,5 @@
 import { localDate, localTime } from "../lib/local-time.ts";
-import { type Change, changeText, NO_CHANGES } from "../model/notes/change-text.ts";
+import { type Change, changeText, NO_CHANGES, UNRECORDED } from "../model/notes/change-text.ts";
 import { REPLACED_TEXT, withVersions } from "../model/notes/run-changes.ts";
 import { topicOfAlert, topicOfJob } from "../model/notifications/topic.ts";
 import type { FailedElement, Message, ReportedAlert, ReportedJob } from "../platform/notifier.ts";
@@ -118,7 +118,7 @@ export const whyOf = (job: ReportedJob): string =>
 
 function changeLines(changes: readonly Change[] | undefined): readonly string[] {
   if (changes === undefined) return [];
-  if (changes.length === 0) return [`${NO_CHANGES} since the last success`];
+  if (changes.length === 0) return [`${NO_CHANGES} since the last success; ${UNRECORDED}`];
   return [`changed since the last success: ${changes.map(changeText).join(", ")}`];
 }
 

@@ -1,10 +1,8 @@
-import { changeText, NO_CHANGES } from "../../../model/notes/change-text.ts";
+import { changeText, NO_CHANGES, UNRECORDED } from "../../../model/notes/change-text.ts";
 import type { ChangesRecord } from "../../../records/history-schema.ts";
 import { relativeTime } from "../times.ts";
 import { useRequest } from "../use-request.ts";
 import { Link } from "./link.tsx";
-
-const UNRECORDED = "It does not record the files that a job reads on its node, such as a script.";
 
 type ChangesProps = {
   readonly job: { readonly id: string; readonly state: string };
@@ -22,7 +20,7 @@ export function Changes({ job: { id, state }, now }: ChangesProps) {
       <p>
         Since <Link to={{ view: "job", id: successId }}>the last success</Link> of {name},{" "}
         {relativeTime(Date.parse(successAt), now)}
-        {changes.length === 0 ? `, ${NO_CHANGES}. ${UNRECORDED}` : ", these have changed:"}
+        {changes.length === 0 ? `, ${NO_CHANGES}; ${UNRECORDED}.` : ", these have changed:"}
       </p>
       {changes.length > 0 && (
         <ul>
