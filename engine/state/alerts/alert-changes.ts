@@ -67,7 +67,7 @@ function resolution(watched: Watched, { kind, since }: Alert): string | null {
 }
 
 function keepResolution({ health, now }: Watched): string | null {
-  const lastAt = Math.max(health.keepAtRiskAt ?? 0, health.keepLostAt ?? 0);
+  const lastAt = health.keepAtRiskAt ?? 0;
   return now - lastAt < KEEP_ALERT_MILLIS ? null : "no kept run was at risk or deleted for a week";
 }
 

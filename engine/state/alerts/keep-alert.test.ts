@@ -63,6 +63,19 @@ test("sends one message for the risk and one for the first deletion", () => {
   ]);
 });
 
+test("reports a deletion on a later day, although the alert has not ended", () => {
+  const cluster = withRuns();
+  trim(cluster, "first", [blobId(1)]);
+  reviewAt(cluster, DAY / 2);
+  trim(cluster, "on the same day", [blobId(2)]);
+  const early = messages(cluster);
+
+  reviewAt(cluster, DAY - 30);
+  trim(cluster, "in the next night", [blobId(3)]);
+
+  expect([early, messages(cluster)]).toEqual([["keep firing"], ["keep firing", "keep firing"]]);
+});
+
 test("ends after a week without risk or deletion, and the next one reports a deletion again", () => {
   const cluster = withRuns();
   trim(cluster, "first", [blobId(1)]);

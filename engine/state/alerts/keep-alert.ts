@@ -12,6 +12,9 @@ export type KeepNote = {
   readonly lostIds: readonly string[];
 };
 
+/** Deletions within this time of a reported one send no message. Each nightly run still sends one. */
+const LOSS_MESSAGE_MILLIS = 20 * 3_600_000;
+
 export const keepNotesToWire = (notes: readonly KeepNote[]): (KeepNote & { lostIds: string[] })[] =>
   notes.map((note) => ({ ...note, lostIds: [...note.lostIds] }));
 
@@ -29,21 +32,24 @@ export function applyKeepNotes(
   }
 }
 
-/** An alert sends one message for the risk and one for the first deletion. */
+/** An alert sends one message for the risk and one on each day with a deletion. It can last for years. */
 function applyKeepNote(applying: Applying, schedule: Schedule, note: KeepNote): void {
   const { state, at } = applying;
   const { detail } = note;
   const health = healthOf(state, schedule.id, at);
   const active = health.alerts.find(({ kind }) => kind === "keep");
   const isLoss = note.lostIds.length > 0;
-  const hadLoss = active !== undefined && (health.keepLostAt ?? -1) >= active.since;
+  const { keepLostAt = -Infinity } = health;
+  const hadLoss = active !== undefined && keepLostAt >= active.since;
+  const reportsLoss = isLoss && (!hadLoss || at - keepLostAt >= LOSS_MESSAGE_MILLIS);
   const alert = { kind: "keep", since: active?.since ?? at, detail } as const;
   const isCurrent = isLoss || !hadLoss;
   applying.put(SCHEDULE_HEALTH, {
     ...health,
     alerts: health.alerts.map((one) => (one === active && isCurrent ? alert : one)),
-    ...(isLoss ? { keepLostAt: at } : { keepAtRiskAt: at }),
+    keepAtRiskAt: at,
+    ...(reportsLoss && { keepLostAt: at }),
   });
-  if (active === undefined || (isLoss && !hadLoss))
+  if (active === undefined || reportsLoss)
     changeAlert(applying, schedule, { ...alert, schedule: schedule.id, state: "firing" });
 }

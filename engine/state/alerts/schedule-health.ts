@@ -26,7 +26,7 @@ export type ScheduleHealth = {
   /** With `failingRuns`: the times of the last runs that failed since a run succeeded. */
   readonly failedRuns?: readonly UnixMillis[] | undefined;
   readonly deadline?: ExaminedDeadline | undefined;
-  /** When its kept runs were last found at risk, and when one was last deleted. */
+  /** When its kept runs were last found at risk or deleted, and when a deletion was last reported. */
   readonly keepAtRiskAt?: UnixMillis | undefined;
   readonly keepLostAt?: UnixMillis | undefined;
   /** How many scheduled times did not run, by cause. */
