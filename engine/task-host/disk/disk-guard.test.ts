@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, test } from "bun:test";
+import { afterEach, beforeEach, expect, setSystemTime, test } from "bun:test";
 import {
   closeSync,
   mkdirSync,
@@ -106,6 +106,17 @@ test("after a sudden fall, counts what a task has created, but not what was unpa
   write("writer/work/a");
 
   expect(await at(0.9)).toEqual(["writer grown"]);
+});
+
+test("after a sudden fall, spares a task that has not written since space was ample", async () => {
+  const { watch, at } = createGuard();
+  watch("resting");
+  write("resting/work/a");
+  setSystemTime(Date.now() + 60_000);
+  cancels.push(() => setSystemTime());
+  await at(10);
+
+  expect(await at(0.9)).toEqual([]);
 });
 
 test("counts an open file without a name, also against the limit on /tmp", async () => {

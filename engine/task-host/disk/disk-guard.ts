@@ -103,6 +103,7 @@ export class DiskGuard {
     const all = [...this.#watched.values()];
     const due = isScarce(reading) ? all.filter(({ awaitsBaseline }) => awaitsBaseline) : [];
     for (const watched of all) watched.awaitsBaseline = !isScarce(reading);
+    if (!isScarce(reading)) for (const { meter } of all) meter.noteAmpleSpace();
     // After a sudden fall, a baseline would include the writes that have caused it.
     const isLate =
       endangersCache(reading) || reading.freeBytes < reading.minFreeBytes + GROWN_BYTES_MAX;

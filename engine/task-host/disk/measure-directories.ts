@@ -3,23 +3,23 @@ import { JobDirectory } from "../files/job-directory.ts";
 
 export type DirectorySize = {
   readonly bytes: number;
-  /** The part that was created before the given time. */
+  /** The part that passed the given test. */
   readonly oldBytes: number;
   /** Some directory is unreadable or too deep. */
   readonly isOpaque: boolean;
 };
 
-const BLOCK_BYTES = 512;
+export const BLOCK_BYTES = 512;
 
 /** What the contents of these directories take on the disk. It visits every entry. */
 export async function measureDirectories(
   paths: readonly string[],
-  newFrom: number,
+  isOld: (stats: Stats) => boolean,
 ): Promise<DirectorySize> {
   const size = { bytes: 0, oldBytes: 0, isOpaque: false };
   for (const path of paths) {
     try {
-      await addDirectory(size, path, newFrom);
+      await addDirectory(size, path, isOld);
     } catch (error) {
       size.isOpaque ||= (error as NodeJS.ErrnoException).code !== "ENOENT";
     }
@@ -30,7 +30,7 @@ export async function measureDirectories(
 async function addDirectory(
   size: { -readonly [Key in keyof DirectorySize]: DirectorySize[Key] },
   path: string,
-  newFrom: number,
+  isOld: (stats: Stats) => boolean,
 ): Promise<void> {
   using directory = JobDirectory.open(path);
   for await (const entry of directory.files()) {
@@ -40,8 +40,7 @@ async function addDirectory(
     }
     const bytes = allocatedBytes(entry.stats);
     size.bytes += bytes;
-    // Some file systems do not record the time of creation.
-    if ((entry.stats.birthtimeMs || entry.stats.ctimeMs) < newFrom) size.oldBytes += bytes;
+    if (isOld(entry.stats)) size.oldBytes += bytes;
   }
 }
 

@@ -1,24 +1,22 @@
-import { readdirSync, readlinkSync, statSync } from "node:fs";
+import { readdirSync, readlinkSync, type Stats, statSync } from "node:fs";
 import { setImmediate } from "node:timers/promises";
 import { orNull } from "../../lib/result.ts";
 import { readProcess } from "../drivers/process/process-table.ts";
+import { BLOCK_BYTES, type DirectorySize } from "./measure-directories.ts";
 
-export type DeletedFiles = {
-  readonly bytes: number;
+/** It is opaque if the descriptors of some process cannot be read. */
+export type DeletedFiles = DirectorySize & {
   /** The part that was created in /tmp. */
   readonly tmpBytes: number;
-  /** The descriptors of some process cannot be read. */
-  readonly isOpaque: boolean;
 };
-
-const BLOCK_BYTES = 512;
 
 /** The files without a name that these processes hold open on a device, each counted once. */
 export async function measureDeletedFiles(
   pids: readonly number[],
   device: number,
+  isOld: (stats: Stats) => boolean,
 ): Promise<DeletedFiles> {
-  const files = new Map<number, { readonly bytes: number; readonly isInTmp: boolean }>();
+  const files = new Map<number, { readonly stats: Stats; readonly isInTmp: boolean }>();
   let isOpaque = pids.length === 0;
   for (const pid of pids) {
     const descriptors = descriptorsOf(pid);
@@ -29,16 +27,19 @@ export async function measureDeletedFiles(
     ) ?? []) {
       const stats = orNull(() => statSync(path));
       if (stats?.dev !== device || stats.nlink > 0) continue;
-      files.set(stats.ino, {
-        bytes: stats.blocks * BLOCK_BYTES,
-        isInTmp: target.includes("/tmp/"),
-      });
+      files.set(stats.ino, { stats, isInTmp: target.includes("/tmp/") });
     }
     await setImmediate();
   }
   const all = [...files.values()];
-  const total = (some: typeof all): number => some.reduce((sum, { bytes }) => sum + bytes, 0);
-  return { bytes: total(all), tmpBytes: total(all.filter(({ isInTmp }) => isInTmp)), isOpaque };
+  const total = (some: typeof all): number =>
+    some.reduce((sum, { stats }) => sum + stats.blocks * BLOCK_BYTES, 0);
+  return {
+    bytes: total(all),
+    oldBytes: total(all.filter(({ stats }) => isOld(stats))),
+    tmpBytes: total(all.filter(({ isInTmp }) => isInTmp)),
+    isOpaque,
+  };
 }
 
 /** Null if the process is alive and does not let nl inspect it. */

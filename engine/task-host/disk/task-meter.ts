@@ -1,4 +1,4 @@
-import { readdirSync, statSync } from "node:fs";
+import { readdirSync, type Stats, statSync } from "node:fs";
 import { join } from "node:path";
 import { orNull } from "../../lib/result.ts";
 import type { TaskSpace } from "../../model/disk/plan-host.ts";
@@ -27,6 +27,8 @@ type Baseline = { ownBytes?: number; cacheBytes?: number; writtenBytes?: number 
 
 /** The kernel stamps files with a clock that can lag by a tick. */
 const TICK_MILLIS = 10;
+/** Some file systems take seconds to count a write against their free space. */
+const ACCOUNTING_MILLIS = 10_000;
 
 /** Measures how much one task has grown. */
 export class TaskMeter {
@@ -34,13 +36,20 @@ export class TaskMeter {
   /** Another task has had the same cache, so growth there is not necessarily this task's. */
   sharesCache = false;
   readonly #device: number;
-  /** A size that was not recorded is taken from the files that are older than the task. */
+  /** A size that was not recorded is taken from the old files. */
   #baseline: Baseline = {};
+  #ampleAt = 0;
 
   /** Only files on `device` count. */
   constructor(files: WritablePaths, device: number) {
     this.files = files;
     this.#device = device;
+  }
+
+  /** Space is ample, so nothing that the task has written so far is the cause of a shortage. */
+  noteAmpleSpace(): void {
+    this.#baseline = {};
+    this.#ampleAt = Date.now();
   }
 
   /** From now on, only what the task adds counts as growth. */
@@ -76,26 +85,23 @@ export class TaskMeter {
     const { directory, processes } = this.files;
     const tmp = diskTmpPath(directory);
     if (!this.#isOnDevice(tmp)) return 0;
-    const named = await measureDirectories([tmp], 0);
-    return named.bytes + (await measureDeletedFiles(processes(), this.#device)).tmpBytes;
+    const named = await measureDirectories([tmp], this.#isOld);
+    const deleted = await measureDeletedFiles(processes(), this.#device, this.#isOld);
+    return named.bytes + deleted.tmpBytes;
   }
 
   async #measureOwn(): Promise<DirectorySize> {
-    const named = await measureDirectories(
-      this.#ownDirectories(),
-      this.files.startedAt - TICK_MILLIS,
-    );
-    const deleted = await measureDeletedFiles(this.files.processes(), this.#device);
+    const named = await measureDirectories(this.#ownDirectories(), this.#isOld);
+    const deleted = await measureDeletedFiles(this.files.processes(), this.#device, this.#isOld);
     return {
-      ...named,
       bytes: named.bytes + deleted.bytes,
+      oldBytes: named.oldBytes + deleted.oldBytes,
       isOpaque: named.isOpaque || deleted.isOpaque,
     };
   }
 
   #measureCache(): Promise<DirectorySize> {
-    const { cacheDirectory, startedAt } = this.files;
-    return measureDirectories([cacheDirectory].filter(this.#isOnDevice), startedAt - TICK_MILLIS);
+    return measureDirectories([this.files.cacheDirectory].filter(this.#isOnDevice), this.#isOld);
   }
 
   #writtenBytes(): number {
@@ -113,6 +119,11 @@ export class TaskMeter {
       ...[externalDirectory].filter(this.#isOnDevice),
     ];
   }
+
+  /** Older than the task, or unchanged since space was ample. Some file systems have no birth time. */
+  readonly #isOld = ({ birthtimeMs, ctimeMs }: Stats): boolean =>
+    (birthtimeMs || ctimeMs) < this.files.startedAt - TICK_MILLIS ||
+    ctimeMs < this.#ampleAt - ACCOUNTING_MILLIS;
 
   readonly #isOnDevice = (path: string | undefined): path is string =>
     path !== undefined && orNull(() => statSync(path).dev) === this.#device;
