@@ -1,4 +1,5 @@
 import type { Client, ClusterStatus, Node } from "../../engine/client/client.ts";
+import { isLowDiskWarning } from "../../engine/model/disk/low-disk-messages.ts";
 import { TASK_HOST_DISCONNECTED } from "../../engine/model/node/node-warnings.ts";
 import { pauseText } from "../../engine/model/notes/pause-text.ts";
 import { counted } from "../../engine/ui/view/format.ts";
@@ -116,7 +117,8 @@ function syncSummary({ live, options }: Waiting, { statuses }: Ready): string {
   const names = live.map(({ node }) => node.id).join(" ");
   const all = options.cluster.nodes.length;
   const subject = live.length === all ? `${all} of ${all}` : names;
-  return `${subject} in sync at index ${index}, ready for jobs`;
+  const isLow = statuses.every(({ warnings }) => warnings.some(isLowDiskWarning));
+  return `${subject} in sync at index ${index}${isLow ? "" : ", ready for jobs"}`;
 }
 
 async function printResumed({ options, client }: Waiting): Promise<void> {

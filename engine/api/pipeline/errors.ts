@@ -1,5 +1,5 @@
 import { unreachable } from "../../lib/assert.ts";
-import { lowDiskRemedy } from "../../model/disk/low-disk-remedy.ts";
+import { lowDiskRemedy } from "../../model/disk/low-disk-messages.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { ProposeFailure } from "../../replica/replica.ts";
 import type { ExpiredJob, ExpiryRule } from "../../state/store/expired-jobs.ts";

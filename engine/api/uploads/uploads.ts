@@ -4,7 +4,7 @@ import { assert } from "../../lib/assert.ts";
 import { bulkEncoder } from "../../lib/bulk-encoder.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { type BlobId, isBlobId, uploadBlob } from "../../model/blobs/blob-id.ts";
-import { lowDiskRemedy } from "../../model/disk/low-disk-remedy.ts";
+import { lowDiskRemedy } from "../../model/disk/low-disk-messages.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import { LARGE_FILES_LEVEL, STORE_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";

@@ -1,4 +1,4 @@
-import { lowDiskRemedy } from "../../model/disk/low-disk-remedy.ts";
+import { lowDiskRemedy } from "../../model/disk/low-disk-messages.ts";
 import type { PeerId } from "../../model/ids.ts";
 import { clockOffsetText } from "../../model/node/clock-offset-text.ts";
 import { isUp, type StatusWithCause } from "../../model/node/node-status.ts";

@@ -1,4 +1,5 @@
 import type { Result } from "../../lib/result.ts";
+import { lowDiskWarning } from "../../model/disk/low-disk-messages.ts";
 import type { DiskSpace } from "../../platform/disk-space.ts";
 import type { StorageError } from "../../platform/log-store.ts";
 import type { Logger } from "../../platform/logger.ts";
@@ -87,10 +88,7 @@ export class DiskWatch implements DiskSpace {
   #sentence(freeBytes: number): string {
     const free = Math.floor(freeBytes / MIB);
     const wanted = Math.ceil(enoughBytes(this.#minFreeBytes()) / MIB);
-    return (
-      `only ${free} MiB free on the disk of ${this.#directory}: the node accepts no new jobs ` +
-      `until ${wanted} MiB are free`
-    );
+    return lowDiskWarning(this.#directory, free, wanted);
   }
 
   /** Polling continues meanwhile, because a slow disk may run low before this finishes. */

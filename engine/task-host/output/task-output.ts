@@ -57,6 +57,11 @@ export class TaskOutput {
     return { stdout: stdout.totalBytes, stderr: stderr.totalBytes };
   }
 
+  /** Of both streams, stored or not. */
+  get totalBytes(): number {
+    return this.#totalBytes;
+  }
+
   /** The size of its files. */
   get fileBytes(): number {
     const files = Object.values(this.#streams).flatMap((stream) => stream.files());

@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { mayPruneCache, PRUNING_OUTPUT_BYTES } from "../../model/disk/user-cache.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
 import {
   ATTEMPTS_DIRECTORY,
@@ -342,9 +343,10 @@ export class Tasks {
     const { outputKeepBytes: keepBytes, held } = request.spec;
     const hold = held ? new ReaderHold() : null;
     const { hasFreeSpace } = this.#options.outputRetention;
-    const output = new TaskOutput(this.#outputOf(request.attemptId), {
+    const reserveBytes = mayPruneCache(request.spec) ? PRUNING_OUTPUT_BYTES : 0;
+    const output: TaskOutput = new TaskOutput(this.#outputOf(request.attemptId), {
       keepBytes,
-      hasFreeSpace,
+      hasFreeSpace: () => hasFreeSpace() || output.totalBytes < reserveBytes,
       hold,
     });
     const task: Task = new Task({ request, directory, output, world: this.#worldOf(() => task) });
