@@ -97,7 +97,8 @@ function parseTerms(terms: readonly string[]): Result<JobFilter, string> {
     : err(unknown("state", wrong, JOB_STATES));
 }
 
-export function matches(filter: JobFilter, job: Filterable): boolean {
+/** `findsId` decides whether a bare word matches an ID. */
+export function matches(filter: JobFilter, job: Filterable, findsId = isPartOfId): boolean {
   const name = job.name.toLowerCase();
   const origin = job.origin?.toLowerCase() ?? "";
   const isFailed = job.hasFailedElements === true && filter.states.includes("failed");
@@ -108,9 +109,9 @@ export function matches(filter: JobFilter, job: Filterable): boolean {
     isAny(filter.ids, (prefix) => job.id.startsWith(prefix)) &&
     isAny(filter.labels, (label) => hasLabel(job, label)) &&
     isAny(filter.owners, (owner) => job.principal.toLowerCase() === `user/${owner}`) &&
-    !filter.excluded.some((term) => matches(term, { ...job, hasFailedElements: false })) &&
+    !filter.excluded.some((term) => matches(term, { ...job, hasFailedElements: false }, findsId)) &&
     filter.words.every(
-      (word) => name.includes(word) || origin.includes(word) || isPartOfId(word, job.id),
+      (word) => name.includes(word) || origin.includes(word) || findsId(word, job.id),
     )
   );
 }

@@ -99,13 +99,9 @@ export function searchTest(view: ClusterView, filter: JobFilter | null): Test {
     const fields = hasLabels ? wireFields(spec.bytes, SPEC_FIELD.labels) : [];
     const entries = fields.map((bytes) => LabelMessage.decode(bytes));
     const labels = Object.fromEntries(entries.map(({ key, value }) => [key, value]));
-    return matches(filter, {
-      id,
-      principal,
-      labels,
-      nodeId: run?.nodeId ?? "",
-      ...rowFacts(view, job),
-    });
+    const row = { id, principal, labels, nodeId: run?.nodeId ?? "", ...rowFacts(view, job) };
+    // Released clients find a job by any part of its ID. The interfaces narrow the result.
+    return matches(filter, row, (word) => id.includes(word));
   };
 }
 
