@@ -140,7 +140,8 @@ test("an exception while a task is built fails only that attempt", () => {
   const cluster = new TestCluster({ nodes: 1 });
   for (const number of [1, 2]) cluster.submit(number);
   for (const number of [1, 2]) cluster.assign(number);
-  Object.assign(cluster.job(1), { scheduled: { schedule: "s", at: 0, timezone: "No/Zone" } });
+  const scheduled = { schedule: "s", createdIndex: 1, at: 0, timezone: "No/Zone" };
+  Object.assign(cluster.job(1), { scheduled });
 
   const { starts } = decideForHost(IDLE_WORKER, cluster.state, cluster.now);
 

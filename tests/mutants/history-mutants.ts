@@ -38,8 +38,8 @@ export const HISTORY_MUTANTS: readonly Mutant[] = [
   }),
   mutant("H6", "a date is read in the present time zone", {
     file: "engine/api/schedules/find-run.ts",
-    find: "runsIn(view, schedule, periodIn(zone))",
-    replace: "runsIn(view, schedule, periodIn(schedule.timezone))",
+    find: "periods.getOrInsertComputed(zoneOfRun(run) || zone, periodIn)",
+    replace: "periods.getOrInsertComputed(schedule.timezone, periodIn)",
   }),
   mutant("H7", "renaming a needed schedule starts the runs that wait for it", {
     file: "engine/state/schedules/needs-status.ts",

@@ -93,7 +93,12 @@ test("terminates and kills a task at the times of its lease, without any call", 
   const task = { request: { spec: SPEC_DEFAULTS }, stop } as unknown as Task;
   const file = new LeaseFile(join(directory, "lease.json"));
   const running: Task[] = [];
-  const guard = new LeaseGuard({ file, hasTasks: () => true, fenced: () => running, pauses: { check: () => false } });
+  const guard = new LeaseGuard({
+    file,
+    hasTasks: () => true,
+    fenced: () => running,
+    pauses: { check: () => false },
+  });
   guard.renew({ sentAtBootMillis: 0, termAfterMillis: 1_500, killAfterMillis: 2_100, servers: [] });
   running.push(task);
 

@@ -25,17 +25,14 @@ test.each([
 });
 
 test.each([
-  [null, { keep: "400d" }, "alice", ["expiring load"]],
-  [{}, { keep: "400d" }, "alice", ["expiring load"]],
-  [{ keep: 50 }, { keep: 50 }, "bob", ["expiring load"]],
-  [{ keep: "400d" }, { keep: "400d", description: "new" }, "alice", []],
-  [{ keep: "400d" }, { keep: "400d" }, "unlimited", []],
-  [{}, {}, "bob", []],
-])("under a quota, a change from %j to %j by %s warns of %j", async (from, to, owner, effects) => {
+  [null, { keep: "400d" }, "alice"],
+  [{}, { keep: "400d" }, "alice"],
+  [{ keep: 50 }, { keep: 50 }, "bob"],
+])("a quota does not cut keep in a change from %j to %j by %s", async (from, to, owner) => {
   const nl = new EditedCluster();
   nl.apply({ kind: "set-quota", user: "alice", running: 0, jobs: 100, share: 0 });
   nl.apply({ kind: "set-quota", user: "bob", running: 0, jobs: 10, share: 0 });
   if (from !== null) await nl.put("load", { ...DAILY, ...from });
 
-  expect(await nl.put("load", { ...DAILY, ...to }, owner)).toEqual(effects);
+  expect(await nl.put("load", { ...DAILY, ...to }, owner)).toEqual([]);
 });
