@@ -65,6 +65,7 @@ export class BlobKeeper {
   #ticket = "";
   #maySeal = false;
   #mayBundle = false;
+  #hasKeepAlert: boolean | null = null;
   #isRunning = false;
   #isCalling = false;
   #isCopying = false;
@@ -101,6 +102,11 @@ export class BlobKeeper {
 
   get mayBundle(): boolean {
     return this.#mayBundle;
+  }
+
+  /** Null until the leader has responded. */
+  get hasKeepAlert(): boolean | null {
+    return this.#hasKeepAlert;
   }
 
   get isDiskLow(): boolean {
@@ -255,6 +261,7 @@ export class BlobKeeper {
     const isNewLevel = orders.maySeal && !this.#maySeal;
     this.#maySeal ||= orders.maySeal;
     this.#mayBundle ||= orders.mayBundle;
+    this.#hasKeepAlert ||= orders.hasKeepAlert;
     this.#seenIndex = orders.index;
     for (const id of orders.remove) this.inventory.remove(id);
     this.inventory.checkLater(orders.cached);

@@ -64,6 +64,7 @@ export function createNodeData(options: Options): NodeData {
   const bytes: BlobFiles = new BlobFiles({
     ...options,
     mayBundle: () => keeper.mayBundle,
+    hasKeepAlert: () => keeper.hasKeepAlert,
     limitBytes: () => config.storeLimitBytes,
     spareBytes: () => disk.spareBytes(),
     minFreeBytes: () => config.minFreeBytes,

@@ -54,7 +54,7 @@ function overLimit(
   const [size, limit] = [report.artifactBytes ?? 0, limitBytes].map(formatBytes);
   const note =
     `${report.nodeId} cannot free ${size} within its ${limit} (store-limit): ` +
-    `${followsDisk ? "set it higher, free disk space" : "raise it"}, or write to a volume`;
+    `${followsDisk ? "free disk space, set store-limit within the free space" : "raise it"}, or write to a volume`;
   const detail = [OVER_LIMIT_DETAIL, note, report.detail].filter((part) => part !== "").join("; ");
   return { ...report, exitCode: 1, isOverruled: true, detail };
 }

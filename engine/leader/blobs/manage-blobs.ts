@@ -10,7 +10,12 @@ import {
   REPORTED_MAX,
 } from "../../model/blobs/blob-sync.ts";
 import type { NlError } from "../../model/error-code.ts";
-import { DATA_PROGRESS_LEVEL, STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import {
+  DATA_PROGRESS_LEVEL,
+  KEEP_ALERT_LEVEL,
+  STORE_LEVEL,
+  V1_LEVEL,
+} from "../../model/feature-level.ts";
 import type { Done } from "../../platform/completion.ts";
 import { isReachable } from "../../scheduler/inputs/blob-holders.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
@@ -199,6 +204,7 @@ export class ManageBlobs {
       index: view.appliedIndex,
       maySeal: view.featureLevel >= STORE_LEVEL,
       mayBundle: view.featureLevel >= V1_LEVEL,
+      hasKeepAlert: view.featureLevel >= KEEP_ALERT_LEVEL,
       remove: [...new Set([...unwanted, ...whole, ...report.damaged.filter(isExtra)])],
       cached: extra.filter(isWorthKeeping),
       excerpts: cut.flatMap(({ id, attemptId }) => (attemptId === "" ? [] : { id, attemptId })),

@@ -40,7 +40,7 @@ export type StoreSpace = {
   readonly lackingDiskBytes: number;
   /** Absent for a node of an earlier version, and until a node has counted its store. */
   readonly limitBytes?: number | undefined;
-  /** `store-limit` is not set, so the limit is a share of the available space. */
+  /** `store-limit` is not set or exceeds the disk, so the limit is a share of the available space. */
   readonly followsDisk?: boolean | undefined;
 };
 /** A copy that a reader found damaged or missing. */
@@ -83,6 +83,8 @@ export type BlobOrders = {
   readonly maySeal: boolean;
   /** No node can be rolled back to a version that does not read bundles. */
   readonly mayBundle: boolean;
+  /** The cluster reports the loss of kept runs, so a store's limit may fall with the disk. */
+  readonly hasKeepAlert: boolean;
   readonly remove: readonly BlobId[];
   /** Checked blobs that are worth keeping, although the caller is not one of their holders. */
   readonly cached: readonly BlobId[];
@@ -107,6 +109,7 @@ export const NO_ORDERS: BlobOrders = {
   index: 0 as Index,
   maySeal: false,
   mayBundle: false,
+  hasKeepAlert: false,
   remove: [],
   cached: [],
   excerpts: [],

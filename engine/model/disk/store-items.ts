@@ -49,6 +49,6 @@ export type Store<Item extends StoreItem> = {
 
 export type StoreLimit = {
   readonly limitBytes: number;
-  /** `store-limit` is not set, so the limit is a share of the available space. */
+  /** `store-limit` is not set or exceeds the disk, so the limit is a share of the available space. */
   readonly followsDisk: boolean;
 };

@@ -16,3 +16,16 @@ test.each([
     expected,
   );
 });
+
+test.each([
+  [null, 20 * 1024 ** 3],
+  [200, 200],
+])(
+  "with the setting %p, a cluster without the alert keep has the earlier limit",
+  (setBytes, limit) => {
+    const reading = { setBytes, storedBytes: 80, spareBytes: 10, minFreeBytes: 50 };
+
+    expect(nextStoreLimit(88, { ...reading, isSilent: true })).toBe(limit);
+    expect(nextStoreLimit(limit, reading)).toBe(88);
+  },
+);

@@ -31,6 +31,8 @@ type Options = Omit<BundleOptions, "directory"> & {
   /** Of the disk; absent = unlimited, null = unknown. */
   readonly spareBytes?: () => number | null;
   readonly minFreeBytes?: () => number;
+  /** Whether the cluster has the alert `keep`; null = unknown. */
+  readonly hasKeepAlert?: () => boolean | null;
   /** Forgets who sent an upload. False if it is too new to remove. */
   readonly releaseUpload: (id: BlobId) => boolean;
   /** False while the node may still be rolled back to a version that cannot read bundles. */
@@ -79,13 +81,15 @@ export class BlobFiles implements BlobBytes {
   limitBytes(): number | null {
     const setBytes = this.#options.limitBytes();
     const spareBytes = this.#spareBytes();
-    if (!this.#isCounted || spareBytes === Infinity) return setBytes;
+    const hasKeepAlert = this.#options.hasKeepAlert?.();
+    if (!this.#isCounted || hasKeepAlert === null || spareBytes === Infinity) return setBytes;
     if (spareBytes === null) return this.#limit.bytes ?? setBytes;
     return this.#limit.update({
       setBytes,
       storedBytes: this.#storedBytes,
       spareBytes: spareBytes + this.#deletingBytes,
       minFreeBytes: this.#options.minFreeBytes?.() ?? 0,
+      isSilent: hasKeepAlert === false,
     });
   }
 
@@ -103,7 +107,7 @@ export class BlobFiles implements BlobBytes {
       spareBytes: Math.max(0, Math.min(belowLimitBytes, spareDiskBytes)),
       lackingDiskBytes: Math.max(0, -spareDiskBytes),
       limitBytes: limitBytes ?? undefined,
-      followsDisk: this.#options.limitBytes() === null,
+      followsDisk: limitBytes !== this.#options.limitBytes(),
     };
   }
 

@@ -2,6 +2,7 @@ import { afterAll, expect, test } from "bun:test";
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { openBlobFiles } from "../testing/open-blob-files.ts";
 import { LimitFile } from "./limit-file.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "nl-limit-"));
@@ -16,3 +17,22 @@ test("a restart does not raise a limit that is held above its target", () => {
   expect(limits).toEqual([880, 880, 5_000]);
   expect(readdirSync(directory)).toEqual([]);
 });
+
+test.each([
+  [null, 1_000, false],
+  [false, 1_000, false],
+  [true, 400, true],
+])(
+  "a setting beyond the disk, if the alert keep is %p, gives the limit %p",
+  async (hasKeepAlert, limitBytes, followsDisk) => {
+    const files = openBlobFiles(mkdtempSync(join(directory, "node-")), {
+      limitBytes: () => 1_000,
+      spareBytes: () => 800,
+      hasKeepAlert: () => hasKeepAlert,
+    });
+
+    await files.page("");
+
+    expect(files.space()).toMatchObject({ limitBytes, followsDisk });
+  },
+);

@@ -75,7 +75,7 @@ export interface StoreSpace {
   limitBytes?:
     | number
     | undefined;
-  /** store-limit is not set, so the limit is a share of the available space. */
+  /** store-limit is not set or exceeds the disk, so the limit is a share of the available space. */
   followsDisk?: boolean | undefined;
 }
 
@@ -103,6 +103,8 @@ export interface SyncBlobsResponse {
   isRejected: boolean;
   /** False below feature level 7: small blobs may not share a file yet. */
   mayBundle: boolean;
+  /** False below feature level 10: the limit of a store may not fall with the disk yet. */
+  hasKeepAlert: boolean;
 }
 
 /** Output to reduce to its head and tail before it is removed. */
@@ -629,6 +631,7 @@ function createBaseSyncBlobsResponse(): SyncBlobsResponse {
     ticket: "",
     isRejected: false,
     mayBundle: false,
+    hasKeepAlert: false,
   };
 }
 
@@ -678,6 +681,9 @@ export const SyncBlobsResponse: MessageFns<SyncBlobsResponse> = {
     }
     if (message.mayBundle !== false) {
       writer.uint32(120).bool(message.mayBundle);
+    }
+    if (message.hasKeepAlert !== false) {
+      writer.uint32(128).bool(message.hasKeepAlert);
     }
     return writer;
   },
@@ -815,6 +821,14 @@ export const SyncBlobsResponse: MessageFns<SyncBlobsResponse> = {
             message.mayBundle = reader.bool();
             continue;
           }
+          case 16: {
+            if (tag !== 128) {
+              break;
+            }
+
+            message.hasKeepAlert = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -847,6 +861,7 @@ export const SyncBlobsResponse: MessageFns<SyncBlobsResponse> = {
     message.ticket = object.ticket ?? "";
     message.isRejected = object.isRejected ?? false;
     message.mayBundle = object.mayBundle ?? false;
+    message.hasKeepAlert = object.hasKeepAlert ?? false;
     return message;
   },
 };
