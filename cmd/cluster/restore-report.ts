@@ -137,8 +137,12 @@ function settingsLine(settings: GivenSettings | null): string {
 
 function startLines({ root, oldNodes, servers, program }: Restored): readonly string[] {
   const known = (oldNodes ?? []).filter(({ isServer, settings }) => isServer && settings !== null);
+  const ids = servers?.map(({ id }) => id) ?? [];
+  const unnamed = known.filter((old) => !ids.includes(old.id));
+  const renamed = ids.filter((id) => !known.some((old) => old.id === id));
+  // A server takes the settings of the old one with its name, or else of the next that is left.
   const configOf = (id: string): string | null => {
-    const node = known.find((old) => old.id === id) ?? known[0];
+    const node = known.find((old) => old.id === id) ?? unnamed[renamed.indexOf(id)] ?? known[0];
     return node === undefined ? null : shellWord(join(root, settingsFile(node.id)));
   };
   if (servers === null) {

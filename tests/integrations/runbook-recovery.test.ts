@@ -133,6 +133,7 @@ describe.skipIf(isSkipped)("three servers of the last release", () => {
   });
 
   test("after the level has risen, the earlier binary is rejected before any login", async () => {
+    const first = await fleet.nl("cluster", "add", "one");
     await fleet.nl("cluster", "upgrade");
     await until("the level rises", async () => (await level()) === FEATURE_LEVEL);
     const logins = () =>
@@ -143,6 +144,7 @@ describe.skipIf(isSkipped)("three servers of the last release", () => {
     const add = await fleet.run("cluster", "add", "--binary=nl-old", "one");
 
     const problem = `supports feature level ${LAST_RELEASE.featureLevel}, but the cluster is at`;
+    expect(first.stderr).toContain("no way back");
     expect(upgrade.output).toContain(problem);
     expect(add.stderr).toContain(problem);
     expect(logins()).toEqual(before);
@@ -210,6 +212,7 @@ describe.skipIf(isSkipped)("three servers of the last release", () => {
     const output = await follow("Restore onto new machines");
 
     expect(output.match(/^(four|five|six) +n\d +restarted$/gm)).toHaveLength(3);
+    expect(new Set(output.match(/--config \S+\.yaml$/gm)).size).toBe(3);
     expect(host("four").read("units/nl.service")).toContain("/root/settings/one.yaml");
     await fleet.nl("run", "--require", "was=two", "--", "true");
   });

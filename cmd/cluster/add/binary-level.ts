@@ -27,7 +27,12 @@ export function binaryLevel({ isDefault, bytes }: NodeBinary): number | null {
     // A download is not executable. Without input, the command only greets.
     const copy = join(directory, "nl");
     writeFileSync(copy, bytes, { mode: 0o700 });
-    const options = { stdin: "ignore", cwd: directory, timeout: PROBE_MILLIS } as const;
+    const options = {
+      stdin: "ignore",
+      cwd: directory,
+      timeout: PROBE_MILLIS,
+      killSignal: "SIGKILL",
+    } as const;
     return Bun.spawnSync([copy, "install-node", copy], options).stdout.toString();
   });
   rmSync(directory, { recursive: true, force: true });

@@ -14,7 +14,7 @@ import { targetedCluster } from "../../jobs/submit/remedy-hint.ts";
 import { outputFormat } from "../../print/print.ts";
 import { describeTolerance } from "../cluster-members.ts";
 import { ConnectedCluster } from "../rolling/connected-cluster.ts";
-import { warnOfDowngrade } from "../rolling/downgrade.ts";
+import { describeRise, warnOfDowngrade } from "../rolling/downgrade.ts";
 import { recordHosts } from "../rolling/node-hosts.ts";
 import { listServers } from "../rolling/open-node.ts";
 import { RemoteHost } from "../rolling/remote-host.ts";
@@ -75,7 +75,8 @@ async function runAdd(invocation: Invocation, world: World): Promise<number> {
     // Fail before any host is contacted if the cluster is down.
     const servers = await listServers(client);
     const { clusterId, featureLevel } = orFail(await client.getStatus());
-    requireLevel(binaryLevel(binary), featureLevel);
+    const supportedLevel = binaryLevel(binary);
+    requireLevel(supportedLevel, featureLevel);
     const plan: AddPlan = {
       client,
       world,
@@ -88,6 +89,7 @@ async function runAdd(invocation: Invocation, world: World): Promise<number> {
       servers,
       clusterId,
       featureLevel,
+      supportedLevel,
       isReboot: false,
       claimed: new Set(),
     };
@@ -128,6 +130,8 @@ async function changeHosts(
   const rolling = { goal: "upgraded", progress, interrupted: world.interrupted } as const;
   try {
     if (plan.binary.isDefault) await warnOfDowngrade(hosts, plan);
+    const rise = describeRise(plan.featureLevel, { ...plan, hasLocalNodes: false });
+    if (rise !== null && !plan.flags["hold-level"]) world.err(`! ${asTyped(rise, world.env)}\n`);
     const results = await RollingLock.during(client, (lock) =>
       roll(hosts, { ...rolling, requiresDrivers: true, cluster: new ConnectedCluster(plan, lock) }),
     );

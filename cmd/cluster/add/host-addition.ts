@@ -20,6 +20,8 @@ import { SshSession } from "./ssh-session.ts";
 export type AddPlan = RemoteChange & {
   readonly client: Client;
   readonly binary: NodeBinary;
+  /** The binary's highest feature level; null if it is unknown. */
+  readonly supportedLevel: number | null;
   readonly isServer: boolean;
   /** The nodes that hosts have reported as theirs. */
   readonly claimed: Set<string>;
@@ -160,7 +162,7 @@ export class HostAddition {
     this.#begin("copy the binary");
     await sendBinary(session, bytes, { host: this.#host, progress });
     this.#begin("run the binary");
-    const ready = await session.receive("ready");
+    const ready = await session.receiveInTime("ready");
     requireLevel(reportedLevel(ready), this.#plan.featureLevel);
     this.#canDiagnose = ready.protocol !== undefined;
   }

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { checkSudo } from "./reboot-machine.ts";
 import { remoteScript } from "./remote-script.ts";
+import { SshSession } from "./ssh-session.ts";
 
 const root = mkdtempSync(join(tmpdir(), "nl-host-"));
 afterAll(() => rmSync(root, { recursive: true }));
@@ -51,6 +52,14 @@ test.each([
   expect(readFileSync(join(lib, "nl"), "utf8")).toBe(isRestored ? INSTALLED : incoming(end));
   expect(readFileSync(join(directory, "added.json"), "utf8")).toBe(isRestored ? "old\n" : "new\n");
   expect(readdirSync(env.HOME).includes("requests")).toBe(isRestored);
+});
+
+test("a binary that hangs fails its step, and its session can still be ended", async () => {
+  const session = new SshSession("box", { env: createHome({ ssh: "cat >/dev/null" }) });
+
+  await expect(session.receiveInTime("started", 10)).rejects.toThrow("has not responded");
+
+  expect(await session.finish(60_000)).toBe(true);
 });
 
 test.each([

@@ -10,6 +10,8 @@ import type { World } from "../../cli/world.ts";
 import { MESSAGE_PREFIX, type Replies, type Requests } from "./messages.ts";
 
 const ERROR_CHARACTERS_MAX = 2_000;
+/** Longer than a node may take to stop and start, or a binary to be tested. */
+const REPLY_MILLIS = 300_000;
 const EXIT_WAIT_MILLIS = 5_000;
 /** The exit code with which ssh reports its own errors. */
 const SSH_FAILED = 255;
@@ -87,6 +89,18 @@ export class SshSession {
       this.#errors = "";
       return reply;
     }
+  }
+
+  /** Like `receive`, for a reply of a binary that may hang. After a timeout, only ending is left. */
+  async receiveInTime<K extends keyof Replies>(
+    kind: K,
+    limitMillis = REPLY_MILLIS,
+  ): Promise<Replies[K]> {
+    const reply = await createWaitLimit(AbortSignal.timeout(limitMillis)).within(
+      this.receive(kind),
+    );
+    if (reply !== null) return reply;
+    throw nlFailure("timed_out", `nl on the host has not responded for ${limitMillis / 1_000} s`);
   }
 
   /** Ends the input, and waits for the shell. Returns whether it succeeded within the limit. */

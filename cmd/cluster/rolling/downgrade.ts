@@ -15,14 +15,15 @@ export function describeDowngrade(nodes: readonly Pick<Node, "id" | "version">[]
   return `this nl (${VERSION}) is older than the nl of ${newer.id} (${cleanLine(newer.version)})`;
 }
 
-/** `supportedLevel` is null if the binary's level is unknown. */
+/** Null if the level cannot rise. `supportedLevel` is null if the binary's level is unknown. */
 export function describeRise(
   level: number,
   {
     supportedLevel,
     hasLocalNodes,
   }: { readonly supportedLevel: number | null; readonly hasLocalNodes: boolean },
-): string {
+): string | null {
+  if (supportedLevel !== null && supportedLevel <= level) return null;
   const rise =
     supportedLevel === null ? `may rise from ${level}` : `rises from ${level} to ${supportedLevel}`;
   const hold = hasLocalNodes

@@ -53,7 +53,7 @@ export async function openNode(host: string, opening: Opening): Promise<OpenNode
     }
     const bytes = binary === null || binary.sha256 === sha256 ? new Uint8Array() : binary.bytes;
     await sendBinary(session, bytes, { host, progress });
-    const ready = await session.receive("ready");
+    const ready = await session.receiveInTime("ready");
     await session.send("inspect", request);
     return { ...ready, ...(await session.receive("inspected")), session, system };
   } catch (cause) {

@@ -148,7 +148,7 @@ export class RemoteHost implements RollingHost {
       const session = this.#open?.session;
       if (session === undefined) throw nlFailure("unreachable", "the connection was closed");
       await session.send(kind, request);
-      return session.receive(reply);
+      return session.receiveInTime(reply);
     });
   }
 }

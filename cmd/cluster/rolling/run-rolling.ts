@@ -81,16 +81,9 @@ async function createRun(
   const cluster = orFail(readClusterFile(root));
   const isHere = cluster?.clusterId === clusterId && succeeds(() => rejectClusterElsewhere(root));
   const local: BringUp | null = isHere ? { root, cluster, isNew: false, steps, world } : null;
-  if (request.binary !== null && (supportedLevel ?? Infinity) > featureLevel)
-    steps.warn(
-      asTyped(
-        describeRise(featureLevel, {
-          supportedLevel,
-          hasLocalNodes: (local?.cluster.nodes.length ?? 0) > 0,
-        }),
-        world.env,
-      ),
-    );
+  const hasLocalNodes = (local?.cluster.nodes.length ?? 0) > 0;
+  const rise = request.binary && describeRise(featureLevel, { supportedLevel, hasLocalNodes });
+  if (rise !== null) steps.warn(asTyped(rise, world.env));
   return {
     ...request,
     client,
