@@ -1,6 +1,7 @@
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { compileSource, extractRelease, type Release } from "../cluster/harness/old-build.ts";
+import { heapModule } from "./heap-probe.ts";
 import { clockModule, type SharedClock } from "./shared-clock.ts";
 import { BALLAST_BYTES } from "./year-disk.ts";
 
@@ -89,8 +90,8 @@ export async function buildForYear(
   mkdirSync(directory);
   if (release === undefined) copyWorkingTree(directory);
   else await extractRelease(release, directory);
-  const module = join(directory, "shifted-now.js");
-  writeFileSync(module, clockModule(clock.path));
+  const module = join(directory, "test-hooks.js");
+  writeFileSync(module, clockModule(clock.path) + heapModule(dirname(binary)));
   const imported = `import { shiftedNow } from ${JSON.stringify(module)};\n`;
   const shifts = CLOCK_READERS.flatMap((path): Edit[] => [
     [path, /Date\.now\(\)/g, "shiftedNow()"],

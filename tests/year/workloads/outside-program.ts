@@ -35,10 +35,10 @@ export function outsideProgram(year: Year): Workload {
   };
   /** If a node can end the shortage with data that nobody keeps, it must. */
   const takeSlightlyTooMuch = async (): Promise<void> => {
-    const freeBytes = MIN_FREE_BYTES - MIB;
+    const freeBytes = MIN_FREE_BYTES - MIB / 4;
     const keptBytes = sum([...year.keptBytes.values()]);
     const mostBytes = Math.max(...cluster.nodeIds.map((id) => cluster.jobDataBytes(id)));
-    if (freeBytes + mostBytes - keptBytes < ENOUGH_BYTES + 2 * MIB) return;
+    if (freeBytes + mostBytes - keptBytes < ENOUGH_BYTES + MIB) return;
     try {
       disk.fillTo(freeBytes);
       await until("ordinary data ends the shortage", () => disk.freeBytes >= ENOUGH_BYTES);

@@ -1,9 +1,10 @@
 import { statfsSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { until } from "../../cluster/harness/until.ts";
 import { findGrowth, medianUsage, type Resource, type Usage } from "../../faults/level-off.ts";
 import { anonymousBytes, sum } from "../../faults/measure-usage.ts";
 import { CYCLE_DAYS } from "../calendar.ts";
+import { measureHeap } from "../heap-probe.ts";
 import { check, STORE_BYTES, type Workload, type Year } from "../year.ts";
 import { BALLAST_BYTES, entriesOf, MIB, usedBytes } from "../year-disk.ts";
 import { lastKillDay } from "./kills.ts";
@@ -14,25 +15,33 @@ const OF_PROCESSES: readonly Resource[] = ["memory MiB", "open files"];
 const OF_DIRECTORIES: readonly Resource[] = ["disk MiB", "inodes"];
 /** In a shorter run, logs and tables are still filling. */
 const DAYS_MIN = 8 * CYCLE_DAYS;
+/** Compiled code and the records of runs still grow a little. */
+const HEAP_GROWTH_MAX = 1.2;
 const COLUMN_WIDTH = 13;
 
 /** Memory, open files and the data directory level off. Job data stays within the limits. */
 export function usage(year: Year): Workload {
   const { cluster } = year;
   const samples: Sample[] = [];
+  /** At the end of each cycle since the last kill. */
+  const heapsMiB: number[] = [];
   const startedAt = performance.now();
   const releasedBytes = cluster.setup.nodes * BALLAST_BYTES;
   let highestLimit = STORE_BYTES;
-  printRow(["day", "seconds", ...OF_PROCESSES, ...OF_DIRECTORIES, "job data MiB"]);
+  printRow(["day", "seconds", ...OF_PROCESSES, ...OF_DIRECTORIES, "job data MiB", "heap MiB"]);
 
   const takeSample = async (): Promise<void> => {
     samples.push(measure(year));
-    if (samples.length % CYCLE_DAYS === 0 || samples.length === year.days) {
+    if (samples.length % CYCLE_DAYS === 0) {
+      const heaps = pidsOf(year).map((pid) => measureHeap(dirname(year.binary), pid));
+      const heapMiB = sum(await Promise.all(heaps)) / MIB;
+      if (year.today.number > lastKillDay(year)) heapsMiB.push(heapMiB);
+      const seconds = (performance.now() - startedAt) / 1000;
       const recent = samples.slice(-CYCLE_DAYS);
       const median = medianUsage(recent);
       const cells = [...OF_PROCESSES, ...OF_DIRECTORIES].map((name) => median[name]);
       const jobDataMiB = Math.max(...recent.map((sample) => sample.jobDataMiB));
-      printRow([samples.length, (performance.now() - startedAt) / 1000, ...cells, jobDataMiB]);
+      printRow([samples.length, seconds, ...cells, jobDataMiB, heapMiB]);
     }
     // A limit that has fallen may stay as high as it was, also while the ballasts were released.
     const limits = cluster.nodeIds.map((id) => year.limitOf(id) + releasedBytes / 2);
@@ -48,6 +57,12 @@ export function usage(year: Year): Workload {
       ...findGrowth(samples.slice(lastKillDay(year)), OF_PROCESSES),
       ...findGrowth(samples, OF_DIRECTORIES),
     ];
+    const [, settledMiB = 0] = heapsMiB;
+    const lastMiB = Math.min(...heapsMiB.slice(-2));
+    check(
+      lastMiB <= HEAP_GROWTH_MAX * settledMiB,
+      `the heap grew from ${settledMiB} to ${lastMiB} MiB`,
+    );
     check(growth.length === 0, growth.join("; "));
     return "memory, open files and the data directory have levelled off";
   };
@@ -55,9 +70,10 @@ export function usage(year: Year): Workload {
 }
 
 /** Of all nodes. The disk is without the job data and the ballast. */
-function measure({ cluster, disk }: Year): Sample {
+function measure(year: Year): Sample {
+  const { cluster, disk } = year;
   const { nodeIds, local } = cluster;
-  const pids = nodeIds.flatMap((id) => [local.agentPid(id), ...cluster.hostPids(id)]);
+  const pids = pidsOf(year);
   const inNodes = (name: string): string[] => nodeIds.map((id) => join(local.root, id, name));
   const seen = new Set<number>();
   const jobDataBytes = usedBytes([...inNodes("store"), ...inNodes("uploads")], seen);
@@ -73,6 +89,9 @@ function measure({ cluster, disk }: Year): Sample {
     jobDataMiB: jobDataBytes / MIB,
   };
 }
+
+const pidsOf = ({ cluster }: Year): readonly number[] =>
+  cluster.nodeIds.flatMap((id) => [cluster.local.agentPid(id), ...cluster.hostPids(id)]);
 
 function printRow(cells: readonly (string | number)[]): void {
   const texts = cells.map((cell) => (typeof cell === "string" ? cell : +cell.toFixed(1)));
