@@ -9,6 +9,7 @@ import { BUNDLED_BYTES_MAX, bytesOnDisk, lackOfSpace } from "../../model/blobs/s
 import { blobPath, STORE_DIRECTORY, UPLOADS_DIRECTORY } from "../../model/node/host-directories.ts";
 import type { BlobFile } from "../../platform/artifact-reader.ts";
 import type { BlobBytes, BlobPage, BlobRange, BlobSlice } from "../../platform/blob-store.ts";
+import { enoughBytes } from "../disk/assess-disk.ts";
 import { syncDirectory } from "../small-files/sync-directory.ts";
 import { BlobBundles, type BundleOptions } from "./blob-bundles.ts";
 import { LimitFile } from "./limit-file.ts";
@@ -84,11 +85,14 @@ export class BlobFiles implements BlobBytes {
     const hasKeepAlert = this.#options.hasKeepAlert?.();
     if (!this.#isCounted || hasKeepAlert === null || spareBytes === Infinity) return setBytes;
     if (spareBytes === null) return this.#limit.bytes ?? setBytes;
+    const minFreeBytes = this.#options.minFreeBytes?.() ?? 0;
+    // The disk reports what is free beyond the end of a shortage, which is above `min-free`.
+    const marginBytes = enoughBytes(minFreeBytes) - minFreeBytes;
     return this.#limit.update({
       setBytes,
       storedBytes: this.#storedBytes,
-      spareBytes: spareBytes + this.#deletingBytes,
-      minFreeBytes: this.#options.minFreeBytes?.() ?? 0,
+      spareBytes: spareBytes + marginBytes + this.#deletingBytes,
+      minFreeBytes,
       isSilent: hasKeepAlert === false,
     });
   }
