@@ -2,6 +2,7 @@ import { afterAll, expect, test } from "bun:test";
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { enoughBytes } from "../disk/assess-disk.ts";
 import { openBlobFiles } from "../testing/open-blob-files.ts";
 import { LimitFile } from "./limit-file.ts";
 
@@ -36,3 +37,17 @@ test.each([
     expect(files.space()).toMatchObject({ limitBytes, followsDisk });
   },
 );
+
+test("the default limit of an empty store is half of what is free beyond min-free", async () => {
+  const [freeBytes, minFreeBytes] = [1_600, 1_000];
+  const store = openBlobFiles(mkdtempSync(join(directory, "node-")), {
+    limitBytes: () => null,
+    minFreeBytes: () => minFreeBytes,
+    spareBytes: () => freeBytes - enoughBytes(minFreeBytes),
+  });
+
+  await store.page("");
+
+  store.stop();
+  expect(store.limitBytes()).toBe(300);
+});
