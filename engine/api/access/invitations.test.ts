@@ -136,6 +136,25 @@ test("inviting changes no existing user's role", async () => {
   expect(value(await root.listTeams()).teams.map(({ name }) => name)).not.toContain("other");
 });
 
+test("a user without a valid credential does not get the default role", async () => {
+  const { token } = await invite("lost", { role: "viewer" });
+  const { serial } = (await (await redeem({ token })).json()) as { serial: string };
+  value(await root.revokeCredential(`certificate/${serial}`));
+  // Nothing else is left of a member whose session has expired.
+  value(await root.setTeam("early", ["expired"]));
+  await invite("waiting", { role: "viewer", team: "early" });
+
+  const refused = await Promise.all(
+    ["lost", "expired"].map((name) => root.inviteUser({ name, role: "", team: "" })),
+  );
+
+  const needsRole = { error: { hint: expect.stringContaining("--role") } };
+  expect(refused).toMatchObject([needsRole, needsRole]);
+  expect((await invite("lost", { role: "viewer" })).role).toBe("viewer");
+  expect((await invite("waiting")).role).toBe("viewer");
+  expect((await invite("waiting", { role: "operator" })).role).toBe("operator");
+});
+
 test.each<[string, boolean, (world: AccessCluster) => void]>([
   ["six days", true, (world) => world.advance(6 * DAY_MILLIS)],
   ["seven days", false, (world) => world.advance(7 * DAY_MILLIS)],

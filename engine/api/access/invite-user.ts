@@ -12,8 +12,9 @@ import { credentialOf } from "../../security/presented-credential.ts";
 import { caFingerprint } from "../../security/tokens/join-token.ts";
 import type { User } from "../../security/tokens/tokens.ts";
 import { CREDENTIAL } from "../../state/access/credential.ts";
-import { TEAM } from "../../state/access/team.ts";
+import { TEAM, teamsWith } from "../../state/access/team.ts";
 import { USER } from "../../state/access/user.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
 import { withView } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
@@ -75,7 +76,8 @@ function invitedUser(
 ): Result<User, NlError> {
   const { view } = context.replica;
   const present = presentRole(context, caller, name);
-  const user = readUser(view, { user: name, role: role || present || DEFAULT_ROLE });
+  const chosen = role || present || defaultRole(view, name);
+  const user = readUser(view, { user: name, role: chosen ?? DEFAULT_ROLE });
   if (!user.ok) return user;
   if (teamNameOf(name) !== null) {
     return failWith(
@@ -87,6 +89,14 @@ function invitedUser(
   if (view.records(USER).get(name)?.disabled) {
     return failWith("wrong_state", `user ${name} is disabled`, `nl user enable ${name}`);
   }
+  if (chosen === undefined) {
+    const message = `${name} is not a new user, but has no valid credential that shows their role`;
+    return failWith(
+      "invalid_argument",
+      message,
+      `add --role, as in: nl user invite ${name} --role viewer`,
+    );
+  }
   if (present === undefined || present === user.value.role) return user;
   const message = `${name} already has the role ${present}, and an invitation does not change it`;
   return failWith(
@@ -96,7 +106,7 @@ function invitedUser(
   );
 }
 
-/** The stored role, or else the highest of the user's valid credentials. Undefined for a new user. */
+/** The stored role, or else the highest of the user's valid credentials. Undefined without either. */
 function presentRole(
   { replica, platform }: ApiContext,
   { principal }: Caller,
@@ -110,6 +120,18 @@ function presentRole(
   );
   const stored = replica.view.records(USER).get(name)?.role;
   return stored || ROLES.find((role) => held.some((one) => one.role === role));
+}
+
+/**
+ * For a user without a present role. Undefined if they may have had one: a viewer whose session has
+ * ended must not return as a submitter.
+ */
+function defaultRole(view: ClusterView, name: string): Role | undefined {
+  const records = [...view.records(CREDENTIAL).values()].filter(({ user }) => user === name);
+  const unused = records.filter((one) => isInvitation(one) && !one.revoked);
+  const invited = unused.toSorted((one, other) => one.createdAt - other.createdAt).at(-1)?.role;
+  const isNew = records.every(isInvitation) && teamsWith(view, name).length === 0;
+  return invited || (isNew ? DEFAULT_ROLE : undefined);
 }
 
 /** It has the address of the links in notifications, so that a session opens those too. */
