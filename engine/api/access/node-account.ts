@@ -7,12 +7,13 @@ import type { JobSpec } from "../../model/job-spec.ts";
 import { isPlainReserved } from "../../model/node/plain-access.ts";
 import { isRestricted } from "../../model/restricted.ts";
 import { isRestrictedSpec, restrictSpec } from "../../state/access/restricted-spec.ts";
-import type { Attempt, ClusterView, NodeRecord } from "../../state/cluster-state.ts";
+import type { Attempt, ClusterView, Job, NodeRecord } from "../../state/cluster-state.ts";
 import type { CommandBody, SubmittedJob } from "../../state/command.ts";
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { submittedSpec } from "../../state/jobs/submitted-spec.ts";
 import { repeatedJob } from "../../state/lineage/find-lineage.ts";
+import { isDefinedStep } from "../../state/lineage/run-changes.ts";
 import { isSameBytes } from "../../state/store/spec-table.ts";
 import { authorOf, type Caller } from "../pipeline/caller.ts";
 
@@ -23,7 +24,7 @@ export const isAdmin = ({ principal }: Caller): boolean =>
 
 /** Marks the jobs in a command as restricted, unless an administrator submits them. */
 export function restrictJobs(body: CommandBody, caller: Caller, view: ClusterView): CommandBody {
-  const mark = <Job extends SubmittedJob>(job: Job): Job => {
+  const mark = <One extends SubmittedJob>(job: One): One => {
     const spec = specToStore(job, caller, view);
     return spec === job.spec ? job : { ...job, spec };
   };
@@ -46,8 +47,15 @@ function specToStore(job: SubmittedJob, caller: Caller, view: ClusterView): Uint
   const known = record && submittedSpec(record);
   if (known !== undefined && isSameWork(known, job.spec)) return known;
   const original = repeatedJob(view, job.rerunOf);
-  const wasRestricted = original !== undefined && isRestrictedSpec(original.spec.bytes);
-  return wasRestricted ? restrictSpec(job.spec) : restrictFor(caller, job.spec);
+  const isInherited = original !== undefined && passesOnRestriction(view, original, job.spec);
+  return isInherited ? restrictSpec(job.spec) : restrictFor(caller, job.spec);
+}
+
+/** A rerun may repeat what was written without the admin role, unless it is all the schedule's. */
+function passesOnRestriction(view: ClusterView, original: Job, rerun: Uint8Array): boolean {
+  if (!isRestrictedSpec(original.spec.bytes)) return false;
+  const spec = original.scheduled && decodeSpec(rerun);
+  return !(spec?.ok && isDefinedStep(view, original, spec.value));
 }
 
 /** An exec session in a job, and the job's input, have all the rights of that job. */

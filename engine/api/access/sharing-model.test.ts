@@ -7,6 +7,7 @@ import type { Result } from "../../lib/result.ts";
 import { firstLack } from "../../model/constraints.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { REDACTED } from "../../model/redacted.ts";
+import { isRestricted } from "../../model/restricted.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
 import { ROLES } from "../../security/identity.ts";
 import type { Job } from "../../state/cluster-state.ts";
@@ -178,6 +179,7 @@ const ACTIONS: Readonly<Record<string, readonly [number, (world: World) => unkno
       }
     },
   ],
+  changeLeader: [3, (world) => world.cluster.changeLeader()],
   save: [1, (world) => world.save()],
   restore: [1, (world) => world.restore(world.draw(3) > 0)],
 };
@@ -337,3 +339,61 @@ test("a member cannot run a step alone that has since come to depend on an appro
   const denied = { error: { message: expect.stringContaining("comes after gate") } };
   expect([rerun, backfilled]).toMatchObject([denied, denied]);
 });
+
+const FIRST = { owner: "ann", version: 0, isHere: false, isArray: false, team: "data" };
+
+/** A finished run of a schedule that its owner applied and started without the admin role. */
+async function restrictedRun(steps: readonly string[], parameters = {}) {
+  const world = new SharingWorld(1);
+  await world.setMembers(["bea"]);
+  await world.define({ ...FIRST, steps }, "submitter");
+  value(await run(parameters)(world, world.as("ann", "submitter"), undefined as never));
+  world.work(() => {}, 100);
+  const rerun =
+    steps.length > 1 ? rerunFlow(() => ({ current: true })) : rerunJob({ current: true });
+  const rerunBy = (caller: Holder) =>
+    created(world, async () => value(await rerun(world, caller, world.jobs[0] as Job)));
+  return { world, rerunBy };
+}
+
+test.each([
+  ["ann", "admin", ["load"]],
+  ["bea", "submitter", ["load"]],
+  ["bea", "submitter", ["load", "report"]],
+] as const)(
+  "%s (%s) reruns %j with the rights of the present definition",
+  async (name, role, steps) => {
+    const { world, rerunBy } = await restrictedRun(steps);
+    await world.define({ ...FIRST, steps, isHere: true });
+
+    const jobs = await rerunBy(world.as(name, role));
+
+    expect(jobs).toHaveLength(steps.length);
+    for (const job of jobs) expectPresent(world, job, job.id);
+  },
+);
+
+test("a value that was given without the admin role never gains it", async () => {
+  const { world, rerunBy } = await restrictedRun(["load"], { region: "other" });
+  await world.define({ ...FIRST, steps: ["load"], isHere: true });
+
+  const jobs = await rerunBy(world.as("bea", "submitter"));
+
+  expect(jobs.map(({ spec }) => isRestricted(specOf(spec)))).toEqual([true]);
+});
+
+test.each([
+  ["ann", "admin"],
+  ["bea", "submitter"],
+] as const)(
+  "a rerun of one job by %s waits for an approval that it has gained",
+  async (name, role) => {
+    const { world, rerunBy } = await restrictedRun(["load"]);
+    await world.define({ ...FIRST, steps: ["gate"] });
+
+    const [job] = await rerunBy(world.as(name, role));
+
+    expect(job).toMatchObject({ state: "pending", approval: { decision: "" } });
+    expect(job?.reason).not.toBe("queued");
+  },
+);

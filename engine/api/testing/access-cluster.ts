@@ -105,6 +105,11 @@ export class AccessCluster {
     return encodeState(this.#cluster.state);
   }
 
+  /** Another server takes over, which has the state from a snapshot and has cached nothing. */
+  changeLeader(): void {
+    this.#cluster = new TestCluster({ state: value(decodeState(this.save())) });
+  }
+
   /** Only a complete backup keeps the cluster's id. */
   restore(bytes: Uint8Array, isComplete: boolean): void {
     const saved = value(decodeState(bytes));

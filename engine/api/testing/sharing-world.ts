@@ -84,7 +84,7 @@ export class SharingWorld {
     this.model.members = members;
   }
 
-  async define(definition: Definition): Promise<void> {
+  async define(definition: Definition, role: Role = "admin"): Promise<void> {
     const { owner, version, steps, isHere, isArray: hasElements, team } = definition;
     const jobs = steps.map((step, i) => [
       step,
@@ -112,7 +112,7 @@ export class SharingWorld {
       takeOver: true,
       clientLevel: FEATURE_LEVEL,
     });
-    value(await this.cluster.call(this.as(owner), SchedulesService.putSchedule, request));
+    value(await this.cluster.call(this.as(owner, role), SchedulesService.putSchedule, request));
     if (this.model.definition?.owner !== owner) this.model.epoch++;
     this.model.definition = definition;
   }

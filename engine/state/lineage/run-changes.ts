@@ -73,6 +73,20 @@ export function hasPresentDefinition(view: ClusterView, job: Job): boolean {
   return (changesOfJob(view, job)?.changedSteps.length ?? 0) === 0;
 }
 
+/** Whether the job's schedule now has a step with exactly this spec, apart from its place in a run. */
+export function isDefinedStep(view: ClusterView, job: Job, spec: JobSpec): boolean {
+  const bytes = (one: JobSpec): Uint8Array => {
+    const array = one.array && withoutItems({ ...one.array, only: [] });
+    return encodeSpec(renameItemsSource({ ...one, after: [], held: false, array }, () => ""));
+  };
+  const wanted = bytes(spec);
+  return (
+    definitionFor(view, job)
+      ?.values()
+      .some((one) => isSameBytes(bytes(one), wanted)) ?? false
+  );
+}
+
 function described(
   view: ClusterView,
   job: Job,
