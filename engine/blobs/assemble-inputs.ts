@@ -7,9 +7,9 @@ import {
   type Manifest,
   type StagedInputs,
 } from "../model/blobs/manifest.ts";
-import { INPUTS_VARIABLE } from "../model/here.ts";
 import { programSizeError, stringSizes } from "../model/job-fields/program-size.ts";
 import {
+  INPUTS_VARIABLE,
   type JobSpec,
   RESULT_PARSED_BYTES_MAX,
   RESULT_VARIABLE_BYTES_MAX,

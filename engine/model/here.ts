@@ -10,9 +10,6 @@ import { isRestricted } from "./restricted.ts";
 
 export const DEFAULT_UMASK = "022";
 
-/** Names the directory that has the files of the job's dependencies. */
-export const INPUTS_VARIABLE = "NL_INPUTS";
-
 const MACHINE = "nl.machine";
 const SHARED = "nl.shared/";
 const ADMIN_ONLY = "admin";

@@ -260,3 +260,6 @@ export const FLOW_JOBS_MAX = 256;
 export const RESULT_VARIABLE_BYTES_MAX = 64 * 1024;
 /** A result up to this size can be parsed at once without blocking a node for long. */
 export const RESULT_PARSED_BYTES_MAX = 1024 * 1024;
+
+/** For a job with `here`, it names the directory that has the files of the job's dependencies. */
+export const INPUTS_VARIABLE = "NL_INPUTS";

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { HERE_FILES_LEVEL } from "../../model/feature-level.ts";
 import { levelOfSpec } from "../../model/job-fields/spec-defaults.ts";
 import { parseJobSpec } from "./parse-job-spec.ts";
 
@@ -25,4 +26,13 @@ test("GPUs in a job with here need the feature level that counts them", () => {
   const parsed = parse({ here: "/srv", gpus: "1" });
 
   expect(parsed.ok && levelOfSpec(parsed.value)).toBe(6);
+});
+
+test("a job with here needs a newer level only if it uses its inputs", () => {
+  const levels = ["true", "cat $NL_INPUTS/a/rows.csv"].map((run) => {
+    const parsed = parse({ here: "/srv", after: ["aaaaaaaaaaaa"], run });
+    return parsed.ok && levelOfSpec(parsed.value) >= HERE_FILES_LEVEL;
+  });
+
+  expect(levels).toEqual([false, true]);
 });

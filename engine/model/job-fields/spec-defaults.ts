@@ -7,7 +7,7 @@ import {
   STORE_LEVEL,
   V1_LEVEL,
 } from "../feature-level.ts";
-import { type JobSpec, type Notify, STDOUT_RESULT } from "../job-spec.ts";
+import { INPUTS_VARIABLE, type JobSpec, type Notify, STDOUT_RESULT } from "../job-spec.ts";
 import { MAILTO, TO_NONE, urlSecretOf } from "../notifications/receiver.ts";
 import { defaultAmong, type Field, type Fields, type Values } from "./field.ts";
 import { type KeysWith, NEWER_FIELDS, valueIn, withValue } from "./field-list.ts";
@@ -35,6 +35,8 @@ export const defaultMaxBackoffMillis = (backoffMillis: number): number =>
 
 type NewerKey = KeysWith<{ level: number }>;
 
+type LevelledSpec = Pick<JobSpec, NewerKey | "resources" | "command">;
+
 /** What a client program passes: it may have been written before the newer fields existed. */
 export type SubmittedSpec = Omit<JobSpec, NewerKey> & Partial<Pick<JobSpec, NewerKey>>;
 
@@ -56,11 +58,15 @@ const isNewerTarget = ({ to, output }: Notify): boolean =>
 const hasMapOptions = ({ array }: Pick<JobSpec, "array">): boolean =>
   (array?.maxFailures ?? array?.itemsHash ?? array?.placeholders ?? array?.allNodes) !== undefined;
 
-const hasFilesHere = ({ here, artifacts, result }: Pick<JobSpec, NewerKey>): boolean =>
-  here !== "" && (artifacts.length > 0 || (result !== "" && result !== STDOUT_RESULT));
+/** Earlier versions run a job with `here` and `after` without its inputs, so only a use counts. */
+function hasFilesHere({ here, artifacts, result, after, command }: LevelledSpec): boolean {
+  if (here === "") return false;
+  const readsInputs = after.length > 0 && command.some((word) => word.includes(INPUTS_VARIABLE));
+  return readsInputs || artifacts.length > 0 || (result !== "" && result !== STDOUT_RESULT);
+}
 
 /** The level of options that are newer than the fields they are in, and of combinations. */
-function optionsLevel(spec: Pick<JobSpec, NewerKey>): number {
+function optionsLevel(spec: LevelledSpec): number {
   if (spec.notify.some(({ to }) => to === TO_NONE)) return MAIL_LEVEL;
   if (hasFilesHere(spec)) return HERE_FILES_LEVEL;
   if (spec.notify.some(isNewerTarget)) return RECEIVERS_LEVEL;
@@ -72,7 +78,7 @@ function optionsLevel(spec: Pick<JobSpec, NewerKey>): number {
 }
 
 /** The lowest feature level that supports every field that the spec sets. */
-export function levelOfSpec(spec: Pick<JobSpec, NewerKey | "resources">): number {
+export function levelOfSpec(spec: LevelledSpec): number {
   let highest = optionsLevel(spec);
   for (const entry of NEWER_FIELDS) {
     const { field } = entry;

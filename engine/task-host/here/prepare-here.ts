@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { deserialize } from "node:v8";
 import { assert } from "../../lib/assert.ts";
 import { err, ok, orNull, type Result } from "../../lib/result.ts";
-import { INPUTS_VARIABLE } from "../../model/here.ts";
+import { INPUTS_VARIABLE } from "../../model/job-spec.ts";
 import type { Account } from "../../model/permissions.ts";
 import { artifactDirectories } from "../artifacts/artifact-directories.ts";
 import type { CopyArtifacts } from "../artifacts/collect-artifacts.ts";
