@@ -231,6 +231,21 @@ function firstMonth(): void {
     );
   });
 
+  test("the dashboard offers a colleague the way to repeat a run with its own parameters", async () => {
+    const file = `schedules: {trial: {team: data, cron: "0 0 1 1 *", parameters: [{name: w, default: a}],
+      jobs: {one: {run: "true"}, two: {run: "true"}}}}`;
+    await run(ann, `echo '${file}' | nl apply -f -; nl schedule run trial -p w=b --wait`);
+    const page = await browser.newPage();
+    await page.goto(`${DASHBOARD}/flows/trial`);
+    await page.getByRole("button", { name: "Rerun", exact: true }).click();
+    const first = page.url();
+
+    await page.getByRole("button", { name: "Present definition" }).click();
+
+    await page.waitForURL((url) => url.href !== first);
+    expect((await run(ann, "nl audit tail -n 100")).match(/bea as ann +submit/g)).toHaveLength(3);
+  });
+
   test("the long job never stopped, and no file of the cluster has an invitation", async () => {
     const signatures = links.map((link) => `-e ${link.slice(-40)}`).join(" ");
     await run(ann, "nl snapshot save state.snap");

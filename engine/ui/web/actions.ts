@@ -8,7 +8,7 @@ import {
   takeOverText,
 } from "../../model/notes/run-changes.ts";
 import type { Question } from "./parts/confirm.tsx";
-import { problemMessage, request } from "./request.ts";
+import { type Problem, problemMessage, request } from "./request.ts";
 import { go } from "./route.ts";
 import { toasts } from "./toasts.ts";
 
@@ -74,63 +74,72 @@ const newId = (): string =>
   mintJobId((n) => (crypto.getRandomValues(new Uint32Array(1))[0] ?? 0) % n);
 
 type Prompt = (question: Question) => void;
-type Rerun = Pick<Question, "command" | "onYes">;
 type Subject = { readonly view: "job" | "flow"; readonly id: string };
+type Rerun = Subject & { readonly command: string; readonly options: object };
+type Step = Pick<RunChanges, "flowId" | "step">;
+type Choices = { readonly earlier: Rerun; readonly present: (step: Step) => Rerun };
+type Found = { readonly runChanges?: RunChanges; readonly flow?: string; readonly name: string };
 
-export function rerun(id: string, onPrompt: Prompt): Promise<void> {
-  const job = { view: "job", id } as const;
-  return chooseRerun(job, onPrompt, {
-    earlier: rerunOf(job, `nl rerun ${id}`, {}),
-    present: (changes) => {
-      const command = currentCommand(id, changes);
-      if (changes.flowId === "") return rerunOf(job, command, { current: true });
-      const flow = { view: "flow", id: changes.flowId } as const;
-      return rerunOf(flow, command, { onlyStep: changes.step, current: true });
+export const rerun = (id: string, onPrompt: Prompt): Promise<void> =>
+  chooseRerun(onPrompt, {
+    earlier: { view: "job", id, command: `nl rerun ${id}`, options: {} },
+    present: ({ flowId, step }) => {
+      const command = currentCommand(id, { flowId, step });
+      if (flowId === "") return { view: "job", id, command, options: { current: true } };
+      return { view: "flow", id: flowId, command, options: { onlyStep: step, current: true } };
     },
   });
-}
 
 export function rerunFlow(id: string, onlyFailed: boolean, onPrompt: Prompt): Promise<void> {
   const flow = { view: "flow", id } as const;
   const command = `nl flow rerun ${id}${onlyFailed ? " --failed" : ""}`;
-  return chooseRerun(flow, onPrompt, {
-    earlier: rerunOf(flow, command, { onlyFailed }),
-    present: () => rerunOf(flow, `${command} --current`, { onlyFailed, current: true }),
+  const options = { onlyFailed, current: true };
+  return chooseRerun(onPrompt, {
+    earlier: { ...flow, command, options: { onlyFailed } },
+    present: () => ({ ...flow, command: `${command} --current`, options }),
   });
 }
 
+type OnProblem = (problem: Problem) => void;
+
+const showProblem: OnProblem = (problem) => toasts.show(problemMessage(problem), "error");
+
 /** Submits the rerun and opens its page. */
-const rerunOf = ({ view, id: earlier }: Subject, command: string, options: object): Rerun => ({
+const submitting = ({ view, id: earlier, command, options }: Rerun, onProblem = showProblem) => ({
   command,
-  onYes: async () => {
+  onYes: async (): Promise<void> => {
     const id = newId();
-    if (await post(`/v1/${view}s/${earlier}/rerun`, `Submitted ${id}`, { id, ...options }))
-      go({ view, id });
+    const body = { id, ...options };
+    const answer = await request("POST", `/v1/${view}s/${earlier}/rerun`, { body });
+    if (!answer.ok) return onProblem(answer.error);
+    toasts.show(`Submitted ${id}`, "ok");
+    go({ view, id });
   },
 });
 
 /** Reads the run again, because a fix is usually applied while its page is open. */
-async function chooseRerun(
-  { view, id }: Subject,
-  onPrompt: Prompt,
-  {
-    earlier,
-    present,
-  }: { readonly earlier: Rerun; readonly present: (changes: RunChanges) => Rerun },
-): Promise<void> {
-  const found = await request<Record<typeof view, { runChanges?: RunChanges }>>(
-    "GET",
-    `/v1/${view}s/${id}`,
+async function chooseRerun(onPrompt: Prompt, { earlier, present }: Choices): Promise<void> {
+  const { view, id } = earlier;
+  const found = await request<Record<typeof view, Found>>("GET", `/v1/${view}s/${id}`);
+  if (!found.ok) return showProblem(found.error);
+  const { runChanges: changes, flow = "", name } = found.value[view];
+  const title = `Rerun ${id}?`;
+  const step = changes ?? { flowId: flow, step: name };
+  const alternative = { ...submitting(present(step)), verb: "Present definition" };
+  // Only the server knows whether a member of the schedule's team may repeat the run unchanged.
+  const unchanged = submitting(earlier, (problem) =>
+    problem.code === "forbidden" && problem.hint.includes("--current")
+      ? onPrompt({ ...alternative, title, facts: [asFact(`${problem.detail}.`)] })
+      : showProblem(problem),
   );
-  if (!found.ok) return toasts.show(problemMessage(found.error), "error");
-  const changes = found.value[view].runChanges;
   const facts = runChangeFacts(changes);
-  if (changes === undefined || facts.length === 0) return earlier.onYes();
-  const question = { ...earlier, title: `Rerun ${id}?`, facts, verb: "Rerun" };
+  if (changes === undefined || facts.length === 0) return unchanged.onYes();
+  const question = { ...unchanged, title, facts, verb: "Rerun" };
   if (!affectsRerun(changes)) return onPrompt(question);
-  const alternative = { ...present(changes), verb: "Present definition" };
   onPrompt({ ...question, verb: "Earlier definition", alternative });
 }
+
+const asFact = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
 export function runChangeFacts(changes: RunChanges | undefined): readonly string[] {
   if (changes === undefined) return [];
@@ -139,7 +148,7 @@ export function runChangeFacts(changes: RunChanges | undefined): readonly string
     ...(changes.isReplaced ? [replacedText(changes)] : []),
   ];
   if (changes.takeOver) texts.push(takeOverText(changes.takeOver));
-  return texts.map((text) => text.charAt(0).toUpperCase() + text.slice(1));
+  return texts.map(asFact);
 }
 
 export const cancelJob = (id: string, name: string): Question => ({
