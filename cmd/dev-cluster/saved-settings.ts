@@ -1,9 +1,9 @@
-import { existsSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { envVariableName, SETTINGS } from "../agent/settings/settings.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
-import type { LocalCluster, SavedSettings } from "../data-root/cluster-file.ts";
+import { agentFile, type LocalCluster, type SavedSettings } from "../data-root/cluster-file.ts";
 
 /** Settings that apply to one node or one start, or are saved as flags of `nl up`. */
 const NOT_KEPT: readonly string[] = ["dir", "record", "record-bytes", "driver", "allow"];
@@ -65,6 +65,15 @@ export function requireFile({ [FILE]: file }: SavedSettings, env: World["env"]):
     `${file} no longer exists, but the nodes were started with ${FILE}=${file}`,
     `to start without it: ${FILE}= nl up`,
   );
+}
+
+/** The config file, if it was edited after an agent started. */
+export function editedFile(root: string, { settings, nodes }: LocalCluster): readonly string[] {
+  const file = settings?.[FILE];
+  if (file === undefined) return [];
+  const writtenAt = (path: string): number =>
+    statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Number.NaN;
+  return nodes.some(({ id }) => writtenAt(agentFile(root, id)) < writtenAt(file)) ? [file] : [];
 }
 
 /** The names of the settings that differ. */

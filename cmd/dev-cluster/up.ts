@@ -34,7 +34,7 @@ import { changeHost, checkHost, splitListenFlag } from "./listen-host.ts";
 import { moveAside } from "./move-aside.ts";
 import { moveCluster } from "./move-cluster.ts";
 import { COLUMNS_MAX, printEndpoints } from "./print-endpoints.ts";
-import { requireFile, savedSettings } from "./saved-settings.ts";
+import { editedFile, requireFile, savedSettings } from "./saved-settings.ts";
 import {
   adoptBootVariables,
   mergeVariables,
@@ -159,8 +159,8 @@ async function start(options: {
   const isNamed = invocation.text("data") !== null;
   const data = isNamed ? ` --data ${shellWord(root)}` : "";
   reportOtherBuilds({ ...applying, cluster }, result, `nl up --upgrade${data}`);
-  // They differ from shell to shell, so they restart nothing by themselves.
-  const unapplied = unappliedVariables(root, cluster, hasStore);
+  // These restart nothing: variables differ from shell to shell, and nl cannot undo an edit.
+  const unapplied = [...unappliedVariables(root, cluster, hasStore), ...editedFile(root, cluster)];
   if (unapplied.length > 0) {
     const restart = asTyped(`nl cluster restart${data}`, world.env);
     steps.warn(`changes to ${unapplied.join(" ")} are saved; to apply them: ${restart}`);

@@ -41,6 +41,7 @@ export class Listeners {
   readonly vault: Vault;
   readonly #options: ListenersOptions;
   readonly #secure: SecureListener[] = [];
+  readonly #warnings: string[] = [];
   #loopback: LoopbackListener | null = null;
   #plain: { stop(): void } | null = null;
 
@@ -60,7 +61,12 @@ export class Listeners {
     return this.#loopback?.address ?? "";
   }
 
-  /** If a port cannot be opened, the node logs that and keeps serving. */
+  /** One for each port that could not be opened. */
+  warnings(): readonly string[] {
+    return this.#warnings;
+  }
+
+  /** If a port cannot be opened, the node warns of that and keeps serving. */
   async open({ api, metrics, onBug, onDenied }: Inside): Promise<void> {
     const { identity, httpAddress, tls, config, logger, platform } = this.#options;
     const { nodeId, clusterId } = identity;
@@ -94,12 +100,12 @@ export class Listeners {
     for (const endpoint of [address, ...ownerEndpoints(httpAddress, config)]) {
       const listening = await listenSecurely(endpoint, secure);
       if (listening.ok) this.#secure.push(listening.value);
-      else logger.log("warn", listening.error.message);
+      else this.#warn(listening.error.message);
     }
     if (config.webPort === "off") return;
     const port = config.webPort === "beside" ? address.port + WEB_OFFSET : config.webPort;
     this.#loopback = listenOnLoopback(port, loadApp);
-    if (this.#loopback === null) logger.log("warn", "no free port for the dashboard");
+    if (this.#loopback === null) this.#warn("no free port for the dashboard");
   }
 
   #ownCertificate(): OwnCertificate {
@@ -115,10 +121,12 @@ export class Listeners {
     this.#plain = await listenPlainly(compat.plainPort, compat, options);
     if (this.#plain !== null) return;
     const port = compat.plainPort;
-    this.#options.logger.log(
-      "warn",
-      `clients of ${compat.clients.join(" and ")} cannot connect: port ${port} is in use`,
-    );
+    this.#warn(`clients of ${compat.clients.join(" and ")} cannot connect: port ${port} is in use`);
+  }
+
+  #warn(sentence: string): void {
+    this.#warnings.push(sentence);
+    this.#options.logger.log("warn", sentence);
   }
 
   stop(): void {

@@ -365,6 +365,7 @@ function serve({ parts, platform, replica, links, server, listeners, metrics, au
     warnings: () => [
       ...diskWarnings(parts, replica),
       ...parts.tls.warnings(),
+      ...listeners.warnings(),
       ...objects.warnings(),
       ...warnings,
     ],

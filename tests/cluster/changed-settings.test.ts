@@ -162,6 +162,21 @@ test("variables are saved privately, and apply at a restart from another shell",
   await expectJobUntouched(one);
 });
 
+test("nl up reports a busy port, and a config file that was edited since the start", async () => {
+  using busy = Bun.listen({ hostname: "127.0.0.1", port: 0, socket: { data() {} } });
+  const file = lab.path("node.yaml");
+  writeFileSync(file, `compat: [conductor]\ncompat-port: ${busy.port}\n`);
+
+  const started = await up(one, { NL_CONFIG: file });
+  writeFileSync(file, "compat: [conductor]\n");
+  const edited = await up(one);
+
+  expect(started.stderr).toMatch(new RegExp(`port\\s+${busy.port}\\s+is\\s+in\\s+use`));
+  expect(started.stderr).not.toContain("nl cluster restart");
+  expect(edited.stderr).toMatch(/node\.yaml.*nl\s+cluster\s+restart/s);
+  await expectJobUntouched(one);
+});
+
 test("another build only suggests --upgrade, which then applies the setting", async () => {
   const other = lab.path("other", "nl");
   await installBinary(other);
