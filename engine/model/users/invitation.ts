@@ -20,7 +20,7 @@ export const invitationLink = (
   dashboard: string,
   { fingerprint, token, server }: Invitation,
 ): string =>
-  `${dashboard.replace(/\/+$/, "")}/#invite=${fingerprint}.${token}${server ? `&server=${server}` : ""}`;
+  `${dashboard.replace(/(?<!\/)\/+$/, "")}/#invite=${fingerprint}.${token}${server ? `&server=${server}` : ""}`;
 
 /** Also true for a link that has been cut off. */
 export const hasInvitation = (link: string): boolean => link.includes("#invite=");
