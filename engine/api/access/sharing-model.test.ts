@@ -179,7 +179,6 @@ const ACTIONS: Readonly<Record<string, readonly [number, (world: World) => unkno
       }
     },
   ],
-  changeLeader: [3, (world) => world.cluster.changeLeader()],
   save: [1, (world) => world.save()],
   restore: [1, (world) => world.restore(world.draw(3) > 0)],
 };
@@ -290,6 +289,7 @@ async function playHistory(seed: number): Promise<readonly string[]> {
     const act = world.pick(WEIGHTED);
     const at = `seed ${seed}, step ${step}`;
     world.cluster.advance(1_000);
+    if (step % 20 === 19) world.cluster.changeLeader();
 
     if (step % 3 === 0) await created(world, () => act(world));
     const called = step % 3 === 0 ? undefined : await colleagueCalls(world, at);
