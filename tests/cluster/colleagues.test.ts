@@ -48,7 +48,7 @@ else {
       const [output, code] = await Promise.all([child.stderr.text(), child.exited]);
 
       expect(code, output).toBe(0);
-      expect(output).toContain("8 pass");
+      expect(output).toContain("9 pass");
     },
     900_000,
   );
