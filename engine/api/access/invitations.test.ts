@@ -144,12 +144,12 @@ test("a user without a valid credential does not get the default role", async ()
   value(await root.setTeam("early", ["expired"]));
   await invite("waiting", { role: "viewer", team: "early" });
 
-  const refused = await Promise.all(
+  const answers = await Promise.all(
     ["lost", "expired"].map((name) => root.inviteUser({ name, role: "", team: "" })),
   );
 
   const needsRole = { error: { hint: expect.stringContaining("--role") } };
-  expect(refused).toMatchObject([needsRole, needsRole]);
+  expect(answers).toMatchObject([needsRole, needsRole]);
   expect((await invite("lost", { role: "viewer" })).role).toBe("viewer");
   expect((await invite("waiting")).role).toBe("viewer");
   expect((await invite("waiting", { role: "operator" })).role).toBe("operator");
