@@ -2,6 +2,7 @@ import { reexec } from "../cmd/cli/process/self-command.ts";
 import { isNodeEnvironment, nodeEnvironment } from "../engine/model/node/runtime-environment.ts";
 import { benchData } from "./bench/data.ts";
 import { benchDiskGuard } from "./bench/disk-guard.ts";
+import { benchDocker } from "./bench/docker.ts";
 import { benchFailover } from "./bench/failover.ts";
 import { benchHistory } from "./bench/history.ts";
 import { reportJobRates } from "./bench/job-rate.ts";
@@ -28,7 +29,7 @@ import { benchTransfers } from "./bench/transfers.ts";
 
 /** `bun run bench submit`, `bun run bench up`, …: see scripts/bench/README.md. */
 
-const USAGE = `usage: bun run bench release|submit|raft|up|jobs|map|data|transfers|large-file|disk-guard|nodes|workers|measuring|memory|snapshot|failover|soak|slow-disk|top|history|schedules|records [options]
+const USAGE = `usage: bun run bench release|submit|raft|up|jobs|map|docker|data|transfers|large-file|disk-guard|nodes|workers|measuring|memory|snapshot|failover|soak|slow-disk|top|history|schedules|records [options]
 options: --rounds N --seconds S --only TEXT --no-etcd --distinct --binary PATH
          --baseline PATH --profile DIR --data DIR --kills N --minutes N --jobs N --workers N`;
 
@@ -38,6 +39,7 @@ const BENCHES = new Map([
   ["raft", benchRaft],
   ["jobs", reportJobRates],
   ["map", benchMap],
+  ["docker", benchDocker],
   ["data", benchData],
   ["transfers", benchTransfers],
   ["large-file", benchLargeFile],
@@ -60,6 +62,7 @@ const BENCHES = new Map([
 /** The benchmarks whose rounds are too long for the usual number. */
 const ROUNDS = new Map([
   ["map", "1"],
+  ["docker", "3"],
   ["data", "3"],
   ["transfers", "3"],
   ["nodes", "3"],

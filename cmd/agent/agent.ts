@@ -265,6 +265,9 @@ async function createTaskHosts({ directory, config, logger }: Serving, nodeId: s
       get minFreeBytes() {
         return config.minFreeBytes;
       },
+      get reusesContainers() {
+        return config.containerReuse === "on";
+      },
       get artifactLimitBytes() {
         return config.artifactLimitBytes ?? defaultSizeLimit(config.storeLimitBytes);
       },

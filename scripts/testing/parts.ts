@@ -49,7 +49,7 @@ export const PARTS: readonly Part[] = [
   {
     name: "launcher",
     tier: "ci",
-    summary: "The launcher's builds match its source",
+    summary: "The builds of the launcher and the starter match their source",
     ...script("build-launcher.ts --check"),
   },
   {

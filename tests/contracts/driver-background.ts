@@ -10,7 +10,7 @@ const AFTER_EXIT = "while kill -0 $$ 2>/dev/null; do sleep 0.01; done";
 /** What a driver does with the processes that outlive the main one. */
 export function waitsForBackground(
   lab: DriverLab,
-  traits: { readonly isAdoptable: boolean },
+  traits: { readonly isAdoptable: boolean; readonly endsWithMain?: boolean },
 ): void {
   test("after TERM, a script's child can finish, also if it does not hold the output", async () => {
     const child = `trap 'sleep 1; exit' TERM; echo up; exec >/dev/null 2>&1; while :; do sleep 0.1; done`;
@@ -36,7 +36,7 @@ export function waitsForBackground(
   });
 
   // A container ends with its main process.
-  if (traits.isAdoptable) return;
+  if (traits.isAdoptable || traits.endsWithMain) return;
 
   test("a background process that holds one stream can finish, and changes no exit code", async () => {
     const writer = `(${AFTER_EXIT}; sleep 0.3; echo late >&2; exit 9) >/dev/null &`;

@@ -8,7 +8,8 @@ const ESCAPES = [
   ["mount", "mount -t tmpfs none /tmp"],
   ["make a user namespace", "unshare -U true"],
   ["make a device", "mknod /tmp/d b 8 0"],
-  ["read the kernel's memory", "head -c 1 /proc/kcore"],
+  // Docker covers it with /dev/null, which opens and has no content.
+  ["read the kernel's memory", 'test "$(head -c 1 /proc/kcore | wc -c)" = 1'],
   ["become root", "su -c true root || chroot / true"],
   ["raise its own limits", "ulimit -c 1 || ulimit -n $(($(ulimit -Hn) + 1))"],
   ["reach the host's root", "ls /proc/1/root/root || ls /proc/1/root/home"],

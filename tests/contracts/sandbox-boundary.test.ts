@@ -27,6 +27,7 @@ import { prepareSandbox } from "../../engine/task-host/files/prepare-sandbox.ts"
 import { SecretFiles } from "../../engine/task-host/files/secret-files.ts";
 import { isMissing } from "../support/requirements.ts";
 import { DriverLab } from "./driver-lab.ts";
+import { ARRAY, ReusingDriver } from "./reusing-driver.ts";
 import { SANDBOXES } from "./sandboxes.ts";
 
 /** Random uploads, files, artifact patterns and users never reach anything outside the job's directory. */
@@ -194,8 +195,16 @@ const EXAMPLES: Job[] = [
   { ...THROUGH_LINK, members: null, artifacts: [], user: "4294967295" },
 ];
 
-async function holds(create: (directory: string) => TaskDriver, numRuns: number, starts = true) {
-  const lab = new DriverLab(create);
+async function holds(
+  create: (directory: string) => TaskDriver,
+  numRuns: number,
+  starts = true,
+  array = "",
+) {
+  const lab = new DriverLab(create, array);
+  // Under a rootless daemon, user 0 of a container is nl's own account.
+  const isRootless =
+    lab.driver.name === "docker" && Bun.spawnSync(["docker", "info"]).stdout.includes("rootless");
   let ranCount = 0;
   const property = fc.asyncProperty(job, async (wanted) => {
     resetOutside();
@@ -207,10 +216,14 @@ async function holds(create: (directory: string) => TaskDriver, numRuns: number,
     if (ran === null) return;
     ranCount += 1;
     expect(ran.stdout + ran.kept).not.toContain(SECRET);
-    if (starts) expect(ran.stdout).toMatch(/^[1-9]\d*\n[1-9]\d*( [1-9]\d*)*\n/);
+    const isOwnAccount = isRootless && wanted.user === "" && ran.stdout.startsWith("0\n0\n");
+    if (starts && !isOwnAccount) expect(ran.stdout).toMatch(/^[1-9]\d*\n[1-9]\d*( [1-9]\d*)*\n/);
   });
   const examples = EXAMPLES.map((example): [Job] => [example]);
-  await fc.assert(property, { seed: SEED, numRuns, examples }).finally(() => lab.remove());
+  await fc.assert(property, { seed: SEED, numRuns, examples }).finally(async () => {
+    await lab.driver.close?.();
+    lab.remove();
+  });
   // A boundary that rejects everything would also pass the checks above.
   expect(ranCount).toBeGreaterThan(2);
 }
@@ -231,4 +244,17 @@ for (const [name, sandbox] of SANDBOXES) {
 test.skipIf(isMissing("docker"))("a job of the docker driver", () => {
   const hostKey = `boundary-${process.pid}`;
   return holds((directory) => new DockerDriver({ hostKey, directory }), 30);
+});
+
+test.skipIf(isMissing("docker"))("an element in a reused container", async () => {
+  const drivers: ReusingDriver[] = [];
+  const create = (directory: string): ReusingDriver => {
+    const driver = new ReusingDriver(`boundary-${process.pid}`, directory, { counts: true });
+    drivers.push(driver);
+    return driver;
+  };
+
+  await holds(create, 30, true, ARRAY);
+
+  expect(drivers[0]?.reusedCount).toBeGreaterThan(2);
 });

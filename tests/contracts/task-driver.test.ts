@@ -8,6 +8,7 @@ import { ProcessDriver } from "../../engine/task-host/drivers/process/process-dr
 import { isRoot, type Sandbox } from "../../engine/task-host/drivers/process/sandbox.ts";
 import { isMissing } from "../support/requirements.ts";
 import { runsTier } from "../support/tier.ts";
+import { ARRAY, ReusingDriver } from "./reusing-driver.ts";
 import { SANDBOXES } from "./sandboxes.ts";
 import { type DriverTraits, taskDriverContract } from "./task-driver.ts";
 
@@ -67,6 +68,12 @@ function testEveryDriver(): void {
       reportsTmp: isRoot(),
     };
     taskDriverContract("docker", (directory) => new DockerDriver({ hostKey, directory }), traits);
+    const reused = { ...traits, isAdoptable: false, endsWithMain: true, array: ARRAY };
+    taskDriverContract(
+      "reusing docker",
+      (directory) => new ReusingDriver(hostKey, directory),
+      reused,
+    );
   });
   for (const [name, sandbox] of SANDBOXES) {
     describe.skipIf(isMissing(name))("in a new sandbox", () => {

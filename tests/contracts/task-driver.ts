@@ -24,6 +24,8 @@ export type DriverTraits = {
   readonly limitsMemory: boolean;
   /** Tasks outlive their host, so another host can adopt them. */
   readonly isAdoptable: boolean;
+  /** Like an adoptable task, it does not wait for background processes. */
+  readonly endsWithMain?: boolean;
   /**
    * Which sandbox options it supports: `command` is entrypoint, workdir and input; `all` adds
    * directories, files and names.

@@ -72,6 +72,8 @@ export async function runInGuest(
     ...["-nodefaults", "-display", "none", "-serial", "stdio", "-no-reboot", "-m", "2G"],
     // The clock counts instructions, so a busy machine causes no timeout in the guest.
     ...["-icount", "shift=0,sleep=off", "-kernel", join(base, "kernel"), "-initrd", initrd],
+    // A task host takes a hardware clock that runs ahead for a pause, and then starts nothing.
+    ...["-rtc", "clock=vm"],
     ...["-append", `console=${console} loglevel=1 panic=-1 mitigations=off cryptomgr.notests`],
   ];
   try {

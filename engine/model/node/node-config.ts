@@ -55,6 +55,8 @@ export type NodeConfig = {
   readonly idleExitMillis: number | null;
   /** A temporary worker leaves the cluster this long after its agent has started. */
   readonly lifetimeMillis: number | null;
+  /** `off` gives every element of an array a new container. */
+  readonly containerReuse: "on" | "off";
   /** Used while leading: the retention time of finished jobs, unless a limit is reached first. */
   readonly keepJobsMillis: number;
   /** Larger output and artifacts get no second copy; null = no limit. The leader's value counts. */

@@ -119,6 +119,14 @@ export const SETTING_ROWS = {
     },
     default: { choice: "auto", plainFor: "nobody", defaultImage: DEFAULT_IMAGE },
   },
+  containerReuse: {
+    flag: "container-reuse",
+    valueHint: "on|off",
+    description: "Reuse Docker containers for short elements of an array (nl help docker)",
+    type: { kind: "choice", values: ["on", "off"] },
+    default: "on",
+    reloads: true,
+  },
   slots: {
     flag: "slots",
     valueHint: "N",

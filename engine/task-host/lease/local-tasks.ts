@@ -91,7 +91,11 @@ export async function killAttempts(kill: Kill): Promise<Result<void, string>> {
   if (containers.length > 0) {
     const { DockerDriver } = await import("../drivers/docker/docker-driver.ts");
     const docker = new DockerDriver({ hostKey: "", directory });
-    await Promise.all(containers.map(({ id }) => docker.destroy({ clusterId, attemptId: id })));
+    await Promise.all([
+      ...containers.map(({ id }) => docker.destroy({ clusterId, attemptId: id })),
+      // Their elements have the default lease, which ends before any other.
+      docker.destroyReused(hostKeyOf(directory)),
+    ]);
   }
   return (await exited) ? ok(undefined) : err("a process of a task survived SIGKILL");
 }

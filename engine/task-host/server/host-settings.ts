@@ -7,6 +7,8 @@ import { readHandoff, writeHandoff } from "./agent-handoff.ts";
 export type HostSettings = DriverPolicy & {
   /** The image for jobs that do not specify one. */
   readonly defaultImage: string;
+  /** Whether short elements of an array share containers; absent = true. */
+  readonly reusesContainers?: boolean | undefined;
   /** With less free disk space, new output is not stored. */
   readonly minFreeBytes: number;
   /** Of the artifacts of one task; absent = the default. */
@@ -41,6 +43,9 @@ export function currentSettings(
     },
     get defaultImage() {
       return now().defaultImage;
+    },
+    get reusesContainers() {
+      return now().reusesContainers;
     },
     get artifactLimitBytes() {
       return now().artifactLimitBytes;

@@ -67,10 +67,14 @@ export function containerProcesses(id: string): readonly number[] {
 
 const defaultPaths = (id: string) => [`docker/${id}`, `system.slice/docker-${id}.scope`];
 
-/** The pid of a remote container is that of an unrelated process here, so the id must match. */
 async function locate(container: Container, root: string): Promise<CgroupPaths | null> {
   const { Id: id, State: state } = await container.inspect();
-  const groups = readKernelFile(`/proc/${state.Pid}/cgroup`)
+  return cgroupOfProcess(id, state.Pid, root);
+}
+
+/** The pid of a remote container is that of an unrelated process here, so the id must match. */
+export function cgroupOfProcess(id: string, pid: number, root = CGROUPS): CgroupPaths | null {
+  const groups = readKernelFile(`/proc/${pid}/cgroup`)
     .split("\n")
     .filter((line) => line.includes(id))
     .map((line) => line.split(":"));

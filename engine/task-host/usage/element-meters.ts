@@ -1,4 +1,5 @@
 import { closeSync, openSync, readSync, writeSync } from "node:fs";
+import { orNull, succeeds } from "../../lib/result.ts";
 import { type MeasuredUse, NOT_MEASURED } from "../../model/usage/measured-use.ts";
 import { type CgroupPaths, cgroupSample, cgroupTotals } from "./cgroup-usage.ts";
 import { numberOf, OpenKernelFiles } from "./kernel-files.ts";
@@ -42,7 +43,8 @@ export class ElementMeters {
     this.#startedAtMillis = performance.now();
     if (this.#paths === null) return;
     this.#before ??= cgroupTotals(this.#paths, this.#files.read);
-    if (this.#peakFd !== null) writeSync(this.#peakFd, "0");
+    const fd = this.#peakFd;
+    if (fd !== null) succeeds(() => writeSync(fd, "0"));
     const usedBytes = this.#usedBytes();
     this.#emptyBytes ??= usedBytes;
     this.#leftoverBytes = Math.max(0, usedBytes - this.#emptyBytes);
@@ -99,8 +101,9 @@ export class ElementMeters {
     };
   }
 
+  /** 0 once Docker has removed the cgroup with its container. */
   #readPeak(fd: number): number {
-    const length = readSync(fd, this.#buffer, 0, this.#buffer.length, 0);
+    const length = orNull(() => readSync(fd, this.#buffer, 0, this.#buffer.length, 0)) ?? 0;
     return Number(this.#buffer.toString("latin1", 0, length));
   }
 

@@ -131,7 +131,7 @@ const trueMap = silentMap(`-- ${PROGRAMS.silent}`);
 const artifactMap = silentMap("--artifact '*.txt' -- touch {}.txt");
 
 /** A rate counts only if the output is complete. */
-async function echoMap(nl: Nl, jobs: number): Promise<number> {
+export async function echoMap(nl: Nl, jobs: number): Promise<number> {
   const millis = await silentMap(`-- ${PROGRAMS.output}`)(nl, jobs);
   if (isSequence(readFileSync(join(nl.directory, "out"), "utf8"), jobs)) return millis;
   throw new Error(`nl map did not print each of its ${jobs} items once`);

@@ -19,6 +19,9 @@ export type ImageDefaults = {
   readonly user: string;
   readonly workdir: string;
   readonly env: readonly string[];
+  readonly entrypoint?: readonly string[];
+  readonly hasVolumes?: boolean;
+  readonly hasHealthCheck?: boolean;
 };
 
 export type ContainerPlan = {
@@ -56,6 +59,9 @@ export const labelsOf = (hostKey: string, launch: TaskLaunch): Record<string, st
   "nl.fence": `${launch.fence}`,
 });
 
+export const workdirOf = ({ launch, image }: ContainerPlan): string =>
+  launch.spec.workdir || image.workdir || "/tmp";
+
 /** The image's defaults apply where the spec sets nothing. */
 export function containerOptions(plan: ContainerPlan): ContainerCreateOptions {
   const { hostKey, launch, image, capabilities } = plan;
@@ -72,7 +78,7 @@ export function containerOptions(plan: ContainerPlan): ContainerCreateOptions {
     ...(spec.entrypoint.length === 0 ? {} : { Entrypoint: [...spec.entrypoint] }),
     Env: Object.entries({ ...home, ...proxies, ...env }).map(([name, value]) => `${name}=${value}`),
     User: chosenUser(launch, image.user),
-    WorkingDir: spec.workdir || image.workdir || "/tmp",
+    WorkingDir: workdirOf(plan),
     Labels: labelsOf(hostKey, launch),
     AttachStdin: hasInput,
     OpenStdin: hasInput,

@@ -1,7 +1,7 @@
 import type Dockerode from "dockerode";
 import type { ContainerCreateOptions } from "dockerode";
 import { unlessAborted } from "../unless-aborted.ts";
-import { isAlreadySo } from "./failure.ts";
+import { CONFLICT, httpStatus, isAlreadySo, isNotFound } from "./failure.ts";
 
 const CLEANUP_PAUSE_MILLIS = 1000;
 const DISCARD_MILLIS = 1000;
@@ -37,6 +37,19 @@ export async function discard(container: Dockerode.Container): Promise<void> {
   }
 }
 
+/** Like `discard`, but also waits if another client's removal has not killed the container yet. */
+export async function killAndDiscard(container: Dockerode.Container): Promise<void> {
+  try {
+    await container.remove({ force: true, v: true });
+  } catch (error) {
+    if (isNotFound(error)) return;
+    if (httpStatus(error) !== CONFLICT) throw error;
+    await container.wait().catch((later: unknown) => {
+      if (!isNotFound(later)) throw later;
+    });
+  }
+}
+
 /**
  * Best effort; does not wait for a hung daemon. The container cannot start by itself, and the next
  * sweep removes it.
@@ -50,7 +63,7 @@ export async function discardQuietly(container: Dockerode.Container): Promise<vo
 export async function discardForSure(container: Dockerode.Container): Promise<void> {
   for (;;) {
     try {
-      return await discard(container);
+      return await killAndDiscard(container);
     } catch {
       await Bun.sleep(CLEANUP_PAUSE_MILLIS);
     }

@@ -28,6 +28,8 @@ import { FailedPulls } from "./failed-pulls.ts";
 import { CONFLICT, httpStatus, missingImage, noAnswer, startFailure } from "./failure.ts";
 import { findImage, prepareImage } from "./image.ts";
 import { guessCapabilities, probeDaemon } from "./probe.ts";
+import type { Daemon } from "./reuse/open-container.ts";
+import { killWarmContainers, WarmContainers } from "./reuse/warm-containers.ts";
 import { aborted, type Starting, startContainer } from "./start.ts";
 import { sweepContainers } from "./sweep.ts";
 import { containerTask } from "./task.ts";
@@ -41,12 +43,16 @@ const PROBE_MILLIS = 3000;
 const TRIAL_MILLIS = 20_000;
 /** The cause of a failed probe job may pass, but every job would wait for a new one. */
 const FAILURE_VALID_MILLIS = 60_000;
+/** Elements in reused containers start too often to probe for each. */
+const IN_USE_VALID_MILLIS = 1_000;
 
 export type DockerHost = {
   /** Distinguishes this host's containers from those of other nodes on the same machine. */
   readonly hostKey: string;
   readonly directory: string;
-  readonly settings?: Pick<HostSettings, "defaultImage">;
+  readonly settings?: Pick<HostSettings, "defaultImage" | "reusesContainers">;
+  /** The arrays that are known to have short elements. The driver adds those that it observes. */
+  readonly shortArrays?: Set<string>;
 };
 
 type Proof = { readonly life: DaemonLife; readonly capabilities: DaemonCapabilities };
@@ -56,7 +62,7 @@ type JobTrial = { readonly imageId: string; readonly failure: Promise<string>; v
 
 /**
  * Runs tasks as containers. They belong to the daemon, so they outlive the task host and the next
- * host adopts them.
+ * host adopts them. Short elements of an array reuse containers, which end with their host.
  */
 export class DockerDriver implements TaskDriver {
   readonly name = "docker";
@@ -70,6 +76,8 @@ export class DockerDriver implements TaskDriver {
   readonly #missed = new Set<AttemptId>();
   readonly #watch = new DaemonWatch();
   readonly #users = new ImageUsers();
+  readonly #warm: WarmContainers;
+  #lastProbe: { readonly probe: DriverProbe; readonly at: number } | null = null;
   #docker: Dockerode | null = null;
   /** The probe result, valid until the daemon restarts. */
   #proof: Proof | null = null;
@@ -83,6 +91,12 @@ export class DockerDriver implements TaskDriver {
 
   constructor(host: DockerHost) {
     this.#host = host;
+    this.#warm = new WarmContainers({
+      ...host,
+      shortArrays: host.shortArrays ?? new Set(),
+      slots: this.#slots,
+      prepare: (launch, signal) => this.#prepareReuse(launch, signal),
+    });
   }
 
   get #defaultImage(): string {
@@ -90,6 +104,15 @@ export class DockerDriver implements TaskDriver {
   }
 
   async probe(): Promise<DriverProbe> {
+    const last = this.#lastProbe;
+    const isRecent = last !== null && performance.now() - last.at < IN_USE_VALID_MILLIS;
+    if (isRecent && last.probe.status.usable && this.#warm.isInUse) return last.probe;
+    const probe = await this.#probeNow();
+    this.#lastProbe = { probe, at: performance.now() };
+    return probe;
+  }
+
+  async #probeNow(): Promise<DriverProbe> {
     const connected = await this.#connect();
     if (!connected.ok) return unusable(connected.error);
     const docker = connected.value;
@@ -116,12 +139,17 @@ export class DockerDriver implements TaskDriver {
     const connected = await this.#connect();
     if (!connected.ok) return err({ kind: "no-docker", detail: connected.error });
     const docker = connected.value;
+    const files = new TaskFiles(docker, this.#host.hostKey, launch);
+    const reused = await this.#startReused(launch, gate, files);
+    if (reused !== null) return reused;
     const image = await this.#prepareImage(docker, launch, gate);
     if (!image.ok) return image;
-    const files = new TaskFiles(docker, this.#host.hostKey, launch);
     const start = () => this.#startNow({ docker, gate, files }, launch, image.value);
     const started = (await this.#slots.run(start, gate.signal)) ?? aborted();
-    if (started.ok) return ok(returningFiles(started.value, files));
+    if (started.ok) {
+      this.#warm.observe(launch, started.value);
+      return ok(returningFiles(started.value, files));
+    }
     // A failed start does not wait for a daemon that hangs.
     await unlessAborted(AbortSignal.timeout(TRIAL_MILLIS), files.takeBack()).catch(() => undefined);
     return started;
@@ -134,6 +162,9 @@ export class DockerDriver implements TaskDriver {
     try {
       const connected = await this.#connect();
       if (!connected.ok) throw new Error(connected.error);
+      const ofHost = `nl.host=${this.#host.hostKey}`;
+      if (launch.array)
+        await killWarmContainers(connected.value, ofHost, (one) => this.#warm.isOwn(one));
       const container = connected.value.getContainer(name);
       const life = () => this.#watch.life(connected.value);
       const files = new TaskFiles(connected.value, this.#host.hostKey, launch);
@@ -173,20 +204,29 @@ export class DockerDriver implements TaskDriver {
     });
   }
 
+  /** Likewise for every reused container of a node, because none is named after its element. */
+  async destroyReused(nodeKey: string): Promise<void> {
+    const connected = await this.#connect();
+    if (!connected.ok) throw new Error(connected.error);
+    const removal = killWarmContainers(connected.value, `nl.node=${nodeKey}`);
+    await unlessAborted(AbortSignal.timeout(TRIAL_MILLIS), removal);
+  }
+
   async sweep(isKnown: (attemptId: AttemptId) => boolean): Promise<void> {
     const connected = await this.#connect();
     if (!connected.ok) return;
     await sweepContainers(connected.value, this.#host, (labels) => {
       if ("nl.trial" in labels) return this.#trial !== null;
       const attemptId = (labels["nl.attempt"] ?? "") as AttemptId;
-      return isKnown(attemptId) || attemptId === this.#probeAttempt;
+      return isKnown(attemptId) || attemptId === this.#probeAttempt || this.#warm.isOwn(labels);
     });
+    await this.#warm.sweep();
   }
 
-  /** Lets a probe finish, so that it leaves no container. */
+  /** Lets a probe finish, so that it leaves no container, and removes the reused ones. */
   async close(): Promise<void> {
     const settled = async (): Promise<void> => {
-      await Promise.allSettled([this.#trial, this.#jobTrial?.failure]);
+      await Promise.allSettled([this.#trial, this.#jobTrial?.failure, this.#warm.close()]);
       await this.#probeRemoval;
     };
     await unlessAborted(AbortSignal.timeout(PROBE_MILLIS), settled()).catch(() => undefined);
@@ -281,11 +321,35 @@ export class DockerDriver implements TaskDriver {
     return capabilities?.hostsFile === null && !capabilities.hasSelinux ? UNSEEN_FILES : "";
   }
 
+  /** Null if the task has not run and needs a container of its own. */
+  async #startReused(
+    launch: TaskLaunch,
+    gate: StartGate,
+    files: TaskFiles,
+  ): Promise<Result<RunningTask, StartFailure> | null> {
+    const capabilities = this.#proof?.capabilities;
+    // The starter is a mount.
+    if (!launch.array || capabilities === undefined || this.avoidsMounts) return null;
+    if (this.#host.settings?.reusesContainers === false) return null;
+    const { isRootless } = capabilities;
+    return this.#warm.start(launch, gate, (user) => files.handOver(user, isRootless, gate.signal));
+  }
+
+  async #prepareReuse(launch: TaskLaunch, signal: AbortSignal): Promise<Daemon> {
+    const [docker, proof] = [this.#docker, this.#proof];
+    if (docker === null || proof === null) throw new Error("Docker is being probed");
+    const image = await this.#prepareImage(docker, launch, { signal });
+    if (!image.ok) throw new Error(image.error.detail);
+    const { capabilities } = proof;
+    const plan = { hostKey: this.#host.hostKey, launch, image: image.value, capabilities };
+    return { docker, life: this.#watch.life(docker), users: this.#users, plan };
+  }
+
   /** Does not use a start slot: a pull is slow but puts little load on the daemon. */
   async #prepareImage(
     docker: Dockerode,
     { spec, attemptId }: TaskLaunch,
-    { signal, onProgress = () => undefined }: StartGate,
+    { signal, onProgress = () => undefined }: Omit<StartGate, "mayStart">,
   ): Promise<Result<ImageDefaults, StartFailure>> {
     const defaultImage = this.#defaultImage;
     const pulls = { failedPulls: this.#failedPulls, jobId: parseAttemptId(attemptId).jobId };

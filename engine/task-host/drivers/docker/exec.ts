@@ -16,10 +16,12 @@ const PAUSE_MILLIS = 20;
 export async function openInContainer(
   container: Dockerode.Container,
   program: ExecLaunch,
+  ofElement: Pick<Dockerode.ExecCreateOptions, "Env" | "WorkingDir"> = {},
 ): Promise<Result<RunningExec, string>> {
   const { command, terminal, onOutput, stdin } = program;
   try {
     const exec = await container.exec({
+      ...ofElement,
       AttachStdin: true,
       AttachStdout: true,
       AttachStderr: true,

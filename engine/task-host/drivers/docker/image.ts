@@ -82,7 +82,17 @@ export async function findImage(
       docker.getImage(image).inspect(),
     );
     const { User: user, WorkingDir: workdir, Env: env } = config ?? {};
-    return { name: image, id, user: user ?? "", workdir: workdir ?? "", env: env ?? [] };
+    const { Healthcheck: check } = (config ?? {}) as { Healthcheck?: Dockerode.HealthConfig };
+    return {
+      name: image,
+      id,
+      user: user ?? "",
+      workdir: workdir ?? "",
+      env: env ?? [],
+      entrypoint: [config?.Entrypoint ?? []].flat(),
+      hasVolumes: Object.keys(config?.Volumes ?? {}).length > 0,
+      hasHealthCheck: (check?.Test?.[0] ?? "NONE") !== "NONE",
+    };
   } catch (error) {
     if (isNotFound(error)) return null;
     throw error;

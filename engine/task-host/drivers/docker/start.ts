@@ -61,13 +61,18 @@ export async function startContainer(starting: Starting): Promise<Result<Started
 }
 
 /** Creates the container with the requested isolation and a user that the node allows. */
-async function createChecked(starting: Starting): Promise<Result<Created, StartFailure>> {
+export async function createChecked(
+  starting: Pick<Starting, "docker" | "plan" | "users"> & {
+    readonly gate: Pick<StartGate, "signal">;
+  },
+  optionsOf = containerOptions,
+): Promise<Result<Created, StartFailure>> {
   const { docker, gate, plan, users } = starting;
   const { launch, image } = plan;
   const known = users.cached(image.id);
   const chosen = chosenUser(launch, image.user);
   const guess = known === undefined ? launch.uid : userIds(chosen, known).uid;
-  const options = containerOptions({ ...plan, uid: guess });
+  const options = optionsOf({ ...plan, uid: guess });
   // The image's accounts are read once, from a container in which the job's mounts hide nothing.
   const isTemporary = launch.mounts.length > 0 && known === undefined;
   const first = isTemporary
@@ -85,7 +90,7 @@ async function createChecked(starting: Starting): Promise<Result<Created, StartF
     : await checkedUser(chosen, accounts.value, launch);
   if (!user.ok) return reject(user.error);
   const ids = userIds(user.value, accounts.value);
-  const wanted = { ...containerOptions({ ...plan, uid: ids.uid }), User: user.value };
+  const wanted = { ...optionsOf({ ...plan, uid: ids.uid }), User: user.value };
   if (isTemporary || !Bun.deepEquals(wanted, options)) {
     await unlessAborted(gate.signal, discard(container));
     container = await createContainer(docker, wanted, gate.signal);

@@ -3,36 +3,12 @@
  * and uses no library. After a change, run `scripts/bun scripts/build-launcher.ts`.
  */
 
+#include "system-call.h"
+
 #if defined(__x86_64__)
-enum { WRITE = 1, LSEEK = 8, MMAP = 9, EXIT = 60, WAIT4 = 61 };
-
-static long call(long number, const long a[6]) {
-  register long r10 __asm__("r10") = a[3], r8 __asm__("r8") = a[4], r9 __asm__("r9") = a[5];
-  __asm__ volatile("syscall"
-                   : "+a"(number)
-                   : "D"(a[0]), "S"(a[1]), "d"(a[2]), "r"(r10), "r"(r8), "r"(r9)
-                   : "rcx", "r11", "memory");
-  return number;
-}
-
 /* The kernel pushes no return address, so the stack is not aligned as a function expects. */
 __attribute__((force_align_arg_pointer)) void _start(void);
-#elif defined(__aarch64__)
-enum { WRITE = 64, LSEEK = 62, MMAP = 222, EXIT = 93, WAIT4 = 260 };
-
-static long call(long number, const long a[6]) {
-  register long x0 __asm__("x0") = a[0], x1 __asm__("x1") = a[1], x2 __asm__("x2") = a[2];
-  register long x3 __asm__("x3") = a[3], x4 __asm__("x4") = a[4], x5 __asm__("x5") = a[5];
-  register long x8 __asm__("x8") = number;
-  __asm__ volatile("svc 0"
-                   : "+r"(x0)
-                   : "r"(x1), "r"(x2), "r"(x3), "r"(x4), "r"(x5), "r"(x8)
-                   : "memory");
-  return x0;
-}
 #endif
-
-#define CALL(number, ...) call(number, (const long[6]){__VA_ARGS__})
 
 enum { SEEK_CUR = 1, SEEK_END = 2, PROT_READ_WRITE = 3, MAP_PRIVATE_FIXED = 0x12 };
 enum { STATUS_FD = 3, PLAN_FD = 4, PLAN_ADDRESS = 0x20000000 };

@@ -15,6 +15,8 @@ export type ElementEnd = {
 
 /** An end without a start means that the element could not be set up, and did not run. */
 export type StarterListener = {
+  /** Only the starter of a container reports that it can run elements. */
+  readonly onReady?: () => void;
   /** The element's /work is mounted. The element starts only after `RELEASE`. */
   readonly onMounted: () => void;
   readonly onStarted: (pid: number) => void;
@@ -24,12 +26,30 @@ export type StarterListener = {
   readonly onEnded: (end: ElementEnd) => void;
 };
 
+export const NO_LISTENER: StarterListener = {
+  onMounted: () => undefined,
+  onStarted: () => undefined,
+  onOutput: () => undefined,
+  onBackground: () => undefined,
+  onEnded: () => undefined,
+};
+
 /** Five little-endian 32-bit words: the kind, then its values. Output follows its header. */
 const HEADER_BYTES = 20;
-const KINDS = ["started", "stdout", "stderr", "ended", "background", "mounted"] as const;
+const KINDS = ["started", "stdout", "stderr", "ended", "background", "mounted", "ready"] as const;
 
 /** An empty request: the starter stops waiting, for the host or for background processes. */
 export const RELEASE: Uint8Array = new Uint8Array(4);
+
+const SIGNAL_REQUEST = 1 << 30;
+const TO_ALL = 1 << 8;
+
+/** The starter of a container signals the main process, or every process of the element. */
+export function encodeSignal(number: number, toAll: boolean): Uint8Array {
+  const bytes = Buffer.alloc(4);
+  bytes.writeUInt32LE(SIGNAL_REQUEST | (toAll ? TO_ALL : 0) | number);
+  return bytes;
+}
 
 /** A length, then words separated by NUL. Null if a word contains that byte. */
 export function encodeElement({ directory, env, command }: ElementRequest): Uint8Array | null {
@@ -72,6 +92,7 @@ export class StarterDecoder {
     const word = (index: number): number => this.#header.readUInt32LE(4 * index);
     const kind = KINDS[word(0)];
     if (kind === "started") listener.onStarted(word(1));
+    else if (kind === "ready") listener.onReady?.();
     else if (kind === "mounted") listener.onMounted();
     else if (kind === "background") listener.onBackground(word(1) !== 0);
     else if (kind === "ended") {

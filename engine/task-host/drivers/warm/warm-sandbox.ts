@@ -14,12 +14,7 @@ import { sandboxProcesses } from "../process/sandbox-init.ts";
 import type { OutputStream, RunningTask, TaskExit, TaskLaunch } from "../task-driver.ts";
 import { ElementBackground } from "./element-background.ts";
 import { starterCommand } from "./starter-command.ts";
-import {
-  type ElementEnd,
-  RELEASE,
-  StarterDecoder,
-  type StarterListener,
-} from "./starter-protocol.ts";
+import { type ElementEnd, NO_LISTENER, RELEASE, StarterDecoder } from "./starter-protocol.ts";
 import type { WorkHandover } from "./work-handover.ts";
 
 export type WarmOptions = {
@@ -49,14 +44,6 @@ const AGE_MILLIS_MAX = 60_000;
 const ERROR_CHARACTERS_MAX = 500;
 const KILL_ROUNDS_MAX = 250;
 const KILL_PAUSE_MILLIS = 2;
-
-const NO_LISTENER: StarterListener = {
-  onMounted: () => undefined,
-  onStarted: () => undefined,
-  onOutput: () => undefined,
-  onBackground: () => undefined,
-  onEnded: () => undefined,
-};
 
 /** A sandbox and a cgroup in which a starter runs the elements of one array, one at a time. */
 export class WarmSandbox {

@@ -1,4 +1,4 @@
-import { readdirSync, statSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { err, ok, orNull, type Result } from "../../../lib/result.ts";
 import type { TaskCgroup } from "../process/cgroups.ts";
@@ -6,6 +6,7 @@ import type { Sandbox, WarmPlan } from "../process/sandbox.ts";
 import { isInstalled } from "../process/system-path.ts";
 import type { RunningTask, StartFailure, StartGate, TaskLaunch } from "../task-driver.ts";
 import { encodeElement } from "./starter-protocol.ts";
+import { sandboxKey, WarmPool } from "./warm-pool.ts";
 import { type Request, WarmSandbox } from "./warm-sandbox.ts";
 import { WorkHandover } from "./work-handover.ts";
 
@@ -24,13 +25,6 @@ type Element = {
   readonly request: Request;
 };
 
-type Idle = { readonly key: string; readonly warm: WarmSandbox; readonly timer: Timer };
-
-const IDLE_MILLIS = 2_000;
-/** Beyond this, the sandbox that has been idle for longest is discarded. */
-const IDLE_MAX = 256;
-/** After a failure, the array's elements get a sandbox each for this long. */
-const COLD_MILLIS = 30_000;
 /** The starter takes 2 MiB of the limit, which would matter below this. */
 const MEMORY_BYTES_MIN = 32 * 1024 * 1024;
 
@@ -47,9 +41,7 @@ const ABORTED = err<StartFailure>({ kind: "aborted", detail: "" });
 /** The warm sandboxes of one driver. Decides which tasks may use one, and which may share it. */
 export class WarmSandboxes {
   readonly #options: Options;
-  /** Oldest first. */
-  readonly #idle: Idle[] = [];
-  readonly #cold = new Set<string>();
+  readonly #pool = new WarmPool<WarmSandbox>("sandbox");
   readonly #isPossible = isInstalled("perl");
 
   constructor(options: Options) {
@@ -64,22 +56,23 @@ export class WarmSandboxes {
     const plan = this.#planOf(launch);
     const request = plan && requestOf(plan);
     if (plan === null || request === null) return null;
-    const key = sandboxKey(launch, plan);
-    if (this.#cold.has(key)) return null;
-    const found = this.#take(key) ?? (await this.#open(launch, plan, gate.signal));
+    const key = sandboxKey(launch, plan.isolation?.work, plan.identity);
+    if (this.#pool.isCold(key)) return null;
+    const idle = this.#pool.take(key);
+    const found = idle === null ? await this.#open(launch, plan, gate.signal) : ok(idle);
     if (gate.signal.aborted || !gate.mayStart()) {
       if (found.ok) await found.value.discard();
       return ABORTED;
     }
-    if (!found.ok) return this.#turnCold(key, launch, found.error);
+    if (!found.ok) return this.#pool.turnCold(key, launch, found.error);
     const started = await this.#run(found.value, { key, launch, plan, request }, gate.signal);
     if (started.ok) return started;
-    return gate.signal.aborted ? ABORTED : this.#turnCold(key, launch, started.error);
+    return gate.signal.aborted ? ABORTED : this.#pool.turnCold(key, launch, started.error);
   }
 
   /** Discards the idle sandboxes. */
-  async close(): Promise<void> {
-    await Promise.all([...this.#idle].map((idle) => this.#remove(idle).discard()));
+  close(): Promise<void> {
+    return this.#pool.close();
   }
 
   /** Removes the directories that the sandboxes of an earlier host left. */
@@ -95,11 +88,6 @@ export class WarmSandboxes {
     const isSuited =
       array !== "" && stdin === null && spec.resources.memoryBytes >= MEMORY_BYTES_MIN;
     return isSuited && this.#isPossible ? (this.#options.sandbox.warm?.(launch) ?? null) : null;
-  }
-
-  #take(key: string): Result<WarmSandbox, never> | null {
-    const idle = this.#idle.findLast((one) => one.key === key && one.warm.isReusable);
-    return idle === undefined ? null : ok(this.#remove(idle));
   }
 
   async #open(
@@ -127,7 +115,7 @@ export class WarmSandboxes {
     try {
       plan.prepare?.();
     } catch (error) {
-      this.#keep(key, warm);
+      this.#pool.keep(key, warm);
       throw error;
     }
     const started = await warm.run(launch, request, signal);
@@ -135,50 +123,12 @@ export class WarmSandboxes {
       await this.#options.sandbox.remove?.(launch.attemptId);
       return started;
     }
-    const exited = started.value.exited.finally(() => this.#keep(key, warm));
+    const exited = started.value.exited.finally(() => this.#pool.keep(key, warm));
     return ok({ ...started.value, exited });
-  }
-
-  #keep(key: string, warm: WarmSandbox): void {
-    if (!warm.isReusable) return void warm.discard();
-    const timer = setTimeout(() => void this.#remove(idle).discard(), IDLE_MILLIS);
-    const idle = { key, warm, timer: timer.unref() };
-    this.#idle.push(idle);
-    const [oldest = idle] = this.#idle;
-    if (this.#idle.length > IDLE_MAX) void this.#remove(oldest).discard();
-  }
-
-  #remove(idle: Idle): WarmSandbox {
-    clearTimeout(idle.timer);
-    this.#idle.splice(this.#idle.indexOf(idle), 1);
-    return idle.warm;
-  }
-
-  /** A new sandbox either works, or reports the cause to the job's owner. */
-  #turnCold(key: string, { array }: TaskLaunch, why: string): null {
-    if (this.#cold.has(key)) return null;
-    console.error(`array ${array} runs without a warm sandbox: ${why}`);
-    this.#cold.add(key);
-    setTimeout(() => this.#cold.delete(key), COLD_MILLIS).unref();
-    return null;
   }
 }
 
 function requestOf({ element, isolation }: WarmPlan): Request | null {
   const bytes = encodeElement(element);
   return bytes && { bytes, work: isolation?.work?.source ?? null };
-}
-
-/**
- * Elements share a sandbox only if their launches are equal in everything that the starter does
- * not set for each of them, including the array and any field that is added later.
- */
-function sandboxKey(launch: TaskLaunch, { identity, isolation }: WarmPlan): string {
-  const { attemptId, fence, directory, env, spec, mounts, ...shared } = launch;
-  const { name, command, workdir, env: variables, ...sharedSpec } = spec;
-  // A mount keeps showing a directory that has since been replaced.
-  const sources = mounts.map((one) =>
-    one === isolation?.work ? one.target : [one, statSync(one.source).ino],
-  );
-  return JSON.stringify([shared, sharedSpec, sources, identity]);
 }

@@ -1,0 +1,73 @@
+import { posix } from "node:path";
+import { WORK_DIRECTORY } from "../../../../model/artifact-paths.ts";
+import { unpackedTime } from "../../../artifacts/unpacked-time.ts";
+import type { Ids } from "../../../files/job-directory.ts";
+import type { Mount, TaskLaunch } from "../../task-driver.ts";
+import { encodeElement } from "../../warm/starter-protocol.ts";
+import { type ContainerPlan, type ImageDefaults, workdirOf } from "../container.ts";
+import { isSmall } from "./shared-work.ts";
+
+/** Half of what `starter.c` accepts, which leaves the rest for the image's entrypoint. */
+const REQUEST_BYTES_MAX = 64 * 1024;
+const WORDS_MAX = 4 * 1024;
+
+/** The element's own /work, if it has one. */
+export const ownWork = ({ mounts, directory }: TaskLaunch): Mount | undefined =>
+  mounts.find(({ source, target }) => target === WORK_DIRECTORY && isBelow(source, directory));
+
+/** Whether the task loses nothing in a container that others use, and that ends with its host. */
+export function mayShareContainer(launch: TaskLaunch): boolean {
+  const { array = "", spec, stdin, directory, env } = launch;
+  const needsAdoption = spec.once || spec.onLost === "wait" || spec.lostAfterMillis > 0;
+  const reachesOut = spec.network !== "none" || spec.devices.length > 0 || spec.gpus !== "";
+  if (array === "" || needsAdoption || reachesOut) return false;
+  if (stdin !== null || spec.pull === "always" || spec.command.length === 0) return false;
+  // Moving a file changes its ctime, by which a batch script's results are recognized.
+  if (unpackedTime(spec, directory) !== null) return false;
+  const words = [...spec.entrypoint, ...spec.command, ...Object.entries(env).flat()];
+  const fits = words.length <= WORDS_MAX && Buffer.byteLength(words.join(" ")) <= REQUEST_BYTES_MAX;
+  return fits && hasOnlyCommonMounts(launch);
+}
+
+function hasOnlyCommonMounts(launch: TaskLaunch): boolean {
+  const work = ownWork(launch);
+  const cleared = ["/tmp", "/dev", ...(work === undefined ? [] : [WORK_DIRECTORY])];
+  const isCommon = ({ source, target, readOnly }: Mount): boolean =>
+    readOnly &&
+    !source.includes(launch.attemptId) &&
+    !cleared.some((path) => isBelow(`${target}/`, path));
+  return launch.mounts.every((one) => (one === work ? isSmall(one.source) : isCommon(one)));
+}
+
+/** Why an image's containers cannot be reused, or null. */
+export function imageObstacle({ hasVolumes, hasHealthCheck }: ImageDefaults): string | null {
+  if (hasVolumes) return "its image declares a VOLUME";
+  return hasHealthCheck ? "its image declares a HEALTHCHECK" : null;
+}
+
+/** Without root, files of another user change their owner only in a container of their own. */
+export function needsChownContainer({ launch, capabilities }: ContainerPlan, user: Ids): boolean {
+  const own = process.getuid?.() ?? 0;
+  if (own === 0 || ownWork(launch) === undefined) return false;
+  return user.uid !== (capabilities.isRootless ? 0 : own);
+}
+
+/** What the starter needs to run the element as the daemon would. Null if a word contains NUL. */
+export function starterRequest(plan: ContainerPlan): Uint8Array | null {
+  const { entrypoint, command } = plan.launch.spec;
+  const isCleared = entrypoint.length === 1 && entrypoint[0] === "";
+  const first = entrypoint.length === 0 ? (plan.image.entrypoint ?? []) : entrypoint;
+  return encodeElement({
+    directory: workdirOf(plan),
+    env: plan.launch.env,
+    command: [...(isCleared ? [] : first), ...command],
+  });
+}
+
+/** The daemon creates a missing working directory, which must not happen in the shared /work. */
+export function starterWorkdir(plan: ContainerPlan): string {
+  const workdir = posix.normalize(workdirOf(plan));
+  return ownWork(plan.launch) !== undefined && isBelow(workdir, WORK_DIRECTORY) ? "/" : workdir;
+}
+
+const isBelow = (path: string, directory: string): boolean => path.startsWith(`${directory}/`);

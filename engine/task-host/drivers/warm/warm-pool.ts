@@ -1,0 +1,81 @@
+import { statSync } from "node:fs";
+import type { Mount, TaskLaunch } from "../task-driver.ts";
+
+type Warm = { readonly isReusable: boolean; discard(): Promise<void> };
+
+type Idle<T> = { readonly key: string; readonly warm: T; readonly timer: Timer };
+
+const IDLE_MILLIS = 2_000;
+/** Beyond this, the sandbox that has been idle for longest is discarded. */
+const IDLE_MAX = 256;
+/** After a failure, the array's elements get a sandbox each for this long. */
+const COLD_MILLIS = 30_000;
+
+/** The warm sandboxes or containers that wait for an element, by `sandboxKey`. */
+export class WarmPool<T extends Warm> {
+  readonly #noun: string;
+  /** Oldest first. */
+  readonly #idle: Idle<T>[] = [];
+  readonly #cold = new Set<string>();
+
+  constructor(noun: string) {
+    this.#noun = noun;
+  }
+
+  take(key: string): T | null {
+    const idle = this.#idle.findLast((one) => one.key === key && one.warm.isReusable);
+    return idle === undefined ? null : this.#remove(idle);
+  }
+
+  keep(key: string, warm: T): void {
+    if (!warm.isReusable) return void warm.discard();
+    const timer = setTimeout(() => void this.#remove(idle).discard(), IDLE_MILLIS);
+    const idle = { key, warm, timer: timer.unref() };
+    this.#idle.push(idle);
+    const [oldest = idle] = this.#idle;
+    if (this.#idle.length > IDLE_MAX) void this.#remove(oldest).discard();
+  }
+
+  isCold(key: string): boolean {
+    return this.#cold.has(key);
+  }
+
+  /** A new sandbox either works, or reports the cause to the job's owner. */
+  turnCold(key: string, { array }: TaskLaunch, why: string): null {
+    if (this.#cold.has(key)) return null;
+    console.error(`array ${array} runs without a warm ${this.#noun}: ${why}`);
+    this.#cold.add(key);
+    setTimeout(() => this.#cold.delete(key), COLD_MILLIS).unref();
+    return null;
+  }
+
+  /** Discards the idle ones. */
+  async close(): Promise<void> {
+    await Promise.all([...this.#idle].map((idle) => this.#remove(idle).discard()));
+  }
+
+  #remove(idle: Idle<T>): T {
+    clearTimeout(idle.timer);
+    this.#idle.splice(this.#idle.indexOf(idle), 1);
+    return idle.warm;
+  }
+}
+
+/**
+ * Elements share a sandbox only if their launches are equal in everything that the starter does
+ * not set for each of them, including the array and any field that is added later. `work` is the
+ * mount that each element has for itself.
+ */
+export function sandboxKey(
+  launch: TaskLaunch,
+  work: Mount | null | undefined,
+  identity: unknown,
+): string {
+  const { attemptId, fence, directory, env, spec, mounts, ...shared } = launch;
+  const { name, command, workdir, env: variables, ...sharedSpec } = spec;
+  // A mount keeps showing a directory that has since been replaced.
+  const sources = mounts.map((one) =>
+    one === work ? one.target : [one, statSync(one.source).ino],
+  );
+  return JSON.stringify([shared, sharedSpec, sources, identity]);
+}

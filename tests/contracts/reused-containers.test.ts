@@ -1,0 +1,229 @@
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { chmodSync, chownSync, existsSync, mkdirSync, realpathSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { $ } from "bun";
+import fc from "fast-check";
+import type { JobSpec } from "../../engine/model/job-spec.ts";
+import { DockerDriver } from "../../engine/task-host/drivers/docker/docker-driver.ts";
+import { isRoot } from "../../engine/task-host/drivers/process/sandbox.ts";
+import { storedInput } from "../../engine/task-host/drivers/standard-input.ts";
+import {
+  type Mount,
+  NOBODY_ID,
+  type TaskLaunch,
+} from "../../engine/task-host/drivers/task-driver.ts";
+import { JobDirectory } from "../../engine/task-host/files/job-directory.ts";
+import { isMissing } from "../support/requirements.ts";
+import { runsTier } from "../support/tier.ts";
+import { DriverLab } from "./driver-lab.ts";
+import { ELEMENT_VIEW, HARMLESS, PERMANENT } from "./element-traces.ts";
+import { ARRAY, ReusingDriver } from "./reusing-driver.ts";
+
+/** The same elements give the same output, outcome and files in new and in reused containers. */
+
+const SEED = Number(process.env["SEED"] ?? 1);
+const hostKey = `reuse-${process.pid}`;
+const ELEMENTS = { ...HARMLESS, ...PERMANENT };
+const NAMES = Object.keys(ELEMENTS);
+/** The name of the container, and of its process 1. */
+const WHERE = "cat /proc/sys/kernel/hostname /proc/1/comm";
+
+/** The test image has too few programs, so elements get this machine's. */
+const PROGRAMS: readonly Mount[] = ["/usr", "/bin", "/lib", "/lib64"]
+  .filter(existsSync)
+  .map((target) => ({ source: realpathSync(target), target, readOnly: true }));
+
+type Variant = { readonly image: readonly string[]; readonly hasWork: boolean };
+
+const ENTRYPOINT = 'ENTRYPOINT ["env", "FROM_ENTRYPOINT=1"]';
+const VARIANTS: Readonly<Record<string, Variant>> = {
+  "without files": { image: [], hasWork: false },
+  "with /work and an entrypoint": { image: [ENTRYPOINT, "ENV A=image B=image"], hasWork: true },
+  // Without root, such files need a container that changes their owner.
+  "with the image's user": { image: ["USER 4321:4321", "WORKDIR /etc"], hasWork: isRoot() },
+};
+
+const images: string[] = [];
+const sh = (script: string): readonly string[] => ["sh", "-c", script];
+
+async function makeImage(changes: readonly string[]): Promise<string> {
+  const [image, container] = [`nl-${hostKey}:${images.length}`, `nl-${hostKey}-base`];
+  images.push(image);
+  const flags = ["ENV PATH=/usr/bin:/bin", ...changes].map((change) => `--change=${change}`);
+  await $`docker create --name ${container} alpine:latest true`.quiet();
+  await $`docker commit ${flags} ${container} ${image}; docker rm ${container}`.quiet();
+  return image;
+}
+
+/** As the task host prepares an upload. */
+function withWork({ directory, ...launch }: TaskLaunch): Partial<TaskLaunch> {
+  const source = join(directory, "upload");
+  mkdirSync(source);
+  writeFileSync(join(source, "input"), "");
+  chmodSync(source, 0o755);
+  const [uid = 0, gid = 0] = isRoot()
+    ? [NOBODY_ID, NOBODY_ID]
+    : [process.getuid?.(), process.getgid?.()];
+  for (const path of [source, join(source, "input")]) chownSync(path, uid, gid);
+  const mounts = [...launch.mounts, { source, target: "/work", readOnly: false }];
+  return { uid, gid, isOwnAccount: !isRoot(), mounts };
+}
+
+describe.skipIf(isMissing("docker"))("a reused container", () => {
+  const lab = new DriverLab((directory) => new ReusingDriver(hostKey, directory), ARRAY);
+  beforeAll(() => lab.driver.probe());
+  afterAll(async () => {
+    await lab.driver.close?.();
+    const left = await $`docker ps --all --quiet --filter label=nl.host=${hostKey}`.text();
+    await JobDirectory.remove(lab.directory);
+    if (images.length > 0) await $`docker rmi --force ${images}`.quiet();
+    expect(left).toBe("");
+  });
+
+  async function observe(
+    name: string,
+    { image, hasWork, array }: { image: string; hasWork: boolean; array: string },
+  ) {
+    const script = `${WHERE}; ${ELEMENT_VIEW}\n${ELEMENTS[name]}`;
+    const spec = { image, tmpBytes: 8 << 20, env: { B: name }, workdir: hasWork ? "/work" : "" };
+    const bare = { ...lab.launch(sh(script), spec), mounts: PROGRAMS };
+    const { attemptId, directory } = bare;
+    const own = { attemptId, directory, array, mounts: PROGRAMS, ...(hasWork && withWork(bare)) };
+    const { exit, stdout, stderr } = await lab.run(sh(script), spec, own);
+    const [container = "", init = "", ...lines] = stdout.split("\n");
+    const { exitCode, signal, oomKilled, lostDetail } = exit;
+    const files = await $`find . -printf '%p %M %U:%G %l\n' 2>&1 | sort`
+      .cwd(directory)
+      .nothrow()
+      .text();
+    const outcome = { exitCode, signal, oomKilled, lostDetail };
+    return { container, init, seen: { name, stdout: lines.join("\n"), stderr, outcome, files } };
+  }
+
+  test.each(Object.keys(VARIANTS))("gives what a new one gives, %s", async (title) => {
+    const { image: changes = [], hasWork = false } = VARIANTS[title] ?? {};
+    const variant = { image: await makeImage(changes), hasWork };
+    const isComplete = runsTier("release") || changes.includes(ENTRYPOINT);
+    const names = isComplete ? NAMES : ["nothing", "files", "files in /work", "modes"];
+    const order = fc.shuffledSubarray(names, { minLength: names.length });
+    const sequence = [...fc.sample(order, { seed: SEED, numRuns: 1 }).flat(), "nothing"];
+    const expected = new Map<string, unknown>();
+    for (const name of names)
+      expected.set(name, (await observe(name, { ...variant, array: "" })).seen);
+
+    const sharedAfter = new Set<string>();
+    let previous = { name: "", container: "" };
+    for (const name of sequence) {
+      const { container, init, seen } = await observe(name, { ...variant, array: ARRAY });
+
+      expect<unknown>(seen, `after "${previous.name}"`).toEqual(expected.get(name));
+      expect(init).toBe("nl-starter");
+      if (container === previous.container) sharedAfter.add(previous.name);
+      previous = { name, container };
+    }
+
+    // A container that was never used twice would pass as well.
+    expect(sharedAfter.size).toBeGreaterThan(names.filter((name) => name in HARMLESS).length / 2);
+  });
+
+  test("allows no escape and no forbidden system call", async () => {
+    const variant = { image: await makeImage([]), hasWork: false, array: ARRAY };
+
+    for (const name of NAMES.filter((one) => /escapes|forbidden/.test(one))) {
+      const { init, seen } = await observe(name, variant);
+
+      expect(init).toBe("nl-starter");
+      expect(seen.stdout.split("looked\n")[1]).toBe("tried\n");
+    }
+  });
+
+  test("reports a command that cannot run as a new one does", async () => {
+    const file = join(lab.directory, "script");
+    writeFileSync(file, 'echo "without an interpreter line: $1"');
+    chmodSync(file, 0o755);
+    const mounts = [{ source: file, target: "/script", readOnly: true }];
+    const run = async (command: readonly string[], array: string) => {
+      const { exit, stdout, stderr } = await lab.run(command, {}, { array, mounts });
+      return [exit.exitCode, stdout, stderr.replace(/\(\d+\)/, "")];
+    };
+
+    for (const command of [["missing"], ["/etc/passwd"], ["/etc/passwd/x"], ["/script", "a"]]) {
+      expect(await run(command, ARRAY)).toEqual(await run(command, ""));
+    }
+  });
+
+  const initOf = async (spec: Partial<JobSpec>, launch: Partial<TaskLaunch> = {}, on = lab) =>
+    (await on.run(["cat", "/proc/1/comm"], spec, launch)).stdout.trim();
+
+  test("is not for an element that must outlive its host, or that shares something writable", async () => {
+    const writable = [{ source: lab.directory, target: "/data", readOnly: false }];
+    const inits = [
+      await initOf({ once: true }),
+      await initOf({ onLost: "wait" }),
+      await initOf({ lostAfterMillis: 60_000 }),
+      await initOf({ network: "host" }),
+      await initOf({}, { stdin: storedInput(Buffer.from("x")) }),
+      await initOf({}, { mounts: writable }),
+      await initOf({ image: await makeImage(["VOLUME /data"]) }),
+      await initOf({ image: await makeImage(["HEALTHCHECK CMD true"]) }),
+    ];
+
+    expect(inits).not.toContain("nl-starter");
+    expect(await initOf({})).toBe("nl-starter");
+  });
+
+  test("serves one array with one set of limits, and no element after a signal or an exec", async () => {
+    const where = async (spec: Partial<JobSpec> = {}) => (await lab.run(sh(WHERE), spec)).stdout;
+    const first = await where();
+    const others = [await where({ tmpBytes: 1 << 20 })];
+
+    for (const touch of ["signal", "exec"]) {
+      const started = await lab.start(sh(`${WHERE}; until test -e /tmp/go; do sleep 0.05; done`));
+      if (touch === "exec") await lab.open(started, ["touch", "/tmp/go"]);
+      else await started.task.signal("USR1");
+      await lab.end(started);
+      others.push(await where());
+    }
+
+    expect(new Set([first, ...others]).size).toBe(4);
+  });
+
+  test("measures each element by itself, and shows the disk guard only that element", async () => {
+    const large = await lab.run(sh("x=$(head -c 20000000 /dev/zero | tr '\\0' x)"));
+    const small = await lab.run(["true"]);
+    const bare = lab.launch(["true"]);
+    const own = { attemptId: bare.attemptId, directory: bare.directory, ...withWork(bare) };
+    const started = await lab.start(sh("echo x >/work/new; echo up; exec sleep 600"), {}, own);
+    while (started.output.stdout.length === 0) await Bun.sleep(5);
+    const found = [
+      existsSync(join(bare.directory, "upload/new")),
+      started.task.processes?.().length,
+    ];
+    await started.task.kill();
+    await lab.end(started);
+
+    expect(found).toEqual([true, 1]);
+    expect(existsSync(join(bare.directory, "upload/new"))).toBe(true);
+    expect(large.exit.peakMemoryBytes).toBeGreaterThan(20e6);
+    expect(small.exit.peakMemoryBytes).toBeWithin(1, 10e6);
+  });
+
+  test("needs a short element first, and a node that allows it", async () => {
+    const settings = { defaultImage: "alpine:latest", reusesContainers: true };
+    const fresh = new DriverLab(
+      (directory) => new DockerDriver({ hostKey, directory, settings }),
+      ARRAY,
+    );
+    await fresh.driver.probe();
+
+    const first = await initOf({}, {}, fresh);
+    // On a busy machine, no element may be short for a while.
+    while ((await initOf({}, {}, fresh)) !== "nl-starter");
+    settings.reusesContainers = false;
+    const last = await initOf({}, {}, fresh);
+
+    await fresh.driver.close?.();
+    fresh.remove();
+    expect([first, last]).not.toContain("nl-starter");
+  });
+});
