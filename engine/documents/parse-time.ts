@@ -10,7 +10,7 @@ export type TimeContext = {
   readonly timezone: string;
   /** Whether `03:00`, `monday` and `2h` lie ahead. By default they have passed. */
   readonly isFuture?: boolean;
-  /** Whether `7d` is that whole date, as when it selects a run. By default it is an instant. */
+  /** Whether `7d` is that whole date, as when it selects runs. By default it is an instant. */
   readonly prefersDate?: boolean;
 };
 

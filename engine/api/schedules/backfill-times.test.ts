@@ -23,6 +23,12 @@ test("includes both dates, in the schedule's time zone", async () => {
   expect(await timesOf(cron("@hourly"), "2026-10-25", "2026-10-25")).toHaveLength(25);
 });
 
+test("a number of days is a whole date, whatever the time of day", async () => {
+  expect(await timesOf(cron("0 2 * * *"), "7d", "yesterday")).toHaveLength(7);
+  expect(await timesOf(cron("0 2,22 * * *"), "3d", "3d")).toHaveLength(2);
+  expect(await timesOf(cron("0 2 * * *"), "48h", "now")).toHaveLength(2);
+});
+
 test("ends at the present", async () => {
   expect(await timesOf(cron("0 18 * * *"), "2026-12-24", "2027-01-31")).toHaveLength(1);
 });

@@ -35,7 +35,7 @@ export async function backfillTimes(
   range: Range,
   { now, timers, movedWall }: Context,
 ): Promise<Result<BackfillTimes, NlError>> {
-  const bounds = boundsOf(range, { now, timezone: schedule.timezone });
+  const bounds = boundsOf(range, { now, timezone: schedule.timezone, prefersDate: true });
   if (!bounds.ok) return bounds;
   const { from, to, isInstant } = bounds.value;
   // Hints and the dashboard name one run by its instant.
