@@ -17,8 +17,8 @@ export type PassedDeadline = {
   readonly from: number;
   /** The last time of the schedule between the two; 0 = none. */
   readonly dueAt: number;
-  /** The start of that time's date, or `from` if that is earlier. */
-  readonly dateFrom: number;
+  /** The earliest time of a success that meets this deadline if the later runs are empty. */
+  readonly workFrom: number;
 };
 
 /** A success for `at` or later ends the alert; if that run turns out empty, one from `from` on. */
@@ -94,8 +94,7 @@ function lateRun(view: ClusterView, schedule: Schedule, deadline: PassedDeadline
   const { dueAt } = deadline;
   if (lastSuccessAt(view, schedule) >= deadline.at) return null;
   const polls = isPolling(view, schedule);
-  // The polls of a Friday afternoon are not late on Saturday if Friday's work was found early.
-  const from = polls ? deadline.dateFrom : deadline.from;
+  const from = polls ? deadline.workFrom : deadline.from;
   const graceFrom = polls ? deadline.at - POLL_GRACE_MILLIS : deadline.at;
   const run = runsWithWork(view, schedule, deadline.at).find(
     ({ at, state }) => at <= graceFrom || (state !== "running" && state !== "waiting"),

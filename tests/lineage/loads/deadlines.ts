@@ -36,9 +36,11 @@ export function examineDeadline(world: World): void {
     const isWaiting = runAt(nl.state, load, time as UnixMillis)?.state === "waiting";
     return polls && time <= load.lastAt && !isWaiting;
   };
-  const lastDue = timesBetween(definition.times, Math.max(timedAt, from - 1), at - 1).at(-1) ?? at;
+  const covered = timesBetween(definition.times, Math.max(timedAt, from - 1), at - 1);
+  const lastDue = covered.at(-1) ?? at;
+  const firstDue = timedAt < from ? (covered[0] ?? from) : from;
   const [midnight = 0] = timesBetween(MIDNIGHT, lastDue - 2 * DAY, lastDue).slice(-1);
-  const workFrom = polls ? Math.min(from, midnight) : from;
+  const workFrom = polls ? Math.min(firstDue, midnight) : from;
   const [latest] = [...due, ...byTime.keys(), ...load.waiting]
     .filter((time) => workFrom <= time && time < at && !isPassedOver(time))
     .sort((a, b) => b - a);

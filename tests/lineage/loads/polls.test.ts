@@ -139,6 +139,27 @@ test("an empty run ends failing, but not no_success_for", async () => {
   expect([before, await alerts()]).toEqual([["failing", "no_success_for"], ["no_success_for"]]);
 });
 
+test("a manual run that loads a late file does not meet the next day's deadline", async () => {
+  const poll = await Poll.create();
+  const doneBy = new Date(poll.nl.now + HOUR).toISOString().slice(11, 16);
+  await poll.put({ every: "1d", alert: { done_by: doneBy } });
+  const counts: number[] = [];
+  const countAlerts = async () => counts.push((await poll.get()).alerts.length);
+
+  poll.run([EMPTY], DAY);
+  poll.pass(2 * HOUR);
+  await countAlerts();
+  await runSchedule(poll.nl.context, ALICE, { name: "poll", jobId: job(1), parameters: {} });
+  poll.run(["1"], 0);
+  poll.pass(HOUR);
+  await countAlerts();
+  poll.run([EMPTY], 21 * HOUR);
+  poll.pass(2 * HOUR);
+  await countAlerts();
+
+  expect(counts).toEqual([1, 0, 1]);
+});
+
 test("a backfill cannot be parallel, and a removal warns of the value", async () => {
   const poll = await Poll.create();
   poll.run(["1"]);

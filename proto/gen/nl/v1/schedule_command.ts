@@ -115,8 +115,8 @@ export interface PassedDeadline {
   from: number;
   /** The last time of the schedule between the two; 0 = none. */
   dueAt: number;
-  /** The start of that time's date, or `from` if that is earlier. */
-  dateFrom: number;
+  /** The earliest time of a success that meets this deadline if the later runs are empty. */
+  workFrom: number;
 }
 
 /** Builds the next run records after an upgrade, and deletes expired ones of removed schedules. */
@@ -939,7 +939,7 @@ export const ReviewAlerts: MessageFns<ReviewAlerts> = {
 };
 
 function createBasePassedDeadline(): PassedDeadline {
-  return { name: "", at: 0, from: 0, dueAt: 0, dateFrom: 0 };
+  return { name: "", at: 0, from: 0, dueAt: 0, workFrom: 0 };
 }
 
 export const PassedDeadline: MessageFns<PassedDeadline> = {
@@ -956,8 +956,8 @@ export const PassedDeadline: MessageFns<PassedDeadline> = {
     if (message.dueAt !== 0) {
       writer.uint32(32).uint64(message.dueAt);
     }
-    if (message.dateFrom !== 0) {
-      writer.uint32(40).uint64(message.dateFrom);
+    if (message.workFrom !== 0) {
+      writer.uint32(40).uint64(message.workFrom);
     }
     return writer;
   },
@@ -1012,7 +1012,7 @@ export const PassedDeadline: MessageFns<PassedDeadline> = {
               break;
             }
 
-            message.dateFrom = longToNumber(reader.uint64());
+            message.workFrom = longToNumber(reader.uint64());
             continue;
           }
         }
@@ -1036,7 +1036,7 @@ export const PassedDeadline: MessageFns<PassedDeadline> = {
     message.at = object.at ?? 0;
     message.from = object.from ?? 0;
     message.dueAt = object.dueAt ?? 0;
-    message.dateFrom = object.dateFrom ?? 0;
+    message.workFrom = object.workFrom ?? 0;
     return message;
   },
 };
