@@ -15,8 +15,9 @@ const apply = (stdin: string, env = {}) => repository.nl(["apply", "-f", "-"], {
 test("prints only the definition", async () => {
   await add("tidy", ["--cron", "@yearly"]);
 
-  const { out } = await repository.nl(["schedule", "export", "tidy"]);
+  const { out, err } = await repository.nl(["schedule", "export", "tidy"]);
 
+  expect(err).toBe("");
   expect(out).toBe(
     'schedules:\n  tidy:\n    cron: "@yearly"\n    jobs:\n      tidy:\n        command: ["echo","tidied"]\n',
   );
@@ -48,6 +49,16 @@ test("exports nothing that has hidden values", async () => {
   const ran = await repository.nl(["schedule", "export", "private"], { user: "viewer" });
 
   expect(ran).toMatchObject({ out: "", err: expect.stringContaining("hidden from you") });
+});
+
+test("warns of values that look like credentials, and exports them unchanged", async () => {
+  await apply(`schedules:
+    leaky: {cron: "@yearly", run: "psql postgres://ann:hunter2@db", env: {API_TOKEN: x, N: y}}`);
+
+  const { out, err } = await repository.nl(["schedule", "export", "leaky"]);
+
+  expect(err).toContain("leaky may have a credential in jobs.leaky.run, jobs.leaky.env.API_TOKEN;");
+  expect((await apply(out)).err).toBe("nothing to change\n");
 });
 
 test("notes once that schedules get UTC on a machine in another zone", async () => {

@@ -1,12 +1,16 @@
 import type { Client } from "../../engine/client/client.ts";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { toYaml } from "../../engine/lib/to-yaml.ts";
 import type { Values } from "../../engine/model/job-fields/field.ts";
 import { REDACTED } from "../../engine/model/redacted.ts";
 import { scheduleRecord } from "../../engine/records/schedule-record.ts";
+import { fieldChanges } from "../apply/field-changes.ts";
 import { command } from "../cli/command.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { isJsonFormat, outputFormat } from "../print/print.ts";
+
+const REMEDY = "move it to a secret before you commit the file (nl help secrets)";
 
 export const scheduleExport = command({
   name: "export",
@@ -17,7 +21,11 @@ export const scheduleExport = command({
   run: usingClient(async (client, { invocation, world }) => {
     const definitions = new Map<string, Values>();
     for (const name of invocation.positionals) {
-      definitions.set(name, await definitionOf(client, name));
+      const definition = await definitionOf(client, name);
+      definitions.set(name, definition);
+      const fields = cleanLine(credentialFields(definition).join(", "));
+      if (fields !== "")
+        world.err(`warning: ${name} may have a credential in ${fields}; ${REMEDY}\n`);
     }
     const file = { schedules: Object.fromEntries(definitions) };
     world.out(isJsonFormat(outputFormat(invocation)) ? `${JSON.stringify(file)}\n` : toYaml(file));
@@ -31,6 +39,16 @@ async function definitionOf(client: Client, name: string): Promise<Values> {
   if (definition && !hasHiddenValue(definition)) return definition;
   const message = `schedule ${name} has values that are hidden from you, so it cannot be exported`;
   throw nlFailure("forbidden", message, "export it as its owner, or as an administrator");
+}
+
+/** The fields that a preview would mask, except for email addresses. */
+function credentialFields(definition: Values): readonly string[] {
+  const fields = JSON.parse(JSON.stringify(definition), (_, value) =>
+    typeof value === "string" && value.startsWith("mailto:") ? "none" : value,
+  );
+  return fieldChanges({}, fields)
+    .filter(({ after }) => JSON.stringify(after).includes(REDACTED))
+    .map(({ field }) => field);
 }
 
 const hasHiddenValue = (value: unknown): boolean =>
