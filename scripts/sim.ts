@@ -17,8 +17,9 @@ const PROGRESS_EVERY = 500;
 const SHRUNK_MAX = 2;
 /** The core is by far the fastest. */
 const LAYER_SHARES = {
-  core: 0.626,
+  core: 0.606,
   clocks: 0.02,
+  keep: 0.02,
   zones: 0.02,
   node: 0.1,
   store: 0.067,

@@ -1,5 +1,13 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { cpSync, existsSync, rmSync, statfsSync, statSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  rmSync,
+  statfsSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { nodeDirectory } from "../../cmd/data-root/cluster-file.ts";
 import { isMissing } from "../support/requirements.ts";
@@ -123,6 +131,25 @@ describe("a cluster in which every node is low on disk", () => {
     const leaderOf = (status: typeof before) => (status.ok ? status.value.leaderId : "nobody");
     expect(leaderOf(after)).toBe(leaderOf(before));
     expect(termOf(after)).toBe(termOf(before));
+  });
+});
+
+describe.skipIf(isMissing("sandbox"))("a job that may prune user-cache", () => {
+  test("keeps its output on a disk that is almost full", async () => {
+    const own = new Lab();
+    const full = await LocalCluster.allocate(own, "full");
+    await full.found();
+    const cache = own.path("cache");
+    mkdirSync(cache);
+    const flags = ["--min-free", "1000Ti", "--volume", `user-cache=${cache}:per-user`];
+    for (const id of full.nodeIds) full.startAgent(id, "--driver", "process", ...flags);
+    await full.leader();
+
+    const pruning = await full.nl(["run", "--volume", "user-cache:/cache", "--", "echo", "pruned"]);
+    full.closeClients();
+    await own.close();
+
+    expect(pruning).toMatchObject({ code: 0, stdout: "pruned\n" });
   });
 });
 

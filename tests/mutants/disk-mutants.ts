@@ -89,4 +89,16 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     find: "HEADROOM * minFreeBytes",
     replace: "0",
   }),
+  {
+    id: "K17",
+    what: "a deletion sends no message if the risk has sent one",
+    detectedBy: "keep",
+    edits: [
+      {
+        file: "engine/state/alerts/keep-alert.ts",
+        find: "active === undefined || reportsLoss",
+        replace: "active === undefined",
+      },
+    ],
+  },
 ];

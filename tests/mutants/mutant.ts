@@ -17,6 +17,7 @@ export type Mutant = {
     | "triggers"
     | "zones"
     | "clocks"
+    | "keep"
     | { readonly tests: string };
   readonly edits: readonly Edit[];
 };

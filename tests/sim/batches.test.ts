@@ -59,6 +59,13 @@ describe("whole nodes", () => {
     expect(reports.reduce((sum, { coverage }) => sum + coverage.fired, 0)).toBeGreaterThan(16);
   });
 
+  test("report the loss of kept runs through leader changes", async () => {
+    const { reports, failures } = await runInParallel({ layer: "keep", from: 0, count: 6 });
+
+    expect(failures).toEqual([]);
+    expect(reports.reduce((sum, { coverage }) => sum + coverage.keptLosses, 0)).toBeGreaterThan(3);
+  });
+
   test("keep the outcome of each scheduled run through edits, upgrades and full tables", async () => {
     const { reports, failures } = await runInParallel({ layer: "records", from: 0, count: 4 });
 

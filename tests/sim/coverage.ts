@@ -51,6 +51,8 @@ export type Coverage = Record<Fault | StoreCounter | BucketCounter | LeaseCounte
   snapshotsSent: number;
   snapshotsBroken: number;
   restores: number;
+  /** Schedules that lost the files of a kept run. */
+  keptLosses: number;
   crashesInRestore: number;
   confChanges: number;
   joints: number;
@@ -139,6 +141,7 @@ export const noCoverage = (): Coverage => ({
   snapshotsSent: 0,
   snapshotsBroken: 0,
   restores: 0,
+  keptLosses: 0,
   crashesInRestore: 0,
   confChanges: 0,
   joints: 0,

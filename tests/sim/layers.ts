@@ -9,6 +9,7 @@ import { pauseProfile } from "./pauses/pause-profile.ts";
 import { createRecordsWorld } from "./records/records-world.ts";
 import { type CreateWorld, type Limits, NO_LIMITS, type Trace, type World } from "./run.ts";
 import { SqliteSimulation } from "./sqlite/sqlite-simulation.ts";
+import { keepProfile } from "./store/kept-runs.ts";
 import { temporaryProfile } from "./temporary/temporary-profile.ts";
 import { triggerProfile } from "./triggers/trigger-profile.ts";
 import { zoneProfile } from "./zones/changing-rules.ts";
@@ -27,6 +28,7 @@ const LAYERS: Readonly<Record<string, CreateWorld>> = {
   triggers: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, triggerProfile),
   clocks: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, clockProfile),
   zones: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, zoneProfile),
+  keep: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, keepProfile),
   records: createRecordsWorld,
   temporary: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, temporaryProfile),
   // Must fail: it shows that the checkers detect lost fsyncs.

@@ -20,6 +20,7 @@ const REPEATS_MAX = 6;
  * least once as firing and, since the schedule is removed in the end, at least once as resolved.
  */
 export class AlertReceiver {
+  readonly messages: ScheduleAlert[] = [];
   readonly #time: VirtualTime;
   readonly #random: SimRandom;
   readonly #expected = new Set<string>();
@@ -67,6 +68,7 @@ export class AlertReceiver {
 
   #receive(alert: ScheduleAlert): void {
     this.#expect(alert);
+    this.messages.push(alert);
     const key = `${alert.kind} ${alert.since} ${alert.state}`;
     const count = (this.#received.get(key) ?? 0) + 1;
     this.#received.set(key, count);

@@ -11,6 +11,7 @@ import {
 } from "../core/core-profile.ts";
 import type { Fault } from "../fault.ts";
 import type { SimRandom } from "../world/sim-random.ts";
+import type { AlertReceiver } from "./alert-receiver.ts";
 import type { Machine } from "./machine.ts";
 import type { SimNode } from "./sim-node.ts";
 import type { JobMix } from "./workload.ts";
@@ -70,6 +71,8 @@ export type NodeProfile = Pick<CoreProfile, "disk" | "network"> & {
   /** Users and faults of the data store replace most others. */
   readonly isAboutData: boolean;
   readonly hasBucket: boolean;
+  /** Replaces the limits from which each node draws that of its store. */
+  readonly storeLimitsBytes?: readonly number[];
   /** Jobs that fail on one node replace most others. */
   readonly hasBrokenNode?: boolean;
   /** Replaces the usual schedule and its checker. */
@@ -77,6 +80,7 @@ export type NodeProfile = Pick<CoreProfile, "disk" | "network"> & {
     cluster: SimCluster<SimNode>,
     random: SimRandom,
     machines: readonly Machine[],
+    alerts: AlertReceiver,
   ) => ScheduleWorkload;
   /** An operator pauses and resumes the cluster. */
   readonly hasPauses?: boolean;

@@ -186,7 +186,7 @@ export class NodeSimulation implements World {
   }
 
   #startWorkload(): void {
-    const { jobCount: count, relatedShare, featureLevel, isAboutQueues } = this.#profile;
+    const { jobCount: count, relatedShare, featureLevel, isAboutQueues, schedules } = this.#profile;
     const workload = this.#workload;
     const jobs = { ...this.#profile.theme.jobs, count, relatedShare };
     const { submitMillis = FAULTY_MILLIS - 1_000 } = this.#profile.theme;
@@ -196,9 +196,9 @@ export class NodeSimulation implements World {
       startBrokenJobs(workload);
       return;
     }
-    if (this.#profile.schedules) {
+    if (schedules) {
       const random = new SimRandom(this.#seed, "triggers");
-      this.#schedules = new this.#profile.schedules(this.#cluster, random, this.#machines);
+      this.#schedules = new schedules(this.#cluster, random, this.#machines, this.#alerts);
       this.#schedules.start();
       return;
     }

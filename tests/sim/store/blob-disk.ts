@@ -57,7 +57,8 @@ export class BlobDisk {
   /** The disk itself never fills up. */
   space(): StoreSpace {
     const { usedBytes, limitBytes } = this;
-    return { usedBytes, spareBytes: Math.max(0, limitBytes - usedBytes), lackingDiskBytes: 0 };
+    const spareBytes = Math.max(0, limitBytes - usedBytes);
+    return { usedBytes, spareBytes, lackingDiskBytes: 0, limitBytes };
   }
 
   scrubLog(): ScrubLog {

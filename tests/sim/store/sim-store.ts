@@ -78,7 +78,7 @@ export class SimStore {
   constructor(
     cluster: SimCluster<SimNode>,
     random: SimRandom,
-    { isAboutData, hasBucket }: NodeProfile,
+    { isAboutData, hasBucket, storeLimitsBytes }: NodeProfile,
   ) {
     this.#cluster = cluster;
     this.#random = random;
@@ -93,7 +93,9 @@ export class SimStore {
     });
     this.#bucket = hasBucket ? new SimObjectStore(cluster, random) : null;
     if (this.#bucket !== null) this.#disks.set(OBJECT_STORE, this.#bucket.written);
-    this.#limitsBytes = isAboutData ? random.pick(MIXED_LIMITS_BYTES) : [random.pick(LIMITS_BYTES)];
+    this.#limitsBytes =
+      storeLimitsBytes ??
+      (isAboutData ? random.pick(MIXED_LIMITS_BYTES) : [random.pick(LIMITS_BYTES)]);
   }
 
   /** Submits flows, the first with an upload. */

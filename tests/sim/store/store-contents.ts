@@ -3,6 +3,7 @@ import { type NodeId, parseAttemptId } from "../../../engine/model/ids.ts";
 import { BLOB, type BlobRecord } from "../../../engine/state/blobs/blob.ts";
 import { isObjectStoreWritable, objectStoreOf } from "../../../engine/state/blobs/object-store.ts";
 import type { ClusterView } from "../../../engine/state/cluster-state.ts";
+import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
 import type { Disks } from "../checkers/store/copies-survive.ts";
 import { hasFinished, type JobHistory, type PastJob } from "./job-history.ts";
 
@@ -17,6 +18,8 @@ export type Copy = {
   /** The other nodes that have it, respond and are not draining. */
   readonly otherNodes: number;
   readonly isInBucket: boolean;
+  /** Its schedule has `keep`, which in the simulator covers every run. */
+  readonly isKept: boolean;
 };
 
 /** What one node stores at one moment, and where else its data could be kept. */
@@ -67,6 +70,7 @@ export function storeContents(
         need: job === undefined ? "maybe" : needFor(blob, job, needs),
         otherNodes: staying.filter(({ id }) => blob.holders.includes(id)).length,
         isInBucket: blob.holders.includes(OBJECT_STORE),
+        isKept: job !== undefined && hasKeep(view, job),
       };
     });
   const spareBytes = (holder: Holder): number =>
@@ -110,6 +114,11 @@ function needFor(
     .all()
     .some(({ id, firstRun, element }) => firstRun === job.firstRun && !element && id !== run);
   return isRequired && !isReplaced && view.jobs.has(run) ? "sure" : "maybe";
+}
+
+function hasKeep(view: ClusterView, { id }: PastJob): boolean {
+  const name = view.jobs.get(id)?.scheduled?.schedule ?? "";
+  return view.records(SCHEDULE).get(name)?.keepRuns !== undefined;
 }
 
 function hasWorkingBucket(view: ClusterView): boolean {

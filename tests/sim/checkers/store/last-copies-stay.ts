@@ -41,7 +41,9 @@ function alternative(deletion: Deletion, contents: StoreContents): string {
   const others = copies
     .filter((copy) => copy !== last && deletion.ids.has(copy.blob.id))
     // Large output is cut first, even if what is deleted after it would have been enough.
-    .filter((copy) => !isLargeOutput(last) || isLargeOutput(copy));
+    .filter((copy) => !isLargeOutput(last) || isLargeOutput(copy))
+    // Likewise, no ordinary data outlasts kept data.
+    .filter((copy) => last.isKept || !copy.isKept);
   const lackingBytes =
     total(copies, storedBytes) + reportedBytes - limitBytes - total(others, freedBytes);
   if (lackingBytes + TOLERANCE_BYTES <= 0) return "enough is free without it";
@@ -66,7 +68,7 @@ function preferred(
     need === "none" && (otherNodes >= 2 || (isInBucket && hasWorkingBucket));
   const isNew = (copy: Copy): boolean => mayBeNewResult(copy, contents);
   const isFree = (copy: Copy): boolean =>
-    copy.need === "none" && !awaitsCopy(copy, contents) && !isNew(copy);
+    copy.need === "none" && !awaitsCopy(copy, contents) && !isNew(copy) && !copy.isKept;
   const byOwner = Map.groupBy(
     kept.filter((copy) => !isRedundant(copy)),
     ({ owner }) => owner,
@@ -79,7 +81,7 @@ function preferred(
     storedBytes,
   );
   const aboveShare = (held: readonly Copy[]): number => {
-    const heldBytes = total(held, (copy) => (isNew(copy) ? 0 : storedBytes(copy)));
+    const heldBytes = total(held, (copy) => (isNew(copy) || copy.isKept ? 0 : storedBytes(copy)));
     const aboveBytes = heldBytes - shareBytes - TOLERANCE_BYTES;
     return Math.max(0, Math.min(aboveBytes, total(held.filter(isFree), freedBytes)));
   };
@@ -94,8 +96,16 @@ function preferred(
       : isLargeOutput(copy);
   const users = [...byOwner.values()];
   const beyondLimitBytes = total(users, neededOverLimit);
+  const redundant = [
+    "it has copies that others have too",
+    total(kept.filter(isRedundant), storedBytes),
+  ] as const;
+  if (last.isKept) {
+    const ordinary = [own, ...users].flat().filter(isFree);
+    return [redundant, ["it has data that nobody asked to keep", total(ordinary, freedBytes)]];
+  }
   return [
-    ["it has copies that others have too", total(kept.filter(isRedundant), storedBytes)],
+    redundant,
     ["the needed data of another user exceeds the limit", beyondLimitBytes],
     ["another user stores more", beyondLimitBytes > 0 ? 0 : total(users, aboveShare)],
     [
@@ -105,13 +115,15 @@ function preferred(
   ];
 }
 
-/** Each user's newest artifacts go after all other data. */
-function mayBeNewResult(copy: Copy, { copies }: StoreContents): boolean {
-  const isNewer = ({ blob, owner, writtenAt }: Copy): boolean =>
+/** Each user's newest artifacts go after all other data, if they fit into the store. */
+function mayBeNewResult(copy: Copy, { copies, limitBytes }: StoreContents): boolean {
+  const isNewer = ({ blob, owner, writtenAt, isKept }: Copy): boolean =>
     blob.content === "files" &&
+    !isKept &&
     owner === copy.owner &&
     (writtenAt ?? 0) > (copy.writtenAt ?? Infinity);
-  return copy.blob.content === "files" && !copies.some(isNewer);
+  const fits = (one: Copy): boolean => storedBytes(one) <= limitBytes;
+  return copy.blob.content === "files" && fits(copy) && !copies.some(isNewer);
 }
 
 /** Such a copy may be spared, so it is no alternative. */
