@@ -10,9 +10,10 @@ const TIME = "02:30";
 
 /**
  * The size that the kept dumps would reach, as a share of all stores, in each tenth of the run. The
- * database outgrows the stores, is pruned, and outgrows them again.
+ * database outgrows the stores, is pruned, and outgrows them again. The second half is steady,
+ * because resident memory follows the size of the files that are read.
  */
-const SHARES = [0.1, 0.2, 0.6, 1.4, 0.1, 0.1, 0.1, 0.4, 1.4, 1.6];
+const SHARES = [0.1, 0.6, 1.4, 0.1, 0.4, 1.4, 1.4, 1.4, 1.4, 1.4];
 
 /** Ann's nightly dump of a growing database, under `keep`. Her quota allows fewer jobs. */
 export async function dumps(year: Year): Promise<Workload> {

@@ -41,8 +41,10 @@ export function outsideProgram(year: Year): Workload {
     if (freeBytes + mostBytes - keptBytes < ENOUGH_BYTES + MIB) return;
     try {
       disk.fillTo(freeBytes);
-      await until("ordinary data ends the shortage", () => disk.freeBytes >= ENOUGH_BYTES);
-      shortages += 1;
+      await until("ordinary data ends the shortage", () => disk.freeBytes >= MIN_FREE_BYTES);
+      await cluster.awaitAll("ready");
+      // A deletion that was under way can end it before a node has seen it.
+      if (disk.freeBytes >= ENOUGH_BYTES) shortages += 1;
     } finally {
       await year.releaseDisk();
     }
