@@ -12,7 +12,7 @@ const DEADLINE = "07:00";
 /** After the polls, so Dan loads the file with a manual run. */
 const LATE = "09:45";
 /** When the day's file arrives, in turn. Null is a day without one. */
-const ARRIVALS = ["03:50", "05:50", LATE, "04:50", null, "03:50"];
+const ARRIVALS = ["03:50", "05:50", LATE, null, "04:50", "03:50"];
 
 const POLL = `test -e "/world/prices-$NL_SCHEDULED_DATE" || exit 99
 mv "/world/prices-$NL_SCHEDULED_DATE" "/world/loaded-$NL_SCHEDULED_DATE"`;
