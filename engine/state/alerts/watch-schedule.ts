@@ -53,6 +53,8 @@ export function noteJobEnd(applying: Applying, job: Job): boolean {
     const isRepair =
       run.state === "completed" && runsBefore(state, schedule).find(hasStarted)?.at === run.at;
     if (isRepair) noteRecovery(applying, schedule, job);
+    // It can meet a deadline, and a backfill's next run may start before the leader's next review.
+    if (schedule.doneBy !== undefined) reviewAlerts(applying, schedule);
     return false;
   }
   if (run.state !== "completed") return noteFailure(applying, schedule, job);

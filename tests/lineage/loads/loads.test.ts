@@ -11,6 +11,11 @@ const STOPPING_MAX = 400;
 test("a deadline alerts for a time that was backfilled and then edited away", () =>
   runSequence(4_078));
 
+test.each([15_173, 17_750])(
+  "a backfill's success ends the alert done_by at once (seed %d)",
+  (seed) => runSequence(seed),
+);
+
 test(
   "whatever fails, is rerun, backfilled, edited, handed over or restored, no row is skipped",
   async () => {
