@@ -53,6 +53,15 @@ export const pauseSchedule: Handler<"pauseSchedule"> = async (
 
 /** Runs on the leader. Starts a run as if it were due now; the next scheduled run is unchanged. */
 export const runSchedule: Handler<"runSchedule"> = async (context, caller, request) => {
+  const revision = () => context.replica.view.records(SCHEDULE).get(request.name)?.revision;
+  const before = revision();
+  const ran = await runPresentRevision(context, caller, request);
+  // A change that overtakes the run, such as a repeated apply, rejects it. It is authorized anew.
+  const isOvertaken = !ran.ok && ran.error.code === "wrong_state" && revision() !== before;
+  return isOvertaken ? runPresentRevision(context, caller, request) : ran;
+};
+
+const runPresentRevision: Handler<"runSchedule"> = async (context, caller, request) => {
   const { name, jobId, parameters, previousResult } = request;
   const { replica } = context;
   const schedule = replica.view.records(SCHEDULE).get(name);
