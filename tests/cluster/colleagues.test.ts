@@ -238,12 +238,13 @@ function firstMonth(): void {
     const page = await browser.newPage();
     await page.goto(`${DASHBOARD}/flows/trial`);
     await page.getByRole("button", { name: "Rerun", exact: true }).click();
-    const first = page.url();
 
     await page.getByRole("button", { name: "Present definition" }).click();
 
-    await page.waitForURL((url) => url.href !== first);
-    expect((await run(ann, "nl audit tail -n 100")).match(/bea as ann +submit/g)).toHaveLength(3);
+    await until("the dashboard has rerun the flow", async () =>
+      /bea as ann +submit flow trial/.test(await run(ann, "nl audit tail -n 100")),
+    );
+    expect(await run(ann, "nl flow wait trial && echo completed")).toContain("completed");
   });
 
   test("the long job never stopped, and no file of the cluster has an invitation", async () => {

@@ -80,7 +80,7 @@ describe(`a schedule whose leader is killed ${KILLS} times when it is due`, () =
     expect(rejected.stderr).toContain(
       'line 4: schedules.tick.cron: "25" is not a valid hour (0 to 23)',
     );
-    expect(rejected.stderr).toContain('did you mean "0 23 * * *"?');
+    expect(rejected.stderr).not.toContain("did you mean");
     expect(pruned.stdout).toMatch(/removed +schedule +tick/);
     expect(left.stdout).toBe("");
   });

@@ -91,7 +91,7 @@ test("its checks and its log are available through a server", async () => {
   const checked = await cluster.nl(["doctor", "--node", "w1"]);
   const log = await cluster.nl(["node", "logs", "w1"]);
 
-  expect(checked).toMatchObject({ code: 0, stdout: expect.stringMatching(/space .* in w1: /) });
+  expect(checked).toMatchObject({ code: 0, stdout: expect.stringMatching(/space .* of w1: /) });
   expect(log.stdout).toContain("serving node=w1");
 });
 

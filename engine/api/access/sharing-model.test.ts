@@ -270,21 +270,19 @@ const WEIGHTED = Object.values(ACTIONS).flatMap(([weight, act]) =>
   Array.from({ length: weight }, () => act),
 );
 
+async function shareSchedule(world: SharingWorld, seed: number): Promise<void> {
+  await world.setMembers(COLLEAGUES);
+  const steps = seed % 2 === 0 ? ["load"] : STEPS;
+  const kind = { isHere: seed % 5 > 0, isArray: false };
+  await world.define({ owner: "ann", version: 0, steps, ...kind, team: "data" });
+  world.save();
+}
+
 /** Returns the kinds of requests with which a colleague has started jobs. */
 async function playHistory(seed: number): Promise<readonly string[]> {
   const world = new SharingWorld(seed);
   const [gated, started] = [new Set<string>(), new Set<string>()];
-  await world.setMembers(COLLEAGUES);
-  const steps = seed % 2 === 0 ? ["load"] : STEPS;
-  await world.define({
-    owner: "ann",
-    version: 0,
-    steps,
-    isHere: seed % 5 > 0,
-    isArray: false,
-    team: "data",
-  });
-  world.save();
+  await shareSchedule(world, seed);
   for (let step = 0; step < 150; step++) {
     const act = world.pick(WEIGHTED);
     const at = `seed ${seed}, step ${step}`;

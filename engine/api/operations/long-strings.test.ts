@@ -57,6 +57,7 @@ const RELAYS = ["Forward.Call", "Jobs.SubmitStream"];
 class Server {
   readonly #node = new FakeNode({ directory });
   readonly #api: Api;
+  readonly #access: Access;
 
   constructor() {
     const { context, peerId } = this.#node;
@@ -64,6 +65,7 @@ class Server {
     this.#node.apply({ kind: "raise-feature-level", featureLevel: FEATURE_LEVEL });
     const load = async () => ok(authorities);
     const access = new Access({ clock: context.platform.clock, authorities: load });
+    this.#access = access;
     this.#api = createApi({ ...context, access, vault: new Vault(load) });
     this.#api.start();
   }
@@ -91,7 +93,11 @@ class Server {
     const request = new Request(url, { method: route.verb, ...init });
     const { caller, context } = this.#node;
     // Only the pages and the authentication need the other dependencies.
-    const deps: Partial<WebDeps> = { api: this.#api, platform: context.platform };
+    const deps: Partial<WebDeps> = {
+      api: this.#api,
+      access: this.#access,
+      platform: context.platform,
+    };
     const call = { deps: deps as WebDeps, caller, id, path, request, lastsLong: () => {} };
     const response = await this.#node.settle(route.handle(call));
     await response.body?.cancel();

@@ -17,6 +17,8 @@ export function kills(year: Year): Workload {
   const killAndRestart = async (pids: readonly number[]): Promise<void> => {
     for (const pid of pids) send(pid, "SIGKILL");
     await until("the killed processes have exited", () => !pids.some(isAlive));
+    // A process counts as exited before its last thread has released the node's lock.
+    await until("a node is down", () => !cluster.nodeIds.every((id) => cluster.local.isUp(id)));
     await cluster.up();
     await cluster.awaitAll("ready");
     count += 1;

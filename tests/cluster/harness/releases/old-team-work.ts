@@ -66,7 +66,11 @@ export class OldTeamWork {
     const env = { NL_ADDR: [...new Set([now.addressOf(serverId), ...now.addresses])].join() };
     // An alert is sent after 15 s, which pass during the other steps.
     if (this.#failedIds.length === 0) await this.#cluster.addWorkerWithLowDisk();
-    expect(await this.#read(now, env)).toEqual(this.#stored);
+    const { schedule = "", ...others } = await this.#read(now, env);
+    const { schedule: stored = "", ...storedOthers } = this.#stored;
+    expect(others).toEqual(storedOthers);
+    // A later release may add fields to a job's spec.
+    expect(Bun.YAML.parse(schedule)).toMatchObject(z.looseObject({}).parse(Bun.YAML.parse(stored)));
     const id = (await output(now, ["schedule", "run", "broken"], { ...AS_TEAM, ...env })).trim();
     expect(await this.#cluster.wait(id)).toMatchObject({
       state: "failed",
