@@ -50,11 +50,7 @@ export function noteJobEnd(applying: Applying, job: Job): boolean {
   if (run === undefined || schedule === undefined || !decidesRun(state, job, run)) return false;
   // The success of an earlier date says nothing about the current runs.
   if (run.at < schedule.lastAt && !schedule.running.includes(job.id)) {
-    const isRepair =
-      run.state === "completed" && runsBefore(state, schedule).find(hasStarted)?.at === run.at;
-    if (isRepair) noteRecovery(applying, schedule, job);
-    // It can meet a deadline, and a backfill's next run may start before the leader's next review.
-    if (schedule.doneBy !== undefined) reviewAlerts(applying, schedule);
+    noteEarlierRunEnd(applying, schedule, { job, run });
     return false;
   }
   if (run.state !== "completed") return noteFailure(applying, schedule, job);
@@ -64,6 +60,19 @@ export function noteJobEnd(applying: Applying, job: Job): boolean {
   noteRecovery(applying, schedule, job);
   reviewAlerts(applying, schedule);
   return false;
+}
+
+function noteEarlierRunEnd(
+  applying: Applying,
+  schedule: Schedule,
+  { job, run }: { readonly job: Job; readonly run: ScheduledRun },
+): void {
+  const isRepair =
+    run.state === "completed" &&
+    runsBefore(applying.state, schedule).find(hasStarted)?.at === run.at;
+  if (isRepair) noteRecovery(applying, schedule, job);
+  // It can meet a deadline, and a backfill's next run may start before the leader's next review.
+  if (schedule.doneBy !== undefined) reviewAlerts(applying, schedule);
 }
 
 /** False if a backfill, a full rerun of its flow or a rerun of the job has replaced it. */
