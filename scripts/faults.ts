@@ -10,12 +10,14 @@ const { values } = parseWords({
   options: {
     seed: { type: "string", default: `${Math.floor(Math.random() * 1_000_000)}` },
     count: { type: "string", default: "1" },
+    step: { type: "string", default: "1" },
     seconds: { type: "string", default: `${FAULT_SECONDS}` },
     old: { type: "string" },
   },
 });
 const first = parseCount("seed", values.seed, 0);
 const count = parseCount("count", values.count);
+const step = parseCount("step", values.step);
 const seconds = parseCount("seconds", values.seconds, FAULT_SECONDS);
 if (process.getuid?.() !== 0) reject("network namespaces and mounts need root");
 
@@ -26,7 +28,7 @@ const [oldProgram = ""] =
   values.old === undefined ? await oldBuild(lab, LAST_RELEASE) : [values.old];
 
 let failed = 0;
-for (let seed = first; seed < first + count; seed++) {
+for (let seed = first; seed < first + count * step; seed += step) {
   console.log(`seed ${seed}`);
   const started = performance.now();
   const run = { kind: "faults", seed, seconds, program, oldProgram } as const;

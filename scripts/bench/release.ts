@@ -3,7 +3,7 @@ import { buildRelease, LAST_RELEASE } from "../../tests/cluster/harness/old-buil
 import { DATA_ROWS } from "./data.ts";
 import { processCpuMillis } from "./lab/cpu-meter.ts";
 import type { Lab } from "./lab/lab.ts";
-import { SHORT_JOB_ROWS } from "./lab/map-cases.ts";
+import { DOCKER_ROWS, SHORT_JOB_ROWS } from "./lab/map-cases.ts";
 import { need } from "./lab/running-cluster.ts";
 import { median, millis, ratio, table } from "./lab/statistics.ts";
 import { type Build, type Side, startCluster, type TimedRow, timeScript } from "./lab/timed-row.ts";
@@ -22,13 +22,11 @@ type Pair<T> = { readonly current: T; readonly released: T };
 type Row = { readonly name: string; readonly rounds: Pair<number>[] };
 
 const GROUPS: readonly Group[] = [
-  commandGroup(SHORT_JOB_ROWS),
-  commandGroup(DATA_ROWS),
+  commandGroup(SHORT_JOB_ROWS, "process"),
+  commandGroup(DATA_ROWS, "process"),
+  commandGroup(DOCKER_ROWS, "docker"),
   { names: SUBMISSION_NAMES, start: startSubmissions },
 ];
-
-/** The default of 1.1.0. Without it, only the newer build would replicate the large artifacts. */
-const EQUAL_COPIES = "NL_COPY_LIMIT=64Mi";
 
 const IDLE_POLL_MILLIS = 200;
 const IDLE_POLLS_MAX = 15;
@@ -59,9 +57,10 @@ export async function benchRelease(lab: Lab, options: BenchOptions): Promise<voi
   if (slower.length > 0) throw new Error(`slower than the last release: ${slower.join("; ")}`);
 }
 
-function commandGroup(rows: readonly TimedRow[]): Group {
+/** The driver is the default on a machine with or without Docker. No other setting is changed. */
+function commandGroup(rows: readonly TimedRow[], driver: "process" | "docker"): Group {
   const start: Group["start"] = async (lab, build) => {
-    const nl = await startCluster(lab, { ...build, driver: "process", variables: [EQUAL_COPIES] });
+    const nl = await startCluster(lab, { ...build, driver });
     await leadFromFirstNode(nl.cluster);
     return {
       pids: nl.cluster.nodes.flatMap(({ agent, host }) => [agent, host]),

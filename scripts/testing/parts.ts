@@ -119,8 +119,14 @@ export const PARTS: readonly Part[] = [
   {
     name: "fault-seeds",
     tier: "release",
-    summary: "More seeds of random faults, with and without an upgrade",
-    ...script("faults.ts --seed 2 --count 4"),
+    summary: "Two seeds of random faults without an upgrade",
+    ...script("faults.ts --seed 2 --count 2 --step 2"),
+  },
+  {
+    name: "fault-upgrades",
+    tier: "release",
+    summary: "Nine more seeds with an upgrade from the newest release",
+    ...script("faults.ts --seed 3 --count 9 --step 2"),
   },
   {
     name: "systems",

@@ -58,11 +58,12 @@ export const SHORT_JOB_ROWS: readonly TimedRow[] = [
   { name: "map of 150 with an artifact", time: (nl) => artifactMap(nl, 150) },
   { name: "150 separate jobs", time: (nl) => separateJobs(nl, 150) },
   { name: "chain of 40 steps", time: (nl) => chain(nl, 40) },
-  {
-    name: "nl run, 5 times",
-    time: ({ command }) =>
-      timeScript(`for n in 1 2 3 4 5; do ${command} run -- true || exit; done`),
-  },
+  { name: "nl run, 5 times", time: runFiveTimes },
+];
+
+export const DOCKER_ROWS: readonly TimedRow[] = [
+  { name: "Docker: 12 items with output", time: (nl) => echoMap(nl, SLOTS) },
+  { name: "Docker: nl run, 5 times", time: runFiveTimes },
 ];
 
 /** The rows of `bench map`, in the order in which a round runs them. */
@@ -152,6 +153,10 @@ async function separateJobs({ cluster, command, directory }: Nl, jobs: number): 
   await timeScript(`${command} submit -q --jsonl -f '${file}' | ${waitForLast}`);
   await allFinished(cluster);
   return performance.now() - from;
+}
+
+function runFiveTimes({ command }: Nl): Promise<number> {
+  return timeScript(`for n in 1 2 3 4 5; do ${command} run -- true || exit; done`);
 }
 
 function chain({ command, directory }: Nl, steps: number): Promise<number> {
