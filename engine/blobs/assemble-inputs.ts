@@ -24,10 +24,10 @@ const LIST_FILE = "results.json";
 /** The list is built in memory. */
 const LIST_BYTES_MAX = 64 * 1024 * 1024;
 
-/** The task host reads only blobs that have a file of their own. These are synced side by side. */
+/** The task host cannot read bundles, so blobs get files of their own, this many at a time. */
 const UNBUNDLED_AT_ONCE = 64;
 
-/** Of the kernel's limit, for the variables and arguments that the sandbox adds. */
+/** The part of the kernel's limit that is left for the sandbox's own arguments and variables. */
 const RESERVED_BYTES = 100 * 1024;
 
 /** A retry would fail in the same way. */
@@ -39,7 +39,7 @@ type Assembly = {
   readonly spec: JobSpec;
 };
 
-/** Null for a result that is too large for a variable: such lists could fill the memory together. */
+/** The result of each input. One too large for a variable is null, which saves memory. */
 type Values = Map<Input, string | null>;
 
 type Found = Buffer | "missing" | "too-large";
@@ -141,7 +141,10 @@ async function partResult(
   return resultText(part, found);
 }
 
-/** A job that did not complete may have left any result, which must not stop its alarm. */
+/**
+ * Ignores an invalid result of an optional input. A failed job can leave any file behind, and the
+ * step that handles its failure must still start.
+ */
 const nullIfOptional =
   ({ isOptional }: Input) =>
   (error: unknown): null => {
@@ -183,8 +186,8 @@ function resultText({ directory }: InputPart, found: Found): string | null {
 }
 
 /**
- * A job that reads a large result from its file, or as its items, runs. One that names the variable,
- * or has no other way to read the result, would miss it.
+ * Handles a result that is too large for its variable. Fails the job if it names that variable,
+ * or if it can read the result neither from a file nor as the items of its array.
  */
 function rejectIfUsed(spec: JobSpec, input: Input): void {
   const { directory, stdout, isList, parts } = input;

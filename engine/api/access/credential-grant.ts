@@ -26,12 +26,12 @@ export type CredentialRequest =
 
 export type Grant = {
   readonly user: User;
-  /** Inherited by certificates and sessions. A token never gains a role, so it needs none. */
+  /** The highest role that a certificate or session can gain later. A token's role never rises. */
   readonly maxRole: Role | undefined;
   readonly expiresAt: UnixMillis;
   /** From now until `expiresAt`. */
   readonly lifetimeMillis: number;
-  /** The token or login that created it, as `credentialOf` names it; null for a renewable parent. */
+  /** The credential that limits its lifetime, as `credentialOf` names it. Null if none does. */
   readonly parent: string | null;
   /** Set if `user` is a team. */
   readonly member?: TeamMember | undefined;
@@ -97,7 +97,7 @@ function withLifetime(
     return ok({ user, maxRole, expiresAt: wanted, lifetimeMillis, parent: null });
   }
   if (request.kind === "renewal" && !mayRenew) return err(NOT_RENEWABLE);
-  // Clients send the default explicitly, so only another value is known to be the user's own.
+  // A lifetime that the user chose is rejected if it is too long. The default is shortened instead.
   if (wanted > credential.expiresAt && lifetimeMillis !== defaultMillis)
     return err(tooLong(credential, mayRenew));
   const expiresAt = Math.min(wanted, credential.expiresAt) as UnixMillis;
@@ -115,7 +115,10 @@ function withLifetime(
 export const isLongLivedCertificate = ({ id, createdAt, expiresAt }: CredentialRecord): boolean =>
   id.startsWith("certificate/") && expiresAt - createdAt > LOGIN_MILLIS_MAX;
 
-/** Without a record, the time left decides: earlier versions dropped the records of valid logins. */
+/**
+ * Whether the credential is a certificate that did not come from a login. Earlier versions dropped
+ * the records of valid logins, so one without a record counts only if it outlasts any login.
+ */
 export function isRenewable(
   { replica, platform }: ApiContext,
   credential: PresentedCredential,
@@ -131,13 +134,16 @@ function userFor(request: CredentialRequest, self: User): User {
   return { kind: "user", name: teamUser(request.team), role: atMost(self.role, TEAM_ROLE_MAX) };
 }
 
-/** With the lower role: neither a promotion nor a role lost by demotion is written into the copy. */
+/** The caller, with the lower of two roles: the present one, and the one in its credential. */
 const sameUser = (principal: User, credential: PresentedCredential | null): User =>
   credential !== null && outranks(principal.role, credential.role)
     ? { ...principal, role: credential.role }
     : principal;
 
-/** Certificates and sessions get the role in the user's record, which may exceed a token's role. */
+/**
+ * Checks that this kind of credential may create the requested kind. A token cannot create a
+ * certificate or session, because those get the role in the user's record, which may be higher.
+ */
 function rejectParent(kind: Kind, credential: PresentedCredential | null): NlError | null {
   if (kind === "token" || kind === "join-token") return null;
   if (kind === "login") return credential?.kind === "login" ? null : NO_LOGIN;

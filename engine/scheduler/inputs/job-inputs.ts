@@ -42,7 +42,7 @@ export function jobSources(
   after = specOf(job.spec).after,
 ): readonly Source[] {
   const isAwaited = awaitedTest(view, job);
-  // The rerun of an alarm or a `finally` step names an array with its repairs, and must still run.
+  // A rerun of a failure handler or `finally` step names an array with its repairs, and must run.
   return sourcesOf(view, dependentOf(view, job), after).map((source) =>
     source.repairs.length === 0 || namesOnlyRepairs(source) || isAwaited(source)
       ? source

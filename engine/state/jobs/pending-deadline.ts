@@ -4,7 +4,7 @@ import { isParked } from "../store/pending-queue.ts";
 import type { StoredJob } from "../store/state-store.ts";
 import { NEVER_RUN } from "./attempts/never-run.ts";
 
-/** When the job's `pending_timeout` passes. Null without one, or unless it waits for a node. */
+/** When the job's `pending_timeout` expires. Null if it has none, or is not waiting for a node. */
 export function pendingDeadline(job: StoredJob): UnixMillis | null {
   const { pendingTimeoutMillis } = job.spec;
   if (pendingTimeoutMillis === 0 || job.state !== "pending" || isParked(job)) return null;

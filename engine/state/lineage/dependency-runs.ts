@@ -21,7 +21,7 @@ import { isRecomputation, type Run, shapeOf } from "./run.ts";
  *   B   reruns element 1           the same                     A, and waits for B
  *       and completes              A/0, B/1                     A, B
  *   C   reruns all                 A/0, B/1                     C, and waits for it
- *       and fails                  A/0, B/1                     A, B; an alarm comes after C
+ *       and fails                  A/0, B/1                     A, B; with `when: failure`, C
  *
  * B is a repair. If it is deleted, a job that names it fails rather than receive A/1.
  */
@@ -198,7 +198,7 @@ const waitFor = (run: Awaitable, when: Dependency["when"]): Dependency => ({
   when: isJobFinished(run) ? "any" : when,
 });
 
-/** Of several conditions on one job, the strictest. Only `failure` makes the dependent an alarm. */
+/** Of several conditions on one job, the strictest. Only `failure` makes a failure handler. */
 function conditionOf(after: readonly Entry[], written: WrittenConditions): Dependency["when"] {
   const own = after.filter(({ when }) => when !== "any");
   const all = own[0] ? own : after.flatMap(({ job }) => written(job));
