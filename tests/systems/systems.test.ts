@@ -101,6 +101,14 @@ function runsExamples(sh: Shell): void {
     expect(await sh("gzip -dc a.csv.gz b.csv.gz")).toBe("1,2\n3,4\n");
   });
 
+  test("the README's cursor has moved from the killed node to another", async () => {
+    const listed = await sh("nl ps --all --name orders -o jsonl");
+
+    const nodes = listed.match(/(?<="node":")n\d/g);
+    expect(new Set(nodes)).toContain("n1");
+    expect(new Set(nodes).size).toBe(2);
+  });
+
   test("the README's schedule runs its script", async () => {
     expect(await sh("nl schedule run tidy --follow")).toContain("tidied");
   });

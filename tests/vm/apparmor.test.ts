@@ -37,7 +37,7 @@ export HOME=/home/ada PATH=/opt:$PATH BUN_JSC_useBaselineJIT=0 BUN_JSC_useDFGJIT
 cd
 setpriv --reuid=1000 --regid=1000 --clear-groups aa-exec -p restricted sh -e /examples`;
 
-/** The README's examples, on one node because of the emulation. Then an array and `nl exec`. */
+/** The README's examples for one node, because of the emulation. Then an array and `nl exec`. */
 const EXAMPLES = `
 nl up --nodes 1 -- echo hello
 nl run --driver process -- sh -c 'echo "job: $(cat /proc/self/attr/current)"'
