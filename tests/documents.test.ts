@@ -106,6 +106,19 @@ describe("documents", () => {
   });
 });
 
+const NOTES_WORDS_MAX = 1_500;
+
+test(`the notes of each release after 1.2.0 have at most ${NOTES_WORDS_MAX} words`, () => {
+  const [newer = ""] = read("CHANGELOG.md").split(/^## 1\.2\.0 /m);
+  const sections = newer.split(/^## /m).slice(1);
+
+  // The signs of lists and tables are not words.
+  const counts = sections.map((text) => text.split(/\s+/).filter((word) => /\w/.test(word)).length);
+
+  expect(counts).not.toEqual([]);
+  expect(Math.max(...counts)).toBeLessThanOrEqual(NOTES_WORDS_MAX);
+});
+
 /** Retired words, with the standard term to use instead. */
 const RETIRED_WORDS: Readonly<Record<string, string>> = {
   "folders?": "directory",
