@@ -1,5 +1,6 @@
 import { writeSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
+import { succeeds } from "../../engine/lib/result.ts";
 import { defaultSizeLimit } from "../../engine/model/blobs/store-limits.ts";
 import type { NodeConfig } from "../../engine/model/node/node-config.ts";
 import { isNodeEnvironment, nodeEnvironment } from "../../engine/model/node/runtime-environment.ts";
@@ -143,7 +144,7 @@ async function serve(options: Serving): Promise<number> {
   const start = isWorker ? startWorking : startServing;
   const { node, opened, temporary } = await start({ ...options, reload });
   options.logCopy.start(directory);
-  writeProcessFile(join(directory, "agent.json"), process.pid);
+  recordProcess(join(directory, "agent.json"), stopping);
   logger.log("info", "serving", { node: opened.identity.nodeId, address: opened.rpcAddress });
   if (temporary !== undefined) {
     const leaving = { ...temporary, directory, config, stopping, logger };
@@ -164,6 +165,14 @@ async function serve(options: Serving): Promise<number> {
   }
   if (end.isRejected) await stopIdleTaskHosts(directory);
   return reportFailure(end, options);
+}
+
+/** `nl up` must not take an agent that is stopping for one that is up. */
+function recordProcess(path: string, stopping: AbortSignal): void {
+  writeProcessFile(path, process.pid, stopping.aborted);
+  stopping.addEventListener("abort", () =>
+    succeeds(() => writeProcessFile(path, process.pid, true)),
+  );
 }
 
 /** No agent will use them again. One with a task stays, since `on_lost: wait` lets that finish. */

@@ -11,6 +11,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import {
+  exitingProcess,
   livingProcess,
   tryHoldProcessFile,
   waitForExit,
@@ -94,4 +95,19 @@ test("a process has not exited while any of its threads remains", async () => {
   child.kill("SIGKILL");
 
   expect([hasExited, await waitForExit(child.pid, 30_000)]).toEqual([false, true]);
+});
+
+test("a killed process counts as exiting for as long as it is alive", async () => {
+  const path = join(directory, "killed.json");
+  const script =
+    "const held = Buffer.alloc(2 ** 27, 1); console.log(); await Bun.sleep(60000); held";
+  const child = Bun.spawn([process.execPath, "-e", script]);
+  await child.stdout.getReader().read();
+  writeProcessFile(path, child.pid);
+  const before = exitingProcess(path);
+
+  child.kill("SIGKILL");
+  const seemsToStay = exitingProcess(path) === null && livingProcess(path) !== null;
+
+  expect([before, seemsToStay]).toEqual([null, false]);
 });

@@ -15,18 +15,23 @@ export type ProcessRecord = {
   readonly bootId?: string;
   /** The host name. Absent up to version 1.1.0. */
   readonly machine?: string;
+  /** It has been asked to stop. */
+  readonly isStopping?: boolean;
 };
+
+const SIGKILL_MASK = 1n << 8n;
 
 /**
  * Writes atomically, so that a concurrent reader does not take the process for dead. On a full
  * disk it overwrites in place; the node then frees its reserved space at startup.
  */
-export function writeProcessFile(path: string, pid: number): void {
+export function writeProcessFile(path: string, pid: number, isStopping = false): void {
   const record: ProcessRecord = {
     pid,
     startedTicks: startTicks(pid) ?? "",
     bootId: bootId(),
     machine: hostname(),
+    ...(isStopping && { isStopping }),
   };
   const text = `${JSON.stringify(record)}\n`;
   const suffix = `new-${process.pid}`;
@@ -91,6 +96,15 @@ export function livingProcess(path: string): number | null {
   return ticks !== null && ticks === record.startedTicks ? record.pid : null;
 }
 
+/** The recorded process if it is alive but about to exit, else null. Even SIGKILL takes a while. */
+export function exitingProcess(path: string): number | null {
+  const pid = livingProcess(path);
+  if (pid === null) return null;
+  const pending = /^ShdPnd:\s*(\w+)/m.exec(tryReadFile(`/proc/${pid}/status`) ?? "")?.[1] ?? "0";
+  const isKilled = (BigInt(`0x${pending}`) & SIGKILL_MASK) !== 0n;
+  return isKilled || readRecord(path)?.isStopping ? pid : null;
+}
+
 /**
  * The host name in a record of another boot or machine, whose process cannot be seen from here.
  * Empty if the record has no name, and null for any other record.
@@ -106,9 +120,10 @@ export function otherOrigin(path: string): string | null {
 function readRecord(path: string): ProcessRecord | null {
   // A missing or partly written file records no process.
   const parsed = tryParseJson(tryReadFile(path) ?? "");
-  const { pid, startedTicks, bootId = "", machine = "" } = Object(parsed) as Partial<ProcessRecord>;
+  const fields = Object(parsed) as Partial<ProcessRecord>;
+  const { pid, startedTicks, bootId = "", machine = "", isStopping = false } = fields;
   return typeof pid === "number" && typeof startedTicks === "string"
-    ? { pid, startedTicks, bootId, machine }
+    ? { pid, startedTicks, bootId, machine, isStopping }
     : null;
 }
 

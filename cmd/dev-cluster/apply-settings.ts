@@ -9,6 +9,7 @@ import { Steps } from "../print/steps.ts";
 import { installedService } from "./at-boot/boot-state.ts";
 import { NodeUnits } from "./at-boot/node-units.ts";
 import { type BringUp, bringUp, type Up } from "./bring-up.ts";
+import { awaitExitingAgent } from "./exiting-agent.ts";
 import { LocalHost, stopLocalAgent } from "./local-host.ts";
 import { rollLocally, withLocalClient } from "./roll-locally.ts";
 import type { SettingsChange } from "./settings-change.ts";
@@ -63,6 +64,7 @@ async function startStopped(applying: Applying): Promise<Up> {
   // The agent that an interrupted command was restarting may still be exiting.
   const current = change.cluster.restart?.current;
   if (current !== undefined) await stopLocalAgent(root, current, steps);
+  for (const { id } of change.cluster.nodes) await awaitExitingAgent(root, id, steps);
   const stopped = change.pending.filter((id) => agentPid(root, id) === null);
   if (stopped.length === 0) return bringUp(optionsOf(applying));
   try {

@@ -7,6 +7,7 @@ import { rejectClusterElsewhere } from "../data-root/other-machine.ts";
 import { withRootLock } from "../data-root/root-lock.ts";
 import { Steps } from "../print/steps.ts";
 import { bringUp } from "./bring-up.ts";
+import { awaitExitingAgent } from "./exiting-agent.ts";
 import { requireLocalNode } from "./local-node.ts";
 
 export const nodeStart = command({
@@ -19,12 +20,13 @@ export const nodeStart = command({
     const world = ignoringClosedPipe(baseWorld);
     const root = dataRoot(invocation.text("data"), world.env);
     const node = requireLocalNode(root, invocation.first());
+    const steps = new Steps(world);
+    await awaitExitingAgent(root, node.id, steps);
     if (agentPid(root, node.id) !== null) {
       throw nlFailure("wrong_state", `${node.id} is already running`, "see: nl status");
     }
     rejectClusterElsewhere(root);
     const { cluster, id: only } = node;
-    const steps = new Steps(world);
     await withRootLock(root, world, () =>
       bringUp({ root, cluster, only, isNew: false, steps, world }),
     );

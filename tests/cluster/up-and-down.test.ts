@@ -47,6 +47,22 @@ describe("nl up and nl down", () => {
     expect(cluster.processes()).toEqual(before);
   });
 
+  test("up starts a node again whose agent is still stopping", async () => {
+    const id = await cluster.leader();
+    const others = cluster.nodeIds.filter((one) => one !== id);
+    const stopping = cluster.agentPid(id);
+    // Without a successor, the leader takes a while to stop.
+    for (const one of others) cluster.signal(one, "SIGSTOP");
+    cluster.signal(id, "SIGTERM");
+
+    const up = cluster.up("--driver", "plain");
+    await until(`${id} has stopped`, () => !isAlive(stopping));
+    for (const one of others) cluster.signal(one, "SIGCONT");
+
+    expect(await up).toMatchObject({ code: 0, stderr: expect.stringContaining(`started ${id}`) });
+    expect(cluster.isUp(id)).toBe(true);
+  });
+
   test("run exits with the job's code and keeps stdout and stderr apart", async () => {
     const script = "echo to stdout; echo to stderr >&2; exit 7";
 

@@ -1,5 +1,4 @@
-import { isAlive, send } from "../../cluster/harness/processes.ts";
-import { until } from "../../cluster/harness/until.ts";
+import { send } from "../../cluster/harness/processes.ts";
 import { CYCLE_DAYS, type Day } from "../calendar.ts";
 import { withBystander } from "../jobs.ts";
 import type { Appointment, Workload, Year } from "../year.ts";
@@ -10,15 +9,12 @@ const NODE_DAY = 9;
 /** Later, no process is killed until the end, so that a leak has time to show. */
 export const lastKillDay = ({ days }: Year): number => Math.max(CYCLE_DAYS, Math.ceil(0.45 * days));
 
-/** Kills the leader's agent during a job, and whole nodes. They restart as under a service manager. */
+/** Kills the leader's agent during a job, and whole nodes. `nl up` follows at once. */
 export function kills(year: Year): Workload {
   const { cluster } = year;
   let count = 0;
   const killAndRestart = async (pids: readonly number[]): Promise<void> => {
     for (const pid of pids) send(pid, "SIGKILL");
-    await until("the killed processes have exited", () => !pids.some(isAlive));
-    // A process counts as exited before its last thread has released the node's lock.
-    await until("a node is down", () => !cluster.nodeIds.every((id) => cluster.local.isUp(id)));
     await cluster.up();
     await cluster.awaitAll("ready");
     count += 1;
