@@ -31,6 +31,7 @@ export class KeptRuns {
   /** The last day on which kept data may have exceeded its share. */
   #tightOn = Number.NEGATIVE_INFINITY;
   #lostOn = Number.NEGATIVE_INFINITY;
+  readonly #lostDates = new Set<string>();
   #reviewedAlerts = 0;
   #markedInAlert = -1;
   readonly #counts = { runs: 0, reads: 0, lost: 0 };
@@ -121,6 +122,7 @@ export class KeptRuns {
     const { name, owner } = this.#schedule;
     this.#lostOn = today.number;
     for (const [{ date }, why] of lost) {
+      this.#lostDates.add(date);
       check(/deleted/.test(why), `the kept file of ${date} cannot be read: ${why}`);
       const [kept, limit] = [sum([...keptBytes.values()]), lowestLimit].map(mebibytes);
       const sizes = `kept runs used ${kept} of ${limit} MiB`;
@@ -149,12 +151,22 @@ export class KeptRuns {
     this.#reviewedAlerts += fresh.length;
     for (const { detail } of fresh.filter(isFiring)) {
       check(riskOn >= today.number - 1, `a false alert: ${detail}`);
-      if (!/not met/.test(detail) || this.#lostOn >= today.number - 1) continue;
-      // The deletion may be newer than today's reads.
-      check((await this.#findLost()).size > 0, `no kept run is missing, but: ${detail}`);
+      for (const [date] of detail.matchAll(/\d{4}-\d\d-\d\d/g))
+        check(await this.#wasDeleted(date), `the run of ${date} is not missing, but: ${detail}`);
     }
     if (riskOn + ALERT_DAYS_MAX !== today.number) return;
     await until("the alert ends after a week without risk", () => this.#current().length === 0);
+  }
+
+  /**
+   * The deletion may be newer than today's reads. It may also have preceded today's expiry: a run is
+   * still kept when the one that displaces it finishes at an earlier time of the day than it did.
+   */
+  async #wasDeleted(date: string): Promise<boolean> {
+    if (this.#lostDates.has(date)) return true;
+    const run = [...this.#runs, ...this.#expired].find((one) => one.date === date);
+    if (run === undefined) return false;
+    return (await readHash(this.#year, this.#schedule.owner, run.jobId)) !== run.hash;
   }
 
   #alerts(): readonly Alert[] {

@@ -263,12 +263,12 @@ test("below feature level 7, three nodes that report at once do not all drop the
 describe("a schedule with keep, on a node with a store of 350 MiB", () => {
   const limitBytes = 350 * MIB;
 
-  function withDumps() {
+  function withDumps(keep: { keepRuns: number } | { keepMillis: number } = { keepRuns: 30 }) {
     const started = startCluster();
     const { cluster, view, run, sync } = started;
     const spec = encodeSpec(specWith({ artifacts: ["*"], require: ["node=n1"] }));
     const jobs = putNightly({}).order.jobs.map((one) => ({ ...one, spec }));
-    run(putNightly({ keepRuns: 30, jobs }));
+    run(putNightly({ ...keep, jobs }));
     /** Returns the kept data that the run has displaced. */
     const dump = (number: number): readonly string[] => {
       const instant = cluster.leader().replica.time();
@@ -307,6 +307,21 @@ describe("a schedule with keep, on a node with a store of 350 MiB", () => {
       false,
       false,
     ]);
+  });
+
+  test.each([
+    ["reports the loss of a run that was about to expire", 7_000, /^keep was not met/],
+    ["does not report a run that had just expired", 5_000, /^keep is at risk/],
+  ])("%s", (_, keepMillis, message) => {
+    const { cluster, dump, alert } = withDumps({ keepMillis });
+    const { replica } = cluster.leader();
+    const fourthAt = replica.time() + 6_000;
+    for (const number of [1, 2, 3]) dump(number);
+    cluster.world.advance(fourthAt - replica.time());
+
+    const removed = dump(4);
+
+    expect([removed, alert()]).toEqual([[blobId(1)], expect.stringMatching(message)]);
   });
 
   test("is not at risk while another server has space for its runs", () => {
