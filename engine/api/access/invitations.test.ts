@@ -136,6 +136,18 @@ test("inviting changes no existing user's role", async () => {
   expect(value(await root.listTeams()).teams.map(({ name }) => name)).not.toContain("other");
 });
 
+test("an invitation with another role ends the earlier links, and one with the same role does not", async () => {
+  const mistaken = await invite("dora", { role: "admin" });
+  const [terminal, browser] = [await invite("dora", { role: "viewer" }), await invite("dora")];
+
+  const answers = await Promise.all(
+    [mistaken, terminal, browser].map(({ token }) => redeem({ token })),
+  );
+
+  expect(answers.map(({ status }) => status)).toEqual([410, 200, 200]);
+  expect(terminal.warnings).toContain("the earlier link with the role admin no longer works");
+});
+
 test("a user without a valid credential does not get the default role", async () => {
   const { token } = await invite("lost", { role: "viewer" });
   const { serial } = (await (await redeem({ token })).json()) as { serial: string };

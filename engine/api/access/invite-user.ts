@@ -43,6 +43,8 @@ export const inviteUser = withView<"inviteUser">(async ({ context, caller, view,
     const added = invalid ? err(invalid) : await proposeOne(context, caller, { body, subject });
     if (!added.ok) return added;
   }
+  const revoked = await revokeOtherRoles(context, caller, user.value);
+  if (!revoked.ok) return revoked;
   const until = (context.platform.clock.now() + INVITATION_MILLIS) as UnixMillis;
   const issued = await context.access.issueInvitation(user.value, until);
   if (!issued.ok) return issued;
@@ -56,8 +58,33 @@ export const inviteUser = withView<"inviteUser">(async ({ context, caller, view,
     note: "invitation",
     expiresAt,
   });
-  return listed.ok ? ok({ ...linkFor(context, token), tokenId: id, role, expiresAt }) : listed;
+  if (!listed.ok) return listed;
+  const { link, warnings } = linkFor(context, token);
+  return ok({ link, warnings: [...revoked.value, ...warnings], tokenId: id, role, expiresAt });
 });
+
+/** An earlier link would still give the role that this invitation corrects. Returns the warnings. */
+async function revokeOtherRoles(
+  context: ApiContext,
+  caller: Caller,
+  { name, role }: User,
+): Promise<Result<readonly string[], NlError>> {
+  const now = context.platform.clock.now();
+  const others = [...context.replica.view.records(CREDENTIAL).values()].filter(
+    (one) =>
+      one.user === name &&
+      one.role !== role &&
+      isInvitation(one) &&
+      !one.revoked &&
+      one.expiresAt > now,
+  );
+  for (const { id: credentialId, expiresAt } of others) {
+    const body = { kind: "revoke-credential", credentialId, expiresAt } as const;
+    const revoked = await proposeOne(context, caller, { body, subject: "revoking an invitation" });
+    if (!revoked.ok) return revoked;
+  }
+  return ok(others.map((one) => `the earlier link with the role ${one.role} no longer works`));
+}
 
 /** The invited user's certificate lasts for years, which no token or login may bring about. */
 const rejectInviter = (context: ApiContext, { credential }: Caller): NlError | null =>
