@@ -26,13 +26,17 @@ import { proposeOne } from "../pipeline/propose.ts";
 import { backfillTimes } from "./backfill-times.ts";
 import { backfilledSteps } from "./backfilled-steps.ts";
 import { unreleasedRuns } from "./edits/waiting-effects.ts";
+import { retryOvertaken } from "./retry-overtaken.ts";
 import { mayChangeAsOwner, rejectOutsider } from "./schedule-access.ts";
 import { backfillMessage } from "./schedule-message.ts";
 
 const DAY_MILLIS = 86_400_000;
 
 /** Runs on the leader. Returns when the backfill is stored; the leader then starts its runs. */
-export const backfillSchedule: Handler<"backfillSchedule"> = async (context, caller, request) => {
+export const backfillSchedule: Handler<"backfillSchedule"> = (context, caller, request) =>
+  retryOvertaken(context, request.name, () => startBackfill(context, caller, request));
+
+const startBackfill: Handler<"backfillSchedule"> = async (context, caller, request) => {
   const { replica, platform } = context;
   const { name, backfillId, dryRun } = request;
   const schedule = replica.view.records(SCHEDULE).get(name);

@@ -7,6 +7,7 @@ import { JobSpec } from "../../../proto/gen/nl/v1/spec.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { isJobId, type JobId } from "../../model/ids.ts";
+import { rejectionText } from "../../model/notes/rejection-text.ts";
 import { runParameters } from "../../model/run-parameters.ts";
 import { rejectFlowIds } from "../../state/access/id-owners.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
@@ -24,6 +25,7 @@ import { actorOf } from "../pipeline/caller.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { jobsWithValues } from "./jobs-with-values.ts";
 import { rejectPreviousResult } from "./previous-result.ts";
+import { retryOvertaken } from "./retry-overtaken.ts";
 import { mayChangeAsOwner, rejectOutsider } from "./schedule-access.ts";
 
 export const removeSchedule: Handler<"removeSchedule"> = async (context, caller, { name }) => {
@@ -52,14 +54,8 @@ export const pauseSchedule: Handler<"pauseSchedule"> = async (
 };
 
 /** Runs on the leader. Starts a run as if it were due now; the next scheduled run is unchanged. */
-export const runSchedule: Handler<"runSchedule"> = async (context, caller, request) => {
-  const revision = () => context.replica.view.records(SCHEDULE).get(request.name)?.revision;
-  const before = revision();
-  const ran = await runPresentRevision(context, caller, request);
-  // A change that overtakes the run, such as a repeated apply, rejects it. It is authorized anew.
-  const isOvertaken = !ran.ok && ran.error.code === "wrong_state" && revision() !== before;
-  return isOvertaken ? runPresentRevision(context, caller, request) : ran;
-};
+export const runSchedule: Handler<"runSchedule"> = (context, caller, request) =>
+  retryOvertaken(context, request.name, () => runPresentRevision(context, caller, request));
 
 const runPresentRevision: Handler<"runSchedule"> = async (context, caller, request) => {
   const { name, jobId, parameters, previousResult } = request;
@@ -131,7 +127,7 @@ function runResponse(
   if (firing?.outcome === "refused") {
     return failWith(
       "refused",
-      `schedule ${name} cannot start: ${firing.detail}`,
+      `schedule ${name} cannot start: ${rejectionText(firing.detail)}`,
       `nl schedule get ${name}`,
     );
   }
