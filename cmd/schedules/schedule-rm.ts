@@ -15,7 +15,8 @@ export const scheduleRm = command({
     const { removalEffects } = orFail(await client.getSchedule(name, request));
     orFail(await client.removeSchedule(name));
     world.err(`schedule ${name} removed\n`);
-    world.err(effectLines(removalEffects.filter(({ kind }) => kind === "expiring")));
+    const effects = removalEffects.filter(({ kind }) => kind === "expiring" || kind === "carried");
+    world.err(effectLines(effects));
     return 0;
   }),
 });

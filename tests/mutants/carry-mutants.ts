@@ -25,7 +25,7 @@ export const CARRY_MUTANTS: readonly Mutant[] = [
   }),
   mutant("C3", "the rerun of an old day replaces a newer value", {
     file: CARRY,
-    find: "if (startedIndex < (history.carried?.startedIndex ?? 0)) return run;",
+    find: "if (!canStoreResult(state, run)) return run;",
     replace: "",
   }),
   mutant("C4", "the backfill of an old day stores its result", {

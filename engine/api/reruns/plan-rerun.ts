@@ -24,6 +24,9 @@ import { remainingSteps } from "../../state/lineage/remaining-steps.ts";
 import { changesOfFlow } from "../../state/lineage/run-changes.ts";
 import { rejectSecondRerun } from "../../state/lineage/second-rerun.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
+import { canStoreResult } from "../../state/runs/carry.ts";
+import { runAt } from "../../state/runs/read-runs.ts";
+import { historyKey } from "../../state/runs/run-history.ts";
 import type { FlowRun } from "../../state/schedules/schedule-link.ts";
 import { needsSuccess } from "../approvals/missing-approval.ts";
 import { flowRejection } from "../flows/flow-rejection.ts";
@@ -43,6 +46,7 @@ import {
   newApproval,
   nothingToRun,
   oldApproval,
+  partlyChanged,
   stillRuns,
   timeUnknown,
   unknownStep,
@@ -116,6 +120,7 @@ export function* planInSlices(
   const rejection =
     rejectChoice(flow, choice) ??
     rejectNewApproval(choice) ??
+    rejectMixedLoad(view, flow, choice) ??
     rejectOldApproval(view, flow, choice) ??
     rejectForeignJob(flow, choice);
   if (rejection !== null) return err(rejection);
@@ -280,6 +285,21 @@ function rejectNewApproval({ wanted, request: { onlyStep } }: Chosen): NlError |
     .find(({ name }) => required?.some(({ job }) => job === name));
   return gate === undefined ? null : newApproval(onlyStep, gate.name);
 }
+
+/** A change can move work between steps, so part of it could advance the carried result past rows. */
+function rejectMixedLoad(view: ClusterView, flow: Flow, { wanted, request }: Chosen) {
+  const { onlyStep, definition, trial } = request;
+  if (onlyStep === "" || definition === null || trial) return null;
+  const stays = new Set(wanted.filter(isUnchanged).map(({ name }) => name));
+  const other = definition.find(({ name }) => name !== onlyStep && !stays.has(name));
+  if (other === undefined || stays.has(onlyStep)) return null;
+  const link = scheduledRun(view, flow);
+  const run = link.ok && link.value && runAt(view, historyKey(link.value), link.value.at);
+  return run && canStoreResult(view, run) ? partlyChanged(onlyStep, other.name) : null;
+}
+
+const isUnchanged = ({ earlier, changes }: WantedStep): boolean =>
+  earlier !== undefined && changes.length === 0;
 
 /** Any other selection runs an approval that is out of date. */
 function rejectOldApproval(view: ClusterView, flow: Flow, { wanted, request }: Chosen) {

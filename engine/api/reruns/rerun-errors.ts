@@ -82,6 +82,13 @@ export const newApproval = (step: string, dependency: string): NlError =>
     `run it first: --only ${dependency}`,
   );
 
+export const partlyChanged = (step: string, other: string): NlError =>
+  nlError(
+    "wrong_state",
+    `the definition also changes step ${other}, and the carried result must not advance without it`,
+    `run every changed step: --from-step ${step}`,
+  );
+
 type Unmet = { readonly name: string; readonly dependency: Dependency; readonly step: EarlierStep };
 
 export function unmetCondition({ id }: Flow, { name, dependency, step }: Unmet): NlError {

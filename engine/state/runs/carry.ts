@@ -62,6 +62,11 @@ export function recordResult(applying: Applying, jobId: JobId, text: string): vo
   if (!state.records(CARRIED_VALUE).has(id)) applying.put(CARRIED_VALUE, { id, jobId, text });
 }
 
+/** Whether a success of this run would become the value: no run that started later has stored one. */
+export const canStoreResult = (view: ClusterView, { carry, ...run }: ScheduledRun): boolean =>
+  carry?.mayStore === true &&
+  carry.startedIndex >= (historyOf(view, historyKey(run))?.carried?.startedIndex ?? 0);
+
 /** Makes the result of a finished run the schedule's value, if it may. Returns the run's record. */
 export function finishCarrying(
   applying: Applying,
@@ -70,11 +75,11 @@ export function finishCarrying(
 ): ScheduledRun {
   const { state } = applying;
   const history = historyOf(state, historyKey(run));
-  if (carrier === undefined || !run.carry?.mayStore || !isSuccess(run)) return run;
+  if (carrier === undefined || !run.carry || !isSuccess(run)) return run;
   const { startedIndex } = run.carry;
   const storedId = valueId(carrier);
   if (carrier.principal !== history?.principal) return run;
-  if (startedIndex < (history.carried?.startedIndex ?? 0)) return run;
+  if (!canStoreResult(state, run)) return run;
   if (!state.records(CARRIED_VALUE).has(storedId)) return run;
   store(applying, historyKey(run), { valueId: storedId, at: run.at, startedIndex });
   return { ...run, storedId };

@@ -167,7 +167,7 @@ function rejectRun(
   // The queue holds only times, so a run with values of its own must start at once.
   const mayWait = command.jobs === undefined && command.previousResult === undefined;
   if (!mayWait && jobId === undefined && schedule.waiting.length > 0) {
-    return { kind: "firing-outdated", name };
+    return { kind: "runs-queued", name };
   }
   // A queued run would never start while the schedule is paused.
   const mayReplace = schedule.overlap === "replace" && !schedule.paused && mayWait;

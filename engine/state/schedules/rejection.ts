@@ -1,5 +1,6 @@
 import { limitReached, type NlError, nlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
+import { rejectionText } from "../../model/notes/rejection-text.ts";
 
 type Named = { readonly name: string };
 
@@ -53,7 +54,7 @@ export const SCHEDULE_REJECTIONS = {
   "run-rejected": (run: Named & { readonly detail: string; readonly isTemporary: boolean }) =>
     nlError(
       run.isTemporary ? "overloaded" : "refused",
-      `schedule ${run.name} cannot start: ${run.detail}`,
+      `schedule ${run.name} cannot start: ${rejectionText(run.detail)}`,
       "send the delivery again when that is resolved",
     ),
   "run-not-waiting": ({ name }: Named) =>
@@ -62,6 +63,12 @@ export const SCHEDULE_REJECTIONS = {
   /** The schedule changed after the leader planned this firing, or it was already decided. */
   "firing-outdated": ({ name }: Named) =>
     nlError("wrong_state", `schedule ${name} was modified concurrently`, `nl schedule get ${name}`),
+  "runs-queued": ({ name }: Named) =>
+    nlError(
+      "wrong_state",
+      `schedule ${name} has queued runs, and a run with its own values cannot wait behind them`,
+      `let them finish first; if it is paused: nl schedule resume ${name}`,
+    ),
   "schedule-still-runs": ({ name, jobId }: Named & { readonly jobId: JobId }) =>
     nlError(
       "wrong_state",

@@ -1,8 +1,13 @@
 import { rerunFlow } from "../../../engine/api/flows/rerun-flow.ts";
 import { removeJob } from "../../../engine/api/jobs/remove-job.ts";
 import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
+import type { Caller } from "../../../engine/api/pipeline/caller.ts";
 import { backfillSchedule } from "../../../engine/api/schedules/backfill-schedule.ts";
-import { pauseSchedule, runSchedule } from "../../../engine/api/schedules/change-schedule.ts";
+import {
+  pauseSchedule,
+  removeSchedule,
+  runSchedule,
+} from "../../../engine/api/schedules/change-schedule.ts";
 import type { UnixMillis } from "../../../engine/model/ids.ts";
 import { jobInputs } from "../../../engine/scheduler/inputs/job-inputs.ts";
 import { lostWork } from "../../../engine/scheduler/inputs/lost-work.ts";
@@ -17,8 +22,9 @@ import { BackfillScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";
 import type { SimRandom } from "../../sim/world/sim-random.ts";
 import { DAY, HOUR } from "../weeks/definition.ts";
 import { callerNamed, codeOf } from "../weeks/world.ts";
+import { timesBetween } from "./calendar.ts";
 import { type Definition, SHAPES, stepSpecs } from "./definition.ts";
-import type { SeenRun } from "./ledger.ts";
+import { newLedger, type SeenRun } from "./ledger.ts";
 import type { World } from "./world.ts";
 
 /** Something that a user or a machine does. Returns what it did, for the trace. */
@@ -38,6 +44,14 @@ export const randomFields = (random: SimRandom): Omit<Definition, "owner"> => ({
 });
 
 const ownerOf = ({ ledger }: World) => callerNamed(ledger.definition.owner);
+
+/** By default, the owner repeats the stored definition. */
+type Repair = { readonly member?: Caller | undefined; readonly current?: boolean };
+
+const randomRepair = (world: World, random: SimRandom): Repair => ({
+  member: random.chance(0.5) ? world.member() : undefined,
+  current: random.chance(0.7),
+});
 
 export const passTime: Action = (world, random) => {
   const isOutage = random.chance(0.15);
@@ -65,6 +79,39 @@ const handOver: Action = async (world) => {
   const owner = definition.owner === "alice" ? "bob" : "alice";
   await world.put({ ...definition, owner });
   return `hand over to ${owner}`;
+};
+
+/** The runs that have started may finish meanwhile. */
+async function removeSchedules(world: World, hours: number): Promise<void> {
+  const { ledger, nl } = world;
+  for (const name of ["report", "load"])
+    world.expect(
+      "nl schedule rm",
+      codeOf(await removeSchedule(nl.context, ownerOf(world), { name })),
+      "ok",
+    );
+  ledger.formerTimes.push(...timesBetween(ledger.definition.times, ledger.timedAt, nl.now));
+  world.pass(hours * HOUR);
+  Object.assign(ledger, { isPaused: false, late: null, timedAt: nl.now, watchedSince: nl.now });
+}
+
+const recreate: Action = async (world, random) => {
+  await removeSchedules(world, random.pick([0, 9, 31]));
+  const warnings = await world.put(world.ledger.definition);
+  const hasValue = world.ledger.value !== undefined;
+  world.expect("nl apply warns of the old value", warnings.includes("carried"), hasValue);
+  return "remove the schedules, and apply them again";
+};
+
+/** Like a new name, a new owner of a removed schedule's name gets a history of its own. */
+const startAnew: Action = async (world, random) => {
+  world.jobsLeft = Number.POSITIVE_INFINITY;
+  await removeSchedules(world, random.pick([1, 31]));
+  const definition = { ...world.ledger.definition, owner: `heir-${world.newId()}` };
+  world.ledger = newLedger(definition, world.nl.now);
+  const warnings = await world.put(definition);
+  world.expect("nl apply warns of the old value", warnings.includes("carried"), false);
+  return `remove the schedules, and apply them as ${definition.owner}`;
 };
 
 export const pause: Action = async (world) => {
@@ -124,15 +171,16 @@ const runTrial: Action = ({ nl, load, ledger, newId }) => {
   return "run with -p";
 };
 
-const backfill: Action = async (world, random) => {
+async function backfill(world: World, random: SimRandom, repair: Repair = {}): Promise<string> {
   const { nl, newId } = world;
   const [from = "", to = ""] = [nl.now - random.pick([0.5, 1, 3]) * DAY, nl.now].map(
     (at) => `${new Date(at).toISOString().slice(0, 19)}Z`,
   );
   const range = { name: "load", from, to, rerun: random.chance(0.3), backfillId: newId() };
+  const caller = repair.member ?? ownerOf(world);
   const request = BackfillScheduleRequest.fromPartial(range);
-  return `backfill ${JSON.stringify(range)}: ${codeOf(await backfillSchedule(nl.context, ownerOf(world), request))}`;
-};
+  return `backfill ${JSON.stringify(range)}: ${codeOf(await backfillSchedule(nl.context, caller, request))}`;
+}
 
 /** A stored job of one of the last runs, which may have been replaced. */
 function recentJob({ nl, ledger }: World, random: SimRandom): { job: Job; run: SeenRun } | null {
@@ -142,24 +190,36 @@ function recentJob({ nl, ledger }: World, random: SimRandom): { job: Job; run: S
   return run === undefined || jobs.length === 0 ? null : { job: random.pick(jobs), run };
 }
 
-const rerun: Action = async (world, random) => {
+async function rerun(world: World, random: SimRandom, repair: Repair = {}): Promise<string> {
   const { job, run } = recentJob(world, random) ?? {};
   if (job === undefined || run === undefined) return "nothing to rerun";
   const { context, state } = world.nl;
-  const [caller, id, flow] = [callerNamed(run.owner), world.newId(), job.links?.flow ?? ""];
+  const { member: caller = callerNamed(run.owner), current = false } = repair;
+  const [id, flow] = [world.newId(), job.links?.flow ?? ""];
   const how =
     flow === "" ? "job" : random.pick(["job", "failed", "failed", "whole", "read", "write"]);
   const isCurrent = runAt(state, world.load, run.at as UnixMillis)?.flowId === flow;
-  const options = how === "read" || how === "write" ? { onlyStep: how } : undefined;
+  const options = { current, onlyStep: how === "read" || how === "write" ? how : "" };
   const request = { flow, newFlowId: id, onlyFailed: how === "failed", options };
   const result = await (how === "job"
-    ? rerunJob(context, caller, RerunJobRequest.fromPartial({ jobId: job.id, newJobId: id }))
+    ? rerunJob(
+        context,
+        caller,
+        RerunJobRequest.fromPartial({ jobId: job.id, newJobId: id, current }),
+      )
     : rerunFlow(context, caller, RerunFlowRequest.fromPartial(request)));
   if (result.ok) {
     run.isResumed = isCurrent && !run.isAltered && (how === "failed" || how === "whole");
     run.isAltered = true;
   }
-  return `rerun ${how} of ${job.id} in ${run.id}: ${codeOf(result)}`;
+  return `rerun ${how} of ${job.id} in ${run.id}${current ? " with --current" : ""}: ${codeOf(result)}`;
+}
+
+/** As after a failure: the steps are changed, and the run is repaired. */
+const fixAndRerun: Action = async (world, random) => {
+  const { shape } = randomFields(random);
+  await world.put({ ...world.ledger.definition, shape });
+  return `set shape to ${shape}; ${await rerun(world, random, randomRepair(world, random))}`;
 };
 
 const cancel: Action = (world, random) => {
@@ -235,4 +295,14 @@ export const ACTIONS: readonly (readonly [number, Action])[] = [
   [1, remove],
   [1, loseFiles],
   [1, restore],
+];
+
+/** Also the repairs of a team, repairs with a new definition, and removals. */
+export const TEAM_ACTIONS: readonly (readonly [number, Action])[] = [
+  ...ACTIONS,
+  [8, (world, random) => rerun(world, random, randomRepair(world, random))],
+  [2, (world, random) => backfill(world, random, randomRepair(world, random))],
+  [10, fixAndRerun],
+  [3, recreate],
+  [2, startAnew],
 ];

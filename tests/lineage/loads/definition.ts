@@ -5,6 +5,7 @@ import { ScheduleDefinition } from "../../../proto/gen/nl/v1/schedules.ts";
 import { cronOf, type Times, timeOfDay, ZONE } from "./calendar.ts";
 
 export const EMPTY_CODE = 99;
+export const TEAM_NAME = "data";
 
 /** A step either reads the new rows or takes those of `read`, and writes them to its sinks. */
 type Step = { readonly name: string; readonly sinks: string; readonly carry?: true };
@@ -58,7 +59,8 @@ export const stepSpecs = ({ shape, polls }: Definition, isTrial = false) =>
 
 export function definitionMessages(definition: Definition): readonly ScheduleDefinition[] {
   const { times, doneBy, overlap, catchUpMax, keepRuns, reportTimes } = definition;
-  const load = { name: "load", cron: cronOf(times), timezone: ZONE, overlap, catchUpMax, keepRuns };
+  const options = { overlap, catchUpMax, keepRuns, team: TEAM_NAME };
+  const load = { name: "load", cron: cronOf(times), timezone: ZONE, ...options };
   const report = { name: "report", triggers: { needs: ["load"] } };
   return [
     {

@@ -41,12 +41,15 @@ class Poll {
     return poll;
   }
 
-  async put(fields: object, clientLevel = FEATURE_LEVEL): Promise<void> {
+  /** Returns the kinds of the warnings. */
+  async put(fields: object, clientLevel = FEATURE_LEVEL): Promise<readonly string[]> {
     const parsed = parseSchedule("poll", { ...POLL, ...fields });
     assert(parsed.ok, "the definition is valid");
     const schedule = scheduleToMessage(parsed.value);
     const request = PutScheduleRequest.fromPartial({ schedule, clientLevel });
-    expect(await putSchedule(this.nl.context, ALICE, request)).toMatchObject({ ok: true });
+    const put = await putSchedule(this.nl.context, ALICE, request);
+    assert(put.ok, "the schedule is applied");
+    return put.value.effects.map(({ kind }) => kind);
   }
 
   /** One run for each: a text is its result, and a number its exit code. */
@@ -170,7 +173,31 @@ test("a backfill cannot be parallel, and a removal warns of the value", async ()
 
   expect(backfill).toMatchObject({ error: { message: expect.stringContaining("has carry") } });
   const { removalEffects } = await poll.get({ withRemovalEffects: true });
-  expect(removalEffects.map(({ kind }) => kind)).toContain("forgotten");
+  expect(removalEffects.map(({ kind }) => kind)).toContain("carried");
+});
+
+test("an edit that brings carry back warns of the earlier value", async () => {
+  const poll = await Poll.create();
+  poll.run(["1"]);
+
+  const warnings = [await poll.put({ carry: false }), await poll.put({}), await poll.put({})];
+
+  expect(warnings).toEqual([[], ["carried"], []]);
+});
+
+test("a value cannot be set while runs are queued, and the error says so", async () => {
+  const poll = await Poll.create({ overlap: "queue" });
+  const { nl } = poll;
+  poll.pass(MINUTE);
+  poll.pass(MINUTE);
+  await poll.put({ overlap: "queue", paused: true });
+  poll.run(["1"]);
+
+  const request = { name: "poll", jobId: job(1), parameters: {}, previousResult: "0" };
+
+  expect(await runSchedule(nl.context, ALICE, request)).toMatchObject({
+    error: { message: expect.stringContaining("has queued runs") },
+  });
 });
 
 test("an earlier client's edit keeps the deadline", async () => {

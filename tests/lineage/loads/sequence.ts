@@ -3,8 +3,9 @@ import { getSchedule } from "../../../engine/api/schedules/read-schedules.ts";
 import type { UnixMillis } from "../../../engine/model/ids.ts";
 import { overrideLimits } from "../../../engine/model/limits.ts";
 import { CARRIED_VALUE } from "../../../engine/state/runs/carried-value.ts";
-import { runAt, runsBefore } from "../../../engine/state/runs/read-runs.ts";
-import { historyOf } from "../../../engine/state/runs/run-history.ts";
+import { runAt } from "../../../engine/state/runs/read-runs.ts";
+import { RUN_HISTORY } from "../../../engine/state/runs/run-history.ts";
+import { SCHEDULED_RUN } from "../../../engine/state/runs/scheduled-run.ts";
 import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
 import { GetScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";
 import { SimRandom } from "../../sim/world/sim-random.ts";
@@ -29,10 +30,10 @@ const ACTION_COUNT = 9;
 const LIMITS = { runRecords: 8 };
 
 /** Runs a random history. Throws, with the history, if nl differs from the model. */
-export async function runSequence(seed: number): Promise<void> {
+export async function runSequence(seed: number, actions = ACTIONS): Promise<void> {
   using _ = overrideLimits(LIMITS);
   const random = new SimRandom(seed, "loads");
-  const isCalm = seed % 4 === 0;
+  const isCalm = actions === ACTIONS && seed % 4 === 0;
   const world = new World({
     seed,
     startAt: random.pick(FRIDAYS),
@@ -42,15 +43,15 @@ export async function runSequence(seed: number): Promise<void> {
     settings: random.pick([{}, { jobsKeptMillis: 30 * HOUR, keepsLastRuns: false }]),
   });
   try {
-    await explore(world, random, isCalm);
+    await explore(world, random, isCalm ? CALM_ACTIONS : actions);
   } catch (cause) {
     const history = [JSON.stringify(world.setup), ...world.trace].join("\n");
     throw new Error(`seed ${seed}: ${cause}\n${history}`, { cause });
   }
 }
 
-async function explore(world: World, random: SimRandom, isCalm: boolean): Promise<void> {
-  const actions = (isCalm ? CALM_ACTIONS : ACTIONS).flatMap(([weight, action]) =>
+async function explore(world: World, random: SimRandom, weighted: typeof ACTIONS): Promise<void> {
+  const actions = weighted.flatMap(([weight, action]) =>
     Array.from({ length: weight }, () => action),
   );
   const perform = async (action: Action): Promise<void> => {
@@ -59,7 +60,7 @@ async function explore(world: World, random: SimRandom, isCalm: boolean): Promis
     world.settle();
     await compareReaders(world);
     compareValueRecords(world);
-    if (isCalm) compareCalm(world);
+    if (weighted === CALM_ACTIONS) compareCalm(world);
   };
   await world.put(world.setup.definition);
   await perform(passTime);
@@ -96,14 +97,18 @@ async function compareReaders(world: World): Promise<void> {
 
 /** A value is stored exactly as long as a job, a run or the history refers to it. */
 function compareValueRecords(world: World): void {
-  const {
-    nl: { state },
-    load,
-  } = world;
-  const referred = new Set(
-    runsBefore(state, load).flatMap((run) => [run.receivedId, run.storedId]),
-  );
-  referred.add(historyOf(state, load)?.carried?.valueId).delete(undefined);
+  const { state } = world.nl;
+  const referred = new Set([
+    ...state
+      .records(SCHEDULED_RUN)
+      .values()
+      .flatMap((run) => [run.receivedId, run.storedId]),
+    ...state
+      .records(RUN_HISTORY)
+      .values()
+      .map(({ carried }) => carried?.valueId),
+  ]);
+  referred.delete(undefined);
   for (const { id, jobId } of state.records(CARRIED_VALUE).values()) {
     const isUsed = referred.delete(id) || (jobId !== "" && state.jobs.has(jobId));
     world.expect("an unused value is stored", isUsed ? "" : id, "");

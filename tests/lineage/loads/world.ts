@@ -1,3 +1,5 @@
+import type { Caller } from "../../../engine/api/pipeline/caller.ts";
+import { withSharing } from "../../../engine/api/pipeline/team-member.ts";
 import { putSchedule } from "../../../engine/api/schedules/put-schedule.ts";
 import type { LeaderSettings } from "../../../engine/leader/settings.ts";
 import { assert } from "../../../engine/lib/assert.ts";
@@ -15,14 +17,14 @@ import { SCHEDULE, type Schedule } from "../../../engine/state/schedules/schedul
 import { job, node, reportOf } from "../../../engine/state/testing/test-cluster.ts";
 import { PutScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";
 import { SimRandom } from "../../sim/world/sim-random.ts";
-import { ApiCluster } from "../api-cluster.ts";
+import { ALICE, ApiCluster } from "../api-cluster.ts";
 import { DAY, MINUTE } from "../weeks/definition.ts";
 import { Leader } from "../weeks/leader.ts";
 import { callerNamed } from "../weeks/world.ts";
 import { Mismatch } from "../world.ts";
 import { timesBetween } from "./calendar.ts";
 import { endLateness, examineDeadline } from "./deadlines.ts";
-import { type Definition, definitionMessages, EMPTY_CODE } from "./definition.ts";
+import { type Definition, definitionMessages, EMPTY_CODE, TEAM_NAME } from "./definition.ts";
 import { isSuccess, type Ledger, lastSuccessAt, newLedger, type SeenRun } from "./ledger.ts";
 import { Worker } from "./worker.ts";
 
@@ -54,6 +56,7 @@ export class World {
   readonly #random: SimRandom;
   #leader: Leader;
   #lastId = 0;
+  #load: Schedule | undefined;
 
   constructor(setup: Setup) {
     const { seed, startAt, definition, failureRate, growthRate, settings } = setup;
@@ -69,17 +72,26 @@ export class World {
 
   newId = (): JobId => job(++this.#lastId);
 
+  /** After a removal, as it was. */
   get load(): Schedule {
-    const schedule = this.nl.state.records(SCHEDULE).get("load");
-    assert(schedule !== undefined, "load exists");
-    return schedule;
+    this.#load = this.nl.state.records(SCHEDULE).get("load") ?? this.#load;
+    assert(this.#load !== undefined, "load has been applied");
+    return this.#load;
+  }
+
+  /** A colleague with whom `load` is shared. A plain snapshot has no teams, so this sets the team. */
+  member(): Caller {
+    this.nl.apply({ kind: "set-team", name: TEAM_NAME, members: ["mia"] });
+    const principal = { kind: "user", name: "mia", role: "submitter" } as const;
+    return withSharing({ ...ALICE, principal }, this.nl.context.replica);
   }
 
   expect(kind: string, found: unknown, expected: unknown): void {
     if (!Bun.deepEquals(found, expected)) throw new Mismatch(kind, found, expected);
   }
 
-  async put(definition: Definition): Promise<void> {
+  /** Returns the kinds of the warnings. */
+  async put(definition: Definition): Promise<readonly string[]> {
     const { ledger, nl } = this;
     const before = ledger.definition;
     if (!Bun.deepEquals(before.times, definition.times)) {
@@ -88,14 +100,17 @@ export class World {
     }
     ledger.definition = definition;
     const request = PutScheduleRequest.fromPartial({ takeOver: true, clientLevel: FEATURE_LEVEL });
+    const kinds: string[] = [];
     for (const schedule of definitionMessages(definition)) {
       const put = await putSchedule(nl.context, callerNamed(definition.owner), {
         ...request,
         schedule,
       });
       this.expect("nl apply", put.ok || put.error.message, true);
+      if (put.ok) kinds.push(...put.value.effects.map(({ kind }) => kind));
     }
     ledger.changedAt = this.load.updatedAt;
+    return kinds;
   }
 
   changeLeader(): void {

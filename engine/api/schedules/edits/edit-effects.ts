@@ -3,11 +3,11 @@ import type { UnixMillis } from "../../../model/ids.ts";
 import { pickTriggers } from "../../../model/triggers/triggers.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import { definitionVersion } from "../../../state/runs/definition-version.ts";
-import { historyOf } from "../../../state/runs/run-history.ts";
 import { allHeirs, isSameTiming } from "../../../state/schedules/needs-graph.ts";
 import type { PutSchedule } from "../../../state/schedules/put-schedule.ts";
 import { SCHEDULE, type Schedule } from "../../../state/schedules/schedule.ts";
 import { exceptedMonths, shortKeep } from "./calendar-warnings.ts";
+import { remainingValue, returningValue } from "./carry-effects.ts";
 import { keepEffects } from "./keep-effects.ts";
 import { ownerEffects } from "./owner-effects.ts";
 import { type Edit, effectOn } from "./run-effect.ts";
@@ -29,11 +29,13 @@ export function editEffects(view: ClusterView, request: Request): Required<Effec
   const { body, principal, now, planned } = request;
   const unplaceable = unplaceableJobs(view, body, principal);
   const before = view.records(SCHEDULE).get(body.name);
-  const ofOwner = ownerEffects(view, { ...body.order, id: body.name, principal }, before);
+  const wanted = { ...body.order, id: body.name, principal };
+  const ofOwner = ownerEffects(view, wanted, before);
+  const carried = returningValue(view, wanted, before);
   if (before === undefined) {
     const created = { before, after: newCalendar(view, body), now };
     const warnings = [...exceptedMonths(created, []), ...shortKeep(created)];
-    return { dropped: [], effects: [...warnings, ...ofOwner, ...unplaceable] };
+    return { dropped: [], effects: [...warnings, ...carried, ...ofOwner, ...unplaceable] };
   }
   const edit = { view, now, before, after: scheduleAfter(view, before, request) };
   const times = timeEffects([edit, ...heirEdits(edit, planned)]);
@@ -49,6 +51,7 @@ export function editEffects(view: ClusterView, request: Request): Required<Effec
       ...leftRunning(edit),
       ...keepEffects(view, before, { keep: body.order, now }),
       ...(before.paused && body.paused === null ? [staysPaused(before)] : []),
+      ...carried,
       ...ofOwner,
       ...unplaceable,
     ],
@@ -65,16 +68,9 @@ export function removalEffects(view: ClusterView, of: Schedule): RunEffect[] {
       "will keep running, and can overlap runs under another name",
     ),
     ...keepEffects(view, of, { keep: null, now: view.appliedAt }),
-    ...(historyOf(view, of)?.carried ? [losesValue(of)] : []),
+    ...remainingValue(view, of),
   ];
 }
-
-const losesValue = ({ id }: Schedule): RunEffect => ({
-  kind: "forgotten",
-  schedule: id,
-  instants: [],
-  message: `the carried result stays with the name ${id}, so a renamed schedule starts without it; read it first with nl schedule get ${id}, and set it with nl schedule run NAME --previous-result VALUE`,
-});
 
 function newCalendar(view: ClusterView, { name, order }: PutSchedule) {
   const first = order.when.kind === "none" ? order.needs?.[0] : undefined;
