@@ -7946,6 +7946,9 @@ components:
               filesDeleted:
                 type: boolean
                 description: A node has deleted some of its artifacts for lack of space
+              hasOwnValues:
+                type: boolean
+                description: Its parameter values differ from the defaults
               timezone:
                 type: string
                 description: The time zone that its jobs were given
@@ -8391,6 +8394,9 @@ components:
               filesDeleted:
                 type: boolean
                 description: A node has deleted some of its artifacts for lack of space
+              hasOwnValues:
+                type: boolean
+                description: Its parameter values differ from the defaults
               timezone:
                 type: string
                 description: The time zone that its jobs were given

@@ -13,6 +13,7 @@ test.each([
   ["up --notify-host example.com", "NL_NOTIFY_HOST"],
   ["logs --grep text", "| grep"],
   ["flow ls --state failed", "nl ps --state failed"],
+  ["schedule history etl --state failed", "| grep failed"],
   ["apply -f a.yaml -p a=b", "nl help git"],
 ])("nl %s names a way that works", async (line, hint) => {
   expect(await errorOf(line)).toContain(hint);

@@ -1,6 +1,12 @@
 import type { Client, Schedule, ScheduleFiring } from "../../engine/client/client.ts";
+import { rejectionText } from "../../engine/model/notes/rejection-text.ts";
 import { scheduleRecord } from "../../engine/records/schedule-record.ts";
-import { backfillText, firingText, sharedText } from "../../engine/ui/view/schedule-text.ts";
+import {
+  backfillText,
+  firingText,
+  lastRun,
+  sharedText,
+} from "../../engine/ui/view/schedule-text.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingScheduleClient } from "../connection/with-schedule-client.ts";
@@ -20,7 +26,7 @@ export const scheduleGet = command({
     const { definition, principal, nextAt, history, waiting } = schedule;
     const { name, description, timezone, overlap, paused, jobs } = definition;
     const except = definition.triggers?.except ?? [];
-    const last = history.at(-1);
+    const last = lastRun(history);
     const fields = [
       ["name", name],
       ...(description ? [["description", description.trim()] as const] : []),
@@ -33,7 +39,7 @@ export const scheduleGet = command({
       ...carriedFields(schedule),
       ["missed runs", `${schedule.missedRuns}`],
       ["alert rules", alertRulesText(schedule) || noRulesText(schedule)],
-      ...schedule.alerts.map(({ detail }) => ["alert", detail] as const),
+      ...schedule.alerts.map(({ detail }) => ["alert", rejectionText(detail)] as const),
       ...waitingRuns.map(
         (run) => ["waiting", `${zonedTime(run.instant, timezone)} for ${run.detail}`] as const,
       ),
@@ -77,7 +83,7 @@ const backfillFields = ({ backfill }: Schedule) =>
 
 /** A skipped run raises no alert by itself. */
 const noRulesText = ({ history }: Schedule): string =>
-  history.at(-1)?.outcome === "skipped"
+  lastRun(history)?.outcome === "skipped"
     ? "- (to be told of skipped runs, set alert: {no_success_for: DURATION})"
     : "-";
 

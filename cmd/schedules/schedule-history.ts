@@ -17,6 +17,9 @@ export const scheduleHistory = command({
   args: {
     limit: valueFlag("N", "Show only the latest N runs"),
   },
+  foreign: {
+    "--state": "nl schedule history NAME | grep failed",
+  },
   positionals: { name: "NAME", min: 1, max: 1 },
   run: usingScheduleClient(async (client, { invocation, world }) => {
     const name = invocation.first();

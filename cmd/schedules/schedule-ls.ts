@@ -1,6 +1,6 @@
 import type { Schedule } from "../../engine/client/client.ts";
 import { scheduleRecord } from "../../engine/records/schedule-record.ts";
-import { alertKinds, firingText } from "../../engine/ui/view/schedule-text.ts";
+import { alertKinds, firingText, lastRun } from "../../engine/ui/view/schedule-text.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingScheduleClient } from "../connection/with-schedule-client.ts";
@@ -32,7 +32,7 @@ function nextText({ definition, nextAt }: Schedule): string {
 
 /** An earlier run can still wait for its needs when later ones have finished. */
 function lastText({ history, blockedRuns = 0 }: Schedule): string {
-  const last = history.at(-1);
+  const last = lastRun(history);
   const earlier = blockedRuns - Number(last?.outcome === "waiting");
   const text = last === undefined ? "-" : firingText(last);
   return earlier > 0 ? `${earlier} earlier waiting; ${text}` : text;

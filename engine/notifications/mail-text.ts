@@ -1,4 +1,5 @@
 import { cleanLine, cleanText, clip } from "../lib/clean-text.ts";
+import { rejectionText } from "../model/notes/rejection-text.ts";
 import type { ReportedJob } from "../platform/notifier.ts";
 import {
   dayRange,
@@ -81,7 +82,7 @@ function oneTopic(report: Report, headline: Headline): Draft {
 function soleCause({ severities, jobs, alerts }: Headline): string {
   const [job] = jobs;
   if (severities.length > 1 || jobs.length > 1) return "";
-  return job === undefined ? `: ${alerts.at(-1)?.detail}` : causeOf(job);
+  return job === undefined ? `: ${rejectionText(alerts.at(-1)?.detail ?? "")}` : causeOf(job);
 }
 
 const causeOf = (job: ReportedJob): string =>

@@ -1,5 +1,6 @@
 import { localDate, localTime } from "../lib/local-time.ts";
 import { type Change, changeText, NO_CHANGES, UNRECORDED } from "../model/notes/change-text.ts";
+import { rejectionText } from "../model/notes/rejection-text.ts";
 import { REPLACED_TEXT, withVersions } from "../model/notes/run-changes.ts";
 import { topicOfAlert, topicOfJob } from "../model/notifications/topic.ts";
 import type { FailedElement, Message, ReportedAlert, ReportedJob } from "../platform/notifier.ts";
@@ -59,7 +60,7 @@ export const alertState = ({ state, kind }: Pick<ReportedAlert, "state" | "kind"
 
 export function alertLine({ cluster }: Message, alert: ReportedAlert): string {
   const subject = "node" in alert ? `node ${alert.node}` : `schedule ${alert.schedule}`;
-  return `${cluster}: ${subject}: ${alertState(alert)}: ${alert.detail}`;
+  return `${cluster}: ${subject}: ${alertState(alert)}: ${rejectionText(alert.detail)}`;
 }
 
 /** The steps of each flow, and each other job by itself. */

@@ -106,6 +106,7 @@ const runNotes = (firing: ScheduleFiring): Partial<FiringRecord> => ({
   ...(firing.previousResult && { previousResult: firing.previousResult }),
   ...(firing.storedResult && { storedResult: firing.storedResult }),
   ...(firing.hasLostFiles && { filesDeleted: true }),
+  ...(firing.hasOwnValues && { hasOwnValues: true }),
 });
 
 export const backfillTimeRecord = (time: BackfillTime): BackfillTimeRecord => ({

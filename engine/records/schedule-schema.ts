@@ -29,6 +29,7 @@ const firing = z.strictObject({
   filesDeleted: boolean
     .describe("A node has deleted some of its artifacts for lack of space")
     .optional(),
+  hasOwnValues: boolean.describe("Its parameter values differ from the defaults").optional(),
   ...RUN_NOTES_SHAPE,
 });
 

@@ -1,5 +1,6 @@
 import { formatDuration } from "../../lib/format-duration.ts";
 import { awaitsApproval } from "../../model/approval.ts";
+import { rejectionText } from "../../model/notes/rejection-text.ts";
 import { isAboutTime, type ScheduleStatus } from "../../model/schedule-status.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { lastSuccess, runAt, runsBefore } from "../../state/runs/read-runs.ts";
@@ -149,7 +150,8 @@ function usualMillis(view: ClusterView, schedule: Schedule): number | undefined 
 }
 
 function missedRun(run: ScheduledRun | undefined): Finding | undefined {
-  if (run?.state === "refused") return about(run, "missed", `rejected: ${run.detail ?? ""}`);
+  if (run?.state === "refused")
+    return about(run, "missed", `rejected: ${rejectionText(run.detail ?? "")}`);
   if (run?.state !== "missed") return undefined;
   return about(run, "missed", run.detail || "paused, or too late to start");
 }
@@ -160,7 +162,7 @@ function alertOf(
   status: ScheduleStatus,
 ): Finding | undefined {
   const alert = healthMessage(view, schedule.id).alerts.find(({ kind }) => isWanted(kind));
-  return alert && { status, at: alert.since, detail: alert.detail };
+  return alert && { status, at: alert.since, detail: rejectionText(alert.detail) };
 }
 
 function earlierFailure(view: ClusterView, day: readonly ScheduledRun[]): Finding | undefined {

@@ -5,6 +5,7 @@ import { localDate, localTime } from "../../lib/local-time.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
+import { rejectionText } from "../../model/notes/rejection-text.ts";
 import { OTHER_RUN_TEXT } from "../../model/notes/run-changes.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
@@ -215,7 +216,7 @@ const runName = (schedule: RunSource, run: ScheduledRun): string =>
   `the run of ${schedule.id} for ${localTime(run.at, zoneOfRun(run) || schedule.timezone)}`;
 
 const notStarted = (schedule: RunSource, run: ScheduledRun): string =>
-  `${runName(schedule, run)} did not start (${[run.state, run.detail].filter(Boolean).join(": ")})`;
+  `${runName(schedule, run)} did not start (${[run.state, rejectionText(run.detail ?? "")].filter(Boolean).join(": ")})`;
 
 const hasDetails = (view: ClusterView, run: ScheduledRun): boolean =>
   (flowById(view, run.flowId) === undefined ? jobsOfRun : allJobsOf)(view, run).length > 0;

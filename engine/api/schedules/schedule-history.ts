@@ -95,6 +95,7 @@ function resultFields(
     replaced: replaced && { runs: replaced.map((one) => ({ id: one.runId, state: one.state })) },
     isRepaired: isRunRepaired(view, run) || undefined,
     hasLostFiles: run.hasLostFiles,
+    hasOwnValues: run.hasOwnValues,
     isExpired: !jobs.some(({ id }) => view.jobs.has(id as JobId)) || undefined,
     ...(state === "running"
       ? { ...runTimes(stored), idleMillis: idleMillis(stored) }

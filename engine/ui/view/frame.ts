@@ -24,7 +24,7 @@ import { filterOf } from "./lists/list-filters.ts";
 import { type Model, whyActionsWait } from "./model.ts";
 import { hasPeers } from "./peer-rows.ts";
 import { chosenSchedule } from "./schedule-selection.ts";
-import { alertText, firingText } from "./schedule-text.ts";
+import { alertText, firingText, lastRun } from "./schedule-text.ts";
 import { arrayScreen } from "./screens/array-screen.ts";
 import { clusterScreen } from "./screens/cluster-screen.ts";
 import { deadLetterScreen } from "./screens/dead-letter-screen.ts";
@@ -307,7 +307,7 @@ function whySelected(model: Model, ui: UiState): string {
   if (ui.view === "schedules") {
     const { alerts: [alert] = [], history = [] } = chosenSchedule(ui) ?? {};
     if (alert !== undefined) return alertText(alert);
-    const last = history.at(-1);
+    const last = lastRun(history);
     return last === undefined || last.outcome === "started" ? "" : firingText(last);
   }
   const job = jobAtCursor(model, ui);

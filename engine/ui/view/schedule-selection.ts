@@ -1,7 +1,7 @@
 import type { Schedule, ScheduleRun } from "../../client/client.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
 import { runMatches, scheduleMatches } from "./lists/row-filters.ts";
-import { runState } from "./schedule-text.ts";
+import { lastRun, runState } from "./schedule-text.ts";
 import type { Effect, UiState } from "./ui-state.ts";
 
 export const nameOfSchedule = ({ definition }: Schedule): string =>
@@ -15,10 +15,11 @@ export const listedSchedules = ({ schedules, filter }: UiState): readonly Schedu
 
 function urgency({ history, alerts, definition }: Schedule): number {
   const result = history
+    .filter(({ hasOwnValues }) => !hasOwnValues)
     .map(runState)
     .findLast((state) => state === "failed" || state === "completed");
   if (result === "failed") return 2;
-  const isMissed = ["missed", "refused"].includes(history.at(-1)?.outcome ?? "");
+  const isMissed = ["missed", "refused"].includes(lastRun(history)?.outcome ?? "");
   return Number(alerts.length > 0 || (isMissed && definition?.paused !== true));
 }
 

@@ -1,5 +1,6 @@
 import type { Backfill, ScheduleFiring } from "../../client/client.ts";
 import { cleanLine, clip } from "../../lib/clean-text.ts";
+import { rejectionText } from "../../model/notes/rejection-text.ts";
 import type { Triggers } from "../../model/triggers/triggers.ts";
 import type { Tone } from "./format.ts";
 import { stateTone } from "./job-rows.ts";
@@ -31,6 +32,7 @@ type Started = {
   /** Absent from the response of an older server. */
   readonly state?: string | undefined;
   readonly empty?: boolean | undefined;
+  readonly hasOwnValues?: boolean | undefined;
 };
 
 type Firing = Pick<
@@ -38,6 +40,11 @@ type Firing = Pick<
   "outcome" | "detail" | "missedAfter" | "emptyRuns" | "isRepaired"
 > &
   Started;
+
+/** A run with other parameter values says nothing about the schedule, so any other is preferred. */
+export const lastRun = <T extends Pick<Started, "hasOwnValues">>(
+  history: readonly T[],
+): T | undefined => history.findLast(({ hasOwnValues }) => !hasOwnValues) ?? history.at(-1);
 
 /** The recorded result. Until then, the state of its flow or its most significant job, if any. */
 export function runState({ jobs, flowState, state: recorded, empty }: Started): string {
@@ -54,8 +61,10 @@ const SIGNIFICANT_FIRST = ["running", "assigned", "pending", "failed", "cancelle
 export function firingText(firing: Firing): string {
   const { outcome, detail, missedAfter } = firing;
   switch (outcome) {
-    case "started":
-      return firing.isRepaired ? "repaired" : runState(firing);
+    case "started": {
+      const state = firing.isRepaired ? "repaired" : runState(firing);
+      return firing.hasOwnValues ? `${state} (other parameters)` : state;
+    }
     case "skipped":
       if (firing.emptyRuns) return `skipped ${firing.emptyRuns} times: ${detail}`;
       // The detail is the id of a job, or a reason.
@@ -65,7 +74,7 @@ export function firingText(firing: Firing): string {
     case "missed":
       return `missed${missedAfter ? ` (and ${missedAfter} more)` : ""}: ${detail || "paused, or too late to start"}`;
     default:
-      return `${outcome}: ${detail}`;
+      return `${outcome}: ${rejectionText(detail)}`;
   }
 }
 
@@ -125,7 +134,7 @@ export function backfillText(backfill: Omit<Backfill, "from" | "to">): string {
     `${state}: ${completed + failed + skipped} of ${total} done`,
     results.length === 0 ? "" : ` (${results.join(", ")})`,
     running === 0 ? "" : `, ${running} running`,
-    detail === "" ? "" : `; cannot start the next run: ${detail}`,
+    detail === "" ? "" : `; cannot start the next run: ${rejectionText(detail)}`,
   ].join("");
 }
 
@@ -134,6 +143,7 @@ export function firingMark(firing: Started & Pick<Firing, "isRepaired">): {
   readonly glyph: string;
   readonly tone: Tone;
 } {
+  if (firing.hasOwnValues) return statusMark("trial");
   const state = firing.isRepaired ? "repaired" : runState(firing);
   if (state === "repaired" || state === "empty") return statusMark(state);
   return SIGNIFICANT_FIRST.includes(state) ? stateTone({ state }) : { glyph: "–", tone: "warn" };
@@ -155,7 +165,7 @@ export const statusMark = (state: string): { readonly glyph: string; readonly to
   (SIGNIFICANT_FIRST.includes(state) ? stateTone({ state }) : { glyph: "–", tone: "muted" });
 
 export const alertText = (alert: { readonly schedule: string; readonly detail: string }): string =>
-  cleanLine(`schedule ${alert.schedule}: ${alert.detail}`);
+  cleanLine(`schedule ${alert.schedule}: ${rejectionText(alert.detail)}`);
 
 /** `stuck, running_for`; empty without alerts. */
 export const alertKinds = (alerts: readonly { readonly kind: string }[]): string =>

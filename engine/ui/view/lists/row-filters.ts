@@ -5,7 +5,7 @@ import { type Line, plainLine } from "../line.ts";
 import type { Model } from "../model.ts";
 import { type PeerRow, peerRole } from "../peer-rows.ts";
 import { runDate } from "../runs/run-text.ts";
-import { runState } from "../schedule-text.ts";
+import { lastRun, runState } from "../schedule-text.ts";
 
 const BLANK: Filterable = { id: "", name: "", state: "", nodeId: "", principal: "", labels: {} };
 
@@ -33,7 +33,7 @@ export function scheduleMatches(
   filter: JobFilter,
   { definition, principal, history }: Schedule,
 ): boolean {
-  const last = history.at(-1);
+  const last = lastRun(history);
   return rowMatches(filter, {
     name: definition?.name ?? "",
     principal,

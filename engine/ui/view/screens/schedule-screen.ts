@@ -11,6 +11,7 @@ import {
   backfillText,
   firingMark,
   firingText,
+  lastRun,
   shortestSpan,
   withTriggers,
 } from "../schedule-text.ts";
@@ -48,7 +49,7 @@ function scheduleLine(schedule: Schedule, { model: { jobs }, size, now }: Scene)
     ...firing,
     jobs: firing.jobs.map(({ id, state }) => ({ id, state: jobs.get(id)?.state ?? state })),
   }));
-  const last = history.at(-1);
+  const last = lastRun(history);
   const { backfill } = schedule;
   const latest = last === undefined ? "" : firingText(last);
   const status = backfill?.state === "running" ? `backfill ${backfillText(backfill)}` : latest;

@@ -2,7 +2,7 @@ import { useContext, useState } from "react";
 import { toYaml } from "../../../lib/to-yaml.ts";
 import type { ScheduleRunsRecord } from "../../../records/history-schema.ts";
 import type { ScheduleRecord } from "../../../records/schedule-schema.ts";
-import { sharedText } from "../../view/schedule-text.ts";
+import { lastRun, sharedText } from "../../view/schedule-text.ts";
 import { changeSchedule } from "../actions.ts";
 import { Allowed, CurrentUser } from "../allowed.tsx";
 import { Backfill } from "../forms/repeat-forms.tsx";
@@ -59,7 +59,7 @@ export function SchedulePage({ name, now }: SchedulePageProps) {
         {schedule.team && (
           <p className="muted">Shared with {sharedText(schedule.team, schedule.by)}</p>
         )}
-        <ScheduleStatus schedule={schedule} last={schedule.history.at(-1)} now={now} />
+        <ScheduleStatus schedule={schedule} last={lastRun(schedule.history)} now={now} />
       </div>
       <h2>Runs</h2>
       {runs.value === null || runs.value.runs.length === 0 ? (

@@ -1,4 +1,5 @@
 import { memo, useCallback, useContext, useState } from "react";
+import { rejectionText } from "../../../model/notes/rejection-text.ts";
 import { mayOffer, type Viewer } from "../../../model/users/may-offer.ts";
 import type {
   ScheduleSummariesRecord,
@@ -203,7 +204,7 @@ export function ScheduleStatus({ schedule, last, now }: StatusProps) {
       {schedule.backfill && <p className="muted">Backfill {backfillText(schedule.backfill)}</p>}
       {schedule.alerts.map(({ kind, detail }) => (
         <p key={kind} className="tone-error">
-          Alert: {detail}
+          Alert: {rejectionText(detail)}
         </p>
       ))}
     </>

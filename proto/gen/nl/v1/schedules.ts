@@ -162,7 +162,7 @@ export interface PutScheduleResponse {
 export interface RunEffect {
   /**
    * "dropped", "owed", "repeated", "released", "held", "stale", "running", "paused", "unplaceable",
-   * "expiring", "unreported", "forgotten", "shared", "volume"
+   * "expiring", "unreported", "carried", "shared", "volume"
    */
   kind: string;
   /** The schedule of the runs, which may be one that needs the changed one. */
@@ -389,7 +389,11 @@ export interface ScheduleFiring {
     | boolean
     | undefined;
   /** Set if a node has deleted some of its artifacts for lack of space. */
-  hasLostFiles?: boolean | undefined;
+  hasLostFiles?:
+    | boolean
+    | undefined;
+  /** Set if it was started with other parameter values than the defaults. */
+  hasOwnValues?: boolean | undefined;
 }
 
 export interface ReplacedRuns {
@@ -2755,6 +2759,7 @@ function createBaseScheduleFiring(): ScheduleFiring {
     emptySince: undefined,
     isRepaired: undefined,
     hasLostFiles: undefined,
+    hasOwnValues: undefined,
   };
 }
 
@@ -2837,6 +2842,9 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
     }
     if (message.hasLostFiles !== undefined) {
       writer.uint32(712).bool(message.hasLostFiles);
+    }
+    if (message.hasOwnValues !== undefined) {
+      writer.uint32(768).bool(message.hasOwnValues);
     }
     return writer;
   },
@@ -3062,6 +3070,14 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
             message.hasLostFiles = reader.bool();
             continue;
           }
+          case 96: {
+            if (tag !== 768) {
+              break;
+            }
+
+            message.hasOwnValues = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3107,6 +3123,7 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
     message.emptySince = object.emptySince ?? undefined;
     message.isRepaired = object.isRepaired ?? undefined;
     message.hasLostFiles = object.hasLostFiles ?? undefined;
+    message.hasOwnValues = object.hasOwnValues ?? undefined;
     return message;
   },
 };
