@@ -150,7 +150,9 @@ class Charts {
     if (state === "completed" || state === "failed" || state === "cancelled") {
       series[state].count(run?.finishedAt ?? 0);
     }
-    if (isRepairedFailure(this.#view, job)) series.repaired.count(run?.finishedAt ?? 0);
+    if (state === "failed" && isRepairedFailure(this.#view, job)) {
+      series.repaired.count(run?.finishedAt ?? 0);
+    }
     const spans = spansOf(this.#view, job, this.#now);
     for (const { kind, from, to } of spans) {
       (kind === "running" ? series.running : series.waiting).cover(from, to);

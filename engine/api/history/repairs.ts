@@ -4,10 +4,11 @@ import { newerRun, ownRuns } from "../../state/lineage/latest-runs.ts";
 import { isRunReplaced, runForJob } from "../../state/runs/read-runs.ts";
 import { allJobsOf } from "../../state/runs/run-jobs.ts";
 import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
+import { wasStoppedByTimeout } from "../reruns/latest-row.ts";
 
 /** Whether a job or an element has failed, and a rerun or backfill of its work has completed. */
 export function isRepairedFailure(view: ClusterView, job: Job): boolean {
-  if (job.state !== "failed") return false;
+  if (job.state !== "failed" && !wasStoppedByTimeout(view, job)) return false;
   if (isRunReplaced(view, job)) return runForJob(view, job)?.state === "completed";
   const newer = newerRun(view, job);
   if (newer === undefined) return false;

@@ -23,7 +23,7 @@ import { whyWaiting } from "../jobs/why-waiting.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
-import { latestRow } from "../reruns/latest-row.ts";
+import { latestRow, wasStoppedByTimeout } from "../reruns/latest-row.ts";
 import { history } from "./job-history.ts";
 import { overview } from "./overview.ts";
 import { DAY_MILLIS, periodOf } from "./period.ts";
@@ -96,7 +96,9 @@ export function* getOverview(
     if (current === undefined) return undefined;
     const waitingFor = whyWaiting(context).inWords(job.id);
     const latest = latestRow(view, current);
-    return redactJob(caller, job, { ...jobSummaryMessage(current, view), ...latest, waitingFor });
+    const row = { ...jobSummaryMessage(current, view), ...latest, waitingFor };
+    const cause = wasStoppedByTimeout(view, current) && { detail: "the flow timed out" };
+    return redactJob(caller, job, { ...row, ...cause });
   });
   return ok(answer);
 }

@@ -37,8 +37,9 @@ export function scheduleStatus(facts: ScheduleFacts): Finding {
   const { view, schedule } = facts;
   const day = facts.day.filter(isRegular);
   const records = () => runsBefore(view, schedule).take(RECORDS_MAX).filter(isRegular);
+  const decisive = day.find(isDecisive) ?? records().find(isDecisive);
+  if (decisive?.state === "failed") return about(decisive, "failed", failure(decisive));
   const result = day.find(hasResult) ?? records().find(hasResult);
-  if (result?.state === "failed") return about(result, "failed", failure(result));
   const latest = records().next().value;
   const unfinished = unfinishedRuns(view, schedule);
   return (
@@ -95,8 +96,11 @@ function idleStatus(
 
 const isRegular = ({ hasOwnValues }: ScheduledRun): boolean => hasOwnValues !== true;
 
-const hasResult = ({ state }: ScheduledRun): boolean =>
-  state === "completed" || state === "failed" || state === "cancelled";
+/** A cancelled run does not show whether the schedule works. */
+const isDecisive = ({ state }: ScheduledRun): boolean =>
+  state === "completed" || state === "failed";
+
+const hasResult = (run: ScheduledRun): boolean => isDecisive(run) || run.state === "cancelled";
 
 const isActive = ({ state }: ScheduledRun): boolean => state === "running" || state === "waiting";
 

@@ -90,6 +90,46 @@ test("a failure stays the status for as long as it is the latest result", () => 
   expect(summaries).toMatchObject([{ status: "failed", at: minute(1), marks: [], jobId: "" }]);
 });
 
+test("a cancelled run does not end a failure", () => {
+  const cluster = new RecordedSchedule();
+  cluster.pass(1, 1);
+
+  cluster.fire(2);
+  cluster.run({ kind: "cancel-job", jobId: job(2) });
+
+  expect(statusOf(cluster, minute(2) + 1)).toBe("failed: a run failed");
+});
+
+test.each([
+  { repair: () => {}, status: "failed", totals: [1, 0] },
+  { repair: (cluster) => cluster.backfill(1, 101), status: "repaired", totals: [0, 1] },
+  {
+    repair(cluster) {
+      cluster.rerun(job(1), 101);
+      cluster.exit(101);
+    },
+    status: "repaired",
+    totals: [0, 1],
+  },
+] satisfies { repair(cluster: RecordedSchedule): void; status: string; totals: number[] }[])(
+  "all parts agree on a flow that has timed out: %j",
+  ({ repair, status, totals }) => {
+    const cluster = new RecordedSchedule({ jobs: [scheduledJob({ flowTimeoutMillis: 1_000 })] });
+    cluster.fire(1);
+    cluster.now = minute(1.5);
+    cluster.run({ kind: "time-out-flow", flowId: job(1) });
+    repair(cluster);
+    const now = minute(2);
+
+    const jobs = whole(
+      overview(cluster.state, { since: 0, until: now, limit: 0, buckets: 1 }, () => undefined),
+    );
+
+    expect(summariesOf(cluster, now).counts).toEqual([{ status, count: 1 }]);
+    expect([jobs.failedTotal, jobs.repairedTotal ?? 0]).toEqual(totals);
+  },
+);
+
 test("a run is late if it has not started, waits for a node, or takes unusually long", () => {
   const cluster = new RecordedSchedule({ when: { kind: "every", everyMillis: HOUR } });
   expect(statusOf(cluster, minute(1))).toBe("new: ");

@@ -2,6 +2,7 @@ import type { Job as JobMessage, JobOrigin } from "../../../proto/gen/nl/v1/jobs
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
+import { isSkipped } from "../../state/flows/skip-step.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { firstFlowId } from "../../state/lineage/flow-chain.ts";
 import type { Generation } from "../../state/lineage/generation.ts";
@@ -28,12 +29,20 @@ export function mergedProgress(runs: Generation, job: Job): Partial<JobMessage> 
   return { elements: progress, ...(differs && { state, reason, detail: "" }) };
 }
 
-/** Whether a job is the latest run of its work, and that work has failed. */
+/** Whether a job is the latest run of its work, and that work has failed or timed out. */
 export function isCurrentFailure(view: ClusterView, job: Job): boolean {
-  if (job.state !== "failed" && !isRerun(job)) return false;
-  if (newerRun(view, job) !== undefined || ownRuns(view, job).state !== "failed") return false;
-  return !isRunReplaced(view, job);
+  const isTimedOut = wasStoppedByTimeout(view, job);
+  if (job.state !== "failed" && !isTimedOut && !isRerun(job)) return false;
+  if (newerRun(view, job) !== undefined || isRunReplaced(view, job)) return false;
+  return isTimedOut || ownRuns(view, job).state === "failed";
 }
+
+/** The timeout of a flow cancels its steps, so the flow fails although none of its jobs has. */
+export const wasStoppedByTimeout = (view: ClusterView, job: Job): boolean =>
+  job.state === "cancelled" &&
+  !isSkipped(job) &&
+  !job.cancelledBy &&
+  flowById(view, job.links?.flow ?? "")?.progress?.timedOut === true;
 
 export function jobOrigin(view: ClusterView, job: Job): JobOrigin | undefined {
   const schedule = job.scheduled?.schedule ?? "";

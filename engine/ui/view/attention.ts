@@ -54,8 +54,11 @@ function findAttention({ jobs, polled: { overview }, status, updatedAt }: Model)
   const since = overview?.until ?? updatedAt - DAY_MILLIS;
   const all = [...jobs.values()];
   const failed = all.filter(({ state }) => state === "failed");
-  const older = (overview?.failed ?? []).filter(({ id }) => !jobs.has(id));
-  const recent = [...failed, ...older].filter((job) => job.finishedAt > updatedAt - DAY_MILLIS);
+  // Only the overview knows that the timeout of its flow has cancelled a step.
+  const others = (overview?.failed ?? []).filter(
+    ({ id, state }) => !jobs.has(id) || state === "cancelled",
+  );
+  const recent = [...failed, ...others].filter((job) => job.finishedAt > updatedAt - DAY_MILLIS);
   const reported = [...(overview?.overdue ?? []), ...(overview?.waiting ?? [])];
   const late = reported.flatMap(({ job }) => {
     const current = job && jobs.get(job.id);
@@ -97,11 +100,11 @@ function unresolved(failures: readonly Job[], all: readonly Job[]): readonly Job
     const key = `${job.principal} ${job.schedule ?? ""} ${time} ${jobDisplayName(job)}`;
     const later = latest.get(key);
     const isUnrelated = later?.state === "completed" && later.submittedAt < job.finishedAt;
-    if (later === undefined || (isUnrelated && job.state === "failed")) latest.set(key, job);
+    if (later === undefined || (isUnrelated && job.state !== "completed")) latest.set(key, job);
   }
   const isAdHoc = ({ schedule, flow }: Job): number => Number(!schedule && flow === "");
   return [...latest.values()]
-    .filter(({ state, reason }) => state === "failed" && reason !== "dependency")
+    .filter(({ state, reason }) => state !== "completed" && reason !== "dependency")
     .filter(({ newerRun }) => newerRun === undefined)
     .sort((a, b) => isAdHoc(a) - isAdHoc(b));
 }

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { GetOverviewResponse } from "../../../../proto/gen/nl/v1/history.ts";
 import type { Job } from "../../../client/client.ts";
 import { SANDBOX_HINT } from "../../../model/node/node-warnings.ts";
 import { mayOffer } from "../../../model/users/may-offer.ts";
@@ -59,6 +60,18 @@ test.each([
   model.jobs.set("later", { ...failed, ...times, id: "later", state: "completed", reason: "" });
 
   expect(cachedAttention(model).jobs.has(failed.id)).toBe(row.isMarked);
+});
+
+test("a step that was stopped by its flow's timeout is an unresolved failure", () => {
+  const model = sampleModel();
+  const failed = [...model.jobs.values()].find(({ state }) => state === "failed") as Job;
+  const stopped = { ...failed, state: "cancelled", reason: "" };
+  model.jobs.set(stopped.id, stopped);
+  const overview = GetOverviewResponse.fromPartial({ until: NOW, failedTotal: 1 });
+  model.polled = { ...model.polled, overview: { ...overview, failed: [stopped] } };
+
+  expect(cachedAttention(model).jobs.has(stopped.id)).toBe(true);
+  expect(draw(model)).toContain("✗ 1 failed in 24h");
 });
 
 test("a wider terminal keeps every column of the job table", () => {
