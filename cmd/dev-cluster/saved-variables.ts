@@ -22,16 +22,16 @@ export const isNodeVariable = (name: string): boolean => NODE_VARIABLES.test(nam
 const isAws = (name: string): boolean => /^AWS_/i.test(name);
 
 /**
- * Merges a shell's variables over the saved ones. An empty variable removes a saved one. `AWS_*` is
- * replaced as a whole, because a new key does not work with the session token of an earlier one.
+ * Merges a shell's variables over the saved ones. An empty variable removes a saved one. An AWS key
+ * removes the saved session token, which belongs to the earlier key.
  */
 export function mergeVariables(env: World["env"], before: SavedSettings): SavedSettings {
   const given = Object.entries(env).flatMap(([name, value]) => {
     if (value === undefined || !isNodeVariable(name)) return [];
     return [[name, value !== "" && PATH_VARIABLES.test(name) ? resolve(value) : value] as const];
   });
-  const replacesAws = given.some(([name, value]) => isAws(name) && value !== "");
-  const kept = Object.entries(before).filter(([name]) => !(replacesAws && isAws(name)));
+  const hasKey = Boolean(env["AWS_ACCESS_KEY_ID"]);
+  const kept = Object.entries(before).filter(([name]) => !(hasKey && name === "AWS_SESSION_TOKEN"));
   const all = Object.entries(Object.fromEntries([...kept, ...given]));
   return Object.fromEntries(all.filter(([, value]) => value !== ""));
 }
@@ -44,13 +44,19 @@ export const neededVariables = (variables: SavedSettings, hasStore: boolean): Sa
 export const savedVariables = (root: string, cluster: LocalCluster): SavedSettings =>
   cluster.variables ?? mergeVariables(readBootFile(root)?.env ?? {}, {});
 
-/** Moves the variables of such a file to the cluster file. */
+/** Copies the variables of such a file to the cluster file. */
 export function adoptBootVariables(root: string, cluster: LocalCluster): LocalCluster {
+  const variables = savedVariables(root, cluster);
+  return Object.keys(variables).length === 0
+    ? cluster
+    : rememberChoices(root, cluster, { variables });
+}
+
+/** Such a file keeps a current copy, because 1.2.0 reads no other after a rollback. */
+export function updateBootVariables(root: string, variables: SavedSettings | undefined): void {
   const file = readBootFile(root);
-  if (file === null || !Object.keys(file.env).some(isNodeVariable)) return cluster;
-  const adopted = rememberChoices(root, cluster, { variables: savedVariables(root, cluster) });
-  writeBootFile(root, { ...file, env: bootVariables(file.env) });
-  return adopted;
+  if (file === null || !Object.keys(file.env).some(isNodeVariable)) return;
+  writeBootFile(root, { ...file, env: { ...bootVariables(file.env), ...variables } });
 }
 
 /** The saved variables that a running agent lacks, and those that it has in excess. */

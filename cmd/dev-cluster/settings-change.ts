@@ -6,6 +6,7 @@ import {
 } from "../data-root/cluster-file.ts";
 import { agentPid } from "../data-root/node-process.ts";
 import { changedSettings, savedChoices } from "./saved-settings.ts";
+import { updateBootVariables } from "./saved-variables.ts";
 
 /**
  * Saves the options of `nl up`, and tracks the agents that do not run with them yet. Every step is
@@ -94,5 +95,6 @@ export class SettingsChange {
 
   #save(change: Partial<LocalCluster>): void {
     this.#cluster = rememberChoices(this.#root, this.#cluster, change);
+    if ("variables" in change) updateBootVariables(this.#root, change.variables);
   }
 }

@@ -8,7 +8,7 @@ export type BootFile = {
   readonly method: "systemd" | "cron";
   /** The executable that the units or the crontab line start. */
   readonly program: string;
-  /** The user's `PATH` and `TZ`, which the nodes would lack at boot. */
+  /** The user's `PATH` and `TZ`, which the nodes would lack at boot. See `updateBootVariables`. */
   readonly env: Readonly<Record<string, string>>;
   /** Lingering was off before, so undoing the setup turns it off. */
   readonly hasEnabledLinger: boolean;
