@@ -9,6 +9,7 @@ import { Interrupted } from "../cli/interrupted.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { requireLevel } from "../cluster/add/binary-level.ts";
+import { describeRise } from "../cluster/rolling/downgrade.ts";
 import { agentPid } from "../data-root/node-process.ts";
 import type { BringUp, Up } from "./bring-up.ts";
 import { LocalHost } from "./local-host.ts";
@@ -51,11 +52,23 @@ export async function upgradeNodes(options: BringUp, before: Up): Promise<Up> {
     if (before.featureLevel >= FEATURE_LEVEL) return before;
   }
   requireLevel(FEATURE_LEVEL, before.featureLevel);
+  const rise = describeRise(before.featureLevel, {
+    supportedLevel: FEATURE_LEVEL,
+    hasLocalNodes: true,
+  });
+  const isHeld = Number(cluster.settings?.["NL_HOLD_LEVEL"]) <= before.featureLevel;
+  if (rise !== null && !isHeld) steps.warn(asTyped(rise, world.env));
   const outdated = cluster.nodes.filter(({ id }) => ids.includes(id));
   const hosts = outdated.map((node) => new LocalHost(node, options, true));
   const { interrupted } = world;
   const results = await rollLocally(hosts, { ...options, goal: "upgraded", interrupted });
-  if (interrupted.aborted) throw new Interrupted("to continue: nl up --upgrade");
+  if (interrupted.aborted) {
+    // Without them, the next command would also lack a hold on the feature level.
+    const again = options.change?.isReverted
+      ? "; give the new settings again, as they were undone"
+      : "";
+    throw new Interrupted(`to continue: nl up --upgrade${again}`);
+  }
   const [error] = results.flatMap((result) => result.error ?? []);
   if (error !== undefined) throw new NlFailure(error);
   if (ids.length > 0) steps.line(`  ✓ upgraded ${results.map(({ node }) => node).join(" ")}`);

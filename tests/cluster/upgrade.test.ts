@@ -1,5 +1,30 @@
-import { describe } from "bun:test";
-import { LAST_RELEASE } from "./harness/old-build.ts";
+import { describe, expect, test } from "bun:test";
+import { Lab } from "./harness/lab.ts";
+import { LocalCluster } from "./harness/local-cluster.ts";
+import { LAST_RELEASE, oldBuild } from "./harness/old-build.ts";
 import { testUpgradeFrom } from "./harness/releases/upgrade-tests.ts";
 
+const ROUND_TRIP_MILLIS = 180_000;
+
 describe("a cluster of the newest release", () => testUpgradeFrom(LAST_RELEASE));
+
+test(
+  "nl up --upgrade keeps the way back with a hold, and announces its end without one",
+  async () => {
+    const lab = new Lab();
+    await using _ = { [Symbol.asyncDispose]: async () => lab.close() };
+    const old = await LocalCluster.allocate(lab, "dev", await oldBuild(lab, LAST_RELEASE));
+    const now = await LocalCluster.allocate(lab, "dev");
+    const upgrade = (hold: string) => now.nl(["up", "--upgrade"], { env: { NL_HOLD_LEVEL: hold } });
+    await old.up("--nodes", "1", "--driver", "plain");
+
+    const held = await upgrade(`${LAST_RELEASE.featureLevel}`);
+    const back = await old.nl(["up", "--upgrade"]);
+    const final = await upgrade("");
+
+    expect([held.code, back.code, final.code], back.stderr).toEqual([0, 0, 0]);
+    expect(held.stderr).not.toContain("feature level");
+    expect(final.stderr).toMatch(/feature level rises from.*no\s+way\s+back.*NL_HOLD_LEVEL=/s);
+  },
+  ROUND_TRIP_MILLIS,
+);
