@@ -7,7 +7,8 @@ import type { DriverStatus } from "../../../engine/platform/task-host.ts";
 import { type NlFailure, nlFailure, orFail } from "../../cli/nl-failure.ts";
 
 type TestJob = {
-  readonly jobId: JobId;
+  /** Null if the cluster has rejected the job. */
+  readonly jobId: JobId | null;
   readonly nodeId: string;
   readonly signal: AbortSignal;
   readonly isNew: boolean;
@@ -22,9 +23,13 @@ const BUSY_MILLIS = 10_000;
 /** The age up to which a follower passes on what the leader knows about a node. */
 const REPORT_AGE_MILLIS = 1_500;
 const PRIORITY_MAX = 100;
+const LEADER_IS_LOW = "ran no job: the leader's disk is almost full";
 
-/** Submits a job that only this node can run. It goes before the jobs that already wait. */
-export async function submitTestJob(client: Client, nodeId: string): Promise<JobId> {
+/**
+ * Submits a job that only this node can run. It goes before the jobs that already wait. Returns null
+ * if the leader is low on disk, because the change that is tested may be the remedy for that.
+ */
+export async function submitTestJob(client: Client, nodeId: string): Promise<JobId | null> {
   const jobId = mintJobId((n) => bunRandom().below(n));
   const spec = {
     ...plainSpec(["true"]),
@@ -32,13 +37,18 @@ export async function submitTestJob(client: Client, nodeId: string): Promise<Job
     priority: PRIORITY_MAX,
     require: [`node=${nodeId}`],
   };
-  orFail(await client.submitJob({ jobId, spec }));
+  const submitted = await client.submitJob({ jobId, spec });
+  if (!submitted.ok && submitted.error.code === "low_disk") return null;
+  orFail(submitted);
   return jobId;
 }
 
 /** Waits until the job has completed, or cannot run for a harmless reason. Returns which. */
-export async function awaitTestJob(client: Client, test: TestJob): Promise<string> {
-  const { jobId, nodeId, signal } = test;
+export const awaitTestJob = (client: Client, test: TestJob): Promise<string> =>
+  test.jobId === null ? awaitDriver(client, test) : awaitJob(client, test.jobId, test);
+
+async function awaitJob(client: Client, jobId: JobId, test: TestJob): Promise<string> {
+  const { nodeId, signal } = test;
   const startedAt = performance.now();
   for (;;) {
     // Read first, so that the job's reason is not older than the node's registration.
@@ -49,10 +59,25 @@ export async function awaitTestJob(client: Client, test: TestJob): Promise<strin
       throw nlFailure("refused", describeJob(jobId, job), `see: nl inspect ${jobId}`);
     }
     const waitedMillis = performance.now() - startedAt;
-    const reason = await excuse(client, { job, node, waitedMillis }, test);
+    const isPending = job.state === "pending";
+    const reason = isPending ? await excuse(client, { node, waitedMillis }, test) : null;
     if (reason !== null) return reason;
     await requireAbleNode({ job, node, remedy }, test);
     if (signal.aborted) throw timedOut(job, node, remedy);
+    await Bun.sleep(POLL_MILLIS);
+  }
+}
+
+async function awaitDriver(client: Client, test: TestJob): Promise<string> {
+  const startedAt = performance.now();
+  for (;;) {
+    const node = orFail(await client.listNodes()).nodes.find(({ id }) => id === test.nodeId);
+    const waitedMillis = performance.now() - startedAt;
+    const reason = await excuse(client, { node, waitedMillis }, test);
+    if (reason !== null) return reason;
+    if (test.signal.aborted) {
+      throw nlFailure("timed_out", "the node has no contact or no driver", "see: nl node ls");
+    }
     await Bun.sleep(POLL_MILLIS);
   }
 }
@@ -94,10 +119,10 @@ const flagHint = (remedy: string): string =>
 /** Where the job cannot start, the probe job that a task host runs for each driver replaces it. */
 async function excuse(
   client: Client,
-  { job, node, waitedMillis }: { job: Job; node: Node | undefined; waitedMillis: number },
-  { isNew, needsDriver, readDrivers }: TestJob,
+  { node, waitedMillis }: { node: Node | undefined; waitedMillis: number },
+  { jobId, isNew, needsDriver, readDrivers }: TestJob,
 ): Promise<string | null> {
-  if (job.state !== "pending" || node === undefined || !isConnected(node)) return null;
+  if (node === undefined || !isConnected(node)) return null;
   // The last contact may have been with the previous agent.
   if (!isNew && node.lastHeardMillis + REPORT_AGE_MILLIS > waitedMillis) return null;
   if (node.slots === 0) return "ran no job: it is only a server";
@@ -105,9 +130,8 @@ async function excuse(
     return "ran no job: it still has no driver";
   }
   const isPaused = orFail(await client.getStatus()).pause !== undefined;
-  const reason = isPaused
-    ? "ran no job: the cluster is paused"
-    : harmlessReason(node, waitedMillis);
+  const harmless = jobId === null ? LEADER_IS_LOW : harmlessReason(node, waitedMillis);
+  const reason = isPaused ? "ran no job: the cluster is paused" : harmless;
   if (reason === null) return null;
   const drivers = await readDrivers();
   const works = drivers?.some(({ name, usable }) => usable && node.drivers.includes(name));

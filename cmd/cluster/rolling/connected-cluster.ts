@@ -102,7 +102,7 @@ export class ConnectedCluster implements RollingCluster {
       const test = { jobId, nodeId, signal, isNew: false, needsDriver, readDrivers };
       return await awaitTestJob(client, test);
     } finally {
-      await client.cancelJob(jobId);
+      if (jobId !== null) await client.cancelJob(jobId);
     }
   }
 
