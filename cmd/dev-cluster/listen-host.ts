@@ -6,18 +6,8 @@ import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
-import { expireMembers } from "../connection/known-members.ts";
-import {
-  LOOPBACK_HOST,
-  type LocalCluster,
-  rememberChoices,
-  type SavedSettings,
-} from "../data-root/cluster-file.ts";
-import { agentPid, stopAgent } from "../data-root/node-process.ts";
+import { LOOPBACK_HOST, type SavedSettings } from "../data-root/cluster-file.ts";
 import { isOwnHost, ownHosts } from "../data-root/ports.ts";
-import type { Starting } from "./start-nodes.ts";
-
-const STOP_LIMIT_MILLIS = 8_000;
 
 /** `--listen HOST:PORT` as `--listen HOST --port-base PORT`. An IPv6 host gets its brackets. */
 export function splitListenFlag(invocation: Invocation, world: Pick<World, "err">): Invocation {
@@ -60,24 +50,3 @@ export async function checkHost(host: string, settings: SavedSettings): Promise<
 /** The command that opens the local cluster, with an address that this machine has. */
 export const listenHint = (host = ownHosts()[0] ?? "ADDRESS"): string =>
   `use an address of this machine: nl up --listen ${host}`;
-
-/**
- * Saves the new host, and stops the agents so that they start again with it. Their task hosts keep
- * the jobs running.
- */
-export async function changeHost(
-  host: string,
-  { root, cluster, steps }: Pick<Starting, "root" | "cluster" | "steps">,
-): Promise<LocalCluster> {
-  const before = cluster.host ?? LOOPBACK_HOST;
-  if (host === before) return cluster;
-  const pids = cluster.nodes.flatMap(({ id }) => agentPid(root, id) ?? []);
-  await Promise.all(pids.map((pid) => stopAgent(pid, STOP_LIMIT_MILLIS)));
-  if (pids.length > 0) steps.line("  ✓ stopped the agents for the new address; jobs keep running");
-  if (before !== LOOPBACK_HOST) {
-    const remedy = host === LOOPBACK_HOST ? "" : "; to reconnect a worker, repeat nl cluster add";
-    steps.warn(`other machines can no longer connect to ${before}${remedy}`);
-  }
-  expireMembers(root);
-  return rememberChoices(root, cluster, { host, hasMoved: true });
-}

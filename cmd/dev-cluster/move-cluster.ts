@@ -1,43 +1,59 @@
 import { readNodeAddresses, writeNodeAddresses } from "../../engine/node/node-addresses.ts";
 import { HTTP_OFFSET } from "../agent/settings/listen-addresses.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
+import { expireMembers } from "../connection/known-members.ts";
 import {
   advertisedAddresses,
+  LOOPBACK_HOST,
   type LocalCluster,
   type LocalNode,
   localRpcAddress,
   nodeDirectory,
   rememberChoices,
 } from "../data-root/cluster-file.ts";
-import { agentPid } from "../data-root/node-process.ts";
+import { agentPid, stopAgent } from "../data-root/node-process.ts";
 import { reservePorts } from "../data-root/ports.ts";
+import type { Starting } from "./start-nodes.ts";
 
-/** Assigns a new port range to a stopped cluster; the nodes use it at their next start. */
-export async function moveCluster(
-  root: string,
-  cluster: LocalCluster,
-  first: number,
-): Promise<LocalCluster> {
-  const running = cluster.nodes.filter(({ id }) => agentPid(root, id) !== null);
-  if (running.length > 0) {
-    throw nlFailure(
-      "wrong_state",
-      `cannot change ports while nodes are running: ${running.map(({ id }) => id).join(" ")} ` +
-        `at ${running.map(localRpcAddress).join(" ")}`,
-      `run nl down, then nl up --port-base ${first}; for a second cluster: nl up --data DIR`,
-    );
-  }
-  const obstacle = await reservePorts(first, cluster.nodes.length);
+const STOP_LIMIT_MILLIS = 8_000;
+
+/** The nodes on another range of ports, which is then reserved for them. */
+export async function nodesOnPorts(
+  { nodes }: LocalCluster,
+  first: number | null,
+): Promise<readonly LocalNode[]> {
+  if (first === null || first === nodes[0]?.rpcPort) return nodes;
+  const obstacle = await reservePorts(first, nodes.length);
   if (obstacle !== null) {
-    const { port, holder } = obstacle;
-    throw nlFailure("refused", `port ${port} is used by ${holder}`);
+    throw nlFailure("refused", `port ${obstacle.port} is used by ${obstacle.holder}`);
   }
-  const nodes = cluster.nodes.map(({ id }, at) => ({
+  return nodes.map(({ id }, at) => ({
     id,
     rpcPort: first + at,
     httpPort: first + HTTP_OFFSET + at,
   }));
-  return rememberChoices(root, cluster, { nodes, hasMoved: true });
+}
+
+/**
+ * Saves a new host or new ports, and stops the agents so that they start again with them. Their
+ * task hosts keep the jobs running.
+ */
+export async function moveCluster(
+  { host, nodes }: Required<Pick<LocalCluster, "host" | "nodes">>,
+  { root, cluster, steps }: Pick<Starting, "root" | "cluster" | "steps">,
+): Promise<LocalCluster> {
+  const [before, port] = [cluster.host ?? LOOPBACK_HOST, cluster.nodes[0]?.rpcPort];
+  if (host === before && nodes[0]?.rpcPort === port) return cluster;
+  const pids = cluster.nodes.flatMap(({ id }) => agentPid(root, id) ?? []);
+  await Promise.all(pids.map((pid) => stopAgent(pid, STOP_LIMIT_MILLIS)));
+  if (pids.length > 0) steps.line("  ✓ stopped the agents for the new address; jobs keep running");
+  if (before !== LOOPBACK_HOST) {
+    const old = host === before ? `${before}:${port}` : before;
+    const remedy = host === LOOPBACK_HOST ? "" : "; to reconnect a worker, repeat nl cluster add";
+    steps.warn(`other machines can no longer connect to ${old}${remedy}`);
+  }
+  expireMembers(root);
+  return rememberChoices(root, cluster, { host, nodes, hasMoved: true });
 }
 
 /** For a node of a moved cluster: saves its new address and returns flags with the others'. */

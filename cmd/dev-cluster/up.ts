@@ -30,9 +30,9 @@ import { readBootFile } from "./at-boot/boot-file.ts";
 import { NodeUnits } from "./at-boot/node-units.ts";
 import { disableAtBoot, enableAtBoot } from "./at-boot/set-at-boot.ts";
 import { createLocalCluster, portBase } from "./create-cluster.ts";
-import { changeHost, checkHost, splitListenFlag } from "./listen-host.ts";
+import { checkHost, splitListenFlag } from "./listen-host.ts";
 import { moveAside } from "./move-aside.ts";
-import { moveCluster } from "./move-cluster.ts";
+import { moveCluster, nodesOnPorts } from "./move-cluster.ts";
 import { COLUMNS_MAX, printEndpoints } from "./print-endpoints.ts";
 import { editedFile, requireFile, savedSettings } from "./saved-settings.ts";
 import {
@@ -59,7 +59,7 @@ export const up = command({
     nodes: valueFlag("1|3|5", "Number of nodes (default 3)"),
     "port-base": valueFlag(
       "PORT",
-      "First gRPC port (default 7171); also changes the ports of a stopped cluster",
+      "First gRPC port (default 7171); also changes the ports of an existing cluster",
     ),
     listen: valueFlag(
       "ADDRESS",
@@ -142,16 +142,15 @@ async function start(options: {
   const count = known?.nodes.length ?? Number(invocation.text("nodes") ?? "3");
   steps.line(heading(known?.name ?? "dev", count, forPeople(root, world.env)));
   world.err("\n");
-  const found =
-    known === null
-      ? await createLocalCluster({ root, count, invocation, steps, world })
-      : await reconcileWithFlags(known, invocation, root);
+  requireSameSize(known, invocation);
+  const found = known ?? (await createLocalCluster({ root, count, invocation, steps, world }));
+  const nodes = await nodesOnPorts(found, portBase(invocation));
   if (interrupted.aborted) throw new Interrupted("the cluster was created but not started: nl up");
   const before = adoptBootVariables(root, found);
   const variables = neededVariables(mergeVariables(world.env, before.variables ?? {}), hasStore);
   const choices = { ...flags, settings: unlessEmpty(settings), variables: unlessEmpty(variables) };
   const change = new SettingsChange(root, before, choices);
-  change.follow(await changeHost(host, { root, cluster: change.cluster, steps }));
+  change.follow(await moveCluster({ host, nodes }, { root, cluster: change.cluster, steps }));
   if (options.isAtBoot) await enableAtBoot(new NodeUnits(root, world.env), change.cluster, steps);
   const applying = { root, change, isNew: known === null, steps, world };
   const result = await applySettings(applying, invocation.isSet("upgrade"));
@@ -188,16 +187,9 @@ function heading(name: string, count: number, root: string): string {
   return `nl ${VERSION} · cluster "${name}" · ${counted(count, "node")} · data in ${root}`;
 }
 
-/**
- * The existing cluster takes precedence. Conflicting flags are applied or rejected, never ignored.
- */
-async function reconcileWithFlags(
-  known: LocalCluster,
-  invocation: Invocation,
-  root: string,
-): Promise<LocalCluster> {
+function requireSameSize(known: LocalCluster | null, invocation: Invocation): void {
   const nodes = invocation.text("nodes");
-  if (nodes !== null && Number(nodes) !== known.nodes.length) {
+  if (known !== null && nodes !== null && Number(nodes) !== known.nodes.length) {
     throw nlFailure(
       "wrong_state",
       `the local cluster has ${counted(known.nodes.length, "node")}, and nl up cannot resize it`,
@@ -205,9 +197,6 @@ async function reconcileWithFlags(
         "cluster: nl up --data DIR",
     );
   }
-  const requestedBase = portBase(invocation);
-  if (requestedBase === null || requestedBase === known.nodes[0]?.rpcPort) return known;
-  return moveCluster(root, known, requestedBase);
 }
 
 async function runFirst(invocation: Invocation, world: World): Promise<number> {

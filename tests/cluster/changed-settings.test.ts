@@ -177,6 +177,34 @@ test("nl up reports a busy port, and a config file that was edited since the sta
   await expectJobUntouched(one);
 });
 
+test("a setting changes while a low disk rejects every job", async () => {
+  const low = await up(one, { NL_MIN_FREE: "100000Gi" });
+  const changed = await up(one, { NL_KEEP_JOBS: "7d" });
+  const kept = inForce(one, "NL_KEEP_JOBS");
+  const relieved = await up(one, { NL_MIN_FREE: "" });
+
+  expect([low.code, changed.code, relieved.code], low.stderr).toEqual([0, 0, 0]);
+  expect(changed.stderr).toContain("ran no job: the leader's disk is almost full");
+  expect(kept).toEqual(["7d"]);
+  await expectJobUntouched(one);
+});
+
+test("the ports change while a job keeps running, unless one of them is busy", async () => {
+  const { portBase } = await LocalCluster.allocate(lab, "elsewhere");
+  const move = () => three.nl(["up", "--port-base", `${portBase}`]);
+  const before = agents(three);
+  const busy = Bun.listen({ hostname: "127.0.0.1", port: portBase + 1, socket: { data() {} } });
+
+  const rejected = await move();
+  const after = agents(three);
+  busy.stop(true);
+  const moved = await move();
+
+  expect([rejected.code, after, moved.code], moved.stderr).toEqual([1, before, 0]);
+  expect(moved.stderr).toContain(`rpc    127.0.0.1:${portBase} `);
+  await expectJobUntouched(three);
+});
+
 test("another build only suggests --upgrade, which then applies the setting", async () => {
   const other = lab.path("other", "nl");
   await installBinary(other);

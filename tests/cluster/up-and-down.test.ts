@@ -244,16 +244,13 @@ describe("nl up and nl down", () => {
     expect(up).toMatchObject({ code: 0, stdout: "hello\n" });
   });
 
-  test("a stopped cluster moves to other ports, and its nodes find each other there", async () => {
+  test("a running cluster moves to other ports, and its nodes find each other there", async () => {
     const there = await LocalCluster.allocate(lab, "there");
     const words = ["up", "--port-base", `${there.portBase}`, "--", "echo", "moved"];
 
-    const running = await other.nl(words);
-    await other.nl(["down", "--now"]);
     const moved = await other.nl(words);
     const listed = await other.nl(["ps", "--all", "-q"]);
 
-    expect(running).toMatchObject({ code: 4, stdout: "" });
     expect(moved).toMatchObject({ code: 0, stdout: "moved\n" });
     expect(moved.stderr).toContain(`rpc    127.0.0.1:${there.portBase} `);
     expect(listed.stdout.trim().split("\n")).toHaveLength(2);
