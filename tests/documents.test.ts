@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { ArgsDef } from "citty";
 import { spellingsOf } from "../cmd/cli/check-flags.ts";
 import { commandSynonyms, GLOBAL_ARGS, isLeaf } from "../cmd/cli/command.ts";
-import { TOPICS } from "../cmd/help/topics.ts";
+import { GUIDE, TOPICS } from "../cmd/help/topics.ts";
 import { tree } from "../cmd/tree.ts";
 import packageJson from "../package.json";
 import { listCommands } from "./surface/command-tree.ts";
@@ -178,6 +178,25 @@ describe("the manual", () => {
       );
 
     expect(errors).toEqual([]);
+  });
+
+  test("has no page of more than 1,500 words", () => {
+    const long = manual.filter(({ path }) => read(path).trim().split(/\s+/).length > 1_500);
+
+    expect(long.map(({ path }) => path)).toEqual([]);
+  });
+
+  test("has a guide of at most twelve pages, in one order, and each ends with the next", () => {
+    const names = [...GUIDE.keys()];
+
+    const next = names.map(
+      (name) => /Next: `nl help (.*)`\n$/.exec(read(`cmd/help/${name}.md`))?.[1],
+    );
+    const numbered = read("README.md").match(/(?<=^\d+\. \[.*\]\(cmd\/help\/)[\w-]+/gm) ?? [];
+
+    expect(names.length).toBeLessThanOrEqual(12);
+    expect(next).toEqual([...names.slice(1), undefined]);
+    expect([...numbered]).toEqual(names);
   });
 
   test("has the same pages in cmd/help, in nl help and in the README", () => {

@@ -41,6 +41,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "tests/cluster/failover.test.ts",
     "tests/cluster/first-minute.test.ts",
     "tests/cluster/first-use.test.ts",
+    "tests/cluster/guide.test.ts",
     "tests/cluster/here-files.test.ts",
     "tests/cluster/incremental-load.test.ts",
     "tests/cluster/job-data.test.ts",

@@ -13,7 +13,7 @@ import { plan, type Step } from "./plan.ts";
 import { printSteps } from "./print-steps.ts";
 import { effectLines, withNetEffects } from "./run-effects.ts";
 
-const FOR_ENVIRONMENTS = "put the values in a template for each environment: nl help git";
+const FOR_ENVIRONMENTS = "put the values in a template for each environment: nl help projects";
 const FOR_SUBDIRECTORIES = "name each directory with -f";
 
 export const apply = command({

@@ -14,7 +14,7 @@ test.each([
   ["logs --grep text", "| grep"],
   ["flow ls --state failed", "nl ps --state failed"],
   ["schedule history etl --state failed", "| grep failed"],
-  ["apply -f a.yaml -p a=b", "nl help git"],
+  ["apply -f a.yaml -p a=b", "nl help projects"],
 ])("nl %s names a way that works", async (line, hint) => {
   expect(await errorOf(line)).toContain(hint);
 });

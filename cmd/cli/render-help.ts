@@ -1,5 +1,5 @@
 import type { ArgsDef, CommandDef } from "citty";
-import { TOPICS } from "../help/topics.ts";
+import { GUIDE, REFERENCE } from "../help/topics.ts";
 import { commandSynonyms, GLOBAL_ARGS, isLeaf, type NlCommand, resolve } from "./command.ts";
 import { groupFlags } from "./flag-groups.ts";
 import { FIRST_COMMANDS, SECTIONS } from "./help-sections.ts";
@@ -120,9 +120,7 @@ async function groupHelp(command: CommandDef, options: HelpOptions): Promise<rea
     ...(isRoot ? inSections(rows) : ["Commands", ...[...rows.values()].flat(), ""]),
     ...(isRoot ? ["Global flags", ...flagLines(Object.entries(GLOBAL_ARGS), options), ""] : []),
     options.asTyped(`More: ${path.join(" ")} COMMAND --help`),
-    ...(isRoot
-      ? ["", options.asTyped("Manual: nl help PAGE, or nl help --search WORD"), ...pages(columns)]
-      : []),
+    ...(isRoot ? await manualLines(command, options) : []),
   ];
 }
 
@@ -136,8 +134,28 @@ function inSections(rows: ReadonlyMap<string, readonly string[]>): readonly stri
   ]);
 }
 
-const pages = (columns: number): readonly string[] =>
-  wrap([...TOPICS.keys()].join(" "), columns - 2).map((line) => `  ${line}`);
+/** The guide with the title of each page, and the names of the reference's pages. */
+async function manualLines(
+  tree: CommandDef,
+  { columns, asTyped }: HelpOptions,
+): Promise<readonly string[]> {
+  const guide = await Promise.all(
+    [...GUIDE].map(async ([name, load], at) => {
+      const [title = ""] = (await load(tree)).slice("# ".length).split("\n", 1);
+      return row(`${`${at + 1}`.padStart(2)} ${name}`, title, { left: NAME_COLUMNS, columns });
+    }),
+  );
+  return [
+    "",
+    asTyped("Manual: nl help PAGE, or nl help --search WORD"),
+    "",
+    "Guide, in reading order",
+    ...guide.flat(),
+    "",
+    "Reference",
+    ...wrap([...REFERENCE.keys()].join(" "), columns - 2).map((line) => `  ${line}`),
+  ];
+}
 
 /** Formats a name and its description as two columns, and wraps the description. */
 function row(

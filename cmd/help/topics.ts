@@ -15,12 +15,26 @@ const limits: Page = async () => (await import("./limits.ts")).limitTable();
 const roles: Page = async (tree) => (await import("./roles.ts")).roleTable(tree);
 const settings: Page = async () => (await import("./config.ts")).settingsTable();
 
-/** The pages of `nl help PAGE`, in reading order. */
-export const TOPICS: ReadonlyMap<string, Page> = new Map([
+/** The pages that are read in order. They follow one example, and each ends with the next one. */
+export const GUIDE: ReadonlyMap<string, Page> = new Map([
   ["getting-started", page(() => import("./getting-started.md", { with: { type: "text" } }))],
+  ["job-settings", page(() => import("./job-settings.md", { with: { type: "text" } }))],
+  ["many-files", page(() => import("./many-files.md", { with: { type: "text" } }))],
+  ["replace-cron", page(() => import("./replace-cron.md", { with: { type: "text" } }))],
+  ["pipelines", page(() => import("./pipelines.md", { with: { type: "text" } }))],
+  ["repairs", page(() => import("./repairs.md", { with: { type: "text" } }))],
+  ["incremental", page(() => import("./incremental.md", { with: { type: "text" } }))],
+  ["alerts", page(() => import("./alerts.md", { with: { type: "text" } }))],
+  ["colleagues", page(() => import("./colleagues.md", { with: { type: "text" } }))],
+  ["git", page(() => import("./git.md", { with: { type: "text" } }))],
+  ["operations", page(() => import("./operations.md", { with: { type: "text" } }))],
+  ["second-machine", page(() => import("./second-machine.md", { with: { type: "text" } }))],
+]);
+
+/** The pages for looking things up, grouped by subject. */
+export const REFERENCE: ReadonlyMap<string, Page> = new Map([
   ["requirements", page(() => import("./requirements.md", { with: { type: "text" } }))],
   ["concepts", page(() => import("./concepts.md", { with: { type: "text" } }))],
-  ["tutorial", page(() => import("./tutorial.md", { with: { type: "text" } }))],
   ["jobs", page(() => import("./jobs.md", { with: { type: "text" } }), jobFields)],
   ["sandbox", page(() => import("./sandbox.md", { with: { type: "text" } }))],
   ["docker", page(() => import("./docker.md", { with: { type: "text" } }))],
@@ -38,12 +52,11 @@ export const TOPICS: ReadonlyMap<string, Page> = new Map([
   ["arrays", page(() => import("./arrays.md", { with: { type: "text" } }))],
   ["map", page(() => import("./map.md", { with: { type: "text" } }))],
   ["schedules", page(() => import("./schedules.md", { with: { type: "text" } }), scheduleFields)],
-  ["git", page(() => import("./git.md", { with: { type: "text" } }))],
+  ["projects", page(() => import("./projects.md", { with: { type: "text" } }))],
   ["scheduled-runs", page(() => import("./scheduled-runs.md", { with: { type: "text" } }))],
   ["needs", page(() => import("./needs.md", { with: { type: "text" } }))],
-  ["incremental", page(() => import("./incremental.md", { with: { type: "text" } }))],
+  ["carry", page(() => import("./carry.md", { with: { type: "text" } }))],
   ["triggers", page(() => import("./triggers.md", { with: { type: "text" } }))],
-  ["replace-cron", page(() => import("./replace-cron.md", { with: { type: "text" } }))],
   ["notifications", page(() => import("./notifications.md", { with: { type: "text" } }))],
   ["email", page(() => import("./email.md", { with: { type: "text" } }))],
   ["schedule-edits", page(() => import("./schedule-edits.md", { with: { type: "text" } }))],
@@ -93,6 +106,9 @@ export const TOPICS: ReadonlyMap<string, Page> = new Map([
   ["environment", page(() => import("./environment.md", { with: { type: "text" } }))],
 ]);
 
+/** The pages of `nl help PAGE`. */
+export const TOPICS: ReadonlyMap<string, Page> = new Map([...GUIDE, ...REFERENCE]);
+
 /** Page names of earlier releases. Bookmarks and the hints of older nodes still use them. */
 export const TOPIC_ALIASES: ReadonlyMap<string, string> = new Map([
   ["first-day", "getting-started"],
@@ -105,4 +121,5 @@ export const TOPIC_ALIASES: ReadonlyMap<string, string> = new Map([
   ["trouble", "troubleshooting"],
   ["coming-from", "migration"],
   ["env", "environment"],
+  ["tutorial", "pipelines"],
 ]);

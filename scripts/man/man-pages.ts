@@ -2,7 +2,7 @@ import type { ArgsDef } from "citty";
 import { GLOBAL_ARGS, isLeaf, type NlCommand } from "../../cmd/cli/command.ts";
 import { groupFlags } from "../../cmd/cli/flag-groups.ts";
 import { describeFlag, usageLine } from "../../cmd/cli/render-help.ts";
-import { TOPICS } from "../../cmd/help/topics.ts";
+import { GUIDE, REFERENCE } from "../../cmd/help/topics.ts";
 import { tree } from "../../cmd/tree.ts";
 import { assert } from "../../engine/lib/assert.ts";
 import { blocksOf } from "../../engine/lib/markdown.ts";
@@ -23,13 +23,13 @@ export async function manPages(): Promise<ReadonlyMap<string, string>> {
   const commands = all
     .slice(1)
     .filter(({ path }) => !hidden.some((one) => `${path} `.startsWith(`${one.path} `)));
-  const topics = await Promise.all(
-    [...TOPICS].map(async ([name, load]) => topicPage(name, await load(tree))),
-  );
+  const pagesOf = (part: typeof GUIDE) =>
+    Promise.all([...part].map(async ([name, load]) => topicPage(name, await load(tree))));
+  const manual = { Guide: await pagesOf(GUIDE), Reference: await pagesOf(REFERENCE) };
   const pages = [
-    indexPage(commands, topics),
+    indexPage(commands, manual),
     ...commands.map((entry) => commandPage(entry, commands)),
-    ...topics,
+    ...Object.values(manual).flat(),
   ];
   return new Map(
     pages.map((page) => [`man${page.section}/${page.name}.${page.section}`, render(page)]),
@@ -44,15 +44,17 @@ function topicPage(name: string, markdown: string): Page {
   return { name: `nl-${name}`, section: 7, summary: title.text.replaceAll("`", ""), body };
 }
 
-const indexPage = (commands: readonly TreeEntry[], topics: readonly Title[]): Page => ({
+const indexPage = (
+  commands: readonly TreeEntry[],
+  manual: Readonly<Record<string, readonly Title[]>>,
+): Page => ({
   name: "nl",
   section: 7,
   summary: "A terminal-first distributed job scheduler",
   body: [
     ...groupBody("nl", commands),
     ...flagList("Global flags", Object.keys(GLOBAL_ARGS), GLOBAL_ARGS),
-    heading("Manual"),
-    ...topics.map(reference),
+    ...Object.entries(manual).flatMap(([part, pages]) => [heading(part), ...pages.map(reference)]),
   ],
 });
 

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { REFERENCE } from "../../cmd/help/topics.ts";
 import { run } from "../../cmd/jobs/run.ts";
 import { submit } from "../../cmd/jobs/submit.ts";
 import { map } from "../../cmd/map/map.ts";
@@ -10,17 +11,17 @@ import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { MANUAL, runPage, shellEnv, stepsOf } from "./harness/manual-page.ts";
 
-/** Runs the examples of each manual page in a shell, against a real cluster. See cmd/help/README.md. */
+/** Runs the examples of each reference page in a shell, against a real cluster. See cmd/help/README.md. */
 
 const lab = new Lab();
 const cluster = await LocalCluster.allocate(lab, "dev");
 afterAll(() => lab.close());
 
-/** The runbook removes nodes and `git.md` sends email, so each has a cluster of its own. */
-const OTHERS = ["README.md", "runbook.md", "git.md"];
-/** The pages share a cluster, so their order must not depend on the file system. */
-const pages = readdirSync(MANUAL)
-  .filter((name) => name.endsWith(".md") && !OTHERS.includes(name))
+/** These pages change their cluster, so each has a test of its own, as the guide does. */
+const OTHERS = ["runbook", "projects"];
+const pages = [...REFERENCE.keys()]
+  .filter((name) => !OTHERS.includes(name))
+  .map((name) => `${name}.md`)
   .sort();
 
 const EXAMPLE_FILES = {
@@ -45,7 +46,7 @@ describe.skipIf(isMissing("sandbox"))("the manual", () => {
 
   for (const page of pages) {
     const commands = stepsOf(join(MANUAL, page)).map(({ command }) => command);
-    const tools = (["curl", "sqlite"] as const).filter((tool) => commands.join().includes(tool));
+    const tools = (["curl"] as const).filter((tool) => commands.join().includes(tool));
     test.skipIf(isMissing(...tools))(
       `${page}: every command succeeds and prints what the page shows`,
       async () => void (await runPage(page, { lab, env })),

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { dispatch } from "../../cmd/cli/dispatch.ts";
 import { roleTable } from "../../cmd/help/roles.ts";
+import { GUIDE, REFERENCE } from "../../cmd/help/topics.ts";
 import { tree } from "../../cmd/tree.ts";
 import { listCommands } from "./command-tree.ts";
 
@@ -15,8 +16,41 @@ test.each([
   ["trouble", "troubleshooting"],
   ["coming-from", "migration"],
   ["env", "environment"],
+  ["tutorial", "pipelines"],
 ])("the released page name %s opens %s", async (released, name) => {
   expect(await dispatch(tree, ["help", released])).toEqual({ kind: "topic", name });
+});
+
+/** The pages of 1.2.0, which had all earlier pages or their names above. */
+const RELEASED_PAGES = `arrays audit-log authentication backups batch-scripts built-in-templates
+  concepts conductor config dashboard diagnosis docker email environment
+  exit-codes files flows getting-started git guarantees inputs integrations jobs
+  large-files limits maintenance map migration monitoring needs node-status
+  nodes nomad-lite notifications object-storage output past-runs placement
+  python quotas replace-cron requirements reruns resources rest-api retention
+  retries roles runbook sandbox schedule-alerts schedule-edits scheduled-runs
+  schedules scripting secrets security security-limits single-sign-on slurm
+  systemd teams templates temporary-workers terminal-ui testing tracing
+  triggers troubleshooting tutorial typescript upgrades usage`.split(/\s+/);
+
+test("every released page name opens a page", async () => {
+  for (const name of RELEASED_PAGES) {
+    expect((await dispatch(tree, ["help", name])).kind, name).toBe("topic");
+  }
+});
+
+test("nl help lists the guide with its titles, and then the reference", () => {
+  const { stdout } = Bun.spawnSync([
+    process.execPath,
+    `${import.meta.dir}/../../cmd/nl.ts`,
+    "help",
+  ]);
+
+  const [, guide = "", reference = ""] = stdout.toString().split(/^(?:Reference|Guide, .*)\n/m);
+
+  expect(reference.trim().split(/\s+/)).toEqual([...REFERENCE.keys()]);
+  expect(guide.match(/(?<=^ +\d+ )\S+/gm)?.join()).toBe([...GUIDE.keys()].join());
+  expect(guide).toMatch(/^ +5 pipelines +Build a pipeline$/m);
 });
 
 describe("nl help roles", () => {

@@ -8,7 +8,12 @@ export const MANUAL = join(import.meta.dir, "../../../cmd/help");
 
 type Env = Readonly<Record<string, string>>;
 
-type Step = { readonly command: string; readonly expected: readonly string[] };
+export type Step = {
+  /** The name in the prompt, as in `bea$`. It is empty for the reader's own commands. */
+  readonly user?: string;
+  readonly command: string;
+  readonly expected: readonly string[];
+};
 
 /** The commands of `console` blocks, and a command that writes each "Save this as `FILE`:" block. */
 export const stepsOf = (path: string): readonly Step[] => stepsIn(readFileSync(path, "utf8"));
@@ -19,13 +24,11 @@ export function stepsIn(text: string): readonly Step[] {
     if (file !== undefined)
       return [{ command: `printf %s ${quoted(body)} >${file}`, expected: [] }];
     if (language !== "console") return [];
-    return body
-      .split(/^\$ /m)
-      .slice(1)
-      .map((part) => {
-        const [command = "", ...expected] = part.trimEnd().split("\n");
-        return { command, expected };
-      });
+    return body.split(/^(?=\w*\$ )/m).flatMap((part) => {
+      const [, user = "", rest] = /^(\w*)\$ (.*)/s.exec(part.trimEnd()) ?? [];
+      const [command, ...expected] = rest?.split("\n") ?? [];
+      return command === undefined ? [] : [{ user, command, expected }];
+    });
   });
 }
 
@@ -74,4 +77,4 @@ export async function runSteps(
   return output;
 }
 
-const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
+export const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;

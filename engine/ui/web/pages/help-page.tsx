@@ -1,4 +1,4 @@
-import { useEffect, useState } from "react";
+import { Fragment, useEffect, useState } from "react";
 import { type Block, blocksOf } from "../../../lib/markdown.ts";
 import { withBasePath } from "../base-path.ts";
 import { Link } from "../parts/link.tsx";
@@ -8,8 +8,9 @@ import { TableHead } from "../parts/table-head.tsx";
 export function HelpPage({ topic }: { readonly topic: string }) {
   const topics = useText("/assets/help.txt")
     .split("\n")
-    .filter(Boolean)
-    .map((line) => line.split(/ (.*)/));
+    .filter((line) => line.includes("\t"))
+    .map((line) => line.split("\t"));
+  const parts = [...new Set(topics.map(([part]) => part))];
   const text = useText(`/assets/help-${encodeURIComponent(topic)}.md`);
   const blocks = blocksOf(text);
   // By title, because `topic` can be an alias of the page.
@@ -17,10 +18,17 @@ export function HelpPage({ topic }: { readonly topic: string }) {
   return (
     <div className="manual">
       <nav aria-label="Topics">
-        {topics.map(([name = "", title]) => (
-          <Link key={name} to={{ view: "help", topic: name }} current={title === pageTitle}>
-            {title}
-          </Link>
+        {parts.map((part) => (
+          <Fragment key={part}>
+            <h2>{part}</h2>
+            {topics
+              .filter(([own]) => own === part)
+              .map(([, name = "", title]) => (
+                <Link key={name} to={{ view: "help", topic: name }} current={title === pageTitle}>
+                  {title}
+                </Link>
+              ))}
+          </Fragment>
         ))}
       </nav>
       <article>
@@ -91,8 +99,15 @@ function Table({ rows: [head = [], ...rows] }: { readonly rows: readonly (readon
 function Words({ text }: { readonly text: string }) {
   return text.split("`").map((part, at) =>
     // biome-ignore lint/suspicious/noArrayIndexKey: a part is its place
-    at % 2 === 1 ? <code key={at}>{part}</code> : part,
+    at % 2 === 1 ? <Code key={at} text={part} /> : part,
   );
+}
+
+/** A reference to another page of the manual is a link. */
+function Code({ text }: { readonly text: string }) {
+  const [, topic] = /^nl help ([a-z][a-z-]*)$/.exec(text) ?? [];
+  const code = <code>{text}</code>;
+  return topic === undefined ? code : <Link to={{ view: "help", topic }}>{code}</Link>;
 }
 
 function useText(path: string): string {

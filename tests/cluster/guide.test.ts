@@ -1,0 +1,119 @@
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { chownSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { GUIDE } from "../../cmd/help/topics.ts";
+import { startMailServer } from "../../engine/notifications/testing/mail-server.ts";
+import { isMissing } from "../support/requirements.ts";
+import { Lab } from "./harness/lab.ts";
+import { LocalCluster } from "./harness/local-cluster.ts";
+import { MANUAL, quoted, runSteps, type Step, stepsOf } from "./harness/manual-page.ts";
+import { installBinary } from "./harness/program.ts";
+import { until } from "./harness/until.ts";
+
+/**
+ * Follows the guide from its first page to its last, in one directory and without root. The
+ * colleague, CI and the second machine have homes of their own, and connect over loopback.
+ */
+
+const NOBODY = 65_534;
+const PAGE_MILLIS = 240_000;
+const isRoot = process.getuid?.() === 0;
+const sh = isRoot
+  ? ["setpriv", `--reuid=${NOBODY}`, `--regid=${NOBODY}`, "--clear-groups", "sh"]
+  : ["sh"];
+
+const lab = new Lab();
+const { portBase } = await LocalCluster.allocate(lab, "unused");
+const mail = await startMailServer();
+const messages: string[] = [];
+const chat = Bun.serve({
+  hostname: "127.0.0.1",
+  port: 0,
+  fetch: async (request) => new Response(`${messages.push(await request.text())}`),
+});
+
+afterAll(async () => {
+  await lab.close();
+  await Promise.all([mail.stop(), chat.stop(true)]);
+});
+
+/** What the guide leaves to the reader, and what this test has in its place. */
+const REPLACEMENTS: readonly (readonly [string, string])[] = [
+  ["nl up --nodes 1", `nl up --nodes 1 --port-base ${portBase}`],
+  ["--nodes 1 --dir", `--nodes 1 --port-base ${portBase} --dir`],
+  ["10.0.0.1:7171", `127.0.0.1:${portBase}`],
+  ["10.0.0.1", "127.0.0.1"],
+  ["127.0.0.1:7191", `127.0.0.1:${portBase + 20}`],
+  ["cluster add me@box", `cluster add me@box --listen 127.0.0.1:${portBase + 4}`],
+  ["https://hooks.example.com", chat.url.origin],
+  ["https://monitor.example.com", chat.url.origin],
+  ["hooks.example.com", chat.url.host],
+  ["smtp://mail.example.com", mail.url],
+  ["git@example.com:shop.git", lab.path("ann", "shop.git")],
+  ["git init", `git init -q --bare ${lab.path("ann", "shop.git")} && git init`],
+  ["nl user invite bea --team data", `nl user invite bea --team data >${lab.path("link")}`],
+  ["'LINK'", `"$(cat ${lab.path("link")})"`],
+  ["--out ../ci", `--out ${lab.path("ci")}`],
+];
+
+/** These keep the test away from the services and the crontab of the machine that runs it. */
+const PROGRAMS = {
+  systemctl: "exit 1",
+  loginctl: "exit 1",
+  crontab: 'touch ~/crontab; if [ "$1" = -l ]; then cat ~/crontab; else cat >~/crontab; fi',
+  ssh: `for command; do :; done; cd ${lab.path("box")}; HOME=$PWD exec sh -c "$command"`,
+};
+
+const homeOf = (user: string): string => lab.path(user || "ann");
+
+function adapted({ user = "", command, expected }: Step): Step {
+  const own = REPLACEMENTS.reduce((text, [from, to]) => text.replaceAll(from, to), command);
+  if (user === "") return { command: own, expected };
+  // Exported variables last from one of the user's commands to the next, as in a terminal.
+  const script = `touch .env; . ./.env; ${own}; export -p >.env`;
+  return { command: `(cd ${homeOf(user)}; HOME=$PWD sh -ec ${quoted(script)})`, expected };
+}
+
+describe.skipIf(isMissing("sandbox", "curl", "git", "sqlite"))("the guide", () => {
+  const env = { ...lab.env, HOME: homeOf(""), PATH: `${lab.path("bin")}:/usr/bin:/bin` };
+
+  beforeAll(async () => {
+    await installBinary(lab.path("bin", "nl"));
+    for (const [name, script] of Object.entries(PROGRAMS)) {
+      writeFileSync(lab.path("bin", name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+    }
+    for (const user of ["ann", "bea", "ci", "box"]) {
+      mkdirSync(homeOf(user));
+      if (isRoot) chownSync(homeOf(user), NOBODY, NOBODY);
+    }
+    const setup = [
+      "echo '15 4 * * * /bin/date' >crontab",
+      "git config --global user.name ann && git config --global user.email ann@example.com",
+    ].map((command) => ({ command, expected: [] }));
+    await runSteps(setup, { cwd: homeOf(""), env, sh });
+  }, PAGE_MILLIS);
+
+  test.each([...GUIDE.keys()])(
+    "%s: every command succeeds and prints what the page shows",
+    async (page) => {
+      const cwd = page === "getting-started" ? homeOf("") : lab.path("ann", "shop");
+
+      await runSteps(stepsOf(`${MANUAL}/${page}.md`).map(adapted), { cwd, env, sh });
+    },
+    PAGE_MILLIS,
+  );
+
+  test("the failure has reached the chat and the mailbox, with the job's output", async () => {
+    const hasOutput = (text = ""): boolean => text.includes("no connection");
+
+    await until("the chat has the failure", async () => messages.some(hasOutput));
+    await until("the email has arrived", async () =>
+      mail.received.some(({ text }) => hasOutput(text)),
+    );
+
+    expect(mail.received[0]?.recipients).toEqual(["data@example.com"]);
+  });
+
+  test("the cluster starts at boot", () => {
+    expect(readFileSync(lab.path("ann", "crontab"), "utf8")).toMatch(/^@reboot .*nl/m);
+  });
+});
