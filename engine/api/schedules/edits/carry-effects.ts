@@ -15,7 +15,7 @@ export function remainingValue(view: ClusterView, schedule: Schedule): RunEffect
   return effect(
     schedule,
     `the carried result stays with the name ${schedule.id}: a new schedule of that name continues ` +
-      "from it, and a renamed one starts without it; see nl help incremental",
+      "from it, and a renamed one starts without it; see nl help carry",
   );
 }
 
