@@ -180,6 +180,16 @@ describe("the manual", () => {
     expect(errors).toEqual([]);
   });
 
+  test("names releases and numbered feature levels only in the page on upgrades", () => {
+    const versions = /\blevel\s\d+|\b1\.\d\.0\b|\b(0f29857|a5f305d4|e7a266bd)\b/g;
+
+    const found = manual
+      .filter(({ path }) => path !== "cmd/help/upgrades.md")
+      .flatMap(({ path }) => (read(path).match(versions) ?? []).map((one) => `${path}: ${one}`));
+
+    expect(found).toEqual([]);
+  });
+
   test("has no page of more than 1,500 words", () => {
     const long = manual.filter(({ path }) => read(path).trim().split(/\s+/).length > 1_500);
 
