@@ -1,7 +1,9 @@
 import { afterEach, expect, mock, spyOn, test } from "bun:test";
 import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
 import { UnaryCalls } from "../../client/unary-calls.ts";
+import { readSchedule } from "../../documents/schedules/read-schedule.ts";
 import { parseSchedule } from "../../documents/schedules/schedule-document.ts";
+import { CARRY_LEVEL } from "../../model/feature-level.ts";
 import { NeedsIndex } from "../../state/schedules/needs-index.ts";
 import { LiveCluster, value } from "../testing/live-cluster.ts";
 
@@ -49,16 +51,8 @@ test("only a client that knows keep can remove it", async () => {
   const put = async (fields: object) =>
     value(await client.putSchedule(value(parseSchedule("a", { run: "true", ...fields })), false));
   await put({ cron: "@yearly", keep: 30 });
-  const { call } = UnaryCalls.prototype;
   // A client of 1.1.0 sends no level.
-  const older = spyOn(UnaryCalls.prototype, "call").mockImplementation(function (
-    this: UnaryCalls,
-    rpc,
-    request,
-    ...rest
-  ) {
-    return Reflect.apply(call, this, [rpc, { ...request, clientLevel: undefined }, ...rest]);
-  } as typeof call);
+  const older = sendClientLevel(undefined);
 
   const edited = await put({ cron: "@monthly" });
   older.mockRestore();
@@ -67,3 +61,40 @@ test("only a client that knows keep can remove it", async () => {
   expect(edited.fields).not.toContain("keep");
   expect(removed.fields).toEqual(["keep"]);
 });
+
+test("only a client that knows carry and empty_on_exit can remove them", async () => {
+  cluster = await LiveCluster.start(1);
+  await cluster.leader();
+  const client = await cluster.client();
+  const reading = { written: () => null, find: () => Promise.reject() };
+  const put = async (fields: object) => {
+    const schedule = await readSchedule("a", { cron: "@monthly", ...fields }, reading);
+    return client.putSchedule(value(schedule), false);
+  };
+  const load = { run: "true", result: { from: "stdout" } };
+  value(await put({ cron: "@yearly", jobs: { load: { ...load, carry: true, empty_on_exit: 9 } } }));
+  const older = sendClientLevel(CARRY_LEVEL - 1);
+
+  const edited = value(await put({ jobs: { load } }));
+  const renamed = await put({ jobs: { other: load } });
+  const templated = await put({ jobs: { load }, parameters: [{ name: "day", default: "1" }] });
+  older.mockRestore();
+  const removed = value(await put({ jobs: { load } }));
+
+  expect(edited.fields).toEqual(["cron"]);
+  const message = expect.stringContaining("step load of schedule a has carry");
+  expect([renamed, templated]).toMatchObject([{ error: { message } }, { error: { message } }]);
+  expect(removed.fields).toEqual(["jobs.load.carry", "jobs.load.empty_on_exit"]);
+});
+
+function sendClientLevel(clientLevel: number | undefined) {
+  const { call } = UnaryCalls.prototype;
+  return spyOn(UnaryCalls.prototype, "call").mockImplementation(function (
+    this: UnaryCalls,
+    rpc,
+    request,
+    ...rest
+  ) {
+    return Reflect.apply(call, this, [rpc, { ...request, clientLevel }, ...rest]);
+  } as typeof call);
+}

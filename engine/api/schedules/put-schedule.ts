@@ -58,6 +58,7 @@ import { mayUseAll } from "../secrets/secrets.ts";
 import { compareSchedule, isSameTime } from "./compare-schedule.ts";
 import { editEffects } from "./edits/edit-effects.ts";
 import { intervalStart } from "./interval-start.ts";
+import { preserveJobFields } from "./preserve-job-fields.ts";
 import { rejectKeep } from "./reject-keep.ts";
 import { previewMessage, withDefaults } from "./schedule-message.ts";
 import { renderJobs } from "./schedule-parameters.ts";
@@ -226,7 +227,9 @@ function commandFor(
   const denied = known === undefined ? null : rejectChange(view, caller, { known, isTakeOver });
   if (denied !== null) return err(denied);
   const preserved = preservedOptions(known ?? {}, message, clientLevel);
-  const ordered = orderOf(context, { ...message, ...preserved }, { known, companions });
+  const whole = preserveJobFields({ ...message, ...preserved }, known, clientLevel);
+  if (!whole.ok) return whole;
+  const ordered = orderOf(context, whole.value, { known, companions });
   if (!ordered.ok) return ordered;
   const { order } = ordered.value;
   const { source, project } = message;
