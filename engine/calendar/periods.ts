@@ -18,8 +18,8 @@ export function periodOfText(text: string, timezone: string): Period | null {
   if (day === undefined) return null;
   const written = `${day}T${time ?? "00:00"}${seconds}`;
   const wall = Date.parse(`${written}${fraction}Z`);
-  // An invalid date, such as 30 February, round-trips to a different one.
-  if (Number.isNaN(wall) || !new Date(wall).toISOString().startsWith(written)) return null;
+  // An invalid date, such as 30 February, round-trips to a different one. The time can be 24:00.
+  if (Number.isNaN(wall) || !new Date(day).toISOString().startsWith(day)) return null;
   const from = offset ? Date.parse(written + fraction + offset) : reachedAt(wall, timezone);
   if (Number.isNaN(from)) return null;
   if (time === undefined) return { from, to: reachedAt(wall + DAY_MILLIS, timezone) - 1 } as Period;
