@@ -1,6 +1,7 @@
 import { hostname } from "node:os";
 import { resolve } from "node:path";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { MAIL_LEVEL } from "../../engine/model/feature-level.ts";
 import { ownUser } from "../agent/settings/account-flags.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
@@ -18,6 +19,7 @@ import { asSchedules, errorIn } from "./crontab/as-schedules.ts";
 import { machineTimezone } from "./crontab/machine-timezone.ts";
 import { type Crontab, type Fields, readCrontab } from "./crontab/read-crontab.ts";
 import { runHere } from "./crontab/run-here.ts";
+import { type MailSupport, UNKNOWN_MAIL } from "./crontab/variables.ts";
 
 export const scheduleImport = command({
   name: "import",
@@ -61,10 +63,10 @@ export const scheduleImport = command({
     }
     const isHere = invocation.isSet("here");
     const importer = { ...ownUser(), machine: hostname() };
-    const hasMail = crontabs.some(({ text }) => /^[ \t]*MAILTO\b.*@/m.test(text));
-    const mailDomains = hasMail ? await readMailDomains(invocation, world) : [];
+    const hasMail = crontabs.some(({ text }) => /^[ \t]*MAILTO\b(?:.*@|[\s="']*$)/m.test(text));
+    const mail = hasMail ? await readMailSupport(invocation, world) : UNKNOWN_MAIL;
     const items = crontabs.flatMap((crontab) => {
-      const read = readCrontab({ ...crontab, mailDomains });
+      const read = readCrontab({ ...crontab, mail });
       return isHere ? runHere(read, { path: resolve(crontab.file), importer }) : read;
     });
     const { schedules, yaml, rejected, warnings } = asSchedules(items, complete);
@@ -78,15 +80,18 @@ export const scheduleImport = command({
   },
 });
 
-/** Empty if no cluster responds: the import needs none, and reports each MAILTO that it ignores. */
-async function readMailDomains(given: Invocation, world: World): Promise<readonly string[]> {
+/** The import needs no cluster, and reports each MAILTO that it ignores. */
+async function readMailSupport(given: Invocation, world: World): Promise<MailSupport> {
   const timeout = given.text("request-timeout") ?? "5s";
   const invocation = given.with(new Map([["request-timeout", timeout]]));
   try {
-    const read = await withClient({ invocation, world }, (client) => client.getMailDomains());
-    return read.ok ? read.value.domains : [];
+    const [mail, status] = await withClient({ invocation, world }, (client) =>
+      Promise.all([client.getMailDomains(), client.getStatus()]),
+    );
+    const hasNone = !status.ok || status.value.featureLevel >= MAIL_LEVEL;
+    return { domains: mail.ok ? mail.value.domains : [], hasNone };
   } catch (error) {
-    if (error instanceof NlFailure) return [];
+    if (error instanceof NlFailure) return UNKNOWN_MAIL;
     throw error;
   }
 }

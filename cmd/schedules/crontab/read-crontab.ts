@@ -5,7 +5,14 @@ import { mailReceivers } from "../../notifications/mail-receivers.ts";
 import { type CrontabEntry, readLine } from "./read-line.ts";
 import { isWrapperOrBuiltin } from "./schedule-name.ts";
 import { userColumnOf } from "./user-column.ts";
-import { type Settings, suggestAlternative, type Variable, withVariable } from "./variables.ts";
+import {
+  type MailSupport,
+  type Settings,
+  suggestAlternative,
+  UNKNOWN_MAIL,
+  type Variable,
+  withVariable,
+} from "./variables.ts";
 
 export type Crontab = {
   /** The file name to use in errors. */
@@ -15,8 +22,7 @@ export type Crontab = {
   readonly hasUsers: boolean | null;
   /** The time zone that cron uses. */
   readonly timezone: string;
-  /** The domains that the cluster can send email to. */
-  readonly mailDomains?: readonly string[];
+  readonly mail?: MailSupport;
 };
 
 export type Fields = Readonly<Record<string, unknown>>;
@@ -59,8 +65,8 @@ const warnings = (where: string, messages: readonly string[]): readonly Item[] =
   messages.filter(Boolean).map((message) => ({ kind: "warning", where, message }));
 
 function readLines(crontab: Crontab, isOfSystem: boolean): readonly Item[] {
-  const { file, text, timezone, mailDomains = [] } = crontab;
-  let settings: Settings = { env: {}, written: {}, shell: "/bin/sh", timezone, mailDomains };
+  const { file, text, timezone, mail = UNKNOWN_MAIL } = crontab;
+  let settings: Settings = { env: {}, written: {}, shell: "/bin/sh", timezone, mail };
   return withoutManual(text)
     .split("\n")
     .flatMap((line, at): readonly Item[] => {
@@ -90,7 +96,7 @@ function readLines(crontab: Crontab, isOfSystem: boolean): readonly Item[] {
 function variableWarning(variable: Variable, source: SourceLine, settings: Settings): string {
   const { name, value } = variable;
   if (name === "TZ" && value !== settings.timezone) return TZ_WARNING;
-  if (name === "MAILTO" && mailReceivers(value, settings.mailDomains).length > 0)
+  if (name === "MAILTO" && mailReceivers(value, settings.mail.domains).length > 0)
     return MAIL_WARNING;
   const instead = suggestAlternative(variable);
   return instead === "" ? "" : `${source.written} is ignored: ${instead}`;
@@ -135,9 +141,9 @@ function scheduleFields(entry: CrontabEntry, settings: Settings): Fields {
 }
 
 /** An empty MAILTO turns cron's mail off. */
-function notifyField({ written: { MAILTO }, mailDomains }: Settings): Fields {
-  if (MAILTO === "") return { notify: TO_NONE };
-  const receivers = mailReceivers(MAILTO ?? "", mailDomains);
+function notifyField({ written: { MAILTO }, mail }: Settings): Fields {
+  if (MAILTO === "" && mail.hasNone) return { notify: TO_NONE };
+  const receivers = mailReceivers(MAILTO ?? "", mail.domains);
   const notify = receivers.map((to) => ({ to, output: EXCERPT_LINES_MAX }));
   return notify.length === 0 ? {} : { notify };
 }

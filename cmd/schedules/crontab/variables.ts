@@ -5,8 +5,17 @@ export type Settings = {
   readonly written: Readonly<Record<string, string>>;
   readonly shell: string;
   readonly timezone: string;
-  readonly mailDomains: readonly string[];
+  readonly mail: MailSupport;
 };
+
+export type MailSupport = {
+  /** The domains that the cluster can send email to. */
+  readonly domains: readonly string[];
+  /** False if the cluster's feature level is too low for `notify: none`. */
+  readonly hasNone: boolean;
+};
+
+export const UNKNOWN_MAIL: MailSupport = { domains: [], hasNone: true };
 
 export type Variable = { readonly name: string; readonly value: string };
 
