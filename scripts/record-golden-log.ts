@@ -1,5 +1,5 @@
-import { existsSync } from "node:fs";
 import {
+  CARRY_LEVEL,
   FLOWS_LEVEL,
   LINEAGE_LEVEL,
   TEAMS_LEVEL,
@@ -9,6 +9,7 @@ import type { CommandBody } from "../engine/state/command.ts";
 import { declarationOf } from "../engine/state/command-table.ts";
 import { encodeState } from "../engine/state/snapshot/state-walk.ts";
 import { TestCluster } from "../engine/state/testing/test-cluster.ts";
+import { LAST_RELEASE } from "../tests/cluster/harness/old-build.ts";
 import { LogCoverage } from "../tests/golden/logs/coverage.ts";
 import {
   describeOutcomes,
@@ -16,10 +17,14 @@ import {
   type GoldenLog,
   goldenLogPath,
 } from "../tests/golden/logs/golden-log.ts";
-import { CLUSTER_GENERATORS, USERS } from "../tests/golden/logs/random-cluster-commands.ts";
+import { CLUSTER_GENERATORS } from "../tests/golden/logs/random-cluster-commands.ts";
 import { type Generator, JOB_GENERATORS } from "../tests/golden/logs/random-job-commands.ts";
 import { LEVEL_8_GENERATORS } from "../tests/golden/logs/random-level-8-commands.ts";
 import { LEVEL_9_GENERATORS } from "../tests/golden/logs/random-level-9-commands.ts";
+import {
+  LEVEL_10_GENERATORS,
+  principalFor,
+} from "../tests/golden/logs/random-level-10-commands.ts";
 import { PIPELINE_GENERATORS } from "../tests/golden/logs/random-pipeline-commands.ts";
 import { STORE_GENERATORS } from "../tests/golden/logs/random-store-commands.ts";
 import { TEAM_GENERATORS } from "../tests/golden/logs/random-team-commands.ts";
@@ -29,7 +34,7 @@ import { SimRandom } from "../tests/sim/world/sim-random.ts";
 import { reject } from "./command-line.ts";
 
 /**
- * Records the golden log of a feature level. Run it once, on the commit that releases the level. The
+ * Records the golden log of a feature level. Repeat it if the level changes before its release. The
  * log passes through the earlier levels, so that it also has their records and each upgrade.
  */
 
@@ -41,7 +46,7 @@ const ENTRIES_MAX = 20_000;
 const featureLevel = Number(process.argv[2]);
 if (!Number.isInteger(featureLevel)) reject("usage: record-golden-log.ts LEVEL");
 const path = goldenLogPath(featureLevel);
-if (existsSync(path)) reject(`${path} exists, and a released level is never recorded again`);
+if (featureLevel <= LAST_RELEASE.featureLevel) reject("a released level is never recorded again");
 
 const random = new SimRandom(featureLevel, "golden log");
 /** By their first level: some use new fields of earlier commands, which a command's level hides. */
@@ -50,6 +55,7 @@ const generators = [
   { level: V1_LEVEL, rows: [V1_JOB_GENERATORS, V1_CLUSTER_GENERATORS] },
   { level: LINEAGE_LEVEL, rows: [LEVEL_8_GENERATORS] },
   { level: TEAMS_LEVEL, rows: [TEAM_GENERATORS, LEVEL_9_GENERATORS] },
+  { level: CARRY_LEVEL, rows: [LEVEL_10_GENERATORS] },
 ].map(({ level, rows }) => ({ level, weighted: rows.flat().flatMap(repeatByWeight) }));
 const cluster = new TestCluster({ nodes: 3, featureLevel: FLOWS_LEVEL });
 const { state } = cluster;
@@ -95,7 +101,7 @@ function upgrade(level: number): void {
 }
 
 function record(body: CommandBody): void {
-  const change = cluster.change(body, { principal: `user/${random.pick(USERS)}` });
+  const change = cluster.change(body, { principal: principalFor(random, body) });
   coverage.note(state, change);
   entries.push({
     data: cluster.entries.at(-1)?.data.toBase64() ?? "",

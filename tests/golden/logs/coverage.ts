@@ -1,15 +1,14 @@
-import { isBlobId, OBJECT_STORE } from "../../../engine/model/blobs/blob-id.ts";
 import { parseSlurmId } from "../../../engine/model/ids.ts";
 import { SHUTDOWN_DETAIL } from "../../../engine/model/node/shutdown.ts";
 import type { Change } from "../../../engine/state/apply.ts";
-import { BLOB } from "../../../engine/state/blobs/blob.ts";
 import type { Attempt, ClusterView, Job } from "../../../engine/state/cluster-state.ts";
 import { COMMANDS } from "../../../engine/state/command-table.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
-import { FLOW } from "../../../engine/state/flows/flow.ts";
-import { LEASE_EXEMPTION } from "../../../engine/state/nodes/lease-exemption.ts";
+import { hasExitedEmpty } from "../../../engine/state/flows/skip-step.ts";
+import { specOf } from "../../../engine/state/jobs/spec-of.ts";
 import type { ExpiredJob } from "../../../engine/state/store/expired-jobs.ts";
 import { RECORD_KINDS } from "../../../engine/state/store/record-kinds.ts";
+import { RECORD_CASES } from "./record-cases.ts";
 
 /** Cases within a command or a record kind, by the first level whose log must have them. */
 const CASES: Readonly<Record<number, readonly string[]>> = {
@@ -40,7 +39,7 @@ const CASES: Readonly<Record<number, readonly string[]>> = {
     "rerun of a scheduled flow",
     "granted exemption",
     "revoked exemption",
-    "ended exemption",
+    "deleted lease-exemption",
     ...fields("node", ["isTemporary", "endsAt"]),
     ...fields("secret", ["earlierUpdates", "isSetByAdmin"]),
     ...fields("flow", ["description", "isStepTrial"]),
@@ -69,6 +68,30 @@ const CASES: Readonly<Record<number, readonly string[]>> = {
     ...fields("resource", ["project"]),
   ],
   9: ["rejection not-a-member", ...fields("credential", ["member"])],
+  10: [
+    ...["done_by", "keep", "failing after several runs"].map((kind) => `alert ${kind}`),
+    ...["carried-value", "sent-mail"].map((kind) => `deleted ${kind}`),
+    ...["unused", "used"].map((state) => `${state} invitation`),
+    "empty job",
+    "overruled empty job",
+    "rerun of an empty job",
+    "run skipped after an empty run",
+    "backfill with a carried result",
+    "clock alert",
+    ...fields("set-team", ["adds"]),
+    ...fields("drop-notices", ["mail"]),
+    ...fields("review-alerts", ["deadlines"]),
+    ...["trim-blobs", "collect-jobs"].flatMap((kind) => fields(kind, ["keepNotes"])),
+    ...fields("put-schedule", ["nextWall"]),
+    ...fields("fire-schedule", ["previousResult", "wallTime", "nextWall", "lastAt"]),
+    ...fields("advance-backfill", ["wallTime"]),
+    ...fields("schedule", ["failingRuns", "doneBy", "team", "ownedSince", "nextWall"]),
+    ...fields("schedule-health", ["failedRuns", "deadline", "keepAtRiskAt", "keepLostAt"]),
+    ...fields("scheduled-run", ["isEmpty", "isExcepted", "previousAt", "carry", "receivedId"]),
+    ...fields("scheduled-run", ["storedId", "hasLostFiles", "wallTime"]),
+    ...fields("run-history", ["carried"]),
+    ...fields("failing-receiver", ["reply"]),
+  ],
 };
 
 /** The level from which a case is no longer written. The logs of earlier levels have it. */
@@ -130,14 +153,16 @@ function describeFields(kind: string, record: object | undefined): readonly stri
 }
 
 function describeFact(view: ClusterView, fact: Fact): readonly string[] {
-  if (fact.kind === "job-changed") return describeJob(view.jobs.get(fact.jobId));
+  if (fact.kind === "job-changed") return describeJob(view, view.jobs.get(fact.jobId));
   if (fact.kind === "attempt-changed") return describeAttempt(view.attempt(fact.attemptId));
   if (fact.kind === "node-changed") return describeFields("node", view.nodes.get(fact.nodeId));
   if (fact.kind === "record-changed") {
     const { recordKind, id } = fact;
     const kind = RECORD_KINDS.find(({ name }) => name === recordKind);
     const record = kind && view.records(kind).get(id);
-    return [...describeRecord(view, recordKind, id), ...describeFields(recordKind, record)];
+    if (record === undefined) return [`deleted ${recordKind}`];
+    const cases = RECORD_CASES[recordKind]?.(view, id) ?? {};
+    return [...namesThatHold(cases), ...describeFields(recordKind, record)];
   }
   if (fact.kind === "job-removed") return describeRemoval(view.expired(fact.jobId));
   return namesThatHold({
@@ -146,12 +171,17 @@ function describeFact(view: ClusterView, fact: Fact): readonly string[] {
   });
 }
 
-function describeJob(job: Job | undefined): readonly string[] {
+function describeJob(view: ClusterView, job: Job | undefined): readonly string[] {
   if (job === undefined) return [];
+  const rerunOf = job.links?.rerunOf;
   const cases = namesThatHold({
     [`job ${job.reason}`]: true,
     [`rerun cause ${job.rerunCause}`]: true,
-    rerun: (job.links?.rerunOf ?? "") !== "",
+    rerun: Boolean(rerunOf),
+    "empty job": hasExitedEmpty(view, job.id),
+    "overruled empty job":
+      job.state === "failed" && job.run?.exitCode === (specOf(job.spec).emptyOnExit || -1),
+    "rerun of an empty job": Boolean(rerunOf && hasExitedEmpty(view, rerunOf)),
     "scheduled job": job.scheduled !== null,
     "element with a fed item": job.item !== undefined,
     [`${job.approval?.decision} job`]: true,
@@ -184,32 +214,6 @@ function describeAttempt(attempt: Attempt | undefined): readonly string[] {
     "attempt with an image digest": attempt.imageDigest !== undefined,
   });
   return [...cases, ...describeFields("attempt", attempt)];
-}
-
-function describeRecord(view: ClusterView, kind: string, id: string): readonly string[] {
-  if (kind === FLOW.name) {
-    const { progress, schedule } = view.records(FLOW).get(id) ?? {};
-    return namesThatHold({
-      "partial rerun": (progress?.rerunOf ?? "") !== "",
-      "timed-out flow": progress?.timedOut === true,
-      "step after not_failed":
-        progress?.steps.some(({ after }) => after.not_failed.length > 0) === true,
-      "rerun of a scheduled flow": Boolean(schedule && progress?.rerunOf),
-    });
-  }
-  if (kind === LEASE_EXEMPTION.name) {
-    const exemption = view.records(LEASE_EXEMPTION).get(id);
-    if (exemption === undefined) return ["ended exemption"];
-    return [exemption.revokedIndex === 0 ? "granted exemption" : "revoked exemption"];
-  }
-  if (kind !== BLOB.name || !isBlobId(id)) return [];
-  const blob = view.records(BLOB).get(id);
-  if (blob === undefined) return ["deleted blob"];
-  return namesThatHold({
-    [`blob ${blob.content}`]: true,
-    "trimmed blob": blob.isTrimmed,
-    "blob in object storage": blob.holders.includes(OBJECT_STORE),
-  });
 }
 
 const namesThatHold = (conditions: Readonly<Record<string, boolean>>): readonly string[] =>

@@ -29,6 +29,7 @@ const LOGS = [
   { level: 7, commandCount: 61 },
   { level: 8, commandCount: 65 },
   { level: 9, commandCount: 72 },
+  { level: 10, commandCount: 72 },
 ];
 
 /** Hashing the state after every entry takes over a second for each log. */

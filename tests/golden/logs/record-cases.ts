@@ -1,0 +1,60 @@
+import { OBJECT_STORE } from "../../../engine/model/blobs/blob-id.ts";
+import { isInvitation } from "../../../engine/model/users/invitation.ts";
+import { CREDENTIAL } from "../../../engine/state/access/credential.ts";
+import { SCHEDULE_HEALTH } from "../../../engine/state/alerts/schedule-health.ts";
+import { BLOB } from "../../../engine/state/blobs/blob.ts";
+import type { ClusterView } from "../../../engine/state/cluster-state.ts";
+import { NODE_HEALTH } from "../../../engine/state/events/node-health.ts";
+import { FLOW } from "../../../engine/state/flows/flow.ts";
+import { LEASE_EXEMPTION } from "../../../engine/state/nodes/lease-exemption.ts";
+import { SCHEDULED_RUN } from "../../../engine/state/runs/scheduled-run.ts";
+import type { RecordKind } from "../../../engine/state/store/record-kind.ts";
+
+type Cases = Readonly<Record<string, boolean>>;
+type Describe = (view: ClusterView, id: string) => Cases;
+
+/** By the name of a record kind: the cases of `coverage.ts` that a stored record can show. */
+export const RECORD_CASES: Readonly<Record<string, Describe>> = Object.fromEntries([
+  casesOf(FLOW, ({ progress, schedule }) => ({
+    "partial rerun": Boolean(progress?.rerunOf),
+    "timed-out flow": progress?.timedOut === true,
+    "step after not_failed":
+      progress?.steps.some(({ after }) => after.not_failed.length > 0) === true,
+    "rerun of a scheduled flow": Boolean(schedule && progress?.rerunOf),
+  })),
+  casesOf(LEASE_EXEMPTION, ({ revokedIndex }) => ({
+    "granted exemption": revokedIndex === 0,
+    "revoked exemption": revokedIndex > 0,
+  })),
+  casesOf(BLOB, ({ content, isTrimmed, holders }) => ({
+    [`blob ${content}`]: true,
+    "trimmed blob": isTrimmed,
+    "blob in object storage": holders.includes(OBJECT_STORE),
+  })),
+  casesOf(SCHEDULED_RUN, ({ state, isEmpty, cause, receivedId }) => ({
+    "run skipped after an empty run": state === "skipped" && isEmpty === true,
+    "backfill with a carried result": cause === "backfill" && receivedId !== undefined,
+  })),
+  casesOf(CREDENTIAL, (credential) => ({
+    [credential.revoked ? "used invitation" : "unused invitation"]: isInvitation(credential),
+  })),
+  casesOf(SCHEDULE_HEALTH, ({ alerts, failedRuns = [] }) => ({
+    ...Object.fromEntries(alerts.map(({ kind }) => [`alert ${kind}`, true])),
+    "alert failing after several runs":
+      failedRuns.length > 1 && alerts.some(({ kind }) => kind === "failing"),
+  })),
+  casesOf(NODE_HEALTH, ({ alerts }) => ({
+    "clock alert": alerts.some(({ kind }) => kind === "clock"),
+  })),
+]);
+
+function casesOf<Stored extends { readonly id: string }>(
+  kind: RecordKind<Stored>,
+  describe: (record: Stored) => Cases,
+): readonly [string, Describe] {
+  const describeById: Describe = (view, id) => {
+    const record = view.records(kind).get(id);
+    return record === undefined ? {} : describe(record);
+  };
+  return [kind.name, describeById];
+}
