@@ -59,6 +59,14 @@ describe("whole nodes", () => {
     expect(reports.reduce((sum, { coverage }) => sum + coverage.fired, 0)).toBeGreaterThan(16);
   });
 
+  test("pass each successful run's result to the next, also after an upgrade", async () => {
+    const { reports, failures } = await runInParallel({ layer: "carry", from: 0, count: 4 });
+
+    expect(failures).toEqual([]);
+    const carrying = reports.filter(({ coverage }) => coverage.carriedResults > 0);
+    expect(carrying.some(({ coverage }) => coverage.levelRises > 0)).toBe(true);
+  });
+
   test("report the loss of kept runs through leader changes", async () => {
     const { reports, failures } = await runInParallel({ layer: "keep", from: 0, count: 6 });
 

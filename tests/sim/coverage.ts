@@ -53,6 +53,9 @@ export type Coverage = Record<Fault | StoreCounter | BucketCounter | LeaseCounte
   restores: number;
   /** Schedules that lost the files of a kept run. */
   keptLosses: number;
+  /** Runs that have stored their result for the next one. */
+  carriedResults: number;
+  levelRises: number;
   crashesInRestore: number;
   confChanges: number;
   joints: number;
@@ -142,6 +145,8 @@ export const noCoverage = (): Coverage => ({
   snapshotsBroken: 0,
   restores: 0,
   keptLosses: 0,
+  carriedResults: 0,
+  levelRises: 0,
   crashesInRestore: 0,
   confChanges: 0,
   joints: 0,

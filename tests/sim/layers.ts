@@ -1,4 +1,5 @@
 import { brokenProfile } from "./broken/broken-profile.ts";
+import { carryProfile } from "./carry/carried-count.ts";
 import { clockProfile } from "./clocks/clock-profile.ts";
 import { CoreSimulation } from "./core/core-simulation.ts";
 import { eventsProfile } from "./events/node-events.ts";
@@ -28,6 +29,7 @@ const LAYERS: Readonly<Record<string, CreateWorld>> = {
   triggers: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, triggerProfile),
   clocks: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, clockProfile),
   zones: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, zoneProfile),
+  carry: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, carryProfile),
   keep: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, keepProfile),
   records: createRecordsWorld,
   temporary: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, temporaryProfile),

@@ -283,6 +283,7 @@ export class Observer {
         this.traceLine(() => `node ${fact.nodeId} removed`);
         return;
       case "feature-level-raised":
+        this.coverage.levelRises += 1;
         this.#call.onLevelRaised(
           fact.featureLevel,
           [...view.nodes.values()].map(({ featureLevel }) => featureLevel),

@@ -22,6 +22,9 @@ export const OUTPUT_BYTES = "OUTPUT_BYTES";
 /** In a job's `env`: the share of its attempts that exit with 1, whatever the script specifies. */
 export const FAILURE_CHANCE = "FAILURE_CHANCE";
 
+/** In a job's `env`: the share of its other attempts that exit with their `emptyOnExit`. */
+export const EMPTY_CHANCE = "EMPTY_CHANCE";
+
 /** In a job's `env`: the node on which its program fails at once, or on which it cannot start. */
 export const FAILS_ON = "FAILS_ON";
 export const NEVER_STARTS_ON = "NEVER_STARTS_ON";
@@ -181,10 +184,15 @@ export class SimTask {
   #exit(): void {
     const { attemptId, spec } = this.request;
     const { needsBytes = 0 } = this.#script;
-    const fails = new SimRandom(1, attemptId).chance(Number(spec.env[FAILURE_CHANCE] ?? 0));
-    const exitCode = fails ? 1 : this.#script.exitCode;
+    const random = new SimRandom(1, attemptId);
+    const fails = random.chance(Number(spec.env[FAILURE_CHANCE] ?? 0));
+    const isEmpty = random.chance(Number(spec.env[EMPTY_CHANCE] ?? 0));
+    const ownCode = isEmpty ? spec.emptyOnExit : this.#script.exitCode;
+    const exitCode = fails ? 1 : ownCode;
+    const next = Number(spec.env["NL_PREVIOUS_RESULT"] ?? 0) + 1;
+    const result = spec.carry && exitCode === 0 && { carriedResult: `${next}` };
     const fits = needsBytes <= spec.resources.memoryBytes;
-    this.#end(fits ? { end: "exited", exitCode } : { end: "oom-killed", exitCode: 137 });
+    this.#end(fits ? { end: "exited", exitCode, ...result } : { end: "oom-killed", exitCode: 137 });
   }
 
   #end(how: Pick<TaskStatus, "end" | "exitCode"> & Partial<TaskStatus>): void {
