@@ -7,6 +7,7 @@ import * as first from "./client-0f29857.ts";
 import * as fourth from "./client-1.0.0.ts";
 import * as fifth from "./client-1.1.0.ts";
 import * as sixth from "./client-1.2.0.ts";
+import * as seventh from "./client-1.3.0.ts";
 import * as second from "./client-a5f305d4.ts";
 import * as third from "./client-e7a266bd.ts";
 
@@ -110,5 +111,22 @@ test("a program written against the client of 1.2.0 keeps working", async () => 
     host: "",
     eventCount: 1,
     nodeCount: 1,
+  });
+});
+
+test("a program written against the client of 1.3.0 keeps working", async () => {
+  expect(await seventh.carryResult(options)).toEqual({
+    effects: ["shared", "unplaceable"],
+    definition: { cron: "0 0 1 1 *; 0 0 1 7 *", team: "loaders", doneBy: "07:00", failingRuns: 3 },
+    job: { carry: true, emptyOnExit: 99 },
+    carried: "41",
+    runs: [{ state: "cancelled", previousResult: "41" }],
+    lastSuccess: "not_found",
+  });
+  expect(await seventh.administer(options)).toEqual({
+    role: "viewer",
+    isLink: true,
+    teams: [{ name: "readers", members: ["bea"] }],
+    zoneCount: 0,
   });
 });
