@@ -19,6 +19,7 @@ import { ARTIFACT, OldCluster, WITH_ARTIFACT } from "./old-cluster.ts";
 import { OldLargeArtifact } from "./old-large-artifact.ts";
 import { OldPipelines } from "./old-pipelines.ts";
 import { OldTeamWork } from "./old-team-work.ts";
+import { UpgradedSchedule } from "./upgraded-schedule.ts";
 
 /** What a release stored, in the middle of its use. */
 type OldWork = {
@@ -32,6 +33,7 @@ type OldWork = {
 const OLD_WORK: readonly { level: number; create(cluster: OldCluster): Promise<OldWork> }[] = [
   { level: V1_LEVEL, create: OldPipelines.create },
   { level: TEAMS_LEVEL, create: OldTeamWork.create },
+  { level: TEAMS_LEVEL, create: UpgradedSchedule.create },
   { level: LARGE_FILES_LEVEL, create: OldLargeArtifact.create },
 ];
 
