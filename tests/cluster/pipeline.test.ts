@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isMissing, processDriver } from "../support/requirements.ts";
 import { runsTier } from "../support/tier.ts";
@@ -7,11 +7,25 @@ import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { until } from "./harness/until.ts";
 
-/** Runs the example of `nl help flows`, with an image name and a webhook address of its own. */
+/** Runs a nightly pipeline whose scripts are in an image, with a fan-out and a webhook. */
 
 const LIMIT_MILLIS = 180_000;
-const PAGE = readFileSync(join(import.meta.dir, "../../cmd/help/flows.md"), "utf8");
-const EXAMPLE = /## Example: a nightly pipeline.*?```yaml\n(.*?)```/s.exec(PAGE)?.[1] ?? "";
+const EXAMPLE = `schedules:
+  etl:
+    cron: "15 2 * * *"
+    parameters: [{name: region, default: eu}]
+    defaults: {image: etl:3, retries: 2}
+    timeout: 3h
+    alert: {no_success_for: 26h, running_for: 2h}
+    notify: [https://hooks.example.com/x]
+    jobs:
+      list:  {run: './list.sh $NL_SCHEDULED_DATE \${region}', result: {from: stdout, format: lines}}
+      part:  {run: './load.sh "$NL_ARRAY_ITEM"', array: {items_from: list, max_parallel: 8}}
+      stats: {run: ./stats.sh, after: part, allow_failure: true}
+      merge: {run: ./merge.sh, after: part}
+    finally:
+      cleanup: {run: ./cleanup.sh}
+`;
 const IMAGE = `nl-test-etl:${process.pid}`;
 const DOCKERFILE = "FROM alpine:latest\nWORKDIR /app\nCOPY *.sh ./\n";
 
@@ -47,7 +61,7 @@ async function nl(...words: readonly string[]): Promise<string> {
   return stdout;
 }
 
-describe.skipIf(isMissing("docker"))("the pipeline of the manual", () => {
+describe.skipIf(isMissing("docker"))("a pipeline in an image", () => {
   beforeAll(async () => {
     mkdirSync(directory);
     for (const [name, line] of Object.entries(SCRIPTS)) {
