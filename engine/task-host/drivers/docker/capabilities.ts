@@ -10,6 +10,8 @@ export type DaemonCapabilities = {
   readonly limits: readonly Limit[];
   /** Whether /tmp can have an owner and a limit of files. Files count as task memory in any case. */
   readonly hasTmpfsOptions: boolean;
+  /** False if the daemon's own hard limit of open files is below the one that tasks would get. */
+  readonly raisesOpenFiles: boolean;
   /**
    * A hosts file that defines localhost. Null if the daemon cannot see our files and makes its own.
    */
@@ -43,6 +45,7 @@ export function dockerCapabilities(hostsFile: string | null): DaemonCapabilities
     log: { Type: "local", Config: { "max-size": LOG_BYTES, "max-file": "1", compress: "false" } },
     limits: ["memory", "cpu", "pids"],
     hasTmpfsOptions: true,
+    raisesOpenFiles: true,
     hasSelinux: false,
     isRootless: false,
     maskedPaths: null,

@@ -100,6 +100,7 @@ function hostConfig(plan: ContainerPlan): ContainerCreateOptions["HostConfig"] {
   const { spec } = launch;
   const targets = new Set(launch.mounts.map(({ target }) => target));
   const files = openFilesLimit();
+  const filesMax = capabilities.raisesOpenFiles ? OPEN_FILES_MAX : files.soft;
   const maySetUid = sharedMountRules(launch).length === 0;
   const seccomp = maySetUid ? capabilities.seccomp : capabilities.seccompWithoutSetUid;
   // The alternative, relabelling, would change users' directories and lock other services out.
@@ -114,7 +115,7 @@ function hostConfig(plan: ContainerPlan): ContainerCreateOptions["HostConfig"] {
     IpcMode: "private",
     ShmSize: spec.shmBytes || TMPFS_BYTES,
     Ulimits: [
-      { Name: "nofile", Soft: files.soft, Hard: Math.min(files.hard, OPEN_FILES_MAX) },
+      { Name: "nofile", Soft: files.soft, Hard: Math.min(files.hard, filesMax) },
       { Name: "core", Soft: 0, Hard: 0 },
     ],
     Tmpfs: targets.has("/tmp") ? {} : { "/tmp": tmpOptions(plan) },

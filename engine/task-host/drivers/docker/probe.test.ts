@@ -81,7 +81,23 @@ test("a daemon that cannot limit CPU is used without that limit, and reports it"
   rejection = ({ HostConfig: host }) => (host?.NanoCpus ? "NanoCPUs can not be set" : "");
 
   expect(await probed()).toMatchObject({ usable: true, limits: ["memory", "pids"] });
+  expect(made.HostConfig?.Ulimits?.[0]?.Hard).toBeGreaterThan(1024);
 });
+
+test.each([true, false])(
+  "a daemon with a low hard limit of open files keeps its other limits (CPU: %p)",
+  async (limitsCpu) => {
+    rejection = ({ HostConfig: host }) => {
+      if (host?.Ulimits?.some(({ Hard: hard = 0 }) => hard > 1024)) return "error setting rlimits";
+      return host?.NanoCpus && !limitsCpu ? "NanoCPUs can not be set" : "";
+    };
+
+    const { usable, limits } = await probed();
+
+    expect([usable, limits.length]).toEqual([true, limitsCpu ? 3 : 2]);
+    expect(made.HostConfig?.Mounts).toHaveLength(1);
+  },
+);
 
 test("a daemon that cannot start containers is unusable even if it answers a ping", async () => {
   rejection = () => "no space left on device";

@@ -76,12 +76,17 @@ export async function probeDaemon(
 async function tryFallbacks(trial: Trial): Promise<Result<DaemonCapabilities, string>> {
   const best = trial.capabilities;
   const maskedPaths = await pathsToMask(trial);
-  const candidates = maskedPaths === null ? [best] : [{ ...best, maskedPaths }, best];
-  let rejection = "";
-  for (const capabilities of candidates.flatMap(driverFallback)) {
-    const error = await tryCapabilities({ ...trial, capabilities });
-    if (error === null) return ok(capabilities);
-    rejection ||= error;
+  const first = { ...best, maskedPaths };
+  const rejection = await tryCapabilities({ ...trial, capabilities: first });
+  if (rejection === null) return ok(first);
+  const starts = async (capabilities: DaemonCapabilities): Promise<boolean> =>
+    (await tryCapabilities({ ...trial, capabilities })) === null;
+  // Decided by itself, because it would double the candidates.
+  const raisesOpenFiles = await starts({ ...best, limits: [], hostsFile: null });
+  const candidates = (maskedPaths === null ? [best] : [first, best]).flatMap(driverFallback);
+  for (const candidate of candidates.slice(raisesOpenFiles ? 1 : 0)) {
+    const capabilities = { ...candidate, raisesOpenFiles };
+    if (await starts(capabilities)) return ok(capabilities);
   }
   return err(`cannot start a test container: ${rejection}`);
 }
