@@ -1,11 +1,13 @@
 import { afterEach, describe, expect, test } from "bun:test";
-import { mkdirSync } from "node:fs";
+import { mkdirSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { $ } from "bun";
 import type { AttemptId } from "../../engine/model/ids.ts";
 import { attemptDirectory, hostDirectory } from "../../engine/model/node/host-directories.ts";
 import { DockerDriver } from "../../engine/task-host/drivers/docker/docker-driver.ts";
+import { PROBE_PREFIX } from "../../engine/task-host/server/abandoned-probes.ts";
 import { hostKeyOf, nodeKeyOf } from "../../engine/task-host/server/host-key.ts";
+import { program } from "../cluster/harness/program.ts";
 import { until } from "../cluster/harness/until.ts";
 import { isMissing } from "../support/requirements.ts";
 import { runsTier } from "../support/tier.ts";
@@ -80,6 +82,36 @@ describe.skipIf(isMissing("docker"))("the containers of a node", () => {
     await lab.stopHost();
 
     expect(await containers()).toEqual([]);
+  });
+
+  test("are removed by a next start that does not allow Docker", async () => {
+    openLab();
+    (await runUntil(2)).disconnect();
+    await lab.killHost();
+
+    lab = new HostLab("plain", { parent: dirname(lab.directory), directoryName: hostDirectory() });
+    await new Agent(lab).listed();
+
+    await until("no container is left", async () => (await containers()).length === 0);
+  });
+
+  test("of a killed nl doctor are removed by the next one", async () => {
+    openLab();
+    const parent = dirname(lab.directory);
+    const doctor = () => Bun.spawn([...program("doctor", "--data", parent)]);
+    const probes = () => readdirSync(parent).filter((name) => name.startsWith(PROBE_PREFIX));
+    const killed = doctor();
+    await until("it has a container", async () => {
+      hostKeys = probes().map((name) => hostKeyOf(join(parent, name)));
+      killed.kill("SIGSTOP");
+      const hasContainer = (await containers()).length > 0;
+      killed.kill(hasContainer ? "SIGKILL" : "SIGCONT");
+      return hasContainer;
+    });
+
+    await doctor().exited;
+
+    expect([await containers(), probes()]).toEqual([[], []]);
   });
 
   test("include those of its earlier hosts, unless a host will adopt them", async () => {

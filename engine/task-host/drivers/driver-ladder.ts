@@ -58,9 +58,9 @@ export class DriverLadder {
     return [...this.#drivers.values()];
   }
 
-  /** The drivers that this node's configuration allows. */
-  allowed(): readonly TaskDriver[] {
-    return this.all().filter(({ name }) => this.#rejection(name) === null);
+  /** The drivers that this node's configuration allows, or that it has used before. */
+  toSweep(): readonly TaskDriver[] {
+    return this.all().filter(({ name, wasUsed }) => wasUsed || this.#rejection(name) === null);
   }
 
   /** Docker worked for a previous host. After a reboot it may just not have started yet. */

@@ -199,6 +199,8 @@ export interface TaskDriver {
   readonly outlivesHost: boolean;
   /** A mount would fail or weaken the isolation, so a task that needs none gets none. */
   readonly avoidsMounts?: boolean;
+  /** An earlier host may have left resources, which are swept even if the driver is not allowed. */
+  readonly wasUsed?: boolean;
 
   /** Runs the probe job (`probe-job.ts`). Never throws: an unusable driver reports the cause. */
   probe(): Promise<DriverProbe>;

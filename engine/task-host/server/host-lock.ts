@@ -6,9 +6,11 @@ import { tryLock } from "../libc.ts";
 /** Held as long as the process lives; the kernel releases it, also after kill -9. */
 export type HostLock = { release(): void };
 
+export const LOCK_FILE = "task-host.lock";
+
 /** Only one host can serve a directory. A second one is rejected before it touches any file. */
 export function lockDirectory(directory: string): Result<HostLock, "held"> {
-  const fd = openSync(join(directory, "task-host.lock"), "a+", 0o600);
+  const fd = openSync(join(directory, LOCK_FILE), "a+", 0o600);
   if (!tryLock(fd)) {
     closeSync(fd);
     return err("held");

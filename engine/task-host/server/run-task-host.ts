@@ -30,6 +30,7 @@ import { OutputRetention } from "../output/output-retention.ts";
 import { socketAddress, socketFile } from "../socket-path.ts";
 import { JOURNAL_FILE, Journal } from "../tasks/journal.ts";
 import { Tasks } from "../tasks/tasks.ts";
+import { PROBE_PREFIX, removeAbandonedProbes } from "./abandoned-probes.ts";
 import { hostKeyOf } from "./host-key.ts";
 import { type HostLock, lockDirectory } from "./host-lock.ts";
 import { currentSettings, type HostSettings } from "./host-settings.ts";
@@ -151,8 +152,9 @@ export const hasPerl = (): boolean => isInstalled("perl");
  * directory is in `parent` if possible, because a Docker daemon may see only some directories.
  */
 export async function tryDrivers(parent = tmpdir()): Promise<readonly DriverStatus[]> {
-  const createIn = (path: string): string => realpathSync(mkdtempSync(join(path, ".nl-drivers-")));
+  const createIn = (path: string): string => realpathSync(mkdtempSync(join(path, PROBE_PREFIX)));
   const directory = orNull(() => createIn(parent)) ?? createIn(tmpdir());
+  const lock = lockDirectory(directory);
   const hostKey = hostKeyOf(directory);
   const cgroups = Cgroups.open(hostKey);
   try {
@@ -160,10 +162,13 @@ export async function tryDrivers(parent = tmpdir()): Promise<readonly DriverStat
     const ladder = ladderOf(settings, { directory, hostKey, cgroups });
     const statuses = await ladder.statuses();
     await Promise.all(ladder.all().map((driver) => driver.close?.()));
+    const hasDocker = statuses.some(({ name, usable }) => name === "docker" && usable);
+    if (hasDocker) await removeAbandonedProbes(dirname(directory));
     return statuses;
   } finally {
     await cgroups?.removeAll();
     rmSync(directory, { recursive: true, force: true });
+    if (lock.ok) lock.value.release();
   }
 }
 

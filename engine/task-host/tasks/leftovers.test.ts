@@ -51,3 +51,20 @@ test("a hung daemon does not keep the host from exiting", async () => {
 
   expect(await removing).toBeUndefined();
 });
+
+test("sweeps end once the daemon has completed one after the start", async () => {
+  let [sweepCount, failuresLeft] = [0, 3];
+  const sweep = async (): Promise<void> => {
+    sweepCount += 1;
+    if (failuresLeft-- > 0) throw new Error("the daemon is away");
+  };
+  jest.useFakeTimers();
+
+  new Leftovers().sweep({ sweep, outlivesHost: true }, () => false);
+  for (let minute = 0; minute < 600; minute += 1) {
+    await Promise.resolve();
+    jest.advanceTimersByTime(60_000);
+  }
+
+  expect(sweepCount).toBe(4);
+});

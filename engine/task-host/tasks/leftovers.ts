@@ -8,8 +8,8 @@ const TIMEOUT_MILLIS = 200;
 const REMOVE_MILLIS_MAX = 1_000;
 /** A daemon may still be creating a container for a host that was killed. */
 const SECOND_SWEEP_MILLIS = 5_000;
-/** Later sweeps find what a daemon that was stopped or busy has kept. */
-const SWEEP_MILLIS = 300_000;
+/** The second sweep is repeated until the daemon completes it. */
+const RETRY_MILLIS = 300_000;
 
 type Sweeper = Pick<TaskDriver, "sweep" | "outlivesHost">;
 type Remover = Pick<TaskDriver, "remove">;
@@ -29,13 +29,17 @@ export class Leftovers {
     this.#waiting.set(attemptId, remove);
   }
 
-  /** Sweeps now and, if the driver's tasks belong to a daemon, for as long as the host runs. */
-  keepSweeping(driver: Sweeper, isKnown: (attemptId: AttemptId) => boolean): void {
-    const sweep = async (pauseMillis: number): Promise<void> => {
-      await driver.sweep(isKnown).catch(() => undefined);
-      if (driver.outlivesHost) setTimeout(() => void sweep(SWEEP_MILLIS), pauseMillis).unref();
+  /**
+   * Sweeps at the host's start only. Nodes in containers can have one daemon and the same path, and
+   * would take each other's running tasks for leftovers.
+   */
+  sweep(driver: Sweeper, isKnown: (attemptId: AttemptId) => boolean): void {
+    const sweepAfter = (millis: number): void => {
+      const sweep = (): void => void driver.sweep(isKnown).catch(() => sweepAfter(RETRY_MILLIS));
+      setTimeout(sweep, millis).unref();
     };
-    void sweep(SECOND_SWEEP_MILLIS);
+    void driver.sweep(isKnown).catch(() => undefined);
+    if (driver.outlivesHost) sweepAfter(SECOND_SWEEP_MILLIS);
   }
 
   /** Called when the host is about to exit. */

@@ -300,7 +300,7 @@ export class Tasks {
     }
     void outputRetention.recover(finished);
     const isLive = (attemptId: AttemptId): boolean => this.#entries.get(attemptId)?.kind === "live";
-    for (const driver of ladder.allowed()) this.#leftovers.keepSweeping(driver, isLive);
+    for (const driver of ladder.toSweep()) this.#leftovers.sweep(driver, isLive);
     this.#removeOrphans();
     void sweepExternalFiles(this.#options.directory);
     this.#secrets.sweep(isLive);

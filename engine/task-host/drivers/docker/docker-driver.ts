@@ -27,7 +27,7 @@ import { discard, discardQuietly } from "./create.ts";
 import { FailedPulls } from "./failed-pulls.ts";
 import { CONFLICT, httpStatus, missingImage, noAnswer, startFailure } from "./failure.ts";
 import { findImage, prepareImage } from "./image.ts";
-import { guessCapabilities, probeDaemon } from "./probe.ts";
+import { guessCapabilities, probeDaemon, wasProbed } from "./probe.ts";
 import type { Daemon } from "./reuse/open-container.ts";
 import { killWarmContainers, WarmContainers } from "./reuse/warm-containers.ts";
 import { aborted, type Starting, startContainer } from "./start.ts";
@@ -210,6 +210,10 @@ export class DockerDriver implements TaskDriver {
     if (!connected.ok) throw new Error(connected.error);
     const removal = killWarmContainers(connected.value, `nl.node=${nodeKey}`);
     await unlessAborted(AbortSignal.timeout(TRIAL_MILLIS), removal);
+  }
+
+  get wasUsed(): boolean {
+    return wasProbed(this.#host.directory);
   }
 
   async sweep(isKnown: (attemptId: AttemptId) => boolean): Promise<void> {

@@ -1,4 +1,4 @@
-import { chmodSync, writeFileSync } from "node:fs";
+import { chmodSync, existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type Dockerode from "dockerode";
 import { err, ok, type Result } from "../../../lib/result.ts";
@@ -25,6 +25,7 @@ import { unenforcedLimits } from "./unenforced-limits.ts";
 import type { ImageUsers } from "./user.ts";
 
 const HOSTS = "127.0.0.1\tlocalhost\n::1\tlocalhost ip6-localhost ip6-loopback\n";
+const HOSTS_FILE = "hosts";
 const CONFLICT_PAUSE_MILLIS = 100;
 
 type TrialOptions = Dockerode.ContainerCreateOptions & { readonly name: string };
@@ -37,6 +38,9 @@ type Guess = {
   readonly users: ImageUsers;
   readonly signal: AbortSignal;
 };
+
+/** Whether a host of this directory has reached a daemon. The file precedes every container. */
+export const wasProbed = (directory: string): boolean => existsSync(join(directory, HOSTS_FILE));
 
 /**
  * The best capabilities that this daemon may have, which only a job can confirm. One container that
@@ -110,7 +114,7 @@ async function engineCapabilities(
   docker: Dockerode,
   directory: string,
 ): Promise<DaemonCapabilities> {
-  const hostsFile = join(directory, "hosts");
+  const hostsFile = join(directory, HOSTS_FILE);
   writeFileSync(hostsFile, HOSTS);
   // The task's user must be able to read it, regardless of the umask.
   chmodSync(hostsFile, 0o644);
