@@ -55,8 +55,9 @@ export function needsChownContainer({ launch, capabilities }: ContainerPlan, use
 /** What the starter needs to run the element as the daemon would. Null if a word contains NUL. */
 export function starterRequest(plan: ContainerPlan): Uint8Array | null {
   const { entrypoint, command } = plan.launch.spec;
-  const isCleared = entrypoint.length === 1 && entrypoint[0] === "";
   const first = entrypoint.length === 0 ? (plan.image.entrypoint ?? []) : entrypoint;
+  // A job or an image clears the entrypoint with a single empty string.
+  const isCleared = first.length === 1 && first[0] === "";
   return encodeElement({
     directory: workdirOf(plan),
     env: plan.launch.env,
