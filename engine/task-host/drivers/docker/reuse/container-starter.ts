@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import type Dockerode from "dockerode";
 import { NOT_MEASURED } from "../../../../model/usage/measured-use.ts";
 import type { CgroupPaths } from "../../../usage/cgroup-usage.ts";
@@ -10,6 +11,7 @@ import { attach } from "../attach.ts";
 import { discardForSure } from "../create.ts";
 import { readStream } from "../stream.ts";
 import type { DaemonLife } from "../watch.ts";
+import { mountObstacle } from "./reusable.ts";
 
 type Opening = {
   /** The starter's argument, by which its process is recognized. */
@@ -82,6 +84,8 @@ export class Starter {
     this.pid = (await container.inspect({ abortSignal: signal })).State.Pid;
     if (!readKernelFile(`/proc/${this.pid}/cmdline`).includes(name))
       throw new Error("nl cannot see the container's processes");
+    const obstacle = mountObstacle(readFileSync(`/proc/${this.pid}/mountinfo`, "utf8"));
+    if (obstacle !== null) throw new Error(obstacle);
     this.#findCounters();
     // A rootless daemon without cgroups accepts a limit and ignores it.
     const hasCgroup = readKernelFile(`/proc/${this.pid}/cgroup`).includes(container.id);

@@ -2,6 +2,8 @@ import { posix } from "node:path";
 import { WORK_DIRECTORY } from "../../../../model/artifact-paths.ts";
 import { unpackedTime } from "../../../artifacts/unpacked-time.ts";
 import type { Ids } from "../../../files/job-directory.ts";
+import { MS } from "../../launcher/linux.ts";
+import { MountTable } from "../../launcher/mount-table.ts";
 import type { Mount, TaskLaunch } from "../../task-driver.ts";
 import { encodeElement } from "../../warm/starter-protocol.ts";
 import { type ContainerPlan, type ImageDefaults, workdirOf } from "../container.ts";
@@ -43,6 +45,18 @@ function hasOnlyCommonMounts(launch: TaskLaunch): boolean {
 export function imageObstacle({ hasVolumes, hasHealthCheck }: ImageDefaults): string | null {
   if (hasVolumes) return "its image declares a VOLUME";
   return hasHealthCheck ? "its image declares a HEALTHCHECK" : null;
+}
+
+/** The starter empties or hashes these, or they belong to the kernel. */
+const KNOWN_MOUNTS = ["/tmp", "/dev", "/proc", "/sys", WORK_DIRECTORY];
+
+/** A runtime can add mounts in which an element would leave files, as Podman adds /var/tmp. */
+export function mountObstacle(mountinfo: string): string | null {
+  const added = new MountTable(mountinfo)
+    .boundWith("/")
+    .filter(({ flags }) => (flags & MS.RDONLY) === 0)
+    .find(({ path }) => !KNOWN_MOUNTS.some((known) => isBelow(`${path}/`, known)));
+  return added === undefined ? null : `its containers have a writable ${added.path || "/"}`;
 }
 
 /** Without root, files of another user change their owner only in a container of their own. */
