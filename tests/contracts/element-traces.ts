@@ -16,6 +16,7 @@ env | grep -vE '^(HOSTNAME|NL_ATTEMPT)='
 cat /proc/self/limits /proc/self/oom_score_adj /proc/self/coredump_filter /proc/net/dev
 grep -E '^(Sig[BI]|Cap|NoNew|Seccomp:|Groups|Cpus_)' /proc/self/status
 set -- /proc/[0-9]*; echo $# processes
+read -r pid _ _ parent group session _ </proc/$$/stat; echo $parent $((pid - group)) $session
 tail -q -n +2 /proc/sysvipc/* /proc/net/tcp /proc/net/unix
 find /tmp /dev /work -printf '%p %M %U:%G\\n' 2>/dev/null | sort
 find /tmp /dev /work -maxdepth 1 -mtime +999 2>/dev/null
@@ -56,6 +57,7 @@ export const PERMANENT: Readonly<Record<string, string>> = {
   "a deep tree": `mkdir -p /tmp/${"d/".repeat(40)}`,
   "a locked directory in /work": "mkdir /work/locked && chmod 0 /work/locked",
   "the limits of init": "prlimit --pid 1 --fsize=1000000:1000000",
+  "the OOM score of init": "echo 900 2>&- >/proc/1/oom_score_adj; true",
   "the priority of init": "renice -n 5 -p 1",
   "the I/O class of init": "ionice -c 3 -p 1",
   "the processors of init": "taskset -p 1 1",

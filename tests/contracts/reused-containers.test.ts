@@ -13,11 +13,15 @@ import {
   type TaskLaunch,
 } from "../../engine/task-host/drivers/task-driver.ts";
 import { JobDirectory } from "../../engine/task-host/files/job-directory.ts";
+import { nodeKeyOf } from "../../engine/task-host/server/host-key.ts";
+import { until } from "../cluster/harness/until.ts";
 import { isMissing } from "../support/requirements.ts";
 import { runsTier } from "../support/tier.ts";
 import { DriverLab } from "./driver-lab.ts";
 import { ELEMENT_VIEW, HARMLESS, PERMANENT } from "./element-traces.ts";
-import { ARRAY, ReusingDriver } from "./reusing-driver.ts";
+import { commandLines } from "./process-list.ts";
+import { ARRAY, OTHER_ARRAY, ReusingDriver } from "./reusing-driver.ts";
+import { NOTHING_BEFORE } from "./task-driver.ts";
 
 /** The same elements give the same output, outcome and files in new and in reused containers. */
 
@@ -33,14 +37,40 @@ const PROGRAMS: readonly Mount[] = ["/usr", "/bin", "/lib", "/lib64"]
   .filter(existsSync)
   .map((target) => ({ source: realpathSync(target), target, readOnly: true }));
 
-type Variant = { readonly image: readonly string[]; readonly hasWork: boolean };
+type Variant = {
+  readonly image: readonly string[];
+  readonly hasWork: boolean;
+  readonly isRootUser?: boolean;
+  /** The elements that run outside the release tier. */
+  readonly names: readonly string[];
+};
+
+type Setting = Pick<Variant, "hasWork" | "isRootUser"> & Record<"image" | "array", string>;
+
+const FEW = ["nothing", "files", "files in /work", "modes"];
+const ROOT_USER = { uid: 0, gid: 0, mayBeRoot: true };
 
 const ENTRYPOINT = 'ENTRYPOINT ["env", "FROM_ENTRYPOINT=1"]';
 const VARIANTS: Readonly<Record<string, Variant>> = {
-  "without files": { image: [], hasWork: false },
-  "with /work and an entrypoint": { image: [ENTRYPOINT, "ENV A=image B=image"], hasWork: true },
+  "without files": { image: ['ENTRYPOINT [""]'], hasWork: false, names: FEW },
+  "with /work and an entrypoint": {
+    image: [ENTRYPOINT, "ENV A=image B=image"],
+    hasWork: true,
+    names: NAMES,
+  },
   // Without root, such files need a container that changes their owner.
-  "with the image's user": { image: ["USER 4321:4321", "WORKDIR /etc"], hasWork: isRoot() },
+  "with the image's user": {
+    image: ["USER 4321:4321", "WORKDIR /etc"],
+    hasWork: isRoot(),
+    names: FEW,
+  },
+  // Even without capabilities, root owns /dev and the files of process 1.
+  "as root": {
+    image: [],
+    hasWork: false,
+    isRootUser: true,
+    names: ["nothing", "files", "devices", "the OOM score of init"],
+  },
 };
 
 const images: string[] = [];
@@ -70,7 +100,12 @@ function withWork({ directory, ...launch }: TaskLaunch): Partial<TaskLaunch> {
 }
 
 describe.skipIf(isMissing("docker"))("a reused container", () => {
-  const lab = new DriverLab((directory) => new ReusingDriver(hostKey, directory), ARRAY);
+  // The parent of a host's directory identifies its node, so it must not be the temporary directory.
+  const hostIn = (directory: string): string => join(directory, "host");
+  const lab = new DriverLab((directory) => {
+    mkdirSync(hostIn(directory));
+    return new ReusingDriver(hostKey, hostIn(directory));
+  }, ARRAY);
   beforeAll(() => lab.driver.probe());
   afterAll(async () => {
     await lab.driver.close?.();
@@ -80,16 +115,14 @@ describe.skipIf(isMissing("docker"))("a reused container", () => {
     expect(left).toBe("");
   });
 
-  async function observe(
-    name: string,
-    { image, hasWork, array }: { image: string; hasWork: boolean; array: string },
-  ) {
+  async function observe(name: string, { image, hasWork, isRootUser, array }: Setting) {
     const script = `${WHERE}; ${ELEMENT_VIEW}\n${ELEMENTS[name]}`;
     const spec = { image, tmpBytes: 8 << 20, env: { B: name }, workdir: hasWork ? "/work" : "" };
     const bare = { ...lab.launch(sh(script), spec), mounts: PROGRAMS };
     const { attemptId, directory } = bare;
+    const user = isRootUser ? ROOT_USER : {};
     const own = { attemptId, directory, array, mounts: PROGRAMS, ...(hasWork && withWork(bare)) };
-    const { exit, stdout, stderr } = await lab.run(sh(script), spec, own);
+    const { exit, stdout, stderr } = await lab.run(sh(script), spec, { ...own, ...user });
     const [container = "", init = "", ...lines] = stdout.split("\n");
     const { exitCode, signal, oomKilled, lostDetail } = exit;
     const files = await $`find . -printf '%p %M %U:%G %l\n' 2>&1 | sort`
@@ -100,12 +133,10 @@ describe.skipIf(isMissing("docker"))("a reused container", () => {
     return { container, init, seen: { name, stdout: lines.join("\n"), stderr, outcome, files } };
   }
 
-  test.each(Object.keys(VARIANTS))("gives what a new one gives, %s", async (title) => {
-    const { image: changes = [], hasWork = false } = VARIANTS[title] ?? {};
-    const variant = { image: await makeImage(changes), hasWork };
-    const isComplete = runsTier("release") || changes.includes(ENTRYPOINT);
-    const names = isComplete ? NAMES : ["nothing", "files", "files in /work", "modes"];
-    const order = fc.shuffledSubarray(names, { minLength: names.length });
+  test.each(Object.entries(VARIANTS))("gives what a new one gives, %s", async (_title, wanted) => {
+    const variant = { ...wanted, image: await makeImage(wanted.image) };
+    const names = runsTier("release") ? NAMES : wanted.names;
+    const order = fc.shuffledSubarray([...names], { minLength: names.length });
     const sequence = [...fc.sample(order, { seed: SEED, numRuns: 1 }).flat(), "nothing"];
     const expected = new Map<string, unknown>();
     for (const name of names)
@@ -173,9 +204,14 @@ describe.skipIf(isMissing("docker"))("a reused container", () => {
   });
 
   test("serves one array with one set of limits, and no element after a signal or an exec", async () => {
-    const where = async (spec: Partial<JobSpec> = {}) => (await lab.run(sh(WHERE), spec)).stdout;
+    const where = async (spec: Partial<JobSpec> = {}, array = ARRAY) =>
+      (await lab.run(sh(WHERE), spec, { array })).stdout;
     const first = await where();
-    const others = [await where({ tmpBytes: 1 << 20 })];
+    const others = [
+      await where({}, OTHER_ARRAY),
+      await where({ env: { ONLY_HERE: "1" } }),
+      await where({ tmpBytes: 1 << 20 }),
+    ];
 
     for (const touch of ["signal", "exec"]) {
       const started = await lab.start(sh(`${WHERE}; until test -e /tmp/go; do sleep 0.05; done`));
@@ -185,8 +221,40 @@ describe.skipIf(isMissing("docker"))("a reused container", () => {
       others.push(await where());
     }
 
-    expect(new Set([first, ...others]).size).toBe(4);
+    expect(new Set([first, ...others]).size).toBe(6);
   });
+
+  test.each([
+    ["a child", "sh -c 'x=$(head -c 90000000 /dev/zero | tr \"\\0\" x)'; true"],
+    ["a file", "exec head -c 60000000 /dev/zero >/tmp/x"],
+  ])("blames only the element that exceeds its memory with %s", async (_title, script) => {
+    const resources = { cpuMillis: 1000, memoryBytes: 16 << 20, pids: 32 };
+
+    const large = await lab.run(sh(script), { resources });
+    const next = await lab.run(["true"], { resources });
+
+    expect(large.exit).toMatchObject({ oomKilled: true, lostDetail: "" });
+    expect(next.exit).toMatchObject({ oomKilled: false, exitCode: 0 });
+  });
+
+  // A task host would hide a late removal, because it also sweeps and takes time to report.
+  test.each(["its host", "the next host", "another process"])(
+    "has no process left when %s reports its end",
+    async (reporter) => {
+      const sleep = `sleep ${600 + Math.random()}`;
+      const started = await lab.start(sh(`cat /proc/1/comm; setsid ${sleep} & wait`));
+      await until("the element runs", () => commandLines().includes(sleep));
+      const other = new DockerDriver({ hostKey, directory: hostIn(lab.directory) });
+
+      if (reporter === "its host") await Promise.all([started.task.kill(), started.task.exited]);
+      else if (reporter === "the next host") await other.adopt(started.launch, NOTHING_BEFORE);
+      else await other.destroyReused(nodeKeyOf(hostIn(lab.directory)));
+      const isRunning = commandLines().includes(sleep);
+
+      await started.task.kill();
+      expect([(await lab.end(started)).stdout, isRunning]).toEqual(["nl-starter\n", false]);
+    },
+  );
 
   test("measures each element by itself, and shows the disk guard only that element", async () => {
     const large = await lab.run(sh("x=$(head -c 20000000 /dev/zero | tr '\\0' x)"));

@@ -1,12 +1,14 @@
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
 import { dirname } from "node:path";
 import { $ } from "bun";
+import { DEFAULT_IMAGE } from "../../engine/model/job-spec.ts";
 import { hostDirectory } from "../../engine/model/node/host-directories.ts";
 import { NO_PERMISSIONS } from "../../engine/model/permissions.ts";
 import type { TaskRequest } from "../../engine/platform/task-host.ts";
 import { TaskHosts } from "../../engine/task-host/client/task-hosts.ts";
 import { sendSignal } from "../../engine/task-host/drivers/process/process-table.ts";
 import { hostKeyOf } from "../../engine/task-host/server/host-key.ts";
+import { writeSettings } from "../../engine/task-host/server/host-settings.ts";
 import { isMissing } from "../support/requirements.ts";
 import { commandLines } from "./process-list.ts";
 import { Agent, taskRequest } from "./task-host.ts";
@@ -18,6 +20,7 @@ import { CURRENT_HOST, HostLab } from "./task-host-lab.ts";
 const IDLE_MILLIS = 600_000;
 const LONG_LEASE = { termAfterMillis: 3_600_000, killAfterMillis: 3_610_000 };
 const EXPIRING = { termAfterMillis: 100, killAfterMillis: 200 };
+const LOW_FOR_EVERY_DISK = 2 ** 52;
 
 describe.skipIf(isMissing("docker"))("an element in a reused container", () => {
   let lab: HostLab;
@@ -113,6 +116,19 @@ describe.skipIf(isMissing("docker"))("an element in a reused container", () => {
     process.kill(hostPid, "SIGCONT");
     await expectLoss("agent-fault", "lease-lost");
     expect(agent.tasks.get(waiting.attemptId)?.phase).toBe("running");
+  });
+
+  test("is stopped if it fills a low disk, unlike an element that writes nothing", async () => {
+    const settings = { choice: "docker", plainFor: "nobody", defaultImage: DEFAULT_IMAGE } as const;
+    writeSettings(lab.directory, { ...settings, minFreeBytes: LOW_FOR_EVERY_DISK });
+    const fill = "head -c 70000000 /dev/zero >/work/out; exec sleep 600";
+    const script = `grep -q nl-starter /proc/1/comm || exit; ${fill}`;
+    const request = taskRequest(["sh", "-c", script], { artifacts: ["none"] });
+
+    await agent.start({ ...request, array: "array" });
+
+    expect((await agent.phase(request.attemptId, "exited")).end).toBe("output-limit");
+    expect(agent.tasks.get(element.attemptId)?.phase).toBe("running");
   });
 
   test("is lost, not failed, if the daemon stops its container", async () => {

@@ -1,4 +1,4 @@
-import { afterAll, describe } from "bun:test";
+import { afterAll, describe, expect } from "bun:test";
 import { readdirSync, rmdirSync } from "node:fs";
 import { join } from "node:path";
 import { DockerDriver } from "../../engine/task-host/drivers/docker/docker-driver.ts";
@@ -69,11 +69,14 @@ function testEveryDriver(): void {
     };
     taskDriverContract("docker", (directory) => new DockerDriver({ hostKey, directory }), traits);
     const reused = { ...traits, isAdoptable: false, endsWithMain: true, array: ARRAY };
-    taskDriverContract(
-      "reusing docker",
-      (directory) => new ReusingDriver(hostKey, directory),
-      reused,
-    );
+    let driver: ReusingDriver | undefined;
+    const create = (directory: string): ReusingDriver => {
+      driver = new ReusingDriver(hostKey, directory, { counts: true });
+      return driver;
+    };
+    taskDriverContract("reusing docker", create, reused);
+    // The contract would also hold in new containers.
+    afterAll(() => expect(driver?.notReused ?? []).toEqual([]));
   });
   for (const [name, sandbox] of SANDBOXES) {
     describe.skipIf(isMissing(name))("in a new sandbox", () => {

@@ -183,7 +183,7 @@ function runsCommands(lab: DriverLab): void {
   });
 }
 
-const NOTHING_BEFORE = {
+export const NOTHING_BEFORE = {
   delivered: { stdout: 0, stderr: 0 },
   lastOutputAt: 0,
   isOfAnotherBoot: false,

@@ -7,9 +7,10 @@ import { DockerMachine } from "./docker-machine.ts";
 
 /** Without systemd a rootless daemon has no cgroups, so the tests of limits are left out. */
 const TITLES = [
-  "a reused container (gives|allows|reports|serves|measures)",
+  "a reused container (gives|allows|reports|serves|has|measures)",
   "an element in a reused container (ends|is)",
   "^an element in a reused container$",
+  "reusing docker driver (a task (cannot|has no|does not)|runs as|KILL|nothing outlives)",
 ];
 
 test.skipIf(isMissing("root", "ip", "docker", "rootlesskit"))(

@@ -10,7 +10,7 @@ setDefaultTimeout(3_000_000);
 /** Escapes, the boundary, leases and the counters. Emulation makes the other tests too slow. */
 const TITLES = [
   "an element in a reused container",
-  "a reused container (gives.*without files|allows no escape|measures)",
+  "a reused container (gives.*without files|allows no escape|has no process|measures)",
   "reusing docker.*(memory limit|limit of processes)",
 ].join("|");
 
