@@ -82,8 +82,9 @@ export function readBatchScript(
   const directives = readDirectives(text);
   const { options } = directives;
   editOptions?.(options);
-  const requested = new Map(options);
-  const hints = editOptions === undefined ? SUBMIT_HINTS : SBATCH_HINTS;
+  // `sbatch` counts the tasks and nodes itself.
+  const [hints, unapplied] =
+    editOptions === undefined ? [SUBMIT_HINTS, new Map(options)] : [SBATCH_HINTS, new Map()];
   const take: Take = (option, read) => {
     const value = options.get(option);
     const taken = value === undefined ? null : read(value);
@@ -106,7 +107,7 @@ export function readBatchScript(
     files: { [BATCH_SCRIPT_PATH]: { ...content, executable: true } },
     env: {
       ...tasks,
-      ...unmetCounts(readCounts(requested, gpus), text),
+      ...unmetCounts(readCounts(unapplied, gpus), text),
       ...ignoredTasks(options),
       ...memoryVariables,
       ...take("export", (value) => parseExport(value, notes)),

@@ -59,14 +59,18 @@ export function readCounts(options: Options, gpus: number): Counts {
   return { nodes, tasks: ntasks ?? (perNode && perNode * nodes), perNode, nodeTasks };
 }
 
-/** The distinct hosts that the job names; null if their list or file cannot be read. */
+/**
+ * The nodes that the job's list of hosts requests; null if the list or its file cannot be read. Of a
+ * list that is longer than `--nodes` allows, Slurm chooses that many.
+ */
 export function countHosts(options: Options): number | null {
+  const most = parseCount(options.get("nodes")?.split("-").at(-1) ?? "") ?? Infinity;
   const list = options.get("nodelist") ?? "";
   // Slurm takes a list with a slash for the name of a file.
   const file = options.get("nodefile") ?? (list.includes("/") ? list : null);
   const read = (): string =>
     file === null ? list : readFileSync(file, "utf8").replace(/#.*/g, "");
-  return orNull(() => new Set(expandHosts(read())).size);
+  return orNull(() => Math.min(most, new Set(expandHosts(read())).size));
 }
 
 /** Slurm sets these only for a job that specifies its tasks. Null stands for an absent option. */
