@@ -17,13 +17,14 @@ afterEach(() => rmSync(directory, { recursive: true, force: true }));
 type Run = Partial<JobSpec> & {
   readonly end?: "exited" | "timeout";
   readonly exitCode?: number;
+  readonly signal?: string;
   readonly uid?: number;
   readonly exit?: Parameters<typeof failureHint>[0]["exit"];
 };
 
 async function hintFor(
   printed: string,
-  { end = "exited", exitCode = 2, uid, exit = {}, ...fields }: Run,
+  { end = "exited", exitCode = 2, signal = "", uid, exit = {}, ...fields }: Run,
 ): Promise<string> {
   const output = new TaskOutput(mkdtempSync(join(directory, "output")), { keepBytes: 1024 });
   await output.write("stderr", Buffer.from(`${printed}\n`));
@@ -32,7 +33,7 @@ async function hintFor(
   const hint = await failureHint({
     spec,
     driver: spec.here === "" ? "bubblewrap" : "plain",
-    outcome: { end, exitCode, signal: "", detail: "still running", ...NOT_MEASURED },
+    outcome: { end, exitCode, signal, detail: "still running", ...NOT_MEASURED },
     exit,
     output,
     sandbox: { spec, mounts, uid: uid ?? process.getuid?.() ?? 0 },
@@ -63,6 +64,8 @@ test.each<[string, Run, string]>([
   [`</torch_1>: ${FULL}`, { exit: { hasFilledShm: true } }, SHM],
   [`/dev/shm/x: ${FULL}`, { exit: { hasFilledTmp: true } }, TMP],
   [`/dev/shm/x: ${FULL}`, {}, expect.stringContaining("--shm SIZE")],
+  ["", { signal: "SIGBUS" }, expect.stringContaining(SHM)],
+  ["worker (pid 9) is killed by signal: Bus error.", {}, expect.stringContaining(SHM)],
   [`/data/x: ${FULL}`, { volumes }, ""],
   [FULL, { here: "/home/alice" }, ""],
   ["Temporary failure in name resolution", {}, "the job had no network: use --network bridge"],

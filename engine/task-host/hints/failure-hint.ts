@@ -25,6 +25,7 @@ const NO_PROCESS =
   /can(?:not|'t) fork|fork(?:\(\))?(?: failed)?: (?:retry|resource temporarily)|(?:spawn|pthread_create|new thread).*(?:EAGAIN|resource temporarily|failed)|can't start new thread|create (?:new )?(?:native|OS) thread|spawn thread|BlockingIOError: \[Errno 11\] Resource/i;
 const NO_DESCRIPTOR = /Too many open files(?! in system)|EMFILE/i;
 const NO_SPACE = /No space left on device|ENOSPC/i;
+const BUS_ERROR = /Bus error|SIGBUS/;
 const READ_ONLY = /Read-only file system|EROFS/;
 const NO_NETWORK =
   /Temporary failure in name resolution|Network is unreachable|Could not resolve host|bad address|Temporary failure resolving|EAI_AGAIN|ENETUNREACH|could not translate host name|Failed to establish a new connection: \[Errno -|\(from versions: none\)|dns error/i;
@@ -56,6 +57,7 @@ export async function failureHint(ended: Ended): Promise<string> {
   if (ended.driver === "plain") return workHint(spec, lines);
   return (
     spaceHint(ended, matching(NO_SPACE)) ||
+    busErrorHint(ended, matching(BUS_ERROR)) ||
     readOnlyHint(lines) ||
     networkHint(spec, matching) ||
     filterHint(outcome, lines) ||
@@ -123,6 +125,12 @@ function spaceHint({ spec, sandbox, exit }: Ended, errors: readonly string[]): s
   if (line === undefined || spec.volumes.some(({ target }) => line.includes(target))) return "";
   const isTmpOnDisk = sandbox?.mounts.some(({ target }) => target === "/tmp");
   return isTmpOnDisk ? shmHint(spec) : `${tmpHint(spec)}; ${shmHint(spec)}`;
+}
+
+/** Programs map their shared memory. A full one kills them, and their files vanish with them. */
+function busErrorHint({ spec, outcome }: Ended, errors: readonly string[]): string {
+  const isBusError = outcome.signal === "SIGBUS" || errors.length > 0;
+  return isBusError ? `a bus error can mean that shared memory is full; ${shmHint(spec)}` : "";
 }
 
 const tmpHint = (spec: JobSpec): string => limited("/tmp", tmpBytesOf(spec), "--tmp");
