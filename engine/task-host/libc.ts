@@ -4,8 +4,8 @@ import { assert } from "../lib/assert.ts";
 
 /**
  * What Bun does not offer: real pipes (its own are sockets, so `echo x >/dev/stderr` would fail
- * in a task), a file lock that the kernel drops when its holder dies, files without a name, and the
- * parent of a namespace.
+ * in a task), a file lock that the kernel drops when its holder dies, files without a name, ACLs,
+ * and the parent of a namespace.
  */
 type Libc = {
   pipe2(ends: ReturnType<typeof ptr>, flags: number): number;
@@ -15,6 +15,7 @@ type Libc = {
   lockf(fd: number, command: number, length: number): number;
   fcntl(fd: number, command: number, value: number): number;
   ioctl(fd: number, request: number, argument: BigUint64Array | null): number;
+  lgetxattr(path: Uint8Array, name: Uint8Array, value: null, size: number): number | bigint;
   strerror(errno: number): unknown;
 };
 
@@ -27,6 +28,7 @@ const SYMBOLS = {
   lockf: { args: [FFIType.i32, FFIType.i32, FFIType.i64], returns: FFIType.i32 },
   fcntl: { args: [FFIType.i32, FFIType.i32, FFIType.i32], returns: FFIType.i32 },
   ioctl: { args: [FFIType.i32, FFIType.u64, FFIType.ptr], returns: FFIType.i32 },
+  lgetxattr: { args: [FFIType.ptr, FFIType.ptr, FFIType.ptr, FFIType.u64], returns: FFIType.i64 },
   strerror: { args: [FFIType.i32], returns: FFIType.cstring },
 } as const;
 
@@ -40,6 +42,7 @@ const F_ADD_SEALS = 1033;
 /** Against more seals, shrinking, growing and writing. */
 const ALL_SEALS = 0xf;
 const MEMORY_FILE_NAME = Buffer.from("nl\0");
+const ACCESS_LIST = Buffer.from("system.posix_acl_access\0");
 const LOCK_EX_NB = 2 | 4;
 const F_TEST = 3;
 const F_SETPIPE_SZ = 1031;
@@ -109,6 +112,11 @@ export function hasRecordLock(fd: number): boolean {
 /** Returns false if another process holds the lock. Closing the file or dying releases it. */
 export function tryLock(fd: number): boolean {
   return libc().flock(fd, LOCK_EX_NB) === 0;
+}
+
+/** Whether a POSIX ACL names more users or groups than the file's mode does. */
+export function hasAccessList(path: Uint8Array): boolean {
+  return libc().lgetxattr(Buffer.concat([path, Buffer.of(0)]), ACCESS_LIST, null, 0) >= 0;
 }
 
 /** The parent user namespace as an open file, or null if this process cannot see it. */

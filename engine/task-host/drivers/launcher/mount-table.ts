@@ -9,6 +9,7 @@ type Entry = MountPoint & {
   readonly id: string;
   readonly parentId: string;
   readonly isBindable: boolean;
+  readonly type: string;
 };
 
 const FLAGS: Readonly<Record<string, number>> = {
@@ -19,8 +20,11 @@ const FLAGS: Readonly<Record<string, number>> = {
   nosymfollow: MS.NOSYMFOLLOW,
 };
 
+/** File systems on which a call waits for a server or a daemon, perhaps forever. */
+const REMOTE_TYPE = /^(?:nfs|cifs|smb|fuse|autofs|ceph|lustre|gpfs|beegfs|afs|9p)/;
+
 /** Stands for a parent that lies outside this process's root directory. */
-const OUTSIDE: Entry = { id: "", parentId: "", path: "", flags: 0, isBindable: true };
+const OUTSIDE: Entry = { id: "", parentId: "", path: "", flags: 0, isBindable: true, type: "" };
 
 let last: { readonly text: string; readonly table: MountTable } | null = null;
 
@@ -48,12 +52,23 @@ export class MountTable {
   /** The visible mounts of a recursive bind of a real path, relative to it. The first is "". */
   boundWith(source: string): readonly MountPoint[] {
     const directory = source === "/" ? "" : source;
-    const top = this.#mountOf(directory, OUTSIDE);
-    const below = this.#below(top, directory).filter((one) => this.#mountOf(one.path, top) === one);
+    const below = this.#visibleBelow(directory);
     return [
-      { path: "", flags: top.flags },
+      { path: "", flags: this.#mountOf(directory, OUTSIDE).flags },
       ...below.map(({ path, flags }) => ({ path: path.slice(directory.length), flags })),
     ];
+  }
+
+  /** The mount points of the network and FUSE file systems below a real path. */
+  remoteBelow(directory: string): readonly string[] {
+    return this.#visibleBelow(directory).flatMap((one) =>
+      REMOTE_TYPE.test(one.type) ? one.path : [],
+    );
+  }
+
+  #visibleBelow(directory: string): readonly Entry[] {
+    const top = this.#mountOf(directory, OUTSIDE);
+    return this.#below(top, directory).filter((one) => this.#mountOf(one.path, top) === one);
   }
 
   #mountOf(path: string, from: Entry): Entry {
@@ -77,5 +92,6 @@ function parseEntry(line: string): Entry {
     path: path === "/" ? "" : path.replace(/\\([0-7]{3})/g, character),
     flags: options.split(",").reduce((flags, name) => flags | (FLAGS[name] ?? 0), 0),
     isBindable: !rest.slice(0, rest.indexOf("-")).includes("unbindable"),
+    type: rest[rest.indexOf("-") + 1] ?? "",
   };
 }

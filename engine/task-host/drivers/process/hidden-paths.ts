@@ -1,9 +1,14 @@
-import { constants, realpathSync } from "node:fs";
+import { realpathSync } from "node:fs";
 import { err, ok, orNull, type Result } from "../../../lib/result.ts";
 import { readMountTable } from "../launcher/mount-table.ts";
 import { NOBODY_ID, type TaskLaunch } from "../task-driver.ts";
 import { isWithin } from "./node-files.ts";
-import { findPrivateFiles, type PrivateFile, type SearchLimits } from "./private-files.ts";
+import {
+  type Findings,
+  findPrivateFiles,
+  type PrivateFile,
+  type SearchLimits,
+} from "./private-files.ts";
 import { isRoot } from "./sandbox.ts";
 import { nodeEntries } from "./system-layout.ts";
 import { PACKAGE_STORES } from "./system-path.ts";
@@ -19,7 +24,11 @@ type Known = { readonly files: Promise<readonly PrivateFile[]>; expiresAt: numbe
 /** For IDs that the submitter chose. It takes seconds, and fails if it reaches its limit. */
 const COMPLETE: Depth = { entriesMax: 5_000_000, skipped: [], validMillis: 1000 };
 /** For all other jobs, whose start must not wait. */
-const QUICK: Depth = { entriesMax: 1000, skipped: ["bin", "sbin", "include"], validMillis: 30_000 };
+const QUICK: Depth = {
+  entriesMax: 1000,
+  skipped: ["/bin", "/sbin", "/usr/bin", "/usr/sbin", "/usr/include", "/usr/local/include"],
+  validMillis: 30_000,
+};
 /** A result also stays valid for this many times as long as its search took. */
 const VALIDITY_FACTOR = 10;
 /** Each is a mount. Beyond this, the job does not start. */
@@ -28,13 +37,13 @@ const HIDDEN_MAX = 1000;
 const SEARCHES_MAX = 64;
 
 const LOCAL = "/usr/local";
-const GROUP_ACCESS = constants.S_IRGRP | constants.S_IXGRP;
 
 /** Saves the work for each element of an array. */
 const SHARED_MILLIS = 1000;
 
 const searches = new Map<string, Known>();
 const ofArrays = new Map<string, Promise<string[]>>();
+let lastRemoteSearch: Promise<unknown> = Promise.resolve();
 
 /** Adds `hiddenPaths` to a launch. An error is one sentence. */
 export async function withHiddenPaths(launch: TaskLaunch): Promise<Result<TaskLaunch, string>> {
@@ -74,7 +83,7 @@ async function findHiddenPaths(launch: TaskLaunch, hasChosenIds: boolean): Promi
     ? recentSearch(roots, COMPLETE)
     : recentSearch([...roots, LOCAL], QUICK));
   const paths = [
-    ...files.filter((file) => mayRead(file, launch, hasChosenIds)).map(({ path }) => path),
+    ...files.filter((file) => mayRead(file, launch)).map(({ path }) => path),
     ...sealed.flatMap((path) => orNull(() => realpathSync(path)) ?? []),
   ];
   // The node's settings offer these to every job.
@@ -82,11 +91,10 @@ async function findHiddenPaths(launch: TaskLaunch, hasChosenIds: boolean): Promi
   return [...targets].filter((path) => !hasAncestorIn(path, targets)).sort();
 }
 
-/** Unless nl is root, a job has nl's own IDs. The group's bits also bound those of an ACL. */
-function mayRead(file: PrivateFile, { uid, gid }: TaskLaunch, hasChosenIds: boolean): boolean {
-  if (!isRoot()) return file.isOwn;
-  const isShared = (file.mode & GROUP_ACCESS) !== 0;
-  return file.uid === uid || (isShared && (hasChosenIds || file.gid === gid));
+/** Unless nl is root, a job has nl's own IDs. */
+function mayRead({ isOwn, readers }: PrivateFile, { uid, gid }: TaskLaunch): boolean {
+  if (!isRoot()) return isOwn;
+  return readers === null || readers.uid === uid || readers.gid === gid;
 }
 
 function hasAncestorIn(path: string, paths: ReadonlySet<string>): boolean {
@@ -113,10 +121,27 @@ function recentSearch(roots: readonly string[], depth: Depth): Promise<readonly 
   return next.files;
 }
 
+/** A job that did not choose its IDs does not wait for a file server that it may never use. */
 async function search(roots: readonly string[], depth: Depth): Promise<readonly PrivateFile[]> {
-  const found = await Promise.all(roots.map((root) => findPrivateFiles(root, depth)));
+  const table = readMountTable();
+  const remote = roots.flatMap((root) => table.remoteBelow(root));
+  const limits = { ...depth, skipped: [...depth.skipped, ...remote] };
+  const found = await Promise.all([
+    ...roots.map((root) => findPrivateFiles(root, limits)),
+    ...(depth === COMPLETE ? remote.map((root) => searchRemote(root, limits)) : []),
+  ]);
   if (depth === COMPLETE && found.some(({ isComplete }) => !isComplete)) {
     throw new Error(`it has more than ${depth.entriesMax} system files`);
   }
   return found.flatMap(({ files }) => files);
+}
+
+/** Each call that gets no answer holds one of the few threads that do all of the host's file I/O. */
+function searchRemote(root: string, limits: SearchLimits): Promise<Findings> {
+  const skipped = limits.skipped.filter((path) => path !== root);
+  const found = lastRemoteSearch.then(() =>
+    findPrivateFiles(root, { ...limits, skipped, isRemote: true }),
+  );
+  lastRemoteSearch = found.catch(() => null);
+  return found;
 }

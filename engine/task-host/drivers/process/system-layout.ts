@@ -1,4 +1,5 @@
 import { lstatSync, readlinkSync, realpathSync, statSync } from "node:fs";
+import { orNull } from "../../../lib/result.ts";
 import type { TaskLaunch } from "../task-driver.ts";
 import { cpuLimit, isCopied, isWithin, nodeFiles } from "./node-files.ts";
 import { ownSystemFiles } from "./system-files.ts";
@@ -64,9 +65,11 @@ function coverOf(target: string, entries: readonly SystemEntry[]): readonly Syst
   const outer = entries.find((entry) => isWithin(target, entry.target));
   if (outer?.kind !== "bind") return [];
   const source = `${outer.source}${target.slice(outer.target.length)}`;
-  const found = lstatSync(source, { throwIfNoEntry: false });
-  if (found === undefined || found.isSymbolicLink()) return [];
-  return [found.isDirectory() ? { kind: "empty directory", target } : bindOf("/dev/null", target)];
+  // Null for a mount that nl may not examine.
+  const found = orNull(() => lstatSync(source, { throwIfNoEntry: false }));
+  if (found === undefined || found?.isSymbolicLink()) return [];
+  const isDirectory = found?.isDirectory() ?? true;
+  return [isDirectory ? { kind: "empty directory", target } : bindOf("/dev/null", target)];
 }
 
 function mergedDirectory(target: string): readonly SystemEntry[] {
