@@ -112,8 +112,7 @@ test(`the notes of each release after 1.2.0 have at most ${NOTES_WORDS_MAX} word
   const [newer = ""] = read("CHANGELOG.md").split(/^## 1\.2\.0 /m);
   const sections = newer.split(/^## /m).slice(1);
 
-  // The signs of lists and tables are not words.
-  const counts = sections.map((text) => text.split(/\s+/).filter((word) => /\w/.test(word)).length);
+  const counts = sections.map((text) => text.split(/\s+/).length);
 
   expect(counts).not.toEqual([]);
   expect(Math.max(...counts)).toBeLessThanOrEqual(NOTES_WORDS_MAX);
