@@ -1,8 +1,9 @@
 import { dirname } from "node:path";
-import { V1_LEVEL } from "../../engine/model/feature-level.ts";
+import { FEATURE_LEVEL } from "../../engine/model/feature-level.ts";
 import type { JobRecord } from "../../engine/records/job-schema.ts";
 import { until } from "../cluster/harness/until.ts";
 import type { Draw } from "../support/seeded.ts";
+import { COUNTER, COUNTER_NAME, recordCount } from "./carried-count.ts";
 import { startLongJobs } from "./long-jobs.ts";
 import { NODES } from "./node-names.ts";
 import { RecordingClient } from "./recording-client.ts";
@@ -42,7 +43,7 @@ const ROWS: Readonly<Record<string, Row>> = {
 /** A scenario skips its turn while this many of its kind wait, which eases an overloaded machine. */
 const UNFINISHED_MAX = 3;
 const TICK_SECONDS = 3;
-const SCHEDULES = ["follower", "tick", "serial"];
+const SCHEDULES = ["follower", "tick", "serial", COUNTER_NAME];
 
 /** Users who keep a cluster busy. */
 export class Workload {
@@ -102,13 +103,14 @@ export class Workload {
   /** Adds what earlier releases lack, once all nodes run this one. */
   async startTriggers(): Promise<void> {
     const hasLevel = async (): Promise<boolean> =>
-      (await this.#cluster.status("n1")).featureLevel >= V1_LEVEL;
+      (await this.#cluster.status("n1")).featureLevel >= FEATURE_LEVEL;
     await until("the feature level has risen", hasLevel, RECOVERY_MILLIS);
     await this.#define("secrets/hook", scenarios.HOOK_SECRET);
     const webhook = { verify: "bearer", secret: "hook" };
     await this.#define("schedules/hook", this.#taskSpec({ request: FROM_STDIN }, { webhook }));
     const follower = this.#taskSpec({ request: "follower", isTimed: true, needs: "tick" });
     await this.#define("schedules/follower", { ...follower, needs: ["tick"], overlap: "allow" });
+    await this.#defineSchedule(COUNTER_NAME, COUNTER);
     this.#hasTriggers = true;
   }
 
@@ -118,6 +120,7 @@ export class Workload {
     await untilNone("every scenario has succeeded", () =>
       Object.keys(ROWS).filter((name) => !this.#succeeded.has(name)),
     );
+    await recordCount(this.#cluster);
     this.#isStopped = true;
     for (const name of SCHEDULES) {
       await this.client.persist({ method: "DELETE", path: `/v1/schedules/${name}` });
