@@ -1,6 +1,8 @@
 import { expect, test } from "bun:test";
 import { err, ok } from "../../engine/lib/result.ts";
 import { nlError } from "../../engine/model/error-code.ts";
+import { SPEC_DEFAULTS } from "../../engine/model/job-fields/spec-defaults.ts";
+import { specToMessage } from "../../engine/model/wire/spec-message.ts";
 import { WaitElementsResponse } from "../../proto/gen/nl/v1/calls.ts";
 import { GetJobResponse } from "../../proto/gen/nl/v1/jobs.ts";
 import { type FlagValue, Invocation } from "../cli/invocation.ts";
@@ -13,6 +15,7 @@ type Options = {
   readonly runMillis?: (index: number) => number;
   readonly driver?: string;
   readonly image?: string;
+  readonly once?: boolean;
   readonly flags?: Readonly<Record<string, FlagValue>>;
   readonly isRemoved?: boolean;
 };
@@ -23,7 +26,7 @@ const startedAt = (index: number): number => 100_000 + 1_000 * Math.floor(index 
 /** Standard error of a map whose elements are returned one at a time. */
 async function follow(options: Options = {}): Promise<string> {
   const { count = 60, startMillis = () => 400, runMillis = () => 50, flags = {} } = options;
-  const { driver = "docker", image = "" } = options;
+  const { driver = "docker", image = "", once = true } = options;
   const open = Array.from({ length: count }, (_, index) => index);
   const finishedAt = (index: number): number => startedAt(index) + runMillis(index);
   const inFinishOrder = open.toSorted((a, b) => finishedAt(a) - finishedAt(b));
@@ -43,9 +46,9 @@ async function follow(options: Options = {}): Promise<string> {
       assignedAt: startedAt(index) - startMillis(index),
       startedAt: startedAt(index),
     };
-    return GetJobResponse.fromPartial({
-      job: { spec: { image }, attempts: [{ driver, ...times }] },
-    });
+    const given = { name: "", command: ["true"], env: {}, labels: {}, image, once };
+    const spec = specToMessage({ ...SPEC_DEFAULTS, ...given });
+    return GetJobResponse.fromPartial({ job: { spec, attempts: [{ driver, ...times }] } });
   };
   const lines: string[] = [];
   const world = {
@@ -87,6 +90,7 @@ test.each<[string, Options]>([
   ["a slow image pull", { startMillis: (at) => (at < 4 ? 60_000 : 10) }],
   ["elements that wait on their node", { startMillis: (at) => (at < 4 ? 10 : 900) }],
   ["long runs that finish after the short ones", { runMillis: (at) => (at % 2 ? 50 : 90_000) }],
+  ["containers that can be reused", { once: false }],
   ["a sandbox", { driver: "bubblewrap" }],
   ["a few items", { count: 10 }],
   ["a removed element", { isRemoved: true }],

@@ -1,4 +1,6 @@
 import type { Client, Job, WaitElementsResponse } from "../../engine/client/client.ts";
+import { needsOwnContainer } from "../../engine/model/needs-own-container.ts";
+import { specFromMessage } from "../../engine/model/wire/spec-message.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { isForPeople, outputFormat } from "../print/print.ts";
@@ -64,7 +66,10 @@ export class ContainerHint {
     const found = await this.#options.client.getJob(id);
     const job = found.ok ? found.value.job : undefined;
     const attempt = job?.attempts.at(-1);
-    if (job === undefined || attempt?.driver !== "docker") return null;
+    if (job?.spec === undefined || attempt?.driver !== "docker") return null;
+    // In a reused container, the time before the start is a wait for a slot.
+    const spec = specFromMessage(job.spec);
+    if (!spec.ok || !needsOwnContainer(spec.value)) return null;
     const startMillis = attempt.startedAt - attempt.assignedAt;
     return startMillis > this.#runMillis / this.#completedCount ? job : null;
   }

@@ -1,5 +1,6 @@
 import { posix } from "node:path";
 import { WORK_DIRECTORY } from "../../../../model/artifact-paths.ts";
+import { needsOwnContainer } from "../../../../model/needs-own-container.ts";
 import { unpackedTime } from "../../../artifacts/unpacked-time.ts";
 import type { Ids } from "../../../files/job-directory.ts";
 import { MS } from "../../launcher/linux.ts";
@@ -20,10 +21,7 @@ export const ownWork = ({ mounts, directory }: TaskLaunch): Mount | undefined =>
 /** Whether the task loses nothing in a container that others use, and that ends with its host. */
 export function mayShareContainer(launch: TaskLaunch): boolean {
   const { array = "", spec, stdin, directory, env } = launch;
-  const needsAdoption = spec.once || spec.onLost === "wait" || spec.lostAfterMillis > 0;
-  const reachesOut = spec.network !== "none" || spec.devices.length > 0 || spec.gpus !== "";
-  if (array === "" || needsAdoption || reachesOut) return false;
-  if (stdin !== null || spec.pull === "always" || spec.command.length === 0) return false;
+  if (array === "" || stdin !== null || needsOwnContainer(spec)) return false;
   // Moving a file changes its ctime, by which a batch script's results are recognized.
   if (unpackedTime(spec, directory) !== null) return false;
   const words = [...spec.entrypoint, ...spec.command, ...Object.entries(env).flat()];
