@@ -64,7 +64,7 @@ export const apply = command({
     const files = await readDesiredFiles(context);
     return withScheduleClient(context, async (client) => {
       const options = { takeOver: invocation.isSet("take-over"), prune: invocation.isSet("prune") };
-      const steps = await plan(client, files, options);
+      const steps = await plan(client, files, { ...options, shell: world.env });
       if (invocation.isSet("dry-run")) return preview(steps, context);
       if (!files.isSingleFile && !(await confirmRemovals(steps, context))) return EXIT_FAILED;
       // Send uploads even if nothing changes: the nodes that stored them may be gone.

@@ -62,3 +62,41 @@ test("schedules that move together stay in step", async () => {
 
   expect(await warnings(both(5))).toEqual([]);
 });
+
+const HERE = "schedules: {v: {cron: '@yearly', here: ., run: python main.py}}";
+const VENV = { PATH: "/shop/.venv/bin:/bin", VIRTUAL_ENV: "/shop/.venv" };
+
+async function applyIn(clone: string, env: Record<string, string>, text = HERE): Promise<string> {
+  const words = ["apply", repository.write(clone, { "v.yaml": text })];
+  const preview = await repository.nl([...words, "--dry-run"], { env });
+  const { err } = await repository.nl(words, { env });
+  const [previewed, printed = ""] = [preview.out, err].map(
+    (all) => `${all.match(/^warning: schedule v .*/gm) ?? ""}`,
+  );
+  expect(previewed).toBe(printed);
+  return printed;
+}
+
+test("another shell is warned of the variables that a schedule with here loses", async () => {
+  expect(await applyIn("one", { PATH: "/bin" })).toBe("");
+  expect(await applyIn("one", VENV)).toBe("");
+
+  const warning = await applyIn("one", { PATH: "/bin" });
+
+  expect(warning).toContain("v loses /shop/.venv/bin from PATH, VIRTUAL_ENV=/shop/.venv");
+  expect(warning).toContain("apply from the earlier shell");
+});
+
+test("a variable that the file changes causes no warning", async () => {
+  const withPath = (path: string) => HERE.replace("here:", `env: {PATH: ${path}}, here:`);
+  await applyIn("one", {}, withPath("/a"));
+
+  expect(await applyIn("one", { PATH: "/bin" }, withPath("/b"))).toBe("");
+});
+
+test("a second clone is warned that a schedule with here moves to it", async () => {
+  await applyIn("one", {});
+
+  expect(await applyIn("two", {})).toMatch(/v moves from one to two; .*apply .* earlier directory/);
+  expect(await applyIn("two", {})).toBe("");
+});

@@ -1,6 +1,7 @@
 import type { Client } from "../../engine/client/client.ts";
 import { EDITS_LEVEL, PROJECTS_LEVEL } from "../../engine/model/feature-level.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
+import type { World } from "../cli/world.ts";
 import { failureAt } from "../jobs/submit/locate-error.ts";
 import {
   type ApplyOptions,
@@ -13,6 +14,7 @@ import {
 } from "./desired-resource.ts";
 import type { ByName, DesiredFiles } from "./desired-set.ts";
 import { type FieldChange, fieldChanges } from "./field-changes.ts";
+import { hereEffects } from "./here-effects.ts";
 import { namedResources } from "./named-resources.ts";
 import {
   afterFormerHeirs,
@@ -35,7 +37,11 @@ export type Step = Change & {
   readonly take: () => Promise<Change["effects"]>;
 };
 
-type Options = { readonly takeOver: boolean; readonly prune: boolean };
+type Options = {
+  readonly takeOver: boolean;
+  readonly prune: boolean;
+  readonly shell: World["env"];
+};
 
 type Planning = Options & {
   readonly client: Client;
@@ -188,7 +194,13 @@ async function planChange(
     project: stored.project,
     ...(await section.describe(client, name)).fields,
   };
-  return { ...step, values: fieldChanges(before ?? {}, { project, ...after }) };
+  const here = before ? hereEffects(name, { before, after }, planning.shell) : [];
+  return {
+    ...step,
+    values: fieldChanges(before ?? {}, { project, ...after }),
+    effects: [...(step.effects ?? []), ...here],
+    take: async () => [...((await take()) ?? []), ...here],
+  };
 }
 
 /** Adds what becomes of the owner of a shared resource, if that is another user. */

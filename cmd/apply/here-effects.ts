@@ -1,0 +1,67 @@
+import { isMapping } from "../../engine/lib/is-mapping.ts";
+import { INHERITED_VARIABLE } from "../../engine/model/here.ts";
+import type { Values } from "../../engine/model/job-fields/field.ts";
+import { isProxyVariable } from "../../engine/model/proxy-variables.ts";
+import type { RunEffect } from "../../engine/records/schedule-record.ts";
+import type { World } from "../cli/world.ts";
+
+/** The fields of a schedule, or of one of its jobs. */
+type Versions = { readonly before: Values; readonly after: Values };
+
+const KEEP_VARIABLES =
+  "this shell differs, so apply from the earlier shell, or set env in the file; for Python, run .venv/bin/python";
+const KEEP_DIRECTORY = "to keep it there, apply the files in the earlier directory";
+
+/**
+ * A job with `here` takes its directory from the location of the file, and variables from the
+ * caller's shell. An unchanged file can therefore break a schedule, and no review shows it.
+ */
+export function hereEffects(schedule: string, fields: Versions, shell: World["env"]): RunEffect[] {
+  const jobs = hereJobs(fields);
+  const effect = (kind: string, verb: string, parts: readonly string[], remedy: string) => {
+    const message = `schedule ${schedule} ${verb} ${[...new Set(parts)].join(", ")}; ${remedy}`;
+    return parts.length === 0 ? [] : [{ kind, schedule, instants: [], message }];
+  };
+  const lost = jobs.flatMap((job) => lostVariables(job, shell));
+  return [
+    ...effect("moved", "moves", jobs.flatMap(moves), KEEP_DIRECTORY),
+    ...effect("environment", "loses", lost, KEEP_VARIABLES),
+  ];
+}
+
+const hereJobs = ({ before, after }: Versions): readonly Versions[] =>
+  ["jobs", "finally"]
+    .flatMap((part) =>
+      Object.entries(mapping(before[part])).map(([name, job]) => ({
+        before: mapping(job),
+        after: mapping(mapping(after[part])[name]),
+      })),
+    )
+    .filter((job) => job.before["here"] && job.after["here"]);
+
+const mapping = (value: unknown): Values => (isMapping(value) ? value : {});
+
+function moves({ before, after }: Versions): readonly string[] {
+  const isSameMachine = before["machine"] === after["machine"];
+  const [from, to] = [before, after].map(({ here, machine }) =>
+    isSameMachine || !machine ? here : `${machine}:${here}`,
+  );
+  return from === to ? [] : [`from ${from} to ${to}`];
+}
+
+function lostVariables({ before, after }: Versions, shell: World["env"]): readonly string[] {
+  const env = mapping(after["env"]);
+  return Object.entries(mapping(before["env"])).flatMap(([name, was]) => {
+    // A value that is not the shell's was written in the file.
+    if (was === env[name] || env[name] !== shell[name]) return [];
+    // The address of a proxy can contain a password.
+    if (isProxyVariable(name)) return [`its ${name}`];
+    if (name !== "PATH") return INHERITED_VARIABLE.test(name) ? [`${name}=${was}`] : [];
+    return lostPath(`${was}`, shell[name]);
+  });
+}
+
+function lostPath(before: string, after = ""): readonly string[] {
+  const lost = before.split(":").filter((one) => !after.split(":").includes(one));
+  return lost.length === 0 ? [] : [`${lost.join(":")} from PATH`];
+}
