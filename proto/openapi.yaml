@@ -7372,6 +7372,12 @@ components:
             - available
             - backupAt
           additionalProperties: {}
+        skippedJobs:
+          description: "Cancelled jobs that were skipped, without elements"
+          type: number
+        skippedElements:
+          description: Cancelled array elements that were skipped
+          type: number
         awaitingApproval:
           description: "Jobs that wait for approval, if there are any"
           type: number

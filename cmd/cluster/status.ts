@@ -121,7 +121,7 @@ function statusFields(found: ClusterStatus, up: string) {
     ["leader", found.leaderId === "" ? "none" : `${found.leaderId}, term ${found.term}`],
     ["nodes", up],
     ["log", `commit ${found.commitIndex}, applied ${found.appliedIndex}`],
-    ["jobs", formatJobCounts(wholeJobs(found))],
+    ["jobs", formatJobCounts(wholeJobs(found), found.skippedJobs)],
     ...elementFields(found),
     ["asked", `${found.nodeId}, up ${formatDuration(found.uptimeMillis)}`],
   ] as const;
@@ -137,14 +137,19 @@ function storeFields({ objectStore }: ClusterStatus, now: number): (readonly [st
 }
 
 /** An array counts as one job; its elements are reported separately. */
-const elementFields = ({ elements }: ClusterStatus): readonly (readonly [string, string])[] =>
+const elementFields = ({
+  elements,
+  skippedElements,
+}: ClusterStatus): readonly (readonly [string, string])[] =>
   elements === undefined || totalJobCount(elements) === 0
     ? []
-    : [["elements", formatJobCounts(elements)]];
+    : [["elements", formatJobCounts(elements, skippedElements)]];
 
-function formatJobCounts(counts: JobCounts | null): string {
+/** A skipped job has the state `cancelled`, but lists show it as skipped. */
+function formatJobCounts(counts: JobCounts | null, skipped = 0): string {
   if (counts === null) return "unknown";
   const waiting = counts.pending + counts.assigned;
   const { running, completed, failed, cancelled } = counts;
-  return `${running} running, ${waiting} waiting, ${completed} completed, ${failed} failed, ${cancelled} cancelled`;
+  const text = `${running} running, ${waiting} waiting, ${completed} completed, ${failed} failed, ${cancelled - skipped} cancelled`;
+  return skipped === 0 ? text : `${text}, ${skipped} skipped`;
 }

@@ -144,6 +144,8 @@ export const status = z.strictObject({
   webAddress: text,
   elements: counts.optional(),
   objectStore: z.strictObject({ location: text, available: boolean, backupAt: number }).optional(),
+  skippedJobs: number.optional().describe("Cancelled jobs that were skipped, without elements"),
+  skippedElements: number.optional().describe("Cancelled array elements that were skipped"),
   awaitingApproval: number.optional().describe("Jobs that wait for approval, if there are any"),
   nextRun: z.strictObject({ schedule: text, at: number }).optional(),
   pause: z.strictObject({ startedAt: number, principal: text, message: text }).optional(),

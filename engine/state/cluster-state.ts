@@ -227,6 +227,8 @@ export type QueuedJob = Job & { readonly queueKey: number };
 export type Submission = Pick<Job, "id" | "submittedIndex">;
 
 export type JobCounts = Readonly<Record<JobState, number>>;
+/** The cancelled jobs that were skipped. `jobs` does not include `elements`. */
+export type SkippedCounts = { readonly jobs: number; readonly elements: number };
 
 /** The read-only view of the replicated state. Only `apply` has write access. */
 export interface ClusterView {
@@ -239,6 +241,7 @@ export interface ClusterView {
   readonly counts: JobCounts;
   /** The subset of `counts` that are array elements. */
   readonly elementCounts: JobCounts;
+  readonly tally: { readonly skipped: SkippedCounts };
   /** Grows whenever a record changes. Local to this process. */
   readonly changeCount: number;
   /** The reruns added since the last deletion, which starts a new list. For caches; not replicated. */

@@ -83,6 +83,8 @@ export function statusMessage(context: ApiContext, isForAdmin = false): ClusterS
     peers,
     counts: { ...view.counts },
     elements: { ...view.elementCounts },
+    skippedJobs: view.tally.skipped.jobs || undefined,
+    skippedElements: view.tally.skipped.elements || undefined,
     uptimeMillis: Math.round(now - context.startedAtMillis),
     version: context.version,
     featureLevel: view.featureLevel,

@@ -1,7 +1,8 @@
-import type { JobCounts, JobState } from "../cluster-state.ts";
+import type { Job, JobCounts, JobState, SkippedCounts } from "../cluster-state.ts";
+import { isSkipped } from "../flows/skip-step.ts";
 import type { JobLinks } from "../jobs/job-fields.ts";
 
-type Counted = { readonly state: JobState; readonly links: JobLinks | null };
+type Counted = Pick<Job, "state" | "reason"> & { readonly links: JobLinks | null };
 
 const none = (): Record<JobState, number> => ({
   pending: 0,
@@ -16,6 +17,7 @@ const none = (): Record<JobState, number> => ({
 export class JobTally {
   readonly #all = none();
   readonly #elements = none();
+  readonly #skipped = { jobs: 0, elements: 0 };
 
   get all(): JobCounts {
     return { ...this.#all };
@@ -25,9 +27,17 @@ export class JobTally {
     return { ...this.#elements };
   }
 
+  get skipped(): SkippedCounts {
+    return { ...this.#skipped };
+  }
+
   /** `by` is 1 to add the job, and -1 to remove it or its previous version. */
-  count({ state, links }: Counted, by: 1 | -1): void {
+  count(job: Counted, by: 1 | -1): void {
+    const { state, links } = job;
+    const isElement = links !== null && links.array !== "";
     this.#all[state] += by;
-    if (links !== null && links.array !== "") this.#elements[state] += by;
+    if (isElement) this.#elements[state] += by;
+    if (state === "cancelled" && isSkipped(job))
+      this.#skipped[isElement ? "elements" : "jobs"] += by;
   }
 }

@@ -91,7 +91,7 @@ export class StateStore implements ClusterView {
   readonly #words = new SharedWords();
   readonly #hash = new StateHash();
   readonly #marks = new StateMarks();
-  readonly #tally = new JobTally();
+  readonly tally = new JobTally();
   /** The active walk, which is notified before a record changes. */
   #walk: RecordWalk | null = null;
   #featureLevel: number;
@@ -170,11 +170,11 @@ export class StateStore implements ClusterView {
   }
 
   get counts(): JobCounts {
-    return this.#tally.all;
+    return this.tally.all;
   }
 
   get elementCounts(): JobCounts {
-    return this.#tally.elements;
+    return this.tally.elements;
   }
 
   stateHash(): string {
@@ -408,7 +408,7 @@ export class StateStore implements ClusterView {
     assert(before.queueKey === job.queueKey, "a job keeps its queue key");
     assert(!isJobFinished(before), "a finished job does not change");
     this.#hash.subtract(hashJob(before));
-    this.#tally.count(before, -1);
+    this.tally.count(before, -1);
     this.#specs.count(job.spec, 1);
     this.#specs.count(before.spec, -1);
     if (before.state === "pending") this.#queue.remove(before);
@@ -437,7 +437,7 @@ export class StateStore implements ClusterView {
       this.#attempts.remove(attempt.id);
     }
     this.#hash.subtract(hashJob(job));
-    this.#tally.count(job, -1);
+    this.tally.count(job, -1);
     this.#specs.count(job.spec, -1, job.item);
     const slot = this.#jobs.remove(id);
     this.finishedJobs.remove(job, slot);
@@ -477,7 +477,7 @@ export class StateStore implements ClusterView {
   #writeJob(before: StoredJob | null, job: StoredJob): number {
     const slot = this.#jobs.set(job);
     this.#hash.add(hashJob(job));
-    this.#tally.count(job, 1);
+    this.tally.count(job, 1);
     if (job.state === "pending") this.#queue.add(job, this.#appliedAt);
     else if (isJobFinished(job)) this.finishedJobs.add(job, slot);
     if (job.spec.relates) this.relations.note(before, job);

@@ -264,7 +264,15 @@ export interface ClusterStatus {
     | RecentEvents
     | undefined;
   /** The schedule that starts next; absent if there is none. */
-  nextRun?: NextRun | undefined;
+  nextRun?:
+    | NextRun
+    | undefined;
+  /** How many of the cancelled jobs were skipped, without array elements; absent if none. */
+  skippedJobs?:
+    | number
+    | undefined;
+  /** How many of the cancelled array elements were skipped; absent if none. */
+  skippedElements?: number | undefined;
 }
 
 /** What leaders have observed. `Diagnosis.ListEvents` returns more of them. */
@@ -2399,6 +2407,8 @@ function createBaseClusterStatus(): ClusterStatus {
     pause: undefined,
     recent: undefined,
     nextRun: undefined,
+    skippedJobs: undefined,
+    skippedElements: undefined,
   };
 }
 
@@ -2514,6 +2524,12 @@ export const ClusterStatus: MessageFns<ClusterStatus> = {
     }
     if (message.nextRun !== undefined) {
       NextRun.encode(message.nextRun, writer.uint32(362).fork()).join();
+    }
+    if (message.skippedJobs !== undefined) {
+      writer.uint32(368).uint32(message.skippedJobs);
+    }
+    if (message.skippedElements !== undefined) {
+      writer.uint32(376).uint32(message.skippedElements);
     }
     return writer;
   },
@@ -2827,6 +2843,22 @@ export const ClusterStatus: MessageFns<ClusterStatus> = {
             message.nextRun = NextRun.decode(reader, reader.uint32());
             continue;
           }
+          case 46: {
+            if (tag !== 368) {
+              break;
+            }
+
+            message.skippedJobs = reader.uint32();
+            continue;
+          }
+          case 47: {
+            if (tag !== 376) {
+              break;
+            }
+
+            message.skippedElements = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2901,6 +2933,8 @@ export const ClusterStatus: MessageFns<ClusterStatus> = {
     message.nextRun = (object.nextRun !== undefined && object.nextRun !== null)
       ? NextRun.fromPartial(object.nextRun)
       : undefined;
+    message.skippedJobs = object.skippedJobs ?? undefined;
+    message.skippedElements = object.skippedElements ?? undefined;
     return message;
   },
 };
