@@ -1,6 +1,6 @@
 import { GPUS_NEED, HOST_LABEL, type Need, type NodeLabels } from "./constraints.ts";
 import { SPEC_DEFAULTS } from "./job-fields/spec-defaults.ts";
-import { type JobSpec, type Resources, STDOUT_RESULT } from "./job-spec.ts";
+import { type JobSpec, STDOUT_RESULT } from "./job-spec.ts";
 import type { Permissions } from "./permissions.ts";
 import { plainPath } from "./plain-path.ts";
 import { isProxyVariable } from "./proxy-variables.ts";
@@ -84,7 +84,7 @@ export function withRelativeFiles(spec: JobSpec): JobSpec {
 const LIMITS = ["cpuMillis", "memoryBytes", "pids", "timeoutMillis"] as const;
 export type Limit = (typeof LIMITS)[number];
 
-type Limits = Resources & Pick<JobSpec, "timeoutMillis">;
+type Limits = Readonly<Record<Limit, number>>;
 
 const DEFAULT_LIMITS: Limits = {
   ...SPEC_DEFAULTS.resources,
@@ -107,6 +107,12 @@ export function enforcedLimit(
   const isEnforced = here === "" || value !== DEFAULT_LIMITS[limit] || givenLimits.includes(limit);
   return isEnforced ? value : Number.POSITIVE_INFINITY;
 }
+
+/** The limits for which the spec has only a default that is not enforced. */
+export const unlimitedFields = (
+  spec: Pick<JobSpec, "here" | "givenLimits"> & Limits,
+): readonly Limit[] =>
+  LIMITS.filter((limit) => !Number.isFinite(enforcedLimit(spec, limit, spec[limit])));
 
 /** Other variables may hold credentials, and a job's variables are stored in the cluster. */
 export const INHERITED_VARIABLE =
