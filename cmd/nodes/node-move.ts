@@ -2,12 +2,16 @@ import { statSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { moveNode } from "../../engine/node/join-node.ts";
 import { isWorkerOnly } from "../../engine/node/known-servers.ts";
-import { readNodeAddresses, splitAddress } from "../../engine/node/node-addresses.ts";
+import {
+  type NodeAddresses,
+  readNodeAddresses,
+  splitAddress,
+} from "../../engine/node/node-addresses.ts";
 import { findAgentPid, readAgentStart } from "../agent/agent-process.ts";
 import { saveMovedMembers } from "../agent/moved-members.ts";
 import { requireUsableAddress } from "../agent/own-address.ts";
-import { LISTEN_ARGS, listenAddresses } from "../agent/settings/listen-addresses.ts";
-import { command } from "../cli/command.ts";
+import { HTTP_OFFSET, LISTEN_ARGS, listenAddresses } from "../agent/settings/listen-addresses.ts";
+import { command, valueFlag } from "../cli/command.ts";
 import { parseAddresses } from "../cli/input/address-flag.ts";
 import type { FlagValue, Invocation } from "../cli/invocation.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
@@ -33,7 +37,14 @@ export const nodeMove = command({
     "nl node move --listen 10.1.0.1:7171",
     "nl node move --listen 10.1.0.1:7171 --addr 10.1.0.2:7171,10.1.0.3:7171",
   ],
-  args: { ...LISTEN_ARGS, dir: NODE_DIR_ARG },
+  args: {
+    ...LISTEN_ARGS,
+    http: valueFlag(
+      "HOST:PORT",
+      "HTTPS address (default: the --listen port + 10; a custom port is kept)",
+    ),
+    dir: NODE_DIR_ARG,
+  },
   run(invocation, world) {
     const nodes = machineNodes({ invocation, world });
     const joined = nodes.filter(({ isJoined }) => isJoined);
@@ -46,8 +57,11 @@ export const nodeMove = command({
 
 async function move(node: MachineNode, invocation: Invocation, world: World): Promise<number> {
   const { directory, nodeId } = node;
-  const addresses = listenAddresses(invocation);
-  if (addresses === null) throw new UsageError("--listen is missing", "see: nl help runbook");
+  const given = listenAddresses(invocation);
+  if (given === null) throw new UsageError("--listen is missing", "see: nl help runbook");
+  const saved = readNodeAddresses(directory);
+  const addresses =
+    saved.ok && !invocation.isGiven("http") ? withSavedHttpPort(given, saved.value) : given;
   const { rpcAddress } = addresses;
   const others = invocation.text("addr");
   const members = others === null ? [] : parseAddresses(others);
@@ -70,6 +84,13 @@ async function move(node: MachineNode, invocation: Invocation, world: World): Pr
   }
   world.err(`${nodeId} is running at ${rpcAddress}\n`);
   return 0;
+}
+
+/** Firewalls and bookmarks name a custom HTTPS port, so it moves to the new host. */
+export function withSavedHttpPort(wanted: NodeAddresses, saved: NodeAddresses): NodeAddresses {
+  const { port } = splitAddress(saved.httpAddress);
+  if (port === splitAddress(saved.rpcAddress).port + HTTP_OFFSET) return wanted;
+  return { ...wanted, httpAddress: wanted.httpAddress.replace(/\d+$/, `${port}`) };
 }
 
 function requireMovable(
