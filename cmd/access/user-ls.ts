@@ -24,7 +24,7 @@ const updateTime = ({ updatedAt }: User): string => new Date(updatedAt).toISOStr
 const PRINTING: Printing<User> = {
   columns: [
     { title: "USER", value: ({ name }) => name },
-    { title: "ROLE", value: ({ role }) => role || "(as shown)" },
+    { title: "ROLE", value: ({ role }) => role || "(from credential)" },
     { title: "STATE", value: ({ disabled }) => (disabled ? "disabled" : "enabled") },
     { title: "CHANGED", value: (user) => updateTime(user).slice(0, 16).replace("T", " ") },
     { title: "BY", value: ({ principal }) => principal.replace("user/", "") },

@@ -1,12 +1,12 @@
 import type { Client } from "../../engine/client/client.ts";
 import { isJobId } from "../../engine/model/ids.ts";
 import { command } from "../cli/command.ts";
-import { orFail } from "../cli/nl-failure.ts";
+import { asFailure, orFail } from "../cli/nl-failure.ts";
 import { programName } from "../cli/program-name.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { printRecord } from "../print/print.ts";
-import { explainSchedule } from "../schedules/explain-schedule.ts";
+import { explainSchedule, scheduleInsteadOfJob } from "../schedules/explain-schedule.ts";
 import { changeJobs } from "./select/change-jobs.ts";
 import { isOneWord, SOME_JOBS } from "./select/selection.ts";
 import { resolveJobId } from "./submit/resolve-job-id.ts";
@@ -21,7 +21,11 @@ export const explain = command({
     if (!isOneWord(invocation)) return explainEach(client, { invocation, world });
     const word = invocation.first();
     if (!isJobId(word) && (await explainSchedule(client, word, { invocation, world }))) return 0;
-    const explained = orFail(await client.explainJob(await resolveJobId(client, word)));
+    const explained = await resolveJobId(client, word)
+      .then(async (id) => orFail(await client.explainJob(id)))
+      .catch(async (cause: unknown) => {
+        throw await scheduleInsteadOfJob(client, word, asFailure(cause));
+      });
     const { id, state, waitingFor, nodes } = explained;
     const isWaiting = waitingFor !== "";
     const more = `for details: ${programName(world.env)} inspect ${id}`;

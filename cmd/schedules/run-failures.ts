@@ -103,11 +103,15 @@ export async function printFailedJobs(
 
 export function printRepairHint(
   schedule: string,
-  { date, flow }: GetRunResponse,
+  { date, flow, steps }: GetRunResponse,
   world: World,
 ): void {
   const words = `${schedule} --date ${date}`;
-  const hint = `to read it: nl logs ${words} --state failed; to resume it: nl flow rerun ${words} --failed`;
+  const isOneJob = steps.length === 1 && steps[0]?.job?.spec?.array === undefined;
+  const repair = isOneJob
+    ? `to repeat it: nl rerun ${words}`
+    : `to resume it: nl flow rerun ${words} --failed`;
+  const hint = `to read it: nl logs ${words} --state failed; ${repair}`;
   const changes = flow?.runChanges;
   const whole = changes
     ? withVersions(hint, changes)

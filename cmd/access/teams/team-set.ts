@@ -12,6 +12,7 @@ export const teamSet = command({
   examples: ["nl team set data --members ann,bea,ci"],
   args: { members: valueFlag("NAMES", "All members, separated by commas; may be repeated") },
   repeat: ["members"],
+  foreign: { "--members": "a team needs a member; to end the team: nl team rm TEAM" },
   positionals: { name: "TEAM", min: 1, max: 1 },
   run: async (invocation, world) => {
     const name = invocation.first();

@@ -6,6 +6,7 @@ import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { locationOf, holdersOf as membersHolding } from "../../scheduler/inputs/blob-holders.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
 import type { Attempt, NodeRecord } from "../../state/cluster-state.ts";
+import { predatesRestore } from "../../state/snapshot/restored-index.ts";
 import { membersAfter } from "../cluster/members-after.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { barrier } from "../pipeline/read.ts";
@@ -61,6 +62,8 @@ const pause = ({ platform }: ApiContext): Promise<void> =>
 
 const COPY_HINT =
   "data gets a second copy after its job finishes, if space and the copy-limit setting allow it";
+const RESTORE_HINT =
+  "the job ran before the cluster was restored, and a backup holds no output or artifacts (nl help backups)";
 
 /**
  * Reads what is not in the store: from the task host of the attempt's node, or else from a copy that
@@ -80,7 +83,9 @@ export async function* fromTaskHost<T>(
     if (id === attempt.nodeId) failure = failed;
   }
   await barrier(context);
-  yield err(attempt.state === "exited" ? withoutCopy(failure) : failure);
+  if (predatesRestore(context.replica.view, attempt.fence))
+    yield err({ ...failure, hint: RESTORE_HINT });
+  else yield err(attempt.state === "exited" ? withoutCopy(failure) : failure);
 }
 
 /** A node that is known to be lost is tried last, because the call would take long to fail. */
