@@ -37,7 +37,7 @@ export const map = command({
   operation: "Jobs.SubmitJob",
   examples: [
     "nl map -k -- echo {#} {} ::: a b c",
-    "ls *.csv | nl map --here -- gzip {}",
+    "nl map --here -- gzip {} ::: *.csv",
     "find . -name '*.wav' -print0 | nl map -0 --here -j 4 -- flac {} -o {.}.flac",
     "nl map --tag -- echo rate={1} seed={2} ::: 0.1 0.01 ::: 1 2 3",
     "nl map --here --csv --header --shell -- 'wc -l <{reads} >{sample}.txt' <samples.csv",

@@ -113,6 +113,53 @@ describe.skipIf(isMissing("sandbox", "curl", "git", "sqlite"))("the guide", () =
     expect(mail.received[0]?.recipients).toEqual(["data@example.com"]);
   });
 
+  const inShop = (...commands: readonly string[]): Promise<string> =>
+    runSteps(
+      commands.map((command) => ({ command, expected: [] })),
+      { cwd: lab.path("ann", "shop"), env, sh },
+    );
+  const runFails = (name: string): string =>
+    `nl schedule run ${name} --wait || true; nl flow show ${name} -o json | grep '"state": "failed"'`;
+
+  test.each([
+    ["inbox", "its directory is missing", "mv inbox inbox.away"],
+    ["orders", "its table was emptied", "sqlite3 shop.db 'DELETE FROM orders'"],
+    ["orders", "its database is missing", "rm shop.db"],
+  ])("the schedule %s fails if %s", (name, _, damage) => inShop(damage, runFails(name)));
+
+  test("the hint after a failed run of one job is a command that repeats it", async () => {
+    const output = await inShop("nl schedule run orders --wait || true");
+    const [repeat = ""] = /rerun orders --date [^(\n]+/.exec(output) ?? [];
+
+    expect(output).toMatch(/to repeat it: \S*nl rerun /);
+    await inShop(`nl ${repeat}`);
+  });
+
+  test("nl logs explains that the restore has lost the output of earlier runs", () =>
+    inShop("nl logs sales --date 2026-03-02 --name report 2>&1 | grep 'backup holds no output'"));
+
+  test("no example maps over files that are missing, and succeeds", async () => {
+    const maps = [`${MANUAL}/many-files.md`, `${MANUAL}/../../README.md`]
+      .flatMap(stepsOf)
+      .filter(({ command }) => command.includes("nl map") && command.includes("*.csv"));
+
+    await inShop(
+      "rm -rf data *.csv",
+      ...maps.map(({ command }) => `if ${command}; then exit 1; fi`),
+    );
+
+    expect(maps.length).toBeGreaterThan(2);
+  });
+
+  test("the schedule deploy does not take a virtual environment from another", async () => {
+    await inShop(
+      "PATH=$PWD/.venv/bin:$PATH nl apply -f schedules/stock.yaml",
+      "nl schedule run deploy --wait || true",
+      "nl schedule export stock | grep .venv/bin",
+      "nl logs deploy | grep .venv/bin",
+    );
+  });
+
   test("the cluster starts at boot", () => {
     expect(readFileSync(lab.path("ann", "crontab"), "utf8")).toMatch(/^@reboot .*nl/m);
   });
