@@ -127,10 +127,13 @@ async function created(world: World, act: () => unknown): Promise<readonly Job[]
   world.advanceBackfill();
   const jobs = world.jobs.filter(({ id }) => !known.has(id));
   const { definition, epoch, epochs } = world.model;
-  for (const { id, scheduled, principal } of jobs) {
+  for (const { id, scheduled, principal, links } of jobs) {
     const schedule = world.cluster.machine.state.records(SCHEDULE).get(NAME);
     const isRun = scheduled?.createdIndex === schedule?.createdIndex && scheduled !== null;
-    if (isRun && principal === `user/${definition?.owner}`) epochs.set(id, epoch);
+    // An array that waited creates its elements late, but they belong to its run.
+    const own = links?.array ? epochs.get(links.array) : epoch;
+    if (isRun && principal === `user/${definition?.owner}` && own !== undefined)
+      epochs.set(id, own);
   }
   return jobs;
 }
