@@ -303,16 +303,24 @@ async function playHistory(seed: number): Promise<readonly string[]> {
   return [...started];
 }
 
-test("whatever a mere member starts is the schedule's present definition", async () => {
-  const seeds = runsTier("release") ? 300 : runsTier("ci") ? 10 : 2;
-  const started = new Set<string>();
+const BATCH_SEEDS = runsTier("release") ? 30 : runsTier("ci") ? 10 : 2;
+const FIRST_SEEDS = Array.from(
+  { length: runsTier("release") ? 10 : 1 },
+  (_, batch) => 1 + batch * BATCH_SEEDS,
+);
 
-  for (let seed = 1; seed <= seeds; seed++) {
-    for (const kind of await playHistory(seed)) started.add(kind);
-  }
+test.each(FIRST_SEEDS)(
+  "whatever a mere member starts is the schedule's present definition, from seed %d",
+  async (first) => {
+    const started = new Set<string>();
 
-  expect([...started].sort()).toEqual(Object.keys(REPAIRS).sort());
-});
+    for (let seed = first; seed < first + BATCH_SEEDS; seed++) {
+      for (const kind of await playHistory(seed)) started.add(kind);
+    }
+
+    expect([...started].sort()).toEqual(Object.keys(REPAIRS).sort());
+  },
+);
 
 test("a member cannot run a step alone that has since come to depend on an approval", async () => {
   const world = new SharingWorld(2);
