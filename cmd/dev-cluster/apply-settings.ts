@@ -11,10 +11,11 @@ import { NodeUnits } from "./at-boot/node-units.ts";
 import { type BringUp, bringUp, type Up } from "./bring-up.ts";
 import { awaitExitingAgent } from "./exiting-agent.ts";
 import { LocalHost, stopLocalAgent } from "./local-host.ts";
+import { otherBuilds } from "./other-builds.ts";
 import { rollLocally, withLocalClient } from "./roll-locally.ts";
 import type { SettingsChange } from "./settings-change.ts";
 import { printNodes } from "./start-report.ts";
-import { otherBuilds, upgradeNodes } from "./upgrade-nodes.ts";
+import { upgradeNodes } from "./upgrade-nodes.ts";
 
 type Applying = Omit<BringUp, "cluster"> & { readonly change: SettingsChange };
 

@@ -13,16 +13,29 @@ import {
 } from "../data-root/cluster-file.ts";
 import { agentPid, stopAgent } from "../data-root/node-process.ts";
 import { reservePorts } from "../data-root/ports.ts";
+import { otherBuilds } from "./other-builds.ts";
 import type { Starting } from "./start-nodes.ts";
 
 const STOP_LIMIT_MILLIS = 8_000;
 
-/** The nodes on another range of ports, which is then reserved for them. */
+/**
+ * The nodes on another range of ports, which is then reserved for them. Agents of another build
+ * keep their ports, because their restart would be an upgrade.
+ */
 export async function nodesOnPorts(
-  { nodes }: LocalCluster,
+  local: Pick<Starting, "root" | "cluster">,
   first: number | null,
 ): Promise<readonly LocalNode[]> {
+  const { nodes } = local.cluster;
   if (first === null || first === nodes[0]?.rpcPort) return nodes;
+  const others = otherBuilds(local).map(({ id }) => id);
+  if (others.length > 0) {
+    throw nlFailure(
+      "wrong_state",
+      `cannot change ports while another build of nl runs on ${others.join(" ")}`,
+      "for a second cluster: nl up --data DIR; to upgrade this one first: nl up --upgrade",
+    );
+  }
   const obstacle = await reservePorts(first, nodes.length);
   if (obstacle !== null) {
     throw nlFailure("refused", `port ${obstacle.port} is used by ${obstacle.holder}`);

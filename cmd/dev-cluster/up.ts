@@ -144,7 +144,7 @@ async function start(options: {
   world.err("\n");
   requireSameSize(known, invocation);
   const found = known ?? (await createLocalCluster({ root, count, invocation, steps, world }));
-  const nodes = await nodesOnPorts(found, portBase(invocation));
+  const nodes = await nodesOnPorts({ root, cluster: found }, portBase(invocation));
   if (interrupted.aborted) throw new Interrupted("the cluster was created but not started: nl up");
   const before = adoptBootVariables(root, found);
   const variables = neededVariables(mergeVariables(world.env, before.variables ?? {}), hasStore);

@@ -1,21 +1,14 @@
-import { readFileSync } from "node:fs";
 import { FEATURE_LEVEL } from "../../engine/model/feature-level.ts";
-import {
-  runningExecutable,
-  runsAnotherExecutable,
-  tryStat,
-} from "../../engine/task-host/executable.ts";
+import { runningExecutable, tryStat } from "../../engine/task-host/executable.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { requireLevel } from "../cluster/add/binary-level.ts";
 import { describeRise } from "../cluster/rolling/downgrade.ts";
-import { agentPid } from "../data-root/node-process.ts";
 import type { BringUp, Up } from "./bring-up.ts";
 import { LocalHost } from "./local-host.ts";
+import { otherBuilds, outdatedAgents } from "./other-builds.ts";
 import { rollLocally, withLocalClient } from "./roll-locally.ts";
-
-type Agent = { readonly id: string; readonly pid: number };
 
 /** Warns of running nodes that have another build than this command. */
 export function reportOtherBuilds(options: BringUp, up: Up, command: string): void {
@@ -74,27 +67,6 @@ export async function upgradeNodes(options: BringUp, before: Up): Promise<Up> {
   if (ids.length > 0) steps.line(`  ✓ upgraded ${results.map(({ node }) => node).join(" ")}`);
   const status = await withLocalClient(options, (client) => client.getStatus());
   return status.ok ? { ...before, leaderId: status.value.leaderId } : before;
-}
-
-export const otherBuilds = (options: BringUp): readonly Agent[] =>
-  outdatedAgents(options).filter(({ pid }) => !isCopy(pid));
-
-const outdatedAgents = ({ root, cluster }: BringUp): readonly Agent[] =>
-  cluster.nodes.flatMap(({ id }) => {
-    const pid = agentPid(root, id);
-    return pid !== null && runsAnotherExecutable(pid) ? [{ id, pid }] : [];
-  });
-
-/** Whether a process runs this build from another file. */
-function isCopy(pid: number): boolean {
-  const [own, other] = [runningExecutable(), runningExecutable(pid)];
-  try {
-    return (
-      tryStat(own)?.size === tryStat(other)?.size && readFileSync(own).equals(readFileSync(other))
-    );
-  } catch {
-    return false; // The process has exited.
-  }
 }
 
 const modifiedAt = (pid: number): number => tryStat(runningExecutable(pid))?.mtimeMs ?? 0;

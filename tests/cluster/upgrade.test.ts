@@ -18,10 +18,13 @@ test(
     const upgrade = (hold: string) => now.nl(["up", "--upgrade"], { env: { NL_HOLD_LEVEL: hold } });
     await old.up("--nodes", "1", "--driver", "plain");
 
+    const moved = await now.nl(["up", "--port-base", `${now.portBase}`]);
     const held = await upgrade(`${LAST_RELEASE.featureLevel}`);
     const back = await old.nl(["up", "--upgrade"]);
     const final = await upgrade("");
 
+    // A new address restarts the agents, which would upgrade them.
+    expect(moved).toMatchObject({ code: 4, stderr: expect.stringContaining("another build") });
     expect([held.code, back.code, final.code], back.stderr).toEqual([0, 0, 0]);
     expect(held.stderr).not.toContain("feature level");
     expect(final.stderr).toMatch(/feature level rises from.*no\s+way\s+back.*NL_HOLD_LEVEL=/s);

@@ -3,7 +3,7 @@ import { type NlError, nlError } from "../../../engine/model/error-code.ts";
 import { asFailure, NlFailure, nlFailure } from "../../cli/nl-failure.ts";
 import type { BringUp } from "../../dev-cluster/bring-up.ts";
 import { LocalHost } from "../../dev-cluster/local-host.ts";
-import { otherBuilds } from "../../dev-cluster/upgrade-nodes.ts";
+import { otherBuilds } from "../../dev-cluster/other-builds.ts";
 import { ROLLING_PROTOCOL } from "../add/messages.ts";
 import { requireSystem } from "../add/node-binary.ts";
 import { PARALLEL_HOSTS } from "../add/open-host.ts";

@@ -1,0 +1,33 @@
+import { readFileSync } from "node:fs";
+import {
+  runningExecutable,
+  runsAnotherExecutable,
+  tryStat,
+} from "../../engine/task-host/executable.ts";
+import type { LocalCluster } from "../data-root/cluster-file.ts";
+import { agentPid } from "../data-root/node-process.ts";
+
+type Agent = { readonly id: string; readonly pid: number };
+type Local = { readonly root: string; readonly cluster: LocalCluster };
+
+/** The running agents whose restart by this command would be an upgrade or a downgrade. */
+export const otherBuilds = (options: Local): readonly Agent[] =>
+  outdatedAgents(options).filter(({ pid }) => !isCopy(pid));
+
+export const outdatedAgents = ({ root, cluster }: Local): readonly Agent[] =>
+  cluster.nodes.flatMap(({ id }) => {
+    const pid = agentPid(root, id);
+    return pid !== null && runsAnotherExecutable(pid) ? [{ id, pid }] : [];
+  });
+
+/** Whether a process runs this build from another file. */
+function isCopy(pid: number): boolean {
+  const [own, other] = [runningExecutable(), runningExecutable(pid)];
+  try {
+    return (
+      tryStat(own)?.size === tryStat(other)?.size && readFileSync(own).equals(readFileSync(other))
+    );
+  } catch {
+    return false; // The process has exited.
+  }
+}
