@@ -154,7 +154,8 @@ export const hasPerl = (): boolean => isInstalled("perl");
 export async function tryDrivers(parent = tmpdir()): Promise<readonly DriverStatus[]> {
   const createIn = (path: string): string => realpathSync(mkdtempSync(join(path, PROBE_PREFIX)));
   const directory = orNull(() => createIn(parent)) ?? createIn(tmpdir());
-  const lock = lockDirectory(directory);
+  // A full disk must not prevent the report.
+  const lock = orNull(() => lockDirectory(directory));
   const hostKey = hostKeyOf(directory);
   const cgroups = Cgroups.open(hostKey);
   try {
@@ -168,7 +169,7 @@ export async function tryDrivers(parent = tmpdir()): Promise<readonly DriverStat
   } finally {
     await cgroups?.removeAll();
     rmSync(directory, { recursive: true, force: true });
-    if (lock.ok) lock.value.release();
+    if (lock?.ok) lock.value.release();
   }
 }
 

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type Server, type ServerResponse } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -108,6 +108,16 @@ test.each([
 
   expect(received.HostConfig?.DeviceRequests).toEqual([{ ...request, Capabilities: [["gpu"]] }]);
   expect(received.Env?.filter((line) => line.startsWith("CUDA_"))).toEqual(visible);
+});
+
+test("a sweep fails while a daemon that was used cannot be found, so that it is repeated", async () => {
+  process.env["DOCKER_HOST"] = "unknown://daemon";
+  const sweep = () => new DockerDriver({ hostKey: "test", directory }).sweep(() => false);
+  await sweep();
+
+  writeFileSync(join(directory, "hosts"), "");
+
+  await expect(sweep()).rejects.toThrow("DOCKER_HOST");
 });
 
 test("a queued start is aborted immediately", async () => {

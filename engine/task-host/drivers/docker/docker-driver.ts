@@ -218,6 +218,8 @@ export class DockerDriver implements TaskDriver {
 
   async sweep(isKnown: (attemptId: AttemptId) => boolean): Promise<void> {
     const connected = await this.#connect();
+    // After a reboot, the daemon's socket may not exist yet.
+    if (!connected.ok && this.wasUsed) throw new Error(connected.error);
     if (!connected.ok) return;
     await sweepContainers(connected.value, this.#host, (labels) => {
       if ("nl.trial" in labels) return this.#trial !== null;
