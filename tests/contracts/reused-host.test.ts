@@ -6,7 +6,11 @@ import { hostDirectory } from "../../engine/model/node/host-directories.ts";
 import { NO_PERMISSIONS } from "../../engine/model/permissions.ts";
 import type { TaskRequest } from "../../engine/platform/task-host.ts";
 import { TaskHosts } from "../../engine/task-host/client/task-hosts.ts";
-import { sendSignal } from "../../engine/task-host/drivers/process/process-table.ts";
+import {
+  markedProcesses,
+  sendSignal,
+} from "../../engine/task-host/drivers/process/process-table.ts";
+import { marksOf } from "../../engine/task-host/drivers/process/sandbox.ts";
 import { hostKeyOf } from "../../engine/task-host/server/host-key.ts";
 import { writeSettings } from "../../engine/task-host/server/host-settings.ts";
 import { isMissing } from "../support/requirements.ts";
@@ -129,6 +133,12 @@ describe.skipIf(isMissing("docker"))("an element in a reused container", () => {
 
     expect((await agent.phase(request.attemptId, "exited")).end).toBe("output-limit");
     expect(agent.tasks.get(element.attemptId)?.phase).toBe("running");
+  });
+
+  test("is not among the processes that a probe of an earlier release kills", async () => {
+    const starter = await $`docker inspect --format {{.State.Pid}} ${await reused()}`.text();
+
+    expect(markedProcesses(marksOf({}))).not.toContain(Number(starter));
   });
 
   test("is lost, not failed, if the daemon stops its container", async () => {

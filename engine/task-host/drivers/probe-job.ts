@@ -56,7 +56,9 @@ type ProbeLaunch = Omit<TaskLaunch, "onOutput">;
 /** The file contains the attempt's ID. A job without mounts saves it from its standard input. */
 function probeLaunch(attemptId: AttemptId, directory: string, hasMounts: boolean): ProbeLaunch {
   const spec = { ...SPEC_DEFAULTS, name: "", image: "", env: {}, labels: {}, entrypoint: ["sh"] };
-  const launch = { ...EMPTY_SANDBOX, attemptId, directory, fence: 0, clusterId: "probe", env: {} };
+  // A driver kills every process with the marks of a task that has ended, so they must be unique.
+  const env = { NL_JOB_ID: attemptId };
+  const launch = { ...EMPTY_SANDBOX, attemptId, directory, fence: 0, clusterId: "probe", env };
   if (!hasMounts) {
     const command = ["-c", `cat >input && ${SCRIPT}`];
     return { ...launch, spec: { ...spec, command }, stdin: storedInput(Buffer.from(attemptId)) };

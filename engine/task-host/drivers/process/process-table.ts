@@ -84,6 +84,7 @@ export function mayHaveOpen(pid: number, files: readonly string[]): boolean {
  * mark, or that have its `limitMark`.
  */
 export function markedProcesses(...tasks: readonly (readonly string[])[]): readonly number[] {
+  if (tasks.length === 0) return [];
   const limit = new RegExp(`^Max file locks +(?:${tasks.map(limitMark).join("|")}) `, "m");
   return readProcesses()
     .filter(({ pid, isZombie }) => {

@@ -75,7 +75,9 @@ function starterOptions({ name, hostDirectory }: Opening, work: SharedWork | nul
       one === own && work !== null ? { ...one, source: work.path } : one,
     );
     // The names keep the variables in the order that the daemon gives them.
-    const env = Object.fromEntries(Object.keys(launch.env).map((variable) => [variable, ""]));
+    const names = Object.fromEntries(Object.keys(launch.env).map((variable) => [variable, ""]));
+    // A probe of an earlier release kills every process whose marks are all empty.
+    const env = { ...names, ...("NL_JOB_ID" in names && { NL_JOB_ID: name }) };
     const options = containerOptions({ ...plan, launch: { ...launch, env, mounts } });
     return {
       ...options,
