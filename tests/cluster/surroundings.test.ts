@@ -50,7 +50,7 @@ describe.skipIf(isMissing("root", "sandbox"))("the manual lists every difference
     expect(await cluster.nl(up, { env })).toMatchObject({ code: 0 });
     writeProject();
     process.umask(0o027);
-    observed.set("shell", observeShell());
+    await observeShell();
     const command = ["--grace", "1m", "--", "sh", "-ec", SCRIPT];
     const uploaded = (driver: string) => ["--driver", driver, "--upload", ".", ...command];
     for (const driver of ["process", "plain", ...(lacksDocker ? [] : ["docker"])]) {
@@ -96,16 +96,21 @@ function writeProject(): void {
   writeFileSync(join(cwd, "schedule.json"), JSON.stringify({ schedules }));
 }
 
-/** Signals the process group, as a shell's `kill %1` does. */
-async function observeShell(): Promise<Observed> {
+/**
+ * Starts the script in a shell, and signals its process group when it is ready, as `kill %1` does.
+ * Until then, the script creates and deletes a file in the project, which would fail an upload.
+ */
+async function observeShell(): Promise<void> {
   const env = { HOME: lab.env["HOME"], ...LOGIN };
   const child = Bun.spawn(["sh", "-ec", SCRIPT], { cwd, env, detached: true, stderr: "ignore" });
   let output = "";
-  for await (const chunk of child.stdout) {
-    output += Buffer.from(chunk).toString();
-    if (output.endsWith("ready\n")) process.kill(-child.pid, "SIGTERM");
-  }
-  return parse(output);
+  const read = async (): Promise<Observed> => {
+    for await (const chunk of child.stdout) output += Buffer.from(chunk).toString();
+    return parse(output);
+  };
+  observed.set("shell", read());
+  await until("the shell is ready", () => output.endsWith("ready\n"));
+  process.kill(-child.pid, "SIGTERM");
 }
 
 /** Starts a job, and cancels it when it is ready. */
