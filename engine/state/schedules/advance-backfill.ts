@@ -24,6 +24,8 @@ export type AdvanceBackfill = {
   readonly runId: JobId;
   /** That of `instant`, by the leader's rules. */
   readonly wallTime?: number | undefined;
+  /** The revision of the schedule from which the times were computed. Since `ZONE_RULES_LEVEL`. */
+  readonly revision?: number | undefined;
 };
 
 export const ADVANCE_BACKFILL: LogCommand<AdvanceBackfill, "advanceBackfill"> = {
@@ -83,7 +85,9 @@ function applyAdvanceBackfill(applying: Applying, command: AdvanceBackfill): Out
   return advanceBackfill(applying, command, (schedule, backfill, instant) => {
     // The leader proposes `backfill-steps` for this time.
     if (rerunsSteps(backfill)) return backfill;
-    const { nextAt, runId } = command;
+    const { nextAt, runId, revision = schedule.revision } = command;
+    // An edit can have changed the time zone or the excepted dates, so the leader plans again.
+    if (revision !== schedule.revision) return backfill;
     if (!backfill.rerun && hasSucceeded(applying.state, schedule, instant)) {
       return { ...backfill, nextAt, skipped: backfill.skipped + 1, detail: "" };
     }

@@ -227,7 +227,11 @@ export interface AdvanceBackfill {
   /** The id from which the job ids are derived. */
   runId: string;
   /** The wall time of the instant by the leader's rules. Since feature level 10. */
-  wallTime?: number | undefined;
+  wallTime?:
+    | number
+    | undefined;
+  /** The revision of the schedule for which the leader planned the run. Since feature level 10. */
+  revision?: number | undefined;
 }
 
 export interface CancelBackfill {
@@ -1880,7 +1884,15 @@ export const StartBackfill: MessageFns<StartBackfill> = {
 };
 
 function createBaseAdvanceBackfill(): AdvanceBackfill {
-  return { name: "", backfillId: "", instant: undefined, nextAt: undefined, runId: "", wallTime: undefined };
+  return {
+    name: "",
+    backfillId: "",
+    instant: undefined,
+    nextAt: undefined,
+    runId: "",
+    wallTime: undefined,
+    revision: undefined,
+  };
 }
 
 export const AdvanceBackfill: MessageFns<AdvanceBackfill> = {
@@ -1902,6 +1914,9 @@ export const AdvanceBackfill: MessageFns<AdvanceBackfill> = {
     }
     if (message.wallTime !== undefined) {
       writer.uint32(48).uint64(message.wallTime);
+    }
+    if (message.revision !== undefined) {
+      writer.uint32(56).uint64(message.revision);
     }
     return writer;
   },
@@ -1967,6 +1982,14 @@ export const AdvanceBackfill: MessageFns<AdvanceBackfill> = {
             message.wallTime = longToNumber(reader.uint64());
             continue;
           }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.revision = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1990,6 +2013,7 @@ export const AdvanceBackfill: MessageFns<AdvanceBackfill> = {
     message.nextAt = object.nextAt ?? undefined;
     message.runId = object.runId ?? "";
     message.wallTime = object.wallTime ?? undefined;
+    message.revision = object.revision ?? undefined;
     return message;
   },
 };
