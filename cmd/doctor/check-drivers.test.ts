@@ -89,6 +89,7 @@ describe("a fix", () => {
     env: { HOME: "/home/ada", XDG_RUNTIME_DIR: "/run/user/7" },
     which: (program) => (facts.includes(program) ? `/usr/bin/${program}` : null),
     exists: (path) => facts.includes(path),
+    canOpenTun: () => facts.includes("/dev/net/tun"),
     sysctl: (key) => facts.find((fact) => fact.startsWith(`${key}=`))?.split("=")[1] ?? null,
   });
 
@@ -133,4 +134,15 @@ describe("a fix", () => {
 
     expect(findings.filter(({ fix }) => fix !== "")).toEqual([]);
   });
+
+  test.each([[["apt-get"]], [["apt-get", "pasta"]]])(
+    "is not pasta for a user who cannot open its device, with %j",
+    (facts) => {
+      const denied = findNetwork(true, machineWith(...facts));
+      const allowed = findNetwork(true, machineWith(...facts, "/dev/net/tun"));
+
+      expect(denied).toMatchObject({ detail: expect.stringContaining("/dev/net/tun"), fix: "" });
+      expect(allowed.detail).not.toContain("/dev/net/tun");
+    },
+  );
 });
