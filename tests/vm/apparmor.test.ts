@@ -67,7 +67,7 @@ test("the README's examples run in bubblewrap under its AppArmor profile", async
 
   const lines = (await runInGuest(GUEST, files, AS_ROOT)).split("\n");
 
-  expect(lines).toContainEqual(expect.stringContaining("run in bubblewrap"));
+  expect(lines).toContainEqual(expect.stringContaining("jobs run in a sandbox"));
   expect(lines).toContainEqual(expect.stringMatching(/^job: .*unpriv_bwrap.* \(enforce\)$/));
   const results = ["hello", "files: a.csv.gz b.csv.gz", "count: 100", "element 2: job"];
   for (const line of [...results, "exec: job", "finished"]) expect(lines).toContain(line);
