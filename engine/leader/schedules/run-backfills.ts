@@ -71,11 +71,10 @@ export class RunBackfills {
       rerunsSteps(backfill) &&
       mayTakeNext(view, schedule, countFinishedRuns(view, schedule, backfill));
     if (!isRerunDue || instant === null || planBackfillRun === undefined) {
-      const command = { kind: "advance-backfill", ...cursor, instant, runId } as const;
-      if (view.featureLevel < ZONE_RULES_LEVEL) return command;
-      const { timezone, revision } = schedule;
-      const wall = own !== null && timezone !== "UTC" && { wallTime: wallTime(own, timezone) };
-      return { ...command, ...wall, revision };
+      const { timezone } = backfill;
+      const hasWall = own !== null && view.featureLevel >= ZONE_RULES_LEVEL && timezone !== "UTC";
+      const wall = hasWall && { wallTime: wallTime(own, timezone) };
+      return { kind: "advance-backfill", ...cursor, ...wall, instant, runId };
     }
     const rerun = planBackfillRun(view, schedule, { ...backfill, at: instant, flowId: runId });
     return { kind: "backfill-steps", ...cursor, instant, rerun };

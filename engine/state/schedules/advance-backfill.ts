@@ -1,4 +1,4 @@
-import { PIPELINES_LEVEL, RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
+import { PIPELINES_LEVEL, RUN_RECORDS_LEVEL, ZONE_RULES_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { Applying } from "../applying.ts";
@@ -22,10 +22,8 @@ export type AdvanceBackfill = {
   /** The time after `instant`, which the leader computed. Null after the last one. */
   readonly nextAt: UnixMillis | null;
   readonly runId: JobId;
-  /** That of `instant`, by the leader's rules. */
+  /** That of `instant` in the backfill's time zone, by the leader's rules. */
   readonly wallTime?: number | undefined;
-  /** The revision of the schedule from which the times were computed. Since `ZONE_RULES_LEVEL`. */
-  readonly revision?: number | undefined;
 };
 
 export const ADVANCE_BACKFILL: LogCommand<AdvanceBackfill, "advanceBackfill"> = {
@@ -85,16 +83,17 @@ function applyAdvanceBackfill(applying: Applying, command: AdvanceBackfill): Out
   return advanceBackfill(applying, command, (schedule, backfill, instant) => {
     // The leader proposes `backfill-steps` for this time.
     if (rerunsSteps(backfill)) return backfill;
-    const { nextAt, runId, revision = schedule.revision } = command;
-    // An edit can have changed the time zone or the excepted dates, so the leader plans again.
-    if (revision !== schedule.revision) return backfill;
+    const { nextAt, runId } = command;
     if (!backfill.rerun && hasSucceeded(applying.state, schedule, instant)) {
       return { ...backfill, nextAt, skipped: backfill.skipped + 1, detail: "" };
     }
     const jobIds = firingIds(runId, schedule.jobs.length);
     const key = { at: instant, runId, jobIds };
-    const rejection = startRun(applying, { definition: schedule, cause: "backfill", key });
-    recordWallTime(applying, schedule, { at: instant, wallTime: command.wallTime });
+    // In a time zone that the schedule was given since, the instant can have another date.
+    const { timezone } = applying.state.featureLevel < ZONE_RULES_LEVEL ? schedule : backfill;
+    const definition = { ...schedule, timezone };
+    const rejection = startRun(applying, { definition, cause: "backfill", key });
+    recordWallTime(applying, definition, { at: instant, wallTime: command.wallTime });
     return withRun(backfill, { at: instant, runId, nextAt }, rejection);
   });
 }

@@ -84,7 +84,7 @@ const CASES: Readonly<Record<number, readonly string[]>> = {
     ...["trim-blobs", "collect-jobs"].flatMap((kind) => fields(kind, ["keepNotes"])),
     ...fields("put-schedule", ["nextWall"]),
     ...fields("fire-schedule", ["previousResult", "wallTime", "nextWall", "lastAt"]),
-    ...fields("advance-backfill", ["wallTime", "revision"]),
+    ...fields("advance-backfill", ["wallTime"]),
     ...fields("schedule", ["failingRuns", "doneBy", "team", "ownedSince", "nextWall"]),
     ...fields("schedule-health", ["failedRuns", "deadline", "keepAtRiskAt", "keepLostAt"]),
     ...fields("scheduled-run", ["isEmpty", "isExcepted", "previousAt", "carry", "receivedId"]),

@@ -120,8 +120,7 @@ const backfillLoad: Generator = (random, { state, now }) => {
     const { backfillId, nextAt: instant } = backfill;
     const wall = instant !== null && { wallTime: instant + ZONE.offsetMillis };
     const cursor = { backfillId, instant, nextAt: null, runId: mint(random) };
-    const planned = { revision: random.pick([revision, revision, revision - 1]), ...wall };
-    return { kind: "advance-backfill", name, ...cursor, ...planned };
+    return { kind: "advance-backfill", name, ...cursor, ...wall };
   }
   const from = random.pick([lastAt, (now - HOUR) as UnixMillis]);
   const range = { from, to: from, total: 1, maxParallel: 1, rerun: random.chance(0.5) };

@@ -12,7 +12,7 @@ import { flowById } from "../../../engine/state/flows/flow.ts";
 import { isJobFinished } from "../../../engine/state/jobs/attempts/attempt-lifecycle.ts";
 import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
 import { specOf } from "../../../engine/state/jobs/spec-of.ts";
-import { WHOLE_RUNS } from "../../../engine/state/schedules/backfill.ts";
+import { BACKFILL, type Backfill, WHOLE_RUNS } from "../../../engine/state/schedules/backfill.ts";
 import { SCHEDULE, type Schedule } from "../../../engine/state/schedules/schedule.ts";
 import { specWith } from "../../../engine/state/testing/test-cluster.ts";
 import { putNightly } from "../../../engine/state/testing/test-schedule.ts";
@@ -108,6 +108,7 @@ export class EditedSchedules {
       if (entry === undefined && isOld && !isStored) continue;
       checkEntry(entry, run);
       checkFlow(view, run);
+      checkBackfill(view.records(BACKFILL).get(schedule.id), run);
       this.#cluster.observer.coverage.recordsWithoutJobs += Number(!isStored);
     }
   }
@@ -227,4 +228,12 @@ function checkEntry(entry: ScheduleFiring | undefined, run: SeenRun): void {
 function checkFlow(view: ClusterView, { first: { id, links }, mayBeUnknown }: SeenRun): void {
   if (mayBeUnknown || !links?.flow || !view.jobs.has(id)) return;
   must(flowById(view, links.flow) !== undefined, NAME, () => `${id} has outlived its flow`);
+}
+
+/** In another time zone than that of the request, a run can get another date. */
+function checkBackfill(backfill: Backfill | undefined, { first, mayBeUnknown }: SeenRun): void {
+  const { runId, timezone } = first.scheduled ?? {};
+  if (mayBeUnknown || !backfill?.running.some((one) => one.runId === runId)) return;
+  const describe = () => `a backfill in ${backfill.timezone} has started ${runId} in ${timezone}`;
+  must(timezone === backfill.timezone, NAME, describe);
 }

@@ -30,7 +30,7 @@ export function setLimits(plan: Plan, { launch, joinFiles, isNamespace }: Limite
   setLimit(plan, RLIMIT.CORE, [0, 0]);
   const { soft, hard } = openFilesLimit();
   setLimit(plan, RLIMIT.NOFILE, [soft, hard]);
-  // A probe has no marks, so all probes would get the same value.
+  // Launches without marks would all get the same value.
   if (!isNamespace && joinFiles.length === 0 && "NL_JOB_ID" in launch.env) {
     setLimit(plan, RLIMIT.LOCKS, [limitMark(marksOf(launch.env)), ownLimit("file locks").hard]);
   }

@@ -227,11 +227,7 @@ export interface AdvanceBackfill {
   /** The id from which the job ids are derived. */
   runId: string;
   /** The wall time of the instant by the leader's rules. Since feature level 10. */
-  wallTime?:
-    | number
-    | undefined;
-  /** The revision of the schedule for which the leader planned the run. Since feature level 10. */
-  revision?: number | undefined;
+  wallTime?: number | undefined;
 }
 
 export interface CancelBackfill {
@@ -1884,15 +1880,7 @@ export const StartBackfill: MessageFns<StartBackfill> = {
 };
 
 function createBaseAdvanceBackfill(): AdvanceBackfill {
-  return {
-    name: "",
-    backfillId: "",
-    instant: undefined,
-    nextAt: undefined,
-    runId: "",
-    wallTime: undefined,
-    revision: undefined,
-  };
+  return { name: "", backfillId: "", instant: undefined, nextAt: undefined, runId: "", wallTime: undefined };
 }
 
 export const AdvanceBackfill: MessageFns<AdvanceBackfill> = {
@@ -1914,9 +1902,6 @@ export const AdvanceBackfill: MessageFns<AdvanceBackfill> = {
     }
     if (message.wallTime !== undefined) {
       writer.uint32(48).uint64(message.wallTime);
-    }
-    if (message.revision !== undefined) {
-      writer.uint32(56).uint64(message.revision);
     }
     return writer;
   },
@@ -1982,14 +1967,6 @@ export const AdvanceBackfill: MessageFns<AdvanceBackfill> = {
             message.wallTime = longToNumber(reader.uint64());
             continue;
           }
-          case 7: {
-            if (tag !== 56) {
-              break;
-            }
-
-            message.revision = longToNumber(reader.uint64());
-            continue;
-          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2013,7 +1990,6 @@ export const AdvanceBackfill: MessageFns<AdvanceBackfill> = {
     message.nextAt = object.nextAt ?? undefined;
     message.runId = object.runId ?? "";
     message.wallTime = object.wallTime ?? undefined;
-    message.revision = object.revision ?? undefined;
     return message;
   },
 };
