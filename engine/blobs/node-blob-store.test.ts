@@ -311,6 +311,19 @@ test.each([
 });
 
 test.each([
+  ["artifacts: cannot save them: ENOSPC", [{ content: "files", sizeBytes: 0 }]],
+  ["", []],
+])("a silent task without files, whose detail is %p, is sealed as %j", async (detail, blobs) => {
+  const tasks: ArtifactReader = { ...NULL_TASK_HOST, artifactSizes: () => artifactSizes(root) };
+  const store = new NodeBlobStore({ ...node().access, tasks, discard: ignore });
+  const task = { attemptId: "a.1", stdoutBytes: 0, stderrBytes: 0, hasArtifacts: false, detail };
+
+  const sealed = await new Promise((done) => store.seal(task as TaskStatus, done));
+
+  expect(sealed).toMatchObject(ok(blobs));
+});
+
+test.each([
   ["the next holder", ["n2", "n3"], 1],
   ["a later fetch", ["n2"], 2],
 ])("an interrupted download is resumed by %s", async (_, holders, fetches) => {

@@ -2,6 +2,7 @@ import { err, ok } from "../lib/result.ts";
 import { BadCopyError } from "../model/blobs/bad-copy-error.ts";
 import { type BlobId, isUpload, packBlob } from "../model/blobs/blob-id.ts";
 import type { SealedBlob, StoredBlob } from "../model/blobs/blob-sync.ts";
+import { omissionNote } from "../model/blobs/omitted-artifacts.ts";
 import type { ArtifactReader } from "../platform/artifact-reader.ts";
 import type { BlobBytes, BlobStore, SealOutcome, Verified } from "../platform/blob-store.ts";
 import type { Done } from "../platform/completion.ts";
@@ -130,9 +131,9 @@ export class NodeBlobStore implements BlobStore {
     }
   }
 
-  /** Null if none were collected. */
+  /** Null if the task host had none to collect. */
   async #sealFiles(
-    { attemptId, hasArtifacts }: TaskStatus,
+    { attemptId, hasArtifacts, detail }: TaskStatus,
     onProgress?: () => void,
   ): Promise<StoredBlob | null> {
     const { bytes, tasks } = this.#options;
@@ -140,8 +141,9 @@ export class NodeBlobStore implements BlobStore {
     if (sizes === null && hasArtifacts) {
       throw new BadCopyError("the index of the artifacts is missing");
     }
-    if (sizes === null) return null;
-    if (sizes.length === 0) return { id: placeholderId(attemptId), sizeBytes: 0 };
+    if (sizes === null && omissionNote(detail) === null) return null;
+    // A drain waits for this record, also if a full disk has left no space for an index.
+    if (sizes === null || sizes.length === 0) return { id: placeholderId(attemptId), sizeBytes: 0 };
     const isSmall = sizes.reduce((sum, size) => sum + size) <= COPIED_BYTES_MAX;
     const all = { attemptId, path: "", list: false };
     return isSmall
