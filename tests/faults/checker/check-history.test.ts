@@ -59,6 +59,8 @@ const vary = <T>(title: string, [sound, spoiled]: [T, T], build: (value: T) => L
 const swap = (title: string, before: Lines[], [first, second]: [Lines, Lines]): Pair =>
   pair(title, [...before, first, second], [...before, second, first]);
 
+const UNSAVED = "artifacts: cannot save them: Error: ENOSPC";
+
 const PAIRS: Record<Violation["check"], readonly Pair[]> = {
   submissionsSurvive: [
     pair("an acknowledged job that vanishes", [submit(UNKNOWN)], [submit()]),
@@ -78,6 +80,17 @@ const PAIRS: Record<Violation["check"], readonly Pair[]> = {
       ...failureWithFile(detail),
       FLOW_FINISHED,
     ]),
+    vary("unsaved artifacts while another disk is full", ["n1", "n2"], (node) => [
+      fault("fill-disk", node, failureWithFile(UNSAVED).flat()),
+    ]),
+    vary("another failure while the disk is full", [UNSAVED, ""], (detail) => [
+      fault("fill-disk", "n1", failureWithFile(detail).flat()),
+    ]),
+    pair(
+      "unsaved artifacts after the disk was freed",
+      [fault("fill-disk", "n1", failureWithFile(UNSAVED).flat())],
+      [fault("fill-disk"), ...failureWithFile(UNSAVED)],
+    ),
     swap("a failure at store-limit after the files were released", flowWithFiles(4), [
       failureWithFile("(store-limit)").flat(),
       FLOW_FINISHED,

@@ -45,10 +45,21 @@ export const submissionsSurvive: Check = (timeline) => {
         : tasks.at(-1)?.end?.code === DISK_FULL_EXIT_CODE ||
           [id, ...tasks.map(({ job }) => job)].some((job) => lostTooOften.has(job)) ||
           tasks.some((task) => hasFailedAtFullStore(timeline, task, end.position)) ||
+          tasks.some((task) => hasFailedOnFullDisk(timeline, task, end.position)) ||
           (mayFail && wasDisturbed(timeline, call, end.atMillis));
     return hasCause ? [] : [`${request} is ${state} without a cause`];
   });
 };
+
+/** As `nl help large-files` states. nl's reason counts only if that disk was full at the time. */
+function hasFailedOnFullDisk({ reads, faults }: Timeline, task: Task, finishedAt: number): boolean {
+  const isReported = reads.some(
+    ({ id, job }) => id === task.job && /artifacts: cannot save them: .*ENOSPC/.test(job.detail),
+  );
+  const isCause = ({ fault, node, from, to }: FaultSpan): boolean =>
+    fault === "fill-disk" && node === task.node && from < finishedAt && task.to < to;
+  return isReported && faults.some(isCause);
+}
 
 /** nl's reason counts only if the files of unfinished requests could fill a store. */
 function hasFailedAtFullStore(timeline: Timeline, task: Task, finishedAt: number): boolean {
