@@ -1,7 +1,6 @@
 import { accessSync, constants } from "node:fs";
 import { defaultNodeConfig } from "../../engine/model/node/default-node-config.ts";
 import { measureFreeBytes } from "../../engine/storage/disk/free-space.ts";
-import { TUN_DEVICE } from "../../engine/task-host/drivers/process/pasta.ts";
 import { readMinFreeBytes } from "../../engine/task-host/server/host-settings.ts";
 import { hasPerl } from "../../engine/task-host/server/run-task-host.ts";
 import { formatBytes } from "../../engine/ui/view/format.ts";
@@ -33,7 +32,6 @@ export function findNetwork(hasSandbox: boolean, machine = THIS_MACHINE): Findin
   if (isRestrictedByAppArmor(machine)) {
     return warning("pasta", `AppArmor restricts user namespaces: ${effect}`);
   }
-  if (!machine.canOpenTun()) return warning("pasta", `cannot open ${TUN_DEVICE}: ${effect}`);
   if (machine.which("pasta") !== null)
     return fine("pasta", "provides an isolated network for sandboxed jobs");
   return warning("pasta", `not found: ${effect}`, installCommand("passt", machine));

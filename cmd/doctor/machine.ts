@@ -1,6 +1,5 @@
 import { existsSync } from "node:fs";
 import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
-import { canOpenTun } from "../../engine/task-host/drivers/process/pasta.ts";
 
 /** What decides whether a fix would work. */
 export type Machine = {
@@ -8,7 +7,6 @@ export type Machine = {
   readonly env: Readonly<Record<string, string | undefined>>;
   which(program: string): string | null;
   exists(path: string): boolean;
-  canOpenTun(): boolean;
   /** Null if this kernel does not have the setting. */
   sysctl(key: string): string | null;
 };
@@ -18,7 +16,6 @@ export const THIS_MACHINE: Machine = {
   env: process.env,
   which: (program) => Bun.which(program, { PATH: `${process.env["PATH"]}:/usr/sbin:/sbin` }),
   exists: existsSync,
-  canOpenTun,
   sysctl: (key) => tryReadFile(`/proc/sys/${key.replaceAll(".", "/")}`, "latin1")?.trim() ?? null,
 };
 

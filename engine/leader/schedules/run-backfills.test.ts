@@ -13,10 +13,10 @@ const inZone = (timezone: string): CommandBody => ({ ...putNightly({ timezone })
 
 // The edit overtakes the proposal of the first run, and precedes that of the second.
 test.each([
-  ["Asia/Tokyo", "UTC", "1970-01-01T09:17:40+09:00", "1970-01-01T09:18:40+09:00"],
-  ["Asia/Tokyo", "Asia/Dubai", "1970-01-01T09:17:40+09:00", "1970-01-01T09:18:40+09:00"],
-  ["UTC", "Asia/Dubai", "1970-01-01T00:17:40Z", "1970-01-01T00:18:40Z"],
-])("a backfill in %s keeps its dates if the schedule moves to %s", (before, after, ...times) => {
+  ["Asia/Tokyo", "UTC", ["1970-01-01T09:17:40+09:00", "1970-01-01T09:18:40+09:00"]],
+  ["Asia/Tokyo", "Asia/Dubai", ["1970-01-01T09:17:40+09:00", "1970-01-01T09:18:40+09:00"]],
+  ["UTC", "Asia/Dubai", ["1970-01-01T00:17:40Z", "1970-01-01T00:18:40Z"]],
+])("a backfill in %s keeps its dates if the schedule moves to %s", (before, after, times) => {
   const cluster = new LedCluster(3);
   for (const nodeId of ["n1", "n2", "n3"]) cluster.register(nodeId, ZONE_RULES_LEVEL);
   const { replica } = cluster.leader();

@@ -11,7 +11,7 @@ import { entryEnvironment } from "./main-program.ts";
 import { isRoot } from "./sandbox.ts";
 import { findProgram, isInstalled } from "./system-path.ts";
 
-export const TUN_DEVICE = "/dev/net/tun";
+const DEVICE = "/dev/net/tun";
 const OPTIONS = [
   ...["--config-net", "--foreground", "--quiet", "--no-map-gw"],
   ...["-t", "none", "-u", "none", "-T", "none", "-U", "none"],
@@ -40,16 +40,13 @@ const LINK_LOCAL_RULE = Uint8Array.of(
 export const pastaError = ({ spec }: TaskLaunch): string | null =>
   spec.network === "bridge" ? bridgeError() : null;
 
-export const canOpenTun = (): boolean =>
-  succeeds(() => accessSync(TUN_DEVICE, constants.R_OK | constants.W_OK));
-
 export function bridgeError(): string | null {
   if (!isInstalled("pasta")) {
     return "--network bridge needs pasta on this machine: install passt (Debian: apt install passt), or use --driver docker";
   }
-  return canOpenTun()
+  return succeeds(() => accessSync(DEVICE, constants.R_OK | constants.W_OK))
     ? null
-    : `--network bridge needs ${TUN_DEVICE}, which nl cannot open: use --driver docker`;
+    : `--network bridge needs ${DEVICE}, which nl cannot open: use --driver docker`;
 }
 
 /**
