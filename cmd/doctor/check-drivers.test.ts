@@ -89,7 +89,7 @@ describe("a fix", () => {
     env: { HOME: "/home/ada", XDG_RUNTIME_DIR: "/run/user/7" },
     which: (program) => (facts.includes(program) ? `/usr/bin/${program}` : null),
     exists: (path) => facts.includes(path),
-    canOpenTun: () => facts.includes("/dev/net/tun"),
+    canOpen: (path) => facts.includes(path),
     sysctl: (key) => facts.find((fact) => fact.startsWith(`${key}=`))?.split("=")[1] ?? null,
   });
 

@@ -26,12 +26,15 @@ export async function findMachine(root: string, hasCluster: boolean): Promise<re
   ];
 }
 
+const TUN_DEVICE = "/dev/net/tun";
+
 export function findNetwork(hasSandbox: boolean, machine = THIS_MACHINE): Finding {
   const effect = "`--network bridge` works in Docker only";
   if (!hasSandbox) return warning("pasta", `needs a process sandbox: ${effect}`);
   if (isRestrictedByAppArmor(machine)) {
     return warning("pasta", `AppArmor restricts user namespaces: ${effect}`);
   }
+  if (!machine.canOpen(TUN_DEVICE)) return warning("pasta", `cannot open ${TUN_DEVICE}: ${effect}`);
   if (machine.which("pasta") !== null)
     return fine("pasta", "provides an isolated network for sandboxed jobs");
   return warning("pasta", `not found: ${effect}`, installCommand("passt", machine));

@@ -1,4 +1,5 @@
-import { existsSync } from "node:fs";
+import { accessSync, constants, existsSync } from "node:fs";
+import { succeeds } from "../../engine/lib/result.ts";
 import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
 
 /** What decides whether a fix would work. */
@@ -7,6 +8,8 @@ export type Machine = {
   readonly env: Readonly<Record<string, string | undefined>>;
   which(program: string): string | null;
   exists(path: string): boolean;
+  /** For reading and writing. */
+  canOpen(path: string): boolean;
   /** Null if this kernel does not have the setting. */
   sysctl(key: string): string | null;
 };
@@ -16,6 +19,7 @@ export const THIS_MACHINE: Machine = {
   env: process.env,
   which: (program) => Bun.which(program, { PATH: `${process.env["PATH"]}:/usr/sbin:/sbin` }),
   exists: existsSync,
+  canOpen: (path) => succeeds(() => accessSync(path, constants.R_OK | constants.W_OK)),
   sysctl: (key) => tryReadFile(`/proc/sys/${key.replaceAll(".", "/")}`, "latin1")?.trim() ?? null,
 };
 
