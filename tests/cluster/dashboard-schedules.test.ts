@@ -156,7 +156,7 @@ describe.skipIf(isMissing("chromium"))("schedules in the dashboard", () => {
     const member = await (await browser.newContext({ viewport: LAPTOP })).newPage();
     await member.goto(await nl("user invite bea --team data"));
     await member.getByRole("main").getByRole("button").click();
-    await member.getByText("bea (submitter)").waitFor();
+    await member.getByLabel("Act as").filter({ hasText: "bea (submitter)" }).waitFor();
 
     const response = member.waitForResponse("**/v1/schedules/release/run");
     await member.getByRole("button", { name: "Run now" }).click();
