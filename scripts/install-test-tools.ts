@@ -10,6 +10,8 @@ import { PARTS, partsNamed } from "./testing/parts.ts";
 
 /** Needed by the harness, the benchmarks and this script rather than by one test. */
 const DEBIAN_BASE = ["etcd-server", "mmdebstrap", "procps", "python3-venv"];
+/** The release tier compares nl's time zone rules with the machine's, so those must be current. */
+const UPDATED_FOR_RELEASE = ["tzdata"];
 
 const [tier, ...names] = process.argv.slice(2);
 const parts = tier !== "release" ? [] : names.length === 0 ? PARTS : names.flatMap(partsNamed);
@@ -20,7 +22,7 @@ process.exit(results.includes(false) ? 1 : 0);
 
 function installDebian(): boolean {
   const lacking = [...new Set([...DEBIAN_BASE, ...packagesFrom("debian"), ...partPackages])].filter(
-    (name) => Bun.which("dpkg") === null || Bun.spawnSync(["dpkg", "-s", name]).exitCode !== 0,
+    (name) => !isInstalled(name) || (tier === "release" && UPDATED_FOR_RELEASE.includes(name)),
   );
   if (lacking.length === 0) return true;
   if (process.getuid?.() !== 0 || Bun.which("apt-get") === null) {
@@ -32,6 +34,10 @@ function installDebian(): boolean {
     run("apt-get", "update", "-qq") &&
     run("apt-get", "install", "-y", "-qq", "--no-install-recommends", ...lacking)
   );
+}
+
+function isInstalled(name: string): boolean {
+  return Bun.which("dpkg") !== null && Bun.spawnSync(["dpkg", "-s", name]).success;
 }
 
 function unpackDebian(): boolean {
