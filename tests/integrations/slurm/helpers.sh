@@ -12,9 +12,10 @@ if [ "$SIDE" = nl ]; then
   }
 else
   # The record of a short job is written in parts, and has a provisional name until it is whole.
+  # Its final state can arrive before the part with its exit code and end time.
   is_recorded() {
-    sacct -nXP -j "$1" -o State,JobName >.records && [ -s .records ] &&
-      ! grep -qE 'PENDING|RUNNING|allocation' .records &&
+    sacct -nXP -j "$1" -o State,JobName,End >.records && [ -s .records ] &&
+      ! grep -qE 'PENDING|RUNNING|allocation|Unknown$' .records &&
       [ "$(squeue -h -t all -j "$1" -o %t | grep -vc CG)" = "$(wc -l <.records)" ]
   }
   finish() { for one; do until is_recorded "$one"; do sleep 1; done; done; }
