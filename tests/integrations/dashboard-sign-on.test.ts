@@ -18,11 +18,12 @@ const WEB_OFFSET = 20;
 const lab = new Lab();
 const cluster = await LocalCluster.allocate(lab, "dev");
 const web = (at: number): string => `http://127.0.0.1:${cluster.portBase + WEB_OFFSET + at}`;
+const secure = `https://127.0.0.1:${cluster.portBase + HTTPS_OFFSET}`;
 const accounts = {
   ann: { preferred_username: "ann", groups: ["ops"] },
   eve: { preferred_username: "eve", groups: [] },
 };
-const redirectUris = [0, 1, 2].map((at) => `${web(at)}/login/callback`);
+const redirectUris = [web(0), web(1), web(2), secure].map((base) => `${base}/login/callback`);
 const provider = await startProvider(accounts, null, { secret: SECRET, redirectUris });
 const partner = await startProvider(accounts, null);
 const mail = await startMailServer({ disabledCommands: ["STARTTLS"] });
@@ -76,12 +77,12 @@ describe.skipIf(isMissing("chromium"))("in a browser", () => {
   });
   afterAll(() => browser.close());
 
-  async function openLink(): Promise<Page> {
-    const context = await browser.newContext();
+  async function openLink(url = link): Promise<Page> {
+    const context = await browser.newContext({ ignoreHTTPSErrors: true });
     // The provider's own pages name a font on the internet.
-    await context.route(/^https:/, (route) => route.abort());
+    await context.route(/^https:\/\/(?!127\.0\.0\.1:)/, (route) => route.abort());
     const page = await context.newPage();
-    await page.goto(link);
+    await page.goto(url);
     await page.getByRole("button", { name: "Sign in with corp" }).waitFor();
     return page;
   }
@@ -107,6 +108,22 @@ describe.skipIf(isMissing("chromium"))("in a browser", () => {
     expect([page.url(), offered.length, violations]).toEqual([link, 2, []]);
     expect(hours.map(Math.round)).toEqual([12]);
     expect(cookies).toMatchObject([{ httpOnly: true, sameSite: "Strict" }]);
+  });
+
+  test("the same login works on the HTTPS port, and leaves only the session's cookie", async () => {
+    const url = link.replace(new URL(link).origin, secure);
+    const page = await openLink(url);
+
+    await signIn(page, "ann");
+
+    await page
+      .getByRole("main")
+      .getByText(/exited 3|You are not signed in/)
+      .waitFor();
+    const cookies = (await page.context().cookies()).filter(({ name }) => name.startsWith("nl-"));
+    expect(cookies).toMatchObject([{ httpOnly: true, sameSite: "Strict", secure: true }]);
+    expect(await page.getByRole("main").textContent()).toContain("exited 3");
+    expect(page.url()).toBe(url);
   });
 
   test("a user whom no rule admits reads why, and gets no session", async () => {

@@ -40,6 +40,18 @@ describe("the join listener", () => {
     expect(await callApi(port, "/")).toMatchObject({ status: 404 });
   });
 
+  test("sends every cookie of the web app's response", async () => {
+    const cookies = ["session=a; Expires=Fri, 01 Jan 2027 00:00:00 GMT", "login=; Max-Age=0"];
+    const headers = cookies.map((cookie): [string, string] => ["set-cookie", cookie]);
+    const port = await start({ loadApp: async () => async () => new Response("", { headers }) });
+
+    const response = await fetch(`https://127.0.0.1:${port}/`, {
+      tls: { rejectUnauthorized: false },
+    });
+
+    expect(response.headers.getSetCookie()).toEqual(cookies);
+  });
+
   test("rejects invalid and oversized join requests", async () => {
     const port = await start();
 

@@ -15,7 +15,9 @@ export async function serveIncoming(
   const request = requestOf(incoming, disconnected.signal);
   const app = await loadApp();
   const response = request === null ? problemResponse(INVALID_URL) : await app(request, arrival);
-  outgoing.writeHead(response.status, Object.fromEntries(response.headers));
+  // `Headers` combines repeated fields, except Set-Cookie, of which it yields each.
+  for (const [name, value] of response.headers) outgoing.appendHeader(name, value);
+  outgoing.writeHead(response.status);
   const reader = response.body?.getReader();
   for (let next = await reader?.read(); next?.done === false; next = await reader?.read()) {
     const hasCapacity = outgoing.write(next.value);
