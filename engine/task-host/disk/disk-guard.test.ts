@@ -119,27 +119,45 @@ test("after a sudden fall, spares a task that has not written since space was am
   expect(await at(0.9)).toEqual([]);
 });
 
-test("counts an open file without a name, also against the limit on /tmp", async () => {
-  const { watch, at } = createGuard();
+/** Leaves a large file without a name in the /tmp of "spill". Returns the processes that hold it. */
+function spill(): () => readonly number[] {
   write("spill/tmp/a", Buffer.alloc(0));
   const fd = openSync(join(root, "spill/tmp/a"), "w");
   cancels.push(() => closeSync(fd));
   unlinkSync(join(root, "spill/tmp/a"));
   writeSync(fd, LARGE);
-  const processes = () => [process.pid, process.pid];
+  return () => [process.pid, process.pid];
+}
 
-  watch("spill", { processes });
-  const onLowDisk = await at(0.9);
-  const underLimit = async (diskTmpBytes: number) => {
-    using _limits = overrideLimits({ diskTmpBytes });
-    watch("spill", { processes });
-    await at(10);
-    return await at(9);
+test("counts an open file without a name", async () => {
+  const { watch, at } = createGuard();
+
+  watch("spill", { processes: spill() });
+
+  expect(await at(0.9)).toEqual(["spill grown"]);
+});
+
+test.each([
+  [66, []],
+  [64, ["spill tmp"]],
+])("counts that file once against a limit of %d MiB on /tmp", async (limitMib, expected) => {
+  using _limits = overrideLimits({ diskTmpBytes: limitMib * MIB });
+  const { watch, at } = createGuard();
+  watch("spill", { processes: spill() });
+  // The guard goes on polling while it measures each /tmp in turn. The next task shows the end.
+  const nextMeasured = Promise.withResolvers<void>();
+  const processes = (): readonly number[] => {
+    nextMeasured.resolve();
+    return [idle.pid];
   };
-
+  write("next/tmp/a", Buffer.alloc(0));
+  watch("next", { processes });
   await at(10);
-  const stops = [onLowDisk, await underLimit(66 * MIB), await underLimit(64 * MIB)];
-  expect(stops).toEqual([["spill grown"], [], ["spill tmp"]]);
+
+  const stops = await at(9);
+  await nextMeasured.promise;
+
+  expect([...stops, ...(await at(9))]).toEqual(expected);
 });
 
 test("stops a task that fills user-cache early, and not an idle one with the same cache", async () => {
