@@ -1,18 +1,14 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, relative, resolve } from "node:path";
 import { orNull } from "../engine/lib/result.ts";
+import { TIERS } from "../tests/support/tier.ts";
 import { reject } from "./command-line.ts";
-import { planChange } from "./testing/changed.ts";
+import { omittedLines, planChange } from "./testing/changed.ts";
 import { filesPart, PARTS, type Part, partsNamed, partsOf } from "./testing/parts.ts";
-import { ReleaseRecord } from "./testing/release-record.ts";
-import {
-  cleanCommit,
-  ROOT,
-  removeTemporaryPaths,
-  resultPath,
-  uncommittedPaths,
-} from "./testing/repository.ts";
+import { RECORD_PATH } from "./testing/release-record.ts";
+import { ROOT, removeTemporaryPaths, resultPath, uncommittedPaths } from "./testing/repository.ts";
 import { formatResult, type PartResult, PartRunner } from "./testing/run-part.ts";
+import { openRecord, releaseRunner, untestedPaths } from "./testing/run-release.ts";
 import { skipList, skipSummary } from "./testing/skips.ts";
 import { addTallies, EMPTY_TALLY, formatTally } from "./testing/tally.ts";
 import { testFiles } from "./testing/tiers.ts";
@@ -20,21 +16,19 @@ import { testFiles } from "./testing/tiers.ts";
 /** Runs tests and checks (tests/README.md). The last line is `N passed, N failed`. */
 
 const USAGE = `usage: scripts/test                  run the default tier
-       scripts/test changed          format, lint and test what the uncommitted change affects
+       scripts/test changed [TIER]   format, lint and test what the uncommitted change affects;
+                                     with ci or release, also in those tiers
        scripts/test PATH|PART…       run test files, directories or parts
        scripts/test ci               run the CI tier
-       scripts/test release [PART…]  run the parts that have not passed on this commit
+       scripts/test release [PART…]  run the parts that failed, or whose guarded paths have changed
        scripts/test measure PATH|PART…
                                      run them, and record their times in tests/times.tsv
-       scripts/test parts            list the parts, and which have passed on this commit
+       scripts/test parts            list the parts, with their results for a release
        scripts/test skipped          list the tests that the last run skipped`;
 
-/** Tests read such variables to run less, or to rewrite their golden files. */
-const CHANGES_TESTS = /^(NL_(?!ETCD_SCENARIOS$).*|KILLS|SEED|UPDATE)$/;
 const SKIP_LIST = resultPath("skipped.txt");
 
 const [action, ...rest] = process.argv.slice(2);
-const record = new ReleaseRecord(resultPath("release.jsonl"));
 const runner = new PartRunner({
   isStrict: process.env["CI"] === "true" || action === "ci" || action === "release",
   measures: action === "measure",
@@ -67,46 +61,28 @@ function selectParts(): readonly Part[] {
 }
 
 async function runChanged(): Promise<readonly PartResult[]> {
-  requireNoArguments();
+  const tier =
+    TIERS.find((one) => one === (rest.join(" ") || "default")) ??
+    reject(`"${rest.join(" ")}" is not a tier; use scripts/test changed, or add ci or release`);
   const changed =
     uncommittedPaths() ?? reject("git cannot list the changes here; run scripts/test");
   if (changed.length === 0) {
     console.log("Nothing has changed since the last commit, so nothing was checked.");
     process.exit(0);
   }
-  const { parts, omitted } = planChange(changed);
+  const { parts, omitted } = planChange(changed, tier);
   const results = await runParts(parts, (part) => runner.run(part));
-  if (omitted.length > 0) console.log(`- left to the higher tiers: ${omitted.length} test files`);
+  for (const line of omittedLines(omitted)) console.log(line);
   return results;
 }
 
-function runRelease(): Promise<readonly PartResult[]> {
+async function runRelease(): Promise<readonly PartResult[]> {
   const parts = rest.length === 0 ? PARTS : rest.flatMap(requireParts);
-  const commit = requireReleaseCommit();
-  return runParts(parts, async (part) => {
-    const earlier = record.passed(commit, part.name);
-    if (earlier !== null) {
-      console.log(`… ${part.name} has already passed on ${commit.slice(0, 8)}`);
-      return earlier;
-    }
-    const result = await runner.run(part);
-    if (cleanCommit() !== commit) {
-      reject(`the files changed while ${part.name} ran: commit them, and run the command again`);
-    }
-    record.add(commit, result);
-    return result;
-  });
-}
-
-function requireReleaseCommit(): string {
-  const variable = Object.keys(process.env).find((name) => CHANGES_TESTS.test(name));
-  if (variable !== undefined) reject(`${variable} can change what a release tests: unset it`);
-  if (uncommittedPaths() === null)
-    reject("git cannot read this directory: use a clone of your own");
-  return (
-    cleanCommit() ??
-    reject("a release is tested on a commit: commit your changes, or run scripts/test PART")
-  );
+  const results = await runParts(parts, releaseRunner(runner));
+  if (uncommittedPaths()?.includes(RECORD_PATH)) {
+    console.log(`To keep the results for other clones, commit ${RECORD_PATH}.`);
+  }
+  return results;
 }
 
 async function runParts(
@@ -141,11 +117,14 @@ function finish(results: readonly PartResult[]): never {
 
 function listParts(): void {
   requireNoArguments();
-  const commit = cleanCommit();
-  for (const { name, tier, summary } of PARTS) {
-    const mark = commit !== null && record.passed(commit, name) !== null ? "passed" : "";
-    console.log(`${name.padEnd(18)} ${tier.padEnd(8)} ${mark.padEnd(7)} ${summary}`);
+  const record = openRecord();
+  for (const part of PARTS) {
+    const { kind, summary } = record.standing(part);
+    const columns = [part.name.padEnd(18), part.tier.padEnd(8), kind.padEnd(7)];
+    console.log(`${columns.join(" ")} ${part.summary}; ${summary}`);
   }
+  // On standard error, because scripts read the names from standard output.
+  if (untestedPaths()?.length !== 0) console.error("These results ignore uncommitted changes.");
 }
 
 function listSkipped(): void {

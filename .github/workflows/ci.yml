@@ -68,7 +68,8 @@ jobs:
       - name: Let ordinary users create namespaces
         run: sudo sysctl --write kernel.apparmor_restrict_unprivileged_userns=0
       # The tests need root, Debian's packages and a Docker daemon that sees their files. A job with
-      # `container` would get the runner's daemon.
+      # `container` would get the runner's daemon. Without the recorded results, every part runs, which
+      # also finds a failure that the guarded paths of a part have missed.
       - name: Run .ci/run on Debian 12
         env:
           RUN: ${{ matrix.run }}
@@ -77,4 +78,4 @@ jobs:
           --volume /var/lib/docker --volume /tmp
           --volume "$RUNNER_TEMP/bin/micromamba:/usr/local/bin/micromamba:ro"
           --volume "$PWD:/checkout:ro"
-          node:20-bookworm sh -c 'cp -R /checkout /nl && /nl/.ci/run $RUN'
+          node:20-bookworm sh -c 'cp -R /checkout /nl && rm -f /nl/tests/release-results.jsonl && /nl/.ci/run $RUN'

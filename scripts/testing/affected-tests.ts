@@ -1,5 +1,5 @@
 import { basename, dirname } from "node:path";
-import { findImporters, type Importers, readSources, type Sources } from "./import-graph.ts";
+import { type Importers, moduleGraph, type Sources } from "./import-graph.ts";
 import { repositoryFiles } from "./repository.ts";
 import { isTestFile } from "./tiers.ts";
 
@@ -22,11 +22,8 @@ const GLOBAL_INPUTS = [
  * each module that names it. A changed source file of unknown use affects every test.
  */
 export function affectedTests(root: string, changed: readonly string[]): readonly string[] {
-  const paths = repositoryFiles(root);
-  const tests = paths.filter(isTestFile);
-  const modules = paths.filter((path) => MODULE.test(path));
-  const sources = readSources(root, modules);
-  const importers = findImporters(sources);
+  const { sources, importers } = moduleGraph(root);
+  const tests = repositoryFiles(root).filter(isTestFile);
   if (changed.some((path) => GLOBAL_INPUTS.includes(path))) return tests;
   const reached = new Set(changed);
   // Iterating over a set also visits what is added meanwhile.

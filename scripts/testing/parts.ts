@@ -1,14 +1,17 @@
 import { existsSync } from "node:fs";
 import { CURRENT_TIER, TIERS, type Tier } from "../../tests/support/tier.ts";
+import * as guarded from "./guarded-paths.ts";
 import { filesOfTier, testFiles } from "./tiers.ts";
 
-/** A unit of work with one result. The release tier continues at the first that has not passed. */
+/** A unit of work with one result. The release tier repeats it only if that result is out of date. */
 export type Part = {
   readonly name: string;
   readonly tier: Tier;
   readonly summary: string;
   /** Programs without which it does not start, each with its Debian package. */
   readonly programs?: Readonly<Record<string, string>>;
+  /** The paths whose change repeats a release part, besides its own test code. Absent = all. */
+  readonly guards?: readonly string[];
 } & (
   | { readonly kind: "files"; readonly paths: () => readonly string[]; readonly isSerial: boolean }
   /** Its last line is `N passed, N failed`. */
@@ -84,90 +87,99 @@ export const PARTS: readonly Part[] = [
     name: "long",
     tier: "release",
     summary: "Long forms of unit tests, models and contracts",
+    guards: [...guarded.PROGRAM, "tests/contracts/", "tests/surface/"],
     ...files("release", (path) => !CLUSTER.test(path) && !INTEGRATION.test(path)),
   },
   {
     name: "long-cluster",
     tier: "release",
     summary: "Rare operations on real nodes, and all earlier releases",
+    guards: [
+      ...guarded.PROGRAM,
+      ...guarded.INSTALLATION,
+      ...[guarded.MANUAL, "README.md", "scripts/monitoring/", "tests/cluster/"],
+    ],
     ...files("release", (path) => CLUSTER.test(path)),
   },
   {
     name: "integrations",
     tier: "release",
     summary: "The remaining real programs",
+    guards: [...guarded.PROGRAM, ...guarded.PACKAGE, guarded.MANUAL, "tests/integrations/"],
     ...files("release", (path) => INTEGRATION.test(path)),
   },
   {
     name: "simulator-long",
     tier: "release",
     summary: "Thousands of simulator seeds",
+    guards: [...guarded.SIMULATED, "engine/api/", "tests/sim/"],
     ...script("sim.ts --layer all --seeds 3000 --from 10000 --shrink"),
   },
   {
     name: "simulator-sqlite",
     tier: "release",
     summary: "Simulator seeds on the real log store",
+    guards: [...guarded.CONSENSUS, "tests/sim/"],
     ...script("sim.ts --layer sqlite --seeds 40 --from 10000 --shrink"),
   },
   {
     name: "mutants",
     tier: "release",
     summary: "Every deliberate bug is detected",
+    guards: guarded.MUTATED,
     ...script("mutants.ts --starts 1 --seeds 5000 --known"),
   },
   {
     name: "fault-seeds",
     tier: "release",
     summary: "Two seeds of random faults without an upgrade",
+    guards: guarded.FAULTS,
     ...script("faults.ts --seed 2 --count 2 --step 2"),
   },
   {
     name: "fault-upgrades",
     tier: "release",
     summary: "Nine more seeds with an upgrade from the newest release",
+    guards: guarded.FAULTS,
     ...script("faults.ts --seed 3 --count 9 --step 2"),
   },
   {
     name: "systems",
     tier: "release",
     summary: "Other Linux systems",
+    guards: [...guarded.DRIVERS, ...guarded.FIRST_USE, "tests/systems/"],
     programs: { mmdebstrap: "mmdebstrap", docker: "docker.io" },
     ...serial("tests/systems/systems.test.ts"),
   },
   ...testFiles()
     .filter((path) => path.startsWith("tests/vm/"))
-    .map(
-      (path): Part => ({
-        name: path.replace(/^tests\/vm\/(.*)\.test\.ts$/, "vm-$1"),
-        tier: "release",
-        summary: "In a virtual machine",
-        programs: VM_PROGRAMS,
-        ...serial(path),
-      }),
-    ),
+    .map(guestPart),
   {
     name: "soak",
     tier: "release",
     summary: "Usage levels off during 50 minutes of jobs",
+    guards: guarded.SOAK,
     ...script("soak.ts --minutes 50"),
   },
   {
     name: "soak-small",
     tier: "release",
     summary: "The same for 8 minutes, with small tables",
+    guards: guarded.SOAK,
     ...script("soak.ts --minutes 8 --small-limits"),
   },
   {
     name: "year-one-node",
     tier: "release",
     summary: "A year on a small disk, without root",
+    guards: guarded.YEAR,
     ...script("year.ts --variant one-node"),
   },
   {
     name: "year-three-nodes",
     tier: "release",
     summary: "The same with root, Docker and an upgrade",
+    guards: [...guarded.YEAR, "cmd/cluster/rolling/"],
     programs: { docker: "docker.io" },
     ...script("year.ts --variant three-nodes"),
   },
@@ -189,6 +201,18 @@ export const isSerialFile = (path: string): boolean => SERIAL.test(path);
 export function filesPart(name: string, paths: readonly string[]): Part {
   const isSerial = paths.some(isSerialFile);
   return { name, tier: CURRENT_TIER, summary: name, kind: "files", paths: () => paths, isSerial };
+}
+
+function guestPart(path: string): Part {
+  const name = path.replace(/^tests\/vm\/(.*)\.test\.ts$/, "vm-$1");
+  return {
+    name,
+    tier: "release",
+    summary: "In a virtual machine",
+    programs: VM_PROGRAMS,
+    guards: [...(guarded.GUESTS[name] ?? guarded.PROGRAM), "tests/vm/"],
+    ...serial(path),
+  };
 }
 
 function files(tier: Tier, includes: (path: string) => boolean = () => true) {

@@ -1,30 +1,116 @@
-import { appendFileSync, existsSync, mkdirSync, readFileSync } from "node:fs";
-import { dirname } from "node:path";
-import { orNull } from "../../engine/lib/result.ts";
+import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { z } from "zod";
+import { err, ok, type Result } from "../../engine/lib/result.ts";
+import { tryParseJson } from "../../engine/lib/try-parse-json.ts";
+import { guardOf } from "./guards.ts";
+import type { Part } from "./parts.ts";
 import type { PartResult } from "./run-part.ts";
 
-type Entry = PartResult & { readonly commit: string };
+/** Committed, so that a release can be tested over several days and on several machines. */
+export const RECORD_PATH = "tests/release-results.jsonl";
 
-/** The parts of the release tier that have run, with their commits: a line of JSON each. */
+const ENTRY = z.object({
+  name: z.string(),
+  commit: z.string().regex(/^[0-9a-f]{40,64}$/),
+  /** A hash of the part's command or list of files. */
+  definition: z.string(),
+  tally: z.object({ passed: z.int(), failed: z.int(), skipped: z.int() }),
+  seconds: z.number(),
+  skipped: z.array(z.string()).readonly(),
+});
+
+type Entry = z.output<typeof ENTRY>;
+
+/** The paths in which the last commit differs from this one. Null if git does not know it. */
+export type ChangedSince = (commit: string) => readonly string[] | null;
+
+export type Standing =
+  | { readonly kind: "passed"; readonly summary: string; readonly result: PartResult }
+  | { readonly kind: "due"; readonly summary: string };
+
+/**
+ * The last result of each part, with its commit: a line of JSON each.
+ *
+ * A pass counts until a path that the part guards changes. A failure counts until the part passes
+ * after a change that can have fixed it. For example, if the soak fails, and passes after only a
+ * document was edited, then the soak is unreliable and its failure stays in the record.
+ */
 export class ReleaseRecord {
   readonly #file: string;
+  readonly #changedSince: ChangedSince;
+  readonly #entries: Map<string, Entry>;
 
-  constructor(file: string) {
+  private constructor(file: string, changedSince: ChangedSince, entries: readonly Entry[]) {
     this.#file = file;
+    this.#changedSince = changedSince;
+    this.#entries = new Map(entries.map((entry) => [entry.name, entry]));
   }
 
-  add(commit: string, result: PartResult): void {
-    mkdirSync(dirname(this.#file), { recursive: true });
-    // The leading newline ends a line that an interrupted run left incomplete.
-    appendFileSync(this.#file, `\n${JSON.stringify({ commit, ...result } satisfies Entry)}`);
+  /** A line that cannot be read may be a failure, so it is an error. */
+  static open(file: string, changedSince: ChangedSince): Result<ReleaseRecord, string> {
+    const lines = (existsSync(file) ? readFileSync(file, "utf8") : "").split("\n");
+    const entries: Entry[] = [];
+    for (const [at, line] of lines.entries()) {
+      if (line === "") continue;
+      const entry = ENTRY.safeParse(tryParseJson(line)).data;
+      const where = `${RECORD_PATH}:${at + 1}`;
+      if (entry === undefined) return err(`${where} is not a result: correct or delete the line`);
+      if (entries.some(({ name }) => name === entry.name)) {
+        return err(`${where} is a second result of ${entry.name}: delete the older line`);
+      }
+      entries.push(entry);
+    }
+    return ok(new ReleaseRecord(file, changedSince, entries));
   }
 
-  /** The part's last result on this commit, if it passed. */
-  passed(commit: string, name: string): PartResult | null {
-    const last = (existsSync(this.#file) ? readFileSync(this.#file, "utf8") : "")
-      .split("\n")
-      .map((line) => orNull((): Entry => JSON.parse(line)))
-      .findLast((entry) => entry?.commit === commit && entry.name === name);
-    return last && last.tally.failed === 0 && last.tally.passed > 0 ? last : null;
+  standing(part: Part): Standing {
+    const last = this.#entries.get(part.name);
+    if (last === undefined) return due("has no result");
+    const commit = last.commit.slice(0, 8);
+    if (last.tally.failed > 0) return due(`failed on ${commit}`);
+    if (last.tally.passed === 0) return due(`was skipped on ${commit}`);
+    const passed = `passed on ${commit}`;
+    const changed = this.#changes(last);
+    if (changed === null) return due(`${passed}, which is not in this clone`);
+    const guarded = changed.find(guardOf(part));
+    if (guarded !== undefined) return due(`${passed}, but ${guarded} has changed`);
+    if (last.definition !== definitionOf(part)) return due(`${passed}, but was defined otherwise`);
+    return { kind: "passed", summary: passed, result: last };
+  }
+
+  /** Stores a result of the last commit. An error means that it must count as a failure. */
+  add(commit: string, part: Part, { tally, seconds, skipped }: PartResult): Result<null, string> {
+    const { name } = part;
+    const last = this.#entries.get(name);
+    if (last !== undefined && last.tally.failed > 0 && tally.failed === 0) {
+      // A run that tested nothing says nothing about the failure.
+      if (tally.passed === 0) return err(`${name} was skipped, and ${this.standing(part).summary}`);
+      if (!this.#mayBeFixed(part, last)) return err(unreliable(last));
+    }
+    const definition = definitionOf(part);
+    const entry = { name, commit, definition, tally, seconds: Math.round(seconds), skipped };
+    this.#entries.set(name, entry);
+    const lines = [...this.#entries.values()].map((one) => `${JSON.stringify(one)}\n`);
+    writeFileSync(`${this.#file}.new`, lines.sort().join(""));
+    renameSync(`${this.#file}.new`, this.#file);
+    return ok(null);
+  }
+
+  #mayBeFixed(part: Part, failure: Entry): boolean {
+    const isGuarded = guardOf(part);
+    return (this.#changes(failure) ?? []).some((path) => !path.endsWith(".md") || isGuarded(path));
+  }
+
+  #changes({ commit }: Entry): readonly string[] | null {
+    return this.#changedSince(commit)?.filter((path) => path !== RECORD_PATH) ?? null;
   }
 }
+
+const due = (summary: string): Standing => ({ kind: "due", summary });
+
+const definitionOf = (part: Part): string =>
+  Bun.hash(JSON.stringify(part.kind === "files" ? part.paths() : part.words)).toString(16);
+
+const unreliable = ({ name, commit }: Entry): string =>
+  `${name} failed on ${commit.slice(0, 8)} and passed without a fix, so it is unreliable: ` +
+  `fix the cause or, if that was the machine, delete its line in ${RECORD_PATH} in a commit that says why`;

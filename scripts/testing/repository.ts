@@ -57,9 +57,13 @@ export function uncommittedPaths(): readonly string[] | null {
         .map((entry) => entry.slice(3));
 }
 
-/** Null if the files differ from the last commit, or without git. */
-export function cleanCommit(): string | null {
-  return uncommittedPaths()?.length === 0 ? (git("rev-parse", "HEAD")?.trim() ?? null) : null;
+/** Null without git. */
+export const lastCommit = (): string | null => git("rev-parse", "HEAD")?.trim() ?? null;
+
+/** The paths in which the last commit differs from this one. Null if git does not know it. */
+export function changedSince(commit: string): readonly string[] | null {
+  const names = git("diff", "--name-only", "-z", "--no-renames", commit, "HEAD", "--");
+  return names?.split("\0").slice(0, -1) ?? null;
 }
 
 function git(...words: readonly string[]): string | null {

@@ -14,6 +14,8 @@ export type PartResult = {
   readonly tally: Tally;
   readonly seconds: number;
   readonly skipped: readonly string[];
+  /** The machine lacks a tool, so the result says nothing about the commit. */
+  readonly lacksTools?: boolean;
 };
 
 export type RunnerOptions = {
@@ -27,6 +29,7 @@ type Outcome = {
   readonly tally: Tally;
   readonly cpuSeconds?: number;
   readonly skipped?: readonly string[];
+  readonly lacksTools?: boolean;
 };
 type Machine = Pick<FileRun, "missing" | "program">;
 
@@ -51,14 +54,14 @@ export class PartRunner {
 
   async run(part: Part): Promise<PartResult> {
     const started = performance.now();
-    const { tally, cpuSeconds, skipped = [] } = await this.#outcomeOf(part);
+    const { tally, cpuSeconds, skipped = [], lacksTools = false } = await this.#outcomeOf(part);
     const seconds = (performance.now() - started) / 1000;
     if (cpuSeconds !== undefined && PARTS.includes(part)) {
       recordTimes([{ name: part.name, tier: part.tier, cpuSeconds, elapsedSeconds: seconds }]);
     }
     // A part that ran nothing must not look as if it had passed.
     const isEmpty = tally.passed + tally.failed + tally.skipped === 0;
-    return { name: part.name, tally: isEmpty ? ONE_FAILURE : tally, seconds, skipped };
+    return { name: part.name, tally: isEmpty ? ONE_FAILURE : tally, seconds, skipped, lacksTools };
   }
 
   async #outcomeOf(part: Part): Promise<Outcome> {
@@ -66,7 +69,7 @@ export class PartRunner {
     if (lacking.length > 0) {
       const packages = lacking.map(([, name]) => name).join(" ");
       console.log(`error: ${part.name} needs programs: as root, run apt-get install ${packages}`);
-      return { tally: ONE_FAILURE };
+      return { tally: ONE_FAILURE, lacksTools: true };
     }
     if (part.kind === "files") return this.#runFiles(part.paths(), part);
     if (part.skipReason === undefined) return this.#runScript(part.words);
@@ -104,6 +107,7 @@ export class PartRunner {
       ...results,
       tally: addTallies(results.tally, unmet),
       skipped: skippedTitles(results.cases),
+      lacksTools: unmet.failed > 0,
     };
   }
 }

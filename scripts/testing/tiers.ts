@@ -1,12 +1,6 @@
 import { TIERS, type Tier } from "../../tests/support/tier.ts";
 import { TIER_FILES } from "../../tests/tier-files.ts";
-import {
-  findImporters,
-  type Importers,
-  readSources,
-  type Sources,
-  withImporters,
-} from "./import-graph.ts";
+import { moduleGraph, withImporters } from "./import-graph.ts";
 import { ROOT, repositoryFiles } from "./repository.ts";
 
 /** Every name that `bun test` takes for a test. */
@@ -39,15 +33,8 @@ export function filesOfTier(tier: Tier): readonly string[] {
   });
 }
 
-/** The import graph takes a second to build, and several parts need it. */
-let graph: { readonly sources: Sources; readonly importers: Importers } | undefined;
-
 function filesWithForm(tier: Tier): ReadonlySet<string> {
-  if (graph === undefined) {
-    const modules = repositoryFiles().filter((path) => /\.tsx?$/.test(path));
-    const sources = readSources(ROOT, modules);
-    graph = { sources, importers: findImporters(sources) };
-  }
+  const graph = moduleGraph(ROOT);
   const callers = [...graph.sources].filter(([, source]) => source.includes(`runsTier("${tier}")`));
   return withImporters(
     graph.importers,

@@ -1,0 +1,53 @@
+import { join } from "node:path";
+import { reject } from "../command-line.ts";
+import type { Part } from "./parts.ts";
+import { RECORD_PATH, ReleaseRecord } from "./release-record.ts";
+import { changedSince, lastCommit, ROOT, uncommittedPaths } from "./repository.ts";
+import type { PartResult, PartRunner } from "./run-part.ts";
+
+/** Tests read such variables to run less, or to rewrite their golden files. */
+const CHANGES_TESTS = /^(NL_(?!ETCD_SCENARIOS$).*|KILLS|SEED|UPDATE)$/;
+
+export function openRecord(): ReleaseRecord {
+  const record = ReleaseRecord.open(join(ROOT, RECORD_PATH), changedSince);
+  return record.ok ? record.value : reject(record.error);
+}
+
+/** Returns a function that runs a part and records its result, unless an earlier pass still counts. */
+export function releaseRunner(runner: PartRunner): (part: Part) => Promise<PartResult> {
+  const commit = requireReleaseCommit();
+  return async (part) => {
+    const standing = openRecord().standing(part);
+    console.log(`… ${part.name} ${standing.summary}`);
+    if (standing.kind === "passed") return standing.result;
+    const result = await runner.run(part);
+    if (!isAt(commit)) {
+      reject(`the files changed while ${part.name} ran: commit them, and run the command again`);
+    }
+    if (result.lacksTools) return result;
+    // Opened again, because another run may have recorded a part in the meantime.
+    const added = openRecord().add(commit, part, result);
+    if (added.ok) return result;
+    console.log(`error: ${added.error}`);
+    return { ...result, tally: { ...result.tally, failed: 1 } };
+  };
+}
+
+/** The uncommitted paths, except the record. Null without git. */
+export const untestedPaths = (): readonly string[] | null =>
+  uncommittedPaths()?.filter((path) => path !== RECORD_PATH) ?? null;
+
+function requireReleaseCommit(): string {
+  const variable = Object.keys(process.env).find((name) => CHANGES_TESTS.test(name));
+  if (variable !== undefined) reject(`${variable} can change what a release tests: unset it`);
+  const commit = lastCommit() ?? reject("git cannot read this directory: use a clone of your own");
+  if (!isAt(commit)) {
+    reject("a release is tested on a commit: commit your changes, or run scripts/test PART");
+  }
+  return commit;
+}
+
+/** The record may be edited and committed while parts run. */
+const isAt = (commit: string): boolean =>
+  untestedPaths()?.length === 0 &&
+  (changedSince(commit)?.every((path) => path === RECORD_PATH) ?? false);
