@@ -3,7 +3,11 @@ import { mkdirSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { $ } from "bun";
 import type { AttemptId } from "../../engine/model/ids.ts";
-import { attemptDirectory, hostDirectory } from "../../engine/model/node/host-directories.ts";
+import {
+  attemptDirectory,
+  hostDirectory,
+  nextHostDirectory,
+} from "../../engine/model/node/host-directories.ts";
 import { DockerDriver } from "../../engine/task-host/drivers/docker/docker-driver.ts";
 import { PROBE_PREFIX } from "../../engine/task-host/server/abandoned-probes.ts";
 import { hostKeyOf, nodeKeyOf } from "../../engine/task-host/server/host-key.ts";
@@ -115,7 +119,7 @@ describe.skipIf(isMissing("docker"))("the containers of a node", () => {
   });
 
   test("include those of its earlier hosts, unless a host will adopt them", async () => {
-    openLab(hostDirectory(8), "../another-node/tasks", "tasks-90001");
+    openLab(hostDirectory(8), "../another-node/tasks", nextHostDirectory(hostDirectory()) ?? "");
     const [, earlier = "", foreign = "", deleted = ""] = hostKeys;
     const adopted = "testtesttest.2" as AttemptId;
     const earlierDirectory = join(dirname(lab.directory), hostDirectory(8));
