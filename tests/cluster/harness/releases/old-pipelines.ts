@@ -24,8 +24,11 @@ const flows = (directory: string) => ({
 /** Enough output in small blobs for a node to start a bundle. */
 const BUNDLED = { count: 40, script: "head -c 9000 /dev/urandom | base64" };
 
-/** Doubled while the machine is too slow to apply a schedule before its time. */
-const SCHEDULED_IN_MILLIS = { first: 2_000, max: 64_000 };
+/**
+ * Doubled while the machine is too slow to apply a schedule before its time. The first is far above
+ * the time of a slow `nl apply`, because a time that passes during the edit is not inherited.
+ */
+const SCHEDULED_IN_MILLIS = { first: 8_000, max: 64_000 };
 const DAY_MILLIS = 86_400_000;
 
 const flowRecord = z.object({ id: z.string(), state: z.string() });
