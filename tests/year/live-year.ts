@@ -1,5 +1,5 @@
 import type { Lab } from "../cluster/harness/lab.ts";
-import { LAST_RELEASE } from "../cluster/harness/old-build.ts";
+import { RELEASE_1_2 } from "../cluster/harness/old-build.ts";
 import { CYCLE_DAYS, type Day, dayOf } from "./calendar.ts";
 import { Inbox } from "./inbox.ts";
 import { SharedClock } from "./shared-clock.ts";
@@ -10,14 +10,14 @@ import { type Setup, USERS, YearCluster } from "./year-cluster.ts";
 import { MIB, MIN_FREE_BYTES, YearDisk } from "./year-disk.ts";
 
 type Variant = Setup & {
-  /** When the last release runs. */
+  /** When release 1.2.0 runs. It is the last whose stores have a fixed limit by default. */
   readonly release: "never" | "first" | "always";
 };
 
 export const VARIANTS: Readonly<Record<string, Variant>> = {
   "one-node": { nodes: 1, isRoot: false, release: "never" },
   "three-nodes": { nodes: 3, isRoot: true, release: "first" },
-  "last-release": { nodes: 1, isRoot: false, release: "always" },
+  "release-1.2.0": { nodes: 1, isRoot: false, release: "always" },
 };
 
 /** The run ends early after this many, because the later ones mostly follow from the first. */
@@ -56,7 +56,7 @@ async function startYear(lab: Lab, variant: Variant, days: number): Promise<Year
   const clock = new SharedClock(lab.path("clock"), dayOf(-1).at("12:00"));
   const [binary, released] = [lab.path("nl-current"), lab.path("nl-released")];
   if (release !== "always") await buildForYear(binary, clock);
-  if (release !== "never") await buildForYear(released, clock, LAST_RELEASE);
+  if (release !== "never") await buildForYear(released, clock, RELEASE_1_2);
   const disk = new YearDisk(lab.path("disk"));
   const cluster = await YearCluster.create(lab, variant);
   cluster.install(release === "never" ? binary : released);

@@ -57,9 +57,16 @@ export const RELEASES = [
     hostProtocol: 8,
     driverFlags: ["--allow", "plain"],
   },
+  {
+    commit: "0fa82e27c440af961858a86c6792993d770c4b3a",
+    featureLevel: 10,
+    hostProtocol: 9,
+    driverFlags: ["--allow", "plain"],
+  },
 ] as const satisfies readonly Release[];
 
 export const RELEASE_1_1: Release = RELEASES[4];
+export const RELEASE_1_2: Release = RELEASES[5];
 export const LAST_RELEASE: Release = RELEASES.at(-1) ?? RELEASES[0];
 export const EARLIER_RELEASES: readonly Release[] = RELEASES.slice(0, -1);
 

@@ -6,7 +6,7 @@ import { must } from "../year-cluster.ts";
 import { ENOUGH_BYTES, MIB } from "../year-disk.ts";
 
 /**
- * The upgrade from the last release, during a job. It deletes nothing, although the disk is so full
+ * The upgrade from release 1.2.0, during a job. It deletes nothing, although the disk is so full
  * that the stores exceed their new default limit.
  */
 export function upgrade(year: Year): Workload {

@@ -1,4 +1,6 @@
 import { join } from "node:path";
+import { readClusterFile } from "../../../../cmd/data-root/cluster-file.ts";
+import { ownerFlag } from "../../../../cmd/dev-cluster/owner-flag.ts";
 import type { ClusterStatus, Job } from "../../../../engine/client/client.ts";
 import type { GrpcClient } from "../../../../engine/client/grpc-client.ts";
 import { RECEIVERS_LEVEL } from "../../../../engine/model/feature-level.ts";
@@ -99,13 +101,10 @@ export class OldCluster {
     return finished.value;
   }
 
-  async readArtifact(jobId: string): Promise<string> {
+  async readArtifact(jobId: string, client = this.client): Promise<string> {
     const request = { jobId, attempt: 0, path: ARTIFACT, list: false };
     const parts: Uint8Array[] = [];
-    for await (const chunk of this.client.readArtifacts(
-      request,
-      AbortSignal.timeout(WAIT_MILLIS),
-    )) {
+    for await (const chunk of client.readArtifacts(request, AbortSignal.timeout(WAIT_MILLIS))) {
       if (!chunk.ok) throw new Error(`${jobId}: ${chunk.error.message}`);
       parts.push(chunk.value.data);
     }
@@ -117,7 +116,8 @@ export class OldCluster {
     const pid = this.now.agentPid(id);
     this.now.signal(id, "SIGTERM");
     await until(`${id} has stopped`, () => !isAlive(pid));
-    this.now.startAgent(id, ...ALLOW_PLAIN, "--notify-host", this.webhook.host);
+    const flags = [...ALLOW_PLAIN, ...this.#ownerFlag(), "--notify-host", this.webhook.host];
+    this.now.startAgent(id, ...flags);
     await until(`${id} is in sync`, async () => {
       const status = await this.status(id);
       return status?.ready === true && status.appliedIndex >= status.commitIndex;
@@ -159,6 +159,12 @@ export class OldCluster {
   async close(): Promise<void> {
     await this.lab.close();
     await this.webhook.close();
+  }
+
+  /** As `nl up` passes it. Without it, a server runs no jobs with `here`. */
+  #ownerFlag(): readonly string[] {
+    const read = readClusterFile(this.now.root);
+    return read.ok && read.value !== null ? ownerFlag(this.now.root, read.value) : [];
   }
 
   async #joinWorker(agent: readonly string[]): Promise<void> {

@@ -8,6 +8,7 @@ import { readSnapshotFile } from "../../../../engine/offline/snapshot-file.ts";
 import type { LocalCluster } from "../local-cluster.ts";
 import type { OldCluster } from "./old-cluster.ts";
 import { output } from "./old-pipelines.ts";
+import { LOAD_TEAM } from "./old-shared-load.ts";
 
 const AS_TEAM = { NL_CONTEXT: "web" };
 const TEAM_PATH = "/team";
@@ -175,12 +176,18 @@ export class OldTeamWork {
     for (const [name, { words, env }] of Object.entries(READS)) {
       read[name] = await output(program, words.split(" "), { ...env, ...server });
     }
-    return read;
+    return { ...read, teams: withoutLoadTeam(read["teams"]) };
   }
 }
 
 const jobOf = async (program: LocalCluster, day: string): Promise<string> =>
   (await output(program, ["ps", "--all", "-q", "etl", "--date", day], AS_TEAM)).trim();
+
+/** That team is created concurrently, so the first read may or may not list it. */
+function withoutLoadTeam(teams = ""): string {
+  const all = z.array(z.looseObject({ name: z.string() })).parse(JSON.parse(teams));
+  return JSON.stringify(all.filter(({ name }) => name !== LOAD_TEAM));
+}
 
 /** Oldest first. */
 const recordsIn = (history = ""): z.infer<typeof runRecords> =>

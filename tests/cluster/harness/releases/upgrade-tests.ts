@@ -2,8 +2,10 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import {
+  CARRY_LEVEL,
   FEATURE_LEVEL,
   LARGE_FILES_LEVEL,
+  SHARING_LEVEL,
   TEAMS_LEVEL,
   V1_LEVEL,
 } from "../../../../engine/model/feature-level.ts";
@@ -16,8 +18,10 @@ import { readAllOutput } from "../read-all-output.ts";
 import { Terminal } from "../terminal.ts";
 import { until } from "../until.ts";
 import { ARTIFACT, OldCluster, WITH_ARTIFACT } from "./old-cluster.ts";
+import { OldDeadline } from "./old-deadline.ts";
 import { OldLargeArtifact } from "./old-large-artifact.ts";
 import { OldPipelines } from "./old-pipelines.ts";
+import { OldSharedLoad } from "./old-shared-load.ts";
 import { OldTeamWork } from "./old-team-work.ts";
 import { UpgradedSchedule } from "./upgraded-schedule.ts";
 
@@ -29,12 +33,21 @@ type OldWork = {
   expectToContinue(): Promise<void>;
 };
 
-/** Each with the feature level of the first release that stores it. */
-const OLD_WORK: readonly { level: number; create(cluster: OldCluster): Promise<OldWork> }[] = [
+type OldWorkRow = {
+  /** The feature level of the first release that stores it. */
+  readonly level: number;
+  /** Set if the work concerns what releases below this level lack. */
+  readonly belowLevel?: number;
+  create(cluster: OldCluster): Promise<OldWork>;
+};
+
+const OLD_WORK: readonly OldWorkRow[] = [
   { level: V1_LEVEL, create: OldPipelines.create },
   { level: TEAMS_LEVEL, create: OldTeamWork.create },
-  { level: TEAMS_LEVEL, create: UpgradedSchedule.create },
+  { level: TEAMS_LEVEL, belowLevel: CARRY_LEVEL, create: UpgradedSchedule.create },
   { level: LARGE_FILES_LEVEL, create: OldLargeArtifact.create },
+  { level: SHARING_LEVEL, create: OldSharedLoad.create },
+  { level: CARRY_LEVEL, create: OldDeadline.create },
 ];
 
 /** A history and four restarts. Each wait has a shorter deadline of its own. */
@@ -171,9 +184,10 @@ async function createHistory(cluster: OldCluster, { featureLevel }: Release) {
   const failed = await cluster.submit("echo out; echo err >&2; exit 7");
   await cluster.wait(failed);
   const ids = [failed, ...(await storeOnEachNode(cluster))];
-  const work = await Promise.all(
-    OLD_WORK.filter(({ level }) => level <= featureLevel).map(({ create }) => create(cluster)),
+  const rows = OLD_WORK.filter(
+    ({ level, belowLevel = Infinity }) => level <= featureLevel && featureLevel < belowLevel,
   );
+  const work = await Promise.all(rows.map(({ create }) => create(cluster)));
   const { commitIndex } = await until("n1 responds", () => cluster.status("n1"));
   await until("every server has the history in a snapshot", async () => {
     for (let round = 0; round < 10; round++) {
