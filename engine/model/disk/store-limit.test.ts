@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { nextStoreLimit } from "./store-limit.ts";
+import { isHeld, nextStoreLimit } from "./store-limit.ts";
 
 test.each([
   ["is half of the available space", null, null, 10, 90, 50],
@@ -29,3 +29,9 @@ test.each([
     expect(nextStoreLimit(limit, reading)).toBe(88);
   },
 );
+
+test("a limit is held while it is above half of the available space", () => {
+  const reading = { setBytes: null, storedBytes: 10, spareBytes: 90, minFreeBytes: 50 };
+
+  expect([50, 51].map((limitBytes) => isHeld(limitBytes, reading))).toEqual([false, true]);
+});
