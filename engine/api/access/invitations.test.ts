@@ -1,9 +1,10 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { AccessService } from "../../../proto/gen/nl/v1/access.ts";
+import { AccessService, type InviteUserRequest } from "../../../proto/gen/nl/v1/access.ts";
 import type { GrpcClient } from "../../client/grpc-client.ts";
 import { parseInvitation } from "../../model/users/invitation.ts";
 import { createKeyRequest } from "../../security/certificates/certificates.ts";
 import { node } from "../../state/testing/test-cluster.ts";
+import type { Caller } from "../pipeline/caller.ts";
 import { AccessCluster, REQUEST_PEM } from "../testing/access-cluster.ts";
 import { LiveCluster, value } from "../testing/live-cluster.ts";
 
@@ -58,9 +59,12 @@ test("neither fetching the link nor a bad request uses it up, and it gives a cer
 
   await Promise.all(["GET", "HEAD"].map((method) => fetch(link, { method })));
   const bad = await redeem({ token, requestPem: "no request" });
-  const login = (await (await redeem({ token, requestPem })).json()) as { certificatePem: string };
+  const malformed = await redeem({ token, role: "admin" });
+  const answer = await redeem({ token, requestPem });
+  const login = (await answer.json()) as { certificatePem: string };
 
-  expect(bad.status).toBe(400);
+  expect([bad.status, malformed.status]).toEqual([400, 400]);
+  expect(answer.headers.has("set-cookie")).toBe(false);
   expect(login).toMatchObject({ user: "cy", role: "viewer", teams: ["web"] });
   const cy = await cluster.client({ leaf: { certificatePem: login.certificatePem, keyPem } });
   expect(value(await cy.whoAmI())).toMatchObject({ user: "cy", role: "viewer" });
@@ -94,6 +98,7 @@ test("an invitation is no other credential, and no other credential is an invita
   ]);
 
   expect(answers.map(({ status }) => status)).toEqual([401, 401, 401]);
+  expect(await answers[2].text()).toContain("this invitation has expired, or is not from this");
 });
 
 test.each<[string, (name: string, tokenId: string) => Promise<unknown>]>([
@@ -167,33 +172,161 @@ test("a user without a valid credential does not get the default role", async ()
   expect((await invite("waiting", { role: "operator" })).role).toBe("operator");
 });
 
+/** A cluster in virtual time, in which ann invites. */
+function virtualCluster() {
+  const world = new AccessCluster();
+  const ann = world.personal("ann", "admin", 1e12);
+  const server = {
+    ...ann,
+    principal: { kind: "node", nodeId: node(1) },
+    credential: null,
+  } as const;
+  const tryInvite = (fields: Partial<InviteUserRequest> = {}, caller: Caller = ann) =>
+    world.call(caller, AccessService.inviteUser, { name: "bea", ...fields });
+  return {
+    world,
+    ann,
+    tryInvite,
+    link: async (fields: Partial<InviteUserRequest> = {}) => value(await tryInvite(fields)).link,
+    accept: (link: string, requestPem = "") =>
+      world.call(server, AccessService.redeemInvitation, { token: tokenIn(link), requestPem }),
+  };
+}
+
+type Virtual = ReturnType<typeof virtualCluster>;
+
 test.each<[string, boolean, (world: AccessCluster) => void]>([
   ["six days", true, (world) => world.advance(6 * DAY_MILLIS)],
   ["seven days", false, (world) => world.advance(7 * DAY_MILLIS)],
   ["a restore", false, (world) => world.restore(world.save(), true)],
 ])("after %s, an invitation works: %p", async (_, works, pass) => {
-  const world = new AccessCluster();
-  const admin = world.personal("ann", "admin", 1e12);
-  const { link } = value(await world.call(admin, AccessService.inviteUser, { name: "bea" }));
-  const server = {
-    ...admin,
-    principal: { kind: "node", nodeId: node(1) },
-    credential: null,
-  } as const;
+  const { world, link, accept } = virtualCluster();
+  const made = await link();
 
   pass(world);
 
-  const redeemed = await world.call(server, AccessService.redeemInvitation, {
-    token: tokenIn(link),
-  });
-  expect(redeemed.ok).toBe(works);
+  expect((await accept(made)).ok).toBe(works);
 });
 
 test("an administrator's login cannot invite, because the certificate would outlast it", async () => {
-  const world = new AccessCluster();
+  const { world, tryInvite } = virtualCluster();
   const login = world.personal("ann", "admin", DAY_MILLIS / 2);
 
-  const invited = await world.call(login, AccessService.inviteUser, { name: "bea" });
+  expect(await tryInvite({}, login)).toMatchObject({ error: { code: "forbidden" } });
+});
 
-  expect(invited).toMatchObject({ error: { code: "forbidden" } });
+test("neither a long-lived token nor a caller without a credential can invite", async () => {
+  const { world, ann, tryInvite } = virtualCluster();
+  const request = { lifetimeMillis: 90 * DAY_MILLIS };
+  const issued = value(await world.call(ann, AccessService.createToken, request));
+  // Without its record, only its kind distinguishes a token from a certificate.
+  const token = await world.present("ann", issued);
+  const unlisted = { ...token, credential: { ...token.credential, id: "unlisted" } };
+
+  const answers = await Promise.all(
+    [token, unlisted, { ...ann, credential: null }].map((caller) => tryInvite({}, caller)),
+  );
+
+  expect(answers).toMatchObject(Array(3).fill({ error: { code: "forbidden" } }));
+});
+
+test.each<[string, Partial<InviteUserRequest>, string]>([
+  ["an invalid name", { name: "a b" }, "invalid user name"],
+  ["an unknown role", { role: "boss" }, "unknown role"],
+  ["a team as the user", { name: "team:data" }, "is the name of a team"],
+  ["a disabled user", { name: "left" }, "user left is disabled"],
+  ["an invalid team", { team: "a b" }, "team name"],
+])("an invitation with %s is rejected, and records nothing", async (_, fields, message) => {
+  const { world, tryInvite } = virtualCluster();
+  await world.administer(AccessService.setUser, { name: "left", role: "viewer", disabled: true });
+  const before = world.machine.state.appliedIndex;
+
+  const invited = await tryInvite(fields);
+
+  expect(invited).toMatchObject({ error: { message: expect.stringContaining(message) } });
+  expect(world.machine.state.appliedIndex).toBe(before);
+});
+
+test.each<[string, Partial<Pick<AccessCluster, "droppedKind" | "hasCaKey">>]>([
+  ["the user cannot join the team", { droppedKind: "set-team" }],
+  ["the earlier link cannot be revoked", { droppedKind: "revoke-credential" }],
+  ["it cannot be recorded", { droppedKind: "add-credential" }],
+  ["it cannot be signed", { hasCaKey: false }],
+])("no link is returned if %s", async (_, failure) => {
+  const { world, link, tryInvite } = virtualCluster();
+  await link({ role: "admin" });
+  Object.assign(world, failure);
+
+  expect((await tryInvite({ role: "viewer", team: "data" })).ok).toBe(false);
+});
+
+test.each<[string, Partial<Pick<AccessCluster, "droppedKind" | "hasCaKey">>, boolean]>([
+  ["the link cannot be revoked", { droppedKind: "revoke-credential" }, true],
+  ["the session cannot be recorded", { droppedKind: "add-credential" }, false],
+])("no session is returned if %s", async (_, failure, staysValid) => {
+  const { world, link, accept } = virtualCluster();
+  const made = await link();
+  Object.assign(world, failure);
+
+  const failed = await accept(made);
+  world.droppedKind = null;
+
+  expect(failed.ok).toBe(false);
+  expect((await accept(made)).ok).toBe(staysValid);
+});
+
+test.each<[string, (cluster: Virtual) => unknown]>([
+  ["has expired", ({ world }) => world.advance(7 * DAY_MILLIS)],
+  ["was replaced", ({ link }) => link({ role: "viewer" })],
+])("a new invitation does not report an earlier link that %s", async (_, end) => {
+  const cluster = virtualCluster();
+  await cluster.link({ role: "admin" });
+  await end(cluster);
+
+  const { warnings } = value(await cluster.tryInvite({ role: "viewer" }));
+
+  expect(warnings.join()).not.toContain("earlier link");
+});
+
+test("an invitation revokes neither the links of others nor the user's tokens", async () => {
+  const { world, ann, link, accept } = virtualCluster();
+  const other = await link({ name: "cy", role: "viewer" });
+  await world.administer(AccessService.setUser, { name: "bea", role: "operator" });
+  const issued = await world.call(ann, AccessService.createToken, { user: "bea", role: "viewer" });
+  const token = await world.present("bea", value(issued));
+
+  await link({ role: "operator" });
+
+  expect((await accept(other)).ok).toBe(true);
+  expect(world.identify(token)).not.toBeNull();
+});
+
+test("the role of an expired session, or of a revoked link, is not given again", async () => {
+  const { world, link, accept, tryInvite } = virtualCluster();
+  value(await accept(await link({ role: "admin" })));
+  const { tokenId } = value(await tryInvite({ name: "cy", role: "admin" }));
+  await world.administer(AccessService.revokeCredential, { id: `token/${tokenId}` });
+  world.advance(91 * DAY_MILLIS);
+
+  expect(await tryInvite()).toMatchObject({ error: { hint: expect.stringContaining("--role") } });
+  expect(await tryInvite({ name: "cy" })).toMatchObject({ value: { role: "submitter" } });
+});
+
+test("a login reports the role that the user was given after the invitation", async () => {
+  const { world, link, accept } = virtualCluster();
+  const made = await link({ role: "operator" });
+  await world.administer(AccessService.setUser, { name: "bea", role: "viewer" });
+
+  expect(await accept(made)).toMatchObject({ value: { login: { role: "viewer" } } });
+});
+
+test("the list of credentials shows which logins are browser sessions", async () => {
+  const { world, ann, link, accept } = virtualCluster();
+
+  value(await accept(await link()));
+  value(await accept(await link(), REQUEST_PEM));
+
+  const { credentials } = value(await world.call(ann, AccessService.listCredentials, {}));
+  const notes = credentials.filter(({ revoked }) => !revoked).map(({ note }) => note);
+  expect(notes.sort()).toEqual(["invited", "invited, browser session"]);
 });

@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { asBuffer } from "../../lib/as-buffer.ts";
-import { ok, type Result } from "../../lib/result.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { Term, UnixMillis } from "../../model/ids.ts";
@@ -13,6 +13,7 @@ import {
   presentedCertificate,
 } from "../../security/presented-credential.ts";
 import { Access } from "../../security/tokens/access.ts";
+import type { CommandBody } from "../../state/command.ts";
 import { restoreState } from "../../state/snapshot/restore-state.ts";
 import { decodeState } from "../../state/snapshot/state-loader.ts";
 import { encodeState } from "../../state/snapshot/state-walk.ts";
@@ -37,11 +38,18 @@ export const REQUEST_PEM = (await createKeyRequest()).requestPem;
 /** The access operations on a state that can be restored, with real signatures and virtual time. */
 export class AccessCluster {
   now = START;
+  /** Proposals of this kind fail, as after a change of leader. */
+  droppedKind: CommandBody["kind"] | null = null;
+  /** Without it, the server can sign nothing. */
+  hasCaKey = true;
   #cluster = new TestCluster({ nodes: 1, featureLevel: FEATURE_LEVEL });
   #serial = 0;
   readonly #node = new FakeNode({ caPem: AUTHORITY.certificatePem });
   readonly #clock = { now: () => this.now, monotonicMillis: () => 0 };
-  readonly #access = new Access({ clock: this.#clock, authorities: async () => ok(AUTHORITIES) });
+  readonly #access = new Access({
+    clock: this.#clock,
+    authorities: async () => ok(this.hasCaKey ? AUTHORITIES : []),
+  });
 
   /** For the commands of the leader and the nodes. A restore replaces it. */
   get machine(): TestCluster {
@@ -138,11 +146,13 @@ export class AccessCluster {
       readBarrier: (done) => done(ok(cluster.state.appliedIndex)),
       propose: ({ body, principal }, done) =>
         done(
-          ok({
-            ...cluster.change(body, { principal }),
-            index: cluster.state.appliedIndex,
-            term: 1 as Term,
-          }),
+          body.kind === this.droppedKind
+            ? err({ kind: "dropped" })
+            : ok({
+                ...cluster.change(body, { principal }),
+                index: cluster.state.appliedIndex,
+                term: 1 as Term,
+              }),
         ),
     };
     const platform = { ...context.platform, clock: this.#clock, timers: bunTimers() };
