@@ -1,4 +1,5 @@
-import { runInParallel } from "../tests/sim/batch.ts";
+import { SeedRunner } from "../tests/sim/batch.ts";
+import type { Chunk } from "../tests/sim/batch-worker.ts";
 import { type Fault, isFault } from "../tests/sim/fault.ts";
 import { createWorld, LAYER_NAMES } from "../tests/sim/layers.ts";
 import { type Batch, type Limits, median, total } from "../tests/sim/run.ts";
@@ -94,19 +95,26 @@ function replay(layer: string, one: number, lineCount: number): void {
 
 async function runMany(from: number, count: number): Promise<void> {
   const shares = values.layer === "all" ? LAYER_SHARES : { [values.layer]: 1 };
+  const runner = new SeedRunner(count);
   let [passed, failed] = [0, 0];
   for (const [layer, share] of Object.entries(shares)) {
-    const batch = await runLayer(layer, from, Math.max(1, Math.round(count * share)));
+    const batch = await runLayer(runner, {
+      layer,
+      from,
+      count: Math.max(1, Math.round(count * share)),
+    });
     passed += batch.reports.length;
     failed += batch.failures.length;
   }
+  await runner.stop();
   console.log(`${passed} passed, ${failed} failed`);
 }
 
-async function runLayer(layer: string, from: number, count: number): Promise<Batch> {
+async function runLayer(runner: SeedRunner, all: Chunk): Promise<Batch> {
+  const { layer, count } = all;
   const started = performance.now();
   let printedCount = 0;
-  const batch = await runInParallel({ layer, from, count }, (done, failed) => {
+  const batch = await runner.run(all, (done, failed) => {
     if (done - printedCount < PROGRESS_EVERY) return;
     printedCount = done;
     console.error(`${layer}: ${done} of ${count}, ${failed} failed`);

@@ -12,36 +12,64 @@ const REPEATED_SEEDS = 20;
 const COMPILED_WELL_SEEDS = 1_000;
 
 /**
- * Runs seeds of a layer on every core and returns the results in seed order. After too many
- * failures, only the chunks that have started are finished.
+ * Runs seeds on every core. Its processes serve one batch after another, because loading and
+ * compiling the engine costs as much as several seeds.
  */
-export async function runInParallel(
-  all: Chunk,
-  onProgress: (done: number, failed: number) => void = () => {},
-): Promise<Batch> {
-  const chunks = splitIntoChunks(all);
-  const todo = [...chunks, { ...all, count: Math.min(REPEATED_SEEDS, Math.ceil(all.count / 6)) }];
-  const batches: Batch[] = [];
-  const processes = Math.min(navigator.hardwareConcurrency, PROCESSES_MAX, chunks.length);
-  let failed = 0;
-  let done = 0;
-  let next = 0;
-  const work = async (): Promise<void> => {
-    const worker = new BatchWorker(all.count);
-    for (let chunk = todo[next]; chunk !== undefined; chunk = todo[next]) {
-      if (failed >= FAILURES_MAX) break;
-      const position = next;
-      next += 1;
-      const batch = await worker.run(chunk);
-      batches[position] = batch;
-      done = Math.min(all.count, done + chunk.count);
-      failed += batch.failures.length;
-      onProgress(done, failed);
+export class SeedRunner {
+  readonly #workers: BatchWorker[] = [];
+  readonly #seedCount: number;
+
+  /** `seedCount` is about the number of seeds in all batches. */
+  constructor(seedCount = 0) {
+    this.#seedCount = seedCount;
+  }
+
+  /**
+   * Returns the results in seed order. After too many failures, only the chunks that have started
+   * are finished.
+   */
+  async run(
+    all: Chunk,
+    onProgress: (done: number, failed: number) => void = () => {},
+  ): Promise<Batch> {
+    const chunks = splitIntoChunks(all);
+    const repeated = { ...all, count: Math.min(REPEATED_SEEDS, Math.ceil(all.count / 6)) };
+    const todo = [...chunks, repeated].entries();
+    const batches: Batch[] = [];
+    let failed = 0;
+    let done = 0;
+    const work = async (worker: BatchWorker): Promise<void> => {
+      // The workers share the iterator, so each chunk is taken once.
+      for (const [position, chunk] of todo) {
+        if (failed >= FAILURES_MAX) break;
+        const batch = await worker.run(chunk);
+        batches[position] = batch;
+        done = Math.min(all.count, done + chunk.count);
+        failed += batch.failures.length;
+        onProgress(done, failed);
+      }
+    };
+    const processes = Math.min(navigator.hardwareConcurrency, PROCESSES_MAX, chunks.length);
+    while (this.#workers.length < processes) this.#workers.push(new BatchWorker(this.#seedCount));
+    try {
+      await Promise.all(this.#workers.map(work));
+    } catch (error) {
+      // One has exited, and the others may be busy. The next batch gets new ones.
+      await this.stop();
+      throw error;
     }
-    await worker.stop();
-  };
-  await Promise.all(Array.from({ length: processes }, work));
-  return joined(batches.slice(0, chunks.length), batches[chunks.length]);
+    return joined(batches.slice(0, chunks.length), batches[chunks.length]);
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.#workers.splice(0).map((worker) => worker.stop()));
+  }
+}
+
+/** Runs one batch in processes of its own. */
+export async function runInParallel(all: Chunk): Promise<Batch> {
+  const runner = new SeedRunner(all.count);
+  return runner.run(all).finally(() => runner.stop());
 }
 
 function joined(batches: readonly Batch[], repeated: Batch | undefined): Batch {
@@ -76,7 +104,7 @@ function splitIntoChunks(all: Chunk): readonly Chunk[] {
   return chunks;
 }
 
-/** A separate process, so that its heap and JIT state are discarded with it. */
+/** A separate process, so that it has a core and a heap of its own. */
 class BatchWorker {
   readonly #process: Bun.Subprocess;
   #pending: PromiseWithResolvers<Batch> = Promise.withResolvers();
@@ -103,7 +131,7 @@ class BatchWorker {
   }
 
   async stop(): Promise<void> {
-    this.#process.disconnect();
+    this.#process.kill();
     await this.#process.exited;
   }
 }
