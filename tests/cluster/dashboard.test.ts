@@ -247,27 +247,29 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     await page.getByText("111 of").waitFor();
   });
 
-  test("every page passes the accessibility checks and fits a phone", async () => {
-    const found: string[] = [];
-    for (const name of [
-      "Overview",
-      "Cluster",
-      "n1",
-      "Jobs",
-      "Flows",
-      "Schedules",
-      "Timeline",
-      "Submit",
-      "Manual",
-    ]) {
-      await page.getByRole("link", { name, exact: true }).first().click();
-      await page.getByRole("heading", { level: 1 }).waitFor();
-      await page.getByText("Loading …").waitFor({ state: "detached" });
-      found.push(...(await accessibilityViolations(page, name)));
-    }
+  // In CI, the tests above check the pages of a job, a flow and a schedule.
+  if (runsTier("release"))
+    test("every page passes the accessibility checks and fits a phone", async () => {
+      const found: string[] = [];
+      for (const name of [
+        "Overview",
+        "Cluster",
+        "n1",
+        "Jobs",
+        "Flows",
+        "Schedules",
+        "Timeline",
+        "Submit",
+        "Manual",
+      ]) {
+        await page.getByRole("link", { name, exact: true }).first().click();
+        await page.getByRole("heading", { level: 1 }).waitFor();
+        await page.getByText("Loading …").waitFor({ state: "detached" });
+        found.push(...(await accessibilityViolations(page, name)));
+      }
 
-    expect(found).toEqual([]);
-  });
+      expect(found).toEqual([]);
+    });
 
   test("a schedule with parameters is run from a form", async () => {
     const parameters = [{ name: "region", type: "choice", choices: ["eu", "us"], default: "eu" }];

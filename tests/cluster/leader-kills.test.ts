@@ -14,16 +14,15 @@ import { Witness } from "./harness/witness.ts";
 
 /** The leader is repeatedly killed with -9 while clients submit and jobs run (S1, S3, S5, S9). */
 
-const KILLS_BEFORE_RELEASE = runsTier("ci") ? 4 : 2;
 /** `KILLS=50 scripts/bun test ./tests/cluster/leader-kills.test.ts` takes some five minutes. */
-const KILLS = Number(process.env["KILLS"] ?? (runsTier("release") ? 12 : KILLS_BEFORE_RELEASE));
-const CLIENTS = runsTier("ci") ? 16 : 4;
+const KILLS = Number(process.env["KILLS"] ?? (runsTier("release") ? 12 : 2));
+const CLIENTS = runsTier("release") ? 16 : 4;
 /** A client submits this many jobs, waits for the last one, and repeats. */
 const ROW = 3;
 /** The rows of each client for one kill. A limit makes the cost independent of the machine. */
-const ROWS_MAX = runsTier("ci") ? Infinity : 3;
+const ROWS_MAX = runsTier("release") ? Infinity : 3;
 /** The least time for which a killed node stays down. It always misses an election and a write. */
-const AWAY_MILLIS = runsTier("ci") ? 3_000 : 0;
+const AWAY_MILLIS = runsTier("release") ? 3_000 : 0;
 /** The maximum lag of a restarted node that counts as caught up and part of the quorum. */
 const LAG_MAX = 64;
 

@@ -33,7 +33,7 @@ const FULL_RUNS: readonly Run[] = [
   { 0: 1, 1: 1, 2: 0 },
 ];
 const RERUNS: readonly Run[] = [...FULL_RUNS, { 0: 0 }, { 0: 1 }, { 1: 0 }, { 0: 0, 1: 1 }];
-const RUNS_MAX = Number(process.env["NL_NAMED_RUNS"] ?? (runsTier("ci") ? 3 : 2));
+const RUNS_MAX = Number(process.env["NL_NAMED_RUNS"] ?? (runsTier("release") ? 3 : 2));
 
 const indexesIn = (run: Run): number[] => Object.keys(run).map(Number);
 

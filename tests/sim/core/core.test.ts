@@ -3,7 +3,8 @@ import { runsTier } from "../../support/tier.ts";
 import { runInParallel } from "../batch.ts";
 import { shortfalls } from "../shortfalls.ts";
 
-const SEEDS = runsTier("ci") ? 600 : 80;
+/** CI runs more seeds of the core in its part `simulator`. */
+const SEEDS = runsTier("release") ? 600 : 80;
 
 describe("the raft core alone", () => {
   test(`keeps every property in ${SEEDS} bad worlds that were bad enough`, async () => {
