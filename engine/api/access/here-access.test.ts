@@ -17,7 +17,7 @@ import { runSchedule } from "../schedules/change-schedule.ts";
 import { putSchedule } from "../schedules/put-schedule.ts";
 import { putTemplate } from "../templates/templates.ts";
 import { FakeNode } from "../testing/fake-node.ts";
-import { rejectEntry } from "./node-account.ts";
+import { rejectEntry, rejectHereInTemplate } from "./node-account.ts";
 
 const id = (number: number) => `${number}`.padStart(12, "0") as JobId;
 const HERE = specWith({ name: "a", driver: "auto", here: "/home/alice/x", machine: "desk" });
@@ -69,6 +69,7 @@ test("here is rejected below its feature level", async () => {
 test.each<[string, string, Role, boolean]>([
   ["alice", "alice", "submitter", true],
   ["alice", "root", "admin", false],
+  ["alice", "olga", "operator", false],
   ["root", "root", "admin", true],
   ["root", "root", "operator", false],
 ])("the work of %s can be entered and started by %s (%s): %p", async (owner, name, role, may) => {
@@ -120,4 +121,8 @@ test.each([
   const put = putTemplate(context, as("eve", "operator"), PutTemplateRequest.fromPartial(request));
 
   expect(await put).toMatchObject({ error: { message: "here: cannot be set in a template" } });
+});
+
+test("a template may have a step or a variable that is named here", () => {
+  expect(rejectHereInTemplate({ jobs: { here: { run: "id", env: { here: "/" } } } })).toBeNull();
 });

@@ -90,6 +90,26 @@ test("a submission repeated with another credential is the same job, with its fi
   expect([id(1), id(2)].map(runsRestricted)).toEqual([false, true]);
 });
 
+test("other work under the id of a job does not pass for a repeated submission", async () => {
+  const { submit } = machine();
+  await submit("admin", id(1));
+
+  const answer = await submit("submitter", id(1), { ...PLAIN, command: ["other"] });
+
+  expect(answer).toMatchObject({ error: { code: "job_conflict" } });
+});
+
+test("an administrator's changed rerun of a restricted job stays restricted", async () => {
+  const { fake, context, as, submit, runsRestricted } = machine();
+  await submit("submitter", id(1));
+
+  const spec = specToMessage({ ...PLAIN, name: "changed" });
+  const request = { jobId: id(1), newJobId: id(2), onlyFailed: false, spec };
+  await fake.settle(rerunJob(context, as("admin"), request));
+
+  expect(runsRestricted(id(2))).toBe(true);
+});
+
 test.each<[Role, Role, boolean]>([
   ["admin", "admin", false],
   ["submitter", "admin", true],

@@ -11,6 +11,9 @@ import type { Role } from "../../security/identity.ts";
 import { sharedSchedule } from "../../state/access/shared-schedule.ts";
 import { FLOW } from "../../state/flows/flow.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { SCHEDULE } from "../../state/schedules/schedule.ts";
+import { rejectKeptSteps } from "../reruns/member-rerun.ts";
+import type { Plan } from "../reruns/plan-rerun.ts";
 import { value } from "../testing/live-cluster.ts";
 import { type Definition, NAME, SharingWorld, STEPS } from "../testing/sharing-world.ts";
 
@@ -141,6 +144,48 @@ describe("a member's rerun", () => {
   });
 });
 
+test.each<[Role, string]>([
+  ["submitter", "requires the admin role"],
+  ["viewer", "permission denied"],
+])("an owner who calls as a %s gains no rights by joining the team", async (role, expected) => {
+  const { world, rerunJob } = await finishedRun({ steps: ["load"], isHere: true });
+  await world.setMembers(["ann"]);
+
+  expect(outcome(await rerunJob(world.as("ann", role)))).toContain(expected);
+});
+
+test("a member who is an operator also reruns with the rights of the schedule", async () => {
+  const { world, rerunJob } = await finishedRun({ steps: ["load"] });
+
+  value(await rerunJob(world.as("bea", "operator")));
+
+  expect(world.jobs.map(({ spec }) => isRestricted(specOf(spec)))).toEqual([false, false]);
+});
+
+test.each([
+  ["was approved", { job: { approval: { decision: "approved" } } }, true],
+  ["was not needed", { wasNotNeeded: true }, true],
+  ["was denied", { job: { approval: { decision: "denied" } }, wasNotNeeded: false }, false],
+  ["is new", undefined, false],
+])("a member may keep an approval step that %s", async (_, earlier, mayKeep) => {
+  const { world } = await finishedRun({ steps: STEPS });
+  const sharedBy = () => world.cluster.machine.state.records(SCHEDULE).get(NAME);
+  const plan = { wanted: [{ name: "gate", earlier }], chosen: new Map([["report", {}]]) };
+
+  const rejection = rejectKeptSteps({ ...world.as("bea"), sharedBy }, plan as unknown as Plan);
+
+  expect(rejection === null).toBe(mayKeep);
+});
+
+test("a member who pauses a schedule that does not exist learns that", async () => {
+  const { world } = await finishedRun();
+  const bea = world.as("bea", "submitter");
+
+  const paused = await world.cluster.call(bea, SchedulesService.pauseSchedule, { name: "other" });
+
+  expect(paused).toMatchObject({ error: { code: "not_found" } });
+});
+
 test("a run from before a take-over stays private, also if its owner takes the schedule back", async () => {
   const { define, rerunFlow, backfill } = await finishedRun();
   await define({ owner: "boss" });
@@ -164,6 +209,7 @@ test("a schedule shares only its owner's runs, and only whole flows", async () =
   const names = objects.map((object) => sharedSchedule(machine.state, "bea", object)?.id);
 
   expect(names).toEqual([NAME, NAME, undefined, undefined, undefined]);
+  expect(sharedSchedule(machine.state, "cy", job)).toBeUndefined();
 });
 
 test.each<[string, Role, string]>([
