@@ -248,7 +248,7 @@ test("only the owner sets the team, and a take-over by an earlier client drops i
   const clientLevel = SHARING_LEVEL - 1;
   value(await root.call(SchedulesService.putSchedule, { ...request, takeOver: true, clientLevel }));
 
-  expect([changed, removed]).toMatchObject(Array(2).fill({ error: { code: "forbidden" } }));
+  for (const one of [changed, removed]) expect(one).toMatchObject({ error: { code: "forbidden" } });
   expect(value(await root.getSchedule(name)).schedule?.definition?.team).toBeUndefined();
 });
 
@@ -322,5 +322,5 @@ test("sharing and inviting wait until every server supports them", async () => {
   await earlier.stop();
 
   const tooOld = { error: { message: expect.stringContaining(`level ${SHARING_LEVEL}`) } };
-  expect([shared, invited]).toMatchObject([tooOld, tooOld]);
+  for (const answer of [shared, invited]) expect(answer).toMatchObject(tooOld);
 });

@@ -166,7 +166,7 @@ test("a user without a valid credential does not get the default role", async ()
   );
 
   const needsRole = { error: { hint: expect.stringContaining("--role") } };
-  expect(answers).toMatchObject([needsRole, needsRole]);
+  for (const answer of answers) expect(answer).toMatchObject(needsRole);
   expect((await invite("lost", { role: "viewer" })).role).toBe("viewer");
   expect((await invite("waiting")).role).toBe("viewer");
   expect((await invite("waiting", { role: "operator" })).role).toBe("operator");
@@ -227,7 +227,7 @@ test("neither a long-lived token nor a caller without a credential can invite", 
     [token, unlisted, { ...ann, credential: null }].map((caller) => tryInvite({}, caller)),
   );
 
-  expect(answers).toMatchObject(Array(3).fill({ error: { code: "forbidden" } }));
+  for (const answer of answers) expect(answer).toMatchObject({ error: { code: "forbidden" } });
 });
 
 test.each<[string, Partial<InviteUserRequest>, string]>([
@@ -323,10 +323,11 @@ test("a login reports the role that the user was given after the invitation", as
 test("the list of credentials shows which logins are browser sessions", async () => {
   const { world, ann, link, accept } = virtualCluster();
 
-  value(await accept(await link()));
-  value(await accept(await link(), REQUEST_PEM));
+  value(await accept(await link({ name: "browser" })));
+  value(await accept(await link({ name: "terminal" }), REQUEST_PEM));
 
   const { credentials } = value(await world.call(ann, AccessService.listCredentials, {}));
-  const notes = credentials.filter(({ revoked }) => !revoked).map(({ note }) => note);
-  expect(notes.sort()).toEqual(["invited", "invited, browser session"]);
+  const valid = credentials.filter(({ revoked }) => !revoked);
+  const notes = valid.map((one) => `${one.user}: ${one.note}`);
+  expect(notes.sort()).toEqual(["browser: invited, browser session", "terminal: invited"]);
 });

@@ -346,7 +346,7 @@ test("a member cannot run a step alone that has since come to depend on an appro
   const backfilled = await world.cluster.call(bea, SchedulesService.backfillSchedule, steps);
 
   const denied = { error: { message: expect.stringContaining("comes after gate") } };
-  expect([rerun, backfilled]).toMatchObject([denied, denied]);
+  for (const answer of [rerun, backfilled]) expect(answer).toMatchObject(denied);
 });
 
 const FIRST = { owner: "ann", version: 0, isHere: false, isArray: false, team: "data" };
