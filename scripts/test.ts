@@ -3,7 +3,7 @@ import { dirname, relative, resolve } from "node:path";
 import { orNull } from "../engine/lib/result.ts";
 import { TIERS } from "../tests/support/tier.ts";
 import { reject } from "./command-line.ts";
-import { omittedLines, planChange } from "./testing/changed.ts";
+import { omittedLines, omittedScriptLines, planChange } from "./testing/changed.ts";
 import { filesPart, PARTS, type Part, partsNamed, partsOf } from "./testing/parts.ts";
 import { RECORD_PATH } from "./testing/release-record.ts";
 import { ROOT, removeTemporaryPaths, resultPath, uncommittedPaths } from "./testing/repository.ts";
@@ -72,7 +72,7 @@ async function runChanged(): Promise<readonly PartResult[]> {
   }
   const { parts, omitted } = planChange(changed, tier);
   const results = await runParts(parts, (part) => runner.run(part));
-  for (const line of omittedLines(omitted)) console.log(line);
+  for (const line of [...omittedLines(omitted), ...omittedScriptLines(changed)]) console.log(line);
   return results;
 }
 

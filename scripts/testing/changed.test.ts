@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { type ChangePlan, omittedLines, planChange } from "./changed.ts";
+import { type ChangePlan, omittedLines, omittedScriptLines, planChange } from "./changed.ts";
 
 const CHANGED = ["cmd/dev-cluster/waiting.ts"];
 /** It imports nothing of the changed file, but starts the binary. */
@@ -14,7 +14,9 @@ test("the dependent files of higher tiers are counted, and run when the tier is 
 
   expect(filesOf(usual)).toContain("cmd/dev-cluster/waiting.test.ts");
   expect(filesOf(usual)).not.toContain(OF_CI);
-  expect(usual.omitted).toEqual(expect.arrayContaining([OF_CI, OF_RELEASE]));
+  expect(usual.omitted).toEqual(
+    expect.arrayContaining([OF_CI, OF_RELEASE, "tests/vm/one-machine.test.ts"]),
+  );
   expect(usual.omitted.filter((path) => !filesOf(withCi).includes(path))).toEqual([
     ...withCi.omitted,
   ]);
@@ -27,4 +29,9 @@ test("each tier with omitted files has a line with their number and the command"
     "- omitted 2 dependent test files of the ci tier; to include them, run: scripts/test changed ci",
     "- omitted 1 dependent test file of the release tier; to include them, run: scripts/test changed release",
   ]);
+});
+
+test("the scripts of the release tier that guard a change are named", () => {
+  expect(omittedScriptLines(["tests/year/year.ts"]).join()).toContain("year-one-node, year-three");
+  expect(omittedScriptLines(["STYLE.md"])).toEqual([]);
 });

@@ -2,12 +2,14 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { TIERS, type Tier } from "../../tests/support/tier.ts";
 import { affectedTests } from "./affected-tests.ts";
-import { filesPart, isSerialFile, type Part, partsOf } from "./parts.ts";
+import { guardOf } from "./guards.ts";
+import { moduleGraph } from "./import-graph.ts";
+import { filesPart, isSerialFile, PARTS, type Part, partsOf } from "./parts.ts";
 import { ROOT } from "./repository.ts";
 import { isTestFile, tierOf } from "./tiers.ts";
 
-/** Tests reach the program through its binary, which no import shows. They get it from this module. */
-const PROGRAM_MODULE = "tests/cluster/harness/program.ts";
+/** Tests reach the program through its binary, which no import shows. They find it by this name. */
+const PROGRAM_VARIABLE = "NL_TEST_PROGRAM";
 /** Of those tests, this one runs every command. */
 const PROGRAM_TEST = "tests/cluster/every-command.test.ts";
 const PROGRAM_SOURCE = /^(cmd|engine|proto\/gen|tui)\/(?!.*\/testing\/).*\.(?!md$)\w+$/;
@@ -22,7 +24,9 @@ export type ChangePlan = {
 export function planChange(changed: readonly string[], tier: Tier): ChangePlan {
   const changesProgram = changed.some((path) => PROGRAM_SOURCE.test(path) && !isTestFile(path));
   const importing = affectedTests(ROOT, changed);
-  const dependent = changesProgram ? affectedTests(ROOT, [...changed, PROGRAM_MODULE]) : importing;
+  const dependent = changesProgram
+    ? affectedTests(ROOT, [...changed, ...usersOfBinary()])
+    : importing;
   const near = tier === "default" ? [...importing, PROGRAM_TEST] : dependent;
   const first = dependent.filter(
     (path) =>
@@ -47,6 +51,20 @@ export const omittedLines = (omitted: readonly string[]): readonly string[] =>
       ? []
       : `- omitted ${files}; to include them, run: scripts/test changed ${tier}`;
   });
+
+/** A line about the parts that are scripts, because they are too long for any form of `changed`. */
+export function omittedScriptLines(changed: readonly string[]): readonly string[] {
+  const names = PARTS.filter(
+    (part) => part.kind === "script" && part.guards !== undefined && changed.some(guardOf(part)),
+  ).map(({ name }) => name);
+  const line = `- omitted these release parts, which guard the change: ${names.join(", ")}`;
+  return names.length === 0 ? [] : [`${line}; to run one: scripts/test PART`];
+}
+
+const usersOfBinary = (): readonly string[] =>
+  [...moduleGraph(ROOT).sources].flatMap(([path, source]) =>
+    path.startsWith("tests/") && source.includes(PROGRAM_VARIABLE) ? path : [],
+  );
 
 const rankOf = (path: string): number => TIERS.indexOf(tierOf(path) ?? "default");
 

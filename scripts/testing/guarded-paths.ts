@@ -1,3 +1,5 @@
+import { MUTANTS } from "../../tests/mutants/mutants.ts";
+
 /** The paths that release parts guard, besides their own test code. `guards.ts` has the syntax. */
 
 const inEngine = (names: string): readonly string[] =>
@@ -21,9 +23,13 @@ export const NODE: readonly string[] = [...SIMULATED, ...inEngine("node transpor
 
 export const MUTATED: readonly string[] = [
   ...SIMULATED,
-  ...inEngine("api node notifications task-host/disk"),
-  // The mutants are run against these, including their test files.
-  "tests/{disk,lineage,mail,mutants,sim}/**/*.{ts,json}",
+  ...["tests/mutants/", "tests/sim/"],
+  ...new Set(
+    MUTANTS.flatMap(({ edits, detectedBy }) => [
+      ...edits.map(({ file }) => file),
+      ...(typeof detectedBy === "string" ? [] : [detectedBy.tests]),
+    ]),
+  ),
 ];
 
 export const FAULTS: readonly string[] = [...NODE, ...inEngine("api client"), "tests/faults/"];
@@ -32,7 +38,8 @@ export const SOAK: readonly string[] = [...FAULTS, ...inEngine("security telemet
 
 export const YEAR: readonly string[] = [
   ...NODE,
-  ...inEngine("notifications security/certificates"),
+  ...inEngine("api client notifications security/certificates"),
+  "cmd/cli/real-world.ts",
   "cmd/doctor/",
   "tests/year/",
 ];

@@ -40,6 +40,11 @@ test("a change in engine/raft repeats the fault seeds, the simulator and the soa
   );
 });
 
+test.each(["engine/task-host/lease/lease-watch.ts", "engine/blobs/scrub.test.ts"])(
+  "%s, which has or detects a mutant, repeats the mutants",
+  (path) => expect(repeatedBy(path)).toContain("mutants"),
+);
+
 test("a new dependency repeats every part", () => {
   expect(repeatedBy("bun.lock")).toHaveLength(RELEASE.length);
 });
@@ -47,7 +52,7 @@ test("a new dependency repeats every part", () => {
 test.each<[string, string, string[]]>([
   ["a command", "cmd/schedules/schedule-export.ts", ["long", "long-cluster", "integrations"]],
   ["a developer's document", "engine/raft/README.md", []],
-  ["a test of the default tier", "engine/raft/election.test.ts", []],
+  ["a test of the default tier", "cmd/dev-cluster/down.test.ts", []],
   ["a guest's test", "tests/vm/docker.test.ts", ["vm-docker"]],
   ["a script", "scripts/soak.ts", ["soak", "soak-small"]],
   [

@@ -7,7 +7,12 @@ import { isTestFile } from "./tiers.ts";
 export type Guard = (path: string) => boolean;
 
 /** They decide how every part is built and run. */
-const OF_EVERY_PART = ["bun.lock", "bunfig.toml", "scripts/bun", "scripts/build.ts"];
+const OF_EVERY_PART = [
+  "{bun.lock,bunfig.toml,tsconfig.json}",
+  "scripts/{bun,build.ts,test-image.ts}",
+  "tests/cluster/harness/janitor.ts",
+  "tests/support/{preload.ts,observe.sh}",
+];
 
 const DOCUMENT_OR_FAKE = /\.md$|\/testing\//;
 const TEST_CODE = /^(scripts|tests)\/|\/testing\//;
@@ -22,10 +27,10 @@ const TEST_CODE = /^(scripts|tests)\/|\/testing\//;
  */
 export function guardOf(part: Part): Guard {
   if (part.guards === undefined) return () => true;
-  const named = [...OF_EVERY_PART, ...part.guards].map(matcherOf);
-  const isNamed: Guard = (path) => named.some((matches) => matches(path));
+  const isNamed = anyOf(part.guards);
+  const isCommon = anyOf(OF_EVERY_PART);
   const code = testCodeOf(part, isNamed);
-  return (path) => isNamed(path) || code.has(path);
+  return (path) => isNamed(path) || isCommon(path) || code.has(path);
 }
 
 /** A directory ends with a slash, and does not cover its documents, tests and fakes. The rest are globs. */
@@ -43,11 +48,16 @@ export function testCodeOf(part: Part, isNamed: Guard = () => false): ReadonlySe
   const started = part.kind === "files" ? part.paths() : part.words.slice(0, 1);
   const reached = new Set([
     ...started,
-    ...imports.keys().filter((path) => TEST_CODE.test(path) && isNamed(path)),
+    ...imports.keys().filter((path) => (TEST_CODE.test(path) || isTestFile(path)) && isNamed(path)),
   ]);
   // Iterating over a set also visits what is added meanwhile.
   for (const path of reached) {
     for (const target of imports.get(path) ?? []) if (TEST_CODE.test(target)) reached.add(target);
   }
   return reached;
+}
+
+function anyOf(patterns: readonly string[]): Guard {
+  const matchers = patterns.map(matcherOf);
+  return (path) => matchers.some((matches) => matches(path));
 }

@@ -87,7 +87,7 @@ export const PARTS: readonly Part[] = [
     name: "long",
     tier: "release",
     summary: "Long forms of unit tests, models and contracts",
-    guards: [...guarded.PROGRAM, "tests/contracts/", "tests/surface/"],
+    guards: [...guarded.PROGRAM, "tests/contracts/", "tests/sim/", "tests/surface/"],
     ...files("release", (path) => !CLUSTER.test(path) && !INTEGRATION.test(path)),
   },
   {

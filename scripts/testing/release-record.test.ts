@@ -74,38 +74,48 @@ describe("a pass", () => {
   });
 });
 
-test("a part that was skipped runs again", () => {
-  expect(recordOf(SKIPPED, []).open().standing(SOAK).kind).toBe("due");
+test.each([
+  ["a pass", PASSED, "passed on aaaaaaaa"],
+  ["a failure", FAILED, "failed on aaaaaaaa"],
+  ["nothing", SKIPPED, "has no result"],
+])("a run that was skipped leaves %s as it is", (_, earlier, summary) => {
+  const { open } = recordOf(earlier, []);
+
+  open().add(LAST, SOAK, SKIPPED);
+
+  expect(open().standing(SOAK).summary).toBe(summary);
 });
 
 describe("a failure", () => {
-  test.each([["cmd/jobs/run.ts"], ["cmd/help/read.md"]])(
-    "ends with a pass after %s changed",
-    (path) => {
-      const { open } = recordOf(FAILED, [path]);
+  test("ends with a pass after guarded code has changed", () => {
+    const { open } = recordOf(FAILED, ["engine/raft/b.ts"]);
 
-      expect(open().add(LAST, SOAK, PASSED).ok).toBe(true);
-      expect(open().standing(SOAK).summary).toBe("passed on bbbbbbbb");
-    },
-  );
+    open().add(LAST, SOAK, PASSED);
 
-  test.each<[string, readonly string[] | null, typeof PASSED, string]>([
-    ["a pass without a change", [], PASSED, "unreliable"],
-    [
-      "a pass after a change of documents",
-      [RECORD_PATH, "cmd/help/other.md"],
-      PASSED,
-      "unreliable",
-    ],
-    ["a pass, if git does not know what changed", null, PASSED, "unreliable"],
-    ["a run that was skipped", ["engine/raft/b.ts"], SKIPPED, "was skipped"],
-  ])("outlives %s", (_, changed, result, reason) => {
+    expect(open().standing(SOAK).summary).toBe("passed on bbbbbbbb");
+  });
+
+  test.each<[string, readonly string[] | null]>([
+    ["without a change", []],
+    ["after a change of documents", [RECORD_PATH, "cmd/help/read.md"]],
+    ["after a change that the part does not guard", ["cmd/jobs/run.ts"]],
+    ["if git does not know what changed", null],
+  ])("blocks the release after a pass %s", (_, changed) => {
     const { open } = recordOf(FAILED, changed);
 
-    const added = open().add(LAST, SOAK, result);
+    open().add(LAST, SOAK, PASSED);
 
-    expect(added).toEqual({ ok: false, error: expect.stringContaining(reason) });
-    expect(open().standing(SOAK)).toEqual({ kind: "due", summary: "failed on aaaaaaaa" });
+    expect(open().standing(SOAK)).toMatchObject({ kind: "blocked", result: FAILED });
+  });
+
+  test("that was unreliable is not ended by a later change", () => {
+    const changed: string[] = [];
+    const { open } = recordOf(FAILED, changed);
+    open().add(LAST, SOAK, PASSED);
+
+    changed.push("engine/raft/b.ts");
+
+    expect(open().standing(SOAK).kind).toBe("blocked");
   });
 });
 

@@ -14,9 +14,13 @@ const ENTRY = z.object({
   commit: z.string().regex(/^[0-9a-f]{40,64}$/),
   /** A hash of the part's command or list of files. */
   definition: z.string(),
-  tally: z.object({ passed: z.int(), failed: z.int(), skipped: z.int() }),
+  tally: z
+    .object({ passed: z.int(), failed: z.int(), skipped: z.int() })
+    .refine(({ passed, failed }) => passed > 0 || failed > 0),
   seconds: z.number(),
   skipped: z.array(z.string()).readonly(),
+  /** After this failure, the part passed without a change. */
+  isUnreliable: z.boolean().optional(),
 });
 
 type Entry = z.output<typeof ENTRY>;
@@ -25,15 +29,16 @@ type Entry = z.output<typeof ENTRY>;
 export type ChangedSince = (commit: string) => readonly string[] | null;
 
 export type Standing =
-  | { readonly kind: "passed"; readonly summary: string; readonly result: PartResult }
+  | { readonly kind: "passed" | "blocked"; readonly summary: string; readonly result: PartResult }
   | { readonly kind: "due"; readonly summary: string };
 
 /**
  * The last result of each part, with its commit: a line of JSON each.
  *
  * A pass counts until a path that the part guards changes. A failure counts until the part passes
- * after a change that can have fixed it. For example, if the soak fails, and passes after only a
- * document was edited, then the soak is unreliable and its failure stays in the record.
+ * after a change to code that it guards. For example, if the soak fails, and passes after only a
+ * document was edited, then the soak is unreliable. No later pass can show that this has ended, so
+ * it stays blocked until a commit deletes its line.
  */
 export class ReleaseRecord {
   readonly #file: string;
@@ -67,38 +72,40 @@ export class ReleaseRecord {
     const last = this.#entries.get(part.name);
     if (last === undefined) return due("has no result");
     const commit = last.commit.slice(0, 8);
+    if (last.isUnreliable) return { kind: "blocked", summary: unreliable(last), result: last };
     if (last.tally.failed > 0) return due(`failed on ${commit}`);
-    if (last.tally.passed === 0) return due(`was skipped on ${commit}`);
     const passed = `passed on ${commit}`;
     const changed = this.#changes(last);
     if (changed === null) return due(`${passed}, which is not in this clone`);
     const guarded = changed.find(guardOf(part));
     if (guarded !== undefined) return due(`${passed}, but ${guarded} has changed`);
-    if (last.definition !== definitionOf(part)) return due(`${passed}, but was defined otherwise`);
+    // A part that guards everything also guards its definition.
+    const isRedefined = part.guards !== undefined && last.definition !== definitionOf(part);
+    if (isRedefined) return due(`${passed}, but was defined otherwise`);
     return { kind: "passed", summary: passed, result: last };
   }
 
-  /** Stores a result of the last commit. An error means that it must count as a failure. */
-  add(commit: string, part: Part, { tally, seconds, skipped }: PartResult): Result<null, string> {
+  /** Stores a result of the last commit, unless the part was skipped. */
+  add(commit: string, part: Part, { tally, seconds, skipped }: PartResult): void {
+    if (tally.passed + tally.failed === 0) return;
     const { name } = part;
     const last = this.#entries.get(name);
-    if (last !== undefined && last.tally.failed > 0 && tally.failed === 0) {
-      // A run that tested nothing says nothing about the failure.
-      if (tally.passed === 0) return err(`${name} was skipped, and ${this.standing(part).summary}`);
-      if (!this.#mayBeFixed(part, last)) return err(unreliable(last));
-    }
+    const passesAgain = last !== undefined && last.tally.failed > 0 && tally.failed === 0;
     const definition = definitionOf(part);
-    const entry = { name, commit, definition, tally, seconds: Math.round(seconds), skipped };
-    this.#entries.set(name, entry);
+    this.#entries.set(
+      name,
+      passesAgain && !this.#mayBeFixed(part, last)
+        ? { ...last, isUnreliable: true }
+        : { name, commit, definition, tally, seconds: Math.round(seconds), skipped },
+    );
     const lines = [...this.#entries.values()].map((one) => `${JSON.stringify(one)}\n`);
     writeFileSync(`${this.#file}.new`, lines.sort().join(""));
     renameSync(`${this.#file}.new`, this.#file);
-    return ok(null);
   }
 
   #mayBeFixed(part: Part, failure: Entry): boolean {
     const isGuarded = guardOf(part);
-    return (this.#changes(failure) ?? []).some((path) => !path.endsWith(".md") || isGuarded(path));
+    return (this.#changes(failure) ?? []).some((path) => isGuarded(path) && !path.endsWith(".md"));
   }
 
   #changes({ commit }: Entry): readonly string[] | null {
@@ -111,6 +118,6 @@ const due = (summary: string): Standing => ({ kind: "due", summary });
 const definitionOf = (part: Part): string =>
   Bun.hash(JSON.stringify(part.kind === "files" ? part.paths() : part.words)).toString(16);
 
-const unreliable = ({ name, commit }: Entry): string =>
-  `${name} failed on ${commit.slice(0, 8)} and passed without a fix, so it is unreliable: ` +
-  `fix the cause or, if that was the machine, delete its line in ${RECORD_PATH} in a commit that says why`;
+const unreliable = ({ commit }: Entry): string =>
+  `failed on ${commit.slice(0, 8)} and then passed, but git shows no change to code that it guards: ` +
+  `delete its line in ${RECORD_PATH}, in a commit that fixes or names the cause`;

@@ -14,7 +14,7 @@ export type PartResult = {
   readonly tally: Tally;
   readonly seconds: number;
   readonly skipped: readonly string[];
-  /** The machine lacks a tool, so the result says nothing about the commit. */
+  /** It failed only because the machine lacks a tool, which says nothing about the commit. */
   readonly lacksTools?: boolean;
 };
 
@@ -107,7 +107,7 @@ export class PartRunner {
       ...results,
       tally: addTallies(results.tally, unmet),
       skipped: skippedTitles(results.cases),
-      lacksTools: unmet.failed > 0,
+      lacksTools: unmet.failed > 0 && results.tally.failed === 0,
     };
   }
 }

@@ -19,17 +19,21 @@ export function releaseRunner(runner: PartRunner): (part: Part) => Promise<PartR
   return async (part) => {
     const standing = openRecord().standing(part);
     console.log(`… ${part.name} ${standing.summary}`);
-    if (standing.kind === "passed") return standing.result;
+    if (standing.kind !== "due") return standing.result;
     const result = await runner.run(part);
-    if (!isAt(commit)) {
+    const isOfCommit = isAt(commit);
+    // An edit during the run voids a pass, but need not be the cause of a failure.
+    const counts = !result.lacksTools && (isOfCommit || result.tally.failed > 0);
+    // Opened again, because another run may have recorded a part in the meantime.
+    const record = openRecord();
+    if (counts) record.add(commit, part, result);
+    if (!isOfCommit) {
       reject(`the files changed while ${part.name} ran: commit them, and run the command again`);
     }
-    if (result.lacksTools) return result;
-    // Opened again, because another run may have recorded a part in the meantime.
-    const added = openRecord().add(commit, part, result);
-    if (added.ok) return result;
-    console.log(`error: ${added.error}`);
-    return { ...result, tally: { ...result.tally, failed: 1 } };
+    const next = record.standing(part);
+    if (next.kind !== "blocked") return result;
+    console.log(`error: ${part.name} ${next.summary}`);
+    return next.result;
   };
 }
 
