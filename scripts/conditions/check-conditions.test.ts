@@ -22,6 +22,12 @@ test("rules", () => {
   "broken.test.ts": `import { expect, test } from "bun:test";
 import { isOne } from "./broken.ts";
 test("broken", () => expect(isOne(2)).toBe(true));`,
+  "lock.ts": `import { rmSync, writeFileSync } from "node:fs";
+export const isPositive = (a) => a > 0;
+export const lock = (keeps) => { writeFileSync("lock", "", { flag: "wx" }); if (!keeps) rmSync("lock"); };`,
+  "lock.test.ts": `import { expect, test } from "bun:test";
+import { isPositive, lock } from "./lock.ts";
+test("lock", () => { expect(isPositive(1)).toBe(true); lock(false); });`,
   "empty.ts": "export const ONE = 1;",
   "invalid.ts": "export const = ;",
 };
@@ -65,6 +71,16 @@ test("detects an endless loop by the time limit", async () => {
   expect(await check("rules.ts:6", { startMillis: 100 })).toContain(
     "0 killed, 1 timed out, 0 survived",
   );
+});
+
+test("fails if a mutant has left state that makes a test fail without it", async () => {
+  expect(await check("lock.ts")).toStartWith("error: after the mutants have run, lock.test.ts");
+});
+
+test("rejects a target without a condition, also next to others", async () => {
+  const report = await check("", { targets: ["rules.ts", "empty.ts"] });
+
+  expect(report).toBe("error: there is no condition in empty.ts");
 });
 
 test.each([

@@ -55,7 +55,8 @@ export class MutantSearch {
       const round = await this.#runRound(`round ${index + 1} of ${ROUND_SIZES.length}`, size);
       if (!round.ok) return round;
     }
-    return ok(this.#findings);
+    const confirmed = await this.#options.runner.confirmKills();
+    return confirmed.ok ? ok(this.#findings) : confirmed;
   }
 
   async #runRound(name: string, size: number): Promise<Result<null, string>> {

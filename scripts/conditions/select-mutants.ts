@@ -29,16 +29,19 @@ export function selectMutants(
     if (!target.ok) return target;
     targets.push(target.value);
   }
-  const isWanted = ({ path, line }: Mutant): boolean =>
-    targets.some(({ paths, first, last }) => paths.includes(path) && first <= line && line <= last);
+  const isWanted = (mutant: Mutant): boolean => targets.some((target) => covers(target, mutant));
   const mutants: Mutant[] = [];
   for (const path of new Set(targets.flatMap(({ paths }) => paths))) {
     const found = findMutants(path, sources.get(path) ?? "");
     if (!found.ok) return err(`${path} has a syntax error: ${found.error}`);
     mutants.push(...found.value.filter(isWanted));
   }
-  return mutants.length > 0 ? ok(mutants) : err(`there is no condition in ${words.join(", ")}`);
+  const empty = words.filter((_, at) => !mutants.some((mutant) => covers(targets[at], mutant)));
+  return empty.length === 0 ? ok(mutants) : err(`there is no condition in ${empty.join(", ")}`);
 }
+
+const covers = (target: Target | undefined, { path, line }: Mutant): boolean =>
+  target?.paths.includes(path) === true && target.first <= line && line <= target.last;
 
 function parseTarget(root: string, sources: Sources, word: string): Result<Target, string> {
   const [, name = word, first, last = first] = WITH_LINES.exec(word) ?? [];

@@ -56,6 +56,13 @@ export class TestRunner {
     return await (wasTooShort ? this.tryMutant({ ...trial, expectedMillis }) : this.#verdict(run));
   }
 
+  /** A mutant can leave state behind, such as a file, with which a test fails for every later one. */
+  async confirmKills(): Promise<Result<null, string>> {
+    if (this.#alone.size === 0) return ok(null);
+    const run = await this.runUnmutated([...this.#alone.keys()]);
+    return run.ok ? ok(null) : err(`after the mutants have run, ${run.error}`);
+  }
+
   async #verdict(run: TestRun): Promise<Result<Verdict, string>> {
     const { end } = run;
     const testFile = run.traces.at(-1)?.testFile ?? "bun test";
