@@ -88,7 +88,8 @@ describe("a rejected join costs neither the token nor a row in the node list", (
     const outcomes = [await cluster.nl(words), await cluster.nl(words)];
 
     const rejected = { code: 1, stderr: expect.stringContaining(cause) };
-    expect(outcomes).toMatchObject([rejected, rejected]);
+    expect(outcomes).toHaveLength(2);
+    for (const outcome of outcomes) expect(outcome).toMatchObject(rejected);
     expect(Object.keys(await rolesOf())).toEqual(["n1"]);
   });
 });

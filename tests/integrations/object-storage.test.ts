@@ -81,7 +81,8 @@ describe.skipIf(isMissing("seaweedfs"))("with SeaweedFS", () => {
 
       expect(slice).toEqual({ sizeBytes: 5, data: new TextEncoder().encode("ell") });
       const timedOut = { reason: { message: expect.stringContaining("no response within") } };
-      expect(outcomes).toMatchObject([timedOut, timedOut, timedOut]);
+      expect(outcomes).toHaveLength(3);
+      for (const outcome of outcomes) expect(outcome).toMatchObject(timedOut);
     });
 
     test("reports a wrong key as an error, not as a missing object", async () => {

@@ -141,7 +141,7 @@ describe("an ordinary user", () => {
     const jobs = await finished("ada", "twenty");
     const first = jobs.map(({ attempts }) => attempts[0]);
     expect(jobs.map(({ state }) => state)).toEqual(Array(20).fill("completed"));
-    expect(first).toMatchObject(Array(20).fill(INTERRUPTED));
+    for (const attempt of first) expect(attempt).toMatchObject(INTERRUPTED);
     expect(first.map((attempt) => attempt?.exitCode).reverse()).toEqual(
       submits.flatMap(({ command, count }) =>
         Array(count).fill([143, 0, 1, 7][kinds.indexOf(command)]),

@@ -96,7 +96,8 @@ describe("a complete backup", () => {
     loggedIn.close();
 
     const denied = [{ ok: false, error: { code: "forbidden" } }];
-    expect(answers).toMatchObject([denied, denied]);
+    expect(answers).toHaveLength(2);
+    for (const answer of answers) expect(answer).toMatchObject(denied);
   });
 
   test("is not written when the archive is cut short or an upload is damaged", async () => {
