@@ -21,7 +21,7 @@ const clusters = () => ({ three, one });
 
 async function startJob(cluster: LocalCluster, nodes: string): Promise<void> {
   expect(await cluster.up("--nodes", nodes, "--driver", "plain")).toMatchObject({ code: 0 });
-  const script = `echo $$ >>${cluster.root}.pid; exec sleep 600`;
+  const script = `echo $$ >>${cluster.root}.pid; exec sleep 86400`;
   await cluster.nl(["submit", "--here", "--name", "long", "--", "sh", "-c", script]);
   await until("the job runs", async () => (await states(cluster)).includes("running"));
 }
