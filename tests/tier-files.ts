@@ -25,6 +25,8 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "engine/api/operations/long-strings.test.ts",
     "engine/api/pipeline/live-failover.test.ts",
     "engine/executor/assigned-ahead.test.ts",
+    "scripts/conditions/check-conditions.test.ts",
+    "scripts/testing/changed.test.ts",
     "tests/cluster/backup.test.ts",
     "tests/cluster/bad-input.test.ts",
     "tests/cluster/binary.test.ts",
@@ -105,6 +107,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "tests/integrations/typescript-client.test.ts",
     "tests/integrations/uv.test.ts",
     "tests/sim/batches.test.ts",
+    "tests/sim/shrink.test.ts",
   ],
   release: [
     "tests/cluster/broken-invariant.test.ts",
