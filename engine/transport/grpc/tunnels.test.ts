@@ -171,7 +171,7 @@ test("connecting to 200 other nodes closes no connection", async () => {
   resume();
   await Promise.all(failing);
 
-  expect((await first).ok).toBe(true);
+  expect(await first).toMatchObject({ ok: true });
 });
 
 async function startServer(liveness = "alive") {
