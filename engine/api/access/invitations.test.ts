@@ -1,12 +1,20 @@
-import { afterAll, beforeAll, expect, test } from "bun:test";
+import { afterAll, beforeAll, expect, spyOn, test } from "bun:test";
 import { AccessService, type InviteUserRequest } from "../../../proto/gen/nl/v1/access.ts";
 import type { GrpcClient } from "../../client/grpc-client.ts";
+import { err } from "../../lib/result.ts";
+import { nlError } from "../../model/error-code.ts";
+import type { UnixMillis } from "../../model/ids.ts";
 import { parseInvitation } from "../../model/users/invitation.ts";
 import { createKeyRequest } from "../../security/certificates/certificates.ts";
+import { Access } from "../../security/tokens/access.ts";
+import type { CredentialRecord } from "../../state/access/credential.ts";
 import { node } from "../../state/testing/test-cluster.ts";
+import type { Call } from "../http/route.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import { AccessCluster, REQUEST_PEM } from "../testing/access-cluster.ts";
 import { LiveCluster, value } from "../testing/live-cluster.ts";
+import { isLongLivedCertificate } from "./credential-grant.ts";
+import { invitationRoute } from "./invitation-route.ts";
 
 const DAY_MILLIS = 24 * 3_600_000;
 
@@ -215,6 +223,27 @@ test("an administrator's login cannot invite, because the certificate would outl
   expect(await tryInvite({}, login)).toMatchObject({ error: { code: "forbidden" } });
 });
 
+test("an administrator's certificate can still invite in its last hour", async () => {
+  const { world, ann, tryInvite } = virtualCluster();
+  const request = { user: "ann", role: "admin", requestPem: REQUEST_PEM };
+  const issued = value(await world.call(ann, AccessService.issueCertificate, request));
+  const holder = await world.present("ann", issued);
+
+  world.advance(holder.credential.expiresAt - world.now - DAY_MILLIS / 24);
+
+  expect((await tryInvite({}, holder)).ok).toBe(true);
+});
+
+test.each([
+  ["token/a", 90, false],
+  ["certificate/a", 0.5, false],
+  ["certificate/a", 90, true],
+])("the record %s for %p days is a long-lived certificate: %p", (id, days, expected) => {
+  const record = { id, createdAt: DAY_MILLIS, expiresAt: (1 + days) * DAY_MILLIS };
+
+  expect(isLongLivedCertificate(record as CredentialRecord)).toBe(expected);
+});
+
 test("neither a long-lived token nor a caller without a credential can invite", async () => {
   const { world, ann, tryInvite } = virtualCluster();
   const request = { lifetimeMillis: 90 * DAY_MILLIS };
@@ -233,6 +262,7 @@ test("neither a long-lived token nor a caller without a credential can invite", 
 test.each<[string, Partial<InviteUserRequest>, string]>([
   ["an invalid name", { name: "a b" }, "invalid user name"],
   ["an unknown role", { role: "boss" }, "unknown role"],
+  ["an unknown role for an existing user", { name: "ann", role: "boss" }, "unknown role"],
   ["a team as the user", { name: "team:data" }, "is the name of a team"],
   ["a disabled user", { name: "left" }, "user left is disabled"],
   ["an invalid team", { team: "a b" }, "team name"],
@@ -243,7 +273,7 @@ test.each<[string, Partial<InviteUserRequest>, string]>([
 
   const invited = await tryInvite(fields);
 
-  expect(invited).toMatchObject({ error: { message: expect.stringContaining(message) } });
+  expect(invited.ok ? "" : invited.error.message).toContain(message);
   expect(world.machine.state.appliedIndex).toBe(before);
 });
 
@@ -273,6 +303,34 @@ test.each<[string, Partial<Pick<AccessCluster, "droppedKind" | "hasCaKey">>, boo
 
   expect(failed.ok).toBe(false);
   expect((await accept(made)).ok).toBe(staysValid);
+});
+
+test("a session that cannot be signed does not use up the invitation", async () => {
+  const { link, accept } = virtualCluster();
+  const made = await link();
+  const error = nlError("refused", "this node cannot read the cluster's CA", "try another server");
+  // Without `hasCaKey`, the link would already fail its verification.
+  const signing = spyOn(Access.prototype, "issueSession").mockResolvedValue(err(error));
+
+  const failed = await accept(made).finally(() => signing.mockRestore());
+
+  expect(failed).toEqual(err(error));
+  expect((await accept(made)).ok).toBe(true);
+});
+
+test("a server that cannot read its CA does not report the invitation as expired", async () => {
+  const access = new Access({
+    clock: { now: () => 0 as UnixMillis, monotonicMillis: () => 0 },
+    authorities: async () => err({ kind: "malformed", path: "ca.pem" }),
+  });
+  const request = new Request(`${servers[0]}/v1/invitations/redeem`, {
+    method: "POST",
+    body: JSON.stringify({ token: "any" }),
+  });
+
+  const answer = await invitationRoute.handle({ deps: { access }, request } as Call);
+
+  expect(await answer.json()).toMatchObject({ code: "refused", hint: "try another server" });
 });
 
 test.each<[string, (cluster: Virtual) => unknown]>([

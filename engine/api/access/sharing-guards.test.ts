@@ -6,13 +6,16 @@ import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
 import { assert } from "../../lib/assert.ts";
 import type { Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
+import { FEATURE_LEVEL, SHARING_LEVEL } from "../../model/feature-level.ts";
 import { isRestricted } from "../../model/restricted.ts";
+import { specToMessage } from "../../model/wire/spec-message.ts";
 import type { Role } from "../../security/identity.ts";
 import { sharedSchedule } from "../../state/access/shared-schedule.ts";
 import { FLOW } from "../../state/flows/flow.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
-import { rejectKeptSteps } from "../reruns/member-rerun.ts";
+import { mayUse, rejectMethod, rejectUnlessOwner } from "../pipeline/caller.ts";
+import { rejectEarlierSteps, rejectKeptSteps } from "../reruns/member-rerun.ts";
 import type { Plan } from "../reruns/plan-rerun.ts";
 import { value } from "../testing/live-cluster.ts";
 import { type Definition, NAME, SharingWorld, STEPS } from "../testing/sharing-world.ts";
@@ -33,13 +36,17 @@ const outcome = (answer: Result<unknown, NlError>): string =>
   answer.ok ? "allowed" : `${answer.error.message}; ${answer.error.hint}`;
 
 /** ann's schedule, which bea's team shares, with a finished run. Its gate has this decision. */
-async function finishedRun(fields: Partial<Definition> = {}, isApproved = true) {
+async function finishedRun(
+  fields: Partial<Definition> = {},
+  isApproved = true,
+  appliedAs: Role = "admin",
+) {
   const world = new SharingWorld(1);
   const { cluster } = world;
   const define = (change: Partial<Definition>, role?: Role) =>
     world.define({ ...SHARED, ...fields, ...change }, role);
   await world.setMembers(["bea"]);
-  await define({});
+  await define({}, appliedAs);
   const backfill = (name: string, role: Role, steps = {}) =>
     cluster.call(world.as(name, role), SchedulesService.backfillSchedule, {
       ...DAY,
@@ -177,13 +184,110 @@ test.each([
   expect(rejection === null).toBe(mayKeep);
 });
 
-test("a member who pauses a schedule that does not exist learns that", async () => {
+test("a member may keep a step whose job was deleted, but not repeat it", async () => {
+  const { world, job } = await finishedRun();
+  const { state } = world.cluster.machine;
+  const schedule = state.records(SCHEDULE).get(NAME);
+  assert(schedule !== undefined, "the schedule exists");
+  const earlier = state.records(FLOW).get(job.links?.flow ?? "");
+  const wanted = [
+    { name: "load", earlier: { job } },
+    { name: "report", earlier: { job: undefined } },
+  ];
+
+  const [repeated, kept] = ["report", "load"].map((step) => {
+    const plan = { earlier, wanted, chosen: new Map([[step, {}]]) };
+    return rejectEarlierSteps(state, plan as unknown as Plan, schedule);
+  });
+
+  expect(repeated?.hint).toContain("add --current");
+  expect(kept).toBeNull();
+});
+
+test("a restricted run loses its restriction only for the steps that an administrator applied", async () => {
+  const { world, job, define, rerunFlow } = await finishedRun({}, true, "submitter");
+  await define({ version: 1 });
+  const spec = specToMessage({ ...specOf(job.spec), labels: {}, command: ["other"] });
+  const changed = { jobId: job.id, newJobId: world.newId(), spec };
+
+  value(await world.cluster.call(world.as("ann"), JobsService.rerunJob, changed));
+  world.work(() => {}, 0);
+  value(await rerunFlow({ current: true }));
+
+  const reruns = world.jobs.slice(2);
+  expect(reruns.map(({ spec }) => isRestricted(specOf(spec)))).toEqual([true, false, false]);
+});
+
+test.each<[string, Role, Record<string, string>, boolean, string]>([
+  ["cy", "submitter", {}, false, "belongs to"],
+  ["bea", "admin", { region: "us" }, true, "only its owner can give a run other values"],
+  ["bea", "admin", { region: "us" }, false, "allowed"],
+  ["bea", "submitter", {}, true, "allowed"],
+])("a run by %s (%s) with %j, here: %p: %s", async (name, role, parameters, isHere, expected) => {
+  const { world } = await finishedRun({ isHere });
+
+  const request = { name: NAME, jobId: world.newId(), parameters };
+  const ran = await world.cluster.call(world.as(name, role), SchedulesService.runSchedule, request);
+
+  expect(outcome(ran)).toContain(expected);
+});
+
+test.each<[string, string, string | undefined, string | undefined]>([
+  ["another administrator's change", "boss", "web", "forbidden"],
+  ["another administrator's edit", "boss", "data", "data"],
+  ["the owner's change", "ann", "web", "web"],
+  ["the owner's edit with an earlier client", "ann", undefined, "data"],
+  ["a take-over with an earlier client", "heir", undefined, undefined],
+])("the team after %s", async (_, name, team, expected) => {
+  const world = new SharingWorld(1);
+  const { cluster } = world;
+  await world.define(SHARED);
+  const stored = await cluster.call(world.as("ann"), SchedulesService.getSchedule, { name: NAME });
+  const definition = value(stored).schedule?.definition;
+  assert(definition !== undefined, "the schedule exists");
+
+  const put = await cluster.call(world.as(name), SchedulesService.putSchedule, {
+    schedule: { ...definition, team },
+    takeOver: name === "heir",
+    clientLevel: team === undefined ? SHARING_LEVEL - 1 : FEATURE_LEVEL,
+  });
+
+  const after = cluster.machine.state.records(SCHEDULE).get(NAME);
+  expect(put.ok ? after?.team : put.error.code).toBe(expected);
+});
+
+test("a denial on a team's job explains how to act as the team", () => {
+  const bea = new SharingWorld(1).as("bea", "submitter");
+
+  const denied = rejectUnlessOwner(bea, JobsService.cancelJob.path, {
+    principal: "user/team:data",
+  });
+
+  expect(denied?.hint).toContain("nl team use data");
+});
+
+test("a viewer reads output only through a team, even that of their own job", () => {
+  const viewer = new SharingWorld(1).as("ann", "viewer");
+  const member = { ...viewer, sharedBy: () => undefined };
+  const { readOutput, cancelJob } = JobsService;
+
+  expect(mayUse(member, readOutput.path, { principal: "user/ann" })).toBe(false);
+  expect(rejectMethod(viewer, readOutput.path)?.code).toBe("forbidden");
+  expect(rejectMethod(member, cancelJob.path)?.code).toBe("forbidden");
+  expect(rejectMethod(member, readOutput.path)).toBeNull();
+});
+
+test("a member who names a schedule that does not exist learns that", async () => {
   const { world } = await finishedRun();
   const bea = world.as("bea", "submitter");
 
   const paused = await world.cluster.call(bea, SchedulesService.pauseSchedule, { name: "other" });
+  const cancelled = await world.cluster.call(bea, SchedulesService.cancelWaitingRun, {
+    name: "other",
+  });
 
   expect(paused).toMatchObject({ error: { code: "not_found" } });
+  expect(cancelled).toMatchObject({ error: { code: "not_found" } });
 });
 
 test("a run from before a take-over stays private, also if its owner takes the schedule back", async () => {
