@@ -1,6 +1,7 @@
 import { setDefaultTimeout } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join, relative } from "node:path";
+import { protectReceivedObjects } from "./match-object.ts";
 import { TEST_ENVIRONMENT, TEST_MILLIS } from "./test-settings.ts";
 
 /** Gives a plain `bun test` the settings and the files of `scripts/test`. */
@@ -10,6 +11,7 @@ const root = join(import.meta.dir, "../..");
 const words = process.platform === "linux" ? testArguments(process.pid) : null;
 
 Object.assign(process.env, TEST_ENVIRONMENT);
+protectReceivedObjects();
 if (!words?.some((word) => word.startsWith("--timeout"))) raiseTimeouts();
 if (words?.every((word) => word.startsWith("-"))) await skipOtherTiers();
 
