@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { TIERS } from "../../tests/support/tier.ts";
 import { TIER_FILES } from "../../tests/tier-files.ts";
 import { PARTS } from "./parts.ts";
+import { readRecordedTimes } from "./recorded-times.ts";
 import { ROOT, repositoryFiles } from "./repository.ts";
 import { testFiles, tierOf } from "./tiers.ts";
 
@@ -44,6 +45,13 @@ test("each listed file exists, and is listed once", () => {
   const listed = TIERS.flatMap((tier) => TIER_FILES[tier]);
 
   expect(listed.toSorted()).toEqual(testFiles().filter((path) => listed.includes(path)));
+});
+
+test("every file of CI has a recorded time; add one with scripts/test measure PATH", () => {
+  const recorded = new Set(readRecordedTimes().map(({ name }) => name));
+  const ofCi = testFiles().filter((path) => tierOf(path) !== "release");
+
+  expect(ofCi.filter((path) => !recorded.has(path))).toEqual([]);
 });
 
 test("a tier repeats the files that have a larger form in it", () => {
