@@ -23,12 +23,12 @@ export const GUIDE: ReadonlyMap<string, Page> = new Map([
   ["replace-cron", page(() => import("./replace-cron.md", { with: { type: "text" } }))],
   ["pipelines", page(() => import("./pipelines.md", { with: { type: "text" } }))],
   ["repairs", page(() => import("./repairs.md", { with: { type: "text" } }))],
-  ["incremental", page(() => import("./incremental.md", { with: { type: "text" } }))],
   ["alerts", page(() => import("./alerts.md", { with: { type: "text" } }))],
   ["colleagues", page(() => import("./colleagues.md", { with: { type: "text" } }))],
-  ["git", page(() => import("./git.md", { with: { type: "text" } }))],
   ["operations", page(() => import("./operations.md", { with: { type: "text" } }))],
   ["second-machine", page(() => import("./second-machine.md", { with: { type: "text" } }))],
+  ["incremental", page(() => import("./incremental.md", { with: { type: "text" } }))],
+  ["git", page(() => import("./git.md", { with: { type: "text" } }))],
 ]);
 
 /** The pages for looking things up, grouped by subject. */
