@@ -18,6 +18,8 @@ export type TaskRequest = {
   readonly missing?: string;
   /** The blob that lists the staged inputs. If set, `spec.upload` only says that there is a /work. */
   readonly inputs?: BlobId;
+  /** The hashes of a divided upload's archives. They are unpacked in this order, instead of the upload. */
+  readonly archives?: readonly string[];
   /** False if a leader below feature level 6 has put the inputs into the upload. */
   readonly hasManifest?: boolean;
   /** The array that the job is an element of. Only its elements may share a warm sandbox. */

@@ -33,7 +33,7 @@ export function encodeRequest(
   opened: readonly TaskSecret[] = [],
 ): StartTaskRequest {
   const { attemptId, fence, clusterId, spec, principal, missing = "", array = "" } = request;
-  const { inputs = "", earlierAttempts = [] } = request;
+  const { inputs = "", archives = [], earlierAttempts = [] } = request;
   const attemptNumber = parseAttemptId(attemptId).number;
   const secrets = opened.map((one) =>
     one.kind === "open"
@@ -42,7 +42,12 @@ export function encodeRequest(
   );
   const message = specToMessage(spec);
   const ids = { attemptId, fence, clusterId, attemptNumber };
-  const files = { inputs, hasManifest: true, earlierAttempts: [...earlierAttempts] };
+  const files = {
+    inputs,
+    archives: [...archives],
+    hasManifest: true,
+    earlierAttempts: [...earlierAttempts],
+  };
   return { ...ids, ...files, spec: message, principal, secrets, missing, array };
 }
 
@@ -60,6 +65,7 @@ export function decodeRequest(wire: StartTaskRequest): TaskRequest | null {
   if (!spec.ok) return null;
   const staging = {
     ...(isBlobId(wire.inputs) ? { inputs: wire.inputs } : {}),
+    ...(wire.archives.length > 0 && { archives: wire.archives }),
     ...(wire.hasManifest ? {} : { hasManifest: false }),
     ...(wire.earlierAttempts.length > 0 && { earlierAttempts: wire.earlierAttempts }),
   };

@@ -303,8 +303,8 @@ async function uploadOf(
 ): Promise<Result<readonly Mount[], StartFailure>> {
   const { upload: hash } = preparing.request.spec;
   if (hash === "") return ok([]);
-  const { inputs } = preparing.request;
-  const unpacking = { ...preparing, hash, user, isShared: Boolean(preparing.request.array) };
+  const { inputs, archives, array } = preparing.request;
+  const unpacking = { ...preparing, hash, archives, user, isShared: Boolean(array) };
   const source = await unpackWork(unpacking, inputs);
   if (!source.ok) {
     return err({ kind: "not-started", detail: `${inputs ? "" : "upload: "}${source.error}` });

@@ -8,7 +8,7 @@ import {
   mkdirSync,
   writeFileSync,
 } from "node:fs";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { pipeline, Readable } from "node:stream";
 import { setImmediate } from "node:timers/promises";
 import { createGunzip } from "node:zlib";
@@ -16,8 +16,8 @@ import { readTar, TarError, type TarMember } from "../../blobs/formats/read-tar.
 import { unreachable } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { isGzip, isZlibError } from "../../lib/tar-header.ts";
-import { UPLOADS_DIRECTORY } from "../../model/node/host-directories.ts";
 import { UNDATED_MILLIS } from "../../model/undated-files.ts";
+import { archivePath } from "./archive-path.ts";
 import type { Member } from "./cached-input.ts";
 import type { InputCache } from "./input-cache.ts";
 import { type Creation, type Ids, JobDirectory, JobPathError, pathError } from "./job-directory.ts";
@@ -29,6 +29,7 @@ export const UPLOAD_DIRECTORY = "upload";
 /** A compressed upload can expand a thousandfold. The larger of these limits applies. */
 const UNPACKED_BYTES_MAX = 4 * 1024 ** 3;
 const EXPANSION_MAX = 4;
+const EXPANDS_TOO_FAR = "it expands to more than 4 GiB, and to more than four times its size";
 const MEMBERS_MAX = 1_000_000;
 /** The node's disk is checked whenever this much more has been unpacked. */
 const DISK_CHECK_BYTES = 1024 ** 2;
@@ -50,6 +51,8 @@ export type Unpacking = {
   /** The task's directory. */
   readonly directory: string;
   readonly hash: string;
+  /** The hashes of a divided upload's archives, which replace `hash`. */
+  readonly archives?: readonly string[] | undefined;
   readonly user: Ids;
   /** Returns false if the disk is low on space. */
   readonly hasFreeSpace: () => boolean;
@@ -57,34 +60,64 @@ export type Unpacking = {
 };
 
 /**
- * Unpacks a tar or tar.gz upload for one attempt and returns its path. An error result means that
- * a retry would also fail. Throws on a node failure, such as a damaged copy.
+ * Unpacks the tar or tar.gz archives of an upload for one attempt and returns its path. An error
+ * result means that a retry would also fail. Throws on a node failure, such as a damaged copy.
  */
 export async function unpackUpload(unpacking: Unpacking): Promise<Result<string, string>> {
-  const { hostDirectory, hash, user } = unpacking;
-  const archive = join(dirname(hostDirectory), UPLOADS_DIRECTORY, `${hash}.tar`);
-  if (!existsSync(archive)) {
+  const { hostDirectory, archives = [unpacking.hash], user } = unpacking;
+  const paths = archives.map((hash) => archivePath(hostDirectory, hash));
+  if (!paths.every(existsSync)) {
     const remedy = "upload it again with nl run --upload DIR or nl apply -f FILE";
     return err(`the uploaded directory is no longer on any reachable node: ${remedy}`);
   }
+  const nowSeconds = Date.now() / 1000;
   const { value: target } = createWorkDirectory(unpacking);
   using directory = JobDirectory.open(target);
-  const nowSeconds = Date.now() / 1000;
-  const write = (member: Member<Header>): Promise<void> => {
-    const isUndated = member.modifiedSeconds * 1000 === UNDATED_MILLIS;
-    const modifiedSeconds = isUndated ? nowSeconds : member.modifiedSeconds;
-    return extract({ ...member, modifiedSeconds }, directory, {
-      owner: user,
-      directoryMode: 0o755,
+  const count = limitTotals(paths);
+  for (const hash of archives) {
+    const error = await visitArchive({ ...unpacking, hash }, async (member) => {
+      count(member);
+      const isUndated = member.modifiedSeconds * 1000 === UNDATED_MILLIS;
+      const modifiedSeconds = isUndated ? nowSeconds : member.modifiedSeconds;
+      const creation = { owner: user, directoryMode: 0o755 };
+      await extract({ ...member, modifiedSeconds }, directory, creation);
     });
+    if (error !== null) return err(`${error}: correct the archive and upload it again`);
+  }
+  return ok(target);
+}
+
+const unpackedBytesMax = (paths: readonly string[]): number =>
+  Math.max(
+    UNPACKED_BYTES_MAX,
+    EXPANSION_MAX * paths.reduce((sum, path) => sum + Bun.file(path).size, 0),
+  );
+
+/** The returned function counts a member. It throws if the archives together exceed a limit. */
+function limitTotals(paths: readonly string[]): (member: Header) => void {
+  const bytesMax = unpackedBytesMax(paths);
+  let [entries, bytes] = [0, 0];
+  return ({ sizeBytes }) => {
+    entries += 1;
+    bytes += sizeBytes;
+    if (entries > MEMBERS_MAX)
+      throw new JobPathError(`the upload has more than ${MEMBERS_MAX} entries`);
+    if (bytes > bytesMax) throw new JobPathError(EXPANDS_TOO_FAR);
   };
+}
+
+/** Returns what is wrong with the archive `unpacking.hash`, or null. */
+async function visitArchive(
+  unpacking: Unpacking,
+  visit: (member: Member<Header>) => Promise<void>,
+): Promise<string | null> {
+  const archive = archivePath(unpacking.hostDirectory, unpacking.hash);
   using cached = await openCached(archive, unpacking);
-  const error = await (cached
-    ? visitAll(cached.input.members(watchWrites(unpacking)), write)
+  return await (cached
+    ? visitAll(cached.input.members(watchWrites(unpacking)), visit)
     : readArchive(archive, unpacking, (member) =>
-        write({ ...member, writeTo: (fd) => writeChunks(fd, member.content(), member.sizeBytes) }),
+        visit({ ...member, writeTo: (fd) => writeChunks(fd, member.content(), member.sizeBytes) }),
       ));
-  return error === null ? ok(target) : err(`${error}: correct the archive and upload it again`);
 }
 
 /** The returned function reports progress. It throws if the task is stopped or the disk is low. */
@@ -142,7 +175,7 @@ async function readArchive(
   const stored = hashedChunks(archive, hasher);
   const chunks = archiveChunks(
     isCompressed ? gunzip(keptOpen(stored)) : keptOpen(stored),
-    Math.max(UNPACKED_BYTES_MAX, EXPANSION_MAX * Bun.file(archive).size),
+    unpackedBytesMax([archive]),
     unpacking,
   );
   try {
@@ -191,8 +224,7 @@ async function* archiveChunks(
   let bytes = 0;
   for await (const chunk of tar) {
     bytes += chunk.length;
-    if (bytes > bytesMax)
-      throw new JobPathError("it expands to more than 4 GiB, and to more than four times its size");
+    if (bytes > bytesMax) throw new JobPathError(EXPANDS_TOO_FAR);
     onBytes(chunk.length);
     yield chunk;
     // Files are written synchronously, and the lease and other tasks must not wait for all of them.
@@ -206,11 +238,8 @@ async function visitAll<One extends Header>(
   visit: (member: One) => Promise<void>,
 ): Promise<string | null> {
   let subject = "the archive";
-  let count = 0;
   try {
     for await (const member of members) {
-      count += 1;
-      if (count > MEMBERS_MAX) throw new JobPathError(`it has more than ${MEMBERS_MAX} entries`);
       subject = JSON.stringify(member.name.toString().slice(0, NAME_QUOTED_MAX));
       await visit(member);
       subject = "the archive";

@@ -74,6 +74,8 @@ export interface StartTaskRequest {
   array: string;
   /** For a job with `here`: the unsuccessful attempts whose files it keeps. Since host protocol 10. */
   earlierAttempts: AttemptPeriod[];
+  /** To the task host: the hashes of a divided upload's archives, in order. Since host protocol 10. */
+  archives: string[];
 }
 
 /** In Unix milliseconds, inclusive. */
@@ -519,6 +521,7 @@ function createBaseStartTaskRequest(): StartTaskRequest {
     inputs: "",
     array: "",
     earlierAttempts: [],
+    archives: [],
   };
 }
 
@@ -559,6 +562,9 @@ export const StartTaskRequest: MessageFns<StartTaskRequest> = {
     }
     for (const v of message.earlierAttempts) {
       AttemptPeriod.encode(v!, writer.uint32(1170).fork()).join();
+    }
+    for (const v of message.archives) {
+      writer.uint32(818).string(v!);
     }
     return writer;
   },
@@ -672,6 +678,14 @@ export const StartTaskRequest: MessageFns<StartTaskRequest> = {
             message.earlierAttempts.push(AttemptPeriod.decode(reader, reader.uint32()));
             continue;
           }
+          case 102: {
+            if (tag !== 818) {
+              break;
+            }
+
+            message.archives.push(reader.string());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -701,6 +715,7 @@ export const StartTaskRequest: MessageFns<StartTaskRequest> = {
     message.inputs = object.inputs ?? "";
     message.array = object.array ?? "";
     message.earlierAttempts = object.earlierAttempts?.map((e) => AttemptPeriod.fromPartial(e)) || [];
+    message.archives = object.archives?.map((e) => e) || [];
     return message;
   },
 };
