@@ -27,6 +27,7 @@ const LAYER_SHARES = {
   bucket: 0.067,
   lease: 0.02,
   machines: 0.02,
+  personal: 0.02,
   triggers: 0.02,
   pauses: 0.02,
   events: 0.02,

@@ -49,6 +49,13 @@ describe("whole nodes", () => {
     expect(reports.some(({ coverage }) => coverage.fatalLosses > 0)).toBe(true);
   });
 
+  test("give a lying personal worker nothing of other users", async () => {
+    const { reports, failures } = await runner.run({ layer: "personal", from: 0, count: 6 });
+
+    expect(failures).toEqual([]);
+    expect(reports.every(({ coverage }) => coverage.personalRuns > 0)).toBe(true);
+  });
+
   test("start one run for each trigger while leaders change", async () => {
     const { reports, failures } = await runner.run({ layer: "triggers", from: 0, count: 6 });
 

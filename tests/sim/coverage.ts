@@ -1,3 +1,4 @@
+import { PERSONAL_MINIMA, type PersonalCounter } from "./personal/personal-coverage.ts";
 import { BUCKET_MINIMA, type BucketCounter } from "./bucket/bucket-coverage.ts";
 import { FAULTS, type Fault } from "./fault.ts";
 import { LEASE_MINIMA, type LeaseCounter } from "./lease/lease-coverage.ts";
@@ -6,7 +7,7 @@ import { STORE_MINIMA, type StoreCounter } from "./store/store-coverage.ts";
 
 /** How often each fault and situation occurred in one run. Too little coverage fails a batch. */
 export type Coverage = Record<
-  Fault | StoreCounter | BucketCounter | LeaseCounter | MachinesCounter,
+  Fault | StoreCounter | BucketCounter | LeaseCounter | MachinesCounter | PersonalCounter,
   number
 > & {
   /** Jobs that completed on a temporary worker. */
@@ -107,6 +108,7 @@ export const noCoverage = (): Coverage => ({
   ...zeros(Object.keys(BUCKET_MINIMA) as BucketCounter[]),
   ...zeros(Object.keys(LEASE_MINIMA) as LeaseCounter[]),
   ...zeros(Object.keys(MACHINES_MINIMA) as MachinesCounter[]),
+  ...zeros(Object.keys(PERSONAL_MINIMA) as PersonalCounter[]),
   temporaryRuns: 0,
   elections: 0,
   crashes: 0,

@@ -1,3 +1,4 @@
+import { createPersonalWorld } from "./personal/personal-world.ts";
 import { brokenProfile } from "./broken/broken-profile.ts";
 import { carryProfile } from "./carry/carried-count.ts";
 import { clockProfile } from "./clocks/clock-profile.ts";
@@ -33,6 +34,7 @@ const LAYERS: Readonly<Record<string, CreateWorld>> = {
   carry: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, carryProfile),
   keep: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, keepProfile),
   machines: createMachinesWorld,
+  personal: createPersonalWorld,
   records: createRecordsWorld,
   temporary: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, temporaryProfile),
   // Must fail: it shows that the checkers detect lost fsyncs.

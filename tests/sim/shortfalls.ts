@@ -1,3 +1,4 @@
+import { PERSONAL_MINIMA } from "./personal/personal-coverage.ts";
 import { BUCKET_MINIMA } from "./bucket/bucket-coverage.ts";
 import { MODEL_FAULTS } from "./core/core-faults.ts";
 import type { Coverage } from "./coverage.ts";
@@ -135,6 +136,7 @@ const MINIMA: Readonly<Record<string, Minima>> = {
   bucket: { seedMillis: 10_000, medians: { storedObjects: 5 }, totals: BUCKET_MINIMA },
   lease: { seedMillis: 10_000, medians: { finished: 8 }, totals: LEASE_MINIMA },
   machines: { seedMillis: 2_000, medians: { joins: 1 }, totals: MACHINES_MINIMA },
+  personal: { seedMillis: 2_000, medians: { personalRuns: 2 }, totals: PERSONAL_MINIMA },
   temporary: { seedMillis: 20_000, medians: { joins: 200, temporaryRuns: 100 }, totals: {} },
   sqlite: {
     seedMillis: 7_000,

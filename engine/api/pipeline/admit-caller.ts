@@ -65,10 +65,12 @@ export function reauthorize<C extends Caller>(
   caller: C,
   path: string,
 ): Result<C, NlError> {
-  const authorized = authorizeCaller(caller, replica.view, platform.clock.now());
+  const { view } = replica;
+  const now = platform.clock.now();
+  const authorized = authorizeCaller(caller, view, now);
   if (!authorized.ok) return authorized;
   const current = withSharing(authorized.value, replica);
-  const rejection = rejectFormer(caller, path, replica.view) ?? rejectMethod(current, path);
+  const rejection = rejectFormer(caller.principal, path, { view, now }) ?? rejectMethod(current, path);
   return rejection === null ? ok(current) : err(rejection);
 }
 

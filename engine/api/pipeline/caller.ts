@@ -122,9 +122,9 @@ const RELAYED: ReadonlyMap<string, ErrorCode> = new Map<string, ErrorCode>([
 
 /** Rejects a removed node, whose certificate outlives its membership. */
 export function rejectFormer(
-  { principal }: Caller,
+  principal: Principal,
   path: string,
-  view: ClusterView,
+  { view, now }: { readonly view: ClusterView; readonly now: number },
 ): NlError | null {
   if (principal.kind !== "node" || !wasRemoved(view, principal.nodeId)) return null;
   const { nodeId } = principal;

@@ -14,8 +14,10 @@ const WAIT_MILLIS_MAX = 60_000;
 /** A user who calls the machines that are not lost. Each call advances the time until it returns. */
 export class FleetClient {
   readonly #fleet: Fleet;
+  readonly principal: string;
 
-  constructor(fleet: Fleet) {
+  constructor(fleet: Fleet, principal = "user/sim:admin") {
+    this.principal = principal;
     this.#fleet = fleet;
   }
 
@@ -71,7 +73,7 @@ export class FleetClient {
       if (peer === null || cluster.time.now < retryAtMillis) return false;
       retryAtMillis = cluster.time.now + RETRY_MILLIS;
       cluster.within(peer, ({ replica }) =>
-        replica.propose({ principal: "user/sim:admin", body }, (applied) => {
+        replica.propose({ principal: this.principal, body }, (applied) => {
           if (applied.ok) outcomes.push(...applied.value.outcomes);
           else retryAtMillis = 0;
         }),

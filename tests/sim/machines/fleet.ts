@@ -12,7 +12,7 @@ import type { NodeProfile } from "../node/node-profile.ts";
 import { leaderCalls, simControlLink } from "../node/sim-control-link.ts";
 import { simHostLink } from "../node/sim-host-link.ts";
 import { SimNode } from "../node/sim-node.ts";
-import { SimWorker, workerIds } from "../node/sim-worker.ts";
+import { SimWorker, workerIds, type PersonalParts } from "../node/sim-worker.ts";
 import type { Trace } from "../run.ts";
 import { SimStore } from "../store/sim-store.ts";
 import { SimNetwork } from "../world/network.ts";
@@ -91,7 +91,7 @@ export class Fleet {
     this.cluster.start(member.peerId);
   }
 
-  addWorker(site: Site): void {
+  addWorker(site: Site, personal?: PersonalParts): SiteNode {
     const { cluster, store } = this;
     const { nodeId, peerId } = workerIds(this.#nodes.filter(({ worker }) => worker).length);
     const machine = this.#machine({ nodeId, peerId }, null);
@@ -100,6 +100,7 @@ export class Fleet {
       store,
       peerId,
       machine,
+      personal,
       random: new SimRandom(this.#seed, nodeId),
       logger: traceLogger(cluster.observer, nodeId),
       get labels() {
@@ -108,6 +109,7 @@ export class Fleet {
     });
     this.#nodes.push({ nodeId, peerId, site, machine, worker });
     worker.start();
+    return this.#node(nodeId);
   }
 
   start({ peerId, machine, worker }: SiteNode): void {

@@ -1,3 +1,4 @@
+import type { RegisterNode } from "../../../engine/state/command.ts";
 import type { Departure } from "../../../engine/executor/departure.ts";
 import { RemoteExecutor } from "../../../engine/executor/remote-executor.ts";
 import { ok } from "../../../engine/lib/result.ts";
@@ -17,7 +18,7 @@ import type { SimStore } from "../store/sim-store.ts";
 import { SimProcess } from "../world/sim-process.ts";
 import type { SimRandom } from "../world/sim-random.ts";
 import type { Machine } from "./machine.ts";
-import { leaderCalls } from "./sim-control-link.ts";
+import { leaderCalls, type LeaderCall } from "./sim-control-link.ts";
 import { EXECUTOR_SETTINGS, registrationOf, type SimNode } from "./sim-node.ts";
 
 /** A worker node has no peer id. The network knows it by one that no server reaches. */
@@ -35,6 +36,15 @@ export type TemporaryParts = {
   readonly onRejected: () => void;
 };
 
+/** The owner of a personal worker controls all that it sends, and sees all that it receives. */
+export type PersonalParts = {
+  /** Adds the servers' check of its certificate. */
+  readonly connect: (call: LeaderCall) => LeaderCall;
+  readonly forgeRegistration: (node: RegisterNode) => RegisterNode;
+  readonly forgeBeat: (beat: HostBeat) => HostBeat;
+  readonly onOrders: (orders: HostOrders) => void;
+};
+
 type Options = {
   readonly cluster: SimCluster<SimNode>;
   readonly peerId: PeerId;
@@ -44,6 +54,7 @@ type Options = {
   readonly logger: Logger;
   readonly labels: NodeLabels;
   readonly temporary?: TemporaryParts | undefined;
+  readonly personal?: PersonalParts | undefined;
 };
 
 /** The leader's orders, and what a checker expects the node to learn from them. */
@@ -90,13 +101,14 @@ export class SimWorker {
 
   start(): void {
     if (this.#process !== null || this.#isRetired) return;
-    const { cluster, peerId, machine, store, random, logger, temporary } = this.#options;
+    const { cluster, peerId, machine, store, random, logger, temporary, personal } = this.#options;
     const { nodeId, clock } = machine;
     const process = new SimProcess({ time: cluster.time, afterTurn() {}, onSelfKill() {} });
     this.#process = process;
     cluster.observer.traceLine(() => `${nodeId} starts`);
     const timers = clock.timersOf(process);
-    const call = leaderCalls(cluster, { peerId, process }, () => random.pick(cluster.peers));
+    const toLeader = leaderCalls(cluster, { peerId, process }, () => random.pick(cluster.peers));
+    const call = personal?.connect(toLeader) ?? toLeader;
     const shared = { nodeId, clock, timers, logger };
     const ports = store.open({ nodeId, peerId, process, machine }, call);
     const taskHost = machine.host.connect(process);
@@ -106,9 +118,10 @@ export class SimWorker {
       call<HeartbeatReply>(
         (answer) => {
           if (answer.ok && answer.value.granted) withdrawn = answer.value.withdrawn;
+          if (answer.ok) personal?.onOrders(answer.value);
           done(answer);
         },
-        (leader, answer) => serve(leader, beat, answer),
+        (leader, answer) => serve(leader, personal?.forgeBeat(beat) ?? beat, answer),
       );
     new RemoteExecutor({
       ...shared,
@@ -122,12 +135,13 @@ export class SimWorker {
       taskHost: withoutWithdrawnStarts(data.taskHost, () => withdrawn),
       link: { holdTasks },
       controlLink: {
-        register: (node, done) => call(done, ({ duties }, answer) => duties.register(node, answer)),
+        register: (node, done) => call(done, ({ duties }, answer) => duties.register(personal?.forgeRegistration(node) ?? node, answer)),
       },
       stats: () => ({ memoryUsedBytes: 0, cpuUsedMillis: 0, lowDisk: false }),
       onServers: () => {},
       departure: temporary?.createDeparture(clock),
       onRejected: ({ message }) => {
+        if (personal !== undefined) return;
         if (temporary !== undefined) return temporary.onRejected();
         throw new PropertyViolated("members stay", `${nodeId} is rejected: ${message}`);
       },
