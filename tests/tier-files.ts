@@ -66,6 +66,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "tests/cluster/named-runs.test.ts",
     "tests/cluster/notifications.test.ts",
     "tests/cluster/output.test.ts",
+    "tests/cluster/personal-trust.test.ts",
     "tests/cluster/pipeline.test.ts",
     "tests/cluster/plain-files.test.ts",
     "tests/cluster/time-zones.test.ts",

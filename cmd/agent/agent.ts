@@ -1,3 +1,4 @@
+import { personalSettings } from "./settings/personal-settings.ts";
 import { writeSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { succeeds } from "../../engine/lib/result.ts";
@@ -229,6 +230,7 @@ async function startWorking(options: Serving) {
     import("../../engine/node/open-node.ts"),
   ]);
   const opened = orFail(await openWorker(directory));
+  Object.assign(config, personalSettings(directory, config));
   const worker = await createTaskHosts(options, opened.identity.nodeId);
   const disk = diskOf({ directory, minFreeBytes: () => config.minFreeBytes, logger });
   const parts = { ...opened, disk, worker, config, reload, version: VERSION, logger };

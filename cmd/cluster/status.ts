@@ -1,3 +1,4 @@
+import { withoutPersonal } from "../../engine/model/node/personal-node.ts";
 import type { ClusterStatus, Node } from "../../engine/client/client.ts";
 import { formatDuration } from "../../engine/lib/format-duration.ts";
 import type { Losses } from "../../engine/model/node/losses.ts";
@@ -41,7 +42,8 @@ export const status = command({
     const [answer, listed] = await Promise.all([client.getStatus(), client.probeNodes()]);
     const found = orFail(answer);
     saveMembers(memberCache(invocation, world), found);
-    const nodes = listed.ok ? listed.value.nodes : [];
+    const all = listed.ok ? listed.value.nodes : [];
+    const nodes = withoutPersonal(all);
     const isProbed = listed.ok && listed.value.probed === true;
     const here = localNodeIds(invocation, world);
     const isLocal = !addressesNamed(invocation, world);
@@ -55,6 +57,7 @@ export const status = command({
       {
         fields: [
           ...statusFields(found, listed.ok ? up : `${up}; worker nodes are unknown`),
+          ...personalFields(all),
           ...survivalFields(losses),
           ...(found.pause ? [["state", pauseText(found.pause, world.now())] as const] : []),
           ...storeFields(found, world.now()),
@@ -137,6 +140,11 @@ function statusFields(found: ClusterStatus, up: string) {
     ...elementFields(found),
     ["asked", `${found.nodeId}, up ${formatDuration(found.uptimeMillis)}`],
   ] as const;
+}
+
+function personalFields(nodes: readonly Node[]): (readonly [string, string])[] {
+  const statuses = nodes.filter(({ owner }) => owner).map((node) => statusOf(node).status);
+  return statuses.length === 0 ? [] : [["personal", statusCounts(statuses)]];
 }
 
 function survivalFields(losses: Losses | null): (readonly [string, string])[] {

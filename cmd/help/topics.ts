@@ -86,6 +86,7 @@ export const REFERENCE: ReadonlyMap<string, Page> = new Map([
   ["teams", page(() => import("./teams.md", { with: { type: "text" } }))],
   ["security", page(() => import("./security.md", { with: { type: "text" } }))],
   ["security-limits", page(() => import("./security-limits.md", { with: { type: "text" } }))],
+  ["worker-security", page(() => import("./worker-security.md", { with: { type: "text" } }))],
   ["quotas", page(() => import("./quotas.md", { with: { type: "text" } }))],
   ["monitoring", page(() => import("./monitoring.md", { with: { type: "text" } }))],
   ["tracing", page(() => import("./tracing.md", { with: { type: "text" } }))],

@@ -1,3 +1,4 @@
+import { ownerName } from "../../engine/model/node/personal-node.ts";
 import type { Node } from "../../engine/client/client.ts";
 import { compareNaturally } from "../../engine/model/node/compare-naturally.ts";
 import { hostNameOf } from "../../engine/model/node/node-labels.ts";
@@ -43,10 +44,13 @@ const formatLabels = ({ labels }: Node): string =>
 const formatResources = ({ resources }: Node): string =>
   resources.map(({ name, used, amount }) => `${name}=${used}/${amount}`).join(",");
 
-/** Has a column for GPUs and named resources only if some node has any. */
+/** Has a column for owners, and one for GPUs and named resources, only if some node has any. */
 function printingFor(nodes: readonly Node[]): Printing<Node> {
-  if (nodes.every(({ resources }) => resources.length === 0)) return nodePrinting;
-  const columns = [...nodePrinting.columns, { title: "RESOURCES", value: formatResources }];
+  const optional = [
+    { title: "RESOURCES", value: formatResources },
+    { title: "OWNER", value: ownerName },
+  ].filter(({ value }) => nodes.some((node) => value(node) !== ""));
+  const columns = [...nodePrinting.columns, ...optional];
   return { ...nodePrinting, columns };
 }
 

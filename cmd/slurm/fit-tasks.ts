@@ -13,8 +13,10 @@ export async function nodeSizes(client: Client, spec: JobSpec): Promise<readonly
   const [listed, caller] = await Promise.all([client.listNodes(), client.whoAmI()]);
   const principal = `user/${orFail(caller).user}`;
   const suited = orFail(listed).nodes.filter(
-    ({ roles, labels }) =>
-      roles.includes("worker") && firstLack(hereNeeds(spec, principal), labels, principal) === null,
+    ({ roles, labels, owner = principal }) =>
+      owner === principal &&
+      roles.includes("worker") &&
+      firstLack(hereNeeds(spec, principal), labels, principal) === null,
   );
   const open = suited.filter(({ liveness, drain }) => liveness !== "lost" && drain === undefined);
   return (open.length > 0 ? open : suited).map(({ cpuMillis, memoryBytes, resources }) => ({

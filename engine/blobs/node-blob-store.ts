@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import { err, ok } from "../lib/result.ts";
 import { BadCopyError } from "../model/blobs/bad-copy-error.ts";
 import { type BlobId, isUpload, packBlob } from "../model/blobs/blob-id.ts";
@@ -126,7 +127,7 @@ export class NodeBlobStore implements BlobStore {
     } catch (error) {
       if (!(error instanceof BadCopyError)) throw error;
       // Any size but 0, which means that the task left no files.
-      const lost = { id: placeholderId(attemptId), sizeBytes: 1, damage: error.message };
+      const lost = { id: placeholderId(), sizeBytes: 1, damage: error.message };
       return [...blobs, { ...lost, content: "files" }];
     }
   }
@@ -143,7 +144,7 @@ export class NodeBlobStore implements BlobStore {
     }
     if (sizes === null && omissionNote(detail) === null) return null;
     // A drain waits for this record, also if a full disk has left no space for an index.
-    if (sizes === null || sizes.length === 0) return { id: placeholderId(attemptId), sizeBytes: 0 };
+    if (sizes === null || sizes.length === 0) return { id: placeholderId(), sizeBytes: 0 };
     const isSmall = sizes.reduce((sum, size) => sum + size) <= COPIED_BYTES_MAX;
     const all = { attemptId, path: "", list: false };
     return isSmall
@@ -184,9 +185,8 @@ export class NodeBlobStore implements BlobStore {
   }
 }
 
-/** The id of a blob that is recorded but never stored. */
-const placeholderId = (attemptId: string): BlobId =>
-  packBlob(Bun.CryptoHasher.hash("sha256", attemptId, "hex"));
+/** The id of a blob that is recorded but never stored. Random, so no other node can claim it first. */
+const placeholderId = (): BlobId => packBlob(randomBytes(32).toString("hex"));
 
 function complete<T>(work: Promise<T>, done: Done<T, string>): void {
   work.then(

@@ -37,6 +37,9 @@ export type Joined = {
   /** The servers that a worker node connects to. Older members omit them. */
   readonly servers?: readonly { readonly nodeId: string; readonly rpcAddress: string }[];
   readonly temporary?: boolean;
+  /** `user/NAME`, for a personal worker. */
+  readonly owner?: string;
+  readonly ownerIsAdmin?: boolean;
 };
 
 /**

@@ -117,7 +117,7 @@ export class HeartbeatSender {
   }
 
   #otherServers(): readonly LinkedNode[] {
-    return [...this.#options.feed.view.nodes.values()]
+    return [...this.#options.feed.view.commonNodes.values()]
       .filter(({ id, roles }) => id !== this.#nodeId && roles.includes("server"))
       .map(({ id, rpcAddress }) => ({ nodeId: id, address: rpcAddress }))
       .filter(({ address }) => address !== "");

@@ -68,7 +68,7 @@ export class AssignJobs {
     if (this.#isPlanDue || this.#isInFlight) return;
     this.#isPlanDue = true;
     const { replica, clock } = this.#leadership.options;
-    const intervalMillis = Math.floor(replica.view.nodes.size / NODES_PER_PLAN_MILLI);
+    const intervalMillis = Math.floor(replica.view.commonNodes.size / NODES_PER_PLAN_MILLI);
     const dueAtMillis = this.#plannedAtMillis + Math.min(intervalMillis, PLAN_INTERVAL_MILLIS_MAX);
     const waitMillis = dueAtMillis - clock.monotonicMillis();
     if (waitMillis > 0) this.#leadership.after(waitMillis, () => this.#plan());

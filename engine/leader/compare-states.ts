@@ -35,8 +35,8 @@ export class CompareStates {
 
   #isMajority(group: ReadonlySet<NodeId>): boolean {
     if (group.size === 0) return false;
-    const { nodes } = this.#leadership.options.replica.view;
-    const voters = [...nodes.values()].filter(({ seat }) => seat === "voter");
+    const { commonNodes } = this.#leadership.options.replica.view;
+    const voters = [...commonNodes.values()].filter(({ seat }) => seat === "voter");
     return voters.filter(({ id }) => group.has(id)).length * 2 > voters.length;
   }
 }

@@ -82,7 +82,7 @@ export class HandOver {
   #successor(reason: Reason): NodeRecord | undefined {
     const { replica } = this.#leadership.options;
     const fit = new Map<PeerId, NodeRecord>();
-    for (const node of replica.view.nodes.values()) {
+    for (const node of replica.view.commonNodes.values()) {
       if (this.#isFit(node, reason)) fit.set(node.peerId, node);
     }
     const furthest = replica.successors().find((peer) => fit.has(peer));

@@ -1,3 +1,4 @@
+import { boundedBeat, boundedBlobReport } from "./personal/bounded-reports.ts";
 import { err, ok } from "../lib/result.ts";
 import type { BlobOrders, BlobReport } from "../model/blobs/blob-sync.ts";
 import type { NlError } from "../model/error-code.ts";
@@ -118,11 +119,13 @@ class RunningDuties implements LeaderDuties {
     else this.#duties.heartbeats.receive(beat, done);
   }
 
-  holdTasks(beat: HostBeat, done: Done<Orders, NlError>): void {
+  holdTasks(sent: HostBeat, done: Done<Orders, NlError>): void {
     if (this.#duties === null) {
       this.#reject(done);
       return;
     }
+    const { replica } = this.#options;
+    const beat = boundedBeat(replica.view, sent, replica.time());
     if (beat.agent !== null)
       this.hearDisk(beat.nodeId, beat.agent.lowDisk, beat.agent.lowDiskCause);
     this.#duties.temporary.onHeartbeat(beat);
@@ -157,7 +160,7 @@ class RunningDuties implements LeaderDuties {
 
   syncBlobs(report: BlobReport, done: Done<BlobOrders, NlError>): void {
     if (this.#duties === null) this.#reject(done);
-    else this.#duties.blobs.sync(report, done);
+    else this.#duties.blobs.sync(boundedBlobReport(this.#options.replica.view, report), done);
   }
 
   contacts(): ReadonlyMap<NodeId, HeardNode> {

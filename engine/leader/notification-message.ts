@@ -1,3 +1,4 @@
+import { detailWithWorker } from "../scheduler/awaited-worker.ts";
 import { clip } from "../lib/clean-text.ts";
 import { localDate } from "../lib/local-time.ts";
 import { err, ok, type Result } from "../lib/result.ts";
@@ -58,7 +59,11 @@ export function buildMessage(
     ...secrets.value,
     cluster: view.clusterName,
     jobs: subjects.flatMap(({ job }) => (job === undefined ? [] : report(job))),
-    alerts: subjects.flatMap((one) => (one.kind === "alert" ? dated(view, one) : [])),
+    alerts: subjects
+      .flatMap((one) => (one.kind === "alert" ? dated(view, one) : []))
+      .map((alert) =>
+        alert.state === "firing" ? { ...alert, detail: detailWithWorker(view, alert) } : alert,
+      ),
     ...(nodes.length > 0 && { nodes }),
     ...(alreadyReported && { alreadyReported }),
   });

@@ -1,3 +1,4 @@
+import { rejectionError } from "../state/rejection-table.ts";
 import { unreachable } from "../lib/assert.ts";
 import { type NlError, nlError } from "../model/error-code.ts";
 import type { NodeId } from "../model/ids.ts";
@@ -39,6 +40,8 @@ export function registrationError(nodeId: NodeId, rejection: Rejection): NlError
         `${sentence}: the cluster runs at feature level ${rejection.featureLevel}`,
         "upgrade this node to the version of the cluster",
       );
+    case "host-taken":
+      return rejectionError(rejection);
     default:
       return nlError("refused", `${sentence}: ${rejection.kind}`);
   }

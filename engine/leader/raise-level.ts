@@ -25,7 +25,7 @@ export class RaiseLevel {
   #consider(): void {
     const { replica, logger } = this.#leadership.options;
     const { view } = replica;
-    const levels = [...view.nodes.values()].map(({ featureLevel }) => featureLevel);
+    const levels = [...view.commonNodes.values()].map(({ featureLevel }) => featureLevel);
     const featureLevel = Math.min(FEATURE_LEVEL, ...levels);
     if (this.#isUnderWay || featureLevel <= view.featureLevel) return;
     this.#isUnderWay = true;

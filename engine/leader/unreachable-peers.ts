@@ -21,7 +21,7 @@ function peersThat(replica: Replica, isSilent: (peer: Progress) => boolean): Rea
     progress.filter((peer) => peer.id !== id && isSilent(peer)).map((peer) => peer.id),
   );
   return new Set(
-    [...replica.view.nodes.values()]
+    [...replica.view.commonNodes.values()]
       .filter(({ peerId }) => silent.has(peerId))
       .map((node) => node.id),
   );

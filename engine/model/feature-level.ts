@@ -138,6 +138,9 @@ export const SUCCESS_LEVEL = 11;
 /** From this level on, votes and copies spread by machine, and workers do not end the lease exemption. */
 export const MACHINES_LEVEL = 11;
 
+/** From this level on, a worker can belong to one user. */
+export const PERSONAL_LEVEL = 11;
+
 /** Clients up to this level do not send theirs. */
 export const DEFAULT_CLIENT_LEVEL = 8;
 

@@ -46,6 +46,13 @@ export const LIMIT_ROWS = {
   teams: { value: 200, counts: "Teams", atLimit: REJECTS },
   credentials: { value: 15_000, counts: "Unexpired tokens and certificates", atLimit: REJECTS },
   joinTokens: { value: 1_000, counts: "Join tokens", atLimit: REJECTS },
+  personalWorkers: { value: 200, counts: "Personal workers", atLimit: REJECTS },
+  workersPerUser: { value: 5, counts: "Personal workers of one user", atLimit: REJECTS },
+  joinTokensPerUser: {
+    value: 5,
+    counts: "Join tokens for one user's personal workers",
+    atLimit: "The oldest is deleted",
+  },
   secrets: { value: 1_000, counts: "Secrets", atLimit: REJECTS },
   quotas: { value: 1_000, counts: "Quotas", atLimit: REJECTS },
   resourceAmounts: { value: 10_000, counts: "Amounts of all named resources", atLimit: REJECTS },

@@ -5,7 +5,10 @@ export type Access = "all" | "own" | "none";
 
 /** The access of each user role and each kind of node. One that is not listed has none. */
 export type Grants = Partial<
-  Record<"admin" | "operator" | "submitter" | "viewer" | "server" | "worker", "all" | "own">
+  Record<
+    "admin" | "operator" | "submitter" | "viewer" | "server" | "worker" | "personal",
+    "all" | "own"
+  >
 >;
 
 /** The part of an operation's declaration that is needed without its handler. */

@@ -26,7 +26,7 @@ import {
   stagingOf,
 } from "../storage/data-directory.ts";
 import { syncPath } from "../storage/node-files.ts";
-import { isWorkerOnly, markTemporary, rememberServers } from "./known-servers.ts";
+import { isWorkerOnly, markTemporary, rememberServers, markPersonal } from "./known-servers.ts";
 import { type NodeAddresses, readNodeAddresses, writeNodeAddresses } from "./node-addresses.ts";
 
 /** Creates the directory of a node that joins a cluster, and changes a node's address. */
@@ -243,6 +243,9 @@ async function makeDirectory(
     }
     writeNodeAddresses(staging, plan.addresses);
     if (joined.temporary === true) markTemporary(staging);
+    if (joined.owner !== undefined) {
+      markPersonal(staging, { principal: joined.owner, needsAdmin: joined.ownerIsAdmin === true });
+    }
     if (plan.isWorker) {
       const servers = joined.servers ?? [];
       rememberServers(

@@ -17,6 +17,20 @@ export const markTemporary = (directory: string): void =>
 
 const temporaryFile = (directory: string): string => join(directory, "temporary");
 
+/** `needsAdmin`: the owner's account holds a credential with the admin role. */
+type PersonalOwner = { readonly principal: string; readonly needsAdmin: boolean };
+
+/** Null unless the node joined as a personal worker. The cluster's record decides its rights. */
+export const personalOwner = (directory: string): PersonalOwner | null =>
+  existsSync(ownerFile(directory))
+    ? (JSON.parse(readFileSync(ownerFile(directory), "utf8")) as PersonalOwner)
+    : null;
+
+export const markPersonal = (directory: string, owner: PersonalOwner): void =>
+  writeFileSync(ownerFile(directory), JSON.stringify(owner), { mode: 0o600, flush: true });
+
+const ownerFile = (directory: string): string => join(directory, "personal.json");
+
 /** The servers of the cluster, as a worker node last learned them. */
 export class KnownServers {
   readonly #path: string;

@@ -56,7 +56,7 @@ export function linksOf({ identity, tls, replica, server, clock, timers }: Linki
   const unreachableWorkers = new UnreachableWorkers({
     nodeId,
     timers,
-    nodes: () => replica.view.nodes.values(),
+    nodes: () => replica.view.commonNodes.values(),
     isUnreachable: ({ id, rpcAddress }) =>
       links.output.isUnreachable({ nodeId: id, address: rpcAddress }),
   });

@@ -25,7 +25,7 @@ import { GrpcServer } from "../transport/grpc/grpc-server.ts";
 import { TunnelDialler } from "../transport/grpc/tunnel-dialler.ts";
 import { bunClock, bunRandom, bunTimers } from "./bun-platform.ts";
 import { executorSettings, machineLoad } from "./executor-config.ts";
-import { isTemporaryWorker, KnownServers } from "./known-servers.ts";
+import { isTemporaryWorker, KnownServers, personalOwner } from "./known-servers.ts";
 import { WEB_OFFSET } from "./listeners.ts";
 import { localUsageReader } from "./local-usage.ts";
 import { memoryBytes, memoryLabels } from "./machine-memory.ts";
@@ -141,7 +141,10 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
 const createDeparture = ({ directory, config }: WorkerParts, { clock }: Platform) =>
   isTemporaryWorker(directory) ? new Departure(clock, config) : undefined;
 
-/** The port only serves other workers and older servers, so the node also runs without it. */
+/**
+ * The port only serves other workers and older servers, so the node also runs without it. A personal
+ * worker opens none.
+ */
 async function serve(
   server: GrpcServer,
   api: Api,
@@ -157,6 +160,7 @@ async function serve(
       logger.log("error", "a call failed with an internal error", { bug: String(bug) }),
     onDenied: (denial) => callLog.onAnonymousDenial(denial),
   });
+  if (personalOwner(parts.directory) !== null) return;
   const endpoint = listeningEndpoint(parts.rpcAddress, parts.config);
   const listening = await server.listen(endpoint);
   if (listening.ok) return;
@@ -166,9 +170,9 @@ async function serve(
 }
 
 /** Serves health checks on the port where a server has its dashboard. */
-function openHealth({ config, httpAddress }: WorkerParts, isLed: () => boolean) {
+function openHealth({ config, httpAddress, directory }: WorkerParts, isLed: () => boolean) {
   const { webPort } = config;
-  if (webPort === "off") return null;
+  if (webPort === "off" || personalOwner(directory) !== null) return null;
   const port = webPort === "beside" ? splitAddress(httpAddress).port + WEB_OFFSET : webPort;
   const app = workerHealth(isLed);
   return listenOnLoopback(port, async () => app);

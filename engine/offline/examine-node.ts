@@ -155,7 +155,7 @@ const snapshotFinding = ({ snapshot }: StoppedNode): FileFinding => ({
 function describe({ boot, state, conf, self, snapshot }: StoppedNode): ExaminedNode {
   const voters = new Set<PeerId>([...conf.voters, ...conf.votersOutgoing]);
   const members = new Set<PeerId>([...voters, ...conf.learners, ...conf.learnersNext]);
-  const records = [...state.nodes.values()].filter(({ peerId }) => members.has(peerId));
+  const records = [...state.commonNodes.values()].filter(({ peerId }) => members.has(peerId));
   return {
     self,
     lastIndex: boot.lastIndex,

@@ -110,7 +110,7 @@ function recoveryEntries(node: StoppedNode, term: Term, now: UnixMillis): readon
     change(alone);
     change(LEAVE);
   }
-  for (const { id, peerId, seat } of node.state.nodes.values()) {
+  for (const { id, peerId, seat } of node.state.commonNodes.values()) {
     if (peerId === NOBODY || peerId === node.self.peerId || seat === "leaving") continue;
     append(
       "normal",

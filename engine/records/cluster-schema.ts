@@ -109,6 +109,7 @@ export const node = z.strictObject({
   unreachable: text
     .optional()
     .describe("For a worker node that the responding server cannot connect to: the remedy"),
+  owner: text.optional().describe("user/NAME, for a personal worker"),
   temporary: boolean.optional().describe("Set for a temporary worker"),
   endsAt: number.optional().describe("When a temporary worker's lifetime ends, if it has one"),
 } satisfies ShapeOf<Node>);
@@ -167,6 +168,7 @@ export const member = z.strictObject({
   rpcAddress: text,
   httpAddress: text,
   storeId: text,
+  owner: text.optional().describe("user/NAME, for a personal worker"),
   matchIndex: number,
   lag: number,
   known: boolean,

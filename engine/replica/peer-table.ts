@@ -9,7 +9,7 @@ import type { ClusterView } from "../state/cluster-state.ts";
  */
 function peersOf(view: ClusterView, self: PeerId): readonly PeerAddress[] {
   const peers: PeerAddress[] = [];
-  for (const node of view.nodes.values()) {
+  for (const node of view.commonNodes.values()) {
     if (node.peerId === NOBODY || node.peerId === self) continue;
     const { peerId, id, storeId, rpcAddress } = node;
     peers.push({ peerId, nodeId: id, storeId, address: rpcAddress });

@@ -19,7 +19,7 @@ export function withAvailableMemory(view: ClusterView, report: AttemptReport): A
 }
 
 const largestMemory = (view: ClusterView): number =>
-  Math.max(0, ...view.nodes.values().map((node) => node.memoryBytes));
+  Math.max(0, ...view.commonNodes.values().map((node) => node.memoryBytes));
 
 /** Nodes that accept jobs decide. If there is none, the job must wait anyway, so all nodes do. */
 function availableMemory(view: ClusterView, job: Job): number | undefined {

@@ -33,17 +33,20 @@ type MemoryPool = { freeBytes: number; readonly members: Capacity[] };
 export const demandOf = ({ spec, principal }: Job): Demand => spec.demandOf(principal);
 
 /** Every node's capacity after live attempts and pending assignments, ordered by node ID. */
-export function capacitiesOf(input: {
-  readonly view: ClusterView;
-  /** Defaults to the time of the last applied entry. */
-  readonly now?: number;
-  readonly suspects: ReadonlySet<NodeId>;
-  readonly lowOnDisk: ReadonlySet<NodeId>;
-  readonly inFlight: readonly Assignment[];
-}): readonly Capacity[] {
+export function capacitiesOf(
+  input: {
+    readonly view: ClusterView;
+    /** Defaults to the time of the last applied entry. */
+    readonly now?: number;
+    readonly suspects: ReadonlySet<NodeId>;
+    readonly lowOnDisk: ReadonlySet<NodeId>;
+    readonly inFlight: readonly Assignment[];
+  },
+  included: Iterable<NodeRecord> = input.view.nodes.values(),
+): readonly Capacity[] {
   const { view, suspects, lowOnDisk, inFlight, now = view.appliedAt } = input;
   const defaultTimeoutMillis = view.records(JOB_DEFAULTS).get(CLUSTER_DEFAULTS)?.timeoutMillis ?? 0;
-  const nodes = [...view.nodes.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
+  const nodes = [...included].sort((a, b) => (a.id < b.id ? -1 : 1));
   const pools = new Map<string, MemoryPool>();
   const capacities = nodes.map((node): Capacity => {
     const held = view.heldOn(node.id);

@@ -128,7 +128,8 @@ export class FairShare {
     for (const subject of this.#view.owners.all()) {
       if (subject.startsWith("user/")) shares += shareOf(quotaOf(this.#quotas, subject));
     }
-    const jobs = capacities.reduce((sum, capacity) => sum + jobsWhenFull(capacity), 0);
+    const common = capacities.filter(({ node }) => node.owner === undefined);
+    const jobs = common.reduce((sum, capacity) => sum + jobsWhenFull(capacity), 0);
     return jobs / Math.max(1, shares);
   }
 }

@@ -1,3 +1,4 @@
+import { mayReceive } from "../state/nodes/personal-workers.ts";
 import { firstLack, type Need } from "../model/constraints.ts";
 import { isPlainReserved } from "../model/node/plain-access.ts";
 import type { NodeRecord } from "../state/cluster-state.ts";
@@ -11,7 +12,7 @@ export type Obstacle =
   | {
       readonly kind: "unregistered" | "lost" | "suspect" | "draining" | "not-a-worker" | "low-disk";
     }
-  | { readonly kind: "joining" }
+  | { readonly kind: "joining" | "personal" | "outdated" }
   | { readonly kind: "no-driver"; readonly drivers: readonly string[] }
   | { readonly kind: "lacks"; readonly need: Need }
   | { readonly kind: "unlabelled"; readonly label: string }
@@ -53,6 +54,7 @@ export function permanentObstacle(capacity: Capacity, demand: Demand): Obstacle 
 
 /** An obstacle for every job with these requirements, however small. */
 export function unsuitedFor(capacity: Capacity, requirements: NodeRequirements): Obstacle | null {
+  if (!mayReceive(capacity.node, requirements)) return { kind: "personal" };
   const closed = closedTo(capacity);
   const isExempt = closed?.kind === "low-disk" && requirements.mayPruneCache === true;
   if (closed !== null && !isExempt) return closed;
@@ -62,8 +64,13 @@ export function unsuitedFor(capacity: Capacity, requirements: NodeRequirements):
   if (need !== null) return { kind: "lacks", need };
   const label = requirements.requires.find((required) => !hasLabel(capacity.node, required));
   if (label !== undefined) return { kind: "unlabelled", label };
+  if (isOutdated(capacity.node, requirements)) return { kind: "outdated" };
   return tenureObstacle(capacity, requirements.tenure);
 }
+
+/** Only a personal worker can be older than the cluster's feature level. */
+export const isOutdated = (node: NodeRecord, { hereLevel = 0 }: NodeRequirements): boolean =>
+  node.owner !== undefined && node.featureLevel < hereLevel;
 
 /** `KEY=VALUE`, or `KEY` with any value. */
 export function hasLabel(node: NodeRecord, label: string): boolean {
@@ -88,10 +95,9 @@ export function closedTo(capacity: Capacity): Obstacle | null {
   return isLowOnDisk ? { kind: "low-disk" } : null;
 }
 
-export function hasDriver(
-  { node }: Capacity,
-  { drivers, isRestricted }: NodeRequirements,
-): boolean {
+export function hasDriver({ node }: Capacity, requirements: NodeRequirements): boolean {
+  const { drivers, isRestricted } = requirements;
+  if (!mayReceive(node, requirements)) return false;
   if (drivers.length > 0) return drivers.some((driver) => node.drivers.includes(driver));
   if (!isRestricted || !isPlainReserved(node.labels)) return node.drivers.length > 0;
   return node.drivers.some((driver) => driver !== "plain");

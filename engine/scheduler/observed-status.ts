@@ -21,6 +21,7 @@ export const observedStatus = (
 ): StatusWithCause =>
   nodeStatus({
     roles: node.roles,
+    owner: node.owner,
     drivers: node.drivers,
     drain: node.drain ?? undefined,
     liveness: livenessOf(node, contact),

@@ -1,6 +1,6 @@
 import type { AttemptId, JobId, NodeId, UnixMillis } from "../model/ids.ts";
 import type { Placement } from "../model/job-spec.ts";
-import type { ClusterView, QueuedJob } from "../state/cluster-state.ts";
+import type { ClusterView, QueuedJob, NodeRecord } from "../state/cluster-state.ts";
 import type { Assignment } from "../state/command.ts";
 import { grownMemoryOf } from "../state/jobs/attempts/grow-memory.ts";
 import type { Demand } from "../state/store/demand.ts";
@@ -91,7 +91,7 @@ const PASSED_MAX = 1_024;
  * a job on n1 ends, its memory is therefore still free for the large job.
  */
 export function plan(input: PlanInput): Plan {
-  const capacities = capacitiesOf(input);
+  const capacities = capacitiesOf(input, nodesInUse(input.view));
   const heldBack = new HeldBackJobs(input.view);
   const draft: Draft = {
     input,
@@ -120,6 +120,10 @@ export function plan(input: PlanInput): Plan {
     nextDueAt: dueAt === Infinity ? null : (dueAt as UnixMillis),
   };
 }
+
+/** A personal worker costs a plan nothing while its owner has no unfinished job. */
+const nodesInUse = ({ nodes, owners }: ClusterView): readonly NodeRecord[] =>
+  [...nodes.values()].filter(({ owner }) => owner === undefined || owners.of(owner).live > 0);
 
 /** Once nothing is left for one job, other jobs with the same demand are skipped. */
 function fill(draft: Draft): void {

@@ -32,6 +32,7 @@ export function idleNodes(view: ClusterView): IdleNodes {
     for (const one of nodes) {
       const obstacle = obstacleOn(one, demand);
       if (obstacle === null) return "";
+      if (obstacle.kind === "personal") continue;
       const words = `${one.node.id} ${reasonFor(obstacle)}`;
       if (closest === "" || obstacle.kind !== "lacks") closest = words;
     }

@@ -1,3 +1,5 @@
+import { workerCause } from "./awaited-worker.ts";
+import { mayReceive } from "../state/nodes/personal-workers.ts";
 import { unreachable } from "../lib/assert.ts";
 import type { JobId, NodeId, UnixMillis } from "../model/ids.ts";
 import type { NodeChange } from "../model/node/node-change.ts";
@@ -27,6 +29,7 @@ import {
   type Obstacle,
   obstacleFor,
   permanentObstacle,
+  isOutdated,
 } from "./feasibility.ts";
 import { awaitedItems } from "./inputs/awaited-items.ts";
 import { HeldBackJobs } from "./inputs/held-back-jobs.ts";
@@ -179,7 +182,8 @@ export class WhyWaiting {
     const known = this.#reasons.get(demand.key);
     if (known !== undefined) return known;
     this.#capacities ??= capacitiesOf({ ...this.#input, inFlight: [] });
-    const reasons = reasonsFor(this.#capacities, demand, this.#units);
+    const usable = this.#capacities.filter(({ node }) => mayReceive(node, demand.requirements));
+    const reasons = reasonsFor(usable, demand, this.#units);
     this.#reasons.set(demand.key, reasons);
     return reasons;
   }
@@ -295,6 +299,9 @@ function causeFor(gaps: readonly NodeGap[], { requirements }: Demand): Cause {
 function remainingCause(closest: NodeGap, requirements: NodeRequirements): Cause {
   const { node, closed, isTooSmall, lacksDriver } = closest;
   if (isTooSmall) return { words: "too large for every node that meets its requirements" };
+  if (isOutdated(node, requirements)) return workerCause(node, "outdated");
+  const isSilent = closed?.kind === "lost" || closed?.kind === "suspect";
+  if (node.owner !== undefined && isSilent) return workerCause(node, "offline");
   if (closed !== null) {
     const remedy = reopenCommand(closest);
     const words = `waits for ${node.id}, which ${reasonFor(closed)}`;
@@ -320,6 +327,10 @@ export function reasonFor(obstacle: Obstacle): string {
       return "is low on disk space";
     case "joining":
       return "waits until every node of the first machine is running or removed";
+    case "personal":
+      return "runs only its owner's jobs with here";
+    case "outdated":
+      return "has a version of nl that is too old for this job";
     case "draining":
       return "is draining";
     case "no-driver":

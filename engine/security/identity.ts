@@ -7,8 +7,19 @@ import { isUserName } from "./user-name.ts";
 /** The identity of a caller, from its certificate or token. */
 export type Principal =
   /** `isWorker` marks a worker node. The API sets it from the node table for each call. */
-  | { readonly kind: "node"; readonly nodeId: NodeId; readonly isWorker?: boolean }
+  | {
+      readonly kind: "node";
+      readonly nodeId: NodeId;
+      readonly isWorker?: boolean;
+      readonly personal?: PersonalBinding;
+    }
   | { readonly kind: "user"; readonly name: string; readonly role: Role };
+
+/**
+ * What a personal worker's certificate states in addition to its name. A restored cluster may give
+ * that name to another node.
+ */
+export type PersonalBinding = { readonly owner: string; readonly storeId: string };
 
 export { ROLES, type Role };
 
@@ -32,7 +43,8 @@ export type CallerAuth = {
 
 /** Names that need no escaping in a SPIFFE path, a file name or a DNS label. */
 const NAME = /^[a-z0-9](?:[a-z0-9._-]{0,61}[a-z0-9])?$/;
-const SPIFFE = /^spiffe:\/\/([^/]+)\/(node|worker|user)\/([^/]+)$/;
+const SPIFFE = /^spiffe:\/\/([^/]+)\/(node|worker|personal|user)\/(.+)$/;
+const PERSONAL = /^personal\/([^/]+)\/([0-9a-z]+)\/user\/(.+)$/;
 const CERTIFICATE_BYTES_MAX = 16 * 1024;
 
 const TAG_SEQUENCE = 0x30;
@@ -88,32 +100,42 @@ export function identify(der: Uint8Array, clusterId: string): Result<Principal, 
   }
   const match = SPIFFE.exec(uri);
   const [, cluster = "", kind = "", name = ""] = match ?? [];
-  if (match === null || !(kind === "user" ? isUserName(name) : isName(name))) {
+  const personal = parsePersonal(`${kind}/${name}`);
+  const isValid = kind === "user" ? isUserName(name) : kind !== "personal" && isName(name);
+  if (!isValid && personal === null) {
     return err({ kind: "not-an-identity", detail: "its URI identifies neither a node nor a user" });
   }
   if (cluster !== clusterId) return err({ kind: "other-cluster", clusterId: cluster });
-  if (kind !== "user") return ok({ kind: "node", nodeId: name as NodeId });
+  if (kind !== "user") return ok(personal ?? { kind: "node", nodeId: name as NodeId });
   return userOf(name, fields.value.units);
 }
 
 /** A worker node's certificate is marked, because it must never be accepted for Raft. */
 export function isWorkerCertificate(der: Uint8Array): boolean {
   const fields = readFields(der);
-  return fields.ok && fields.value.uris.some((uri) => SPIFFE.exec(uri)?.[2] === "worker");
+  const kinds = fields.ok ? fields.value.uris.map((uri) => SPIFFE.exec(uri)?.[2]) : [];
+  return kinds.includes("worker") || kinds.includes("personal");
 }
 
-/** `node/<id>` or `user/<name>:<role>`: the form of a principal in forwarded calls and logs. */
-export const formatPrincipal = (principal: Principal): string =>
-  principal.kind === "node"
-    ? `node/${principal.nodeId}`
-    : `user/${principal.name}:${principal.role}`;
+/** The form of a principal in forwarded calls, and of a personal worker in its certificate. */
+export function formatPrincipal(principal: Principal): string {
+  if (principal.kind === "user") return `user/${principal.name}:${principal.role}`;
+  const { nodeId, personal } = principal;
+  return personal ? `personal/${nodeId}/${personal.storeId}/${personal.owner}` : `node/${nodeId}`;
+}
 
 /** The inverse of `formatPrincipal`. Returns null for invalid text. */
 export function parsePrincipal(text: string): Principal | null {
   const [, nodeId = ""] = /^node\/(.+)$/.exec(text) ?? [];
   if (isName(nodeId)) return { kind: "node", nodeId: nodeId as NodeId };
   const [, name = "", role = ""] = /^user\/(.+):([a-z]+)$/.exec(text) ?? [];
-  return isUserName(name) && isRole(role) ? { kind: "user", name, role } : null;
+  return isUserName(name) && isRole(role) ? { kind: "user", name, role } : parsePersonal(text);
+}
+
+function parsePersonal(text: string): Principal | null {
+  const [, nodeId = "", storeId = "", name = ""] = PERSONAL.exec(text) ?? [];
+  if (!isName(nodeId) || !isUserName(name)) return null;
+  return { kind: "node", nodeId: nodeId as NodeId, personal: { owner: `user/${name}`, storeId } };
 }
 
 function userOf(name: string, units: readonly string[]): Result<Principal, IdentityError> {

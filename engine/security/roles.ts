@@ -8,6 +8,7 @@ export function accessOf(principal: Principal, method: string): Access {
 
 function columnOf(principal: Principal): keyof Grants {
   if (principal.kind === "user") return principal.role;
+  if (principal.personal !== undefined) return "personal";
   return principal.isWorker === true ? "worker" : "server";
 }
 

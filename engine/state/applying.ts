@@ -158,7 +158,8 @@ export class Applying {
     this.remove(STORE_SHORTAGE, id);
     this.remove(NODE_HOST, id);
     const { at: removedAt, principal } = this;
-    if (!node.isTemporary || !isCountedName(this.state, id)) {
+    const hasAssignedName = node.isTemporary || node.owner !== undefined;
+    if (!hasAssignedName || !isCountedName(this.state, id)) {
       this.state.table(FORMER_NODE).put({ id, peerId, removedAt, principal });
     }
     this.facts.push({ ...this.#position(), kind: "node-removed", nodeId: id });

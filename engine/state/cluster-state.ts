@@ -192,6 +192,8 @@ export type NodeRecord = {
   readonly isPromoted?: boolean | undefined;
   /** The longer `keep-jobs` of a removed server. It applies until this server's own changes. */
   readonly adoptedKeepMillis?: number | undefined;
+  /** `user/NAME`, for a personal worker. It comes from the join token, and never changes. */
+  readonly owner?: string | undefined;
 };
 
 export type DrainIntent = {
@@ -214,6 +216,10 @@ export type JoinToken = {
   readonly principal: string;
   /** Whether the workers that join with it are temporary. */
   readonly isTemporary: boolean;
+  /** The worker that joins with it belongs to `principal`. */
+  readonly isPersonal?: boolean | undefined;
+  /** That user had the admin role, so her account holds a credential with it. */
+  readonly isOwnerAdmin?: boolean | undefined;
 };
 
 /** A removed member, recorded so that its name is not reused. */
@@ -260,6 +266,8 @@ export interface ClusterView {
 
   readonly jobs: ReadonlyMap<JobId, Job>;
   readonly nodes: ReadonlyMap<NodeId, NodeRecord>;
+  /** Without personal workers, whose claims must decide nothing for other users (ADR-0125). */
+  readonly commonNodes: ReadonlyMap<NodeId, NodeRecord>;
   /** A lower peer id that no node has was removed, and is never reused. */
   readonly nextPeerId: PeerId;
   readonly joinTokens: ReadonlyMap<string, JoinToken>;

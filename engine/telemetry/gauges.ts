@@ -163,7 +163,7 @@ export function workerGauges(
     labelNames: ["node", "state"],
     collect() {
       this.reset();
-      for (const { id: node, slots } of view().nodes.values()) {
+      for (const { id: node, slots } of view().commonNodes.values()) {
         const used = view().heldOn(node).slots;
         this.set({ node, state: "used" }, used);
         this.set({ node, state: "free" }, Math.max(0, slots - used));

@@ -7,7 +7,7 @@ export function storeMeters(register: Registry, view: () => ClusterView): void {
   const common = { registers: [register], labelNames: ["node"] };
   const shortages = (): Iterable<StoreShortage> =>
     view()
-      .nodes.keys()
+      .commonNodes.keys()
       .map((id) => storeShortage(view(), id));
   new Counter({
     ...common,

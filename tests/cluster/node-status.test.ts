@@ -193,7 +193,10 @@ function nomadStatus(): Promise<GetClusterStatusResponse> {
 }
 
 test("the table has every status", () => {
-  expect(ROWS.map(({ status }) => status)).toEqual([...NODE_STATUSES]);
+  // Only a personal worker can be offline; personal-trust.test.ts has one.
+  expect(ROWS.map(({ status }) => status)).toEqual(
+    NODE_STATUSES.filter((one) => one !== "offline"),
+  );
 });
 
 describe.each([...ROWS])("a node that is $status", (row) => {

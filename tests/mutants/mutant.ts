@@ -15,6 +15,7 @@ export type Mutant = {
     | "bucket"
     | "lease"
     | "machines"
+    | "personal"
     | "triggers"
     | "zones"
     | "clocks"

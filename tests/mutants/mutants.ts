@@ -1,3 +1,4 @@
+import { PERSONAL_MUTANTS } from "./personal-mutants.ts";
 import { AHEAD_MUTANTS } from "./ahead-mutants.ts";
 import { BUCKET_MUTANTS } from "./bucket-mutants.ts";
 import { CARRY_MUTANTS } from "./carry-mutants.ts";
@@ -39,6 +40,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...BUCKET_MUTANTS,
   ...LEASE_MUTANTS,
   ...MACHINE_MUTANTS,
+  ...PERSONAL_MUTANTS,
   ...TRIGGER_MUTANTS,
   ...RERUN_MUTANTS,
   ...HISTORY_MUTANTS,

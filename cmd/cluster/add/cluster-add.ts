@@ -46,7 +46,7 @@ const FIXED = ["dir", "roles"];
 export const clusterAdd = command({
   name: "add",
   summary: "Add machines to the cluster over SSH, or change their settings",
-  operation: "Cluster.CreateJoinToken",
+  operation: "Cluster.SetNodeHost",
   examples: [
     "nl cluster add me@box",
     "nl cluster add --label gpu=a100 --allow gpus gpu1 gpu2",

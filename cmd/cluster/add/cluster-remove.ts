@@ -18,7 +18,7 @@ const LEAVE_HINT = "to remove a node that was installed in another way: nl clust
 export const clusterRemove = command({
   name: "remove",
   summary: "Remove a machine that nl cluster add added: drain, leave, then uninstall",
-  operation: "Cluster.RemoveMember",
+  operation: "Cluster.ListNodeHosts",
   examples: ["nl cluster remove me@box", "nl cluster remove --deadline 5m root@two"],
   args: {
     dir: valueFlag("DIR", "Data directory on the host, if nl cluster add was given one"),

@@ -31,6 +31,8 @@ const PLAIN_FIELDS = `known_version
 
 /** The same, for field names that do name an object in other places. */
 const PLAIN_PATHS = [
+  // Checked in personal-access.test.ts, because such a token needs a later feature level.
+  /^Cluster\.RevokeJoinToken token_id$/,
   /(^|[. ])spec\.(name|user)$/,
   /[. ]jobs\.name$/,
   /^History\.Get(History|Timeline) name$/,

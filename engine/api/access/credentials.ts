@@ -61,8 +61,8 @@ export const logIn: Handler<"logIn"> = async (context, caller, { requestPem }) =
   return ok({ ...issued.value, user: principal.name, role: principal.role, addresses });
 };
 
-export const serverAddresses = ({ nodes }: ClusterView): string[] =>
-  [...nodes.values()]
+export const serverAddresses = ({ commonNodes }: ClusterView): string[] =>
+  [...commonNodes.values()]
     .filter(({ roles }) => roles.includes("server"))
     .map(({ rpcAddress }) => rpcAddress);
 

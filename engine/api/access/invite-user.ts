@@ -176,7 +176,9 @@ function linkFor(context: ApiContext, token: string): { link: string; warnings: 
   });
   if (dashboardUrl !== undefined || proxyUrl !== null) return { link, warnings: [] };
   if (isLoopback(httpAddress)) return { link, warnings: [ONLY_LOCAL] };
-  const servers = [...replica.view.nodes.values()].filter(({ roles }) => roles.includes("server"));
+  const servers = [...replica.view.commonNodes.values()].filter(({ roles }) =>
+    roles.includes("server"),
+  );
   const hosts = new Set(servers.map((node) => hostOf(node.httpAddress)));
   return { link, warnings: hosts.size > 1 ? [SEVERAL_HOSTS] : [] };
 }

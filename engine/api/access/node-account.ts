@@ -131,6 +131,7 @@ function nodeWithAccess(
   principal: string,
 ): NodeRecord | undefined {
   return [...view.nodes.values()].find((node) => {
+    if (node.owner !== undefined && (node.owner !== principal || spec.here === "")) return false;
     const hasSandbox = node.drivers.some((name) => name !== "plain" && name !== "docker");
     const mayBePlain = spec.driver === "plain" || !hasSandbox;
     return usesAccount(spec, node, { principal, mayBePlain });

@@ -159,12 +159,16 @@ async function callAll(
   callOne: (node: NodeRecord) => Promise<Done>,
 ): Promise<Result<void, NlError>> {
   const { nodeId, replica } = context;
-  const nodes = [...replica.view.nodes.values()].filter(({ roles }) => roles.length > 0);
+  const nodes = [...replica.view.commonNodes.values()].filter(({ roles }) => roles.length > 0);
   const others = nodes.filter(({ id }) => id !== nodeId);
   for (let at = 0; at < others.length; at += CONCURRENT_CALLS) {
     const answers = await Promise.all(others.slice(at, at + CONCURRENT_CALLS).map(callOne));
     for (const one of answers) if (!one.ok) return one;
   }
+  // They are called together and may fail, so that no user can delay a rotation. One that misses it
+  // must join again.
+  const personal = [...replica.view.nodes.values()].filter(({ owner }) => owner !== undefined);
+  await Promise.all(personal.filter(({ liveness }) => liveness === "alive").map(callOne));
   for (const self of nodes.filter(({ id }) => id === nodeId)) {
     const own = await callOne(self);
     if (!own.ok) return own;

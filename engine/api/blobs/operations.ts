@@ -4,7 +4,7 @@ import { OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { isSelf, readWire, rejectOther } from "../nodes/worker.ts";
 import { CHUNK_BYTES, type Operation, read, write } from "../operations/declare.ts";
-import { OWN_NODE, SERVERS_OR_OWN_NODE } from "../operations/grants.ts";
+import { OWN_NODE, SERVERS_OR_OWN_NODE, andPersonal } from "../operations/grants.ts";
 import type { Handler } from "../operations/handler.ts";
 import { ordersToWire, reportFromWire } from "./blob-wire.ts";
 import { getInputs } from "./get-inputs.ts";
@@ -26,7 +26,10 @@ const syncBlobs: Handler<"syncBlobs"> = async ({ duties, replica }, caller, requ
 };
 
 export const BLOB_OPERATIONS: readonly Operation[] = [
-  write(BlobsService.syncBlobs, syncBlobs, { roles: OWN_NODE, limitBytes: CHUNK_BYTES }),
-  read(BlobsService.getInputs, getInputs, { roles: SERVERS_OR_OWN_NODE }),
-  read(READ_BLOBS, readBlobs, { roles: SERVERS_OR_OWN_NODE }),
+  write(BlobsService.syncBlobs, syncBlobs, {
+    roles: andPersonal(OWN_NODE),
+    limitBytes: CHUNK_BYTES,
+  }),
+  read(BlobsService.getInputs, getInputs, { roles: andPersonal(SERVERS_OR_OWN_NODE) }),
+  read(READ_BLOBS, readBlobs, { roles: andPersonal(SERVERS_OR_OWN_NODE) }),
 ];

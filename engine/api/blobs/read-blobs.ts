@@ -1,3 +1,4 @@
+import { isPersonalCaller } from "../../security/personal-binding.ts";
 import {
   BlobsService,
   type ReadBlobsRequest,
@@ -36,6 +37,8 @@ export const readBlobs: Handler<"readBlobs"> = async (context, caller, request) 
   const wanted = parseRequest(request);
   if (!wanted.ok) return wanted;
   const self = caller.principal.kind === "node" ? caller.principal.nodeId : null;
+  // A personal worker serves no other node, so it has no reader to ask about.
+  if (request.reader !== "" && isPersonalCaller(caller.principal)) return err(notAnInput(self));
   const nodeId = request.reader === "" ? self : (request.reader as NodeId);
   if (!isServer(context, nodeId)) {
     const job = await jobOfAttempt(context, caller, { attemptId: request.attemptId, nodeId });

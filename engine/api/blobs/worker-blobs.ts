@@ -1,3 +1,4 @@
+import { isPersonalCaller } from "../../security/personal-binding.ts";
 import type { LocalData } from "../../blobs/local-data.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
@@ -22,6 +23,8 @@ export async function readWorkerBlobs(
 ): Promise<Result<Uint8Array, NlError>> {
   const { path, requestDeserialize, requestSerialize, responseSerialize } = READ_BLOBS;
   if (principal.kind !== "node") return err(notAnInput(null));
+  // Only a server can check that certificate against the node's record, so a server relays the data.
+  if (isPersonalCaller(principal)) return err(notAnInput(principal.nodeId));
   const request = readWire(() => requestDeserialize(bytes));
   if (!request.ok) return request;
   const wanted = parseRequest(request.value);

@@ -30,7 +30,7 @@ export function respondingPeers({ replica }: ApiContext): Set<PeerId> {
 }
 
 export const serverRecords = (view: ClusterView): readonly NodeRecord[] =>
-  [...view.nodes.values()].filter(({ peerId }) => peerId !== NOBODY);
+  [...view.commonNodes.values()].filter(({ peerId }) => peerId !== NOBODY);
 
 /** Whether this learner gets a vote when the cluster needs it. */
 export const mayStandBy = (view: ClusterView, node: NodeRecord | undefined): boolean =>

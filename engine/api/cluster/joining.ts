@@ -1,4 +1,8 @@
-import type { JoinRequest } from "../../../proto/gen/nl/v1/cluster.ts";
+import { rejectPersonalToken } from "./personal-token.ts";
+import { isAdmin } from "../access/node-account.ts";
+import { permissionDenied } from "../pipeline/permission-denied.ts";
+import { rejectUnlessOwner } from "../pipeline/caller.ts";
+import { type JoinRequest, ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { V1_LEVEL, WORKERS_LEVEL } from "../../model/feature-level.ts";
@@ -27,13 +31,18 @@ const PROPOSAL_MILLIS = 1_000;
 
 /** Runs on the leader. The secret appears only in this response; the log stores its hash. */
 export const createJoinToken: Handler<"createJoinToken"> = async (context, caller, request) => {
+  const personal = request.personal || undefined;
+  if (!personal && !isAdmin(caller))
+    return err(permissionDenied(caller.principal, ClusterService.createJoinToken.path));
   const role = request.role || "server";
   const uses = request.uses || 1;
   if (role !== "server" && role !== "worker") {
     return failWith("invalid_argument", "role: must be server or worker");
   }
   const temporary = request.temporary || undefined;
-  const rejection = rejectRole(role, temporary === true, context.replica.view.featureLevel);
+  const rejection = personal
+    ? rejectPersonalToken(context, caller, request)
+    : rejectRole(role, temporary === true, context.replica.view.featureLevel);
   if (rejection !== null) return err(rejection);
   if (request.lifetimeMillis > LIFETIME_MILLIS_MAX || uses > USES_MAX) {
     return failWith("invalid_argument", `a join token is limited to 30 days and ${USES_MAX} uses`);
@@ -53,6 +62,7 @@ export const createJoinToken: Handler<"createJoinToken"> = async (context, calle
       lifetimeMillis,
       uses,
       temporary,
+      ...(personal && { personal, ownerIsAdmin: isAdmin(caller) }),
     },
     subject: `join token ${token.id}`,
   });
@@ -62,8 +72,9 @@ export const createJoinToken: Handler<"createJoinToken"> = async (context, calle
     token: formatJoinToken(token),
     tokenId: token.id,
     temporary,
+    personal,
     expiresAt: view.joinTokens.get(token.id)?.expiresAt ?? 0,
-    addresses: [...view.nodes.values()].flatMap(({ roles, httpAddress, liveness }) =>
+    addresses: [...view.commonNodes.values()].flatMap(({ roles, httpAddress, liveness }) =>
       roles.includes("server") && httpAddress !== "" && liveness === "alive" ? [httpAddress] : [],
     ),
   });
@@ -84,7 +95,11 @@ function rejectRole(role: NodeRole, isTemporary: boolean, featureLevel: number):
 }
 
 export const revokeJoinToken: Handler<"revokeJoinToken"> = async (context, caller, request) => {
-  if (!context.replica.view.joinTokens.has(request.tokenId)) {
+  const token = context.replica.view.joinTokens.get(request.tokenId);
+  const owned = { principal: token?.isPersonal ? token.principal : "" };
+  const denied = rejectUnlessOwner(caller, ClusterService.revokeJoinToken.path, owned);
+  if (denied !== null) return err(denied);
+  if (token === undefined) {
     const sentence = "unknown join token";
     return failWith(
       "not_found",
@@ -130,7 +145,13 @@ export const join: Handler<"join"> = async (context, caller, request) => {
     rpcAddress: address,
   }));
   const temporary = joined.isTemporary || undefined;
-  return ok({ nodeId, peerId, role: token.role, clusterId, clusterName, servers, temporary });
+  const kind = {
+    role: token.role,
+    temporary,
+    owner: joined.owner,
+    ownerIsAdmin: token.isOwnerAdmin,
+  };
+  return ok({ nodeId, peerId, clusterId, clusterName, servers, ...kind });
 };
 
 const NOT_TEMPORARY = nlError(

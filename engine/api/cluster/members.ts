@@ -1,4 +1,10 @@
-import type { FormerMember, Member } from "../../../proto/gen/nl/v1/cluster.ts";
+import { isAdmin } from "../access/node-account.ts";
+import { rejectNode } from "../pipeline/caller.ts";
+import {
+  type FormerMember,
+  type Member,
+  ClusterService,
+} from "../../../proto/gen/nl/v1/cluster.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { NOBODY, type NodeId, type PeerId } from "../../model/ids.ts";
@@ -44,6 +50,7 @@ export const listMembers: Handler<"listMembers"> = async (context, _caller, { fo
       known: peer?.known ?? false,
       active: peer?.active ?? false,
       liveness: node.liveness,
+      owner: node.owner,
       running: view.heldOn(node.id).slots,
       ...(isStandby(context, node, conf) && { standby: true }),
     };
@@ -73,6 +80,14 @@ export const removeMember: Handler<"removeMember"> = async (context, caller, req
   const found = findNode(context, request.nodeId);
   if (!found.ok) return found;
   const node = found.value;
+  const denied = rejectNode(caller, ClusterService.removeMember.path, node);
+  if (denied !== null) return err(denied);
+  // The owner of a personal worker must not postpone the deadline that an administrator has set.
+  const deadlineMillis = request.deadlineMillis || LEAVE_DEADLINE_MILLIS;
+  const isLater = context.replica.time() + deadlineMillis > (node.drain?.deadlineAt ?? 0);
+  if (node.seat === "leaving" && isLater && !isAdmin(caller)) {
+    return ok({ index: context.replica.view.appliedIndex });
+  }
   if (request.deadlineMillis > LEAVE_DEADLINE_MILLIS_MAX) {
     return failWith(
       "invalid_argument",
@@ -86,11 +101,7 @@ export const removeMember: Handler<"removeMember"> = async (context, caller, req
     const rejection = await rejectionOnceHeard(context, node);
     if (rejection !== null) return err(rejection);
     const left = await proposeOne(context, caller, {
-      body: {
-        kind: "leave-node",
-        nodeId: node.id,
-        deadlineMillis: request.deadlineMillis || LEAVE_DEADLINE_MILLIS,
-      },
+      body: { kind: "leave-node", nodeId: node.id, deadlineMillis },
       subject: `removing node ${node.id}`,
     });
     return left.ok ? ok({ index: left.value.index }) : left;

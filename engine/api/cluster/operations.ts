@@ -10,7 +10,15 @@ import {
   servedByTransport,
   write,
 } from "../operations/declare.ts";
-import { ADMINS, OPERATORS, SERVERS, USERS, USERS_AND_NODES } from "../operations/grants.ts";
+import {
+  ADMINS,
+  OPERATORS,
+  SERVERS,
+  USERS,
+  USERS_AND_NODES,
+  andPersonal,
+  OWNERS_OR_ADMINS,
+} from "../operations/grants.ts";
 import { getLosses } from "./get-losses.ts";
 import { createJoinToken, join, revokeJoinToken, USES_MAX } from "./joining.ts";
 import { listLog } from "./list-log.ts";
@@ -28,7 +36,7 @@ const LOG_LIMIT_MAX = 1_000;
 
 export const CLUSTER_OPERATIONS: readonly Operation[] = [
   read(ClusterService.getStatus, getStatus, {
-    roles: USERS_AND_NODES,
+    roles: andPersonal(USERS_AND_NODES),
     route: "GET /v1/status",
     summary: "Get the cluster status as seen by this node",
     response: status,
@@ -99,7 +107,7 @@ export const CLUSTER_OPERATIONS: readonly Operation[] = [
   }),
   // Nobody can use a token whose response was lost, so a retry is harmless.
   idempotentWrite(ClusterService.createJoinToken, createJoinToken, {
-    roles: ADMINS,
+    roles: OWNERS_OR_ADMINS,
     route: "POST /v1/join-tokens",
     summary: "Create a join token",
     body: z.strictObject({
@@ -117,7 +125,7 @@ export const CLUSTER_OPERATIONS: readonly Operation[] = [
     response: z.looseObject({ token: z.string(), tokenId: z.string(), expiresAt: z.number() }),
   }),
   idempotentWrite(ClusterService.revokeJoinToken, revokeJoinToken, {
-    roles: ADMINS,
+    roles: OWNERS_OR_ADMINS,
     route: "DELETE /v1/join-tokens/{id}",
     summary: "Revoke a join token",
     request: ({ id }) => ({ tokenId: id }),
@@ -133,7 +141,7 @@ export const CLUSTER_OPERATIONS: readonly Operation[] = [
     response: done.extend({ warning: z.string().optional() }),
   }),
   idempotentWrite(ClusterService.removeMember, removeMember, {
-    roles: ADMINS,
+    roles: OWNERS_OR_ADMINS,
     route: "POST /v1/members/{id}/leave",
     summary: "Drain a node and remove it from the cluster",
     body: z.strictObject({ deadline }),

@@ -152,7 +152,7 @@ async function nodesOf(context: ApiContext, caller: Caller): Promise<readonly Ba
     const answer = await callOneNode(context, asThisNode(context, caller), call);
     return answer.ok ? parseSettings(answer.value.json) : null;
   };
-  const records = [...context.replica.view.nodes.values()];
+  const records = [...context.replica.view.commonNodes.values()];
   const nodes: BackupNode[] = [];
   for (let at = 0; at < records.length; at += NODES_PER_BATCH) {
     const batch = records.slice(at, at + NODES_PER_BATCH).map(async (node) => ({

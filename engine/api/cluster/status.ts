@@ -126,7 +126,7 @@ function ownLog(context: ApiContext, { raft }: ReplicaStatus) {
 
 function nodeNamed({ replica }: ApiContext, id: PeerId): string {
   if (id === NOBODY) return "";
-  for (const node of replica.view.nodes.values()) if (node.peerId === id) return node.id;
+  for (const node of replica.view.commonNodes.values()) if (node.peerId === id) return node.id;
   return "";
 }
 
@@ -185,10 +185,10 @@ function clockWarnings(
 
 /** The nodes that hold back the feature level. Such a node may be permanently down. */
 function heldBackBy({ replica: { view }, platform }: ApiContext): string {
-  const { featureLevel, nodes } = view;
+  const { featureLevel, commonNodes } = view;
   if (featureLevel >= FEATURE_LEVEL) return "";
   // Level 0 is a bootstrap node that has not registered its feature level yet.
-  const older = [...nodes.values()].filter(
+  const older = [...commonNodes.values()].filter(
     (node) => node.featureLevel > 0 && node.featureLevel < FEATURE_LEVEL,
   );
   if (older.length === 0) {
@@ -212,7 +212,7 @@ function peerMessages(
   const voters = new Set([...conf.voters, ...conf.votersOutgoing]);
   const learners = [...conf.learners, ...conf.learnersNext].filter((id) => !voters.has(id));
   const nodes = new Map<PeerId, NodeRecord>();
-  for (const node of context.replica.view.nodes.values()) nodes.set(node.peerId, node);
+  for (const node of context.replica.view.commonNodes.values()) nodes.set(node.peerId, node);
   const strays = new Map(status.strayClocks.map(({ peer, aheadMillis }) => [peer, aheadMillis]));
   const messages = [...voters, ...learners].map((id): PeerStatus => {
     const node = nodes.get(id);

@@ -92,7 +92,7 @@ function named(context: ApiContext, to: string): Result<NodeRecord, NlError> {
 
 function mostCaughtUp(context: ApiContext): Result<NodeRecord, NlError> {
   const { replica } = context;
-  const nodes = [...replica.view.nodes.values()].filter(({ drain }) => drain === null);
+  const nodes = [...replica.view.commonNodes.values()].filter(({ drain }) => drain === null);
   for (const peerId of [...replica.successors(), ...standbysOfOnlyVoter(context)]) {
     const node = nodes.find((one) => one.peerId === peerId);
     if (node !== undefined && whyHandsOn(context, node) === null) return ok(node);
@@ -129,7 +129,7 @@ function whyHandsOn(context: ApiContext, target: NodeRecord): string | null {
         : contacts.get(id)?.lowOnDisk === true,
     "has no object storage setting": ({ id }) => ["", "off"].includes(stores.get(id) ?? ""),
   };
-  const staying = [...view.nodes.values()].filter(
+  const staying = [...view.commonNodes.values()].filter(
     ({ peerId, liveness, drain }) => voters.includes(peerId) && liveness === "alive" && !drain,
   );
   const found = Object.entries(problems).find(([, has]) => has(target) && !staying.every(has));

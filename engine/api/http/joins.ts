@@ -1,3 +1,4 @@
+import { bindingOf } from "../../security/personal-binding.ts";
 import type { IncomingMessage } from "node:http";
 import { ClusterService, JoinRequest, JoinResponse } from "../../../proto/gen/nl/v1/cluster.ts";
 import { hostOf } from "../../lib/host-of.ts";
@@ -122,6 +123,7 @@ export class Joins {
     const certificate = await certifyNode(authority, {
       nodeId: joined.nodeId as NodeId,
       isWorker: joined.role === "worker",
+      personal: bindingOf({ owner: joined.owner, storeId: fields.storeId }),
       addresses: [hostOf(fields.rpcAddress)],
       now: clock.now(),
       requestPem,

@@ -37,6 +37,7 @@ export function nodeMessage(
     drain: node.drain ?? undefined,
     uncopiedData: uncopiedData(view, node) || undefined,
     temporary: node.isTemporary || undefined,
+    owner: node.owner,
     endsAt: node.endsAt || undefined,
     lastHeardMillis: Math.max(0, Math.round(contact?.lastHeardMillis ?? 0)),
   };

@@ -1,3 +1,4 @@
+import type { ApiContext } from "../pipeline/context.ts";
 import { type DrainNodeRequest, NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
@@ -44,7 +45,7 @@ export const drainNode: Handler<"drainNode"> = async (context, caller, request) 
   const { keepDeadline, keepMessage, noDeadline } = request;
   const level = { level: MAINTENANCE_LEVEL };
   const rejection =
-    rejectNode(caller, NodesService.drainNode.path, nodeId.value) ??
+    rejectNode(caller, NodesService.drainNode.path, ownedNode(context, nodeId.value)) ??
     rejectDrain(request) ??
     (noDeadline ? needsLevel(view, "a drain without a deadline", level) : null);
   if (rejection !== null) return err(rejection);
@@ -63,7 +64,11 @@ export const drainNode: Handler<"drainNode"> = async (context, caller, request) 
 export const undrainNode: Handler<"undrainNode"> = async (context, caller, request) => {
   const nodeId = nodeName(request.nodeId);
   if (!nodeId.ok) return nodeId;
-  const rejection = rejectNode(caller, NodesService.undrainNode.path, nodeId.value);
+  const rejection = rejectNode(
+    caller,
+    NodesService.undrainNode.path,
+    ownedNode(context, nodeId.value),
+  );
   if (rejection !== null) return err(rejection);
   const hasFailures = context.duties.contacts().get(nodeId.value)?.failures !== undefined;
   const hasLevel = context.replica.view.featureLevel >= MAINTENANCE_LEVEL;
@@ -75,6 +80,8 @@ export const undrainNode: Handler<"undrainNode"> = async (context, caller, reque
   const isCleared = hasFailures && !done.ok && done.error.code === "wrong_state" && !hasLevel;
   return isCleared ? ok({ index: context.replica.view.appliedIndex }) : done;
 };
+
+const ownedNode = ({ replica }: ApiContext, id: NodeId) => replica.view.nodes.get(id) ?? { id };
 
 /** Checks only the name's syntax; whether the node exists is decided at apply. */
 const nodeName = (id: string): Result<NodeId, NlError> =>

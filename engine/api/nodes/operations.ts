@@ -18,11 +18,12 @@ import {
 import {
   ADMINS,
   ADMINS_OR_NODES,
-  OPERATORS_OR_OWN_NODE,
+  OWNERS_OR_OWN_NODE,
   OWN_NODE,
   SERVERS,
   USERS,
   USERS_AND_NODES,
+  andPersonal,
 } from "../operations/grants.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readLocalUsage } from "../usage/live-usage.ts";
@@ -42,7 +43,7 @@ export const deadline = duration
 export const NODE_OPERATIONS: readonly Operation[] = [
   // Offline tools query the cluster with the certificate of a stopped node.
   read(NodesService.listNodes, listNodes, {
-    roles: USERS_AND_NODES,
+    roles: andPersonal(USERS_AND_NODES),
     route: "GET /v1/nodes",
     summary: "List nodes and their capacity",
     query: z.strictObject({ stale: flag.default(false) }),
@@ -59,7 +60,7 @@ export const NODE_OPERATIONS: readonly Operation[] = [
   read(NodesService.readLocalUsage, readLocalUsage, { roles: SERVERS }),
   // A node drains itself before it shuts down.
   idempotentWrite(NodesService.drainNode, drainNode, {
-    roles: OPERATORS_OR_OWN_NODE,
+    roles: andPersonal(OWNERS_OR_OWN_NODE),
     route: "POST /v1/nodes/{id}/drain",
     summary: "Drain a node",
     body: z.strictObject({
@@ -80,7 +81,7 @@ export const NODE_OPERATIONS: readonly Operation[] = [
     response: done,
   }),
   write(NodesService.undrainNode, undrainNode, {
-    roles: OPERATORS_OR_OWN_NODE,
+    roles: andPersonal(OWNERS_OR_OWN_NODE),
     route: "POST /v1/nodes/{id}/undrain",
     summary: "Let a drained node accept jobs again",
     request: ({ id }) => ({ nodeId: id }),
@@ -107,8 +108,11 @@ export const NODE_OPERATIONS: readonly Operation[] = [
   write(UpkeepService.holdAuthorities, holdAuthorities, { roles: SERVERS, runsOn: "any" }),
   write(WorkerService.heartbeat, heartbeat, { roles: OWN_NODE }),
   write(WorkerService.report, report, { roles: OWN_NODE, limitBytes: BATCH_BYTES }),
-  write(WorkerService.register, register, { roles: OWN_NODE }),
-  write(HostsService.holdTasks, holdTasks, { roles: OWN_NODE, limitBytes: BATCH_BYTES }),
+  write(WorkerService.register, register, { roles: andPersonal(OWN_NODE) }),
+  write(HostsService.holdTasks, holdTasks, {
+    roles: andPersonal(OWN_NODE),
+    limitBytes: BATCH_BYTES,
+  }),
 ];
 
 async function getLiveUsage(context: ApiContext) {

@@ -10,7 +10,9 @@ import { isWorker, renewWorker, unchanged } from "./renew-worker.ts";
 
 /** Answered by the node itself, one hop away at most. */
 export const renewNode: Handler<"renewNode"> = async (context, caller, request) => {
-  const rejection = rejectNode(caller, UpkeepService.renewNode.path, request.nodeId as NodeId);
+  const rejection = rejectNode(caller, UpkeepService.renewNode.path, {
+    id: request.nodeId as NodeId,
+  });
   if (rejection !== null) return err(rejection);
   const { nodeId, certificates, platform } = context;
   if (request.nodeId !== nodeId) {

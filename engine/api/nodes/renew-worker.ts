@@ -1,3 +1,4 @@
+import { bindingOf } from "../../security/personal-binding.ts";
 import {
   type HoldAuthoritiesRequest,
   type RenewNodeRequest,
@@ -45,6 +46,7 @@ export async function renewWorker(
   const certified = await certifyNode(signing, {
     nodeId,
     isWorker: true,
+    personal: bindingOf(node),
     addresses: [hostOf(rpcAddress)],
     now: context.platform.clock.now(),
     requestPem: response.value.requestPem ?? "",

@@ -47,7 +47,8 @@ async function withInputs(
   start: TaskRequest,
 ): Promise<readonly StartTaskRequest[]> {
   const { secrets, after, upload } = start.spec;
-  const isOlder = (context.replica.view.nodes.get(nodeId)?.featureLevel ?? 0) < STORE_LEVEL;
+  const node = context.replica.view.nodes.get(nodeId);
+  const isOlder = node?.owner === undefined && (node?.featureLevel ?? 0) < STORE_LEVEL;
   const hasInputs = after.length > 0 || upload !== "";
   const request = isOlder && hasInputs ? context.olderWorkers.requestFor(context, start) : start;
   if (request === null) return [];
@@ -57,8 +58,8 @@ async function withInputs(
 type HoldDone = Parameters<ApiContext["duties"]["holdTasks"]>[1];
 
 /** The server addresses through which a worker reaches the cluster. */
-export const serversOf = ({ nodes }: ClusterView): readonly LinkedNode[] =>
-  [...nodes.values()]
+export const serversOf = ({ commonNodes }: ClusterView): readonly LinkedNode[] =>
+  [...commonNodes.values()]
     .filter(({ roles, rpcAddress }) => roles.includes("server") && rpcAddress !== "")
     .map(({ id, rpcAddress }) => ({ nodeId: id, address: rpcAddress }));
 

@@ -1,3 +1,4 @@
+import { isPersonalCaller } from "../../security/personal-binding.ts";
 import type { RegisterNode as RegisterMessage } from "../../../proto/gen/nl/v1/command.ts";
 import type { RegisterResponse } from "../../../proto/gen/nl/v1/worker.ts";
 import { ok, type Result } from "../../lib/result.ts";
@@ -50,12 +51,24 @@ export function register(
   if (!isSelf(caller, request.nodeId)) return rejectOther(caller);
   const node = readWire(() => registerFromWire(request));
   if (!node.ok) return Promise.resolve(node);
+  if (isPersonalCaller(caller.principal) && !isPlausible(node.value)) {
+    const sentence = `node ${request.nodeId} has too many labels, or invalid ones`;
+    return Promise.resolve(failWith("refused", sentence, "remove labels, and start it again"));
+  }
   if (!mayHaveRoles(context, node.value)) return rejectServer(node.value.nodeId);
   return new Promise((resolve) =>
     context.duties.register(node.value, (done) =>
       resolve(done.ok ? ok({ index: done.value }) : done),
     ),
   );
+}
+
+const DESCRIPTION_LENGTH_MAX = 8 * 1024;
+
+/** A personal worker's description is in every list of nodes, and on other users' terminals. */
+function isPlausible({ labels, drivers, version }: RegisterNode): boolean {
+  const text = [version, ...drivers, ...Object.entries(labels).flat()].join(" ");
+  return text.length <= DESCRIPTION_LENGTH_MAX && !/\p{Cc}/u.test(text);
 }
 
 /** Only the member table grants the server role, because a server may forward any user's calls. */

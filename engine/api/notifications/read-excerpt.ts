@@ -37,9 +37,13 @@ export async function readExcerpt(context: ApiContext, request: ExcerptRequest):
   const signal = AbortSignal.any([AbortSignal.timeout(TIMEOUT_MILLIS), context.stopping]);
   const read = { attempt, offset: 0, tailBytes: TAIL_BYTES, follow: false, holds: false, signal };
   const chunks: OutputChunk[] = [];
+  let receivedBytes = 0;
   try {
     for await (const chunk of attemptOutput(context, read)) {
       if (!chunk.ok) return "";
+      receivedBytes += chunk.value.data.length;
+      // A personal worker can send more than was requested.
+      if (receivedBytes > 2 * TAIL_BYTES) return "";
       chunks.push({ ...chunk.value, data: Buffer.from(chunk.value.data) });
     }
   } catch (error) {

@@ -13,5 +13,12 @@ export const SERVERS: Grants = { server: "all" };
 export const OWN_NODE: Grants = { server: "own", worker: "own" };
 export const SERVERS_OR_OWN_NODE: Grants = { server: "all", worker: "own" };
 export const USERS_AND_NODES: Grants = { ...USERS, server: "all", worker: "all" };
-export const OPERATORS_OR_OWN_NODE: Grants = { ...OPERATORS, ...OWN_NODE };
+export const OWNERS_OR_OWN_NODE: Grants = { ...OWNERS, ...OWN_NODE };
 export const ADMINS_OR_NODES: Grants = { ...ADMINS, ...SERVERS_OR_OWN_NODE };
+
+/**
+ * Gives a personal worker the access of any worker. No other grant includes it. Its owner can send
+ * any request, so the handler must treat the request like a submitter's (ADR-0125).
+ */
+export const andPersonal = (grants: Grants): Grants =>
+  grants.worker === undefined ? grants : { ...grants, personal: grants.worker };

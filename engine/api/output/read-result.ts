@@ -12,12 +12,15 @@ export async function readResult(
   if (attempt === undefined) return err(`attempt ${attemptId} has been deleted`);
   const parts: Uint8Array[] = [];
   let missingBytes = 0;
+  let receivedBytes = 0;
   const request = { path, list: false, signal: context.stopping };
   for await (const chunk of artifactsOf(context, attempt, request)) {
     if (!chunk.ok) return err(chunk.error.message);
     if (chunk.value.path !== path || chunk.value.kind !== undefined) continue;
     const { sizeBytes, offset, data } = chunk.value;
     if (sizeBytes > bytesMax) return ok({ kind: "too-large", sizeBytes });
+    receivedBytes += Math.max(1, data.length);
+    if (receivedBytes > bytesMax) return err("its node has sent more than the size of the file");
     parts.push(data);
     missingBytes = sizeBytes - offset - data.length;
   }

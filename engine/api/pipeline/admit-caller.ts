@@ -70,7 +70,8 @@ export function reauthorize<C extends Caller>(
   const authorized = authorizeCaller(caller, view, now);
   if (!authorized.ok) return authorized;
   const current = withSharing(authorized.value, replica);
-  const rejection = rejectFormer(caller.principal, path, { view, now }) ?? rejectMethod(current, path);
+  const rejection =
+    rejectFormer(caller.principal, path, { view, now }) ?? rejectMethod(current, path);
   return rejection === null ? ok(current) : err(rejection);
 }
 

@@ -1,3 +1,5 @@
+import { withoutPersonal } from "../../model/node/personal-node.ts";
+import { isPersonalCaller } from "../../security/personal-binding.ts";
 import { isDeepStrictEqual } from "node:util";
 import {
   type BackupChunk,
@@ -71,6 +73,8 @@ const READERS_MAX = 1_000;
 const RELAYS_MAX = 5 * READERS_MAX;
 const SUBMIT_STREAMS_MAX = 1_000;
 const SAVERS_MAX = 4;
+/** Together, all personal workers cannot fill the queue in which other nodes renew their leases. */
+const PERSONAL_CALLS_MAX = 32;
 const DELIVERIES_PER_SECOND = 50;
 
 type Reader = Caller & { readonly signal: AbortSignal };
@@ -89,7 +93,7 @@ export interface Api {
   call(path: string, caller: Caller, request: Buffer): Promise<Result<Uint8Array, NlError>>;
   /** The leader's address if it is another node, otherwise empty. */
   leaderAddress(): string;
-  /** Every node with its status, for this node's metrics. */
+  /** The nodes' statuses for this node's metrics. Personal workers must raise no alert there. */
   nodes(): ReturnType<typeof nodeMessages>;
   /** Null if the caller may currently call `path`. The call itself is authorized again. */
   reject(caller: Caller, path: string): Promise<NlError | null>;
@@ -189,6 +193,7 @@ function operations(
 ): Omit<Api, "start" | "stop"> {
   const waits = new UserGate(USER_LIMITS.waits, "calls that wait for jobs");
   const userStreams = new UserGate(USER_LIMITS.streams, "open streams");
+  const personalCalls = new UserGate(PERSONAL_CALLS_MAX, "open calls to the leader");
   const methods = new Map([...METHODS].map(([path, one]) => [path, noted(counted(one, waits))]));
   const call: Api["call"] = async (path, original, request) => {
     const method = methods.get(path);
@@ -203,13 +208,15 @@ function operations(
     const rejection = rejectCall(path, method, request.length);
     if (method === undefined || rejection !== null) return err(rejection ?? unknownMethod(path));
     const caller = admitted.value;
-    return answered({ context, longLived, original }, method, { caller, request });
+    const run = () => answered({ context, longLived, original }, method, { caller, request });
+    const isLimited = method.runsOn === "leader" && isPersonalCaller(caller.principal);
+    return isLimited ? personalCalls.answer(caller, run) : run();
   };
   const submitJobs = declaredMethod(JobsService.submitJobs);
   const streams = new Gate(SUBMIT_STREAMS_MAX);
   return {
     call,
-    nodes: () => nodeMessages(context),
+    nodes: () => withoutPersonal(nodeMessages(context)),
     leaderAddress: () => leaderAddress(context),
     reject: async (caller, path) => {
       if (authorize(context, caller, path).ok) return null;

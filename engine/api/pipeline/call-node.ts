@@ -1,4 +1,4 @@
-import { err, ok, type Result } from "../../lib/result.ts";
+import { err, ok, type Result, orNull } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
 import type { Rpc } from "../../model/wire/rpc.ts";
@@ -83,9 +83,13 @@ export function callNode<Req, Res>(
     timeoutMillis,
     isForOneNode: true,
   };
+  // An invalid response from a worker node must not stop a server.
+  const decode = (bytes: Uint8Array): Result<Res, NlError> =>
+    orNull(() => ok(rpc.responseDeserialize(Buffer.from(bytes)))) ??
+    failWith("refused", `node ${node.id} sent an invalid response`, "upgrade nl on that node");
   return new Promise((resolve) => {
     context.leaderLink.call({ nodeId: node.id, address: node.rpcAddress }, call, (answer) =>
-      resolve(answer.ok ? ok(rpc.responseDeserialize(Buffer.from(answer.value))) : answer),
+      resolve(answer.ok ? decode(answer.value) : answer),
     );
   });
 }

@@ -1,7 +1,7 @@
+import { matchesRecord } from "../../security/personal-binding.ts";
 import { ForwardService } from "../../../proto/gen/nl/v1/forward.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { type ErrorCode, type NlError, nlError } from "../../model/error-code.ts";
-import type { NodeId } from "../../model/ids.ts";
 import { isSharedOperation } from "../../model/users/shared-operations.ts";
 import { teamNameOf } from "../../model/users/team-name.ts";
 import type { Principal } from "../../security/identity.ts";
@@ -9,7 +9,7 @@ import { type Actor, mayAccess, type Owned } from "../../security/ownership.ts";
 import type { PresentedCredential } from "../../security/presented-credential.ts";
 import { accessOf } from "../../security/roles.ts";
 import { wasRemoved } from "../../state/cluster/worker-names.ts";
-import type { ClusterView } from "../../state/cluster-state.ts";
+import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { permissionDenied } from "./permission-denied.ts";
@@ -103,8 +103,14 @@ export function rejectUnlessOwner(caller: Caller, method: string, object: Owned)
 const NOT_SHARED = "sharing a schedule does not allow this; ask its owner, or see nl help teams";
 
 /** Null when the caller may use `method` on this node. Call `rejectMethod` first. */
-export const rejectNode = (caller: Caller, method: string, nodeId: NodeId): NlError | null =>
-  rejectUnlessOwner(caller, method, { principal: authorOf({ kind: "node", nodeId }) });
+export function rejectNode(
+  caller: Caller,
+  method: string,
+  { id, owner }: Pick<NodeRecord, "id" | "owner">,
+): NlError | null {
+  const isOwner = owner === authorOf(caller.principal);
+  return rejectUnlessOwner(caller, method, { principal: isOwner ? owner : `node/${id}` });
+}
 
 /** Null when the caller may use `method` at all. */
 export const rejectMethod = (caller: Caller, method: string): NlError | null =>
@@ -120,15 +126,31 @@ const RELAYED: ReadonlyMap<string, ErrorCode> = new Map<string, ErrorCode>([
   [WorkerService.readLocalOutput.path, "draining"],
 ]);
 
-/** Rejects a removed node, whose certificate outlives its membership. */
+/** Rejects a node whose certificate has outlived its membership, through a removal or a restore. */
 export function rejectFormer(
   principal: Principal,
   path: string,
   { view, now }: { readonly view: ClusterView; readonly now: number },
 ): NlError | null {
-  if (principal.kind !== "node" || !wasRemoved(view, principal.nodeId)) return null;
-  const { nodeId } = principal;
+  if (principal.kind !== "node") return null;
+  const { nodeId, personal } = principal;
+  const node = view.nodes.get(nodeId);
+  const isMember = !wasRemoved(view, nodeId) && matchesRecord(personal, node);
+  if (isMember && !(node && ignoresRemoval(view, node, now))) return null;
   const code = RELAYED.get(path);
   if (code === undefined) return rejectionError({ kind: "removed-node", nodeId });
   return nlError(code, `node ${nodeId} has left this cluster`, "try another node: --addr");
+}
+
+/** The time after the deadline of its removal in which a personal worker must stop its tasks. */
+const STOP_MILLIS = 60_000;
+/** The same for handing over its data. */
+const EVACUATION_MILLIS = 3_600_000;
+
+/** Its attempts would hold their resources forever. Without its calls, it becomes lost and leaves. */
+function ignoresRemoval(view: ClusterView, node: NodeRecord, now: number): boolean {
+  const isLeaving = node.owner !== undefined && node.seat === "leaving";
+  if (!isLeaving || node.drain === null) return false;
+  const hasTasks = view.liveAttempts(node.id).length > 0;
+  return now > node.drain.deadlineAt + (hasTasks ? STOP_MILLIS : EVACUATION_MILLIS);
 }

@@ -20,6 +20,9 @@ const ACTIONS: Readonly<Record<string, string>> = {
   RotateAuthority: "rotate the CA",
 };
 
+/** Here `own` means the caller's personal workers. Other nodes do not belong to other users. */
+const ON_NODES = ["CreateJoinToken", "RevokeJoinToken", "DrainNode", "UndrainNode", "RemoveMember"];
+
 /** Names the denied action and the roles that allow it, in terms that need no knowledge of RPCs. */
 export function permissionDenied(principal: Principal, method: string): NlError {
   const name = method.slice(method.lastIndexOf("/") + 1);
@@ -30,16 +33,17 @@ export function permissionDenied(principal: Principal, method: string): NlError 
   const denied = (action: string, hint: string): NlError =>
     nlError("forbidden", `permission denied: ${subject} may not ${action}`, hint);
   const hasOwn = accessOf(principal, method) === "own";
+  const isOnNodes = ON_NODES.includes(name);
   const roles = ROLES.filter((role) => {
     const access = accessOf({ kind: "user", name: "", role }, method);
-    return access === "all" || (access === "own" && !hasOwn);
+    return access === "all" || (access === "own" && !hasOwn && !isOnNodes);
   });
   const internal = `call ${method.slice(method.lastIndexOf(".") + 1)}`;
   if (principal.kind === "node") return denied(internal, "use a user's certificate or token");
   if (roles.length === 0) return denied(internal, "this call is internal to the cluster");
   const action = ACTIONS[name] ?? actionOf(name);
   const required = `requires the role ${roles.toReversed().join(" or ")}: nl help roles`;
-  return hasOwn
+  return hasOwn && !isOnNodes
     ? denied(`${action} of other users`, `access to what other users own ${required}`)
     : denied(action, `this ${required}`);
 }

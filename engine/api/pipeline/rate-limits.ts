@@ -13,7 +13,7 @@ type Bucket = { calls: number; atMillis: number };
 
 /**
  * A token bucket per user that limits calls to this node. A batch or stream of jobs counts as one
- * call, and calls from other nodes are never limited.
+ * call. A personal worker has a bucket like a user, and other nodes are never limited.
  */
 export class CallRates {
   readonly #perSecond: () => number;
@@ -26,9 +26,9 @@ export class CallRates {
   }
 
   /** Null if the call is allowed. A forwarded call was counted by the node that forwarded it. */
-  reject({ principal, person, forwarded }: Caller): NlError | null {
-    if (principal.kind === "node" || forwarded) return null;
-    const name = person ?? principal.name;
+  reject(caller: Caller): NlError | null {
+    const name = bucketName(caller);
+    if (name === null) return null;
     const waitMillis = this.take(name);
     if (waitMillis === 0) return null;
     const perSecond = this.#perSecond();
@@ -49,9 +49,9 @@ export class CallRates {
     return 0;
   }
 
-  chargeRejection({ principal, person, forwarded }: Caller): void {
-    if (principal.kind === "node" || forwarded) return;
-    this.#bucketOf(person ?? principal.name).calls -= REJECTION_CALLS;
+  chargeRejection(caller: Caller): void {
+    const name = bucketName(caller);
+    if (name !== null) this.#bucketOf(name).calls -= REJECTION_CALLS;
   }
 
   #bucketOf(name: string): Bucket {
@@ -71,4 +71,10 @@ export class CallRates {
     known.atMillis = now;
     return known;
   }
+}
+
+function bucketName({ principal, person, forwarded }: Caller): string | null {
+  if (forwarded) return null;
+  if (principal.kind === "user") return person ?? principal.name;
+  return principal.personal ? `${principal.nodeId} of ${principal.personal.owner}` : null;
 }

@@ -53,7 +53,9 @@ export function createWorkerApi(options: WorkerApiOptions): Api {
     return { ...nlError("refused", message, `use a server: --addr ${servers.join(",")}`), servers };
   };
   const reject = ({ principal }: Caller): NlError | null =>
-    principal.kind === "node" && isServer(principal.nodeId) ? null : elsewhere();
+    principal.kind === "node" && !principal.personal && isServer(principal.nodeId)
+      ? null
+      : elsewhere();
   const none = async function* (): AsyncGenerator<Result<never, NlError>> {
     yield err(elsewhere());
   };

@@ -1,3 +1,4 @@
+import { isPersonalCaller } from "../../security/personal-binding.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import { auditedAs, type Caller } from "../pipeline/caller.ts";
@@ -7,7 +8,7 @@ import { hasLimits } from "./record-limits.ts";
 
 const RETRY_MILLIS = 1_000;
 
-/** Limits how many calls of one kind each user has open on this node. */
+/** Limits how many calls of one kind each user or personal worker has open on this node. */
 export class UserGate {
   readonly #limit: number;
   readonly #noun: string;
@@ -20,7 +21,7 @@ export class UserGate {
 
   /** Returns an idempotent release function. */
   enter(caller: Caller): Result<() => void, NlError> {
-    if (!hasLimits(caller)) return ok(() => {});
+    if (!hasLimits(caller) && !isPersonalCaller(caller.principal)) return ok(() => {});
     const user = auditedAs(caller).by;
     const open = this.#open.get(user) ?? 0;
     if (open >= this.#limit) {

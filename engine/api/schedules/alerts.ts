@@ -1,3 +1,4 @@
+import { detailWithWorker } from "../../scheduler/awaited-worker.ts";
 import type {
   ScheduleAlert,
   Schedule as ScheduleMessage,
@@ -45,7 +46,8 @@ function withPresentDetail(view: ClusterView, alert: ScheduleAlert): ScheduleAle
     return { ...alert, detail: alert.detail + lastFailure(view, schedule) };
   return {
     ...alert,
-    detail: (alert.kind === "stuck" && stuckDetail(view, schedule)) || alert.detail,
+    detail:
+      (alert.kind === "stuck" && stuckDetail(view, schedule)) || detailWithWorker(view, alert),
   };
 }
 

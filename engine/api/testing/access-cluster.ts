@@ -140,6 +140,7 @@ export class AccessCluster {
     cluster.now = this.now;
     const replica: Partial<ApiContext["replica"]> = {
       view: cluster.state,
+      status: () => context.replica.status(),
       time: () => this.now,
       clockTime: () => this.now,
       timeAheadMillis: () => 0,

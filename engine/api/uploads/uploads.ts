@@ -127,7 +127,7 @@ async function withCopies(
 }
 
 const hasOtherServers = ({ replica, nodeId }: ApiContext): boolean =>
-  [...replica.view.nodes.values()].some(
+  [...replica.view.commonNodes.values()].some(
     ({ id, roles }) => id !== nodeId && roles.includes("server"),
   );
 

@@ -4,7 +4,7 @@ import {
   filesFrom,
   isWithin,
 } from "../../platform/artifact-reader.ts";
-import { type PackReader, packTrailer, writePack } from "./pack.ts";
+import { type PackReader, packTrailer, writePack, isCount } from "./pack.ts";
 
 /** The artifacts of one attempt: the contents of its files, and an index that describes them. */
 
@@ -44,8 +44,20 @@ export function packFiles(
 export const filesTrailer = (owner: string, files: readonly PackedFile[]): Buffer =>
   packTrailer({ owner, files } satisfies Index);
 
-export const packedFiles = async (pack: PackReader): Promise<readonly PackedFile[]> =>
-  (await pack.index<Index>()).index.files;
+/** Throws if the index is invalid, or describes more bytes than the pack has. */
+export async function packedFiles(pack: PackReader): Promise<readonly PackedFile[]> {
+  const { index, contentBytes } = await pack.index<Index>();
+  const bytes = index.files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  if (!index.files.every(isValid) || bytes > contentBytes) throw new Error("its index is invalid");
+  return index.files;
+}
+
+const isValid = ({ path, target = "", position, sizeBytes, mode = 0 }: PackedFile): boolean =>
+  typeof path === "string" &&
+  typeof target === "string" &&
+  isCount(position) &&
+  isCount(sizeBytes) &&
+  isCount(mode);
 
 /** The same chunks that the task host's reader returns. */
 export async function* unpackFiles(

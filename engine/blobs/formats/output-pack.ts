@@ -1,9 +1,11 @@
 import type { OutputChunk } from "../../platform/output-reader.ts";
-import { type PackReader, uint32, writePack } from "./pack.ts";
+import { type PackReader, uint32, writePack, isCount } from "./pack.ts";
 
 /** The output of one attempt: its chunks in order, each as two lengths, a JSON head and its data. */
 
 const LENGTHS_BYTES = 8;
+/** Far more than a task host writes. A chunk is read into memory. */
+const CHUNK_BYTES_MAX = 16 * 1024 * 1024;
 /** The distance between two entries of the index. */
 const MARK_BYTES = 256 * 1024;
 /** What an excerpt keeps at the head and at the tail of each stream. */
@@ -48,13 +50,16 @@ export async function* unpackOutput(
   const { index, contentBytes } = await pack.index<Index>();
   const from = Math.max(offset, tailBytes > 0 ? index.totalBytes - tailBytes : 0);
   let position = index.marks.findLast(([end]) => end <= from)?.[1] ?? 0;
+  if (!isCount(position)) throw new Error("its index is invalid");
   while (position < contentBytes) {
     const lengths = await pack.read(position, LENGTHS_BYTES);
     const [headBytes, dataBytes] = [lengths.readUInt32LE(0), lengths.readUInt32LE(4)];
+    if (headBytes + dataBytes > CHUNK_BYTES_MAX) throw new Error("it has an invalid chunk");
     const bytes = await pack.read(position + LENGTHS_BYTES, headBytes + dataBytes);
     position += LENGTHS_BYTES + bytes.length;
     const head = JSON.parse(bytes.toString("utf8", 0, headBytes));
     const chunk: OutputChunk = { ...head, data: bytes.subarray(headBytes) };
+    if (!isCount(chunk.offset)) throw new Error("it has an invalid chunk");
     if (chunk.complete || chunk.offset + dataBytes > from) yield chunkFrom(chunk, from);
   }
 }

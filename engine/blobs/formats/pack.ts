@@ -68,6 +68,9 @@ export function withChecksums(bytes: Buffer): Buffer {
 export const storedOffset = (offset: number): number =>
   offset + CHECK_BYTES * Math.ceil(offset / BLOCK_BYTES);
 
+/** For the numbers in a pack. A personal worker can write any content with valid checksums. */
+export const isCount = (value: number): boolean => Number.isSafeInteger(value) && value >= 0;
+
 export const areBlocksIntact = (stored: Uint8Array): boolean =>
   blocksOf(stored).every(isBlockIntact);
 

@@ -48,6 +48,8 @@ export function clusterCalls(calls: UnaryCalls) {
       readonly role?: "server" | "worker";
       /** For workers that come and go. */
       readonly temporary?: boolean;
+      /** For one worker that runs only the caller's jobs with `here`. */
+      readonly personal?: boolean;
     }) => calls.call(ClusterService.createJoinToken, { role: "server", ...request }),
     revokeJoinToken: (tokenId: string) => calls.call(ClusterService.revokeJoinToken, { tokenId }),
     promoteMember: (nodeId: string) => calls.call(ClusterService.promoteMember, { nodeId }),

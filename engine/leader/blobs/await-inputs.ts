@@ -113,7 +113,7 @@ export class AwaitInputs {
       const obstacle = job === undefined ? null : this.#obstacleOf(job);
       return job && obstacle && since ? { job, since, obstacle } : [];
     };
-    const older = [...view.nodes.values()].filter((node) => node.featureLevel < STORE_LEVEL);
+    const older = [...view.commonNodes.values()].filter((node) => node.featureLevel < STORE_LEVEL);
     const assigned = older.flatMap(({ id }) => view.liveAttempts(id)).filter(isAssigned);
     return [
       ...[...view.waits.forItems].flatMap((id) => waitOf(id, view.jobs.get(id)?.run?.startedAt)),

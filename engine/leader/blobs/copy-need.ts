@@ -1,3 +1,4 @@
+import { isPersonalWorker } from "../../state/nodes/personal-workers.ts";
 import { type Holder, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import { isReachable } from "../../scheduler/inputs/blob-holders.ts";
 import type { BlobRecord } from "../../state/blobs/blob.ts";
@@ -25,7 +26,8 @@ export function copyNeed(view: ClusterView, blob: BlobRecord, policy: CopyPolicy
   // The service keeps its own copies, also during an outage.
   const isStaying = (holder: Holder): boolean =>
     (holder === OBJECT_STORE || (reachable.includes(holder) && !isDraining(holder))) &&
-    !policy.unresponsive.has(holder);
+    !policy.unresponsive.has(holder) &&
+    !isPersonalWorker(view, holder);
   if (reachable.some(isDraining) && !blob.holders.some(isStaying)) return "evacuate";
   if (reachable.length === 0 || blob.holders.includes(OBJECT_STORE)) return null;
   if (isObjectStoreWritable(view)) return "second";
@@ -51,7 +53,12 @@ export const takesCopies = ({ roles, liveness, drain }: NodeRecord): boolean =>
   roles.includes("server") && liveness === "alive" && drain === null;
 
 const stayingHolders = (view: ClusterView, { holders }: BlobRecord): readonly Holder[] =>
-  holders.filter((holder) => isReachable(view, holder) && nodeOf(view, holder)?.seat !== "leaving");
+  holders.filter(
+    (holder) =>
+      isReachable(view, holder) &&
+      nodeOf(view, holder)?.seat !== "leaving" &&
+      !isPersonalWorker(view, holder),
+  );
 
 const nodeOf = (view: ClusterView, holder: Holder): NodeRecord | undefined =>
   holder === OBJECT_STORE ? undefined : view.nodes.get(holder);

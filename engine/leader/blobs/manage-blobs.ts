@@ -1,3 +1,4 @@
+import { KnownBlobs } from "../personal/known-blobs.ts";
 import { assert } from "../../lib/assert.ts";
 import { err, ok } from "../../lib/result.ts";
 import { type BlobId, type Holder, isUpload, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
@@ -53,6 +54,7 @@ export class ManageBlobs {
   readonly #tickets: ReportTickets;
   readonly #suspects: NodeHealth["suspects"];
   readonly #suspectCopies = new SuspectCopies();
+  readonly #known = new KnownBlobs();
   readonly #audits = new Map<Holder, Iterator<BlobRecord>>();
   /** Each holder's latest report that led to a proposal, until that is known to be applied. */
   readonly #recording = new Map<Holder, BlobReport>();
@@ -90,6 +92,7 @@ export class ManageBlobs {
     this.#audits.delete(holder);
     this.#recording.delete(holder);
     this.#tickets.forget(holder);
+    this.#known.forget(holder);
     this.#suspectCopies.forget(holder);
   }
 
@@ -212,7 +215,7 @@ export class ManageBlobs {
       excerpts: cut.flatMap(({ id, attemptId }) => (attemptId === "" ? [] : { id, attemptId })),
       copies: this.#copies(report),
       verify: this.#suspectCopies.exchange(view, report),
-      ...this.#deleted.after(report.seenIndex),
+      ...this.#known.deletionsFor(view, report, this.#deleted.after(report.seenIndex)),
       ...this.#audit(report),
     };
   }

@@ -339,8 +339,8 @@ export class TrimStores {
   }
 
   #serversWithDiskSpace(): readonly NodeId[] {
-    const { nodes } = this.#leadership.options.replica.view;
-    const servers = [...nodes.values().filter(takesCopies)].map(({ id }) => id);
+    const { commonNodes } = this.#leadership.options.replica.view;
+    const servers = [...commonNodes.values().filter(takesCopies)].map(({ id }) => id);
     return servers.filter((id) => !this.#health.lowOnDisk().has(id) && !this.#isDown(id));
   }
 

@@ -51,7 +51,9 @@ export class ObserveNodes {
       this.#polls += 1;
       this.start();
     });
-    this.#record(new Set([...this.#view.nodes.keys(), ...this.#view.records(NODE_HEALTH).keys()]));
+    this.#record(
+      new Set([...this.#view.commonNodes.keys(), ...this.#view.records(NODE_HEALTH).keys()]),
+    );
   }
 
   /** A drain may be undone before the next poll. */
@@ -94,7 +96,7 @@ export class ObserveNodes {
       for (const kind of ALERT_KINDS) this.#differsSince.delete(`${nodeId} ${kind}`);
       return { nodeId, status: REMOVED, cause: "", alerts: [] };
     }
-    if (node.isTemporary || contact === undefined) return null;
+    if (node.isTemporary || node.owner !== undefined || contact === undefined) return null;
     const recorded = this.#view.records(NODE_HEALTH).get(nodeId);
     const observed = observedStatus(this.#view, node, contact);
     if (this.#isPremature(node, observed.status, contact)) return null;

@@ -49,7 +49,7 @@ export function lossesOf(input: RetentionInput, members: Members): Losses {
   const { view } = input;
   const machines = new Machines(view, members.down);
   const { stopped, byMachine: schedules } = scheduleLosses(view, machines);
-  const present = { stopped, ...adoptedRetention([...view.nodes.values()].filter(isServer)) };
+  const present = { stopped, ...adoptedRetention([...view.commonNodes.values()].filter(isServer)) };
   if (machines.all.length <= 1) {
     return { machines: [], ...present, differences: [], unpublished: [], loopback: [] };
   }

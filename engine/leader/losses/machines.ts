@@ -1,3 +1,4 @@
+import { machineId } from "../../model/node/machine-id.ts";
 import { hostOf } from "../../lib/host-of.ts";
 import { OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import type { NodeId } from "../../model/ids.ts";
@@ -11,9 +12,10 @@ export type Machine = { readonly name: string; readonly nodes: readonly NodeReco
 
 /** The machines of a cluster, and which of them still work. Valid until the state changes. */
 export class Machines {
-  /** Without temporary workers, which may be gone at any time. */
+  /** Without temporary and personal workers, which may be gone at any time. */
   readonly all: readonly Machine[];
   readonly #byNode = new Map<NodeId, Machine>();
+  readonly #byId = new Map<string, Machine>();
   /** The servers that can read object storage. An added server does not inherit that setting. */
   readonly storeReaders: readonly NodeId[];
   readonly #view: ClusterView;
@@ -24,7 +26,9 @@ export class Machines {
     this.#down = down;
     const readers = publishedSettings(view).filter(({ store }) => store !== "" && store !== "off");
     this.storeReaders = isReachable(view, OBJECT_STORE) ? readers.map(({ node }) => node.id) : [];
-    const groups = groupByMachine(view.nodes.values().filter(({ isTemporary }) => !isTemporary));
+    const groups = groupByMachine(
+      view.commonNodes.values().filter(({ isTemporary }) => !isTemporary),
+    );
     const namesakes = Map.groupBy(groups, hostName);
     this.all = groups.map((nodes) => {
       const host = hostName(nodes);
@@ -32,7 +36,10 @@ export class Machines {
       return { name: isUnique ? host : `${host} (${nodes[0]?.id})`, nodes };
     });
     for (const machine of this.all) {
-      for (const { id } of machine.nodes) this.#byNode.set(id, machine);
+      for (const node of machine.nodes) {
+        this.#byNode.set(node.id, machine);
+        if (machineId(node) !== "") this.#byId.set(machineId(node), machine);
+      }
     }
   }
 
@@ -40,9 +47,11 @@ export class Machines {
     return this.#view.nodes.get(id)?.liveness === "alive" && !this.#down.has(id);
   }
 
-  /** The machine of a permanent node that is up. */
+  /** The machine of a permanent node that is up. A personal worker has one only if it shares it. */
   of(id: NodeId): Machine | undefined {
-    return this.isUp(id) ? this.#byNode.get(id) : undefined;
+    const node = this.isUp(id) ? this.#view.nodes.get(id) : undefined;
+    if (node === undefined) return undefined;
+    return node.owner === undefined ? this.#byNode.get(id) : this.#byId.get(machineId(node));
   }
 
   /** The machine whose loss leaves none of these nodes, if there is one. */

@@ -1,17 +1,23 @@
+import { withoutPersonal } from "./personal-node.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { HOST_LABEL } from "../constraints.ts";
 import { type NlError, nlError } from "../error-code.ts";
 
-type Named = { readonly id: string; readonly labels: Readonly<Record<string, string>> };
+type Named = {
+  readonly id: string;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly owner?: string | undefined;
+};
 
-/** The node with this id, or the only one with this host name. */
+/** The node with this id, or the only one with this host name. A personal worker hides no other node. */
 export function namedNode<Node extends Named>(
   nodes: readonly Node[],
   name: string,
 ): Result<Node, NlError> {
   const byId = nodes.filter(({ id }) => id === name);
-  const found = byId.length > 0 ? byId : nodes.filter(({ labels }) => labels[HOST_LABEL] === name);
+  const byHost = nodes.filter(({ labels }) => labels[HOST_LABEL] === name);
+  const found = [byId, withoutPersonal(byHost)].find(({ length }) => length > 0) ?? byHost;
   const [node, other] = found;
   if (node !== undefined && other === undefined) return ok(node);
   const ids = (node ? found : nodes).map(({ id }) => id).join(", ");

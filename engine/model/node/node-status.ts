@@ -12,6 +12,7 @@ export const NODE_STATUSES = [
   "drained",
   "ready",
   "server only",
+  "offline",
   "retired",
 ] as const;
 
@@ -45,6 +46,7 @@ type NodeFields = {
 };
 
 type NodeFacts = NodeFields & {
+  readonly owner?: string | undefined;
   /** A server that does not respond to Raft, which is known long before a heartbeat is missed. */
   readonly isPeerDown?: boolean;
   /** Why it gets no jobs yet; empty once it has joined. */
@@ -56,6 +58,8 @@ type NodeFacts = NodeFields & {
 export function nodeStatus(node: NodeFacts): StatusWithCause {
   const { roles, liveness, eligibility, joining = "", failures } = node;
   const is = (status: NodeStatus, cause = ""): StatusWithCause => ({ status, cause });
+  if (liveness !== "alive" && node.owner !== undefined)
+    return is("offline", "its owner can start it with nl worker up");
   if (liveness !== "alive" && eligibility === "drained" && !roles.includes("server"))
     return is("retired", "it was drained and then stopped");
   if (liveness === "lost" || node.isPeerDown) return is("down", "the leader cannot reach it");
@@ -82,7 +86,8 @@ export function statusOf(
 }
 
 /** Whether the node's agent responds. */
-export const isUp = (status: string): boolean => !["down", "suspect", "retired"].includes(status);
+export const isUp = (status: string): boolean =>
+  !["down", "suspect", "offline", "retired"].includes(status);
 
 /** A failing node still starts other jobs, so released fields and series count it as ready. */
 export const takesJobs = (status: string | undefined): boolean =>

@@ -37,7 +37,7 @@ export class DriverNodes {
   readonly areAlike: boolean;
 
   constructor(view: ClusterView) {
-    const workers = [...view.nodes.values()].filter(({ drivers }) => drivers.length > 0);
+    const workers = [...view.commonNodes.values()].filter(({ drivers }) => drivers.length > 0);
     this.#view = view;
     this.areAlike = new Set(workers.map((node) => profileOf(node).key)).size <= 1;
   }

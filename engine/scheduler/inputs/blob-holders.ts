@@ -36,6 +36,6 @@ export const blobSource = (view: ClusterView, nodeId: Holder): BlobSource => ({
 
 /** Where to look for an upload that has no record. */
 export const liveServers = (view: ClusterView): readonly BlobSource[] =>
-  [...view.nodes.values()]
+  [...view.commonNodes.values()]
     .filter(({ roles, liveness }) => roles.includes("server") && liveness === "alive")
     .map(({ id }) => blobSource(view, id));

@@ -3,7 +3,7 @@ import { isIP } from "node:net";
 import type { X509CertificateGenerator } from "@peculiar/x509";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NodeId, UnixMillis } from "../../model/ids.ts";
-import { isName, type Role } from "../identity.ts";
+import { isName, type Role, formatPrincipal, type PersonalBinding } from "../identity.ts";
 import { maxRoleAttribute } from "../presented-credential.ts";
 import { isUserName } from "../user-name.ts";
 import { CLUSTER_SERVER_NAME, NOMAD_LITE_SERVER_NAME, nodeServerName } from "./server-name.ts";
@@ -124,6 +124,8 @@ type NodeNames = {
   readonly nodeId: NodeId;
   /** Marks a worker node, which may not use Raft. */
   readonly isWorker?: boolean;
+  /** A user holds its key, so it is valid only for a client, and has no name of a server. */
+  readonly personal?: PersonalBinding | undefined;
   readonly addresses: readonly string[];
   readonly now: UnixMillis;
 };
@@ -144,14 +146,16 @@ export async function readRequest(requestPem: string): Promise<Result<CryptoKey,
 async function nodeLeaf(authority: Authority, node: NodeNames): Promise<Leaf> {
   const x509 = await loadX509();
   const clusterNames = [CLUSTER_SERVER_NAME, NOMAD_LITE_SERVER_NAME];
-  const hosts = [nodeServerName(node.nodeId), ...clusterNames, "localhost", "127.0.0.1"];
-  const names = [...new Set([...hosts, ...node.addresses])].map((host) =>
+  const { nodeId, personal } = node;
+  const hosts = personal ? [] : [...clusterNames, "localhost", "127.0.0.1", ...node.addresses];
+  const names = [...new Set([nodeServerName(nodeId), ...hosts])].map((host) =>
     isIP(host) === 0
       ? ({ type: "dns", value: host } as const)
       : ({ type: "ip", value: host } as const),
   );
   const kind = node.isWorker === true ? "worker" : "node";
-  const uri = `spiffe://${authority.clusterId}/${kind}/${node.nodeId}`;
+  const path = personal ? formatPrincipal({ kind: "node", nodeId, personal }) : `${kind}/${nodeId}`;
+  const uri = `spiffe://${authority.clusterId}/${path}`;
   const { serverAuth, clientAuth } = x509.ExtendedKeyUsage;
   return {
     now: node.now,
@@ -159,7 +163,7 @@ async function nodeLeaf(authority: Authority, node: NodeNames): Promise<Leaf> {
     subject: [{ CN: [node.nodeId] }, { O: [authority.clusterId] }],
     extensions: [
       new x509.SubjectAlternativeNameExtension([{ type: "url", value: uri }, ...names]),
-      new x509.ExtendedKeyUsageExtension([serverAuth, clientAuth]),
+      new x509.ExtendedKeyUsageExtension(personal ? [clientAuth] : [serverAuth, clientAuth]),
     ],
   };
 }

@@ -1,3 +1,4 @@
+import { removeWorkers } from "./remove-workers.ts";
 import { ACCESS_LEVEL } from "../../model/feature-level.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { Applying } from "../applying.ts";
@@ -24,7 +25,8 @@ export const REMOVE_USER: LogCommand<RemoveUser, "removeUser"> = {
 function applyRemoveUser(applying: Applying, { name }: RemoveUser): Outcome {
   const before = applying.state.records(USER).get(name);
   if (before === undefined) {
-    if (leaveTeams(applying, name)) return applying.done();
+    const hadWorkers = removeWorkers(applying, name);
+    if (leaveTeams(applying, name) || hadWorkers) return applying.done();
     return { kind: "refused", rejection: { kind: "unknown-user", name } };
   }
   // The state does not know the role in the user's certificate.
@@ -33,6 +35,7 @@ function applyRemoveUser(applying: Applying, { name }: RemoveUser): Outcome {
   if (rejection !== null) return { kind: "refused", rejection };
   applying.remove(USER, name);
   leaveTeams(applying, name);
+  removeWorkers(applying, name);
   if (applying.state.featureLevel >= ACCESS_LEVEL && before.role !== "") {
     dropAdminRights(applying, name);
   }

@@ -1,3 +1,4 @@
+import { removeWorkers } from "./remove-workers.ts";
 import { isFull, LIMITS } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
@@ -49,6 +50,7 @@ function applySetUser(applying: Applying, { name, role, disabled }: SetUser): Ou
   if (rejection !== null) return { kind: "refused", rejection };
   applying.put(USER, after);
   if (after.disabled) revokeFormerMembers(applying);
+  if (after.disabled || after.role === "viewer") removeWorkers(applying, name);
   return applying.done(before !== undefined);
 }
 

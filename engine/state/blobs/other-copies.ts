@@ -7,7 +7,8 @@ import { objectStoreOf } from "./object-store.ts";
 
 /**
  * What remains of a blob if one holder gives up its copy. `enough`: object storage or two failure
- * domains have it. `one`: one does. `unreliable`: only holders that are down, failing or leaving do.
+ * domains have it. `one`: one does. `unreliable`: only holders that are down, failing, leaving or
+ * personal do.
  */
 export type OtherCopies = "enough" | "one" | "unreliable" | "none";
 
@@ -35,6 +36,6 @@ function isObjectStoreHealthy(view: ClusterView): boolean {
 }
 
 function isStaying(view: ClusterView, id: NodeId): boolean {
-  const node = view.nodes.get(id);
+  const node = view.commonNodes.get(id);
   return node?.liveness === "alive" && node.drain === null && node.seat !== "leaving";
 }

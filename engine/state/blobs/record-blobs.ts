@@ -1,3 +1,5 @@
+import type { ClusterView } from "../cluster-state.ts";
+import { isPersonalWorker } from "../nodes/personal-workers.ts";
 import {
   type BlobId,
   type Holder,
@@ -12,8 +14,13 @@ import type {
   SealedAttempt,
   StoredBlob,
 } from "../../model/blobs/blob-sync.ts";
-import { DATA_PROGRESS_LEVEL, STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
-import type { AttemptId, UnixMillis } from "../../model/ids.ts";
+import {
+  DATA_PROGRESS_LEVEL,
+  STORE_LEVEL,
+  V1_LEVEL,
+  PERSONAL_LEVEL,
+} from "../../model/feature-level.ts";
+import type { AttemptId, UnixMillis, NodeId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand, WireMessage } from "../log-command.ts";
@@ -51,8 +58,10 @@ function applyRecordBlobs(applying: Applying, changes: RecordBlobs): Outcome {
   const known = (ids: readonly BlobId[]) => ids.flatMap((id) => state.records(BLOB).get(id) ?? []);
   for (const blob of known(changes.dropped)) putIfChanged(applying, without(blob, holder));
   for (const sealed of permittedSealed(applying, changes)) recordSealed(applying, holder, sealed);
-  for (const upload of changes.uploads) recordUpload(applying, holder, upload);
-  for (const blob of known(changes.added)) addHolder(applying, blob, holder);
+  const isPersonal = isPersonalWorker(state, holder);
+  const mayHold = (blob: BlobRecord): boolean => !isPersonal || originOf(state, blob) === holder;
+  for (const upload of isPersonal ? [] : changes.uploads) recordUpload(applying, holder, upload);
+  for (const blob of known(changes.added).filter(mayHold)) addHolder(applying, blob, holder);
   giveUpCopies(applying, holder, changes.trimmed);
   for (const progress of changes.progress ?? []) recordProgress(applying, holder, progress);
   return applying.done();
@@ -91,6 +100,7 @@ function recordSealed(applying: Applying, holder: Holder, { attemptId, blobs }: 
   for (const { id, content, sizeBytes } of blobs) {
     const recorded = state.blobs.of(attemptId, content);
     if (recorded?.id === id) addHolder(applying, recorded, holder);
+    if (recorded === undefined && isOrigin) dropFalseClaim(applying, attempt.nodeId, id);
     if (recorded !== undefined || !isFree(id) || !mayRecord(content)) continue;
     const holders = sizeBytes === 0 ? [] : [holder];
     const sentAt = 0 as UnixMillis;
@@ -98,6 +108,21 @@ function recordSealed(applying: Applying, holder: Holder, { attemptId, blobs }: 
   }
   if (isOrigin) applying.remove(UNSEALED, attemptId);
 }
+
+/**
+ * Packs of two attempts never have the same hash. A personal worker that has predicted this one must
+ * not keep it from being recorded, even if that worker has left since.
+ */
+function dropFalseClaim(applying: Applying, holder: NodeId, id: BlobId): void {
+  const { state } = applying;
+  const claimed = state.records(BLOB).get(id);
+  const claimant = claimed && originOf(state, claimed);
+  if (claimant === undefined || state.featureLevel < PERSONAL_LEVEL) return;
+  if (state.commonNodes.has(holder) && !state.commonNodes.has(claimant)) applying.remove(BLOB, id);
+}
+
+const originOf = (view: ClusterView, { attemptId }: BlobRecord): NodeId | undefined =>
+  attemptId === "" ? undefined : view.attempt(attemptId)?.nodeId;
 
 function recordUpload(applying: Applying, holder: Holder, { id, sizeBytes }: StoredBlob): void {
   if (!isUpload(id)) return;

@@ -33,7 +33,7 @@ export function storeLabels(
 
 /** Servers that are down count too, with what they last published. */
 export const publishedSettings = (view: ClusterView): readonly PublishedSettings[] =>
-  [...view.nodes.values()]
+  [...view.commonNodes.values()]
     .filter(({ roles }) => roles.includes("server"))
     .map((node) => ({
       node,

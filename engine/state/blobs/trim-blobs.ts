@@ -117,7 +117,8 @@ function countLastCopy(applying: Applying, { holder, blob, lifetime }: LastCopy)
   applying.put(STORE_SHORTAGE, {
     ...shortage,
     deletedCount: shortage.deletedCount + 1,
-    deletedBytes: shortage.deletedBytes + blob.sizeBytes,
+    // Sizes are what a node claims, and a snapshot holds only safe integers.
+    deletedBytes: Math.min(shortage.deletedBytes + blob.sizeBytes, Number.MAX_SAFE_INTEGER),
     deletedAt: applying.at,
   });
   markRun(applying, blob);

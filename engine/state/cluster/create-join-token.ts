@@ -17,6 +17,9 @@ type CreateJoinToken = {
   readonly lifetimeMillis: number;
   readonly uses: number;
   readonly temporary?: boolean | undefined;
+  /** These are set only from `PERSONAL_LEVEL` on. */
+  readonly personal?: boolean | undefined;
+  readonly ownerIsAdmin?: boolean | undefined;
 };
 
 export const CREATE_JOIN_TOKEN: LogCommand<CreateJoinToken, "createJoinToken"> = {
@@ -38,7 +41,11 @@ function applyCreateJoinToken(applying: Applying, command: CreateJoinToken): Out
   const { tokenId, secretHash, role, lifetimeMillis, uses } = command;
   if (state.joinTokens.has(tokenId)) return applying.done(true);
   forgetOldTokens(applying);
-  if (isFull("joinTokens", state.joinTokens.size)) {
+  const isPersonal = command.personal || undefined;
+  if (isPersonal) forgetOldestOwnToken(applying);
+  // Counted separately, so that users cannot keep an administrator from adding a node.
+  const alike = [...state.joinTokens.values()].filter((one) => one.isPersonal === isPersonal);
+  if (isFull("joinTokens", alike.length)) {
     return { kind: "refused", rejection: { kind: "too-many-tokens", limit: LIMITS.joinTokens } };
   }
   applying.putJoinToken({
@@ -51,6 +58,7 @@ function applyCreateJoinToken(applying: Applying, command: CreateJoinToken): Out
     revoked: false,
     principal,
     isTemporary: command.temporary === true && role === "worker" && state.featureLevel >= V1_LEVEL,
+    ...(isPersonal && { isPersonal, isOwnerAdmin: command.ownerIsAdmin === true }),
   });
   return applying.done();
 }
@@ -59,4 +67,12 @@ function forgetOldTokens({ state, at }: Applying): void {
   for (const { id, expiresAt } of [...state.joinTokens.values()]) {
     if (expiresAt + LIMITS.expiredJoinTokenMillis <= at) state.table(JOIN_TOKEN).remove(id);
   }
+}
+
+function forgetOldestOwnToken({ state, principal }: Applying): void {
+  const own = [...state.joinTokens.values()].filter(
+    (token) => token.isPersonal && token.principal === principal,
+  );
+  const [oldest] = own;
+  if (oldest && isFull("joinTokensPerUser", own.length)) state.table(JOIN_TOKEN).remove(oldest.id);
 }

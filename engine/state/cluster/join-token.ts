@@ -1,7 +1,7 @@
-import { V1_LEVEL } from "../../model/feature-level.ts";
+import { V1_LEVEL, PERSONAL_LEVEL } from "../../model/feature-level.ts";
 import type { JoinToken } from "../cluster-state.ts";
 import { NODE_ROLE } from "../nodes/node-role.ts";
-import { flag, later, number, text, word } from "../store/record-fields.ts";
+import { flag, later, number, text, word, omittable } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
 export const JOIN_TOKEN = recordKind<JoinToken>({
@@ -20,6 +20,8 @@ export const JOIN_TOKEN = recordKind<JoinToken>({
     revoked: flag(),
     principal: word(),
     isTemporary: later(V1_LEVEL, false, flag()),
+    isPersonal: omittable(PERSONAL_LEVEL, flag()),
+    isOwnerAdmin: omittable(PERSONAL_LEVEL, flag()),
   },
   hashedAs: {
     tag: 7,

@@ -20,7 +20,7 @@ function applyRaiseFeatureLevel(applying: Applying, command: RaiseFeatureLevel):
   const { state } = applying;
   const { featureLevel } = command;
   if (featureLevel <= state.featureLevel) return applying.done(true);
-  for (const node of state.nodes.values()) {
+  for (const node of state.commonNodes.values()) {
     if (node.featureLevel < featureLevel) {
       const rejection = { kind: "feature-level", featureLevel: state.featureLevel } as const;
       return { kind: "refused", rejection };

@@ -1,3 +1,6 @@
+import { ownerRights } from "../access/owner-rights.ts";
+import { isFull, LIMITS } from "../../model/limits.ts";
+import { personalFields, workersOf } from "../nodes/personal-workers.ts";
 import { NOBODY, type NodeId, type PeerId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { JoinToken, NodeRecord } from "../cluster-state.ts";
@@ -48,12 +51,18 @@ function applyRedeemJoinToken(applying: Applying, command: RedeemJoinToken): Out
     return { kind: "refused", rejection: rejected ?? { kind: "bad-token", why: "unknown" } };
   }
   const known = nodeOfStore(state, node.storeId);
+  const owner = ownerOf(token);
   if (known !== undefined) {
+    // The caller gets that node's certificate, so a user's token must not match another's node.
+    if (known.owner !== owner) return { kind: "refused", rejection: USED_UP };
     const { rpcAddress, httpAddress } = node;
-    if (!known.registered) applying.putNode({ ...known, rpcAddress, httpAddress });
+    if (!known.registered && owner === undefined)
+      applying.putNode({ ...known, rpcAddress, httpAddress });
     return applying.done(true);
   }
-  const rejection = token.usesLeft === 0 ? USED_UP : rejectionForNode(state, node);
+  if (token.usesLeft === 0) return { kind: "refused", rejection: USED_UP };
+  const rejection =
+    owner === undefined ? rejectionForNode(state, node) : rejectionForOwner(state, owner);
   if (rejection !== null) return { kind: "refused", rejection };
 
   applying.putJoinToken({ ...token, usesLeft: token.usesLeft - 1 });
@@ -83,6 +92,19 @@ function rejectionForNode(state: ClusterState, node: RedeemJoinToken["node"]): R
   return state.nodes.has(node.name) ? { kind: "name-taken", nodeId: node.name } : null;
 }
 
+const ownerOf = (token: JoinToken): string | undefined =>
+  token.isPersonal ? token.principal : undefined;
+
+function rejectionForOwner(state: ClusterState, owner: string): Rejection | null {
+  if (!ownerRights(state, owner).maySubmit) return { kind: "bad-token", why: "revoked" };
+  if (isFull("workersPerUser", workersOf(state, owner).length)) {
+    return { kind: "too-many-own-workers", limit: LIMITS.workersPerUser };
+  }
+  return isFull("personalWorkers", state.nodes.size - state.commonNodes.size)
+    ? { kind: "too-many-personal-workers", limit: LIMITS.personalWorkers }
+    : null;
+}
+
 function nodeOfStore(state: ClusterState, storeId: string): NodeRecord | undefined {
   for (const node of state.nodes.values()) if (node.storeId === storeId) return node;
   return undefined;
@@ -94,10 +116,13 @@ function addNode(applying: Applying, token: JoinToken, node: RedeemJoinToken["no
   const peerId = isServer ? state.nextPeerId : NOBODY;
   if (isServer) state.setNextPeerId((peerId + 1) as PeerId);
   const { isTemporary } = token;
+  const owner = ownerOf(token);
+  // A name is never reused, so a user who could choose one could use up those of future servers.
+  const name = owner === undefined ? node.name : "";
   const id =
-    node.name ||
+    name ||
     (isServer ? freeName(state, "n", peerId) : freeName(state, "w", lastWorkerNumber(state) + 1));
-  if (isTemporary && node.name === "") noteWorkerName(applying, id);
+  if ((isTemporary || owner !== undefined) && name === "") noteWorkerName(applying, id);
   applying.putNode({
     id,
     peerId,
@@ -118,6 +143,7 @@ function addNode(applying: Applying, token: JoinToken, node: RedeemJoinToken["no
     registered: false,
     isTemporary,
     endsAt: 0,
+    ...(owner !== undefined && personalFields(owner)),
   });
 }
 

@@ -42,6 +42,16 @@ export const CLUSTER_REJECTIONS = {
       "join again with a new name and an empty data directory: nl cluster join",
     ),
   "too-many-tokens": limitReached("join tokens", "a token is deleted one week after it expires"),
+  "too-many-personal-workers": limitReached(
+    "personal workers",
+    "remove unused ones: nl cluster leave NODE",
+  ),
+  "too-many-own-workers": ({ limit }: { readonly limit: number }) =>
+    nlError(
+      "refused",
+      `you have ${limit} personal workers, which is the limit per user`,
+      "find them with nl node ls, and remove one: nl cluster leave NODE",
+    ),
   "bad-token": ({ why }: { readonly why: keyof typeof TOKEN_ERRORS }) =>
     nlError("forbidden", TOKEN_ERRORS[why], "create a new token: nl cluster join"),
   "feature-level": ({ featureLevel }: { readonly featureLevel: number }) =>

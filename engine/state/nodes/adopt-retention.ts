@@ -16,7 +16,7 @@ import type { NodeRecord } from "../cluster-state.ts";
  */
 export function adoptRetention(applying: Applying, removed: readonly NodeRecord[]): void {
   if (applying.state.featureLevel < MACHINES_LEVEL) return;
-  const servers = [...applying.state.nodes.values()].filter(isServer);
+  const servers = [...applying.state.commonNodes.values()].filter(isServer);
   const adoptedKeepMillis = longestKnown(removed);
   if (adoptedKeepMillis <= longestKnown(servers)) return;
   for (const server of servers) applying.putNode({ ...server, adoptedKeepMillis });

@@ -105,7 +105,7 @@ export function reviewExemption(applying: Applying): void {
 
 /** The nodes whose tasks every server can stop, sorted. Empty if a node rules out the exemption. */
 function localNodes(view: ClusterView, isHeld: boolean): readonly NodeId[] {
-  const nodes = [...view.nodes.values()];
+  const nodes = [...view.commonNodes.values()];
   // A node that joins under the exemption has neither jobs nor a vote until it registers.
   const required = nodes.filter((node) => mustBeLocal(view, node) && (node.registered || !isHeld));
   const [first] = required;

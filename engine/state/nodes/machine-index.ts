@@ -8,15 +8,23 @@ type Grouping = {
   readonly serverMachineCount: number;
 };
 
-/** Caches `groupByMachine` until a node changes, because each blob's copies are counted with it. */
+/**
+ * The nodes other than personal workers. Caches their `groupByMachine` until one changes, because
+ * each blob's copies are counted with it.
+ */
 export class MachineIndex implements KindIndex<NodeRecord> {
   readonly #nodes = new Map<NodeId, NodeRecord>();
   #grouping: Grouping | null = null;
 
   note(before: NodeRecord | null, after: NodeRecord | null): void {
+    if ((after ?? before)?.owner !== undefined) return;
     if (after !== null) this.#nodes.set(after.id, after);
     else if (before !== null) this.#nodes.delete(before.id);
     this.#grouping = null;
+  }
+
+  get commonNodes(): ReadonlyMap<NodeId, NodeRecord> {
+    return this.#nodes;
   }
 
   /** Names a node's machine by the first node on it. */

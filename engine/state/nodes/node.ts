@@ -1,4 +1,4 @@
-import { MACHINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { MACHINES_LEVEL, V1_LEVEL, PERSONAL_LEVEL } from "../../model/feature-level.ts";
 import type { DrainIntent, NodeRecord, NodeRole } from "../cluster-state.ts";
 import {
   choice,
@@ -89,6 +89,7 @@ const kind = recordKind<NodeRecord>({
     endsAt: later(V1_LEVEL, 0, number()),
     isPromoted: omittable(MACHINES_LEVEL, flag()),
     adoptedKeepMillis: omittable(MACHINES_LEVEL, number()),
+    owner: omittable(PERSONAL_LEVEL, word()),
   },
   hashedAs: {
     tag: 3,

@@ -1,3 +1,5 @@
+import { hostNameOf } from "../../model/node/node-labels.ts";
+import { personalFields, workersOf } from "./personal-workers.ts";
 import { NOBODY, type NodeId, type PeerId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import { wasRemoved } from "../cluster/worker-names.ts";
@@ -55,19 +57,34 @@ function applyRegisterNode(applying: Applying, command: RegisterNodeBody): Outco
     endsAt: isTemporary && timeLeftMillis !== undefined ? applying.at + timeLeftMillis : 0,
     ...(known?.isPromoted && { isPromoted: true }),
     ...(known && stillAdopted(known, node.labels)),
+    ...(known?.owner !== undefined && personalFields(known.owner)),
   });
   reviewExemption(applying);
   return applying.done(known?.registered ?? false);
 }
 
 function rejectionFor(state: ClusterState, node: RegisterNode): Rejection | null {
-  if (node.featureLevel < state.featureLevel) {
+  const known = state.nodes.get(node.nodeId);
+  // The level rises without personal workers, so they may be older.
+  if (node.featureLevel < state.featureLevel && known?.owner === undefined) {
     return { kind: "feature-level", featureLevel: state.featureLevel };
   }
-  const known = state.nodes.get(node.nodeId);
   if (known === undefined) return rejectionForUnknown(state, node);
   const isSame = known.storeId === node.storeId && known.peerId === node.peerId;
-  return isSame ? null : { kind: "wrong-store", nodeId: node.nodeId };
+  if (!isSame) return { kind: "wrong-store", nodeId: node.nodeId };
+  return known.owner === undefined ? null : rejectionForHost(state, known.owner, node);
+}
+
+/** A job with `here` names its machine, so it would alternate between two that have one name. */
+function rejectionForHost(
+  state: ClusterState,
+  owner: string,
+  node: RegisterNode,
+): Rejection | null {
+  const namesake = workersOf(state, owner)
+    .filter(({ id, registered, seat }) => id !== node.nodeId && registered && seat !== "leaving")
+    .find((other) => hostNameOf(other) === hostNameOf(node));
+  return namesake === undefined ? null : { kind: "host-taken", nodeId: namesake.id };
 }
 
 /** A worker can be added by registering. A server must join first to get its peer id. */
@@ -77,7 +94,7 @@ function rejectionForUnknown(
 ): Rejection | null {
   if (wasRemoved(state, nodeId)) return { kind: "removed-node", nodeId };
   if (peerId === NOBODY) return null;
-  for (const other of state.nodes.values()) {
+  for (const other of state.commonNodes.values()) {
     if (other.peerId === peerId) return { kind: "wrong-store", nodeId };
   }
   return peerId < state.nextPeerId

@@ -14,6 +14,12 @@ export const NODE_REJECTIONS = {
       `node ${nodeId} is not using the data directory that it joined with`,
       "a node whose data was erased must join again under a new id",
     ),
+  "host-taken": ({ nodeId }: OnNode) =>
+    nlError(
+      "refused",
+      `your personal worker ${nodeId} already has this host name`,
+      `remove it first: nl cluster leave ${nodeId}`,
+    ),
   "not-draining": ({ nodeId }: OnNode) =>
     nlError("wrong_state", `node ${nodeId} is not draining`, "nl node ls"),
 };

@@ -40,7 +40,7 @@ export class UnitReserver {
  */
 export function reserveUncountedGpus(applying: Applying): void {
   const { state } = applying;
-  for (const node of state.nodes.values()) {
+  for (const node of state.commonNodes.values()) {
     for (const { id, jobId } of state.liveAttempts(node.id)) {
       const job = state.jobs.get(jobId);
       const amount = job && claimsOfJob(job).find(({ name }) => name === GPU)?.amount;

@@ -71,7 +71,7 @@ export function restoreState(
   });
   importAllRuns(applying, saved);
   if (keepsAuthority) retireNodes(applying, saved);
-  restoreRetention(applying, [...saved.nodes.values()]);
+  restoreRetention(applying, [...saved.commonNodes.values()]);
   unblockJobs(applying);
   return state;
 }

@@ -1,3 +1,4 @@
+import { levelOfSpec } from "../../model/job-fields/spec-defaults.ts";
 import { type Need, needsOf } from "../../model/constraints.ts";
 import { mayPruneCache } from "../../model/disk/user-cache.ts";
 import { hereNeeds } from "../../model/here.ts";
@@ -40,6 +41,8 @@ export type NodeRequirements = {
   readonly tenure: Tenure | null;
   /** It can run on a node that is low on disk space. */
   readonly mayPruneCache?: boolean;
+  /** Set only for a job with `here`: the feature level that a personal worker needs for it. */
+  readonly hereLevel?: number | undefined;
 };
 
 type KeyedRequirements = { readonly requirements: NodeRequirements; readonly key: string };
@@ -141,7 +144,9 @@ function readRequirements(
   const labels = needs.map(({ label, writes }) => [label, writes]);
   const claims = claimsOf(decoded.value);
   const prunes = mayPruneCache(decoded.value);
+  const hereLevel = isHere ? levelOfSpec(decoded.value) : undefined;
   const key = JSON.stringify([
+    hereLevel,
     prunes,
     driver,
     isRestricted,
@@ -163,6 +168,7 @@ function readRequirements(
     prefers,
     placement,
     mayPruneCache: prunes,
+    hereLevel,
   };
   recentRequirements.set(key, requirements);
   return { requirements, key };

@@ -29,7 +29,6 @@ import type { SnapshotEnd } from "../snapshot/snapshot-records.ts";
 import { StateHash } from "../snapshot/state-hash.ts";
 import { type StateMark, StateMarks } from "../snapshot/state-marks.ts";
 import type { StateStart } from "../state-start.ts";
-import type { Demand } from "./demand.ts";
 import { type ExpiredJob, ExpiredJobs } from "./expired-jobs.ts";
 import { FinishedJobs } from "./finished-jobs.ts";
 import { JobOwners } from "./job-owners.ts";
@@ -82,7 +81,7 @@ export class StateStore implements ClusterView {
   readonly hasJobOfFlow = this.relations.hasJobOfFlow.bind(this.relations);
   readonly scheduledJobs = this.relations.scheduled.of.bind(this.relations.scheduled);
   readonly needs = new NeedsIndex();
-  readonly #queue = new PendingQueue<StoredJob>(demandOf);
+  readonly #queue = new PendingQueue<StoredJob>((job) => job.spec.demandOf(job.principal));
   readonly owners = new JobOwners();
   readonly slotQueues = new SlotQueues();
   readonly waits = new JobWaits();
@@ -127,6 +126,10 @@ export class StateStore implements ClusterView {
 
   get nodes(): ReadonlyMap<NodeId, NodeRecord> {
     return this.table(NODE).records;
+  }
+
+  get commonNodes(): ReadonlyMap<NodeId, NodeRecord> {
+    return this.index(NODE).commonNodes;
   }
 
   get joinTokens(): ReadonlyMap<string, JoinToken> {
@@ -424,7 +427,7 @@ export class StateStore implements ClusterView {
     this.#attempts.set(attempt);
     this.slotQueues.note(before, attempt, job);
     this.owners.noteAttempt(before, attempt, job);
-    this.#live.put(attempt, () => demandOf(job));
+    this.#live.put(attempt, () => job.spec.demandOf(job.principal));
   }
 
   /** Deletes a finished job with its attempts and index entries. */
@@ -494,5 +497,3 @@ export class StateStore implements ClusterView {
     return job;
   }
 }
-
-const demandOf = ({ spec, principal }: StoredJob): Demand => spec.demandOf(principal);

@@ -1,3 +1,4 @@
+import { type BoundNode, matchesRecord } from "../../security/personal-binding.ts";
 import { isIPv6 } from "node:net";
 import type { TLSSocket } from "node:tls";
 import type { Client } from "@grpc/grpc-js";
@@ -18,7 +19,7 @@ const OPEN_MILLIS = 30_000;
 /** The time for calls to finish on a tunnel that has been replaced. */
 const RETIRED_MILLIS = 5_000;
 
-type Member = {
+type Member = BoundNode & {
   readonly roles: readonly string[];
   readonly liveness: string;
   readonly featureLevel: number;
@@ -51,11 +52,13 @@ export class Tunnels {
   accept(socket: TLSSocket): void {
     const { clusterId, member, timers } = this.#options;
     const caller = identifyCaller({ sslPeerCertificate: socket.getPeerCertificate() }, clusterId);
-    const nodeId = caller.ok && caller.value.kind === "node" ? caller.value.nodeId : null;
-    if (nodeId === null || !isWorkerNode(member(nodeId))) {
+    const node = caller.ok && caller.value.kind === "node" ? caller.value : undefined;
+    const record = node && member(node.nodeId);
+    if (node === undefined || !isWorkerNode(record) || !matchesRecord(node.personal, record)) {
       socket.destroy();
       return;
     }
+    const { nodeId } = node;
     socket.setNoDelay(true);
     closeWhenSilent(socket, timers, PING_TIMEOUT_MILLIS);
     const cancelTimeout = timers.after(OPEN_MILLIS, () => socket.destroy());

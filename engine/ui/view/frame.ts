@@ -40,7 +40,7 @@ import { runsScreen } from "./screens/runs-screen.ts";
 import { scheduleScreen } from "./screens/schedule-screen.ts";
 import { withPane } from "./screens/side-pane.ts";
 import { textScreen } from "./screens/text-screen.ts";
-import { findJob, selectedJob } from "./selection.ts";
+import { findJob, selectedJob, selectedNode } from "./selection.ts";
 import { activeTab, CHROME_ROWS, TABS, type Tab, TEXT_VIEWS, type UiState } from "./ui-state.ts";
 import { jobUsageText } from "./usage/usage-lines.ts";
 import { waitReason } from "./wait-reasons.ts";
@@ -342,7 +342,10 @@ function footer({ ui, size, model }: Scene): Line {
   ].filter(({ action }) => {
     const operation = OPERATIONS[action];
     if (operation === undefined) return true;
-    return !ui.isReadOnly && mayOffer(model.polled.viewer ?? null, operation, owner, schedule);
+    const subject = operation.startsWith("Nodes.")
+      ? (model.nodes.get(selectedNode(ui, model) ?? "")?.owner ?? "")
+      : owner;
+    return !ui.isReadOnly && mayOffer(model.polled.viewer ?? null, operation, subject, schedule);
   });
   return shortcutLine(visible, size.columns);
 }

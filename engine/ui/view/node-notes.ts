@@ -17,6 +17,7 @@ export function nodeNotes(nodes: readonly Node[], now: number): readonly string[
   const explained = sorted.filter((node) => statusOf(node).cause !== "");
   const groups = Map.groupBy(explained, (node) => statusOf(node).status);
   groups.delete("retired");
+  groups.delete("offline");
   return [
     ...unreachable.slice(0, NODE_NOTES_MAX).map((node) => node.unreachable ?? ""),
     ...(others.length > 0 ? [`${names(others)} cannot be reached either`] : []),

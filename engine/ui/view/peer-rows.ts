@@ -46,7 +46,7 @@ export function roundTripText(peer: PeerStatus | null): string {
   return heartbeat && heartbeat.count > 0 ? formatLatency(heartbeat.p50Micros) : "-";
 }
 
-export function peerRole({ peer, isLeader, status }: PeerRow): {
+export function peerRole({ peer, node, isLeader, status }: PeerRow): {
   readonly glyph: string;
   readonly word: string;
   readonly tone: Tone;
@@ -55,7 +55,9 @@ export function peerRole({ peer, isLeader, status }: PeerRow): {
   if (status === "down") return { glyph: "✗", word: peer ? "server" : "worker", tone: "error" };
   if (peer?.role === "unknown") return { glyph: "?", word: "unknown", tone: "muted" };
   if (peer?.role === "candidate") return { glyph: "○", word: "candidate", tone: "warn" };
-  if (peer === null) return { glyph: "●", word: "worker", tone: "plain" };
+  if (status === "offline") return { glyph: "○", word: "personal", tone: "muted" };
+  if (peer === null)
+    return { glyph: "●", word: node?.owner ? "personal" : "worker", tone: "plain" };
   return { glyph: "●", word: peer.role === "" ? "follower" : displayedRole(peer), tone: "plain" };
 }
 
@@ -77,6 +79,7 @@ const TONES: Readonly<Record<NodeStatus, Tone>> = {
   drained: "warn",
   ready: "plain",
   "server only": "plain",
+  offline: "muted",
   retired: "muted",
 };
 

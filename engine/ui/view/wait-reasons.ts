@@ -54,8 +54,10 @@ function blockedBy({ spec }: Job, jobs: ReadonlyMap<string, Job>): string {
 }
 
 /** Explains why no node can run the job, regardless of the queue. */
-function inTheWay({ spec }: Job, nodes: ReadonlyMap<string, Node>): string {
-  const workers = [...nodes.values()].filter(({ slots }) => slots > 0);
+function inTheWay({ spec, principal }: Job, nodes: ReadonlyMap<string, Node>): string {
+  const workers = [...nodes.values()].filter(
+    ({ slots, owner }) => slots > 0 && (!owner || (owner === principal && spec?.here)),
+  );
   const ready = workers.filter(isReady);
   if (workers.length === 0 || spec === undefined) return "";
   if (ready.length === 0) return "no node is accepting jobs";

@@ -135,7 +135,10 @@ export class SimWorker {
       taskHost: withoutWithdrawnStarts(data.taskHost, () => withdrawn),
       link: { holdTasks },
       controlLink: {
-        register: (node, done) => call(done, ({ duties }, answer) => duties.register(personal?.forgeRegistration(node) ?? node, answer)),
+        register: (node, done) =>
+          call(done, ({ duties }, answer) =>
+            duties.register(personal?.forgeRegistration(node) ?? node, answer),
+          ),
       },
       stats: () => ({ memoryUsedBytes: 0, cpuUsedMillis: 0, lowDisk: false }),
       onServers: () => {},

@@ -1,10 +1,19 @@
 import { rejectFormer } from "../../../engine/api/pipeline/caller.ts";
 import { err } from "../../../engine/lib/result.ts";
 import type { BlobId } from "../../../engine/model/blobs/blob-id.ts";
-import { type BlobOrders, type BlobReport, noChanges } from "../../../engine/model/blobs/blob-sync.ts";
+import {
+  type BlobOrders,
+  type BlobReport,
+  noChanges,
+} from "../../../engine/model/blobs/blob-sync.ts";
 import { HOST_LABEL } from "../../../engine/model/constraints.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
-import { type Index, type NodeId, parseAttemptId, type UnixMillis } from "../../../engine/model/ids.ts";
+import {
+  type Index,
+  type NodeId,
+  parseAttemptId,
+  type UnixMillis,
+} from "../../../engine/model/ids.ts";
 import type { HostBeat, HostOrders } from "../../../engine/platform/host-link.ts";
 import type { TaskStatus } from "../../../engine/platform/task-host.ts";
 import type { Principal } from "../../../engine/security/identity.ts";

@@ -16,7 +16,17 @@ import { workerIds } from "../node/sim-worker.ts";
 import type { CreateWorld } from "../run.ts";
 import { SimRandom } from "../world/sim-random.ts";
 import { LyingWorker } from "./lying-worker.ts";
-import { changeLeader, claimForeignData, claimOldLevel, offerForeignJob, type Personal, removeAndReturn, runJobs, type Scene, sleep } from "./scenes.ts";
+import {
+  changeLeader,
+  claimForeignData,
+  claimOldLevel,
+  offerForeignJob,
+  type Personal,
+  removeAndReturn,
+  runJobs,
+  type Scene,
+  sleep,
+} from "./scenes.ts";
 import { BYSTANDER, OWNERS, Work } from "./work.ts";
 
 const STEPS = [runJobs, offerForeignJob, claimForeignData, sleep, claimOldLevel, changeLeader];
@@ -73,7 +83,10 @@ function mustBeUnaffected({ fleet, client }: Scene, workers: readonly Personal[]
   const view = client.view();
   const check = (holds: boolean, what: string): void =>
     must(holds, "others are unaffected", () => what);
-  check(fleet.servers.every(({ nodeId }) => mayBeExempt(view, nodeId)), "a server is not exempt");
+  check(
+    fleet.servers.every(({ nodeId }) => mayBeExempt(view, nodeId)),
+    "a server is not exempt",
+  );
   check(client.leader().duties.losses(new Set()).machines.length === 0, "it counts as a machine");
   for (const { nodeId } of workers) {
     const node = view.nodes.get(nodeId);
@@ -82,7 +95,10 @@ function mustBeUnaffected({ fleet, client }: Scene, workers: readonly Personal[]
     check(!view.records(NODE_HEALTH).has(nodeId), `${nodeId} has events or alerts`);
   }
   for (const { id, ...totals } of view.records(USAGE).values()) {
-    check(Object.values(totals).every((total) => total < 2 ** 40), `the usage ${id} overflows`);
+    check(
+      Object.values(totals).every((total) => total < 2 ** 40),
+      `the usage ${id} overflows`,
+    );
   }
 }
 

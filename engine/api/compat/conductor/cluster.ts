@@ -1,3 +1,4 @@
+import { withoutPersonal } from "../../../model/node/personal-node.ts";
 import type {
   GetClusterHealthResponse,
   ListWorkersRequest,
@@ -63,7 +64,7 @@ type Found = { readonly nodes: readonly Node[]; readonly workers: readonly Node[
 export async function fetchWorkers(compatCall: CompatCall): Promise<Result<Found, NlError>> {
   const listed = await callNativeApi(compatCall, NodesService.listNodes, { stale: false });
   if (!listed.ok) return listed;
-  const { nodes } = listed.value;
+  const nodes = withoutPersonal(listed.value.nodes);
   return ok({ nodes, workers: nodes.filter(({ roles }) => roles.includes("worker")) });
 }
 
@@ -79,6 +80,7 @@ const WORKER_STATES: Readonly<Record<NodeStatus, "active" | "suspected" | "faile
   drained: "failed",
   ready: "active",
   "server only": "failed",
+  offline: "failed",
   retired: "failed",
 };
 

@@ -1,3 +1,4 @@
+import { withoutPersonal } from "../../../model/node/personal-node.ts";
 import type {
   DrainNodeResponse,
   GetClusterStatusResponse,
@@ -28,7 +29,7 @@ export async function getClusterStatus(
   if (!status.ok) return status;
   const listed = await callNativeApi(compatCall, NodesService.listNodes, { stale: true });
   if (!listed.ok) return listed;
-  const { nodes } = listed.value;
+  const nodes = withoutPersonal(listed.value.nodes);
   // Only a leader tracks liveness, so without one the records are outdated.
   const hasLeader = status.value.leaderId !== "";
   return ok({

@@ -41,7 +41,7 @@ function changedVolumes(view: ClusterView, after: Owned, before?: Owned): RunEff
   const volumes = scheduledSpecs(after.jobs).flatMap(({ spec }) => spec.volumes);
   const names = new Set(volumes.filter((one) => !isDirectory(one)).map(({ source }) => source));
   return [...names].flatMap((name) => {
-    const kinds = [...view.nodes.values()].flatMap(({ labels, featureLevel }) => {
+    const kinds = [...view.commonNodes.values()].flatMap(({ labels, featureLevel }) => {
       const perUser = isPerUser(labels, name);
       if (perUser === undefined) return [];
       // Earlier versions do not report it.

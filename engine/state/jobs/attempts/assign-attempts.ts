@@ -1,3 +1,4 @@
+import { mayReceive } from "../../nodes/personal-workers.ts";
 import { STORE_LEVEL } from "../../../model/feature-level.ts";
 import { attemptId, type JobId, type NodeId } from "../../../model/ids.ts";
 import { NOTHING_RAN } from "../../../model/run-facts.ts";
@@ -64,6 +65,7 @@ const holds = (job: StoredJob, node: NodeRecord, assignment: Assignment): boolea
   !isParked(job) &&
   assignment.number === (job.run?.attempt ?? 0) + 1 &&
   assignment.grownMemoryBytes === grownMemoryOf(job.spec) &&
+  mayReceive(node, job.spec.demandOf(job.principal).requirements) &&
   acceptsWork(node);
 
 /** A queued attempt needs a slot to wait for. Any other counts against its array's limit. */

@@ -1,3 +1,4 @@
+import { withoutPersonal } from "../../../model/node/personal-node.ts";
 import { cleanLine } from "../../../lib/clean-text.ts";
 import { formatLatency } from "../../../lib/format-duration.ts";
 import { statusOf } from "../../../model/node/node-status.ts";
@@ -107,7 +108,9 @@ function lossLines({ model: { status, polled } }: Scene): readonly Line[] {
 
 /** The row of a node that is down says it all. */
 function noteLines({ model, now }: Scene): readonly Line[] {
-  const nodes = [...model.nodes.values()].filter((node) => statusOf(node).status !== "down");
+  const nodes = withoutPersonal(model.nodes.values()).filter(
+    (node) => statusOf(node).status !== "down",
+  );
   return nodeNotes(nodes, now)
     .slice(0, NOTES_MAX)
     .map((note) => plainLine(`!  ${note}`, "warn"));

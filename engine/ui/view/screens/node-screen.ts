@@ -1,3 +1,4 @@
+import { ownerName } from "../../../model/node/personal-node.ts";
 import type { Node } from "../../../client/client.ts";
 import { cleanLine } from "../../../lib/clean-text.ts";
 import { fit, formatBytes, formatCount } from "../format.ts";
@@ -96,6 +97,7 @@ function machine(node: Node, columns: number): readonly Line[] {
   const size = `cpu ${node.cpuMillis / 1000}   memory ${formatBytes(node.memoryBytes)}`;
   return [
     fact("roles", roles),
+    ...(node.owner ? [fact("owner", ownerName(node))] : []),
     fact("capacity", `${size}   ${node.drivers.join(", ") || "no driver"}`),
     fact("jobs", jobs),
     ...(labels.length === 0

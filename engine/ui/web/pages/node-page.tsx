@@ -1,3 +1,4 @@
+import { ownerName } from "../../../model/node/personal-node.ts";
 import type { Node } from "../../../client/client.ts";
 import { hostNameOf } from "../../../model/node/node-labels.ts";
 import { nodeNotes } from "../../view/node-notes.ts";
@@ -72,6 +73,7 @@ function Details({ node, now }: { readonly node: Node; readonly now: number }) {
     Slots: `${node.running + node.assigned} of ${node.slots} in use`,
     Drivers: node.drivers.join(", "),
     Labels: labels.join(" "),
+    ...(node.owner && { Owner: ownerName(node) }),
     Host: hostNameOf(node),
     Address: node.rpcAddress,
     Version: node.version,

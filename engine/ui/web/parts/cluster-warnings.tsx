@@ -1,3 +1,4 @@
+import { withoutPersonal } from "../../../model/node/personal-node.ts";
 import type { ReactNode } from "react";
 import type { Losses } from "../../../model/node/losses.ts";
 import { withoutHints } from "../../../model/node/node-warnings.ts";
@@ -22,7 +23,7 @@ export function ClusterWarnings({ model, losses, now, children }: WarningsProps)
   const found = [
     ...(status.leaderId === "" ? ["The cluster has no leader. Jobs cannot be submitted."] : []),
     ...(quorum.isAtRisk ? [quorum.text] : []),
-    ...nodeNotes([...model.nodes.values()], now),
+    ...nodeNotes(withoutPersonal(model.nodes.values()), now),
     ...(losses === null ? [] : lossWarnings(losses).map(warningLine)),
     ...withoutHints(status.warnings).map((warning) => `${status.nodeId}: ${warning}`),
   ];

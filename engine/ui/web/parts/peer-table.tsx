@@ -1,3 +1,4 @@
+import { ownerName } from "../../../model/node/personal-node.ts";
 import type { Node } from "../../../client/client.ts";
 import { hostNameOf } from "../../../model/node/node-labels.ts";
 import { formatBytes, formatCount } from "../../view/format.ts";
@@ -70,6 +71,7 @@ function PeerLine({ row, onPrompt }: PeerLineProps) {
       </th>
       <td className={`role tone-${role.tone}`}>
         <span aria-hidden="true">{role.glyph}</span> {role.word}
+        {node?.owner ? <small className="muted"> {ownerName(node)}</small> : null}
       </td>
       <td className={`tone-${statusTone(row)}`}>{statusText(row)}</td>
       <td className="slots">{node === null ? "-" : <Slots node={node} />}</td>
@@ -93,7 +95,7 @@ export function NodeActions({
   const mayLead = !isLeader && peer?.role === "follower" && isReady && !node?.lowDisk;
   return (
     <>
-      <Allowed to="Nodes.DrainNode">
+      <Allowed to="Nodes.DrainNode" owner={node?.owner ?? ""}>
         {isReady ? (
           <button type="button" onClick={() => onPrompt(drain(id, node?.running ?? 0))}>
             Drain<span className="hidden"> {id}</span>

@@ -1,3 +1,4 @@
+import { withoutPersonal } from "../../../model/node/personal-node.ts";
 import { useContext } from "react";
 import { isLoopback } from "../../../model/node/is-loopback.ts";
 import { pauseText } from "../../../model/notes/pause-text.ts";
@@ -87,7 +88,7 @@ const TIMEOUT_MILLIS = 2_000;
 function Stale({ model, now }: { readonly model: Model; readonly now: number }) {
   const { connection, nodes } = model;
   if (connection.kind !== "reconnecting" || now - connection.since < TIMEOUT_MILLIS) return null;
-  const others = [...nodes.values()].flatMap(({ id, labels, roles, httpAddress }) => {
+  const others = withoutPersonal(nodes.values()).flatMap(({ id, labels, roles, httpAddress }) => {
     const remote =
       roles.includes("server") && !isLoopback(httpAddress) ? `https://${httpAddress}` : "";
     const address = isLoopback(location.host) ? (labels["nl.web"] ?? "") : remote;

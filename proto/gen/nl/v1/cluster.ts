@@ -83,7 +83,11 @@ export interface Member {
   /** Attempts running on the node; a leaving node is removed once there are none. */
   running: number;
   /** True for a learner that may vote, but whose vote the cluster does not need now. */
-  standby?: boolean | undefined;
+  standby?:
+    | boolean
+    | undefined;
+  /** `user/NAME`, for a personal worker. */
+  owner?: string | undefined;
 }
 
 export interface FormerMember {
@@ -162,7 +166,14 @@ export interface CreateJoinTokenRequest {
   /** 0 = one use */
   uses: number;
   /** The workers that join with it are temporary. Requires feature level 7. */
-  temporary?: boolean | undefined;
+  temporary?:
+    | boolean
+    | undefined;
+  /**
+   * For one worker that runs only the caller's jobs with `here`. Any user who may submit jobs can
+   * request it. It lasts at most one hour. Requires feature level 11.
+   */
+  personal?: boolean | undefined;
 }
 
 export interface CreateJoinTokenResponse {
@@ -173,7 +184,11 @@ export interface CreateJoinTokenResponse {
   /** Where a node can join: the web addresses of the servers. */
   addresses: string[];
   /** Set if the token is for temporary workers. */
-  temporary?: boolean | undefined;
+  temporary?:
+    | boolean
+    | undefined;
+  /** Set if the token is for a personal worker. */
+  personal?: boolean | undefined;
 }
 
 export interface RevokeJoinTokenRequest {
@@ -212,7 +227,15 @@ export interface JoinResponse {
   clusterName: string;
   /** The addresses of the servers, for a worker node. */
   servers: ServerAddress[];
-  temporary?: boolean | undefined;
+  temporary?:
+    | boolean
+    | undefined;
+  /** `user/NAME`, for a personal worker. */
+  owner?:
+    | string
+    | undefined;
+  /** The owner created the token with the admin role. */
+  ownerIsAdmin?: boolean | undefined;
 }
 
 export interface ServerAddress {
@@ -972,6 +995,7 @@ function createBaseMember(): Member {
     liveness: "",
     running: 0,
     standby: undefined,
+    owner: undefined,
   };
 }
 
@@ -1018,6 +1042,9 @@ export const Member: MessageFns<Member> = {
     }
     if (message.standby !== undefined) {
       writer.uint32(112).bool(message.standby);
+    }
+    if (message.owner !== undefined) {
+      writer.uint32(122).string(message.owner);
     }
     return writer;
   },
@@ -1147,6 +1174,14 @@ export const Member: MessageFns<Member> = {
             message.standby = reader.bool();
             continue;
           }
+          case 15: {
+            if (tag !== 122) {
+              break;
+            }
+
+            message.owner = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1178,6 +1213,7 @@ export const Member: MessageFns<Member> = {
     message.liveness = object.liveness ?? "";
     message.running = object.running ?? 0;
     message.standby = object.standby ?? undefined;
+    message.owner = object.owner ?? undefined;
     return message;
   },
 };
@@ -1833,7 +1869,7 @@ export const ServerGroup: MessageFns<ServerGroup> = {
 };
 
 function createBaseCreateJoinTokenRequest(): CreateJoinTokenRequest {
-  return { role: "", lifetimeMillis: 0, uses: 0, temporary: undefined };
+  return { role: "", lifetimeMillis: 0, uses: 0, temporary: undefined, personal: undefined };
 }
 
 export const CreateJoinTokenRequest: MessageFns<CreateJoinTokenRequest> = {
@@ -1849,6 +1885,9 @@ export const CreateJoinTokenRequest: MessageFns<CreateJoinTokenRequest> = {
     }
     if (message.temporary !== undefined) {
       writer.uint32(32).bool(message.temporary);
+    }
+    if (message.personal !== undefined) {
+      writer.uint32(40).bool(message.personal);
     }
     return writer;
   },
@@ -1898,6 +1937,14 @@ export const CreateJoinTokenRequest: MessageFns<CreateJoinTokenRequest> = {
             message.temporary = reader.bool();
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.personal = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1919,12 +1966,13 @@ export const CreateJoinTokenRequest: MessageFns<CreateJoinTokenRequest> = {
     message.lifetimeMillis = object.lifetimeMillis ?? 0;
     message.uses = object.uses ?? 0;
     message.temporary = object.temporary ?? undefined;
+    message.personal = object.personal ?? undefined;
     return message;
   },
 };
 
 function createBaseCreateJoinTokenResponse(): CreateJoinTokenResponse {
-  return { token: "", tokenId: "", expiresAt: 0, addresses: [], temporary: undefined };
+  return { token: "", tokenId: "", expiresAt: 0, addresses: [], temporary: undefined, personal: undefined };
 }
 
 export const CreateJoinTokenResponse: MessageFns<CreateJoinTokenResponse> = {
@@ -1943,6 +1991,9 @@ export const CreateJoinTokenResponse: MessageFns<CreateJoinTokenResponse> = {
     }
     if (message.temporary !== undefined) {
       writer.uint32(40).bool(message.temporary);
+    }
+    if (message.personal !== undefined) {
+      writer.uint32(48).bool(message.personal);
     }
     return writer;
   },
@@ -2000,6 +2051,14 @@ export const CreateJoinTokenResponse: MessageFns<CreateJoinTokenResponse> = {
             message.temporary = reader.bool();
             continue;
           }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.personal = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2022,6 +2081,7 @@ export const CreateJoinTokenResponse: MessageFns<CreateJoinTokenResponse> = {
     message.expiresAt = object.expiresAt ?? 0;
     message.addresses = object.addresses?.map((e) => e) || [];
     message.temporary = object.temporary ?? undefined;
+    message.personal = object.personal ?? undefined;
     return message;
   },
 };
@@ -2324,7 +2384,17 @@ export const JoinRequest: MessageFns<JoinRequest> = {
 };
 
 function createBaseJoinResponse(): JoinResponse {
-  return { nodeId: "", peerId: 0, role: "", clusterId: "", clusterName: "", servers: [], temporary: undefined };
+  return {
+    nodeId: "",
+    peerId: 0,
+    role: "",
+    clusterId: "",
+    clusterName: "",
+    servers: [],
+    temporary: undefined,
+    owner: undefined,
+    ownerIsAdmin: undefined,
+  };
 }
 
 export const JoinResponse: MessageFns<JoinResponse> = {
@@ -2349,6 +2419,12 @@ export const JoinResponse: MessageFns<JoinResponse> = {
     }
     if (message.temporary !== undefined) {
       writer.uint32(56).bool(message.temporary);
+    }
+    if (message.owner !== undefined) {
+      writer.uint32(66).string(message.owner);
+    }
+    if (message.ownerIsAdmin !== undefined) {
+      writer.uint32(72).bool(message.ownerIsAdmin);
     }
     return writer;
   },
@@ -2422,6 +2498,22 @@ export const JoinResponse: MessageFns<JoinResponse> = {
             message.temporary = reader.bool();
             continue;
           }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.owner = reader.string();
+            continue;
+          }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.ownerIsAdmin = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2446,6 +2538,8 @@ export const JoinResponse: MessageFns<JoinResponse> = {
     message.clusterName = object.clusterName ?? "";
     message.servers = object.servers?.map((e) => ServerAddress.fromPartial(e)) || [];
     message.temporary = object.temporary ?? undefined;
+    message.owner = object.owner ?? undefined;
+    message.ownerIsAdmin = object.ownerIsAdmin ?? undefined;
     return message;
   },
 };

@@ -540,7 +540,12 @@ export interface CreateJoinToken {
   lifetimeMillis: number;
   uses: number;
   /** Since feature level 7. */
-  temporary?: boolean | undefined;
+  temporary?:
+    | boolean
+    | undefined;
+  /** Both since feature level 11. */
+  personal?: boolean | undefined;
+  ownerIsAdmin?: boolean | undefined;
 }
 
 export interface RevokeJoinToken {
@@ -6255,7 +6260,16 @@ export const RaiseFeatureLevel: MessageFns<RaiseFeatureLevel> = {
 };
 
 function createBaseCreateJoinToken(): CreateJoinToken {
-  return { tokenId: "", secretHash: "", role: "", lifetimeMillis: 0, uses: 0, temporary: undefined };
+  return {
+    tokenId: "",
+    secretHash: "",
+    role: "",
+    lifetimeMillis: 0,
+    uses: 0,
+    temporary: undefined,
+    personal: undefined,
+    ownerIsAdmin: undefined,
+  };
 }
 
 export const CreateJoinToken: MessageFns<CreateJoinToken> = {
@@ -6277,6 +6291,12 @@ export const CreateJoinToken: MessageFns<CreateJoinToken> = {
     }
     if (message.temporary !== undefined) {
       writer.uint32(48).bool(message.temporary);
+    }
+    if (message.personal !== undefined) {
+      writer.uint32(56).bool(message.personal);
+    }
+    if (message.ownerIsAdmin !== undefined) {
+      writer.uint32(64).bool(message.ownerIsAdmin);
     }
     return writer;
   },
@@ -6342,6 +6362,22 @@ export const CreateJoinToken: MessageFns<CreateJoinToken> = {
             message.temporary = reader.bool();
             continue;
           }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.personal = reader.bool();
+            continue;
+          }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.ownerIsAdmin = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6365,6 +6401,8 @@ export const CreateJoinToken: MessageFns<CreateJoinToken> = {
     message.lifetimeMillis = object.lifetimeMillis ?? 0;
     message.uses = object.uses ?? 0;
     message.temporary = object.temporary ?? undefined;
+    message.personal = object.personal ?? undefined;
+    message.ownerIsAdmin = object.ownerIsAdmin ?? undefined;
     return message;
   },
 };

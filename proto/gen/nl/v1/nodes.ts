@@ -95,7 +95,11 @@ export interface Node {
     | boolean
     | undefined;
   /** When a temporary worker's lifetime ends, if it has one. */
-  endsAt?: number | undefined;
+  endsAt?:
+    | number
+    | undefined;
+  /** `user/NAME`, for a personal worker. Its `rpc_address` is `tunnel`, because it has no port. */
+  owner?: string | undefined;
 }
 
 export interface Node_LabelsEntry {
@@ -310,6 +314,7 @@ function createBaseNode(): Node {
     unreachable: undefined,
     temporary: undefined,
     endsAt: undefined,
+    owner: undefined,
   };
 }
 
@@ -392,6 +397,9 @@ export const Node: MessageFns<Node> = {
     }
     if (message.endsAt !== undefined) {
       writer.uint32(1192).uint64(message.endsAt);
+    }
+    if (message.owner !== undefined) {
+      writer.uint32(1202).string(message.owner);
     }
     return writer;
   },
@@ -620,6 +628,14 @@ export const Node: MessageFns<Node> = {
             message.endsAt = longToNumber(reader.uint64());
             continue;
           }
+          case 150: {
+            if (tag !== 1202) {
+              break;
+            }
+
+            message.owner = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -671,6 +687,7 @@ export const Node: MessageFns<Node> = {
     message.unreachable = object.unreachable ?? undefined;
     message.temporary = object.temporary ?? undefined;
     message.endsAt = object.endsAt ?? undefined;
+    message.owner = object.owner ?? undefined;
     return message;
   },
 };

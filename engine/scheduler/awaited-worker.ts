@@ -1,0 +1,66 @@
+import { firstLack } from "../model/constraints.ts";
+import { PERSONAL_LEVEL } from "../model/feature-level.ts";
+import { hostNameOf } from "../model/node/node-labels.ts";
+import { teamNameOf } from "../model/users/team-name.ts";
+import { scheduleJobs } from "../state/alerts/alert-changes.ts";
+import type { ClusterView, Job, NodeRecord } from "../state/cluster-state.ts";
+import { workersOf } from "../state/nodes/personal-workers.ts";
+import { SCHEDULE } from "../state/schedules/schedule.ts";
+import type { NodeRequirements } from "../state/store/demand.ts";
+import { demandOf } from "./capacity.ts";
+import { isOutdated } from "./feasibility.ts";
+
+type Cause = { readonly words: string; readonly remedy: string };
+
+type ScheduleAlert = { readonly schedule: string; readonly kind: string; readonly detail: string };
+
+/** The alerts that a waiting job can cause. */
+const WAITING_KINDS = ["stuck", "no_success_for", "done_by", "running_for"];
+
+/** Why a job waits for a personal worker that otherwise suits it. */
+export function workerCause(node: NodeRecord, problem: "offline" | "outdated"): Cause {
+  const host = hostNameOf(node) || "its machine";
+  const subject = `waits for ${node.id}, the personal worker of ${userName(node.owner ?? "")}`;
+  return problem === "offline"
+    ? { words: `${subject}, which is offline`, remedy: `on ${host}, run nl worker up` }
+    : {
+        words: `${subject}, which is too old for this job`,
+        remedy: `on ${host}, upgrade nl and run nl worker up`,
+      };
+}
+
+/** The text of an active alert, with the personal worker that a run of its schedule waits for. */
+export function detailWithWorker(view: ClusterView, alert: ScheduleAlert): string {
+  const schedule = view.records(SCHEDULE).get(alert.schedule);
+  const applies = view.featureLevel >= PERSONAL_LEVEL && WAITING_KINDS.includes(alert.kind);
+  const jobs = schedule && applies ? scheduleJobs(view, schedule).filter(needsNode) : [];
+  for (const requirements of new Set(jobs.map((job) => demandOf(job).requirements))) {
+    const cause = awaitedWorker(view, requirements);
+    if (cause !== null) return `${alert.detail}; a job ${cause.words}: ${cause.remedy}`;
+  }
+  return alert.detail;
+}
+
+/** An array is running while its elements wait. */
+const needsNode = ({ state, reason }: Job): boolean =>
+  state === "running" || (state === "pending" && reason !== "held" && reason !== "blocked");
+
+function awaitedWorker(view: ClusterView, requirements: NodeRequirements): Cause | null {
+  const { principal, hereLevel } = requirements;
+  if (hereLevel === undefined || teamNameOf(userName(principal)) !== null) return null;
+  const needs = requirements.needs.filter(({ field }) => field === "here");
+  const offering = [...workersOf(view, principal), ...view.commonNodes.values()].filter(
+    ({ labels }) => firstLack(needs, labels, principal) === null,
+  );
+  const [first] = offering;
+  if (first === undefined) {
+    const machine = needs.find((need) => need.machine)?.machine?.replaceAll(",", " or ");
+    const words = `waits for the account of ${userName(principal)} on ${machine ?? "its machine"}`;
+    return { words, remedy: "in that account, run nl worker up" };
+  }
+  const works = (node: NodeRecord) => node.liveness === "alive" && !isOutdated(node, requirements);
+  if (first.owner === undefined || offering.some(works)) return null;
+  return workerCause(first, isOutdated(first, requirements) ? "outdated" : "offline");
+}
+
+const userName = (principal: string): string => principal.replace(/^user\//, "");
