@@ -7765,6 +7765,8 @@ components:
           type: number
         doneBy:
           type: string
+        remindMillis:
+          type: number
         paused:
           type: boolean
         by:
@@ -8242,6 +8244,8 @@ components:
           type: number
         doneBy:
           type: string
+        remindMillis:
+          type: number
         paused:
           type: boolean
         by:
@@ -9194,7 +9198,7 @@ components:
           description: "Time zone of `cron` and `at`, such as Europe/Paris (default UTC)"
           type: string
         needs:
-          description: "Your schedules whose latest runs must succeed first; without `cron`, the first sets the times"
+          description: "Schedules, yours or those with the same `team`, whose latest runs must succeed first; without `cron`, the first sets the times"
           maxItems: 20
           type: array
           items:
@@ -9267,7 +9271,7 @@ components:
           description: "Team whose members can read, rerun, backfill and pause it; it still runs as you (`nl help teams`)"
           type: string
         alert:
-          description: "When to alert: `no_success_for` (no run has succeeded for this long), `running_for` (a run is still running after this long), `done_by` (the runs have not succeeded by this time of day) and `failing` (`true` reports repeated failures once; a number, after that many in a row)"
+          description: "When to alert: `no_success_for` (no run has succeeded for this long), `running_for` (a run is still running after this long), `done_by` (the runs have not succeeded by this time of day) and `failing` (`true` reports repeated failures once; a number, after that many in a row). `remind` repeats active alerts at this interval"
           type: object
           properties:
             no_success_for:
@@ -9290,6 +9294,12 @@ components:
                 - type: integer
                   minimum: 1
                   maximum: 100
+            remind:
+              anyOf:
+                - type: string
+                  pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+                - type: number
+                  const: 0
           additionalProperties: false
         paused:
           description: "`true` or `false`; if omitted, the schedule keeps its current state"

@@ -1,6 +1,7 @@
 import type { UnixMillis } from "../model/ids.ts";
 import { alertChanges } from "../state/alerts/alert-changes.ts";
 import type { PassedDeadline } from "../state/alerts/deadline-alert.ts";
+import { dueReminders } from "../state/alerts/due-reminders.ts";
 import { SCHEDULE_HEALTH } from "../state/alerts/schedule-health.ts";
 import { recordedTime } from "../state/runs/recorded-time.ts";
 import { SCHEDULE, type Schedule } from "../state/schedules/schedule.ts";
@@ -28,7 +29,8 @@ export function watchSchedules(leadership: Leadership): void {
     const { view } = replica;
     const health = view.records(SCHEDULE_HEALTH).get(schedule.id);
     if (health === undefined) return view.featureLevel >= SCHEDULE_HEALTH.level;
-    return alertChanges({ view, schedule, health, now: replica.time() }).length > 0;
+    const watched = { view, schedule, health, now: replica.time() };
+    return alertChanges(watched).length > 0 || dueReminders(watched).length > 0;
   };
   leadership.poll(POLL_MILLIS, () => {
     const outdated = replica.view

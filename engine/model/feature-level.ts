@@ -141,6 +141,9 @@ export const MACHINES_LEVEL = 11;
 /** From this level on, a worker can belong to one user. */
 export const PERSONAL_LEVEL = 11;
 
+/** From this level on, a schedule can repeat its active alerts. */
+export const REMINDERS_LEVEL = 11;
+
 /** Clients up to this level do not send theirs. */
 export const DEFAULT_CLIENT_LEVEL = 8;
 

@@ -1,12 +1,4 @@
-import {
-  CARRY_LEVEL,
-  FLOWS_LEVEL,
-  KEEP_LEVEL,
-  MAIL_LEVEL,
-  PIPELINES_LEVEL,
-  SHARING_LEVEL,
-  V1_LEVEL,
-} from "./feature-level.ts";
+import { CARRY_LEVEL, FLOWS_LEVEL, KEEP_LEVEL, MAIL_LEVEL, PIPELINES_LEVEL, SHARING_LEVEL, V1_LEVEL, REMINDERS_LEVEL } from "./feature-level.ts";
 import { CATCH_UP_ALL, SCHEDULE_DEFAULTS, type ScheduleOptions } from "./schedule.ts";
 
 export const CATCH_UPS: ReadonlyMap<string, number> = new Map([
@@ -125,7 +117,7 @@ export const SCHEDULE_FIELDS = {
   },
   alert: {
     description:
-      "When to alert: `no_success_for` (no run has succeeded for this long), `running_for` (a run is still running after this long), `done_by` (the runs have not succeeded by this time of day) and `failing` (`true` reports repeated failures once; a number, after that many in a row)",
+      "When to alert: `no_success_for` (no run has succeeded for this long), `running_for` (a run is still running after this long), `done_by` (the runs have not succeeded by this time of day) and `failing` (`true` reports repeated failures once; a number, after that many in a row). `remind` repeats active alerts at this interval",
     options: {
       noSuccessForMillis: { ...ALERT_DURATION, part: "no_success_for" },
       runningForMillis: { ...ALERT_DURATION, part: "running_for" },
@@ -138,6 +130,7 @@ export const SCHEDULE_FIELDS = {
         refines: "alertFailing",
       },
       doneBy: { type: "text", default: undefined, level: CARRY_LEVEL, part: "done_by" },
+      remindMillis: { type: "duration", default: undefined, level: REMINDERS_LEVEL, part: "remind" },
     },
   },
   paused: { description: "`true` or `false`; if omitted, the schedule keeps its current state" },

@@ -48,6 +48,8 @@ export type RunOptions = {
   readonly failingRuns?: number | undefined;
   /** The time of day, as `HH:MM` in the schedule's zone, by which its runs must have succeeded. */
   readonly doneBy?: string | undefined;
+  /** The interval at which its active alerts are sent again. */
+  readonly remindMillis?: number | undefined;
   /** The team whose members may read and repair its runs. */
   readonly team?: string | undefined;
 };

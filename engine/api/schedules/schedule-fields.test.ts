@@ -35,6 +35,7 @@ const EXAMPLES: Record<Exclude<keyof typeof SCHEDULE_FIELDS, "defaults">, readon
     { failing: true },
     { failing: 3 },
     { done_by: "07:00" },
+    { remind: "12h" },
   ],
   paused: [true],
   parameters: [[{ name: "region", default: "eu" }]],

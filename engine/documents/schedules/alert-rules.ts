@@ -10,6 +10,7 @@ const DURATIONS = new Map<string, "noSuccessForMillis" | "runningForMillis">([
 
 const MILLIS_MIN = 1_000;
 const MILLIS_MAX = 400 * 86_400_000;
+const REMIND_MILLIS_MIN = 3_600_000;
 export const FAILING_RUNS_MAX = 100;
 
 type Parsed = Result<Partial<ScheduleOptions>, SpecError>;
@@ -31,9 +32,10 @@ export function parseAlertRules(input: unknown): Parsed {
 function parseRule(field: string, value: unknown): Parsed {
   if (field === "failing") return parseFailing(value);
   if (field === "done_by") return parseDoneBy(value);
+  if (field === "remind") return parseRemind(value);
   const key = DURATIONS.get(field);
   if (key === undefined) {
-    const hint = `fields: ${[...DURATIONS.keys(), "done_by", "failing"].join(", ")}`;
+    const hint = `fields: ${[...DURATIONS.keys(), "done_by", "failing", "remind"].join(", ")}`;
     return err(specError(`alert.${field}`, "is not a field of alert", hint));
   }
   const millis = parseDuration(value);
@@ -56,6 +58,13 @@ function parseDoneBy(value: unknown): Parsed {
     return ok({ doneBy: value.padStart(5, "0") });
   const message = "must be a time of day from 00:00 to 23:59, in the schedule's time zone";
   return err(specError("alert.done_by", message, 'done_by: "07:00"'));
+}
+
+function parseRemind(value: unknown): Parsed {
+  const millis = parseDuration(value);
+  if (millis.ok && millis.value >= REMIND_MILLIS_MIN && isInRange(millis.value))
+    return ok({ remindMillis: millis.value });
+  return err(specError("alert.remind", "must be a duration from 1h to 400d", "remind: 1d"));
 }
 
 const isInRange = (millis: number): boolean =>

@@ -47,6 +47,7 @@ const SYNTAX: Readonly<Record<OptionField, Syntax>> = {
         running_for: duration,
         done_by: z.string(),
         failing: z.union([z.boolean(), z.int().min(1).max(FAILING_RUNS_MAX)]),
+        remind: duration,
       })
       .partial(),
     parse: parseAlertRules,

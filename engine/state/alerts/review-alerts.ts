@@ -8,6 +8,7 @@ import { addAlertNotifications } from "../notifications/add-notifications.ts";
 import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
 import { alertChanges } from "./alert-changes.ts";
 import { examineDeadline, type PassedDeadline } from "./deadline-alert.ts";
+import { dueReminders } from "./due-reminders.ts";
 import { healthOf, SCHEDULE_HEALTH } from "./schedule-health.ts";
 
 /** `cause` is the job whose end began or ended the alert `failing`. */
@@ -41,8 +42,17 @@ function applyReviewAlerts(applying: Applying, { names, deadlines }: ReviewAlert
     const deadline = deadlines?.find((one) => one.name === name);
     const event = deadline && examineDeadline(applying, schedule, deadline);
     if (event) changeAlert(applying, schedule, event);
+    sendReminders(applying, schedule);
   }
   return applying.done();
+}
+
+function sendReminders(applying: Applying, schedule: Schedule): void {
+  const { state: view, at: now } = applying;
+  const health = healthOf(view, schedule.id, now);
+  const reminders = dueReminders({ view, schedule, health, now });
+  if (reminders.length > 0) applying.put(SCHEDULE_HEALTH, { ...health, remindedAt: now });
+  for (const reminder of reminders) addAlertNotifications(applying, schedule, reminder);
 }
 
 /** Begins and ends the alerts of a schedule as of this entry. */

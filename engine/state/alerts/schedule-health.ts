@@ -4,6 +4,7 @@ import {
   MAIL_LEVEL,
   MAINTENANCE_LEVEL,
   PIPELINES_LEVEL,
+  REMINDERS_LEVEL,
   SUCCESS_LEVEL,
   V1_LEVEL,
 } from "../../model/feature-level.ts";
@@ -42,6 +43,8 @@ export type ScheduleHealth = {
   /** When its kept runs were last found at risk or deleted, and when a deletion was last reported. */
   readonly keepAtRiskAt?: UnixMillis | undefined;
   readonly keepLostAt?: UnixMillis | undefined;
+  /** When its active alerts were last sent again. */
+  readonly remindedAt?: UnixMillis | undefined;
   /** How many scheduled times did not run, by cause. */
   readonly misses: Readonly<Record<MissKind, number>>;
   /** The active alerts, at most one of each kind, oldest first. */
@@ -96,6 +99,7 @@ export const SCHEDULE_HEALTH = recordKind<ScheduleHealth>({
       SUCCESS_LEVEL,
       group<HeldWork>({ since: number(), at: number(), detail: text(), isSuccess: flag() }),
     ),
+    remindedAt: omittable(REMINDERS_LEVEL, number<UnixMillis>()),
   },
 });
 

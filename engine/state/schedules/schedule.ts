@@ -4,6 +4,7 @@ import {
   MAIL_LEVEL,
   NEEDS_LEVEL,
   PIPELINES_LEVEL,
+  REMINDERS_LEVEL,
   SHARING_LEVEL,
   V1_LEVEL,
   ZONE_RULES_LEVEL,
@@ -211,5 +212,6 @@ export const SCHEDULE = recordKind<Schedule>({
     team: omittable(SHARING_LEVEL, word()),
     ownedSince: omittable(SHARING_LEVEL, number<Index>()),
     nextWall: omittable(ZONE_RULES_LEVEL, number()),
+    remindMillis: omittable(REMINDERS_LEVEL, number()),
   },
 });

@@ -1,3 +1,4 @@
+import { recentDefinitions } from "../schedules/changes/schedule-change.ts";
 import { specBlobs } from "../../model/job-fields/spec-blobs.ts";
 import type { ClusterView, SpecRecord } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
@@ -35,7 +36,7 @@ export const templateUploads = (view: ClusterView): readonly string[] =>
   [...view.records(TEMPLATE).values()].flatMap(({ definition }) => uploadsOfTemplate(definition));
 
 /** The uploads that schedules and templates reference. A job may need them at any time. */
-export function pinnedUploads(view: ClusterView): Set<string> {
+function definedUploads(view: ClusterView): Set<string> {
   const hashes = new Set<string>();
   for (const { jobs } of view.records(SCHEDULE).values()) {
     for (const hash of jobs.flatMap(({ spec }) => blobsOf(spec))) hashes.add(hash);
@@ -44,9 +45,15 @@ export function pinnedUploads(view: ClusterView): Set<string> {
   return hashes;
 }
 
-/** The pinned uploads, and the uploads of unfinished jobs. */
+/** The uploads that must stay: also those that an undo may bring back. */
+export function pinnedUploads(view: ClusterView, now = view.appliedAt): ReadonlySet<string> {
+  const earlier = recentDefinitions(view, now).flatMap(({ jobs }) => jobs);
+  return definedUploads(view).union(new Set(earlier.flatMap(({ spec }) => blobsOf(spec))));
+}
+
+/** The uploads without which a schedule, a template or an unfinished job fails. */
 export function neededUploads(view: ClusterView): ReadonlySet<string> {
-  const hashes = pinnedUploads(view);
+  const hashes = definedUploads(view);
   for (const job of view.jobs.values()) {
     if (!isJobFinished(job)) for (const hash of blobsOfRecord(job.spec)) hashes.add(hash);
   }

@@ -7,6 +7,8 @@ import { type Appointment, check, type Workload, type Year } from "../year.ts";
 const TIME = "03:15";
 /** On these days of a cycle, the load fails after it has written its rows. */
 const BROKEN_DAYS = [4, 10, 11, 24];
+/** On this day of a cycle, Cy removes the schedule by mistake. */
+const UNDO_DAY = 5;
 
 const LOAD = `read -r last status </world/orders
 seq $((\${NL_PREVIOUS_RESULT:-0} + 1)) "$last" >>/world/warehouse
@@ -29,6 +31,9 @@ export function orders(year: Year): Workload {
       result: { from: "stdout" },
       carry: true,
     });
+  const removeAndUndo = async (): Promise<void> => {
+    for (const verb of ["rm", "undo"]) await year.cluster.nl("cy", "schedule", verb, "orders");
+  };
   const load = (day: Day): Promise<void> => {
     const isBroken = BROKEN_DAYS.includes(day.ofCycle);
     last += 1 + (day.number % 5);
@@ -47,6 +52,7 @@ export function orders(year: Year): Workload {
 
   const plan = (day: Day): readonly Appointment[] => [
     ...(day.number === year.upgradeDay + 1 ? [["00:10", create] as const] : []),
+    ...(day.ofCycle === UNDO_DAY ? [["03:00", removeAndUndo] as const] : []),
     [TIME, () => load(day)],
   ];
   return {

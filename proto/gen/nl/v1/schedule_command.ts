@@ -52,6 +52,10 @@ export interface PutSchedule {
   doneBy?:
     | string
     | undefined;
+  /** The interval at which active alerts are sent again. Requires feature level 11. */
+  remindMillis?:
+    | number
+    | undefined;
   /** How long finished jobs are kept, or of how many runs; at most one. Requires feature level 9. */
   keepMillis?: number | undefined;
   keepRuns?:
@@ -287,6 +291,7 @@ function createBasePutSchedule(): PutSchedule {
     alertFailing: false,
     failingRuns: undefined,
     doneBy: undefined,
+    remindMillis: undefined,
     keepMillis: undefined,
     keepRuns: undefined,
     team: undefined,
@@ -359,6 +364,9 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     }
     if (message.doneBy !== undefined) {
       writer.uint32(434).string(message.doneBy);
+    }
+    if (message.remindMillis !== undefined) {
+      writer.uint32(960).uint64(message.remindMillis);
     }
     if (message.keepMillis !== undefined) {
       writer.uint32(480).uint64(message.keepMillis);
@@ -561,6 +569,14 @@ export const PutSchedule: MessageFns<PutSchedule> = {
             message.doneBy = reader.string();
             continue;
           }
+          case 120: {
+            if (tag !== 960) {
+              break;
+            }
+
+            message.remindMillis = longToNumber(reader.uint64());
+            continue;
+          }
           case 60: {
             if (tag !== 480) {
               break;
@@ -685,6 +701,7 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     message.alertFailing = object.alertFailing ?? false;
     message.failingRuns = object.failingRuns ?? undefined;
     message.doneBy = object.doneBy ?? undefined;
+    message.remindMillis = object.remindMillis ?? undefined;
     message.keepMillis = object.keepMillis ?? undefined;
     message.keepRuns = object.keepRuns ?? undefined;
     message.team = object.team ?? undefined;

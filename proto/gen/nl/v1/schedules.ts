@@ -61,6 +61,10 @@ export interface ScheduleDefinition {
   doneBy?:
     | string
     | undefined;
+  /** The interval at which active alerts are sent again. Requires feature level 11. */
+  remindMillis?:
+    | number
+    | undefined;
   /** How long finished jobs are kept, or of how many runs; at most one. Requires feature level 9. */
   keepMillis?: number | undefined;
   keepRuns?:
@@ -89,8 +93,8 @@ export interface ScheduleDefinition {
 /** What starts or holds back the runs of a schedule, apart from its times. */
 export interface Triggers {
   /**
-   * The owner's schedules whose latest runs must succeed first. A schedule without times takes
-   * those of the first one.
+   * The schedules whose latest runs must succeed first: the owner's or, since feature level 11,
+   * those with the same `team`. A schedule without times takes those of the first one.
    */
   needs: string[];
   /** Dates without a run, such as "2026-12-25", in the schedule's time zone. */
@@ -202,7 +206,11 @@ export interface GetScheduleRequest {
     | boolean
     | undefined;
   /** Consecutive empty runs share the entry of the last one. */
-  foldEmpty?: boolean | undefined;
+  foldEmpty?:
+    | boolean
+    | undefined;
+  /** Return the changes, also of a removed schedule. Requires feature level 11. */
+  withChanges?: boolean | undefined;
 }
 
 export interface GetScheduleResponse {
@@ -217,6 +225,31 @@ export interface GetScheduleResponse {
     | undefined;
   /** On request: what removing the schedule would do to runs. */
   removalEffects: RunEffect[];
+  /** On request, for owners and administrators. If the schedule was removed, `schedule` is absent. */
+  changes?: ScheduleChanges | undefined;
+}
+
+export interface ScheduleChanges {
+  /** Consecutive, and oldest first. */
+  items: ScheduleChange[];
+}
+
+export interface ScheduleChange {
+  /** Counts from 1. */
+  number: number;
+  at: number;
+  /** The author, such as "user/alice". */
+  by: string;
+  /** "changed", "removed", "added" (again, after a removal) */
+  kind: string;
+  /** The owner before the change. */
+  principal: string;
+  /** The schedule before the change, without any state. Only for that owner and administrators. */
+  before?:
+    | Schedule
+    | undefined;
+  /** Why the caller must not send `before` as it is; empty if PutSchedule can restore it. */
+  obstacle: string;
 }
 
 /** A scheduled time that has no jobs yet. */
@@ -601,6 +634,7 @@ function createBaseScheduleDefinition(): ScheduleDefinition {
     alertFailing: false,
     failingRuns: undefined,
     doneBy: undefined,
+    remindMillis: undefined,
     keepMillis: undefined,
     keepRuns: undefined,
     team: undefined,
@@ -655,6 +689,9 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
     }
     if (message.doneBy !== undefined) {
       writer.uint32(434).string(message.doneBy);
+    }
+    if (message.remindMillis !== undefined) {
+      writer.uint32(960).uint64(message.remindMillis);
     }
     if (message.keepMillis !== undefined) {
       writer.uint32(480).uint64(message.keepMillis);
@@ -808,6 +845,14 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
             message.doneBy = reader.string();
             continue;
           }
+          case 120: {
+            if (tag !== 960) {
+              break;
+            }
+
+            message.remindMillis = longToNumber(reader.uint64());
+            continue;
+          }
           case 60: {
             if (tag !== 480) {
               break;
@@ -903,6 +948,7 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
     message.alertFailing = object.alertFailing ?? false;
     message.failingRuns = object.failingRuns ?? undefined;
     message.doneBy = object.doneBy ?? undefined;
+    message.remindMillis = object.remindMillis ?? undefined;
     message.keepMillis = object.keepMillis ?? undefined;
     message.keepRuns = object.keepRuns ?? undefined;
     message.team = object.team ?? undefined;
@@ -1749,6 +1795,7 @@ function createBaseGetScheduleRequest(): GetScheduleRequest {
     historyBefore: undefined,
     withRemovalEffects: undefined,
     foldEmpty: undefined,
+    withChanges: undefined,
   };
 }
 
@@ -1774,6 +1821,9 @@ export const GetScheduleRequest: MessageFns<GetScheduleRequest> = {
     }
     if (message.foldEmpty !== undefined) {
       writer.uint32(56).bool(message.foldEmpty);
+    }
+    if (message.withChanges !== undefined) {
+      writer.uint32(960).bool(message.withChanges);
     }
     return writer;
   },
@@ -1847,6 +1897,14 @@ export const GetScheduleRequest: MessageFns<GetScheduleRequest> = {
             message.foldEmpty = reader.bool();
             continue;
           }
+          case 120: {
+            if (tag !== 960) {
+              break;
+            }
+
+            message.withChanges = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1871,12 +1929,21 @@ export const GetScheduleRequest: MessageFns<GetScheduleRequest> = {
     message.historyBefore = object.historyBefore ?? undefined;
     message.withRemovalEffects = object.withRemovalEffects ?? undefined;
     message.foldEmpty = object.foldEmpty ?? undefined;
+    message.withChanges = object.withChanges ?? undefined;
     return message;
   },
 };
 
 function createBaseGetScheduleResponse(): GetScheduleResponse {
-  return { schedule: undefined, next: [], index: 0, waitingRuns: [], incompleteUntil: undefined, removalEffects: [] };
+  return {
+    schedule: undefined,
+    next: [],
+    index: 0,
+    waitingRuns: [],
+    incompleteUntil: undefined,
+    removalEffects: [],
+    changes: undefined,
+  };
 }
 
 export const GetScheduleResponse: MessageFns<GetScheduleResponse> = {
@@ -1902,6 +1969,9 @@ export const GetScheduleResponse: MessageFns<GetScheduleResponse> = {
     }
     for (const v of message.removalEffects) {
       RunEffect.encode(v!, writer.uint32(50).fork()).join();
+    }
+    if (message.changes !== undefined) {
+      ScheduleChanges.encode(message.changes, writer.uint32(962).fork()).join();
     }
     return writer;
   },
@@ -1977,6 +2047,14 @@ export const GetScheduleResponse: MessageFns<GetScheduleResponse> = {
             message.removalEffects.push(RunEffect.decode(reader, reader.uint32()));
             continue;
           }
+          case 120: {
+            if (tag !== 962) {
+              break;
+            }
+
+            message.changes = ScheduleChanges.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2002,6 +2080,193 @@ export const GetScheduleResponse: MessageFns<GetScheduleResponse> = {
     message.waitingRuns = object.waitingRuns?.map((e) => WaitingRun.fromPartial(e)) || [];
     message.incompleteUntil = object.incompleteUntil ?? undefined;
     message.removalEffects = object.removalEffects?.map((e) => RunEffect.fromPartial(e)) || [];
+    message.changes = (object.changes !== undefined && object.changes !== null)
+      ? ScheduleChanges.fromPartial(object.changes)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseScheduleChanges(): ScheduleChanges {
+  return { items: [] };
+}
+
+export const ScheduleChanges: MessageFns<ScheduleChanges> = {
+  encode(message: ScheduleChanges, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.items) {
+      ScheduleChange.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ScheduleChanges {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseScheduleChanges();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.items.push(ScheduleChange.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ScheduleChanges>): ScheduleChanges {
+    return ScheduleChanges.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ScheduleChanges>): ScheduleChanges {
+    const message = createBaseScheduleChanges();
+    message.items = object.items?.map((e) => ScheduleChange.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseScheduleChange(): ScheduleChange {
+  return { number: 0, at: 0, by: "", kind: "", principal: "", before: undefined, obstacle: "" };
+}
+
+export const ScheduleChange: MessageFns<ScheduleChange> = {
+  encode(message: ScheduleChange, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.number !== 0) {
+      writer.uint32(8).uint32(message.number);
+    }
+    if (message.at !== 0) {
+      writer.uint32(16).uint64(message.at);
+    }
+    if (message.by !== "") {
+      writer.uint32(26).string(message.by);
+    }
+    if (message.kind !== "") {
+      writer.uint32(34).string(message.kind);
+    }
+    if (message.principal !== "") {
+      writer.uint32(42).string(message.principal);
+    }
+    if (message.before !== undefined) {
+      Schedule.encode(message.before, writer.uint32(50).fork()).join();
+    }
+    if (message.obstacle !== "") {
+      writer.uint32(58).string(message.obstacle);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ScheduleChange {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseScheduleChange();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.number = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.at = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.by = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.kind = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.principal = reader.string();
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.before = Schedule.decode(reader, reader.uint32());
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.obstacle = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ScheduleChange>): ScheduleChange {
+    return ScheduleChange.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ScheduleChange>): ScheduleChange {
+    const message = createBaseScheduleChange();
+    message.number = object.number ?? 0;
+    message.at = object.at ?? 0;
+    message.by = object.by ?? "";
+    message.kind = object.kind ?? "";
+    message.principal = object.principal ?? "";
+    message.before = (object.before !== undefined && object.before !== null)
+      ? Schedule.fromPartial(object.before)
+      : undefined;
+    message.obstacle = object.obstacle ?? "";
     return message;
   },
 };
