@@ -15,7 +15,7 @@ export const scheduleRm = command({
     const { removalEffects } = orFail(await client.getSchedule(name, request));
     orFail(await client.removeSchedule(name));
     world.err(`schedule ${name} removed\n`);
-    const effects = removalEffects.filter(({ kind }) => kind === "expiring" || kind === "carried");
+    const effects = removalEffects.filter(({ kind }) => ["expiring", "carried", "held"].includes(kind));
     world.err(effectLines(effects));
     return 0;
   }),

@@ -144,6 +144,9 @@ export const PERSONAL_LEVEL = 11;
 /** From this level on, a schedule can repeat its active alerts. */
 export const REMINDERS_LEVEL = 11;
 
+/** From this level on, a schedule can need another owner's, if both are shared with one team. */
+export const TEAM_NEEDS_LEVEL = 11;
+
 /** Clients up to this level do not send theirs. */
 export const DEFAULT_CLIENT_LEVEL = 8;
 

@@ -1,4 +1,13 @@
-import { CARRY_LEVEL, FLOWS_LEVEL, KEEP_LEVEL, MAIL_LEVEL, PIPELINES_LEVEL, SHARING_LEVEL, V1_LEVEL, REMINDERS_LEVEL } from "./feature-level.ts";
+import {
+  CARRY_LEVEL,
+  FLOWS_LEVEL,
+  KEEP_LEVEL,
+  MAIL_LEVEL,
+  PIPELINES_LEVEL,
+  REMINDERS_LEVEL,
+  SHARING_LEVEL,
+  V1_LEVEL,
+} from "./feature-level.ts";
 import { CATCH_UP_ALL, SCHEDULE_DEFAULTS, type ScheduleOptions } from "./schedule.ts";
 
 export const CATCH_UPS: ReadonlyMap<string, number> = new Map([
@@ -62,7 +71,7 @@ export const SCHEDULE_FIELDS = {
   },
   needs: {
     description:
-      "Your schedules whose latest runs must succeed first; without `cron`, the first sets the times",
+      "Schedules, yours or those with the same `team`, whose latest runs must succeed first; without `cron`, the first sets the times",
   },
   except: { description: "Dates without a run, such as `[2026-12-25]`" },
   webhook: {
@@ -130,7 +139,12 @@ export const SCHEDULE_FIELDS = {
         refines: "alertFailing",
       },
       doneBy: { type: "text", default: undefined, level: CARRY_LEVEL, part: "done_by" },
-      remindMillis: { type: "duration", default: undefined, level: REMINDERS_LEVEL, part: "remind" },
+      remindMillis: {
+        type: "duration",
+        default: undefined,
+        level: REMINDERS_LEVEL,
+        part: "remind",
+      },
     },
   },
   paused: { description: "`true` or `false`; if omitted, the schedule keeps its current state" },

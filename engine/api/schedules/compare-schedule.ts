@@ -9,17 +9,19 @@ import { definitionOf } from "../../records/definition.ts";
 import { sourceFields } from "../../records/schedule-definition.ts";
 import type { SourceRecord } from "../../records/schedule-schema.ts";
 import { isRestrictedSpec } from "../../state/access/restricted-spec.ts";
-import { declaredTiming } from "../../state/schedules/needs-graph.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import { declaredTiming, hasOutdatedTimes } from "../../state/schedules/needs-graph.ts";
 import { optionsOf, type PutSchedule } from "../../state/schedules/put-schedule.ts";
-import type { Schedule, ScheduledJob } from "../../state/schedules/schedule.ts";
+import { type Schedule, type ScheduledJob, SCHEDULE } from "../../state/schedules/schedule.ts";
 import { isSameWork } from "../access/node-account.ts";
 
 /** What the command would change. `author` owns the schedule afterwards. */
 export function compareSchedule(
-  known: Schedule | undefined,
+  view: ClusterView,
   body: PutSchedule,
   author: string,
 ): Pick<PutScheduleResponse, "change" | "fields"> {
+  const known = view.records(SCHEDULE).get(body.name);
   if (known === undefined) return { change: "created", fields: [] };
   const fields = [...differences(known, body)];
   const hasMark = (jobs: readonly ScheduledJob[]) =>
@@ -30,6 +32,7 @@ export function compareSchedule(
   if (known.parameters !== body.parameters) fields.push("parameters");
   // A placeholder can move without changing the jobs that the defaults produce.
   if (fields.length === 0 && !isSameSource(known.source, body.source)) fields.push("jobs");
+  if (hasOutdatedTimes(view, known)) fields.push("times");
   if ((body.project ?? known.project) !== known.project) fields.unshift("project");
   if (body.takeOver) fields.unshift("owner");
   return { change: fields.length > 0 ? "changed" : "same", fields };

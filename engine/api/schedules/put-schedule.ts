@@ -99,8 +99,8 @@ export const putSchedule: Handler<"putSchedule"> = async (
     rejectTriggers(view, owner, { body, earlier });
   if (rejection !== null) return err(rejection);
   const principal = authorOf(owner.principal);
-  const { change, fields } = compareSchedule(known, body, principal);
-  const foreign = rejectTiming(view, caller, { id: body.name, known, principal, fields });
+  const { change, fields } = compareSchedule(view, body, principal);
+  const foreign = rejectTiming(view, caller, { body, known, principal, fields });
   if (foreign !== null) return err(foreign);
   const previousOwner = change === "same" ? "" : previousOwnerOf(known, principal);
   const { dropped, effects } = editEffects(view, {
@@ -166,35 +166,37 @@ function rejectTriggers(
     const message = `job ${reader.name} cannot have its own input: it receives the body of the webhook`;
     return nlError("invalid_spec", message, "use files instead of stdin");
   }
-  const wanted = { ...order, id, principal: authorOf(owner.principal) };
+  const wanted = { ...order, id, principal: authorOf(owner.principal), mayUseAll: body.mayUseAll };
   const rejection = rejectNeeds(view, wanted, earlier);
   return rejection === null ? null : rejectionError(rejection);
 }
 
 /** `principal` owns the schedule after the change. */
 type Change = Pick<Wanted, "known"> & {
-  readonly id: string;
+  readonly body: PutSchedule;
   readonly principal: string;
   readonly fields: readonly string[];
 };
 
 /** The fields that decide the times of the schedules that inherit them. */
-const INHERITED_FIELDS: ReadonlySet<string> = new Set(["cron", "every", "at", "timezone", "needs"]);
+const INHERITED_FIELDS: ReadonlySet<string> = new Set(["cron", "every", "at", "timezone", "needs", "times"]);
 
 /** Changing when a schedule runs, without defining its jobs, starts it as surely as running it does. */
 function rejectTiming(view: ClusterView, caller: Caller, change: Change): NlError | null {
-  const { known, principal, fields } = change;
+  const { body, known, principal, fields } = change;
   if (mayStartAll(caller, principal)) return null;
   const isTiming = (field: string): boolean =>
     !["paused", "description", "project"].includes(field) && !field.startsWith("alert.");
   const isForeign = known?.principal === principal && !isOwner(caller, known);
   const isInherited = known === undefined || fields.some((field) => INHERITED_FIELDS.has(field));
+  const after = { id: body.name, team: body.order.team, mayUseAll: body.mayUseAll, principal };
   const retimed = [
     ...(isForeign && fields.some(isTiming) ? [known] : []),
-    ...(isInherited ? allHeirs(view, change) : []),
+    // A colleague has agreed to follow these times.
+    ...(isInherited ? allHeirs(view, after).filter((one) => one.principal === principal) : []),
   ];
   for (const { id, jobs } of retimed) {
-    const heir = id === change.id ? "" : `, which takes its times from ${change.id},`;
+    const heir = id === body.name ? "" : `, which takes its times from ${body.name},`;
     const specs = jobs.map(({ spec }) => spec);
     const subject = `schedule ${id}${heir}`;
     const rejection = rejectStart(caller, view, { subject, principal, specs });
@@ -305,8 +307,7 @@ function rejectTheirSecrets(view: ClusterView, owner: Caller, body: PutSchedule)
   const { jobs, webhook } = body.order;
   const secrets = [...jobs.flatMap((job) => job.secrets), ...(webhook ? [webhook.secret] : [])];
   const author = { state: view, principal: authorOf(owner.principal) };
-  const known = view.records(SCHEDULE).get(body.name);
-  if (compareSchedule(known, body, author.principal).change === "same") return null;
+  if (compareSchedule(view, body, author.principal).change === "same") return null;
   const rejection = rejectSecrets(author, { secrets }, body.mayUseAll);
   return rejection === null ? null : rejectionError(rejection);
 }

@@ -9,6 +9,7 @@ import { runAt } from "../../state/runs/read-runs.ts";
 import { jobsOfRun } from "../../state/runs/run-jobs.ts";
 import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
 import { blockedRun } from "../../state/schedules/blocked-runs.ts";
+import { needObstacle, validNeed } from "../../state/schedules/may-need.ts";
 import { needsStatus } from "../../state/schedules/needs-status.ts";
 import {
   type BlockedRun,
@@ -70,8 +71,8 @@ function lostDateNote(
   dependent: Schedule,
   { schedule, at }: NeededTime,
 ): string {
-  const needed = view.records(SCHEDULE).get(schedule);
-  if (needed?.principal !== dependent.principal || at === null) return "";
+  const needed = validNeed(view, dependent, schedule);
+  if (needed === undefined || at === null) return "";
   if (knownTimezone(view, needed, at) !== null || latestTime(needed, at) === at) return "";
   return " (its time zone is not on record, so no run at the new times replaces it)";
 }
@@ -83,7 +84,10 @@ function releaseCommand(
   { schedule: name, at: own, substitute }: NeededTime & { readonly substitute: UnixMillis | null },
 ): string {
   const needed = view.records(SCHEDULE).get(name);
-  if (needed?.principal !== dependent.principal) return `remove ${name} from needs`;
+  if (needed === undefined) return `remove ${name} from needs`;
+  const obstacle = needObstacle(view, dependent, needed);
+  if (obstacle !== null)
+    return `remove ${name} from needs${dependent.team ? `, or ${obstacle.remedy}` : ""}`;
   const isOwnFirst =
     own !== null && (blockedRun(needed, own) || jobToResume(view, runAt(view, needed, own)));
   const at = isOwnFirst ? own : (substitute ?? own);

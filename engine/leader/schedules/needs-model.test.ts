@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { SimRandom } from "../../../tests/sim/world/sim-random.ts";
 import { runsTier } from "../../../tests/support/tier.ts";
-import { NEEDS_LEVEL } from "../../model/feature-level.ts";
+import { NEEDS_LEVEL, TEAM_NEEDS_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import { SCHEDULE_HEALTH } from "../../state/alerts/schedule-health.ts";
 import type { CommandBody } from "../../state/command.ts";
@@ -12,7 +12,7 @@ import { minute, putNightly } from "../../state/testing/test-schedule.ts";
 import { neededTimes } from "./needed-times.ts";
 import { WaitingRuns } from "./waiting-runs.ts";
 
-const SEEDS = Number(process.env["NL_MODEL_SEEDS"] ?? (runsTier("ci") ? 100 : 15));
+const SEEDS = Number(process.env["NL_MODEL_SEEDS"] ?? (runsTier("ci") ? 100 : 8));
 const STEPS = 60;
 const ETL_MINUTES = 3;
 
@@ -25,6 +25,8 @@ type EtlRun = { readonly number: number; readonly hasOwnValues: boolean; state: 
 class Model {
   readonly etl = new Map<UnixMillis, EtlRun>();
   readonly report = new Map<UnixMillis, "waiting" | "started" | "skipped">();
+  /** False while the schedules have two owners, and one has left their team. */
+  isValid = true;
 
   get waiting(): readonly UnixMillis[] {
     return [...this.report.keys()].filter((at) => this.report.get(at) === "waiting");
@@ -36,6 +38,7 @@ class Model {
   }
 
   settle(): void {
+    if (!this.isValid) return;
     for (const at of this.waiting) {
       if (this.needed(at) === undefined) this.report.set(at, "skipped");
       if (this.needed(at) === "completed") this.report.set(at, "started");
@@ -47,16 +50,20 @@ class Model {
 class Cluster extends TestCluster {
   /** How many schedules were examined. */
   checks = 0;
+  readonly reportOwner: string;
   readonly #runs = new WaitingRuns();
   readonly #concerned = new Set<string>();
   #lastNumber = 0;
 
-  constructor() {
-    super({ state: new TestCluster({ nodes: 1, featureLevel: NEEDS_LEVEL }).state });
+  constructor(reportOwner = "alice") {
+    const featureLevel = reportOwner === "alice" ? NEEDS_LEVEL : TEAM_NEEDS_LEVEL;
+    super({ state: new TestCluster({ nodes: 1, featureLevel }).state });
+    this.reportOwner = reportOwner;
   }
 
   override change(body: CommandBody): ReturnType<TestCluster["change"]> {
-    const change = super.change(body);
+    const user = "name" in body && body.name === "report" ? this.reportOwner : "alice";
+    const change = super.change(body, { principal: `user/${user}` });
     for (const name of this.#runs.concerned(this.state, change.facts)) this.#concerned.add(name);
     return change;
   }
@@ -66,7 +73,7 @@ class Cluster extends TestCluster {
   }
 
   put(name: string, change: Partial<ScheduleSpec>): void {
-    this.run({ ...putNightly({ overlap: "allow", ...change }), name });
+    this.run({ ...putNightly({ overlap: "allow", team: "data", ...change }), name });
   }
 
   newNumber(): number {
@@ -100,7 +107,11 @@ class Cluster extends TestCluster {
       const schedule = this.state.records(SCHEDULE).get(name);
       const next = schedule && this.#runs.nextReview(this.state, schedule);
       if (next?.kind !== "fire") continue;
-      const number = this.fire(name, { cause: "needs", instant: next.instant });
+      const number = this.fire(name, {
+        cause: "needs",
+        instant: next.instant,
+        needs: next.needs ?? [],
+      });
       if (this.state.jobs.has(job(number))) this.end(number, "completed");
     }
   }
@@ -116,7 +127,17 @@ type World = { readonly cluster: Cluster; readonly model: Model; readonly random
 
 const minutesOf = (at: UnixMillis): number => Math.floor((at - minute(0)) / 60_000);
 
-function applyBoth({ cluster }: World): void {
+const OWNERS = ["alice", "bob"];
+
+function setMembers({ cluster, model }: World, members: readonly string[]): void {
+  if (cluster.reportOwner === "alice") return;
+  cluster.run({ kind: "set-team", name: "data", members });
+  model.isValid = members.length === OWNERS.length;
+}
+
+function applyBoth(world: World): void {
+  const { cluster } = world;
+  setMembers(world, OWNERS);
   const minutes = minutesOf(cluster.now);
   const when = { kind: "every", everyMillis: ETL_MINUTES * 60_000 } as const;
   cluster.put("etl", { when, startsAt: minute(minutes - (minutes % ETL_MINUTES)) });
@@ -223,6 +244,8 @@ const OPERATIONS = {
     cluster.run({ kind: "cancel-waiting-run", name: "report", instant, mayChangeAny: false });
     model.report.set(instant, "skipped");
   },
+  changeMembers: (world) =>
+    setMembers(world, world.model.isValid ? [world.random.pick(OWNERS)] : OWNERS),
   removeAndApply(world) {
     const { cluster, model } = world;
     for (const name of ["report", "etl"])
@@ -240,9 +263,9 @@ const WEIGHTED = [
 ] as Operation[];
 
 /** What differs between the cluster and the model after the operations of a seed, or null. */
-function firstDifference(seed: number): object | null {
+function firstDifference(seed: number, reportOwner: string): object | null {
   const world = {
-    cluster: new Cluster(),
+    cluster: new Cluster(reportOwner),
     model: new Model(),
     random: new SimRandom(seed, "needs"),
   };
@@ -263,7 +286,7 @@ function firstDifference(seed: number): object | null {
       waiting: (report.blocked ?? []).map(({ at }) => at),
       isStuck,
     };
-    const hasFailure = model.waiting.some((at) => model.needed(at) !== "running");
+    const hasFailure = model.waiting.some((at) => !model.isValid || model.needed(at) !== "running");
     const expected = {
       started: [...model.report.keys()].filter((at) => model.report.get(at) === "started"),
       waiting: model.waiting,
@@ -275,9 +298,12 @@ function firstDifference(seed: number): object | null {
   return null;
 }
 
-test("needs agrees with its model after each of many random operations", () => {
-  for (let seed = 1; seed <= SEEDS; seed++) expect(firstDifference(seed)).toBeNull();
-});
+test.each(OWNERS)(
+  "needs agrees with its model after each random operation, if %s owns report",
+  (owner) => {
+    for (let seed = 1; seed <= SEEDS; seed++) expect(firstDifference(seed, owner)).toBeNull();
+  },
+);
 
 test("releasing a chain of ten times as many schedules examines ten times as many", () => {
   const checksFor = (length: number): number => {

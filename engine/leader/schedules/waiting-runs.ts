@@ -1,5 +1,7 @@
 import { PRESENT_TIMES } from "../../calendar/moved-times.ts";
 import { isFull } from "../../model/limits.ts";
+import { TEAM } from "../../state/access/team.ts";
+import { USER } from "../../state/access/user.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { Fact } from "../../state/fact.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
@@ -36,7 +38,8 @@ export class WaitingRuns {
       ...(this.#dependents.get(one) ?? []),
     ]);
     const own = [...linked].filter((name) => this.#needs.has(name) || this.#queued.has(name));
-    for (const name of [...dependents, ...own]) {
+    const shared = facts.some(changesMembers) ? this.#needs.keys() : [];
+    for (const name of [...dependents, ...own, ...shared]) {
       this.#settled.delete(name);
       names.add(name);
     }
@@ -89,6 +92,10 @@ export class WaitingRuns {
     }
   }
 }
+
+/** Such a change can make the need of a colleague's schedule valid or invalid. */
+const changesMembers = (fact: Fact): boolean =>
+  fact.kind === "record-changed" && [TEAM.name, USER.name].includes(fact.recordKind);
 
 /** The schedules whose jobs have changed. The jobs of the first feature levels have no link to theirs. */
 function jobChanges(

@@ -1,11 +1,11 @@
-import { SUCCESS_LEVEL } from "../../model/feature-level.ts";
+import { SUCCESS_LEVEL, TEAM_NEEDS_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { isFull, LIMITS } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
 import { recorded, type Unstarted } from "../runs/record-firing.ts";
 import { neededRun } from "./needed-run.ts";
 import { needsStatus, type ReviewedRun } from "./needs-status.ts";
-import type { BlockedRun, Schedule } from "./schedule.ts";
+import { type BlockedRun, SCHEDULE, type Schedule } from "./schedule.ts";
 import { skipRemark } from "./skip-remark.ts";
 
 /** Makes a time that is due wait for its needs. At the limit, the oldest such run is skipped. */
@@ -26,6 +26,21 @@ export function blockRun(
     instant: oldest.at,
     detail: `${LIMITS.blockedRuns} later runs were waiting too`,
   });
+}
+
+/**
+ * Call when a schedule is created or returns. For the runs that wait for its name, it is an added
+ * need. A run that was due during a removal would otherwise follow the last success before that.
+ */
+export function forgetNeededTimes(applying: Applying, name: string): void {
+  if (applying.state.featureLevel < TEAM_NEEDS_LEVEL) return;
+  for (const dependent of applying.state.needs.dependents(name)) {
+    const blocked = dependent.blocked?.map((run) => ({
+      ...run,
+      needs: run.needs.filter(({ schedule }) => schedule !== name),
+    }));
+    if (blocked !== undefined) applying.put(SCHEDULE, { ...dependent, blocked });
+  }
 }
 
 /** Skips or reports a blocked run. Null if it may start. */

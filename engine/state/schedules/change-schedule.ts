@@ -5,7 +5,7 @@ import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
 import { closeHistory } from "../runs/history-lifetime.ts";
 import { BACKFILL } from "./backfill.ts";
-import { dependents } from "./needs-graph.ts";
+import { ownDependents } from "./needs-graph.ts";
 import { SCHEDULE, type Schedule } from "./schedule.ts";
 
 type RemoveSchedule = {
@@ -40,7 +40,7 @@ export const PAUSE_SCHEDULE: LogCommand<PauseSchedule, "pauseSchedule"> = {
 /** Jobs that the schedule already submitted continue. */
 function applyRemoveSchedule(applying: Applying, command: RemoveSchedule): Outcome {
   return changeSchedule(applying, command, (schedule) => {
-    const by = dependents(applying.state, schedule)[0]?.id;
+    const by = ownDependents(applying.state, schedule)[0]?.id;
     if (by !== undefined) {
       return { kind: "refused", rejection: { kind: "schedule-needed", name: command.name, by } };
     }

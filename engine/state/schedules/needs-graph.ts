@@ -5,10 +5,10 @@ import { changedTriggers } from "../../model/triggers/triggers.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import type { Rejection } from "../command.ts";
+import { mayNeed, type NeedParty, needObstacle, validNeed } from "./may-need.ts";
 import { SCHEDULE, type Schedule } from "./schedule.ts";
 
-type Named = Pick<Schedule, "id" | "principal">;
-type Wanted = Named & Pick<Schedule, "when" | "needs">;
+type Wanted = NeedParty & Pick<Schedule, "when" | "needs">;
 
 /** Checks a new definition against the other schedules. Those in `planned` count as valid. */
 export function rejectNeeds(
@@ -16,7 +16,7 @@ export function rejectNeeds(
   wanted: Wanted,
   planned: ReadonlySet<string> = new Set(),
 ): Rejection | null {
-  const { id: name, principal, when, needs = [] } = wanted;
+  const { id: name, when, needs = [] } = wanted;
   const schedules = view.records(SCHEDULE);
   // The stored schedules have no cycle, so only a new need of a needed schedule can close one.
   const added = needs.filter((one) => !schedules.get(name)?.needs?.includes(one));
@@ -26,24 +26,41 @@ export function rejectNeeds(
     return planned.has(one) ? [] : schedules.get(one)?.needs;
   });
   if (!order.ok) return { kind: "needs-cycle", cycle: order.error };
-  const needed = needs.find(
-    (one) => !planned.has(one) && schedules.get(one)?.principal !== principal,
-  );
-  if (needed !== undefined) {
-    return { kind: schedules.has(needed) ? "foreign-need" : "unknown-need", name, needed };
+  for (const needed of needs.filter((one) => !planned.has(one))) {
+    const other = schedules.get(needed);
+    if (other === undefined) return { kind: "unknown-need", name, needed };
+    const obstacle = needObstacle(view, wanted, other);
+    if (obstacle !== null) return { kind: "foreign-need", name, needed, ...obstacle };
   }
-  if (when.kind !== "none") return null;
+  return when.kind === "none" ? rejectWithoutTimes(view, wanted, planned) : null;
+}
+
+function rejectWithoutTimes(
+  view: ClusterView,
+  wanted: Wanted,
+  planned: ReadonlySet<string>,
+): Rejection | null {
+  const { id: name, needs = [] } = wanted;
   const [first] = needs;
   if (first === undefined) {
-    const heir = heirs(view, wanted).find(({ id }) => !planned.has(id));
+    const heir = ownDependents(view, wanted).find(
+      (one) => isHeirOf(one, name) && !planned.has(one.id),
+    );
     return heir === undefined ? null : { kind: "no-times", name: heir.id, needed: name };
   }
-  const hasTimes = planned.has(first) || schedules.get(first)?.when.kind !== "none";
+  const hasTimes = planned.has(first) || view.records(SCHEDULE).get(first)?.when.kind !== "none";
   return hasTimes ? null : { kind: "no-times", name, needed: first };
 }
 
-/** The schedules that need this one. Those of a former owner do not count. */
-export const dependents = (view: ClusterView, { id, principal }: Named): readonly Schedule[] =>
+/** The schedules that have a valid need of this one. */
+export const dependents = (view: ClusterView, needed: NeedParty): readonly Schedule[] =>
+  view.needs.dependents(needed.id).filter((other) => mayNeed(view, other, needed));
+
+/** Only these can block an edit or a removal, because the owner cannot change a colleague's needs. */
+export const ownDependents = (
+  view: ClusterView,
+  { id, principal }: NeedParty,
+): readonly Schedule[] =>
   view.needs.dependents(id).filter((other) => other.principal === principal);
 
 /** The timing as the owner defined it. */
@@ -62,8 +79,7 @@ export const declaredTiming = (
 export function putWithTimes(applying: Applying, at: UnixMillis, schedule: Schedule): void {
   const stored = withInheritedTimes(applying, at, schedule);
   applying.put(SCHEDULE, stored);
-  for (const heir of heirs(applying.state, stored)) {
-    if (isSameTiming(heir, stored)) continue;
+  for (const heir of outdatedHeirs(applying.state, stored)) {
     putWithTimes(applying, at, { ...heir, ...declaredTiming(heir), revision: applying.index });
   }
 }
@@ -86,7 +102,7 @@ function withInheritedTimes({ state }: Applying, at: UnixMillis, schedule: Sched
 }
 
 /** The schedules that take their times from this one, also through others. */
-export function allHeirs(view: ClusterView, schedule: Named): readonly Schedule[] {
+export function allHeirs(view: ClusterView, schedule: NeedParty): readonly Schedule[] {
   const found = new Set(heirs(view, schedule));
   // Iterating over a set also visits what is added meanwhile.
   for (const heir of found) for (const next of heirs(view, heir)) found.add(next);
@@ -94,8 +110,25 @@ export function allHeirs(view: ClusterView, schedule: Named): readonly Schedule[
 }
 
 /** The schedules that take their times directly from this one. */
-const heirs = (view: ClusterView, schedule: Named): readonly Schedule[] =>
-  dependents(view, schedule).filter((one) => one.inheritsTimes && one.needs?.[0] === schedule.id);
+export const heirs = (view: ClusterView, schedule: NeedParty): readonly Schedule[] =>
+  dependents(view, schedule).filter((one) => isHeirOf(one, schedule.id));
+
+const isHeirOf = ({ inheritsTimes, needs }: Schedule, name: string): boolean =>
+  inheritsTimes === true && needs?.[0] === name;
+
+/** The heirs that get new times when this schedule is stored. */
+export const outdatedHeirs = (view: ClusterView, schedule: Schedule): readonly Schedule[] =>
+  heirs(view, schedule).filter((heir) => isOutdatedCopy(heir, schedule));
+
+/** Whether this schedule or an heir has missed a change of times, while its need was invalid. */
+export function hasOutdatedTimes(view: ClusterView, schedule: Schedule): boolean {
+  const source = schedule.inheritsTimes && validNeed(view, schedule, schedule.needs?.[0] ?? "");
+  return (source && isOutdatedCopy(schedule, source)) || outdatedHeirs(view, schedule).length > 0;
+}
+
+/** If the source loses its times, a colleague's heir keeps its copy. It would otherwise stop silently. */
+const isOutdatedCopy = (heir: Timing, source: Timing): boolean =>
+  source.when.kind !== "none" && !isSameTiming(heir, source);
 
 export const isSameTiming = (one: Timing, other: Timing): boolean =>
   one.timezone === other.timezone &&

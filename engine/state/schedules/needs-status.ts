@@ -1,10 +1,16 @@
 import { utcTime } from "../../lib/local-time.ts";
-import { CARRY_LEVEL, EDITS_LEVEL, NEEDS_LEVEL } from "../../model/feature-level.ts";
+import {
+  CARRY_LEVEL,
+  EDITS_LEVEL,
+  NEEDS_LEVEL,
+  TEAM_NEEDS_LEVEL,
+} from "../../model/feature-level.ts";
 import { pausedMillis } from "../cluster/pause.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { hasSucceeded, runAt } from "../runs/read-runs.ts";
 import type { Excuse, RunState } from "../runs/scheduled-run.ts";
 import { movedNeed } from "../runs/wall-times.ts";
+import { needObstacle, validNeed } from "./may-need.ts";
 import { isCaughtUp, neededRun, neededState, pastEmptyRuns } from "./needed-run.ts";
 import { type BlockedRun, type NeededTime, SCHEDULE, type Schedule } from "./schedule.ts";
 
@@ -50,15 +56,31 @@ export const needsReview = (run: BlockedRun, { kind, detail }: NeedsStatus): boo
   kind === "stuck" ? detail !== run.reported : kind !== "waiting";
 
 /** A run that was due before a need was added has no time for it. Only a substitute meets it. */
-function addedNeeds(view: ClusterView, { needs = [] }: Schedule, run: BlockedRun): NeedsStatus[] {
+function addedNeeds(view: ClusterView, schedule: Schedule, run: BlockedRun): NeedsStatus[] {
   if (view.featureLevel < EDITS_LEVEL) return [];
-  return needs
-    .filter((name) => !run.needs.some(({ schedule }) => schedule === name))
+  return (schedule.needs ?? [])
+    .filter((name) => !run.needs.some((needed) => needed.schedule === name))
     .map((name) => ({
       kind: "stuck",
-      detail: `${name}, which was added to needs and has no success for that time`,
+      detail: addedDetail(view, schedule, name),
       needed: { schedule: name, at: null, isExcepted: false },
     }));
+}
+
+function addedDetail(view: ClusterView, dependent: Schedule, name: string): string {
+  if (view.featureLevel < TEAM_NEEDS_LEVEL)
+    return `${name}, which was added to needs and has no success for that time`;
+  return validNeed(view, dependent, name) === undefined
+    ? invalidDetail(view, dependent, name)
+    : `${name}, which was added later and has no success for that time`;
+}
+
+function invalidDetail(view: ClusterView, dependent: Schedule, name: string): string {
+  if (view.featureLevel < TEAM_NEEDS_LEVEL)
+    return `${name}, which was removed or has another owner`;
+  const other = view.records(SCHEDULE).get(name);
+  const obstacle = other && needObstacle(view, dependent, other);
+  return `${name}, which ${obstacle ? `has another owner, and ${obstacle.cause}` : "was removed"}`;
 }
 
 function metBySubstitutes(view: ClusterView, schedule: Schedule, run: ReviewedRun): string[] {
@@ -70,10 +92,8 @@ function metBySubstitutes(view: ClusterView, schedule: Schedule, run: ReviewedRu
 
 function neededStatus(view: ClusterView, dependent: Schedule, time: NeededTime): NeedsStatus {
   const { schedule: name, at } = time;
-  const needed = view.records(SCHEDULE).get(name);
-  if (needed?.principal !== dependent.principal) {
-    return { kind: "stuck", detail: `${name}, which was removed or has another owner` };
-  }
+  const needed = validNeed(view, dependent, name);
+  if (needed === undefined) return { kind: "stuck", detail: invalidDetail(view, dependent, name) };
   if (at === null) return { kind: "skipped", detail: `${name} had not run yet` };
   const run = `${name} of ${utcTime(at)}`;
   const state = neededState(view, needed, at);

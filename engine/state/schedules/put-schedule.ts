@@ -96,7 +96,7 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
   const secrets = order.jobs.flatMap((job) => job.secrets);
   const rejection =
     rejectSecrets(applying, { secrets }, mayUseAll) ??
-    rejectNeeds(state, { id: name, principal, when: order.when, ...triggers });
+    rejectNeeds(state, { ...order, ...triggers, id: name, principal, mayUseAll });
   if (rejection !== null) return { kind: "refused", rejection };
   const clockAt = clockTime(applying, command);
   const before = known ?? {

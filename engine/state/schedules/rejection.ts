@@ -1,6 +1,7 @@
 import { limitReached, type NlError, nlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 import { rejectionText } from "../../model/notes/rejection-text.ts";
+import type { NeedObstacle } from "./may-need.ts";
 
 type Named = { readonly name: string };
 
@@ -33,11 +34,16 @@ export const SCHEDULE_REJECTIONS = {
       `schedule ${name} needs ${needed}, which does not exist`,
       "list schedules with nl schedule ls",
     ),
-  "foreign-need": ({ name, needed }: Named & { readonly needed: string }) =>
+  "foreign-need": ({
+    name,
+    needed,
+    cause,
+    remedy,
+  }: Named & NeedObstacle & { readonly needed: string }) =>
     nlError(
       "forbidden",
-      `schedule ${name} needs ${needed}, which belongs to another user`,
-      "a schedule can need only those of its owner: nl schedule ls",
+      `schedule ${name} needs ${needed}, which belongs to another user, and ${cause}`,
+      remedy,
     ),
   "no-times": ({ name, needed }: Named & { readonly needed: string }) =>
     nlError(

@@ -1,5 +1,8 @@
 import { expect } from "bun:test";
+import type { Caller } from "../../../engine/api/pipeline/caller.ts";
 import { backfillSchedule } from "../../../engine/api/schedules/backfill-schedule.ts";
+import { removeSchedule } from "../../../engine/api/schedules/change-schedule.ts";
+import { removalEffects } from "../../../engine/api/schedules/edits/edit-effects.ts";
 import { putSchedule } from "../../../engine/api/schedules/put-schedule.ts";
 import { waitingRun } from "../../../engine/api/schedules/waiting-run.ts";
 import { parseSchedule } from "../../../engine/documents/schedules/schedule-document.ts";
@@ -33,6 +36,8 @@ function value<T>(result: Result<T, { readonly message: string }>): T {
 export class EditedCluster extends ApiCluster {
   /** What the jobs of each schedule do. By default, they succeed at once. */
   jobs: Readonly<Record<string, "fail" | "hang" | "stay pending">> = {};
+  /** Every other user is an administrator. */
+  submitters: readonly string[] = [];
   readonly #leader = new Leader(this, new SimRandom(1, "leader"));
   #lastId = 0;
 
@@ -42,9 +47,22 @@ export class EditedCluster extends ApiCluster {
     this.onFacts = (facts) => this.#leader.onFacts(facts);
   }
 
+  caller(name: string): Caller {
+    const role = this.submitters.includes(name) ? "submitter" : "admin";
+    return { ...ALICE, principal: { kind: "user", name, role } };
+  }
+
+  /** Returns the effects that `nl schedule rm` and `--prune` print. */
+  async remove(name: string): Promise<string[]> {
+    const effects = removalEffects(this.state, this.#schedule(name));
+    value(await removeSchedule(this.context, ALICE, { name }));
+    this.work();
+    return summary(effects);
+  }
+
   /** Returns the effects, which must be those of the dry run. */
   async put(name: string, fields: object, owner = "alice"): Promise<string[]> {
-    const caller = { ...ALICE, principal: { kind: "user", name: owner, role: "admin" } } as const;
+    const caller = this.caller(owner);
     const schedule = scheduleToMessage(value(parseSchedule(name, { run: "true", ...fields })));
     const call = async (dryRun: boolean) =>
       value(

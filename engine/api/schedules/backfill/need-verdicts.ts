@@ -6,8 +6,9 @@ import { followedTime, runAt } from "../../../state/runs/read-runs.ts";
 import { recordedTime } from "../../../state/runs/recorded-time.ts";
 import { hasDoneWork } from "../../../state/runs/run-state.ts";
 import type { ScheduledRun } from "../../../state/runs/scheduled-run.ts";
+import { validNeed } from "../../../state/schedules/may-need.ts";
 import { neededRun, pastEmptyRuns } from "../../../state/schedules/needed-run.ts";
-import { SCHEDULE, type Schedule } from "../../../state/schedules/schedule.ts";
+import type { Schedule } from "../../../state/schedules/schedule.ts";
 import { workDate } from "./date-verdicts.ts";
 
 /**
@@ -27,7 +28,7 @@ export function needVerdicts(
 ): Partial<Record<Verdict, readonly string[]>> {
   const own = runAt(view, schedule, at);
   return Object.groupBy(schedule.needs ?? [], (name): Verdict => {
-    const needed = view.records(SCHEDULE).get(name);
+    const needed = validNeed(view, schedule, name);
     return verdictOn(needed && followedRun(view, needed, { dependent: schedule, at }), own);
   });
 }

@@ -3,11 +3,12 @@ import type { UnixMillis } from "../../../model/ids.ts";
 import { pickTriggers } from "../../../model/triggers/triggers.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import { definitionVersion } from "../../../state/runs/definition-version.ts";
-import { allHeirs, isSameTiming } from "../../../state/schedules/needs-graph.ts";
+import { allHeirs, outdatedHeirs } from "../../../state/schedules/needs-graph.ts";
 import type { PutSchedule } from "../../../state/schedules/put-schedule.ts";
 import { SCHEDULE, type Schedule } from "../../../state/schedules/schedule.ts";
 import { exceptedMonths, shortKeep } from "./calendar-warnings.ts";
 import { remainingValue, returningValue } from "./carry-effects.ts";
+import { dependentEffects, strandedByRemoval } from "./dependent-effects.ts";
 import { keepEffects } from "./keep-effects.ts";
 import { outcomeEffects } from "./outcome-effects.ts";
 import { ownerEffects } from "./owner-effects.ts";
@@ -50,6 +51,7 @@ export function editEffects(view: ClusterView, request: Request): Required<Effec
       ...exceptedMonths(edit, dropped),
       ...shortKeep({ ...edit, after: { ...edit.after, keepMillis: body.order.keepMillis } }),
       ...waitingEffects(edit),
+      ...dependentEffects(edit),
       ...leftRunning(edit),
       ...keepEffects(view, before, { keep: body.order, now }),
       ...(before.paused && body.paused === null ? [staysPaused(before)] : []),
@@ -72,6 +74,7 @@ export function removalEffects(view: ClusterView, of: Schedule): RunEffect[] {
     ),
     ...keepEffects(view, of, { keep: null, now: view.appliedAt }),
     ...remainingValue(view, of),
+    ...strandedByRemoval(view, of),
   ];
 }
 
@@ -83,9 +86,9 @@ function newCalendar(view: ClusterView, { name, order }: PutSchedule) {
 
 function scheduleAfter(view: ClusterView, before: Schedule, request: Request): Schedule {
   const { body, principal, now } = request;
-  const { order, nextAt, source = "" } = body;
+  const { order, nextAt, mayUseAll, source = "" } = body;
   const paused = body.paused ?? before.paused;
-  const own = { ...before, ...order, ...pickTriggers(order), source, paused, principal };
+  const own = { ...before, ...order, ...pickTriggers(order), source, paused, principal, mayUseAll };
   const first = order.when.kind === "none" ? order.needs?.[0] : undefined;
   if (first === undefined) return { ...own, nextAt, inheritsTimes: false };
   // In a dry run that schedule may not exist yet. It is taken to be the old one, renamed.
@@ -102,7 +105,7 @@ const withTimesOf = (heir: Schedule, { when, timezone, startsAt }: Schedule): Sc
 });
 
 function heirEdits(edit: Edit, planned: Request["planned"]): readonly Edit[] {
-  if (isSameTiming(edit.before, edit.after)) return [];
+  if (outdatedHeirs(edit.view, edit.after).length === 0) return [];
   const sources = new Set([edit.after.id]);
   return allHeirs(edit.view, edit.after).flatMap((before) => {
     if (planned.has(before.id) || !sources.has(before.needs?.[0] ?? "")) return [];

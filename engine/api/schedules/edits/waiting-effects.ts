@@ -32,7 +32,6 @@ export function waitingEffects(edit: Edit): readonly RunEffect[] {
     ...effectOn(runs("skipped"), "dropped", "will stop waiting, and be skipped"),
     ...(added.length > 0 ? effectOn(runs("stuck", "waiting"), "held", wait) : []),
     ...added.flatMap((name) => skippedUntilFirstRun(edit, name)),
-    ...(before.principal === after.principal ? [] : strandedDependents(edit)),
   ];
 }
 
@@ -46,14 +45,6 @@ function skippedUntilFirstRun({ view, after, now }: Edit, name: string): readonl
   const message = `any run of ${after.id} before the first run of ${name} will be skipped; to prevent that, backfill the latest time of ${name}`;
   return [{ kind: "dropped", schedule: after.id, instants: [], message }];
 }
-
-const strandedDependents = ({ view, before }: Edit): readonly RunEffect[] =>
-  dependents(view, before).map(({ id, blocked = [] }) => ({
-    kind: "held",
-    schedule: id,
-    instants: blocked.map(({ at }) => at),
-    message: `the runs of ${id} will wait until it has the same owner as ${before.id}; take it over too`,
-  }));
 
 /** The runs that wait for the dates of a backfill, but that its success will not release. */
 export function unreleasedRuns(
