@@ -88,6 +88,9 @@ export const tree: NlGroup = group(
               pause: async () => (await import("./schedules/schedule-pause.ts")).schedulePause,
               resume: async () => (await import("./schedules/schedule-pause.ts")).scheduleResume,
               rm: async () => (await import("./schedules/schedule-rm.ts")).scheduleRm,
+              changes: async () =>
+                (await import("./schedules/changes/schedule-changes.ts")).scheduleChanges,
+              undo: async () => (await import("./schedules/changes/schedule-undo.ts")).scheduleUndo,
               import: async () => (await import("./schedules/schedule-import.ts")).scheduleImport,
             },
           },

@@ -27,15 +27,19 @@ import { SECTIONS } from "./sections.ts";
 import { checkSkippedFiles } from "./skipped-files.ts";
 import { templates } from "./templates.ts";
 
-/** The planned change to one resource, and how to apply it. */
-export type Step = Change & {
+/** The change to one resource, as it is printed. */
+export type PrintedStep = Change & {
   readonly kind: string;
   readonly name: string;
   readonly values: readonly FieldChange[];
   /** What a removal loses. */
   readonly loses: readonly string[];
-  readonly take: () => Promise<Change["effects"]>;
+  /** The new values come from the cluster, so none is from the caller's shell. */
+  readonly isStored?: boolean;
 };
+
+/** The planned change to one resource, and how to apply it. */
+export type Step = PrintedStep & { readonly take: () => Promise<Change["effects"]> };
 
 type Options = {
   readonly takeOver: boolean;

@@ -4,11 +4,11 @@ import type { CommandContext, World } from "../cli/world.ts";
 import { isForPeople, outputFormat, type Printing, printRows } from "../print/print.ts";
 import { noteDefaultZone, setsZone } from "../schedules/note-default-zone.ts";
 import type { FieldChange } from "./field-changes.ts";
-import type { Step } from "./plan.ts";
+import type { PrintedStep } from "./plan.ts";
 import { effectLines, withNetEffects } from "./run-effects.ts";
 
 /** Prints one row for each step. A preview also has the values, in the form of a diff. */
-export function printSteps(all: readonly Step[], context: CommandContext): void {
+export function printSteps(all: readonly PrintedStep[], context: CommandContext): void {
   const { invocation, world } = context;
   const steps = withNetEffects(all);
   printRows(steps, printing(world), context);
@@ -25,7 +25,7 @@ export function printSteps(all: readonly Step[], context: CommandContext): void 
   if (warnings !== "") world.out(`\n${warnings}`);
   for (const step of steps.filter(({ values }) => values.length > 0)) {
     const lines = step.values.flatMap((value) => {
-      const source = isFromShell(value, world) ? "  # from your shell" : "";
+      const source = !step.isStored && isFromShell(value, world) ? "  # from your shell" : "";
       return value.lines.map((line) => (line.startsWith("+") ? line + source : line));
     });
     const title = `@@ ${step.kind} ${step.name}: ${step.change} @@`;
@@ -44,8 +44,9 @@ function isFromShell({ field, after }: FieldChange, { env }: World): boolean {
 }
 
 /** Nothing in the file shows such a change, so the row names it even without a preview. */
-function shellNote({ change, values }: Step, world: World): string {
-  const fields = change === "changed" ? values.filter((one) => isFromShell(one, world)) : [];
+function shellNote({ change, values, isStored }: PrintedStep, world: World): string {
+  const fields =
+    change === "changed" && !isStored ? values.filter((one) => isFromShell(one, world)) : [];
   const names = new Set(fields.map(({ field }) => field.split(".").at(-1)));
   return names.size === 0 ? "" : `takes ${[...names].join(", ")} from your shell`;
 }
@@ -59,7 +60,7 @@ function fieldsText(fields: readonly string[]): string {
   return `${listed.join(" ")} and ${fields.length - listed.length} more (-o json lists all)`;
 }
 
-const printing = (world: World): Printing<Step> => ({
+const printing = (world: World): Printing<PrintedStep> => ({
   columns: [
     { title: "CHANGE", value: ({ change }) => (change === "same" ? "-" : change) },
     { title: "KIND", value: ({ kind }) => kind },
@@ -70,7 +71,7 @@ const printing = (world: World): Printing<Step> => ({
         [fieldsText(step.fields), shellNote(step, world), step.note].filter(Boolean).join("; "),
     },
   ],
-  data: ({ kind, name, change, fields, previousOwner, values, loses, effects }) => ({
+  data: ({ kind, name, change, fields, previousOwner, values, loses, effects, isStored }) => ({
     kind,
     name,
     change,
@@ -78,7 +79,7 @@ const printing = (world: World): Printing<Step> => ({
     ...(previousOwner && { previousOwner }),
     values: values.map((value) => {
       const { lines: _, ...rest } = value;
-      return { ...rest, ...(isFromShell(value, world) && { fromShell: true }) };
+      return { ...rest, ...(!isStored && isFromShell(value, world) && { fromShell: true }) };
     }),
     ...(change === "removed" && { loses }),
     ...effectsField(effects),

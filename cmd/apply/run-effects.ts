@@ -1,14 +1,14 @@
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import type { RunEffect } from "../../engine/records/schedule-record.ts";
-import type { Step } from "./plan.ts";
+import type { PrintedStep } from "./plan.ts";
 
 /** The fields that decide which run of another schedule a run follows. */
 const RELATING_FIELDS = new Set(["cron", "every", "at", "timezone", "needs", "owner"]);
 
 /** The cluster sees one step at a time. This leaves out the effects that another step undoes. */
-export function withNetEffects(steps: readonly Step[]): readonly Step[] {
+export function withNetEffects(steps: readonly PrintedStep[]): readonly PrintedStep[] {
   const byName = new Map(steps.map((step) => [`${step.kind} ${step.name}`, step]));
-  const isUndone = ({ kind, schedule, claim }: RunEffect, own: Step): boolean => {
+  const isUndone = ({ kind, schedule, claim }: RunEffect, own: PrintedStep): boolean => {
     if (claim) return (byName.get(`resource ${claim.name}`)?.amountMax ?? 0) >= claim.amount;
     const other = byName.get(`schedule ${schedule}`) ?? own;
     if (other === own || (kind !== "stale" && kind !== "held")) return false;

@@ -90,7 +90,7 @@ const desiredFor = (schedule: ScheduleDefinition, hasDefaultZone: boolean): Desi
 });
 
 /** The jobs as they run, because a template can change them while their source stays the same. */
-function fieldsOf(schedule: Schedule): Values {
+export function fieldsOf(schedule: Schedule): Values {
   const { source: _, ...record } = scheduleRecord(schedule);
   const parameters = schedule.parameters.map(({ required: _required, ...one }) =>
     withoutEmpty(one),

@@ -33,5 +33,7 @@ test("a removal names the runs that keep retained", async () => {
   await nl("cancel --name invoices --yes");
 
   expect(await nl("schedule rm invoices")).toContain("unless the schedule is applied again");
-  expect(await nl("schedule rm tidy")).toBe("schedule tidy removed\n");
+  expect(await nl("schedule rm tidy")).toBe(
+    "schedule tidy removed; to undo: nl schedule undo tidy\n",
+  );
 });

@@ -1,11 +1,13 @@
+import { UsageError } from "../cli/usage-error.ts";
+import { changeNumber, selectChange } from "./changes/earlier-definition.ts";
 import type { Client } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { toYaml } from "../../engine/lib/to-yaml.ts";
 import type { Values } from "../../engine/model/job-fields/field.ts";
-import { REDACTED } from "../../engine/model/redacted.ts";
+import { REDACTED, hasHiddenValue } from "../../engine/model/redacted.ts";
 import { scheduleRecord } from "../../engine/records/schedule-record.ts";
 import { fieldChanges } from "../apply/field-changes.ts";
-import { command } from "../cli/command.ts";
+import { command, valueFlag } from "../cli/command.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { isJsonFormat, outputFormat } from "../print/print.ts";
@@ -19,11 +21,15 @@ export const scheduleExport = command({
   summary: "Print schedules as a short file for nl apply",
   operation: "Schedules.GetSchedule",
   examples: ["nl schedule export nightly > nightly.yaml", "nl schedule export etl report"],
+  args: { before: valueFlag("N", "Print the definition before change N of nl schedule changes") },
   positionals: { name: "NAME", min: 1, max: 10_000 },
   run: usingClient(async (client, { invocation, world }) => {
+    const number = changeNumber(invocation);
+    if (number !== null && invocation.positionals.length > 1)
+      throw new UsageError("--before takes one schedule", "each schedule numbers its own changes");
     const definitions = new Map<string, Values>();
     for (const name of invocation.positionals) {
-      const definition = await definitionOf(client, name);
+      const definition = await definitionOf(client, name, number);
       definitions.set(name, definition);
       const fields = cleanLine(credentialFields(definition).join(", "));
       if (fields !== "")
@@ -35,8 +41,11 @@ export const scheduleExport = command({
   }),
 });
 
-async function definitionOf(client: Client, name: string): Promise<Values> {
-  const { schedule } = orFail(await client.getSchedule(name));
+async function definitionOf(client: Client, name: string, number: number | null): Promise<Values> {
+  const schedule =
+    number === null
+      ? orFail(await client.getSchedule(name)).schedule
+      : orFail(selectChange(orFail(await client.getScheduleChanges(name)), { name, number })).before;
   const definition = schedule && scheduleRecord(schedule).definition;
   if (definition && !hasHiddenValue(definition)) return definition;
   const message = `schedule ${name} has values that are hidden from you, so it cannot be exported`;
@@ -54,8 +63,3 @@ function credentialFields(definition: Values): readonly string[] {
     .filter(({ after }) => JSON.stringify(after).includes(REDACTED))
     .map(({ field }) => field);
 }
-
-const hasHiddenValue = (value: unknown): boolean =>
-  typeof value === "object" && value !== null
-    ? Object.values(value).some(hasHiddenValue)
-    : value === REDACTED || String(value).endsWith(`/${REDACTED}`);

@@ -69,6 +69,7 @@ export type {
   Backfill,
   GetRunResponse,
   Schedule,
+  ScheduleChange,
   ScheduleFiring,
 } from "../../proto/gen/nl/v1/schedules.ts";
 export type { QuotaInfo, ResourcePool, UsageOfDay } from "../../proto/gen/nl/v1/shares.ts";

@@ -147,6 +147,9 @@ export const REMINDERS_LEVEL = 11;
 /** From this level on, a schedule can need another owner's, if both are shared with one team. */
 export const TEAM_NEEDS_LEVEL = 11;
 
+/** From this level on, a change or removal of a schedule stores the previous definition. */
+export const UNDO_LEVEL = 11;
+
 /** Clients up to this level do not send theirs. */
 export const DEFAULT_CLIENT_LEVEL = 8;
 

@@ -114,9 +114,15 @@ export const LIMIT_ROWS = {
     atLimit: "The oldest is deleted, unless it is the last success, has jobs or is needed",
   },
   replacedRuns: { value: 10, counts: "Replaced runs that a record lists", atLimit: EVICTS },
+  scheduleChanges: { value: 10, counts: "Recorded changes of a schedule", atLimit: EVICTS },
+  scheduleChangeBytes: {
+    value: 16 * 1024 ** 2,
+    counts: "Earlier definitions of all schedules",
+    atLimit: EVICTS_FAIRLY,
+  },
   removedSchedules: {
     value: 1_000,
-    counts: "Removed schedules with run records and no jobs",
+    counts: "Removed schedules without jobs",
     atLimit: EVICTS_FAIRLY,
   },
   recentFirings: {
@@ -160,8 +166,13 @@ export const LIMIT_ROWS = {
   },
   removedScheduleMillis: {
     value: 90 * DAY,
-    counts: "The run records of a removed schedule",
+    counts: "The run records and definitions of a removed schedule",
     atLimit: "They are deleted, once its jobs are",
+  },
+  earlierUploadMillis: {
+    value: 7 * DAY,
+    counts: "The upload of a schedule's earlier definition",
+    atLimit: "It is deleted, unless a job uses it",
   },
   newUploadMillis: { value: HOUR, counts: "An upload that no job uses", atLimit: "It is deleted" },
   notificationMillis: {

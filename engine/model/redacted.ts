@@ -9,3 +9,9 @@ export function redactDetail(detail: string): string {
   const end = detail.lastIndexOf(OUTSIDE_SANDBOX);
   return end < 0 ? detail : `a link or an interpreter is ${detail.slice(end)}`;
 }
+
+/** Whether the server has hidden a part of this definition from the caller. */
+export const hasHiddenValue = (value: unknown): boolean =>
+  typeof value === "object" && value !== null
+    ? Object.values(value).some(hasHiddenValue)
+    : value === REDACTED || String(value).endsWith(`/${REDACTED}`);

@@ -10,6 +10,8 @@ export const SMALL_LIMITS = {
   usageDays: 2,
   runRecords: 3,
   replacedRuns: 1,
+  scheduleChanges: 3,
+  scheduleChangeBytes: 3_000,
   removedSchedules: 1,
   removedScheduleMillis: 3 * 86_400_000,
   recentFirings: 3,

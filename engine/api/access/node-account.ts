@@ -6,6 +6,7 @@ import { accountNeedsAdmin } from "../../model/here.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { isPlainReserved } from "../../model/node/plain-access.ts";
 import { isRestricted } from "../../model/restricted.ts";
+import { isSameWork } from "../../state/access/is-same-work.ts";
 import { isRestrictedSpec, restrictSpec } from "../../state/access/restricted-spec.ts";
 import type { Attempt, ClusterView, Job, NodeRecord } from "../../state/cluster-state.ts";
 import type { CommandBody, SubmittedJob } from "../../state/command.ts";
@@ -14,7 +15,6 @@ import { specOf } from "../../state/jobs/spec-of.ts";
 import { submittedSpec } from "../../state/jobs/submitted-spec.ts";
 import { repeatedJob } from "../../state/lineage/find-lineage.ts";
 import { isDefinedStep } from "../../state/lineage/run-changes.ts";
-import { isSameBytes } from "../../state/store/spec-table.ts";
 import { authorOf, type Caller } from "../pipeline/caller.ts";
 
 /**
@@ -48,10 +48,6 @@ export function restrictJobs(body: CommandBody, caller: Caller, view: ClusterVie
 /** For a spec that is stored now and submitted later, by a schedule. */
 export const restrictFor = (caller: Caller, spec: Uint8Array): Uint8Array =>
   isAdmin(caller) ? spec : restrictSpec(spec);
-
-/** Whether two specs are equal as their users wrote them. */
-export const isSameWork = (one: Uint8Array, other: Uint8Array): boolean =>
-  isSameBytes(one, other) || isSameBytes(restrictSpec(one), restrictSpec(other));
 
 function specToStore(job: SubmittedJob, caller: Caller, view: ClusterView): Uint8Array {
   // A repeated submission creates nothing, and may come with another credential than the first.

@@ -8,12 +8,12 @@ import { changedTriggers } from "../../model/triggers/triggers.ts";
 import { definitionOf } from "../../records/definition.ts";
 import { sourceFields } from "../../records/schedule-definition.ts";
 import type { SourceRecord } from "../../records/schedule-schema.ts";
+import { isSameWork } from "../../state/access/is-same-work.ts";
 import { isRestrictedSpec } from "../../state/access/restricted-spec.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { declaredTiming, hasOutdatedTimes } from "../../state/schedules/needs-graph.ts";
 import { optionsOf, type PutSchedule } from "../../state/schedules/put-schedule.ts";
-import { type Schedule, type ScheduledJob, SCHEDULE } from "../../state/schedules/schedule.ts";
-import { isSameWork } from "../access/node-account.ts";
+import { SCHEDULE, type Schedule, type ScheduledJob } from "../../state/schedules/schedule.ts";
 
 /** What the command would change. `author` owns the schedule afterwards. */
 export function compareSchedule(

@@ -30,6 +30,7 @@ import {
 import { changedTriggers, hasTriggers, pickTriggers } from "../../model/triggers/triggers.ts";
 import { whenFromWire } from "../../model/wire/schedule-message.ts";
 import { mayAccess } from "../../security/ownership.ts";
+import { isSameWork } from "../../state/access/is-same-work.ts";
 import { ownerRights } from "../../state/access/owner-rights.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { bindFlow, type NamedSpec } from "../../state/flows/bind-flow.ts";
@@ -42,7 +43,7 @@ import { SCHEDULE, type Schedule, type ScheduledJob } from "../../state/schedule
 import { scheduledSpecs } from "../../state/schedules/start-run.ts";
 import { inNameOf, isOwner, ownerName } from "../access/as-owner.ts";
 import { needsLevel, rejectProject } from "../access/errors.ts";
-import { isSameWork, mayStartAll, rejectStart, restrictFor } from "../access/node-account.ts";
+import { mayStartAll, rejectStart, restrictFor } from "../access/node-account.ts";
 import { defaultsFor } from "../defaults/fill-defaults.ts";
 import { flowRejection } from "../flows/flow-rejection.ts";
 import { badSpec } from "../http/input.ts";
@@ -179,7 +180,14 @@ type Change = Pick<Wanted, "known"> & {
 };
 
 /** The fields that decide the times of the schedules that inherit them. */
-const INHERITED_FIELDS: ReadonlySet<string> = new Set(["cron", "every", "at", "timezone", "needs", "times"]);
+const INHERITED_FIELDS: ReadonlySet<string> = new Set([
+  "cron",
+  "every",
+  "at",
+  "timezone",
+  "needs",
+  "times",
+]);
 
 /** Changing when a schedule runs, without defining its jobs, starts it as surely as running it does. */
 function rejectTiming(view: ClusterView, caller: Caller, change: Change): NlError | null {

@@ -1,4 +1,8 @@
-import type { CarriedResult } from "../../../proto/gen/nl/v1/schedules.ts";
+import {
+  type CarriedResult,
+  GetScheduleResponse,
+  type GetScheduleRequest,
+} from "../../../proto/gen/nl/v1/schedules.ts";
 import { nextInstants } from "../../calendar/instants.ts";
 import { err, ok } from "../../lib/result.ts";
 import type { UnixMillis } from "../../model/ids.ts";
@@ -10,8 +14,10 @@ import { unknownSchedule } from "../../state/schedules/rejection.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { maySeeValues, valuesSince } from "../jobs/redact-job.ts";
 import type { Handler } from "../operations/handler.ts";
+import type { Caller } from "../pipeline/caller.ts";
 import { readView } from "../pipeline/read.ts";
 import { removalEffects } from "./edits/edit-effects.ts";
+import { recordedChanges } from "./recorded-changes.ts";
 import { scheduleHistory } from "./schedule-history.ts";
 import { scheduleMessage } from "./schedule-message.ts";
 import { waitingRun } from "./waiting-run.ts";
@@ -29,17 +35,28 @@ export const listSchedules: Handler<"listSchedules"> = async (context, caller) =
   return ok({ schedules, index: view.appliedIndex });
 };
 
-export const getSchedule: Handler<"getSchedule"> = async (
-  context,
-  caller,
-  { name, nextCount, after, historyLimit, historyBefore, withRemovalEffects, foldEmpty },
-) => {
+export const getSchedule: Handler<"getSchedule"> = async (context, caller, request) => {
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
   const { view } = reading.value;
-  const schedule = view.records(SCHEDULE).get(name);
-  if (schedule === undefined) return err(unknownSchedule(name));
-  const from = (after || context.platform.clock.now()) as UnixMillis;
+  const schedule = view.records(SCHEDULE).get(request.name);
+  const after = request.after || context.platform.clock.now();
+  const present = schedule && scheduleResponse(view, caller, { ...request, after, schedule });
+  if (!request.withChanges) return present ? ok(present) : err(unknownSchedule(request.name));
+  const changes = recordedChanges(view, caller, request.name);
+  if (!changes.ok) return changes;
+  const response = present ?? GetScheduleResponse.fromPartial({ index: view.appliedIndex });
+  return ok({ ...response, changes: { items: [...changes.value] } });
+};
+
+function scheduleResponse(
+  view: ClusterView,
+  caller: Caller,
+  request: GetScheduleRequest & { readonly schedule: Schedule },
+): GetScheduleResponse {
+  const { schedule, nextCount, historyLimit, historyBefore, withRemovalEffects, foldEmpty } =
+    request;
+  const from = request.after as UnixMillis;
   const next = nextCount === 0 ? [] : nextInstants(schedule, from, Math.min(nextCount, NEXT_MAX));
   const detail = maySeeValues(caller, schedule) ? "all" : "hidden";
   const history = scheduleHistory(view, schedule, {
@@ -52,15 +69,15 @@ export const getSchedule: Handler<"getSchedule"> = async (
   const message = { ...scheduleMessage(schedule, view, detail), history, carried };
   const incompleteUntil = historyOf(view, schedule)?.unknownUntil || undefined;
   const waitingRuns = (schedule.blocked ?? []).map(({ at }) => waitingRun(view, schedule, at));
-  return ok({
+  return {
     schedule: message,
     next: [...next],
     removalEffects: withRemovalEffects ? removalEffects(view, schedule) : [],
     waitingRuns,
     incompleteUntil,
     index: view.appliedIndex,
-  });
-};
+  };
+}
 
 export function carriedMessage(view: ClusterView, schedule: Schedule): CarriedResult | undefined {
   const carried = historyOf(view, schedule)?.carried;

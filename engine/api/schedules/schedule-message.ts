@@ -55,15 +55,17 @@ export function previewMessage(
 ): ScheduleMessage {
   const { name: id, order, parameters = "", source = "", project = known?.project } = body;
   const paused = body.paused ?? known?.paused ?? false;
-  return ScheduleMessage.fromPartial({
-    definition: definitionMessage(
-      { ...order, ...optionsOf(body), id, source, paused, project },
-      "all",
-    ),
-    parameters: declaredParameters({ parameters }),
-    principal,
-  });
+  const defined = { ...order, ...optionsOf(body), id, source, paused, project };
+  return statelessMessage({ ...defined, parameters, principal });
 }
+
+export const statelessMessage = (
+  schedule: Defined & Pick<Schedule, "parameters" | "principal">,
+): ScheduleMessage => ({
+  ...ScheduleMessage.fromPartial({ principal: schedule.principal }),
+  definition: definitionMessage(schedule, "all"),
+  parameters: [...declaredParameters(schedule)],
+});
 
 type Defined = ScheduleSpec &
   Required<AlertRules> &

@@ -1,9 +1,11 @@
 import {
   type BackfillScheduleRequest,
+  type ScheduleDefinition as DefinitionMessage,
   SchedulesService,
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { err } from "../../lib/result.ts";
 import { cronExpressions } from "../../model/cron-list.ts";
+import { failWith } from "../../model/error-code.ts";
 import {
   CARRY_LEVEL,
   CRON_LIST_LEVEL,
@@ -13,6 +15,7 @@ import {
   PIPELINES_LEVEL,
   PROJECTS_LEVEL,
   SUCCESS_LEVEL,
+  UNDO_LEVEL,
   V1_LEVEL,
 } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
@@ -89,6 +92,7 @@ export const scheduleCalls = (calls: UnaryCalls) => ({
     const request = { name, nextCount: 0, after: 0, historyLimit, historyBefore, foldEmpty };
     return calls.call(SchedulesService.getSchedule, request);
   },
+  ...undoCalls(calls),
   /** Runs a range of past times. `backfillId` makes it idempotent; `getSchedule` has the progress. */
   backfillSchedule: async (request: BackfillScheduleRequest) => {
     const level = request.fromStep || request.onlyStep ? V1_LEVEL : PIPELINES_LEVEL;
@@ -119,6 +123,22 @@ export const scheduleCalls = (calls: UnaryCalls) => ({
     if (tooOld !== null) return err(tooOld);
     const request = { ...cursor, name, jobId, parameters: { ...parameters } };
     return calls.call(SchedulesService.runSchedule, request);
+  },
+});
+
+const undoCalls = (calls: UnaryCalls) => ({
+  /** Includes the recorded changes. If the schedule was removed, the response has only those. */
+  getScheduleChanges: async (name: string) => {
+    const request = { name, nextCount: 0, after: 0, historyLimit: 1, withChanges: true };
+    const answer = await calls.call(SchedulesService.getSchedule, request);
+    if (!answer.ok || answer.value.changes !== undefined) return answer;
+    const message = `recording the changes of schedules requires feature level ${UNDO_LEVEL}`;
+    return failWith("refused", message, "upgrade every node: nl help upgrades");
+  },
+  /** Like `putSchedule`, for a definition that the cluster has returned. */
+  restoreSchedule: (schedule: DefinitionMessage, dryRun: boolean) => {
+    const request = { schedule, dryRun, takeOver: false, clientLevel: FEATURE_LEVEL };
+    return calls.call(SchedulesService.putSchedule, request);
   },
 });
 

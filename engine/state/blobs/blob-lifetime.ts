@@ -55,7 +55,7 @@ export class BlobLifetime {
   }
 
   #isPinned(upload: BlobId): boolean {
-    this.#pinned ??= pinnedUploads(this.#view);
+    this.#pinned ??= pinnedUploads(this.#view, this.#now);
     return this.#pinned.has(blobHash(upload));
   }
 }

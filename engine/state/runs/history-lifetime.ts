@@ -6,6 +6,7 @@ import { healthOf, SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { importRecentFirings } from "../legacy/import-runs.ts";
+import { SCHEDULE_CHANGE } from "../schedules/changes/schedule-change.ts";
 import type { Schedule } from "../schedules/schedule.ts";
 import { releaseValues } from "./carried-value.ts";
 import { removeRun } from "./put-run.ts";
@@ -41,7 +42,8 @@ export function closeHistory(applying: Applying, schedule: Schedule): void {
   const history = historyOf(state, schedule);
   assert(history !== undefined, "every schedule has a history");
   const hasRuns = timeBefore(state, schedule, Number.POSITIVE_INFINITY) !== undefined;
-  if (hasRuns) applying.put(RUN_HISTORY, { ...history, removedAt });
+  const hasChanges = state.index(SCHEDULE_CHANGE).of(history.id).length > 0;
+  if (hasRuns || hasChanges) applying.put(RUN_HISTORY, { ...history, removedAt });
   else applying.remove(RUN_HISTORY, history.id);
 }
 
@@ -63,6 +65,8 @@ export function* expiredHistories(view: ClusterView, now: number): Generator<Run
 
 export function deleteHistory(applying: Applying, history: RunHistory): void {
   for (const run of runsBefore(applying.state, historyKey(history))) removeRun(applying, run);
+  for (const { id } of applying.state.index(SCHEDULE_CHANGE).of(history.id))
+    applying.remove(SCHEDULE_CHANGE, id);
   applying.remove(RUN_HISTORY, history.id);
   releaseValues(applying, historyKey(history), [history.carried?.valueId]);
 }

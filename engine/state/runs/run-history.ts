@@ -1,4 +1,4 @@
-import { CARRY_LEVEL, RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
+import { CARRY_LEVEL, RUN_RECORDS_LEVEL, UNDO_LEVEL } from "../../model/feature-level.ts";
 import type { Index, UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
@@ -23,6 +23,8 @@ export type RunHistory = {
   /** The records beyond the limit that are kept although they have no jobs. */
   readonly held: readonly UnixMillis[];
   readonly carried?: Carried | undefined;
+  /** The number of its last `ScheduleChange`, which may have been evicted. */
+  readonly changeCount?: number | undefined;
 };
 
 /** The value that the next run receives, with the time and the start of the run that stored it. */
@@ -69,6 +71,7 @@ export const RUN_HISTORY = indexedKind(
         CARRY_LEVEL,
         group<Carried>({ valueId: text(), at: number(), startedIndex: number() }),
       ),
+      changeCount: omittable(UNDO_LEVEL, number()),
     },
   }),
   () => new RemovedHistories(),

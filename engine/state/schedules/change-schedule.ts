@@ -5,6 +5,7 @@ import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
 import { closeHistory } from "../runs/history-lifetime.ts";
 import { BACKFILL } from "./backfill.ts";
+import { recordRemoval } from "./changes/record-change.ts";
 import { ownDependents } from "./needs-graph.ts";
 import { SCHEDULE, type Schedule } from "./schedule.ts";
 
@@ -44,6 +45,7 @@ function applyRemoveSchedule(applying: Applying, command: RemoveSchedule): Outco
     if (by !== undefined) {
       return { kind: "refused", rejection: { kind: "schedule-needed", name: command.name, by } };
     }
+    recordRemoval(applying, schedule);
     closeHistory(applying, schedule);
     applying.remove(SCHEDULE, command.name);
     applying.remove(BACKFILL, command.name);

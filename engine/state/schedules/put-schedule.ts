@@ -14,7 +14,7 @@ import { whenFromWire, whenToWire } from "../../model/wire/schedule-message.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { noteScheduleChange } from "../alerts/watch-schedule.ts";
 import type { Applying } from "../applying.ts";
-import type { Outcome } from "../command.ts";
+import type { Outcome, Rejection } from "../command.ts";
 import { rejectSecrets } from "../jobs/submit-jobs.ts";
 import { createdIndexBefore9 } from "../legacy/created-index.ts";
 import type { LogCommand, WireMessage } from "../log-command.ts";
@@ -25,6 +25,8 @@ import { recorded } from "../runs/record-firing.ts";
 import { removedHistory } from "../runs/run-history.ts";
 import { type MissedTimes, recordedCalendar } from "../runs/scheduled-run.ts";
 import { type InProject, projectAfter } from "../stored-project.ts";
+import { forgetNeededTimes } from "./blocked-runs.ts";
+import { recordPut } from "./changes/record-change.ts";
 import { putWithTimes, rejectNeeds } from "./needs-graph.ts";
 import { SCHEDULE, type Schedule, type ScheduledJob, type ScheduleSpec } from "./schedule.ts";
 
@@ -83,18 +85,11 @@ const NEVER_FIRED = {
 function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
   const { state, index, at, principal } = applying;
   const { name, order, nextAt, mayUseAll } = command;
-  const schedules = state.records(SCHEDULE);
-  const known = schedules.get(name);
-  if (known === undefined && isFull("schedules", schedules.size)) {
-    return { kind: "refused", rejection: { kind: "too-many-schedules", limit: LIMITS.schedules } };
-  }
-  const anyOwner = mayUseAll || command.takeOver === true;
-  if (known !== undefined && !mayAccess({ principal, anyOwner }, known)) {
-    return { kind: "refused", rejection: { kind: "not-your-schedule", name } };
-  }
+  const known = state.records(SCHEDULE).get(name);
   const triggers = pickTriggers(state.featureLevel >= V1_LEVEL ? order : {});
   const secrets = order.jobs.flatMap((job) => job.secrets);
   const rejection =
+    rejectName(applying, command) ??
     rejectSecrets(applying, { secrets }, mayUseAll) ??
     rejectNeeds(state, { ...order, ...triggers, id: name, principal, mayUseAll });
   if (rejection !== null) return { kind: "refused", rejection };
@@ -105,7 +100,7 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
     createdIndex: createdIndexOf(applying, name),
   };
   const dropped = droppedWithCalendars(applying, command);
-  putWithTimes(applying, clockAt, {
+  const schedule: Schedule = {
     ...before,
     ...order,
     ...triggers,
@@ -122,11 +117,30 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
     nextWall: command.nextWall,
     revision: index,
     updatedAt: at,
-  });
+  };
+  putWithTimes(applying, clockAt, schedule);
+  recordPut(applying, known, schedule);
   openHistory(applying, { id: name, createdIndex: before.createdIndex });
+  if (known === undefined) forgetNeededTimes(applying, name);
   recordDroppedTimes(applying, dropped);
   noteScheduleChange(applying, name, known);
   return applying.done(known !== undefined);
+}
+
+/** A new name needs a free entry, and an existing one the right to replace its schedule. */
+function rejectName(
+  { state, principal }: Applying,
+  { name, mayUseAll, takeOver }: PutSchedule,
+): Rejection | null {
+  const schedules = state.records(SCHEDULE);
+  const known = schedules.get(name);
+  if (known === undefined) {
+    return isFull("schedules", schedules.size)
+      ? { kind: "too-many-schedules", limit: LIMITS.schedules }
+      : null;
+  }
+  const anyOwner = mayUseAll || takeOver === true;
+  return mayAccess({ principal, anyOwner }, known) ? null : { kind: "not-your-schedule", name };
 }
 
 /** After a take-over, or if a schedule continues a removed one, it has runs that are not its own. */

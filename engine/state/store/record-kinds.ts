@@ -33,6 +33,7 @@ import { CARRIED_VALUE } from "../runs/carried-value.ts";
 import { RUN_HISTORY } from "../runs/run-history.ts";
 import { EARLIER_SUCCESS, SCHEDULED_RUN } from "../runs/scheduled-run.ts";
 import { BACKFILL } from "../schedules/backfill.ts";
+import { SCHEDULE_CHANGE } from "../schedules/changes/schedule-change.ts";
 import { SCHEDULE } from "../schedules/schedule.ts";
 import { SECRET } from "../secrets/secret.ts";
 import { SLURM_IDS } from "../slurm/slurm-ids.ts";
@@ -87,6 +88,7 @@ export const RECORD_KINDS: readonly RecordKind[] = [
   CARRIED_VALUE,
   SENT_MAIL,
   EARLIER_SUCCESS,
+  SCHEDULE_CHANGE,
 ];
 
 /** The kinds that decide whether a credential is accepted. */

@@ -33,6 +33,9 @@ export async function manageSchedules(r: Runner): Promise<void> {
   await r.nl("schedule resume leap", "resumed");
   await r.nl("schedule ls", /imported +0 3 29 2.*leap +0 4 29 2 \* +\d{4}-02-29/s);
   await r.remove("schedule rm leap", '"leap"', () => r.client.listSchedules());
+  await r.nl("schedule changes leap", /1 .* removed/);
+  await r.nl("schedule undo leap", /created +schedule +leap/);
+  await r.nl("schedule rm leap", "nl schedule undo leap");
 }
 
 export async function manageTemplates(r: Runner): Promise<void> {

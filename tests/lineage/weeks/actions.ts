@@ -27,7 +27,7 @@ export type Action = {
 };
 
 /** `ledger` is that of a random schedule. Null if the action does not apply. */
-type Choice = (random: SimRandom, seen: World, ledger: Ledger) => Action | null;
+export type Choice = (random: SimRandom, seen: World, ledger: Ledger) => Action | null;
 
 const timeOf = ({ at }: SeenRun): string => new Date(at).toISOString();
 
@@ -97,10 +97,12 @@ const takeOver: Choice = (_, { live }, { definition }) => {
 
 async function remove(world: World, name: string): Promise<string> {
   const removed = await removeSchedule(world.nl.context, ALICE, { name });
-  if (removed.ok)
-    Object.assign(world.ledger(name) as Ledger, { removedAt: world.nl.now, isPaused: false });
-  world.removals += Number(removed.ok);
-  return codeOf(removed);
+  if (!removed.ok) return codeOf(removed);
+  const ledger = world.ledger(name) as Ledger;
+  world.noteChange(ledger, ledger.definition);
+  Object.assign(ledger, { removedAt: world.nl.now, isPaused: false });
+  world.removals += 1;
+  return "ok";
 }
 
 /** As `nl apply --prune` does it. */
@@ -374,4 +376,14 @@ export const CHOICES: readonly (readonly [number, Choice])[] = [
   [1, floodSchedules],
   [1, pauseBriefly],
   [2, restart],
+];
+
+/** What an undo follows. Its histories have these in addition. */
+export const BEFORE_UNDO: typeof CHOICES = [
+  [12, edit],
+  [6, removeOne],
+  [4, rename],
+  [4, takeOver],
+  [6, pause],
+  [8, restart],
 ];

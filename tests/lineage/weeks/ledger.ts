@@ -30,9 +30,14 @@ export type SeenRun = {
   hasLostRecord?: boolean;
 };
 
+/** `before` is null for the return after a removal. */
+type SeenChange = { readonly before: Definition | null; readonly wasPaused: boolean };
+
 /** Everything that has happened to one schedule. Unlike nl, it forgets nothing. */
 export class Ledger {
   definition: Definition;
+  /** The edits, removals and returns since the upgrade, oldest first. */
+  readonly changes: SeenChange[] = [];
   /** Every zone that it has had. */
   readonly zones = new Set<Zone>();
   isPaused = false;

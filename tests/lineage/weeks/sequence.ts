@@ -1,25 +1,55 @@
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
-import { type LimitName, overrideLimits } from "../../../engine/model/limits.ts";
+import { type LimitName, type Limits, overrideLimits } from "../../../engine/model/limits.ts";
 import { SimRandom } from "../../sim/world/sim-random.ts";
 import { SMALL_LIMITS, SMALL_QUEUES } from "../small-limits.ts";
-import { type Action, CHOICES, createSchedules, passTime, recreate, UPGRADE } from "./actions.ts";
+import {
+  type Action,
+  BEFORE_UNDO,
+  CHOICES,
+  type Choice,
+  createSchedules,
+  passTime,
+  recreate,
+  UPGRADE,
+} from "./actions.ts";
 import { DAY, MINUTE } from "./definition.ts";
 import { type Answers, compareDate, compareHistories } from "./readers.ts";
+import { undo } from "./undo.ts";
 import { type Setup, World } from "./world.ts";
 
 type Step = { readonly action: Action; readonly code: string; readonly answers: Answers };
 
 const ACTIONS = 12;
 const LEVEL_WITHOUT_RECORDS = 8;
-const WEIGHTED = CHOICES.flatMap(([weight, choice]) =>
-  Array.from({ length: weight }, () => choice),
-);
+
+/** What the users of a history do. A new action gets a new mix, so that known seeds keep their histories. */
+type Mix = {
+  readonly choices: readonly Choice[];
+  readonly withoutSchedules: readonly (typeof recreate)[];
+  readonly limits: Partial<Limits>;
+};
+
+const weighted = (choices: typeof CHOICES): readonly Choice[] =>
+  choices.flatMap(([weight, choice]) => Array.from({ length: weight }, () => choice));
+
+const USUAL: Mix = {
+  choices: weighted(CHOICES),
+  withoutSchedules: [recreate, recreate, passTime],
+  limits: SMALL_LIMITS,
+};
+
+export const WITH_UNDO: Mix = {
+  choices: weighted([...CHOICES, ...BEFORE_UNDO, [50, undo]]),
+  withoutSchedules: [undo, undo, recreate, passTime],
+  // The ledger does not know the size of a definition.
+  limits: { ...SMALL_LIMITS, scheduleChangeBytes: Number.POSITIVE_INFINITY },
+};
 
 /**
  * Runs a random history with small limits, and for even seeds again with large ones. Throws, with
  * the history, if nl differs from the ledgers or from itself. Returns the tables that were full.
  */
-export async function runSequence(seed: number): Promise<ReadonlySet<LimitName>> {
+export async function runSequence(seed: number, mix = USUAL): Promise<ReadonlySet<LimitName>> {
   const random = new SimRandom(seed, "weeks");
   const setup: Setup = {
     seed,
@@ -30,11 +60,16 @@ export async function runSequence(seed: number): Promise<ReadonlySet<LimitName>>
       : {},
   };
   using _ = overrideLimits(SMALL_QUEUES);
-  const { steps, reached } = await traced(new World(setup), (world) => explore(world, random));
+  const { steps, reached } = await traced(new World(setup), (world) => explore(world, random, mix));
   // Without records, the limits do change what happens.
   if (setup.featureLevel === FEATURE_LEVEL && seed % 2 === 0) {
     await traced(
-      new World({ ...setup, ignoresKeep: true, settings: { jobsKeptMillis: 365 * DAY } }),
+      new World({
+        ...setup,
+        ignoresKeep: true,
+        keepsFiles: true,
+        settings: { jobsKeptMillis: 365 * DAY },
+      }),
       (world) => repeat(world, steps),
     );
   }
@@ -52,8 +87,8 @@ async function traced<T>(world: World, run: (world: World) => Promise<T>): Promi
   }
 }
 
-async function explore(world: World, random: SimRandom) {
-  using limits = overrideLimits(SMALL_LIMITS);
+async function explore(world: World, random: SimRandom, mix: Mix) {
+  using limits = overrideLimits(mix.limits);
   world.changeLeader();
   const steps = [
     await perform(world, createSchedules(random)),
@@ -63,7 +98,7 @@ async function explore(world: World, random: SimRandom) {
   let comparable = 0;
   while (steps.length < ACTIONS) {
     const action =
-      !world.hasRecords && steps.length === upgradeAt ? UPGRADE : choose(world, random);
+      !world.hasRecords && steps.length === upgradeAt ? UPGRADE : choose(world, random, mix);
     if (action === null) continue;
     steps.push(await perform(world, action));
     if (!world.hasActedOnExpired) comparable = steps.length;
@@ -75,10 +110,10 @@ async function explore(world: World, random: SimRandom) {
   return { steps: steps.slice(0, comparable), reached };
 }
 
-const choose = (world: World, random: SimRandom): Action | null =>
+const choose = (world: World, random: SimRandom, mix: Mix): Action | null =>
   world.live.length === 0
-    ? random.pick([recreate, recreate, passTime])(random, world)
-    : random.pick(WEIGHTED)(random, world, random.pick(world.live));
+    ? random.pick(mix.withoutSchedules)(random, world)
+    : random.pick(mix.choices)(random, world, random.pick(world.live));
 
 async function repeat(world: World, steps: readonly Step[]): Promise<void> {
   for (const { action, code, answers } of steps) {

@@ -17,7 +17,7 @@ import { taskSpec } from "../../../engine/state/jobs/task-spec.ts";
 import { BACKFILL } from "../../../engine/state/schedules/backfill.ts";
 import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
 import { job, node, reportOf } from "../../../engine/state/testing/test-cluster.ts";
-import { PutScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";
+import { PutScheduleRequest, type ScheduleDefinition } from "../../../proto/gen/nl/v1/schedules.ts";
 import { SimRandom } from "../../sim/world/sim-random.ts";
 import { ALICE, ApiCluster } from "../api-cluster.ts";
 import { Mismatch } from "../world.ts";
@@ -31,6 +31,8 @@ export type Setup = {
   readonly featureLevel: number;
   readonly failureRate: number;
   readonly ignoresKeep?: boolean;
+  /** Its user has kept every file, and applies the earlier one instead of an undo. */
+  readonly keepsFiles?: boolean;
   readonly settings: Partial<LeaderSettings>;
 };
 
@@ -98,14 +100,14 @@ export class World {
     if (!Bun.deepEquals(found, expected)) throw new Mismatch(kind, found, expected);
   }
 
-  /** Returns the error code, or `ok`. */
-  async put(written: Definition): Promise<string> {
+  /** Returns the error code, or `ok`. `restored` is sent in place of the definition, which it must equal. */
+  async put(written: Definition, restored?: ScheduleDefinition): Promise<string> {
     const definition =
       this.hasRecords && !this.setup.ignoresKeep ? written : { ...written, keep: {} };
     const { name, owner } = definition;
     const request = {
-      ...PutScheduleRequest.fromPartial({ takeOver: true, clientLevel: FEATURE_LEVEL }),
-      schedule: definitionMessage(definition),
+      ...PutScheduleRequest.fromPartial({ takeOver: !restored, clientLevel: FEATURE_LEVEL }),
+      schedule: restored ?? definitionMessage(definition),
     };
     const preview =
       this.setup.seed % 4 === 1 &&
@@ -118,10 +120,17 @@ export class World {
         preview.ok && preview.value.effects,
         put.value.effects,
       );
+    const isEdit = this.ledger(name) !== undefined;
     const ledger = this.ledger(name) ?? this.#create(definition);
+    if (isEdit && !Bun.deepEquals(ledger.definition, definition))
+      this.noteChange(ledger, ledger.definition);
     ledger.definition = definition;
     ledger.zones.add(definition.zone);
     return "ok";
+  }
+
+  noteChange({ changes, isPaused }: Ledger, before: Definition | null): void {
+    if (this.hasRecords) changes.push({ before, wasPaused: isPaused });
   }
 
   /** The runs of a removed schedule return only to its last owner. */
@@ -137,6 +146,7 @@ export class World {
       this.expect("the runs that return", known?.createdIndex, own?.createdIndex);
     const ledger = known ?? new Ledger(definition);
     if (known === undefined) this.ledgers.push(ledger);
+    else this.noteChange(ledger, null);
     return Object.assign(ledger, { createdIndex, removedAt: null, createdAt: this.nl.now });
   }
 

@@ -1,0 +1,59 @@
+import type { Change } from "../../apply/desired-resource.ts";
+import { fieldChanges } from "../../apply/field-changes.ts";
+import { printSteps } from "../../apply/print-steps.ts";
+import { fieldsOf } from "../../apply/schedules.ts";
+import { command, switchFlag, valueFlag } from "../../cli/command.ts";
+import { orFail } from "../../cli/nl-failure.ts";
+import { usingScheduleClient } from "../../connection/with-schedule-client.ts";
+import { outputFormat } from "../../print/print.ts";
+import { zonedTime } from "../../print/zoned-time.ts";
+import { changeNumber, planUndo } from "./earlier-definition.ts";
+
+export const scheduleUndo = command({
+  name: "undo",
+  summary: "Undo the last change or the removal of a schedule",
+  operation: "Schedules.PutSchedule",
+  examples: ["nl schedule undo nightly", "nl schedule undo nightly --before 3 --dry-run"],
+  args: {
+    before: valueFlag("N", "Restore the definition before change N of nl schedule changes"),
+    "dry-run": switchFlag("Show what would change, and change nothing"),
+  },
+  positionals: { name: "NAME", min: 1, max: 1 },
+  run: usingScheduleClient(async (client, { invocation, world }) => {
+    const name = invocation.first();
+    const selection = { name, number: changeNumber(invocation) };
+    // An invalid format must fail before the change, because a second undo would revert it.
+    outputFormat(invocation);
+    const recorded = orFail(await client.getScheduleChanges(name));
+    const { number, definition } = orFail(planUndo(recorded, selection));
+    const planned = orFail(await client.restoreSchedule(definition, true));
+    const { change, fields, effects, nextAt } = invocation.isSet("dry-run")
+      ? planned
+      : orFail(await client.restoreSchedule(definition, false));
+    const { preview } = planned;
+    const { paused, project } = (preview ?? recorded.schedule)?.definition ?? {};
+    const next =
+      nextAt === 0 ? "no scheduled time" : `next ${zonedTime(nextAt, definition.timezone)}`;
+    const present = recorded.schedule ? fieldsOf(recorded.schedule) : {};
+    const step = {
+      kind: "schedule",
+      name,
+      change: change as Change["change"],
+      fields,
+      effects,
+      note: `as before change ${number}; ${paused ? "paused" : next}`,
+      values: preview ? fieldChanges(present, fieldsOf(preview)) : [],
+      loses: [],
+      isStored: true,
+    };
+    printSteps([step], { invocation, world });
+    if (invocation.isSet("dry-run")) world.err("dry run: nothing was changed\n");
+    if (project !== undefined && change !== "same") {
+      world.err(
+        `warning: schedule ${name} belongs to the project ${project}; ` +
+          "change its files too, or the next nl apply reverts this\n",
+      );
+    }
+    return 0;
+  }),
+});

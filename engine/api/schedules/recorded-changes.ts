@@ -1,0 +1,125 @@
+import {
+  type ScheduleChange as ChangeMessage,
+  SchedulesService,
+} from "../../../proto/gen/nl/v1/schedules.ts";
+import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { uploadBlob } from "../../model/blobs/blob-id.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
+import { UNDO_LEVEL } from "../../model/feature-level.ts";
+import { withoutRestriction } from "../../model/restricted.ts";
+import { teamNameOf } from "../../model/users/team-name.ts";
+import type { Owned } from "../../security/ownership.ts";
+import { isRestrictedSpec } from "../../state/access/restricted-spec.ts";
+import { BLOB } from "../../state/blobs/blob.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import { historyOf, RUN_HISTORY, type RunHistory } from "../../state/runs/run-history.ts";
+import { hasSameJobs } from "../../state/schedules/changes/record-change.ts";
+import {
+  keepsUploads,
+  SCHEDULE_CHANGE,
+  type ScheduleChange,
+} from "../../state/schedules/changes/schedule-change.ts";
+import { unknownSchedule } from "../../state/schedules/rejection.ts";
+import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
+import { blobsOf } from "../../state/uploads/pinned-uploads.ts";
+import { inNameOf, isOwner, ownerName } from "../access/as-owner.ts";
+import { needsLevel } from "../access/errors.ts";
+import { isAdmin, rejectStart } from "../access/node-account.ts";
+import { type Caller, mayUseByRole } from "../pipeline/caller.ts";
+import { statelessMessage } from "./schedule-message.ts";
+
+/**
+ * The changes of a schedule, and which of them the caller can undo. An undo is an ordinary
+ * `PutSchedule` of a definition that the caller may not have read. It must therefore never change
+ * the owner, or give a definition rights that it did not have.
+ *
+ * Example: Bea removes her `report`. If an administrator undid that, her commands would run with the
+ * administrator's rights. The administrator can only export the definition, and apply it knowingly.
+ */
+export function recordedChanges(
+  view: ClusterView,
+  caller: Caller,
+  name: string,
+): Result<readonly ChangeMessage[], NlError> {
+  const tooOld = needsLevel(view, "recording the changes of schedules", { level: UNDO_LEVEL });
+  if (tooOld !== null) return err(tooOld);
+  const histories = historiesOf(view, caller, name);
+  const [first] = histories;
+  if (first === undefined) return err(unknownSchedule(name));
+  const changesOf = ({ id }: RunHistory) => view.index(SCHEDULE_CHANGE).of(id);
+  const readable = histories.filter((history) =>
+    [history, ...changesOf(history)].some((one) => mayRead(caller, one)),
+  );
+  if (readable.length === 0) return denied(first);
+  const changes = readable.map(changesOf).find(({ length }) => length > 0) ?? [];
+  return ok(changes.map((change) => changeMessage(view, caller, change)));
+}
+
+/** The schedules that have had this name, in the order in which the caller is likely to mean them. */
+function historiesOf(view: ClusterView, caller: Caller, name: string): readonly RunHistory[] {
+  const schedule = view.records(SCHEDULE).get(name);
+  const present = schedule && historyOf(view, schedule);
+  const removed = view.index(RUN_HISTORY).named(name);
+  const own = removed.find((one) => isOwner(caller, one));
+  if (present === undefined) return own === undefined ? removed : [own];
+  return own === undefined || isOwner(caller, present) ? [present] : [present, own];
+}
+
+/** Neither the operator role nor `team` counts: an old definition may have a credential that was taken out. */
+const mayRead = (caller: Caller, object: Owned): boolean =>
+  mayUseByRole(caller, SchedulesService.putSchedule.path, object);
+
+function denied(history: RunHistory): Result<never, NlError> {
+  const owner = ownerName(history);
+  const team = teamNameOf(owner);
+  const message = `only ${owner} and administrators can read the changes of schedule ${history.schedule}`;
+  const hint =
+    team === null
+      ? "nl whoami shows your user and role"
+      : `a member first runs: nl team use ${team}`;
+  return failWith("forbidden", message, hint);
+}
+
+function changeMessage(view: ClusterView, caller: Caller, change: ScheduleChange): ChangeMessage {
+  const { number, at, by, kind, principal, before } = change;
+  return {
+    number,
+    at,
+    by,
+    kind,
+    principal,
+    before: before && mayRead(caller, change) ? statelessMessage(before) : undefined,
+    obstacle: obstacleTo(view, caller, change),
+  };
+}
+
+function obstacleTo(view: ClusterView, caller: Caller, change: ScheduleChange): string {
+  const { before } = change;
+  if (before === undefined) return "the schedule did not exist before it";
+  const present = view.records(SCHEDULE).get(before.id);
+  const owner = present ?? view.records(RUN_HISTORY).get(change.historyId) ?? before;
+  const ownership = `the earlier definition belongs to ${ownerName(before)}`;
+  if (owner.principal !== before.principal)
+    return `${ownership}, and the schedule now belongs to ${ownerName(owner)}`;
+  // An administrator's change of the other fields leaves a schedule with its owner.
+  if (!isOwner(caller, before)) return present && hasSameJobs(before, present) ? "" : ownership;
+  if (wouldGainNodeAccount(view, caller, before))
+    return "the earlier definition was applied without the admin role, which its jobs require";
+  const hasUploads = before.jobs
+    .flatMap(({ spec }) => blobsOf(spec))
+    .every((hash) => view.records(BLOB).get(uploadBlob(hash))?.isTrimmed === false);
+  return hasUploads || keepsUploads(change, view.appliedAt)
+    ? ""
+    : "the upload of the earlier definition has expired";
+}
+
+/** A token with a lower role can store such jobs in an administrator's name (ADR-0030). */
+function wouldGainNodeAccount(view: ClusterView, caller: Caller, before: Schedule): boolean {
+  if (!isAdmin(caller)) return false;
+  const specs = before.jobs
+    .filter(({ spec }) => isRestrictedSpec(spec))
+    .map(({ spec }) => SpecMessage.encode(withoutRestriction(SpecMessage.decode(spec))).finish());
+  const work = { subject: before.id, principal: before.principal, specs };
+  return rejectStart(inNameOf(caller, before, false), view, work) !== null;
+}

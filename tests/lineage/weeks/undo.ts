@@ -1,0 +1,96 @@
+import { planUndo } from "../../../cmd/schedules/changes/earlier-definition.ts";
+import { pauseSchedule } from "../../../engine/api/schedules/change-schedule.ts";
+import { putSchedule } from "../../../engine/api/schedules/put-schedule.ts";
+import { getSchedule } from "../../../engine/api/schedules/read-schedules.ts";
+import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
+import { LIMITS } from "../../../engine/model/limits.ts";
+import { GetScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";
+import type { SimRandom } from "../../sim/world/sim-random.ts";
+import type { Action } from "./actions.ts";
+import { type Definition, definitionMessage } from "./definition.ts";
+import type { Ledger } from "./ledger.ts";
+import { callerNamed, type World } from "./world.ts";
+
+/** What the ledger expects of `nl schedule undo`. */
+type Undo = {
+  readonly name: string;
+  readonly owner: string;
+  readonly number: number | null;
+  /** Null if nl must reject the undo. */
+  readonly earlier: Definition | null;
+  readonly paused: boolean;
+  readonly mayHaveExpired: boolean;
+};
+
+/** The owner undoes a change of any schedule that the name identifies, also a removed one. */
+export function undo(random: SimRandom, seen: World): Action | null {
+  const isUnique = (one: Ledger): boolean =>
+    seen.ledgers.every((other) => other === one || other.name !== one.name);
+  const ledgers = seen.ledgers.filter(
+    (one) => one.changes.length > 0 && (one.removedAt === null || isUnique(one)),
+  );
+  if (ledgers.length === 0) return null;
+  const ledger = random.pick(ledgers);
+  const number = random.chance(0.6) ? null : 1 + random.below(ledger.changes.length);
+  const wanted = expectedUndo(seen, ledger, number);
+  return {
+    text: `undo ${JSON.stringify(wanted)}`,
+    run: async (world) => {
+      const code = await (world.setup.keepsFiles ? applyEarlier : sendUndo)(world, wanted);
+      if (code === "ok") (world.ledger(wanted.name) as Ledger).isPaused = wanted.paused;
+      return code;
+    },
+  };
+}
+
+function expectedUndo({ nl, removals }: World, ledger: Ledger, number: number | null): Undo {
+  const { name, changes, removedAt, isPaused } = ledger;
+  const { owner } = ledger.definition;
+  const later = changes.slice((number ?? changes.length) - 1);
+  const before = later.length > LIMITS.scheduleChanges ? null : later[0]?.before;
+  return {
+    name,
+    owner,
+    number,
+    earlier: before?.owner === owner ? before : null,
+    paused: removedAt === null ? isPaused : changes.at(-1)?.wasPaused === true,
+    mayHaveExpired:
+      removedAt !== null &&
+      (removals > LIMITS.removedSchedules || nl.now - removedAt >= LIMITS.removedScheduleMillis),
+  };
+}
+
+async function applyEarlier(world: World, { name, owner, earlier, paused }: Undo): Promise<string> {
+  if (earlier === null) return "rejected";
+  const code = await world.put(earlier);
+  if (code === "ok") await pauseSchedule(world.nl.context, callerNamed(owner), { name, paused });
+  return code;
+}
+
+async function sendUndo(world: World, wanted: Undo): Promise<string> {
+  const { name, earlier, paused } = wanted;
+  const { context } = world.nl;
+  const caller = callerNamed(wanted.owner);
+  const request = GetScheduleRequest.fromPartial({ name, withChanges: true });
+  const recorded = await getSchedule(context, caller, request);
+  if (!recorded.ok) {
+    world.expect("the changes may have expired", true, wanted.mayHaveExpired);
+    return "expired";
+  }
+  const plan = planUndo(recorded.value, wanted);
+  world.expect("an undo is accepted", plan.ok, earlier !== null);
+  if (!plan.ok || earlier === null) return "rejected";
+  const code = await world.put(earlier, plan.value.definition);
+  const file = await putSchedule(context, caller, {
+    schedule: { ...definitionMessage(earlier), paused },
+    dryRun: true,
+    takeOver: false,
+    clientLevel: FEATURE_LEVEL,
+  });
+  world.expect(
+    "the earlier file after an undo",
+    file.ok ? [file.value.change, ...file.value.fields] : file.error.code,
+    code === "ok" ? ["same"] : code,
+  );
+  return code;
+}
