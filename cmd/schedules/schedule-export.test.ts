@@ -18,9 +18,7 @@ test("prints only the definition", async () => {
   const { out, err } = await repository.nl(["schedule", "export", "tidy"]);
 
   expect(err).toBe("");
-  expect(out).toBe(
-    'schedules:\n  tidy:\n    cron: "@yearly"\n    jobs:\n      tidy:\n        command: ["echo","tidied"]\n',
-  );
+  expect(out).toBe('schedules:\n  tidy:\n    cron: "@yearly"\n    command: ["echo","tidied"]\n');
   expect((await apply(out)).err).toBe("nothing to change\n");
 });
 
@@ -43,6 +41,49 @@ schedules:
   }
 });
 
+test("the JSON of one job has the long form, and its YAML takes further job fields", async () => {
+  await add("one", ["--cron", "@yearly"]);
+
+  const json = await repository.nl(["schedule", "export", "one", "-o", "json"]);
+  const yaml = await repository.nl(["schedule", "export", "one"]);
+
+  expect(JSON.parse(json.out).schedules.one.jobs).toEqual({ one: { command: ["echo", "tidied"] } });
+  expect((await apply(`${yaml.out}    concurrency: db\n`)).out).toContain("jobs.one.concurrency");
+});
+
+test("prints what all steps share once, and means the same in another shell", async () => {
+  const shapes = {
+    shared: `defaults: {here: /srv, env: {A: "1", EMPTY: ""}},
+      jobs: {a: {run: a, env: {B: "2"}}, b: {run: b, after: [a]}}, finally: {z: {run: z}}`,
+    machines: "jobs: {a: {run: a, here: /srv, machine: m1}, b: {run: b, here: /srv, machine: m2}}",
+    directories: "jobs: {a: {run: a, here: /a}, b: {run: b, here: /b}}",
+    mixed: "jobs: {a: {run: a, here: /srv}, b: {run: b}}",
+    limited: "timeout: 2h, jobs: {limited: {run: a}}",
+    described: "jobs: {described: {run: a, description: text}}",
+    step: "jobs: {main: {run: a}}",
+    long: "jobs: {long: {run: a, here: /srv, timeout: 2h, name: other, notify: none}}",
+  };
+  const lines = Object.entries(shapes).map(
+    ([name, text]) => `  ${name}: {cron: "@yearly", ${text}}`,
+  );
+  await apply(`schedules:\n${lines.join("\n")}`, { PATH: "/first/bin" });
+
+  const { out } = await repository.nl(["schedule", "export", ...Object.keys(shapes)]);
+
+  expect(Bun.YAML.parse(out)).toHaveProperty("schedules.shared", {
+    cron: "@yearly",
+    defaults: expect.objectContaining({
+      here: "/srv",
+      env: { A: "1", EMPTY: "", PATH: "/first/bin" },
+    }),
+    jobs: { a: { run: "a", env: { B: "2" } }, b: { run: "b", after: ["a"] } },
+    finally: { z: { run: "z" } },
+  });
+  expect((await apply(out, { PATH: "/other/bin", LANG: "C" })).err).toEndWith(
+    "nothing to change\n",
+  );
+});
+
 test("exports nothing that has hidden values", async () => {
   await add("private", ["--cron", "@yearly", "--env", "TOKEN=x"]);
 
@@ -57,7 +98,7 @@ test("warns of values that look like credentials, and exports them unchanged", a
 
   const { out, err } = await repository.nl(["schedule", "export", "leaky"]);
 
-  expect(err).toContain("leaky may have a credential in jobs.leaky.run, jobs.leaky.env.API_TOKEN;");
+  expect(err).toContain("leaky may have a credential in run, env.API_TOKEN;");
   expect((await apply(out)).err).toBe("nothing to change\n");
 });
 

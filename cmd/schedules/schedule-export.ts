@@ -1,16 +1,17 @@
-import { UsageError } from "../cli/usage-error.ts";
-import { changeNumber, selectChange } from "./changes/earlier-definition.ts";
 import type { Client } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { toYaml } from "../../engine/lib/to-yaml.ts";
 import type { Values } from "../../engine/model/job-fields/field.ts";
-import { REDACTED, hasHiddenValue } from "../../engine/model/redacted.ts";
+import { hasHiddenValue, REDACTED } from "../../engine/model/redacted.ts";
 import { scheduleRecord } from "../../engine/records/schedule-record.ts";
 import { fieldChanges } from "../apply/field-changes.ts";
 import { command, valueFlag } from "../cli/command.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
+import { UsageError } from "../cli/usage-error.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { isJsonFormat, outputFormat } from "../print/print.ts";
+import { changeNumber, selectChange } from "./changes/earlier-definition.ts";
+import { shortForm } from "./short-form.ts";
 
 const REMEDY = "move it to a secret before you commit the file (nl help secrets)";
 /** Such as `--passphrase-file`, whose value is a path. */
@@ -27,16 +28,18 @@ export const scheduleExport = command({
     const number = changeNumber(invocation);
     if (number !== null && invocation.positionals.length > 1)
       throw new UsageError("--before takes one schedule", "each schedule numbers its own changes");
+    const isJson = isJsonFormat(outputFormat(invocation));
     const definitions = new Map<string, Values>();
     for (const name of invocation.positionals) {
-      const definition = await definitionOf(client, name, number);
+      const stored = await definitionOf(client, name, number);
+      const definition = isJson ? stored : shortForm(name, stored);
       definitions.set(name, definition);
       const fields = cleanLine(credentialFields(definition).join(", "));
       if (fields !== "")
         world.err(`warning: ${name} may have a credential in ${fields}; ${REMEDY}\n`);
     }
     const file = { schedules: Object.fromEntries(definitions) };
-    world.out(isJsonFormat(outputFormat(invocation)) ? `${JSON.stringify(file)}\n` : toYaml(file));
+    world.out(isJson ? `${JSON.stringify(file)}\n` : toYaml(file));
     return 0;
   }),
 });
@@ -45,7 +48,8 @@ async function definitionOf(client: Client, name: string, number: number | null)
   const schedule =
     number === null
       ? orFail(await client.getSchedule(name)).schedule
-      : orFail(selectChange(orFail(await client.getScheduleChanges(name)), { name, number })).before;
+      : orFail(selectChange(orFail(await client.getScheduleChanges(name)), { name, number }))
+          .before;
   const definition = schedule && scheduleRecord(schedule).definition;
   if (definition && !hasHiddenValue(definition)) return definition;
   const message = `schedule ${name} has values that are hidden from you, so it cannot be exported`;
