@@ -3,6 +3,7 @@ import { isNodeEnvironment, nodeEnvironment } from "../engine/model/node/runtime
 import { benchData } from "./bench/data.ts";
 import { benchDiskGuard } from "./bench/disk-guard.ts";
 import { benchDocker } from "./bench/docker.ts";
+import { benchEdits } from "./bench/edits.ts";
 import { benchFailover } from "./bench/failover.ts";
 import { benchHistory } from "./bench/history.ts";
 import { reportJobRates } from "./bench/job-rate.ts";
@@ -29,7 +30,7 @@ import { benchTransfers } from "./bench/transfers.ts";
 
 /** `bun run bench submit`, `bun run bench up`, …: see scripts/bench/README.md. */
 
-const USAGE = `usage: bun run bench release|submit|raft|up|jobs|map|docker|data|transfers|large-file|disk-guard|nodes|workers|measuring|memory|snapshot|failover|soak|slow-disk|top|history|schedules|records [options]
+const USAGE = `usage: bun run bench release|submit|raft|up|jobs|map|docker|data|edits|transfers|large-file|disk-guard|nodes|workers|measuring|memory|snapshot|failover|soak|slow-disk|top|history|schedules|records [options]
 options: --rounds N --seconds S --only TEXT --no-etcd --distinct --binary PATH
          --baseline PATH --profile DIR --data DIR --kills N --minutes N --jobs N --workers N`;
 
@@ -41,6 +42,7 @@ const BENCHES = new Map([
   ["map", benchMap],
   ["docker", benchDocker],
   ["data", benchData],
+  ["edits", benchEdits],
   ["transfers", benchTransfers],
   ["large-file", benchLargeFile],
   ["disk-guard", benchDiskGuard],
@@ -64,6 +66,7 @@ const ROUNDS = new Map([
   ["map", "1"],
   ["docker", "3"],
   ["data", "3"],
+  ["edits", "3"],
   ["transfers", "3"],
   ["nodes", "3"],
   ["release", "6"],

@@ -24,6 +24,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "cmd/schedules/changes/schedule-undo.test.ts",
     "cmd/schedules/schedule-parameters.test.ts",
     "cmd/uploads/changed-files.test.ts",
+    "cmd/uploads/divided-uploads.test.ts",
     "engine/api/access/access-matrix-sharing.test.ts",
     "engine/api/access/sharing-model.test.ts",
     "engine/api/operations/long-strings.test.ts",

@@ -1,4 +1,4 @@
-import type { BackupManifest } from "../../engine/model/wire/backup-manifest.ts";
+import { type BackupManifest, savedUploads } from "../../engine/model/wire/backup-manifest.ts";
 import type { SavedSnapshot } from "../../engine/offline/snapshot-file.ts";
 import { STORE_ACCESS_ARGS } from "../agent/settings/object-store-flags.ts";
 import { command } from "../cli/command.ts";
@@ -66,15 +66,15 @@ function snapshotRecord({ snapshot, state }: SavedSnapshot, manifest: BackupMani
       jobs: state.jobs.size,
       counts,
       complete: manifest !== null,
-      uploads: manifest?.uploads.length ?? 0,
+      uploads: manifest ? savedUploads(manifest) : 0,
       missingUploads: manifest?.missingUploads.length ?? 0,
     },
     name: id,
   };
 }
 
-const backupText = ({ uploads, missingUploads }: BackupManifest): string =>
-  `complete backup; uploads: ${uploads.length} verified, ${missingUploads.length} missing`;
+const backupText = (manifest: BackupManifest): string =>
+  `complete backup; uploads: ${savedUploads(manifest)} verified, ${manifest.missingUploads.length} missing`;
 
 const learnersOf = (learners: readonly number[]): string =>
   learners.length === 0 ? "" : `; learners ${learners.join(", ")}`;

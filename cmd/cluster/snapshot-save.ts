@@ -7,6 +7,7 @@ import type { Client, SavedPiece, SavedSnapshot } from "../../engine/client/clie
 import { err, ok, type Result } from "../../engine/lib/result.ts";
 import { type NlError, nlError } from "../../engine/model/error-code.ts";
 import type { Index, PeerId, Term } from "../../engine/model/ids.ts";
+import { savedUploads } from "../../engine/model/wire/backup-manifest.ts";
 import { createEncrypter, writeBackupFile } from "../../engine/offline/backup-file.ts";
 import { writeSnapshotFile } from "../../engine/offline/snapshot-file.ts";
 import { counted } from "../../engine/ui/view/format.ts";
@@ -112,10 +113,10 @@ async function saveBackup(saving: Saving, encrypter: Encrypter): Promise<number>
   };
   const writing = writeBackupFile(path, { chunks: chunks(), encrypter, mayReplace });
   const { manifest, snapshot } = orFail(await writing.finally(() => progress.clear()));
-  const { uploads, missingUploads, nodes } = manifest;
+  const { missingUploads, nodes } = manifest;
   world.err(
     `saved ${name}: complete backup at index ${snapshot.index} with ` +
-      `${counted(uploads.length, "upload")}, ${bytes} bytes, verified and encrypted\n`,
+      `${counted(savedUploads(manifest), "upload")}, ${bytes} bytes, verified and encrypted\n`,
   );
   const silent = nodes.filter(({ settings }) => settings === null).map(({ id }) => id);
   if (silent.length > 0) world.err(`warning: no settings were reported by ${silent.join(", ")}\n`);

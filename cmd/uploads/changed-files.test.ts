@@ -59,6 +59,7 @@ async function upload(client: Sender, afterPacking = () => {}) {
   afterPacking();
   let sentBytes = 0;
   await uploads.send({
+    putUploadList: () => expect.unreachable("without a selected cluster, nothing is divided"),
     putUpload: (request) => {
       sentBytes += JobsService.putUpload.requestSerialize(request).length;
       return client.putUpload(request);
@@ -244,30 +245,28 @@ test("a holder that fails is asked once for an upload, not for each chunk", asyn
   expect(failures).toBe(1);
 });
 
-/** Packing pauses for the first time within a file of this size, and then the caller continues. */
-function packUntilPause() {
+/** Packing pauses for the first time within a file of this size, and then `onPause` runs. */
+async function packUntilPause(onPause = () => {}) {
   fs.truncateSync(at("large"), 40 * LARGE_BYTES);
   fs.utimesSync(at("large"), 1, 1);
-  return packUpload(at(), { env: {}, certificates: [], modifiedMillis: 0 });
+  setImmediate(onPause);
+  const shouldDivide = async () => true;
+  return await packUpload(at(), { env: {}, certificates: [], modifiedMillis: 0, shouldDivide });
 }
 
 test.each(["n=1", "n=2000000"])(
   "a file that becomes %s before it is read is whole",
   async (text) => {
     fs.writeFileSync(at("settings"), "n=1000");
-    const packing = packUntilPause();
 
-    fs.writeFileSync(at("settings"), text);
+    const { hash } = await packUntilPause(() => fs.writeFileSync(at("settings"), text));
 
-    const { hash } = await packing;
     expect(hash).toBe((await packUntilPause()).hash);
   },
 );
 
 test("a file that changes while it is read is named", async () => {
-  const packing = packUntilPause();
-
-  fs.writeFileSync(at("large"), "changed", { flag: "r+" });
+  const packing = packUntilPause(() => fs.writeFileSync(at("large"), "changed", { flag: "r+" }));
 
   await expect(packing).rejects.toThrow("large changed during the upload");
 });

@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { lstatSync, readdirSync, readlinkSync } from "node:fs";
+import { lstatSync, readdirSync, readlinkSync, type Stats } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { describeSystemError } from "../cli/fs-failure.ts";
 import type { World } from "../cli/world.ts";
@@ -11,6 +11,8 @@ import { readSmallFile } from "./read-small-file.ts";
 export type Listing = {
   /** Files, links and empty directories (with a trailing slash), relative and sorted. */
   readonly names: readonly string[];
+  /** The same entries, each as it was when it was listed. */
+  readonly files: readonly ListedFile[];
   /** Entries that an ignore rule or being `.git` excludes; a directory counts once. */
   readonly ignored: readonly string[];
   /** Links whose relative target is outside the directory. */
@@ -19,12 +21,16 @@ export type Listing = {
   readonly omitted: readonly Omission[];
 };
 
+export type ListedFile = { readonly name: string; readonly stats: Stats };
+
 type Omission = { readonly name: string; readonly reason: string };
 
 export type ListOptions = {
   readonly env: World["env"];
   /** Paths of the certificates in use, by which copies of their keys are recognised. */
   readonly certificates: readonly string[];
+  /** Leaves out files that are known not to be nl's own data. */
+  readonly suspects?: (files: readonly ListedFile[]) => readonly ListedFile[];
 };
 
 const OWN_DATA = "nl's own data";
@@ -32,17 +38,20 @@ const OWN_DATA = "nl's own data";
 /** Directories are absolute and end in a slash throughout this file. */
 type Scope = { readonly repository: Repository; readonly rules: readonly IgnoreRule[] };
 
+type Entry = { readonly path: string; readonly stats: Stats };
+
 /** Stands for any file name: only a rule for everything in a directory matches it. */
 const ANY_NAME = "\u0001";
 
 /** Decides what an upload contains. `path` is absolute and has no symbolic links. */
-export function directoryFiles(path: string, { env, certificates }: ListOptions): Listing {
+export function directoryFiles(path: string, options: ListOptions): Listing {
+  const { env } = options;
   const top = join(path, "/");
   const { scope, isIgnoredItself } = findIgnoreScope(top, env);
   const list = (rules: readonly IgnoreRule[]): Listing => {
     const walk = new Walk(top, env);
     walk.directory(top, { ...scope, rules }, false);
-    return walk.listing(certificates);
+    return walk.listing(options);
   };
   const ignoresAll = (rule: IgnoreRule): boolean => isIgnored([rule], top + ANY_NAME, false);
   // Outer rules such as `*.o` or `lib/` describe exactly what an ignored directory holds. Once the
@@ -94,9 +103,8 @@ function enter(directory: string, outer: Scope | null, env: World["env"]): Scope
 }
 
 class Walk {
-  readonly #names: string[] = [];
+  readonly #files: ListedFile[] = [];
   readonly #ignored: string[] = [];
-  readonly #links = new Set<string>();
   readonly #outwardLinks: string[] = [];
   readonly #omitted: Omission[] = [];
   readonly #top: string;
@@ -107,11 +115,19 @@ class Walk {
     this.#env = env;
   }
 
-  listing(certificates: readonly string[]): Listing {
-    const files = this.#names.filter((name) => !this.#links.has(name));
-    const own = ownFiles(this.#top, files, certificates);
+  listing({ certificates, suspects = (all) => all }: ListOptions): Listing {
+    const examined = suspects(this.#files.filter(({ stats }) => stats.isFile()));
+    const own = ownFiles(
+      this.#top,
+      examined.map(({ name }) => name),
+      certificates,
+    );
+    const files = this.#files
+      .filter(({ name }) => !own.has(name))
+      .sort((a, b) => (a.name < b.name ? -1 : 1));
     return {
-      names: this.#names.filter((name) => !own.has(name)).sort(),
+      names: files.map(({ name }) => name),
+      files,
       ignored: this.#ignored,
       outwardLinks: this.#outwardLinks,
       omitted: [...this.#omitted, ...[...own].sort().map((name) => ({ name, reason: OWN_DATA }))],
@@ -135,20 +151,21 @@ class Walk {
     const isTracked = scope.repository.tracked.has(path);
     if (path.endsWith("/.git") || (matches && !isTracked)) this.#ignored.push(this.#nameOf(path));
     else if (!isUtf8(bytes)) this.#omit(path, "the name is not UTF-8");
-    else if (stats.isDirectory()) this.#subdirectory(path, scope, matches);
-    else if (stats.isSymbolicLink()) this.#link(path);
-    else if (stats.isFile()) this.#names.push(this.#nameOf(path));
+    else if (stats.isDirectory()) this.#subdirectory({ path, stats }, scope, matches);
+    else if (stats.isSymbolicLink()) this.#link({ path, stats });
+    else if (stats.isFile()) this.#add({ path, stats });
     else this.#omit(path, "a socket, FIFO or device");
   }
 
-  #subdirectory(path: string, outer: Scope, matches: boolean): void {
+  #subdirectory({ path, stats }: Entry, outer: Scope, matches: boolean): void {
     const directory = `${path}/`;
     try {
       if (isDataDirectory(directory)) this.#omit(directory, OWN_DATA);
       else {
         const scope = enter(directory, outer, this.#env);
         const isNested = scope.repository !== outer.repository;
-        if (this.directory(directory, scope, matches && !isNested) === 0) this.#empty(directory);
+        if (this.directory(directory, scope, matches && !isNested) === 0)
+          this.#empty(directory, stats);
       }
     } catch (cause) {
       if ((cause as NodeJS.ErrnoException).code !== "EACCES") throw cause;
@@ -156,20 +173,23 @@ class Walk {
     }
   }
 
-  #empty(directory: string): void {
-    this.#names.push(this.#nameOf(directory));
+  #empty(directory: string, stats: Stats): void {
+    this.#add({ path: directory, stats });
     if (!isSubmodule(directory)) return;
     this.#omit(`${directory}*`, "the submodule is not initialized: git submodule update --init");
   }
 
-  #link(path: string): void {
+  #link({ path, stats }: Entry): void {
     const target = readlinkSync(path, "buffer");
     if (isUtf8(target)) {
       if (join(dirname(this.#nameOf(path)), `${target}/`).startsWith("../"))
         this.#outwardLinks.push(this.#nameOf(path));
-      this.#names.push(this.#nameOf(path));
-      this.#links.add(this.#nameOf(path));
+      this.#add({ path, stats });
     } else this.#omit(path, "the target is not UTF-8");
+  }
+
+  #add({ path, stats }: Entry): void {
+    this.#files.push({ name: this.#nameOf(path), stats });
   }
 
   #omit(path: string, reason: string): void {

@@ -1,3 +1,4 @@
+import type { Client } from "../../engine/client/client.ts";
 import { LARGE_BYTES } from "../../engine/model/blobs/store-limits.ts";
 import { formatBytes } from "../../engine/ui/view/format.ts";
 import { Interrupted } from "../cli/interrupted.ts";
@@ -7,8 +8,11 @@ import { openClient } from "../connection/connect.ts";
 import { ProgressLine } from "../print/progress-line.ts";
 
 export type ReadObserver = Disposable & {
-  /** Called before anything is read. A compressed archive will turn out larger. */
-  readonly onPlanned: (totalBytes: number) => Promise<void>;
+  /**
+   * Called before anything is read. A compressed archive will turn out larger. Of several archives,
+   * only the largest must fit, because the cluster may have the others.
+   */
+  readonly onPlanned: (totalBytes: number, largestBytes?: number) => Promise<void>;
   readonly onRead: (bytes: number) => void;
 };
 
@@ -17,9 +21,11 @@ export function observeLargeUpload(path: string, context: CommandContext): ReadO
   const progress = new ProgressLine(context.world);
   let [readBytes, plannedBytes] = [0, 0];
   return {
-    async onPlanned(totalBytes) {
-      plannedBytes = totalBytes;
-      if (totalBytes > LARGE_BYTES) await requireFit(path, totalBytes, context);
+    async onPlanned(totalBytes, largestBytes = totalBytes) {
+      [readBytes, plannedBytes] = [0, totalBytes];
+      if (largestBytes <= LARGE_BYTES) return;
+      const client = await openClient(context.invocation, context.world).catch(() => null);
+      if (client) await requireFit(client, path, largestBytes).finally(() => client.close());
     },
     onRead(bytes) {
       readBytes += bytes;
@@ -33,11 +39,14 @@ export function observeLargeUpload(path: string, context: CommandContext): ReadO
 }
 
 /** Other errors are left to the command, because a dry run needs no cluster and no permission. */
-async function requireFit(path: string, totalBytes: number, { invocation, world }: CommandContext) {
-  const client = await openClient(invocation, world).catch(() => null);
+export async function requireFit(
+  client: Pick<Client, "putUpload">,
+  path: string,
+  totalBytes: number,
+): Promise<void> {
   const query = { hash: "0".repeat(64), totalBytes, offset: 0, data: Buffer.alloc(0) };
-  const answer = await client?.putUpload(query).finally(() => client.close());
-  if (answer?.ok !== false) return;
+  const answer = await client.putUpload(query);
+  if (answer.ok) return;
   const { code, message, hint } = answer.error;
   if (!["invalid_argument", "low_disk", "refused"].includes(code)) return;
   throw nlFailure(

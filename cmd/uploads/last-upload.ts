@@ -26,21 +26,25 @@ export type UploadIndex = {
 export const partDigest = (bytes: Uint8Array): number =>
   Number(BigInt.asUintN(53, Bun.hash.xxHash3(bytes)));
 
-/** The file for the last upload of a directory with these credentials, or null if there is none. */
-export function lastUploadPath(
+/**
+ * Where the last upload of a directory with these credentials is cached, or null if nowhere. That is
+ * a file in `uploads` for one archive, and a directory in `archives` for a divided upload.
+ */
+export function cachePath(
+  area: "uploads" | "archives",
   directory: string,
   { env, certificates }: ListOptions,
 ): string | null {
   const cache = env["XDG_CACHE_HOME"] || (env["HOME"] && join(env["HOME"], ".cache"));
   if (!cache) return null;
   const key = Bun.SHA256.hash([directory, ...certificates].join("\0"), "hex");
-  const path = orNull(() => withoutLinks(resolve(cache, "nl", "uploads", key)));
+  const path = orNull(() => withoutLinks(resolve(cache, "nl", area, key)));
   // Inside the directory, the file would change every upload.
   return path?.startsWith(join(directory, "/")) ? null : path;
 }
 
 export function readLastUpload(path: string): UploadIndex | null {
-  const { hash, digests, lengths } = Object(orNull(() => JSON.parse(readFileSync(path, "utf8"))));
+  const { hash, digests, lengths } = readCacheFile(path);
   const isIndex = typeof hash === "string" && isCounts(digests) && isCounts(lengths);
   const fits = isIndex && lengths.reduce((sum, length) => sum + length, 0) < 2 ** 32;
   return fits ? { hash, digests, lengths } : null;
@@ -49,17 +53,32 @@ export function readLastUpload(path: string): UploadIndex | null {
 const isCounts = (value: unknown): value is readonly number[] =>
   Array.isArray(value) && value.every((one) => Number.isSafeInteger(one) && one >= 0);
 
-export function saveLastUpload(path: string, index: UploadIndex): void {
-  const [directory, scratch] = [dirname(path), `${path}.${process.pid}`];
+/** A missing or damaged file has no fields. */
+export const readCacheFile = (path: string): Readonly<Record<string, unknown>> =>
+  Object(orNull(() => JSON.parse(readFileSync(path, "utf8"))));
+
+export function saveCacheFile(path: string, value: object): void {
+  const scratch = `${path}.${process.pid}`;
   try {
-    mkdirSync(directory, { recursive: true, mode: 0o700 });
-    writeFileSync(scratch, JSON.stringify(index), { mode: 0o600 });
+    mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+    writeFileSync(scratch, JSON.stringify(value), { mode: 0o600 });
     renameSync(scratch, path);
-    const files = readdirSync(directory)
-      .map((name) => ({ name, usedAt: statSync(join(directory, name)).mtimeMs }))
-      .sort((a, b) => b.usedAt - a.usedAt);
-    for (const { name } of files.slice(DIRECTORIES_MAX)) rmSync(join(directory, name));
   } catch {
-    // Without the file, the next upload sends everything.
+    // Without the file, the next upload reads or sends everything.
+  }
+}
+
+/** Limits the entries next to `path`, which is a result of `cachePath`. */
+export function pruneCache(path: string): void {
+  const area = dirname(path);
+  try {
+    const entries = readdirSync(area)
+      .map((name) => ({ name, usedAt: statSync(join(area, name)).mtimeMs }))
+      .sort((a, b) => b.usedAt - a.usedAt);
+    for (const { name } of entries.slice(DIRECTORIES_MAX)) {
+      rmSync(join(area, name), { recursive: true });
+    }
+  } catch {
+    // Another command is pruning, or the cache is read-only.
   }
 }

@@ -23,6 +23,11 @@ export function isDataDirectory(directory: string): boolean {
   return hasField(join(directory, "cluster.json"), "clusterId");
 }
 
+/** False if `ownFiles` would ignore this file, whatever the other files are. */
+export const mayBeOwn = (path: string): boolean =>
+  ["contexts.json", "login.json"].includes(basename(path)) ||
+  readSmallFile(path, PEM_BYTES_MAX).includes("-----BEGIN ");
+
 /** The names among `names` that hold a key, an issued certificate, a login or contexts. */
 export function ownFiles(
   directory: string,

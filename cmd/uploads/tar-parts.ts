@@ -1,6 +1,15 @@
-import { closeSync, constants, lstatSync, openSync, readlinkSync, readSync } from "node:fs";
+import {
+  closeSync,
+  constants,
+  lstatSync,
+  openSync,
+  readlinkSync,
+  readSync,
+  type Stats,
+} from "node:fs";
 import { join } from "node:path";
 import {
+  headerBytes,
   paddingAfter,
   TAR_END_BYTES,
   type TarEntry,
@@ -31,10 +40,12 @@ export const changedFile = (path: string): NlFailure =>
   );
 
 /** The entry of a file as it is now, with its own modification time. */
-export function tarEntry(directory: string, name: string): TarEntry {
-  const path = join(directory, name);
-  const stats = lstatSync(path);
-  const link = stats.isSymbolicLink() ? readlinkSync(path) : "";
+export function tarEntry(
+  directory: string,
+  name: string,
+  stats: Stats = lstatSync(join(directory, name)),
+): TarEntry {
+  const link = stats.isSymbolicLink() ? readlinkSync(join(directory, name)) : "";
   return {
     name,
     link,
@@ -74,8 +85,7 @@ export function* tarParts(directory: string, entries: Iterable<TarEntry>): Gener
 /** The total length of the parts, without a step for each. */
 export const tarBytes = (entries: readonly TarEntry[]): number =>
   entries.reduce(
-    (sum, entry) =>
-      sum + Buffer.concat([...tarHeader(entry)]).length + entry.size + paddingAfter(entry.size),
+    (sum, entry) => sum + headerBytes(entry) + entry.size + paddingAfter(entry.size),
     TAR_END_BYTES,
   );
 

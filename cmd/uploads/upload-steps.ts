@@ -2,8 +2,8 @@ import type { PatchStep } from "../../engine/client/client.ts";
 import { asBuffer } from "../../engine/lib/as-buffer.ts";
 import { orNull } from "../../engine/lib/result.ts";
 import { PATCH_BYTES_MAX, PATCH_STEPS_MAX } from "../../engine/model/blobs/store-limits.ts";
+import type { HashedArchive } from "./hash-archive.ts";
 import { partDigest, type UploadIndex } from "./last-upload.ts";
-import type { PackedDirectory } from "./pack-upload.ts";
 import { changedFile, type TarPart } from "./tar-parts.ts";
 
 /** Here a step has either data or a range of the base, never both. */
@@ -27,7 +27,7 @@ export async function* streamSteps(bytes: AsyncIterable<Uint8Array>): AsyncGener
 
 /** Reads only the parts that `base` lacks. Parts that are adjacent in the base become one range. */
 export function* directorySteps(
-  { parts, index }: PackedDirectory,
+  { parts, index }: HashedArchive,
   base: UploadIndex | null,
 ): Generator<PatchStep> {
   const baseOffsets = findParts(index, base ?? { hash: "", digests: [], lengths: [] });

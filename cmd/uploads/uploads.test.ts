@@ -65,7 +65,7 @@ async function upload(client: Pick<Client, "putUpload">, path: string, own: Part
   const world = { ...realWorld(), env, err, errIsTerminal: false, ...own };
   const uploads = new Uploads({ invocation, world });
   const hash = await uploads.pack(path);
-  await uploads.send(client);
+  await uploads.send({ ...client, putUploadList: () => expect.unreachable() });
   return hash;
 }
 

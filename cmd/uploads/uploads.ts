@@ -1,6 +1,5 @@
 import { existsSync } from "node:fs";
 import { dirname, isAbsolute } from "node:path";
-import type { Client } from "../../engine/client/client.ts";
 import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import { eachJob, JOB_PARTS, mapping, STEP_PARTS } from "../../engine/documents/flows/each-job.ts";
 import { withStepDefaults } from "../../engine/documents/flows/step-defaults.ts";
@@ -18,12 +17,15 @@ import { credentialPaths } from "../connection/connect.ts";
 import { dataRoot } from "../data-root/data-root.ts";
 import { withHere } from "../jobs/submit/here.ts";
 import { failureAt, inputName, locationOf } from "../jobs/submit/locate-error.ts";
+import { isIdGiven } from "../jobs/submit/spec-values.ts";
 import { ignoredInputHint, staleArtifactHint } from "./data-hints.ts";
 import { ignoredHint, type UploadedDirectory } from "./ignored-hint.ts";
 import type { ItemList } from "./item-list.ts";
 import { withItemLists } from "./items-file.ts";
 import { hereWarnings, programWarnings, withHomePaths } from "./local-paths.ts";
+import type { WholeArchive } from "./pack-directory.ts";
 import type { PackedUpload } from "./pack-upload.ts";
+import type { UploadClient } from "./send-upload.ts";
 
 export type UploadContext = CommandContext & { readonly uploads: Uploads };
 
@@ -59,8 +61,8 @@ export class Uploads {
     this.#mode = mode;
   }
 
-  /** The hash of a directory or archive. */
-  async pack(path: string): Promise<string> {
+  /** The hash of a directory or archive. With `hasId`, its job may have been submitted before. */
+  async pack(path: string, hasId = false): Promise<string> {
     const known = this.#hashes.get(path);
     if (known !== undefined) return known;
     if (this.#mode === "unread") {
@@ -76,7 +78,15 @@ export class Uploads {
     const times = this.#mode === "fixed-times" && { modifiedMillis: UNDATED_MILLIS };
     const options = { ...times, env: world.env, certificates: [ca, cert] };
     using observer = observeLargeUpload(path, this.#context);
-    const packed = await packUpload(path, { ...options, observer });
+    const search = {
+      matchesDefinitions: this.#mode === "fixed-times",
+      matchesJobs: hasId || isIdGiven(invocation),
+    };
+    const shouldDivide = async (whole: WholeArchive): Promise<boolean> => {
+      const { planDivision } = await import("./plan-division.ts");
+      return planDivision({ ...whole, path, search }, this.#context);
+    };
+    const packed = await packUpload(path, { ...options, observer, shouldDivide });
     this.#hashes.set(path, packed.hash);
     this.#directories.set(packed.hash, { path, names: [], ignored: [], ...packed.listing });
     this.add(packed);
@@ -130,7 +140,7 @@ export class Uploads {
       if (this.#mode === "unread" && !existsSync(whole)) {
         this.#printOnce(`warning: ${locate([...at, "upload"])}: ${path} does not exist`);
       }
-      const upload = await this.pack(whole).catch((failure: unknown) => {
+      const upload = await this.pack(whole, hasId).catch((failure: unknown) => {
         throw failureAt(locate(at), failure);
       });
       return { ...job, upload };
@@ -177,7 +187,7 @@ export class Uploads {
   }
 
   /** Sends what was packed, each once; with `only`, just the blobs that this spec names. */
-  async send(client: Pick<Client, "putUpload">, only?: JobSpec): Promise<void> {
+  async send(client: UploadClient, only?: JobSpec): Promise<void> {
     for (const [hash, packed] of this.#unsent) {
       if (only !== undefined && !specBlobs(only).includes(hash)) continue;
       const { sendUpload } = await import("./send-upload.ts");

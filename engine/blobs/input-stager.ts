@@ -3,6 +3,7 @@ import {
   type BlobLocation,
   blobsOf,
   type Manifest,
+  uploadLocations,
   withoutOptional,
 } from "../model/blobs/manifest.ts";
 import type { Assembled, BlobControl, BlobStore } from "../platform/blob-store.ts";
@@ -45,6 +46,8 @@ type Staging = {
  */
 const LARGE_BYTES = 16 * 1024 * 1024;
 const VERIFIED_MILLIS = 60_000;
+/** The task host may have a divided upload unpacked already, and then reads none of it. */
+const ARCHIVE_VERIFIED_MILLIS = 3_600_000;
 
 /** Gets the inputs of an attempt onto this node: all of them, or it does not start. */
 export class InputStager {
@@ -89,30 +92,31 @@ export class InputStager {
       ({ id }) => !this.#verified.has(id) || store.sizeOf(id) === null,
     );
     keeper.fetcher.fetch(unverified, request.attemptId, (failures) => {
-      this.#noteFetched(unverified);
+      this.#noteFetched(unverified, new Set(manifest.archives));
       const usable = withoutOptional(manifest, (id) => staging.isSecondTry && failures.has(id));
       const failed = blobsOf(usable)
         .entries()
         .find(([{ id }]) => failures.has(id));
       if (failed === undefined) {
-        this.#assemble(staging, usable, release);
+        this.#assemble({ ...staging, request: withArchives(request, manifest) }, usable, release);
         return;
       }
       release();
-      const [{ id }, name] = failed;
-      const detail = `cannot read ${name}: ${failures.get(id)}`;
+      const [blob, name] = failed;
+      const detail = `cannot read ${name}: ${failures.get(blob.id)}`;
       if (!staging.isSecondTry) {
         timers.after(settings.retryMillis, () => this.#request({ ...staging, isSecondTry: true }));
-      } else if (id === manifest.upload?.id && manifest.uploadFailure) {
+      } else if (uploadLocations(manifest).includes(blob) && manifest.uploadFailure) {
         done({ kind: "missing", detail: manifest.uploadFailure });
       } else done({ kind: manifest.isLastTry ? "missing" : "unavailable", detail });
     });
   }
 
-  #noteFetched(blobs: readonly BlobLocation[]): void {
-    for (const { id } of blobs.filter(({ sizeBytes }) => sizeBytes >= LARGE_BYTES)) {
-      this.#verified.add(id);
-      this.#options.timers.after(VERIFIED_MILLIS, () => this.#verified.delete(id));
+  #noteFetched(blobs: readonly BlobLocation[], archives: ReadonlySet<BlobLocation>): void {
+    for (const blob of blobs.filter((one) => archives.has(one) || one.sizeBytes >= LARGE_BYTES)) {
+      const millis = archives.has(blob) ? ARCHIVE_VERIFIED_MILLIS : VERIFIED_MILLIS;
+      this.#verified.add(blob.id);
+      this.#options.timers.after(millis, () => this.#verified.delete(blob.id));
     }
   }
 
@@ -144,6 +148,9 @@ export class InputStager {
 }
 
 const INTERRUPTED = { detail: "staging its inputs was interrupted", isPermanent: false };
+
+const withArchives = (request: TaskRequest, { archives }: Manifest): TaskRequest =>
+  archives ? { ...request, archives: archives.map(({ id }) => blobHash(id)) } : request;
 
 function withInputs(request: TaskRequest, { inputs, env }: Assembled): TaskRequest {
   const spec = { ...request.spec, env: { ...request.spec.env, ...env } };

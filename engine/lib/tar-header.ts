@@ -20,6 +20,10 @@ export function* tarHeader(entry: TarEntry): Generator<Uint8Array> {
   yield header(entry);
 }
 
+/** The length of `tarHeader`, without building it. */
+export const headerBytes = (entry: TarEntry): number =>
+  longNames(entry).reduce((sum, { length }) => sum + length, BLOCK_BYTES);
+
 /** The padding after a file's content. */
 export const paddingAfter = (bytes: number): number => padded(bytes) - bytes;
 

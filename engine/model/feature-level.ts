@@ -135,6 +135,9 @@ export const KEEP_ALERT_LEVEL = 10;
 /** From this level on, a run records the work that it left out, and "nothing to do" erases nothing. */
 export const SUCCESS_LEVEL = 11;
 
+/** From this level on, an upload can be a list of archives. */
+export const DIVIDED_UPLOADS_LEVEL = 11;
+
 /** From this level on, votes and copies spread by machine, and workers do not end the lease exemption. */
 export const MACHINES_LEVEL = 11;
 

@@ -54,6 +54,11 @@ export const LIMIT_ROWS = {
     atLimit: "The oldest is deleted",
   },
   secrets: { value: 1_000, counts: "Secrets", atLimit: REJECTS },
+  listedArchives: {
+    value: 200_000,
+    counts: "Archives in all divided uploads of a user",
+    atLimit: "A new one is rejected; from 90 %, jobs upload one archive",
+  },
   quotas: { value: 1_000, counts: "Quotas", atLimit: REJECTS },
   resourceAmounts: { value: 10_000, counts: "Amounts of all named resources", atLimit: REJECTS },
   templateVersions: { value: 2_000, counts: "Versions of all templates", atLimit: REJECTS },

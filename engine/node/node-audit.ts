@@ -51,6 +51,7 @@ const REQUESTED_THROUGH_NODES: ReadonlySet<CommandBody["kind"]> = new Set([
 const SIDE_EFFECTS: ReadonlySet<CommandBody["kind"]> = new Set([
   "collect-jobs",
   "record-blobs",
+  "record-upload-list",
   "reserve-slurm-ids",
   "reseal-secret",
 ]);

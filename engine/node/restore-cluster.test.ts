@@ -197,7 +197,7 @@ describe("restoring a complete backup", () => {
     complete(one, 1, { ...ARTIFACTS, upload: UPLOAD });
     complete(one, 2, { ...ARTIFACTS, upload: "b".repeat(64) });
     one.submit(3, after(1));
-    const uploads = [...uploadsToBackUp(one.state)];
+    const uploads = [...uploadsToBackUp(one.state).keys()];
 
     const { report } = restore(one, backupOf(one, uploads));
 

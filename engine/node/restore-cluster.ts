@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { undecidedInstant } from "../calendar/planned-time.ts";
 import { ok, type Result } from "../lib/result.ts";
-import { uploadBlob } from "../model/blobs/blob-id.ts";
+import { blobHash } from "../model/blobs/blob-id.ts";
 import { failWith, type NlError } from "../model/error-code.ts";
 import { NOBODY, type NodeId } from "../model/ids.ts";
 import { UPLOADS_DIRECTORY } from "../model/node/host-directories.ts";
@@ -31,6 +31,7 @@ import {
   suspendAll,
 } from "../state/snapshot/suspend-work.ts";
 import { neededUploads } from "../state/uploads/pinned-uploads.ts";
+import { archivesOf } from "../state/uploads/upload-list.ts";
 import { UploadFiles } from "../storage/job-data/upload-files.ts";
 
 /** What a new cluster starts from. Its state is consumed. */
@@ -98,8 +99,10 @@ export function restoreCluster(
     restrictedSchedules,
     overdueSchedules: suspended.schedules.filter(isOverdue),
     boundSchedules: boundSchedules(state),
-    missingUploads: [...neededUploads(state)].filter(
-      (hash) => !uploads.has(hash) && !state.records(BLOB).has(uploadBlob(hash)),
+    missingUploads: [...neededUploads(state)].filter((hash) =>
+      archivesOf(state, hash).some(
+        (id) => !uploads.has(blobHash(id)) && !state.records(BLOB).has(id),
+      ),
     ).length,
     dataLocations: objectStoreOf(state)?.formerLocations ?? [],
     droppedNotifications,

@@ -37,6 +37,7 @@ import type { TlsIdentity } from "../security/certificates/certificate-files.ts"
 import type { HeldCertificates } from "../security/certificates/held-certificates.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
 import { neededUploads } from "../state/uploads/pinned-uploads.ts";
+import { archiveHashes } from "../state/uploads/upload-list.ts";
 import { LastInputs } from "../storage/recording/last-inputs.ts";
 import { RecordingFile } from "../storage/recording/recording-file.ts";
 import { sleepFile } from "../storage/small-files/sleep-file.ts";
@@ -310,7 +311,7 @@ function storeOf({ parts, platform, replica, links }: Omit<Leading, "metrics">, 
     link: objects.link,
     call: (path, request) => callOwnApi({ api: api(), nodeId, ...platform })(path, request),
     servers: null,
-    neededUploads: () => neededUploads(replica.view),
+    neededUploads: () => archiveHashes(replica.view, neededUploads(replica.view)),
   });
   return { store, objects };
 }

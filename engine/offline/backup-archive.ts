@@ -37,6 +37,7 @@ const MANIFEST = z.object({
     }),
   ),
   uploads: HASHES,
+  uploadCount: z.number().optional(),
   missingUploads: HASHES,
 });
 

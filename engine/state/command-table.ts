@@ -67,6 +67,7 @@ import { SET_SECRET } from "./secrets/set-secret.ts";
 import { RESERVE_SLURM_IDS } from "./slurm/reserve-slurm-ids.ts";
 import { PUT_TEMPLATE } from "./templates/put-template.ts";
 import { REMOVE_TEMPLATE } from "./templates/remove-template.ts";
+import { RECORD_UPLOAD_LIST } from "./uploads/record-upload-list.ts";
 
 /** Every log command, by its case in `command.proto`. A case without a row does not compile. */
 export const COMMANDS = {
@@ -86,6 +87,7 @@ export const COMMANDS = {
   reportAttempts: REPORT_ATTEMPTS,
 
   recordBlobs: RECORD_BLOBS,
+  recordUploadList: RECORD_UPLOAD_LIST,
   forgetUploads: FORGET_UPLOADS,
   failWithoutInputs: FAIL_WITHOUT_INPUTS,
   finishEvacuation: FINISH_EVACUATION,

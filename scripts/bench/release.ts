@@ -18,7 +18,7 @@ type Group = {
   readonly start: (lab: Lab, build: Build) => Promise<Side>;
 };
 
-type Pair<T> = { readonly current: T; readonly released: T };
+export type Pair<T> = { readonly current: T; readonly released: T };
 type Row = { readonly name: string; readonly rounds: Pair<number>[] };
 
 const GROUPS: readonly Group[] = [
@@ -75,7 +75,7 @@ function commandGroup(rows: readonly TimedRow[], driver: "process" | "docker"): 
  * The leader decides which nodes get an upload, and so whether the job's node must fetch it. With
  * different leaders, the two clusters would do different work in every round.
  */
-async function leadFromFirstNode(cluster: UpCluster): Promise<void> {
+export async function leadFromFirstNode(cluster: UpCluster): Promise<void> {
   const client = connectClient(cluster);
   try {
     const first = cluster.nodes[0]?.id ?? "";
@@ -86,7 +86,10 @@ async function leadFromFirstNode(cluster: UpCluster): Promise<void> {
 }
 
 /** Both sides are binaries, because the source starts more slowly. */
-async function buildBoth(lab: Lab, { binary, baseline }: BenchOptions): Promise<Pair<string>> {
+export async function buildBoth(
+  lab: Lab,
+  { binary, baseline }: BenchOptions,
+): Promise<Pair<string>> {
   const current = binary ?? join(lab.directory, "nl");
   const script = join(import.meta.dir, "..", "build.ts");
   if (binary === null) await timeScript(`'${process.execPath}' '${script}' '${current}'`);
@@ -130,7 +133,7 @@ async function measurePair({ name, rounds }: Row, sides: Pair<Side>): Promise<Pa
 }
 
 /** Otherwise one build would pay for the cleanup of the other. */
-async function untilIdle(pids: readonly number[]): Promise<void> {
+export async function untilIdle(pids: readonly number[]): Promise<void> {
   const used = (): number => pids.reduce((sum, pid) => sum + processCpuMillis(pid), 0);
   for (let poll = 0; poll < IDLE_POLLS_MAX; poll++) {
     const before = used();

@@ -48,6 +48,8 @@ describe.skipIf(isMissing("sandbox"))("after the loss of every node", () => {
     expect((await cluster.nl(up, { env: { NL_LABEL: "gpu=yes" } })).code).toBe(0);
     mkdirSync(lab.path("src"));
     writeFileSync(lab.path("src", "in.txt"), "uploaded\n");
+    // With this file, the upload is divided.
+    writeFileSync(lab.path("src", "data"), Buffer.alloc(9_000_000));
     writeFileSync(
       lab.path("s.yaml"),
       "schedules:\n  tick: {every: 24h, run: cat in.txt, upload: src}\n",
@@ -61,7 +63,7 @@ describe.skipIf(isMissing("sandbox"))("after the loss of every node", () => {
     await nl("flow run f.yaml");
     await nl("wait build sign");
     await nl("snapshot save plain.snap");
-    await nl("snapshot save complete.age", ...PASSPHRASE);
+    expect((await nl("snapshot save complete.age", ...PASSPHRASE)).stderr).toContain(" 2 uploads,");
     await nl("certs rotate --authority");
     await nl("certs rotate --authority --finish");
     copyFileSync(join(cluster.root, "n1", "certs", "ca-key.pem"), lab.path("rotated-key.pem"));

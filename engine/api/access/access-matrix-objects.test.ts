@@ -111,7 +111,9 @@ describe.each(LEVELS)("at feature level %d", (holdLevel) => {
       holdLevel === FEATURE_LEVEL ||
       !(
         /^options\.|\.triggers\.|items_(from|hash)$/.test(field) ||
-        /(Approve|Reject|Debug)Job$|CancelWaitingRun$|GetRun$|DefaultReceivers$/.test(rpc.path)
+        /(Approve|Reject|Debug)Job$|CancelWaitingRun$|GetRun$|UploadList$|DefaultReceivers$/.test(
+          rpc.path,
+        )
       ),
   );
 

@@ -79,15 +79,16 @@ export function ordersFromWire(response: wire.SyncBlobsResponse): BlobOrders {
 
 export function manifestToWire(answer: ManifestAnswer): wire.GetInputsResponse {
   if (answer.status !== "ready")
-    return { ...answer, upload: undefined, inputs: [], nodes: [], isLastTry: false };
+    return { ...answer, upload: undefined, archives: [], inputs: [], nodes: [], isLastTry: false };
   const addresses = new Addresses();
   const write = (location: BlobLocation | null) =>
     location ? addresses.write(location) : undefined;
-  const { upload, inputs, isLastTry, uploadFailure = "" } = answer.manifest;
+  const { upload, archives = [], inputs, isLastTry, uploadFailure = "" } = answer.manifest;
   return {
     status: "ready",
     detail: uploadFailure,
     upload: write(upload),
+    archives: archives.map((archive) => addresses.write(archive)),
     inputs: inputs.map((input) => ({
       ...input,
       stdout: input.stdout,
@@ -111,7 +112,9 @@ export function manifestFromWire(response: wire.GetInputsResponse): ManifestAnsw
     parts: input.parts.map((part) => ({ ...part, files: read(part.files) })),
   }));
   const { upload, isLastTry, detail: uploadFailure } = response;
-  return { status, manifest: { upload: read(upload), inputs, isLastTry, uploadFailure } };
+  const manifest = { upload: read(upload), inputs, isLastTry, uploadFailure };
+  const archives = response.archives.map((archive) => addresses.read(archive));
+  return { status, manifest: archives.length === 0 ? manifest : { ...manifest, archives } };
 }
 
 /** Each address is sent once, however many blobs its node holds. */

@@ -2,8 +2,9 @@ import type { DataLocation, JobData } from "../../../proto/gen/nl/v1/jobs.ts";
 import { OBJECT_STORE, SEALED_CONTENTS } from "../../model/blobs/blob-id.ts";
 import { holdersOf } from "../../scheduler/inputs/blob-holders.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
-import { uploadsOfRecord } from "../../state/blobs/upload-references.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { blobsOfRecord } from "../../state/uploads/pinned-uploads.ts";
+import { archivesOf } from "../../state/uploads/upload-list.ts";
 
 /** Where a job's data is, for `nl inspect`. It names no hashes. */
 export function dataLocations(job: Job, view: ClusterView): JobData | undefined {
@@ -15,9 +16,11 @@ export function dataLocations(job: Job, view: ClusterView): JobData | undefined 
     const { content, sizeBytes, isTrimmed: trimmed } = blob;
     return { content, attempt, sizeBytes, holders, trimmed };
   };
-  const uploads = job.spec.hasUploads ? uploadsOfRecord(job.spec) : [];
+  const uploads = job.spec.hasUploads ? blobsOfRecord(job.spec) : [];
   const locations = [
-    ...uploads.flatMap((id) => locate(view.records(BLOB).get(id), 0)),
+    ...uploads.flatMap((hash) =>
+      merged(archivesOf(view, hash).flatMap((id) => locate(view.records(BLOB).get(id), 0))),
+    ),
     ...view
       .attemptsOf(job.id)
       .flatMap(({ id, number }) =>
@@ -25,4 +28,16 @@ export function dataLocations(job: Job, view: ClusterView): JobData | undefined 
       ),
   ];
   return locations.length === 0 ? undefined : { locations };
+}
+
+/** The archives of an upload that have the same holders are one location. */
+function merged(archives: readonly DataLocation[]): readonly DataLocation[] {
+  const groups = Map.groupBy(
+    archives,
+    ({ holders, trimmed }) => `${holders.toSorted()} ${trimmed}`,
+  );
+  return [...groups.values()].map((group) => ({
+    ...(group[0] as DataLocation),
+    sizeBytes: group.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
+  }));
 }

@@ -12,8 +12,8 @@ async function* archive(...entries: Partial<TarEntry>[]): AsyncGenerator<Uint8Ar
   }
 }
 
-const compare = async (...pair: Parameters<typeof compareArchives>) =>
-  (await compareArchives(...pair)).map(changeText);
+const compare = async (before: AsyncIterable<Uint8Array>, ...after: AsyncIterable<Uint8Array>[]) =>
+  (await compareArchives([before], after)).map(changeText);
 
 test("ignores modification times, directories and a leading ./", async () => {
   const after = archive({ name: "d/" }, { name: "./a", modifiedMillis: 5_000 });
@@ -23,6 +23,12 @@ test("ignores modification times, directories and a leading ./", async () => {
 
 test.each([{ size: 1 }, { isExecutable: true }, { link: "b" }])("detects %j", async (change) => {
   expect(await compare(archive({}), archive(change))).toEqual(["1 uploaded file: a"]);
+});
+
+test("ignores how the files are divided into archives", async () => {
+  const divided = [archive({}), archive({ name: "b" }, { name: "c" })];
+
+  expect(await compare(archive({}, { name: "b" }), ...divided)).toEqual(["1 uploaded file: c"]);
 });
 
 test("counts all files, and names the first ten", async () => {

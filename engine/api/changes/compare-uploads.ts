@@ -1,12 +1,15 @@
-import { readTar, TarError } from "../../blobs/formats/read-tar.ts";
+import { readTar, TarError, type TarMember } from "../../blobs/formats/read-tar.ts";
 import type { Change } from "../../model/notes/change-text.ts";
+import { archiveHashes } from "../../state/uploads/upload-list.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readBlob } from "../uploads/read-blob.ts";
 import { countedChange } from "./compare-jobs.ts";
 
 type Comparison = { readonly changes: Promise<readonly Change[]>; isDone: boolean };
 
-/** Larger uploads are reported as changed without being read. */
+type Archives = readonly AsyncIterable<Uint8Array>[];
+
+/** An upload is reported as changed, without its files, if more of it would have to be read. */
 const BYTES_MAX = 256 * 1024 * 1024;
 const FILES_MAX = 100_000;
 /** The oldest finished comparison is evicted. If none has finished, no other is started. */
@@ -34,7 +37,7 @@ export async function compareUploads(
     cache.delete(oldest);
   }
   const changes = context.turns.run("uploads to compare", () =>
-    compareArchives(uploadChunks(context, before), uploadChunks(context, after)),
+    compareArchives(ownArchives(context, before, after), ownArchives(context, after, before)),
   );
   const comparison = { changes, isDone: false };
   cache.set(key, comparison);
@@ -46,8 +49,8 @@ export async function compareUploads(
 
 /** The files that were added, removed or changed. Modification times do not count. */
 export async function compareArchives(
-  before: AsyncIterable<Uint8Array>,
-  after: AsyncIterable<Uint8Array>,
+  before: Archives,
+  after: Archives,
 ): Promise<readonly Change[]> {
   try {
     const [first, second] = [await fileDigests(before), await fileDigests(after)];
@@ -64,9 +67,9 @@ export async function compareArchives(
 
 const PATH_LENGTH_MAX = 1024;
 
-async function fileDigests(chunks: AsyncIterable<Uint8Array>): Promise<Map<string, string>> {
+async function fileDigests(archives: Archives): Promise<Map<string, string>> {
   const digests = new Map<string, string>();
-  for await (const { kind, name, target, mode, content } of readTar(chunks)) {
+  for await (const { kind, name, target, mode, content } of membersOf(archives)) {
     if (kind === "directory") continue;
     if (digests.size >= FILES_MAX || name.length > PATH_LENGTH_MAX) {
       throw new TarError("it is too large to compare");
@@ -78,10 +81,27 @@ async function fileDigests(chunks: AsyncIterable<Uint8Array>): Promise<Map<strin
   return digests;
 }
 
-async function* uploadChunks(context: ApiContext, hash: string): AsyncGenerator<Uint8Array> {
-  for (let offset = 0; hash !== ""; ) {
+async function* membersOf(archives: Archives): AsyncGenerator<TarMember> {
+  for (const chunks of archives) yield* readTar(chunks);
+}
+
+/** The archives of an upload, without those that the other has too. */
+function ownArchives(context: ApiContext, upload: string, other: string): Archives {
+  const { view } = context.replica;
+  const own = archiveHashes(view, [upload]).difference(archiveHashes(view, [other]));
+  const begun = { bytes: 0 };
+  return [...own].map((hash) => archiveChunks(context, hash, begun));
+}
+
+async function* archiveChunks(
+  context: ApiContext,
+  hash: string,
+  begun: { bytes: number },
+): AsyncGenerator<Uint8Array> {
+  for (let offset = 0; ; ) {
     const part = await readBlob(context, { hash, offset });
-    if (!part.ok || part.value.totalBytes > BYTES_MAX || context.stopping.aborted) {
+    if (part.ok && offset === 0) begun.bytes += part.value.totalBytes;
+    if (!part.ok || begun.bytes > BYTES_MAX || context.stopping.aborted) {
       throw new TarError("it cannot be read");
     }
     const { data, totalBytes } = part.value;

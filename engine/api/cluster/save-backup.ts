@@ -27,6 +27,10 @@ import { headOf, holdSnapshot, snapshotBytes } from "./save-snapshot.ts";
 
 type Bytes = Iterable<Result<Uint8Array, NlError>> | AsyncIterable<Result<Uint8Array, NlError>>;
 type Entry = { readonly name: string; readonly size: number; readonly content: Bytes };
+type Contents = {
+  readonly held: HeldSnapshot;
+  readonly needed: ReturnType<typeof uploadsToBackUp>;
+};
 
 /** Fewer than there are channels to other nodes. */
 const NODES_PER_BATCH = 16;
@@ -68,8 +72,8 @@ async function* archiveOf(
   const held = await holdSnapshot(context, caller);
   if (!held.ok) return yield held;
   try {
-    const hashes = new Set([...neededBefore, ...uploadsToBackUp(context.replica.view)]);
-    const entries = await backupEntries(context, caller, { held: held.value, hashes });
+    const needed = new Map([...neededBefore, ...uploadsToBackUp(context.replica.view)]);
+    const entries = await backupEntries(context, caller, { held: held.value, needed });
     if (!entries.ok) return yield entries;
     context.onAudit({ by: authorOf(caller.principal), what });
     for await (const chunk of tarOf(entries.value, context.platform.clock.now())) {
@@ -91,7 +95,7 @@ const TOO_WEAK = nlError(
 async function backupEntries(
   context: ApiContext,
   caller: Caller,
-  { held, hashes }: { readonly held: HeldSnapshot; readonly hashes: ReadonlySet<string> },
+  { held, needed }: Contents,
 ): Promise<Result<readonly Entry[], NlError>> {
   const authorities = await context.certificates.authorities();
   const keys = await context.certificates.authorityKeys();
@@ -99,12 +103,15 @@ async function backupEntries(
     const message = `node ${context.nodeId} cannot read the key of the cluster's CA`;
     return failWith("refused", message, "use another server: --addr HOST:PORT");
   }
+  const hashes = new Set(needed.values().flatMap((archives) => archives.values()));
   const uploads = await uploadEntries(context, hashes);
+  const missing = [...needed].filter(([, archives]) => !archives.isSubsetOf(uploads));
   const manifest: BackupManifest = {
     format: BACKUP_FORMAT,
     nodes: await nodesOf(context, caller),
     uploads: [...uploads.keys()],
-    missingUploads: [...hashes].filter((hash) => !uploads.has(hash)),
+    uploadCount: needed.size - missing.length,
+    missingUploads: missing.map(([hash]) => hash),
   };
   const certificates = authorities.value.map(({ certificatePem }) => certificatePem).join("");
   return ok([

@@ -6,7 +6,9 @@ import { accessOf } from "../../security/roles.ts";
 const ACTIONS: Readonly<Record<string, string>> = {
   SubmitStream: "submit jobs",
   SubmitNewer: "submit jobs",
+  PlanUpload: "upload files",
   PutUpload: "upload files",
+  PutUploadList: "upload files",
   ReadOutput: "read the output of jobs",
   ReadArtifacts: "read the artifacts of jobs",
   WriteInput: "send input to jobs",

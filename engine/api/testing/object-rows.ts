@@ -310,6 +310,13 @@ const RECORD_ROWS: readonly Row[] = [
     hash: await named.upload(),
     totalBytes: 12,
   })),
+  row(JobsService.putUploadList, "archives", "nobody", async (named) => ({
+    archives: [await named.upload()],
+  })),
+  row(JobsService.planUpload, "whole_hash", "submitter", async (named) => ({
+    wholeHash: await named.upload(),
+    matchesJobs: true,
+  })),
   row(AccessService.revokeCredential, "id", "admin", async (named) => ({
     id: await named.token(),
   })),

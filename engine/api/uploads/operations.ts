@@ -2,6 +2,7 @@ import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { CHUNK_BYTES, idempotentWrite, type Operation, read } from "../operations/declare.ts";
 import { SERVERS_OR_OWN_NODE, SUBMITTERS } from "../operations/grants.ts";
+import { planUpload, putUploadList } from "./upload-lists.ts";
 import { uploadRoute } from "./upload-route.ts";
 import { putUpload, readUpload } from "./uploads.ts";
 
@@ -12,5 +13,7 @@ export const UPLOAD_OPERATIONS: readonly Operation[] = [
     limitBytes: CHUNK_BYTES,
     routes: [uploadRoute],
   }),
+  read(JobsService.planUpload, planUpload, { roles: SUBMITTERS }),
+  idempotentWrite(JobsService.putUploadList, putUploadList, { roles: SUBMITTERS }),
   read(WorkerService.readUpload, readUpload, { roles: SERVERS_OR_OWN_NODE }),
 ];

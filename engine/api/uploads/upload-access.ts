@@ -11,6 +11,7 @@ import {
   templateUploads,
   uploadsOfTemplate,
 } from "../../state/uploads/pinned-uploads.ts";
+import { uploadList } from "../../state/uploads/upload-list.ts";
 import { membersAfter } from "../cluster/members-after.ts";
 import { authorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
@@ -53,9 +54,12 @@ export async function foreignUploads(
   const { principal } = caller;
   if (principal.kind !== "user") return ok(hashes);
   const open = new Set<string>();
-  for (const hash of hashes) if (!(await context.uploads.has(hash, principal.name))) open.add(hash);
-  if (open.size === 0) return ok(open);
   const { view } = context.replica;
+  for (const hash of hashes) {
+    const isSender = uploadList(view, hash)?.senders.includes(authorOf(principal));
+    if (!isSender && !(await context.uploads.has(hash, principal.name))) open.add(hash);
+  }
+  if (open.size === 0) return ok(open);
   const foreign = removeOwn(view, { principal: authorOf(principal) }, open);
   for (const hash of open) {
     // During an upgrade the upload may be only on an older server. That server's answer never

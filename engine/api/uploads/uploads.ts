@@ -77,7 +77,7 @@ export const putUpload: Handler<"putUpload"> = async (context, caller, request) 
     request.totalBytes > UPLOAD_CHUNK_BYTES &&
     context.replica.view.featureLevel >= LARGE_FILES_LEVEL;
   return ok({
-    ...(await withCopies(context, id, [first, second])),
+    ...(await withCopies(context, request, [first, second])),
     ...(mayPipeline && { mayPipeline }),
   });
 };
@@ -118,11 +118,13 @@ async function patchTakers(
 /** The progress at the first of the servers, and the number of copies once it is complete. */
 async function withCopies(
   context: ApiContext,
-  id: BlobId,
+  { hash, skipsRepair }: PutUploadRequest,
   [{ offset, complete }, second]: readonly [UploadTaken, UploadTaken | undefined],
 ) {
   if (!complete) return { offset, complete };
-  const copies = second?.complete || (await isRepaired(context, id)) ? 2 : 1;
+  const isCopied =
+    second?.complete || (!skipsRepair && (await isRepaired(context, uploadBlob(hash))));
+  const copies = isCopied ? 2 : 1;
   return { offset, complete, copies, hasOtherServers: hasOtherServers(context) };
 }
 

@@ -3,6 +3,7 @@ import {
   type CancelJobResponse,
   type DebugJobRequest,
   JobsService,
+  type PlanUploadRequest,
   PutUploadRequest,
   type SubmitJobResponse,
   WriteInputRequest,
@@ -55,6 +56,11 @@ export function jobCalls(calls: UnaryCalls) {
     runProgram: (program: ExecProgram) => runExec(calls, program),
     /** Sends one chunk of an upload. The response has the offset of the next chunk. */
     putUpload: (chunk: PutUploadRequest) => calls.call(PUT_UPLOAD, chunk),
+    /** Returns whether a directory may be sent as several archives. */
+    planUpload: (request: PlanUploadRequest) => calls.call(JobsService.planUpload, request),
+    /** Makes one upload of archives that were sent with `putUpload`. */
+    putUploadList: (archives: readonly string[]) =>
+      calls.call(JobsService.putUploadList, { archives: [...archives] }),
     /** Removes a finished job and its output. */
     removeJob: (jobId: string) =>
       calls.call(JobsService.removeJob, { jobId }, { isOneOfMany: true }),

@@ -5,6 +5,7 @@ import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
 import { isReplicated } from "../../state/blobs/blob-index.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { type JobSource, sourceName, sourceOf } from "../../state/schedules/job-source.ts";
+import { UPLOAD_LIST } from "../../state/uploads/upload-list.ts";
 import { BlobsByAge } from "./blobs-by-age.ts";
 
 /** Reducing a smaller output to the head and tail of both streams would save almost nothing. */
@@ -148,8 +149,10 @@ export const jobOfBlob = (view: ClusterView, { attemptId }: BlobRecord): Job | u
   attemptId === "" ? undefined : view.jobs.get(parseAttemptId(attemptId).jobId);
 
 function ownerPrincipal(view: ClusterView, blob: BlobRecord): string {
-  if (blob.attemptId === "") return view.blobs.uploadOwner(blob.id) ?? NO_OWNER;
-  return jobOfBlob(view, blob)?.principal ?? NO_OWNER;
+  if (blob.attemptId !== "") return jobOfBlob(view, blob)?.principal ?? NO_OWNER;
+  const lists = view.index(UPLOAD_LIST).listsWith(blob.id);
+  const named = lists.find(({ id }) => view.blobs.hasJob(id)) ?? blob;
+  return view.blobs.uploadOwner(named.id) ?? NO_OWNER;
 }
 
 function partFor({ sources }: UserHoldings, job: Job | undefined): SourceHoldings {

@@ -23,6 +23,7 @@ import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
 import { BlobLifetime } from "../../state/blobs/blob-lifetime.ts";
 import type { AttemptReport } from "../../state/command.ts";
 import type { Fact } from "../../state/fact.ts";
+import { UPLOAD_LIST } from "../../state/uploads/upload-list.ts";
 import { noLeader } from "../heartbeats.ts";
 import type { Leadership } from "../leadership.ts";
 import { proposeError } from "../propose-error.ts";
@@ -267,7 +268,8 @@ export class ManageBlobs {
       this.#expireUploadsLater();
       if (replica.status().areClocksSplit) return;
       const lifetime = this.#lifetime();
-      const uploads = Iterator.from(replica.view.blobs.uploads());
+      const { view } = replica;
+      const uploads = [...view.records(UPLOAD_LIST).values(), ...view.blobs.uploads()].values();
       const expired = uploads.filter((blob) => lifetime.isExpired(blob)).take(REPORTED_MAX);
       const ids = [...expired.map(({ id }) => id)];
       for (const blob of ids) logger.log("debug", "deleting an unused upload", { blob });

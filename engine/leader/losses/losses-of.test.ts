@@ -166,6 +166,22 @@ describe("a schedule", () => {
     },
   );
 
+  test("needs each machine that alone has an archive of its divided upload", () => {
+    const fleet = new Fleet();
+    const [list, id] = ["1".repeat(64), uploadBlob("2".repeat(64))];
+    fleet.holdUpload(node(1));
+    fleet.run({ kind: "record-blobs", ...noChanges(node(4)), uploads: [{ id, sizeBytes: 10 }] });
+    fleet.run({
+      kind: "record-upload-list",
+      id: uploadBlob(list),
+      archives: [uploadBlob(HASH), id],
+    });
+    fleet.schedule("load", { upload: list });
+
+    expect(fleet.column("schedules")).toEqual([["load"], ["load"], []]);
+    expect(fleet.losses({ down: [4] }).stopped).toMatchObject([{ name: "load" }]);
+  });
+
   test("needs the only machine whose servers can read object storage", () => {
     const fleet = new Fleet();
     fleet.configure(1, {}, STORE);

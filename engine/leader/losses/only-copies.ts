@@ -1,10 +1,11 @@
-import { OBJECT_STORE, uploadBlob } from "../../model/blobs/blob-id.ts";
+import { OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { sourceName, sourceOf } from "../../state/schedules/job-source.ts";
 import { TEMPLATE } from "../../state/templates/template.ts";
 import { uploadsOfTemplate } from "../../state/uploads/pinned-uploads.ts";
+import { archivesOf } from "../../state/uploads/upload-list.ts";
 import { jobOfBlob } from "../blobs/holdings.ts";
 import { keptTest, type RetentionInput } from "../retention/retention-rule.ts";
 import type { Machine, Machines } from "./machines.ts";
@@ -18,7 +19,9 @@ export function addName(names: NamesByMachine, machine: Machine, name: string): 
 
 /** The holders of an upload without a record are unknown, so nothing is reported about it. */
 export const uploadRecords = (view: ClusterView, hashes: readonly string[]): BlobRecord[] =>
-  hashes.flatMap((hash) => view.records(BLOB).get(uploadBlob(hash)) ?? []);
+  hashes
+    .flatMap((hash) => archivesOf(view, hash))
+    .flatMap((id) => view.records(BLOB).get(id) ?? []);
 
 export const isAvailable = (machines: Machines, blob: BlobRecord): boolean =>
   sourcesOf(machines, blob).some((id) => machines.isUp(id));

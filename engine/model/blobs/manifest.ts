@@ -58,6 +58,8 @@ export const isUnpacked = ({ stdout }: Input): boolean => stdout?.hasArtifacts ?
 /** Everything that an attempt starts with. */
 export type Manifest = {
   readonly upload: BlobLocation | null;
+  /** Set for a divided upload. `upload` then names its list, which cannot be fetched. */
+  readonly archives?: readonly BlobLocation[];
   readonly inputs: readonly Input[];
   /** The job has waited for its whole start timeout, so it fails if a part cannot be fetched. */
   readonly isLastTry: boolean;
@@ -84,10 +86,13 @@ export type StagedPart = {
   readonly isOptional?: boolean;
 };
 
+export const uploadLocations = ({ upload, archives }: Manifest): readonly BlobLocation[] =>
+  archives ?? (upload === null ? [] : [upload]);
+
 /** Each blob of a manifest, with its name for messages. */
-export function blobsOf({ upload, inputs }: Manifest): ReadonlyMap<BlobLocation, string> {
-  const blobs = new Map(upload === null ? [] : [[upload, "its upload"]]);
-  for (const { directory, files } of inputs.flatMap(({ parts }) => parts)) {
+export function blobsOf(manifest: Manifest): ReadonlyMap<BlobLocation, string> {
+  const blobs = new Map(uploadLocations(manifest).map((archive) => [archive, "its upload"]));
+  for (const { directory, files } of manifest.inputs.flatMap(({ parts }) => parts)) {
     if (files !== null) blobs.set(files, `the files of ${directory}`);
   }
   return blobs;

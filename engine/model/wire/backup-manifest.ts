@@ -22,7 +22,10 @@ export type GivenSettings = Readonly<Record<string, string | boolean | readonly 
 export type BackupManifest = {
   readonly format: typeof BACKUP_FORMAT;
   readonly nodes: readonly BackupNode[];
+  /** The hashes of archives. A divided upload has several, and its list is in the snapshot. */
   readonly uploads: readonly string[];
+  /** Absent in the backups of versions that divide no upload. */
+  readonly uploadCount?: number | undefined;
   /** Uploads that the cluster needs, but that no reachable server had. */
   readonly missingUploads: readonly string[];
 };
@@ -33,6 +36,10 @@ export type BackupNode = {
   /** Null: the node did not answer, or its version cannot report them. */
   readonly settings: GivenSettings | null;
 };
+
+/** The number of uploads that a backup has in full. */
+export const savedUploads = ({ uploadCount, uploads }: BackupManifest): number =>
+  uploadCount ?? uploads.length;
 
 /** Names are restricted because a restore writes them as keys in YAML. */
 export function isGivenSettings(value: unknown): value is GivenSettings {

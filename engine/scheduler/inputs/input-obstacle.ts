@@ -1,4 +1,3 @@
-import { uploadBlob } from "../../model/blobs/blob-id.ts";
 import { isOptionalPart } from "../../model/blobs/manifest.ts";
 import { omissionNote } from "../../model/blobs/omitted-artifacts.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
@@ -7,6 +6,7 @@ import { isArray } from "../../state/flows/job-relations.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { type OldApproval, oldApprovalBefore } from "../../state/lineage/approvals.ts";
 import { lineageOf, memberOf } from "../../state/lineage/find-lineage.ts";
+import { archivesOf } from "../../state/uploads/upload-list.ts";
 import { rerunObstacle } from "../rerun-admission.ts";
 import {
   type Availability,
@@ -113,8 +113,10 @@ function problemsOf(
     const kind = problemKind(availability);
     if (kind !== null) problems.push({ kind, availability, name, attempt });
   };
-  const upload = view.records(BLOB).get(uploadBlob(specOf(job.spec).upload));
-  if (upload !== undefined) note(blobAvailability(situation, upload), "its upload", null);
+  for (const id of archivesOf(view, specOf(job.spec).upload)) {
+    const archive = view.records(BLOB).get(id);
+    if (archive !== undefined) note(blobAvailability(situation, archive), "its upload", null);
+  }
   for (const input of inputs) {
     for (const part of input.parts) {
       note(

@@ -3,7 +3,9 @@ import {
   type BlobLocation,
   type InputPart,
   isOptionalPart,
+  type Manifest,
   type ManifestAnswer,
+  uploadLocations,
 } from "../../model/blobs/manifest.ts";
 import { neverStarted } from "../../model/run-facts.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
@@ -12,6 +14,7 @@ import type { Attempt, Job } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { memberOf } from "../../state/lineage/find-lineage.ts";
 import { predatesRestore } from "../../state/snapshot/restored-index.ts";
+import { uploadList } from "../../state/uploads/upload-list.ts";
 import type { Situation } from "./availability.ts";
 import { liveServers, locationOf } from "./blob-holders.ts";
 import { inputObstacle, partAvailability } from "./input-obstacle.ts";
@@ -37,7 +40,8 @@ export function manifestOf(
   if (answer.status === "ready") {
     const isRestored = predatesRestore(situation.view, originalRun(situation, job).submittedIndex);
     // A restore puts the uploads that it has on every server, so waiting would bring no other.
-    const isHopeless = isRestored && answer.manifest.upload?.sizeBytes === 0;
+    const isHopeless =
+      isRestored && uploadLocations(answer.manifest).some(({ sizeBytes }) => sizeBytes === 0);
     const uploadFailure = isHopeless ? "its upload was not restored: submit the job again" : "";
     return { ...answer, manifest: { ...answer.manifest, isLastTry, uploadFailure } };
   }
@@ -76,8 +80,16 @@ function collect(situation: Situation, job: Job, findUnrecorded: FindUnrecorded)
     return { directory, parts, isList, isRequired, isOptional, ...(stdout && { stdout }) };
   });
   const problem = problems.find(({ status }) => status !== "pending") ?? problems[0];
-  const upload = hash === "" ? null : blobLocation(situation, uploadBlob(hash));
-  return problem ?? { status: "ready", manifest: { upload, inputs, isLastTry: false } };
+  const upload = locateUpload(situation, hash);
+  return problem ?? { status: "ready", manifest: { ...upload, inputs, isLastTry: false } };
+}
+
+function locateUpload(situation: Situation, hash: string): Pick<Manifest, "upload" | "archives"> {
+  if (hash === "") return { upload: null };
+  const list = uploadList(situation.view, hash);
+  if (list === undefined) return { upload: blobLocation(situation, uploadBlob(hash)) };
+  const archives = list.archives.map((id) => blobLocation(situation, id));
+  return { upload: { id: list.id, sizeBytes: 0, sources: [] }, archives };
 }
 
 function filesOf(

@@ -3,8 +3,12 @@ import { type JobId, parseAttemptId, type UnixMillis } from "../../model/ids.ts"
 import { LIMITS } from "../../model/limits.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { pinnedUploads } from "../uploads/pinned-uploads.ts";
+import { UPLOAD_LIST } from "../uploads/upload-list.ts";
 import type { BlobRecord } from "./blob.ts";
 import { uploadsOfRecord } from "./upload-references.ts";
+
+/** An archive, or the list of a divided upload. */
+type Upload = Pick<BlobRecord, "id" | "sentAt">;
 
 /**
  * The lifetime rule of all job data, at one point in time. Output and files stay until their job is
@@ -23,12 +27,13 @@ export class BlobLifetime {
     this.#now = now;
   }
 
-  /** Whether a stored job, a schedule or a template names this upload. */
+  /** Whether a stored job, a schedule, a template or a list names this upload. */
   isReferenced(upload: BlobId): boolean {
-    return this.#view.blobs.hasJob(upload) || this.#isPinned(upload);
+    const isListed = !this.#listsWith(upload).next().done;
+    return isListed || this.#view.blobs.hasJob(upload) || this.#isPinned(upload);
   }
 
-  isExpired(upload: BlobRecord): boolean {
+  isExpired(upload: Upload): boolean {
     return !this.#isNew(upload) && !this.isReferenced(upload.id);
   }
 
@@ -37,10 +42,18 @@ export class BlobLifetime {
     const { id, content, attemptId } = blob;
     const view = this.#view;
     if (attemptId === "") {
-      return this.#isNew(blob) || this.#hasUnfinishedJob(id) || this.#isPinned(id);
+      return this.#isInUse(blob) || this.#listsWith(id).some((list) => this.#isInUse(list));
     }
     const job = content === "files" ? view.jobs.get(parseAttemptId(attemptId).jobId) : undefined;
     return job !== undefined && view.neededBy(job, this.#finishing) !== null;
+  }
+
+  #listsWith(archive: BlobId): IteratorObject<Upload> {
+    return this.#view.index(UPLOAD_LIST).listsWith(archive);
+  }
+
+  #isInUse(upload: Upload): boolean {
+    return this.#isNew(upload) || this.#hasUnfinishedJob(upload.id) || this.#isPinned(upload.id);
   }
 
   #hasUnfinishedJob(upload: BlobId): boolean {
@@ -50,7 +63,7 @@ export class BlobLifetime {
     return blobs.unfinishedJobCount(upload) > readers.length;
   }
 
-  #isNew({ sentAt }: BlobRecord): boolean {
+  #isNew({ sentAt }: Upload): boolean {
     return this.#now - sentAt < LIMITS.newUploadMillis;
   }
 

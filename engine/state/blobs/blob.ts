@@ -29,7 +29,7 @@ export type BlobRecord = {
 };
 
 /** 33 bytes in a snapshot. */
-const blobId: Field<BlobId> = {
+export const blobIdField: Field<BlobId> = {
   ...text<BlobId>(),
   write(writer, id) {
     writer.flag(isUpload(id));
@@ -47,7 +47,7 @@ export const BLOB = recordKind<BlobRecord>({
   // The nodes of a restored cluster have none of them; `restoreObjects` keeps the others.
   isRestored: false,
   fields: {
-    id: blobId,
+    id: blobIdField,
     content: choice({ upload: 0, output: 1, excerpt: 2, files: 3 }),
     attemptId: text(),
     sizeBytes: number(),

@@ -3,6 +3,7 @@ import { STORE_LEVEL } from "../../model/feature-level.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
+import { UPLOAD_LIST } from "../uploads/upload-list.ts";
 import { BLOB } from "./blob.ts";
 import { BlobLifetime } from "./blob-lifetime.ts";
 import { parseBlobId } from "./record-blobs.ts";
@@ -23,6 +24,8 @@ function applyForgetUploads(applying: Applying, { ids }: ForgetUploads): Outcome
   const { state, at } = applying;
   const lifetime = new BlobLifetime(state, at);
   for (const id of ids) {
+    const list = state.records(UPLOAD_LIST).get(id);
+    if (list !== undefined && lifetime.isExpired(list)) applying.remove(UPLOAD_LIST, id);
     const blob = state.records(BLOB).get(id);
     if (blob?.content === "upload" && lifetime.isExpired(blob)) applying.remove(BLOB, id);
   }

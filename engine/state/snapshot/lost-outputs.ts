@@ -11,6 +11,7 @@ import { specOf } from "../jobs/spec-of.ts";
 import { newerRun } from "../lineage/latest-runs.ts";
 import { SECRET } from "../secrets/secret.ts";
 import { blobsOfRecord, neededUploads } from "../uploads/pinned-uploads.ts";
+import { archiveHashes } from "../uploads/upload-list.ts";
 import { outlivesNodes } from "./restore-objects.ts";
 
 /** Bounds the recursion. The jobs of a longer chain are not run again. */
@@ -54,12 +55,15 @@ export function jobsToRepeat(view: ClusterView, uploads: ReadonlySet<string>): R
   return new Set([...allProducersOf(view, waiting)].map(({ id }) => id));
 }
 
-/** The uploads that a restored cluster needs: also those of the jobs that it may run again. */
-export function uploadsToBackUp(view: ClusterView): ReadonlySet<string> {
+/**
+ * The uploads that a restored cluster needs, also for the jobs that it may run again. Each has the
+ * hashes of its archives.
+ */
+export function uploadsToBackUp(view: ClusterView): ReadonlyMap<string, ReadonlySet<string>> {
   const hashes = new Set(neededUploads(view));
   for (const job of allProducersOf(view, unfinishedJobs(view)))
     for (const hash of blobsOfRecord(job.spec)) hashes.add(hash);
-  return hashes;
+  return new Map(hashes.values().map((hash) => [hash, archiveHashes(view, [hash])]));
 }
 
 export function unfinishedJobs(view: ClusterView): readonly Job[] {
@@ -103,7 +107,7 @@ function isRepeatable(view: ClusterView, job: Job, uploads: ReadonlySet<string>)
     spec.onLost === "rerun" &&
     // Dependents read the outputs of the newest rerun instead.
     newerRun(view, job) === undefined &&
-    (spec.upload === "" || uploads.has(spec.upload)) &&
+    archiveHashes(view, [spec.upload]).isSubsetOf(uploads) &&
     spec.after.every(({ job: id }) => removedOutputs(view, job, id as JobId) === "none") &&
     secretsOf(spec).every((name) => view.records(SECRET).has(name)) &&
     ownerRights(view, job.principal).maySubmit

@@ -39,6 +39,7 @@ import { SECRET } from "../secrets/secret.ts";
 import { SLURM_IDS } from "../slurm/slurm-ids.ts";
 import { SLURM_RESERVATION } from "../slurm/slurm-reservation.ts";
 import { TEMPLATE } from "../templates/template.ts";
+import { UPLOAD_LIST } from "../uploads/upload-list.ts";
 import type { RecordKind } from "./record-kind.ts";
 
 /** Every kind except jobs and attempts, in snapshot order. Nodes come first. */
@@ -89,6 +90,7 @@ export const RECORD_KINDS: readonly RecordKind[] = [
   SENT_MAIL,
   EARLIER_SUCCESS,
   SCHEDULE_CHANGE,
+  UPLOAD_LIST,
 ];
 
 /** The kinds that decide whether a credential is accepted. */

@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, rmSync, statSync } from "node:fs";
 import { readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { orNull } from "../../lib/result.ts";
 import { LIMITS } from "../../model/limits.ts";
 
 /** A small upload counts as this much, which limits the number of files. */
@@ -32,7 +33,8 @@ type Eviction = {
 export class UploadDirectory {
   readonly #directory: string;
   readonly #needed: () => ReadonlySet<string>;
-
+  /** By hash, which determines the size. */
+  readonly #knownBytes = new Map<string, number>();
   readonly #onEvicted: (hash: string) => void;
 
   constructor(
@@ -72,7 +74,10 @@ export class UploadDirectory {
    * needed. False: the user's needed uploads alone take more than `keepBytes`.
    */
   async evict({ user, keepBytes, parts, reserved }: Eviction): Promise<boolean> {
-    await this.removeParts(parts);
+    const names = await readdir(this.#directory);
+    await this.removeParts(parts, names);
+    // A divided upload begins many archives, and each must not examine every file and job.
+    if (this.#claimedBytes(user, names) <= keepBytes) return true;
     const archives = (await this.#list()).filter(({ hash }) => !reserved.has(hash));
     const needed = this.#needed();
     const pinned = archives.filter(({ hash, users }) => needed.has(hash) && users.includes(user));
@@ -100,11 +105,27 @@ export class UploadDirectory {
   }
 
   /** Removes every `*.part` except those that are being received. */
-  async removeParts(receiving: ReadonlySet<string>): Promise<void> {
-    for (const name of await readdir(this.#directory)) {
+  async removeParts(receiving: ReadonlySet<string>, names?: readonly string[]): Promise<void> {
+    for (const name of names ?? (await readdir(this.#directory))) {
+      if (!name.endsWith(".part")) continue;
       const path = join(this.#directory, name);
-      if (name.endsWith(".part") && !receiving.has(path)) await rm(path, { force: true });
+      if (!receiving.has(path)) await rm(path, { force: true });
     }
+  }
+
+  #claimedBytes(user: string, names: readonly string[]): number {
+    // This bounds the entries of deleted archives.
+    if (this.#knownBytes.size > names.length) this.#knownBytes.clear();
+    const suffix = `.${user}.owner`;
+    let total = 0;
+    for (const name of names.filter((one) => one.endsWith(suffix))) {
+      const hash = name.slice(0, -suffix.length);
+      const bytes = this.#knownBytes.get(hash) ?? orNull(() => statSync(this.archive(hash)).size);
+      if (bytes === null) continue;
+      this.#knownBytes.set(hash, bytes);
+      total += chargedBytes(bytes);
+    }
+    return total;
   }
 
   /** Most recently used first. */

@@ -1,7 +1,7 @@
 import { mkdir, open, rename, rm, utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { formatBytes } from "../../lib/format-bytes.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { uploadTooLarge } from "../../model/blobs/divided-upload.ts";
 import {
   LARGE_BYTES,
   lackOfSpace,
@@ -160,7 +160,7 @@ export class UploadFiles implements UploadStore {
 
   /** Why an upload of this size cannot fit, or null. A client asks before it knows the hash. */
   async #rejection(totalBytes: number, uploader: Uploader): Promise<NlError | null> {
-    if (totalBytes > this.limitBytes) return tooLarge(totalBytes, this.limitBytes);
+    if (totalBytes > this.limitBytes) return uploadTooLarge(totalBytes, this.limitBytes);
     if (totalBytes <= LARGE_BYTES) return null;
     const { sizes, neededBytes } = await this.#directory.usage(uploader.user);
     const begun = this.#unfinished.values().filter(({ user }) => user === uploader.user);
@@ -356,13 +356,6 @@ function touch(path: string): Promise<boolean> {
 
 const invalid = (sentence: string): Result<never, NlError> =>
   failWith("invalid_argument", sentence, "try again, or upload less");
-
-const tooLarge = (totalBytes: number, limitBytes: number): NlError =>
-  nlError(
-    "invalid_argument",
-    `an upload of ${formatBytes(totalBytes)} exceeds the limit of ${formatBytes(limitBytes)} (upload-limit)`,
-    "add files that the job does not need to a .gitignore, or raise upload-limit on the servers",
-  );
 
 const overLimit = ({ limitBytes }: Uploader): NlError =>
   nlError(

@@ -6,12 +6,17 @@ const ROOTS = ["/sys/fs/cgroup", "/sys/fs/cgroup/unified"];
 const TICK_MILLIS = 10;
 
 /** CPU time of one process and its threads, without its children. */
-export function processCpuMillis(pid: number): number {
+export const processCpuMillis = (pid: number): number => statMillis(pid, 11);
+
+/** CPU time of the descendants that have ended and were waited for. */
+export const childrenCpuMillis = (pid: number): number => statMillis(pid, 13);
+
+function statMillis(pid: number, userField: number): number {
   const stat = readFileSync(`/proc/${pid}/stat`, "latin1");
   const [user, system] = stat
     .slice(stat.lastIndexOf(")") + 2)
     .split(" ")
-    .slice(11, 13);
+    .slice(userField, userField + 2);
   return (Number(user) + Number(system)) * TICK_MILLIS;
 }
 

@@ -12,7 +12,6 @@ import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
 import { SCHEDULE, type ScheduleSpec } from "../../../engine/state/schedules/schedule.ts";
 import { must } from "../checker.ts";
 import { scriptCommand } from "../node/sim-task.ts";
-import { uploadOf } from "../store/blob-disk.ts";
 import { dataSpec } from "../store/store-workload.ts";
 import { EPOCH_MILLIS } from "../world/sim-process.ts";
 import type { SimRandom } from "../world/sim-random.ts";
@@ -47,11 +46,10 @@ export class Probes {
   }
 
   addPortableSchedule(): void {
-    const upload = uploadOf("directory");
     const recorded: BlobId[] = [];
-    this.#fleet.store.upload(upload, (id) => recorded.push(id));
+    this.#fleet.store.upload((id) => recorded.push(id));
     this.#client.await("liveness", () => (recorded.length > 0 ? "" : "the upload has no record"));
-    this.#putSchedule(PORTABLE, this.#spec(1_000, upload));
+    this.#putSchedule(PORTABLE, this.#spec(1_000, recorded[0]));
     this.schedules.set(PORTABLE, null);
   }
 

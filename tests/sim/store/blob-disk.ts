@@ -22,7 +22,15 @@ export const EXCERPT_BYTES = 128 * 1024;
 const hash = (text: string): string => Bun.CryptoHasher.hash("sha256", text, "hex");
 
 export const packOf = (text: string): BlobId => packBlob(hash(text));
-export const uploadOf = (text: string): BlobId => uploadBlob(hash(text));
+const uploadOf = (text: string): BlobId => uploadBlob(hash(text));
+
+export const WHOLE_UPLOAD = uploadOf("directory");
+export const DIVIDED_UPLOAD = uploadOf("list");
+const ARCHIVES = ["data", "scripts"].map(uploadOf);
+
+/** The archives that the user has sent for an upload. The checkers do not trust the state's list. */
+export const sentArchives = (upload: BlobId): readonly BlobId[] =>
+  upload === DIVIDED_UPLOAD ? ARCHIVES : [upload];
 
 /** The store directory of one machine. It survives crashes, because every write is synced. */
 export class BlobDisk {
@@ -73,10 +81,11 @@ export class BlobDisk {
   }
 
   /** Whether a fault has struck a blob that this task starts with since it was verified. */
-  hasDamagedInput({ inputs, spec }: TaskRequest): boolean {
+  hasDamagedInput({ inputs, spec, archives = [] }: TaskRequest): boolean {
     const first = inputs ?? uploadBlob(spec.upload);
     const { upload = null, parts = [] } = this.intact(first)?.staged ?? {};
-    return [first, ...(upload === null ? [] : [upload]), ...parts.map(({ files }) => files)].some(
+    const uploads = [...(upload === null ? [] : [upload]), ...archives.map(uploadBlob)];
+    return [first, ...uploads, ...parts.map(({ files }) => files)].some(
       (id) => this.verified.has(id) && this.onceDamaged.has(id) && this.intact(id) === undefined,
     );
   }

@@ -1,6 +1,7 @@
 import { type BlobId, type Holder, OBJECT_STORE } from "../../../engine/model/blobs/blob-id.ts";
 import type { BlobOrders, BlobReport } from "../../../engine/model/blobs/blob-sync.ts";
 import type { NlError } from "../../../engine/model/error-code.ts";
+import { DIVIDED_UPLOADS_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { Index, NodeId, PeerId } from "../../../engine/model/ids.ts";
 import type { Done } from "../../../engine/platform/completion.ts";
 import type { TaskRequest } from "../../../engine/platform/task-host.ts";
@@ -21,6 +22,7 @@ import { leftOver, overLimit } from "../checkers/store/unreferenced-data-is-dele
 import type { SimCluster } from "../cluster.ts";
 import type { Machine } from "../node/machine.ts";
 import type { NodeProfile } from "../node/node-profile.ts";
+import { RepeatedCommands } from "../node/repeated-commands.ts";
 import type { LeaderCall } from "../node/sim-control-link.ts";
 import type { SimNode } from "../node/sim-node.ts";
 import type { SimTask } from "../node/sim-task.ts";
@@ -29,7 +31,7 @@ import type { Workload } from "../node/workload.ts";
 import type { SimProcess } from "../world/sim-process.ts";
 import type { SimRandom } from "../world/sim-random.ts";
 import { BadCopies } from "./bad-copies.ts";
-import { BlobDisk, uploadOf } from "./blob-disk.ts";
+import { BlobDisk, DIVIDED_UPLOAD, sentArchives, WHOLE_UPLOAD } from "./blob-disk.ts";
 import { DataFaults } from "./data-faults.ts";
 import { DataUsers } from "./data-users.ts";
 import { type BlobChange, DeletionWatch } from "./deletion-watch.ts";
@@ -105,13 +107,29 @@ export class SimStore {
     const { time } = this.#cluster;
     const submit = (upload: BlobId | null): void =>
       workload.submitAndRemove(dataFlow(this.#random, { ...MIXED_SIZES, upload }));
-    time.after(this.#random.between(200, 2_000), () => this.upload(uploadOf("directory"), submit));
+    time.after(this.#random.between(200, 2_000), () => this.upload(submit));
     time.after(this.#random.between(200, 5_000), () => submit(null));
   }
 
-  upload(id: BlobId, done: (id: BlobId) => void): void {
+  /** Sends a directory. If it is divided, its archives may arrive at different servers. */
+  upload(done: (id: BlobId) => void): void {
+    const mayDivide = (this.#newest?.featureLevel ?? 0) >= DIVIDED_UPLOADS_LEVEL;
+    const id = mayDivide && this.#random.chance(0.5) ? DIVIDED_UPLOAD : WHOLE_UPLOAD;
+    const archives = sentArchives(id);
+    const commands = new RepeatedCommands(this.#cluster, this.#random);
+    const finish = (): void => {
+      this.#uploading -= 1;
+      done(id);
+    };
+    let unrecorded = archives.length;
+    const onRecorded = (): void => {
+      unrecorded -= 1;
+      if (id === WHOLE_UPLOAD) finish();
+      else if (unrecorded === 0)
+        commands.until({ kind: "record-upload-list", id, archives }, finish);
+    };
     this.#uploading += 1;
-    this.#upload(id, done);
+    for (const archive of archives) this.#upload(archive, onRecorded);
   }
 
   has(nodeId: NodeId, id: BlobId): boolean {
@@ -271,21 +289,20 @@ export class SimStore {
   }
 
   /** Sends it to any server, and again until it is recorded. */
-  #upload(id: BlobId, done: (id: BlobId) => void): void {
+  #upload(id: BlobId, done: () => void): void {
     const { time, observer, peers } = this.#cluster;
     const peer = this.#random.pick(peers);
     const nodeId = observer.members[peer - 1]?.nodeId;
     this.#cluster.within(peer, ({ keeper }) => {
       if (keeper === null || nodeId === undefined) return;
-      const upload = { id, sizeBytes: 5_000 };
+      const upload = { id, sizeBytes: id === WHOLE_UPLOAD ? 5_000 : 2_500 };
       this.#diskOf(nodeId).write(upload);
       this.#diskOf(nodeId).newUploads.add(id);
       keeper.noteUpload(upload);
     });
     time.after(UPLOAD_RETRY_MILLIS, () => {
       if (!this.#records.has(id)) return this.#upload(id, done);
-      this.#uploading -= 1;
-      done(id);
+      done();
     });
   }
 

@@ -77,6 +77,12 @@ export interface KeepNote {
   lostIds: string[];
 }
 
+/** The archives of a divided upload; since feature level 11. */
+export interface RecordUploadList {
+  id: string;
+  archives: string[];
+}
+
 /** Deletes the records of uploads that nothing refers to. */
 export interface ForgetUploads {
   ids: string[];
@@ -754,6 +760,73 @@ export const KeepNote: MessageFns<KeepNote> = {
     message.schedule = object.schedule ?? "";
     message.detail = object.detail ?? "";
     message.lostIds = object.lostIds?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseRecordUploadList(): RecordUploadList {
+  return { id: "", archives: [] };
+}
+
+export const RecordUploadList: MessageFns<RecordUploadList> = {
+  encode(message: RecordUploadList, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.id !== "") {
+      writer.uint32(10).string(message.id);
+    }
+    for (const v of message.archives) {
+      writer.uint32(18).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RecordUploadList {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRecordUploadList();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.id = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.archives.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<RecordUploadList>): RecordUploadList {
+    return RecordUploadList.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<RecordUploadList>): RecordUploadList {
+    const message = createBaseRecordUploadList();
+    message.id = object.id ?? "";
+    message.archives = object.archives?.map((e) => e) || [];
     return message;
   },
 };

@@ -143,6 +143,8 @@ export interface GetInputsResponse {
   nodes: BlobNode[];
   /** The job has waited for its whole start timeout, so it fails if a part cannot be fetched. */
   isLastTry: boolean;
+  /** Of a divided upload. `upload` then has no sources, so a node that ignores these cannot start. */
+  archives: BlobLocation[];
 }
 
 /** What a job receives from one dependency. */
@@ -1158,7 +1160,7 @@ export const GetInputsRequest: MessageFns<GetInputsRequest> = {
 };
 
 function createBaseGetInputsResponse(): GetInputsResponse {
-  return { status: "", detail: "", upload: undefined, inputs: [], nodes: [], isLastTry: false };
+  return { status: "", detail: "", upload: undefined, inputs: [], nodes: [], isLastTry: false, archives: [] };
 }
 
 export const GetInputsResponse: MessageFns<GetInputsResponse> = {
@@ -1180,6 +1182,9 @@ export const GetInputsResponse: MessageFns<GetInputsResponse> = {
     }
     if (message.isLastTry !== false) {
       writer.uint32(48).bool(message.isLastTry);
+    }
+    for (const v of message.archives) {
+      BlobLocation.encode(v!, writer.uint32(58).fork()).join();
     }
     return writer;
   },
@@ -1245,6 +1250,14 @@ export const GetInputsResponse: MessageFns<GetInputsResponse> = {
             message.isLastTry = reader.bool();
             continue;
           }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.archives.push(BlobLocation.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1270,6 +1283,7 @@ export const GetInputsResponse: MessageFns<GetInputsResponse> = {
     message.inputs = object.inputs?.map((e) => Input.fromPartial(e)) || [];
     message.nodes = object.nodes?.map((e) => BlobNode.fromPartial(e)) || [];
     message.isLastTry = object.isLastTry ?? false;
+    message.archives = object.archives?.map((e) => BlobLocation.fromPartial(e)) || [];
     return message;
   },
 };

@@ -12,6 +12,7 @@ import {
   ForgetUploads,
   KeepNote,
   RecordBlobs,
+  RecordUploadList,
   SetObjectStore,
   TrimBlobs,
 } from "./blob_command.ts";
@@ -119,6 +120,7 @@ export interface Command {
     | { $case: "forgetUploads"; value: ForgetUploads }
     | { $case: "failWithoutInputs"; value: FailWithoutInputs }
     | { $case: "finishEvacuation"; value: FinishEvacuation }
+    | { $case: "recordUploadList"; value: RecordUploadList }
     | { $case: "setObjectStore"; value: SetObjectStore }
     | { $case: "trimBlobs"; value: TrimBlobs }
     | undefined;
@@ -911,6 +913,9 @@ export const Command: MessageFns<Command> = {
       case "finishEvacuation":
         FinishEvacuation.encode(message.kind.value, writer.uint32(826).fork()).join();
         break;
+      case "recordUploadList":
+        RecordUploadList.encode(message.kind.value, writer.uint32(834).fork()).join();
+        break;
       case "setObjectStore":
         SetObjectStore.encode(message.kind.value, writer.uint32(1122).fork()).join();
         break;
@@ -1526,6 +1531,14 @@ export const Command: MessageFns<Command> = {
             message.kind = { $case: "finishEvacuation", value: FinishEvacuation.decode(reader, reader.uint32()) };
             continue;
           }
+          case 104: {
+            if (tag !== 834) {
+              break;
+            }
+
+            message.kind = { $case: "recordUploadList", value: RecordUploadList.decode(reader, reader.uint32()) };
+            continue;
+          }
           case 140: {
             if (tag !== 1122) {
               break;
@@ -1981,6 +1994,12 @@ export const Command: MessageFns<Command> = {
       case "finishEvacuation": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "finishEvacuation", value: FinishEvacuation.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "recordUploadList": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "recordUploadList", value: RecordUploadList.fromPartial(object.kind.value) };
         }
         break;
       }

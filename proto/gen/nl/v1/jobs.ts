@@ -649,7 +649,11 @@ export interface PutUploadRequest {
     | UploadPatch
     | undefined;
   /** Earlier chunks may still be in flight, so the server waits briefly for them. */
-  isPipelined?: boolean | undefined;
+  isPipelined?:
+    | boolean
+    | undefined;
+  /** The response does not wait for the store to make a missing second copy. */
+  skipsRepair?: boolean | undefined;
 }
 
 /** A chunk of at most 8 MiB, described in terms of an earlier upload. */
@@ -688,6 +692,32 @@ export interface PutUploadResponse {
     | undefined;
   /** For an upload of more than one chunk: every server knows `is_pipelined`. */
   mayPipeline?: boolean | undefined;
+}
+
+export interface PlanUploadRequest {
+  /** The size of the directory as one archive. */
+  totalBytes: number;
+  /** Search the templates, and the schedules that the caller may apply, for that archive. */
+  matchesDefinitions: boolean;
+  /** Search the caller's jobs for it. */
+  matchesJobs: boolean;
+  /** Its SHA-256. If empty, every archive of the same size matches. */
+  wholeHash: string;
+}
+
+export interface PlanUploadResponse {
+  mayDivide: boolean;
+  hasMatch: boolean;
+}
+
+export interface PutUploadListRequest {
+  /** The hashes of 1 to 512 archives, in the order in which they are unpacked. */
+  archives: string[];
+}
+
+export interface PutUploadListResponse {
+  /** The value of `upload` in a spec: the SHA-512/256 of the hashes, joined by newlines. */
+  hash: string;
 }
 
 export interface WriteInputRequest {
@@ -5846,7 +5876,15 @@ export const ArtifactPiece: MessageFns<ArtifactPiece> = {
 };
 
 function createBasePutUploadRequest(): PutUploadRequest {
-  return { hash: "", totalBytes: 0, offset: 0, data: new Uint8Array(0), patch: undefined, isPipelined: undefined };
+  return {
+    hash: "",
+    totalBytes: 0,
+    offset: 0,
+    data: new Uint8Array(0),
+    patch: undefined,
+    isPipelined: undefined,
+    skipsRepair: undefined,
+  };
 }
 
 export const PutUploadRequest: MessageFns<PutUploadRequest> = {
@@ -5868,6 +5906,9 @@ export const PutUploadRequest: MessageFns<PutUploadRequest> = {
     }
     if (message.isPipelined !== undefined) {
       writer.uint32(48).bool(message.isPipelined);
+    }
+    if (message.skipsRepair !== undefined) {
+      writer.uint32(56).bool(message.skipsRepair);
     }
     return writer;
   },
@@ -5933,6 +5974,14 @@ export const PutUploadRequest: MessageFns<PutUploadRequest> = {
             message.isPipelined = reader.bool();
             continue;
           }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.skipsRepair = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5958,6 +6007,7 @@ export const PutUploadRequest: MessageFns<PutUploadRequest> = {
       ? UploadPatch.fromPartial(object.patch)
       : undefined;
     message.isPipelined = object.isPipelined ?? undefined;
+    message.skipsRepair = object.skipsRepair ?? undefined;
     return message;
   },
 };
@@ -6226,6 +6276,274 @@ export const PutUploadResponse: MessageFns<PutUploadResponse> = {
     message.copies = object.copies ?? undefined;
     message.hasOtherServers = object.hasOtherServers ?? undefined;
     message.mayPipeline = object.mayPipeline ?? undefined;
+    return message;
+  },
+};
+
+function createBasePlanUploadRequest(): PlanUploadRequest {
+  return { totalBytes: 0, matchesDefinitions: false, matchesJobs: false, wholeHash: "" };
+}
+
+export const PlanUploadRequest: MessageFns<PlanUploadRequest> = {
+  encode(message: PlanUploadRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.totalBytes !== 0) {
+      writer.uint32(8).uint64(message.totalBytes);
+    }
+    if (message.matchesDefinitions !== false) {
+      writer.uint32(16).bool(message.matchesDefinitions);
+    }
+    if (message.matchesJobs !== false) {
+      writer.uint32(24).bool(message.matchesJobs);
+    }
+    if (message.wholeHash !== "") {
+      writer.uint32(34).string(message.wholeHash);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PlanUploadRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePlanUploadRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.totalBytes = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.matchesDefinitions = reader.bool();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.matchesJobs = reader.bool();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.wholeHash = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<PlanUploadRequest>): PlanUploadRequest {
+    return PlanUploadRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<PlanUploadRequest>): PlanUploadRequest {
+    const message = createBasePlanUploadRequest();
+    message.totalBytes = object.totalBytes ?? 0;
+    message.matchesDefinitions = object.matchesDefinitions ?? false;
+    message.matchesJobs = object.matchesJobs ?? false;
+    message.wholeHash = object.wholeHash ?? "";
+    return message;
+  },
+};
+
+function createBasePlanUploadResponse(): PlanUploadResponse {
+  return { mayDivide: false, hasMatch: false };
+}
+
+export const PlanUploadResponse: MessageFns<PlanUploadResponse> = {
+  encode(message: PlanUploadResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.mayDivide !== false) {
+      writer.uint32(8).bool(message.mayDivide);
+    }
+    if (message.hasMatch !== false) {
+      writer.uint32(16).bool(message.hasMatch);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PlanUploadResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePlanUploadResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.mayDivide = reader.bool();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.hasMatch = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<PlanUploadResponse>): PlanUploadResponse {
+    return PlanUploadResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<PlanUploadResponse>): PlanUploadResponse {
+    const message = createBasePlanUploadResponse();
+    message.mayDivide = object.mayDivide ?? false;
+    message.hasMatch = object.hasMatch ?? false;
+    return message;
+  },
+};
+
+function createBasePutUploadListRequest(): PutUploadListRequest {
+  return { archives: [] };
+}
+
+export const PutUploadListRequest: MessageFns<PutUploadListRequest> = {
+  encode(message: PutUploadListRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.archives) {
+      writer.uint32(10).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PutUploadListRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePutUploadListRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.archives.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<PutUploadListRequest>): PutUploadListRequest {
+    return PutUploadListRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<PutUploadListRequest>): PutUploadListRequest {
+    const message = createBasePutUploadListRequest();
+    message.archives = object.archives?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBasePutUploadListResponse(): PutUploadListResponse {
+  return { hash: "" };
+}
+
+export const PutUploadListResponse: MessageFns<PutUploadListResponse> = {
+  encode(message: PutUploadListResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.hash !== "") {
+      writer.uint32(10).string(message.hash);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PutUploadListResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePutUploadListResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.hash = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<PutUploadListResponse>): PutUploadListResponse {
+    return PutUploadListResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<PutUploadListResponse>): PutUploadListResponse {
+    const message = createBasePutUploadListResponse();
+    message.hash = object.hash ?? "";
     return message;
   },
 };
@@ -6996,6 +7314,27 @@ export const JobsService = {
     responseSerialize: (value: PutUploadResponse): Buffer => Buffer.from(PutUploadResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): PutUploadResponse => PutUploadResponse.decode(value),
   },
+  /** Returns whether a directory may be sent as several archives. Fails if it exceeds upload-limit. */
+  planUpload: {
+    path: "/nl.v1.Jobs/PlanUpload" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: PlanUploadRequest): Buffer => Buffer.from(PlanUploadRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): PlanUploadRequest => PlanUploadRequest.decode(value),
+    responseSerialize: (value: PlanUploadResponse): Buffer => Buffer.from(PlanUploadResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): PlanUploadResponse => PlanUploadResponse.decode(value),
+  },
+  /** Makes one upload of several archives that the caller has sent; since feature level 11. */
+  putUploadList: {
+    path: "/nl.v1.Jobs/PutUploadList" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: PutUploadListRequest): Buffer => Buffer.from(PutUploadListRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): PutUploadListRequest => PutUploadListRequest.decode(value),
+    responseSerialize: (value: PutUploadListResponse): Buffer =>
+      Buffer.from(PutUploadListResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): PutUploadListResponse => PutUploadListResponse.decode(value),
+  },
   /**
    * Writes one chunk to the standard input of an `interactive` job. The response has the accepted
    * offset, so a chunk can be resent through any node. If the sender is silent for 30 s before the
@@ -7066,6 +7405,10 @@ export interface JobsServer extends UntypedServiceImplementation {
    * received.
    */
   putUpload: handleUnaryCall<PutUploadRequest, PutUploadResponse>;
+  /** Returns whether a directory may be sent as several archives. Fails if it exceeds upload-limit. */
+  planUpload: handleUnaryCall<PlanUploadRequest, PlanUploadResponse>;
+  /** Makes one upload of several archives that the caller has sent; since feature level 11. */
+  putUploadList: handleUnaryCall<PutUploadListRequest, PutUploadListResponse>;
   /**
    * Writes one chunk to the standard input of an `interactive` job. The response has the accepted
    * offset, so a chunk can be resent through any node. If the sender is silent for 30 s before the
@@ -7358,6 +7701,38 @@ export interface JobsClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: PutUploadResponse) => void,
+  ): ClientUnaryCall;
+  /** Returns whether a directory may be sent as several archives. Fails if it exceeds upload-limit. */
+  planUpload(
+    request: PlanUploadRequest,
+    callback: (error: ServiceError | null, response: PlanUploadResponse) => void,
+  ): ClientUnaryCall;
+  planUpload(
+    request: PlanUploadRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: PlanUploadResponse) => void,
+  ): ClientUnaryCall;
+  planUpload(
+    request: PlanUploadRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: PlanUploadResponse) => void,
+  ): ClientUnaryCall;
+  /** Makes one upload of several archives that the caller has sent; since feature level 11. */
+  putUploadList(
+    request: PutUploadListRequest,
+    callback: (error: ServiceError | null, response: PutUploadListResponse) => void,
+  ): ClientUnaryCall;
+  putUploadList(
+    request: PutUploadListRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: PutUploadListResponse) => void,
+  ): ClientUnaryCall;
+  putUploadList(
+    request: PutUploadListRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: PutUploadListResponse) => void,
   ): ClientUnaryCall;
   /**
    * Writes one chunk to the standard input of an `interactive` job. The response has the accepted

@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import {
   CARRY_LEVEL,
+  DIVIDED_UPLOADS_LEVEL,
   FEATURE_LEVEL,
   LARGE_FILES_LEVEL,
   SHARING_LEVEL,
@@ -23,6 +24,7 @@ import { OldLargeArtifact } from "./old-large-artifact.ts";
 import { OldPipelines } from "./old-pipelines.ts";
 import { OldSharedLoad } from "./old-shared-load.ts";
 import { OldTeamWork } from "./old-team-work.ts";
+import { OldUpload } from "./old-upload.ts";
 import { UpgradedSchedule } from "./upgraded-schedule.ts";
 
 /** What a release stored, in the middle of its use. */
@@ -48,6 +50,7 @@ const OLD_WORK: readonly OldWorkRow[] = [
   { level: LARGE_FILES_LEVEL, create: OldLargeArtifact.create },
   { level: SHARING_LEVEL, create: OldSharedLoad.create },
   { level: CARRY_LEVEL, create: OldDeadline.create },
+  { level: CARRY_LEVEL, belowLevel: DIVIDED_UPLOADS_LEVEL, create: OldUpload.create },
 ];
 
 /** A history and four restarts. Each wait has a shorter deadline of its own. */

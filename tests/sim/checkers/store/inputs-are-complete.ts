@@ -2,7 +2,7 @@ import { type BlobId, uploadBlob } from "../../../../engine/model/blobs/blob-id.
 import { parseAttemptId } from "../../../../engine/model/ids.ts";
 import type { TaskRequest } from "../../../../engine/platform/task-host.ts";
 import { must } from "../../checker.ts";
-import type { BlobDisk } from "../../store/blob-disk.ts";
+import { type BlobDisk, sentArchives } from "../../store/blob-disk.ts";
 import { isArray, type JobHistory, type PastJob } from "../../store/job-history.ts";
 import { EXPECTS_UPLOAD } from "../../store/task-data.ts";
 import { exactWriters } from "./exact-input.ts";
@@ -62,11 +62,14 @@ export function mustHaveRequiredInput(job: PastJob, history: JobHistory, detail:
   must(hasAny, NAME, () => `${job.id} requires no input, but fails: ${detail}`);
 }
 
-function mustHaveUpload({ attemptId, spec, inputs }: TaskRequest, disk: BlobDisk): void {
+function mustHaveUpload({ attemptId, spec, inputs, archives }: TaskRequest, disk: BlobDisk): void {
   const upload = (spec.env[EXPECTS_UPLOAD] ?? "") as BlobId;
   if (upload === "") return;
   const given = inputs ? disk.intact(inputs)?.staged?.upload : uploadBlob(spec.upload);
-  const isRight = given === upload && disk.intact(upload) !== undefined;
+  const sent = sentArchives(upload);
+  const isRight =
+    Bun.deepEquals(archives?.map(uploadBlob) ?? [given], sent) &&
+    sent.every((id) => disk.intact(id));
   must(isRight, NAME, () => `${attemptId} starts on ${disk.nodeId} without its upload`);
 }
 

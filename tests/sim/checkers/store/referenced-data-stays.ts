@@ -1,4 +1,4 @@
-import { type BlobId, blobHash } from "../../../../engine/model/blobs/blob-id.ts";
+import { type BlobId, uploadBlob } from "../../../../engine/model/blobs/blob-id.ts";
 import { type Index, type NodeId, parseAttemptId } from "../../../../engine/model/ids.ts";
 import { BLOB, type BlobRecord } from "../../../../engine/state/blobs/blob.ts";
 import type { ClusterView, Job } from "../../../../engine/state/cluster-state.ts";
@@ -6,6 +6,7 @@ import { isJobFinished } from "../../../../engine/state/jobs/attempts/attempt-li
 import { specOf } from "../../../../engine/state/jobs/spec-of.ts";
 import { must } from "../../checker.ts";
 import type { SimTask } from "../../node/sim-task.ts";
+import { sentArchives } from "../../store/blob-disk.ts";
 import { taskBlobs } from "../../store/task-data.ts";
 
 const NAME = "referenced data stays";
@@ -31,7 +32,9 @@ export function mustBeRecorded(view: ClusterView, task: SimTask): void {
 export function mustBeUnreferenced(view: ClusterView, { id, attemptId }: BlobRecord): void {
   const job =
     attemptId === ""
-      ? [...view.jobs.values()].find(({ spec }) => specOf(spec).upload === blobHash(id))
+      ? [...view.jobs.values()].find(({ spec }) =>
+          sentArchives(uploadBlob(specOf(spec).upload)).includes(id),
+        )
       : view.jobs.get(parseAttemptId(attemptId).jobId);
   must(job === undefined, NAME, () => `the record of ${id} is deleted before job ${job?.id}`);
 }

@@ -1,0 +1,114 @@
+import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
+import { err, ok } from "../../lib/result.ts";
+import { type BlobId, isBlobId, uploadBlob } from "../../model/blobs/blob-id.ts";
+import { ARCHIVES_MAX, uploadTooLarge } from "../../model/blobs/divided-upload.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
+import { LIMITS } from "../../model/limits.ts";
+import { listHash } from "../../security/list-hash.ts";
+import { mayAccess } from "../../security/ownership.ts";
+import { notYourUpload } from "../../state/access/rejection.ts";
+import { BLOB } from "../../state/blobs/blob.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import { SCHEDULE } from "../../state/schedules/schedule.ts";
+import { blobsOf, blobsOfRecord, templateUploads } from "../../state/uploads/pinned-uploads.ts";
+import { UPLOAD_LIST, uploadList } from "../../state/uploads/upload-list.ts";
+import { needsLevel } from "../access/errors.ts";
+import { type Handler, withView } from "../operations/handler.ts";
+import { actorOf, authorOf, type Caller } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { proposeOne } from "../pipeline/propose.ts";
+import { foreignUploads } from "./upload-access.ts";
+
+/** The rest of a user's limit is for uploads that must keep their hash. */
+const ORDINARY_SHARE = 0.9;
+/** How long another server may take to report an archive that it has received. */
+const RECORD_MILLIS = 3_000;
+const POLL_MILLIS = 50;
+
+/** Decides between one archive and several. */
+export const planUpload = withView<"planUpload">(({ context, caller, view, request }) => {
+  const { totalBytes, matchesDefinitions, matchesJobs, wholeHash } = request;
+  const { limitBytes } = context.uploads;
+  if (totalBytes > limitBytes) return err(uploadTooLarge(totalBytes, limitBytes));
+  const isMatch = (hash: string): boolean => {
+    if (wholeHash !== "") return hash === wholeHash;
+    // Just after a restore, an upload has no record, and may have any size.
+    const sizeBytes = view.records(BLOB).get(uploadBlob(hash))?.sizeBytes ?? totalBytes;
+    return sizeBytes === totalBytes && uploadList(view, hash) === undefined;
+  };
+  const hasCapacity = listedCount(view, caller) < ORDINARY_SHARE * LIMITS.listedArchives;
+  const keepsHash = matchesDefinitions || matchesJobs;
+  return ok({
+    mayDivide: view.featureLevel >= UPLOAD_LIST.level && (hasCapacity || keepsHash),
+    hasMatch:
+      (matchesDefinitions && definedUploads(view, caller).some(isMatch)) ||
+      (matchesJobs && jobUploads(view, caller).some(isMatch)),
+  });
+});
+
+/** Of the templates, and of the schedules that the caller may apply. */
+function* definedUploads(view: ClusterView, caller: Caller): Generator<string> {
+  yield* templateUploads(view);
+  const actor = actorOf(caller, SchedulesService.putSchedule.path);
+  for (const schedule of view.records(SCHEDULE).values()) {
+    if (mayAccess(actor, schedule)) yield* schedule.jobs.flatMap(({ spec }) => blobsOf(spec));
+  }
+}
+
+function* jobUploads(view: ClusterView, caller: Caller): Generator<string> {
+  const actor = { principal: authorOf(caller.principal) };
+  for (const job of view.newestFirst()) {
+    if (job.spec.hasUploads && mayAccess(actor, job)) yield* blobsOfRecord(job.spec);
+  }
+}
+
+const listedCount = (view: ClusterView, { principal }: Caller): number =>
+  view.index(UPLOAD_LIST).listedCount(authorOf(principal));
+
+/** Makes one upload of archives that the caller has sent. */
+export const putUploadList: Handler<"putUploadList"> = async (context, caller, { archives }) => {
+  const { view } = context.replica;
+  const rejection =
+    needsLevel(view, "a divided upload", UPLOAD_LIST) ?? rejectList(view, caller, archives);
+  if (rejection !== null) return err(rejection);
+  const foreign = await foreignUploads(context, caller, new Set(archives));
+  if (!foreign.ok) return foreign;
+  const unusable = archives.find((one) => foreign.value.has(one) || uploadList(view, one));
+  if (unusable !== undefined) return err(notYourUpload(unusable));
+  const ids = archives.map(uploadBlob);
+  const totalBytes = await totalBytesOf(context, ids);
+  if (totalBytes === null) {
+    return failWith("unreachable", "no server has reported a part of the upload", "send it again");
+  }
+  const { limitBytes } = context.uploads;
+  if (totalBytes > limitBytes) return err(uploadTooLarge(totalBytes, limitBytes));
+  const hash = listHash(archives);
+  const body = { kind: "record-upload-list", id: uploadBlob(hash), archives: ids } as const;
+  const recorded = await proposeOne(context, caller, { body, subject: "the upload" });
+  return recorded.ok ? ok({ hash }) : recorded;
+};
+
+function rejectList(view: ClusterView, caller: Caller, hashes: readonly string[]): NlError | null {
+  const { length } = hashes;
+  const areHashes = new Set(hashes.map(uploadBlob).filter(isBlobId)).size === length;
+  if (length === 0 || length > ARCHIVES_MAX || !areHashes) {
+    const message = `archives must be 1 to ${ARCHIVES_MAX} different SHA-256 hashes`;
+    return nlError("invalid_argument", message, "send each archive with PutUpload first");
+  }
+  const isKnown = uploadList(view, listHash(hashes))?.senders.includes(authorOf(caller.principal));
+  if (isKnown || listedCount(view, caller) + length <= LIMITS.listedArchives) return null;
+  const message = `your uploads would have more than ${LIMITS.listedArchives} archives in total`;
+  return nlError("refused", message, "delete finished jobs with nl rm, or upload a .tar file");
+}
+
+/** Null if the size of an archive stays unknown. */
+async function totalBytesOf(context: ApiContext, ids: readonly BlobId[]): Promise<number | null> {
+  const { replica, data, platform } = context;
+  for (let waitedMillis = 0; waitedMillis < RECORD_MILLIS; waitedMillis += POLL_MILLIS) {
+    const records = replica.view.records(BLOB);
+    const sizes = ids.flatMap((id) => records.get(id)?.sizeBytes ?? data.bytes.sizeOf(id) ?? []);
+    if (sizes.length === ids.length) return sizes.reduce((sum, size) => sum + size);
+    await new Promise<void>((resolve) => platform.timers.after(POLL_MILLIS, resolve));
+  }
+  return null;
+}
