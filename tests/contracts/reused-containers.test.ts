@@ -197,6 +197,14 @@ describe.skipIf(isMissing("docker"))("a reused container", () => {
     expect(stderr).toEndWith("exec sh failed: Exec format error\n");
   });
 
+  test.each([ARRAY, ""])("runs a command that calls Docker's init (array: %j)", async (array) => {
+    const command = ["/sbin/docker-init", "-s", "--", "/sbin/docker-init", "pwd"];
+
+    const { exit, stdout } = await lab.run(command, {}, { array });
+
+    expect([exit.exitCode, stdout]).toEqual([0, "/tmp\n"]);
+  });
+
   test("reports a command that cannot run as a new one does", async () => {
     const file = join(lab.directory, "script");
     writeFileSync(file, 'echo "without an interpreter line: $1"');

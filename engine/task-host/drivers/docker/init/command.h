@@ -67,3 +67,18 @@ static void become_command(char **command, char **variables) {
   CALL(RT_SIGPROCMASK, SIG_SETMASK, (long)&no_signals, 0, sizeof no_signals);
   fail(name, search(command, variables));
 }
+
+/* The options of Docker's init that only concern reaping, signals and its log. */
+static int is_ignored_option(const char *word) {
+  if (*word++ != '-') return 0;
+  while (*word == 's' || *word == 'g' || *word == 'v' || *word == 'w' || *word == '-') word++;
+  return !*word;
+}
+
+/* An entrypoint may be `/sbin/docker-init -- COMMAND`. Process 1 already does that init's work. */
+static void run_as_docker_init(char **arguments, char **variables) {
+  do arguments++;
+  while (*arguments && is_ignored_option(*arguments));
+  if (!*arguments) CALL(EXIT, 1);
+  become_command(arguments, variables);
+}

@@ -3,7 +3,7 @@
  * init, it forwards signals and exits with the command's code. Unlike it, it first waits for
  * background processes, and reports those that the container's end kills.
  *
- * With one argument, it is the probe job for an image without a shell, and exits with that code.
+ * As `/nl-probe CODE`, it is the probe job for an image without a shell, and exits with that code.
  * After a change, run `scripts/bun scripts/build-launcher.ts`.
  */
 #include "runtime.h"
@@ -65,7 +65,8 @@ static void run_probe(long exit_code) {
 
 __attribute__((used)) static void start(long *stack) {
   char **arguments = (char **)stack + 1;
-  if (stack[0] == 2) run_probe(parse_number(arguments[1]));
+  if (stack[0] == 2 && after(arguments[0], "/nl-probe")) run_probe(parse_number(arguments[1]));
+  if (CALL(GETPID, 0) != 1) run_as_docker_init(arguments, arguments + stack[0] + 1);
   if (stack[0] < 4) CALL(EXIT, 1);
   background.key = arguments[1], background.wait_millis = parse_number(arguments[2]);
   long signals = or_exit(open_signals());

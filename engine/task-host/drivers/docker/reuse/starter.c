@@ -325,7 +325,8 @@ static void connect_to_host(const char *path) {
 __attribute__((used)) static void start(long *stack) {
   char **arguments = (char **)stack + 1;
   own_variables = arguments + stack[0] + 1;
-  if (CALL(GETPID, 0) != 1 || stack[0] != 4 || (signals = open_signals()) < 0) CALL(EXIT, 1);
+  if (CALL(GETPID, 0) != 1) run_as_docker_init(arguments, own_variables);
+  if (stack[0] != 4 || (signals = open_signals()) < 0) CALL(EXIT, 1);
   background.key = arguments[1], background.wait_millis = parse_number(arguments[2]);
   CALL(PRCTL, PR_SET_NAME, (long)"nl-starter");
   connect_to_host(arguments[3]);
