@@ -98,6 +98,24 @@ describe.skipIf(isMissing("strace"))("a leader whose disk", () => {
     });
   });
 
+  test("reports a quota only at a sync, as NFS does, waits for space and continues", async () => {
+    const leader = await cluster.leader();
+    const injection = await Syscalls.inject(cluster.agentPid(leader), {
+      calls: SYNCS,
+      effect: "error=EDQUOT",
+    });
+
+    await until("another node leads", async () => {
+      const status = await otherThan(leader).getStatus();
+      return status.ok && status.value.leaderId !== leader && status.value.leaderId;
+    });
+    await untilAcked(20);
+    await injection.stop();
+
+    expect(agents.get(leader)?.exitCode).toBeNull();
+    await untilBack(leader);
+  });
+
   test("failed has lost no acked job", async () => {
     isFinished = true;
     await Promise.all(writers);

@@ -8,7 +8,8 @@ test.each([
   ["SQLITE_IOERR_TRUNCATE", "", true],
   ["SQLITE_IOERR_FSYNC", "", false],
   ["EDQUOT", "write", true],
-  ["ENOSPC", "fdatasync", false],
+  ["ENOSPC", "fdatasync", true],
+  ["EIO", "fdatasync", false],
   ["EIO", "write", false],
 ])("a write of the log that fails with %s %s is repeated: %p", (code, syscall, isRepeated) => {
   let tries = 0;

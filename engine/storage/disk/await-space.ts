@@ -13,8 +13,13 @@ const UNEXPLAINED_MAX = 2;
 
 /**
  * Repeats a write of the log until the disk has space for it. That blocks the log's thread, so Raft
- * sees a stalled disk. Throws any other error. It also throws that of a sync, because the kernel
- * may have dropped the data, and a second sync would not report that.
+ * sees a stalled disk. Throws any other error.
+ *
+ * `write` must write all of its data again before it syncs. After a failed sync, the kernel may
+ * have dropped the data, and a second sync alone would report success.
+ *
+ * Example: NFS accepts the pages of a transaction, and reports the quota at the sync. SQLite does
+ * not count those pages as written, so the next try writes them again, at the same offsets.
  */
 export function awaitSpace(directory: string, write: () => void): void {
   for (let tries = 0, unexplained = 0; ; tries++) {
@@ -38,8 +43,9 @@ function pauseAfter(tries: number, directory: string): void {
 
 function diagnose(directory: string, thrown: unknown): "space" | "unknown" | "other" {
   if (!(thrown instanceof Error)) return "other";
-  const { code = "", syscall }: NodeJS.ErrnoException = thrown;
-  if (noteFailedWrite(directory, thrown)) return syscall === "write" ? "space" : "other";
+  const { code = "" }: NodeJS.ErrnoException = thrown;
+  if (noteFailedWrite(directory, thrown)) return "space";
+  if (code === "SQLITE_IOERR_FSYNC") return lacksSpaceAtSync(directory) ? "space" : "other";
   if (code === "SQLITE_FULL") {
     markFailure(directory, "ENOSPC");
     return "space";
@@ -51,3 +57,7 @@ function diagnose(directory: string, thrown: unknown): "space" | "unknown" | "ot
   const isKnownFull = markedFailure(directory) !== null || (space !== null && isFull(space));
   return isKnownFull ? "space" : "unknown";
 }
+
+/** A failed sync is final unless the lack of space is confirmed. */
+const lacksSpaceAtSync = (directory: string): boolean =>
+  probeNodeDisk(directory, { flush: true }) !== null || markedFailure(directory) !== null;

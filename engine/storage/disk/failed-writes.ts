@@ -1,4 +1,4 @@
-import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { closeSync, existsSync, fdatasyncSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { succeeds } from "../../lib/result.ts";
 import { WRITE_FAILURES } from "../../model/disk/low-disk-messages.ts";
@@ -14,6 +14,9 @@ import { measureFreeBytes } from "./free-space.ts";
  *
  * Each `path` may be anywhere in a node's directory. Outside one, nothing is released or marked.
  */
+
+/** `flush` waits for the disk, so it must not be used on an event loop. */
+type Probe = { readonly bytes?: number; readonly flush?: boolean };
 
 const FAILURES: readonly WriteFailure[] = ["EDQUOT", "ENOSPC"];
 /** More than a file system leaves unused when it rejects a write. */
@@ -47,9 +50,9 @@ export const notingFailure =
   };
 
 /** Tests the node's disk after a failure without an error code, such as that of a job. */
-export function probeNodeDisk(path: string): WriteFailure | null {
+export function probeNodeDisk(path: string, probe: Probe = {}): WriteFailure | null {
   const directory = nodeDirectoryOf(path);
-  const failure = directory === null ? null : tryWrite(directory);
+  const failure = directory === null ? null : tryWrite(directory, probe);
   if (failure !== null) markFailure(path, failure);
   return failure;
 }
@@ -68,20 +71,32 @@ export function requireSpareSpace(path: string, bytes: number): void {
   const neededBytes = bytes + SPARED_BYTES;
   const isLacking =
     (measureFreeBytes(directory) ?? Infinity) < neededBytes ||
-    (markedFailure(directory) !== null && tryWrite(directory, neededBytes) !== null);
+    (markedFailure(directory) !== null && tryWrite(directory, { bytes: neededBytes }) !== null);
   if (isLacking) throw new Error("not enough disk space: the rest is needed for the node's log");
 }
 
 /** Writes and removes a file. Null unless that lacks space. */
-export function tryWrite(directory: string, bytes = PROBE_BYTES): WriteFailure | null {
+export function tryWrite(directory: string, probe: Probe = {}): WriteFailure | null {
+  const { bytes = PROBE_BYTES, flush = false } = probe;
   const path = join(directory, `.nl-probe-${crypto.randomUUID()}`);
   try {
-    writeFileSync(path, new Uint8Array(bytes), { mode: FILE_MODE, flag: "wx" });
+    writeNewFile(path, new Uint8Array(bytes), flush);
     return null;
   } catch (thrown) {
     return writeFailureOf(thrown);
   } finally {
     succeeds(() => rmSync(path, { force: true }));
+  }
+}
+
+function writeNewFile(path: string, content: Uint8Array, flush: boolean): void {
+  const fd = openSync(path, "wx", FILE_MODE);
+  try {
+    writeFileSync(fd, content);
+    if (flush) fdatasyncSync(fd);
+  } finally {
+    // NFS can report a quota here too.
+    closeSync(fd);
   }
 }
 
