@@ -9,7 +9,7 @@ function compare(hashes: Readonly<Record<string, string>>, versions: Record<stri
   const ids = Object.keys(hashes) as NodeId[];
   const nodes = new Map(ids.map((id) => [id, { id, seat: "voter" } as NodeRecord]));
   const hashAt = (index: Index) => (index === 256 ? "right" : undefined);
-  const view = { nodes, hashAt } as Partial<ClusterView> as ClusterView;
+  const view = { nodes, commonNodes: nodes, hashAt } as Partial<ClusterView> as ClusterView;
   const states = new CompareStates({
     options: { version: "1", replica: { view } },
   } as unknown as Leadership);

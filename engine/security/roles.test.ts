@@ -8,6 +8,7 @@ const node: Principal = { kind: "node", nodeId: "n1" as NodeId };
 const principals: readonly (readonly [string, Principal])[] = [
   ["server", node],
   ["worker", { ...node, isWorker: true }],
+  ["personal", { ...node, personal: { owner: "user/bea", storeId: "store" } }],
   ...ROLES.map((role) => [role, { kind: "user", name: "alice", role }] as const),
 ];
 

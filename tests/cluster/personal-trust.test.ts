@@ -56,7 +56,7 @@ test("it opens no port, and exchanges files with another worker through a server
   };
   writeFileSync(lab.path("flow.json"), JSON.stringify({ name: "relay", jobs }));
 
-  const ran = await cluster.nl(["flow", "run", lab.path("flow.json")]);
+  const ran = await cluster.nl(["flow", "run", lab.path("flow.json"), "--wait"]);
 
   expect(ran).toMatchObject({ code: 0 });
   expect(readFileSync(`${here}/c`, "utf8")).toBe("one\none\n");
