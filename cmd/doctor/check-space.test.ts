@@ -105,6 +105,15 @@ test("finds open deleted files, and counts the unpack cache among the caches", (
   expect(parts).toMatchObject({ caches: about(5), tasks: about(2) });
 });
 
+test("counts a kept /work among the caches", () => {
+  const path = create("n1/tasks-9/kept-work/a/file", 3);
+
+  const parts = partsOf(root);
+
+  rmSync(path);
+  expect(parts).toMatchObject({ caches: about(5), tasks: about(2) });
+});
+
 test("names a task that it cannot read, but not the task's own files", () => {
   const task = join(root, "n1/tasks-9/tasks/deep.1");
   mkdirSync(task);

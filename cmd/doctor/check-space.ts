@@ -2,7 +2,11 @@ import { existsSync, readdirSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { Client } from "../../engine/client/client.ts";
 import { orNull } from "../../engine/lib/result.ts";
-import { hostRank, isHostDirectory } from "../../engine/model/node/host-directories.ts";
+import {
+  hostRank,
+  isHostDirectory,
+  KEPT_WORK_DIRECTORY,
+} from "../../engine/model/node/host-directories.ts";
 import { USER_CACHE } from "../../engine/model/permissions.ts";
 import { measureFileSystem } from "../../engine/storage/disk/free-space.ts";
 import { readPermissions } from "../../engine/task-host/server/permissions-file.ts";
@@ -123,7 +127,9 @@ function measureParts(
   const offered = volumes.map(([, path]) => path);
   const inside = offered.filter((path) => path.startsWith(`${whole}/`));
   const jobData = nodes.flatMap(entriesOf).filter((path) => JOB_DATA.test(basename(path)));
+  const keptWork = hosts.map((host) => join(host, KEPT_WORK_DIRECTORY));
   measure("job data", jobData);
+  measure("caches", keptWork);
   measure("tasks", hosts);
   measure("caches", [join(whole, USER_CACHE), ...caches]);
   measure("log and reserve", nodes);

@@ -15,7 +15,7 @@ const EVICTS_FAIRLY = "The user with the most loses the oldest";
 
 /** What a task host keeps on its disk. None of it is in the replicated state. */
 export const DISK_ROWS = {
-  cachedInputs: { value: 64, counts: "Inputs in a node's unpack cache", atLimit: BYPASSES },
+  cachedInputs: { value: 256, counts: "Inputs in a node's unpack cache", atLimit: BYPASSES },
   cachedInputFiles: { value: 100_000, counts: "Files in a node's unpack cache", atLimit: BYPASSES },
   cachedInputBytes: {
     value: 4 * 1024 ** 3,
@@ -27,6 +27,13 @@ export const DISK_ROWS = {
     counts: "An unused input in a node's unpack cache",
     atLimit: "It is deleted",
   },
+  keptWorkDirectories: { value: 16, counts: "Kept `/work` directories of a node", atLimit: EVICTS },
+  keptWorkFiles: {
+    value: 250_000,
+    counts: "Files in a node's kept `/work` directories",
+    atLimit: "The oldest directory is deleted",
+  },
+  keptWorkMillis: { value: HOUR, counts: "An unused kept `/work`", atLimit: "It is deleted" },
   diskTmpBytes: {
     value: 10 * 1024 ** 3,
     counts: "A job's `/tmp` on disk",

@@ -12,6 +12,7 @@ export type TaskSpace = {
 export type HostReading = { readonly freeBytes: number; readonly minFreeBytes: number };
 
 type HostItems = {
+  /** Decoded inputs, or kept /work directories that `planKeptWork` has not freed yet. */
   readonly hasUnpackCache: boolean;
   /** Oldest first. */
   readonly tasks: readonly TaskSpace[];
@@ -28,7 +29,7 @@ export type HostStep =
     };
 
 /** Multiples of `min-free`. Below the first, the growth of tasks counts. */
-const SCARCE = 2;
+export const SCARCE = 2;
 /** What a task has put into `user-cache` stays, so it is stopped while the node still accepts jobs. */
 const CACHE_FLOOR = 1.5;
 /** The disk is really full: output is no longer stored, and opaque tasks are stopped. */

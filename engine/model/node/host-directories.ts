@@ -55,6 +55,9 @@ export const attemptDirectory = (host: string, attemptId: string): string =>
 /** Relative to a host's directory. */
 export const ATTEMPTS_DIRECTORY = "tasks";
 
+/** Relative to a host's directory. Only the process that has filled it can use it. */
+export const KEPT_WORK_DIRECTORY = "kept-work";
+
 /** Relative to the node's directory, next to the directories of the hosts that unpack them. */
 export const UPLOADS_DIRECTORY = "uploads";
 

@@ -51,6 +51,8 @@ export type CopyArtifacts = (limits: {
 type FinishedTask = {
   readonly copyArtifacts?: CopyArtifacts | undefined;
   readonly limits?: ArtifactLimits | undefined;
+  /** Called when the task's directories are no longer needed, before they are removed. */
+  readonly onCollected?: () => void;
   /** The task's directory. */
   readonly directory: string;
   /** The task's output directory. Artifacts count towards the output quota. */
@@ -82,12 +84,16 @@ export async function collectArtifacts(
   task: FinishedTask,
   printedResult: string | null = null,
 ): Promise<Collected> {
-  if (!leavesFiles(spec)) return { note: "", failure: null };
+  if (!leavesFiles(spec)) {
+    task.onCollected?.();
+    return { note: "", failure: null };
+  }
   try {
     withReserve(task.target, () => mkdirSync(task.target, { recursive: true, mode: 0o700 }));
     if (task.hasFailed) requireWritable(task.target);
     const collected = await collect(spec, task, printedResult);
     if (collected.failure === "unsaved") probeNodeDisk(task.target);
+    else task.onCollected?.();
     await removeSources(spec, task);
     return collected;
   } catch (error) {

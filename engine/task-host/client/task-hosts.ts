@@ -8,6 +8,7 @@ import {
   HOST_PROTOCOL,
   hostProtocolOf,
   isHostDirectory,
+  KEPT_WORK_DIRECTORY,
   nextHostDirectory,
   outputDirectory,
 } from "../../model/node/host-directories.ts";
@@ -39,6 +40,7 @@ import type {
 import { notingFailure } from "../../storage/disk/failed-writes.ts";
 import { packArtifacts } from "../artifacts/pack-artifacts.ts";
 import { artifactSizes, readArtifacts } from "../artifacts/read-artifacts.ts";
+import { JobDirectory } from "../files/job-directory.ts";
 import { LeaseBackstop } from "../lease/lease-backstop.ts";
 import { TaskOutput } from "../output/task-output.ts";
 import { lockDirectory } from "../server/host-lock.ts";
@@ -319,8 +321,13 @@ async function directoriesInUse(parent: string, ownName: string): Promise<readon
   const inUse: string[] = [];
   for (const name of hostDirectories(parent).filter((one) => one !== ownName)) {
     const directory = join(parent, name);
-    if (await isInUse(directory)) inUse.push(directory);
-    else if (hostProtocolOf(name) === HOST_PROTOCOL) removeIfEmpty(directory);
+    if (await isInUse(directory)) {
+      inUse.push(directory);
+      continue;
+    }
+    // No host will start here again to delete what a killed one has kept.
+    await JobDirectory.remove(join(directory, KEPT_WORK_DIRECTORY)).catch(() => undefined);
+    if (hostProtocolOf(name) === HOST_PROTOCOL) removeIfEmpty(directory);
   }
   return inUse;
 }

@@ -11,8 +11,10 @@ import {
 } from "../../model/disk/plan-host.ts";
 import { LIMITS } from "../../model/limits.ts";
 import { markedFailure } from "../../storage/disk/failed-writes.ts";
-import { measureFreeBytes } from "../../storage/disk/free-space.ts";
+import { measureFileSystem, measureFreeBytes } from "../../storage/disk/free-space.ts";
 import { InputCache } from "../files/input-cache.ts";
+import { KeptWork } from "../kept-work/kept-work.ts";
+import { bootMillis } from "../lease/boot-clock.ts";
 import type { HostSettings } from "../server/host-settings.ts";
 import { TaskMeter, type WritablePaths } from "./task-meter.ts";
 
@@ -50,6 +52,7 @@ const CACHE_MILLIS_MAX = 2_000;
  */
 export class DiskGuard {
   readonly inputCache: InputCache;
+  readonly keptWork: KeptWork;
   readonly #options: Options;
   /** Oldest first. */
   readonly #watched = new Map<string, Watched>();
@@ -64,6 +67,18 @@ export class DiskGuard {
     const mayCache = (): boolean =>
       this.hasFreeSpace() && markedFailure(options.directory) === null;
     this.inputCache = new InputCache(options.directory, mayCache);
+    const { directory, settings } = options;
+    this.keptWork = new KeptWork(directory, () => ({
+      space: mayCache() ? measureFileSystem(directory) : null,
+      minFreeBytes: settings.minFreeBytes,
+      nowMillis: bootMillis(),
+    }));
+  }
+
+  /** Deleting many files takes long, so it may continue in the background. */
+  async clearCaches(): Promise<void> {
+    const deleted = Promise.race([this.keptWork.clear(), pause(CACHE_MILLIS_MAX)]);
+    await Promise.all([deleted, this.inputCache.clear()]);
   }
 
   /** Whether files may be unpacked. */
@@ -120,12 +135,12 @@ export class DiskGuard {
     const freeBytes = Math.max(reading.freeBytes, this.#read().freeBytes);
     const step = planHost(
       { ...reading, freeBytes },
-      { hasUnpackCache: !this.inputCache.isEmpty, tasks },
+      { hasUnpackCache: !(this.inputCache.isEmpty && this.keptWork.isEmpty), tasks },
     );
     if (step.kind === "none") return;
     this.#rest = { untilMillis: 0, aboveBytes: 0 };
     if (step.kind === "stop-task") return this.#stop(step.id, step.cause);
-    await this.inputCache.clear();
+    await this.clearCaches();
     const untilMillis = performance.now() + CACHE_MILLIS_MAX;
     while (this.inputCache.bytes > 0 && performance.now() < untilMillis) await pause(POLL_MILLIS);
   }

@@ -109,6 +109,21 @@ export class JobDirectory {
     closeSync(this.#fd);
   }
 
+  /** Opens a subdirectory, and throws if it is a link. `name` has one character for each byte. */
+  enter(name: string): JobDirectory {
+    return new JobDirectory(this.pathOf(name));
+  }
+
+  /** Valid while this directory is open, and only for calls that follow no link, such as `lstat`. */
+  pathOf(name: string): Buffer {
+    return pathBytes(`${this.#self()}/${name}`);
+  }
+
+  /** Builds leave read-only directories. If another user owns it, the next step reports the error. */
+  makeWritable(): void {
+    succeeds(() => chmodSync(this.#self(), 0o700));
+  }
+
   makeDirectory(path: Path, creation: Creation, mode = creation.directoryMode): void {
     const names = namesOf(path);
     if (names.length === 0) return;
@@ -127,7 +142,7 @@ export class JobDirectory {
   has(path: Path, creation: Creation): boolean {
     const names = namesOf(path);
     using parent = this.#descend(names.slice(0, -1), creation);
-    return lstatSync(parent.#entry(names.at(-1) ?? "."), { throwIfNoEntry: false }) !== undefined;
+    return lstatSync(parent.pathOf(names.at(-1) ?? "."), { throwIfNoEntry: false }) !== undefined;
   }
 
   /** Replaces any entry with this name and returns the open file. Drops set-id and sticky bits. */
@@ -159,7 +174,7 @@ export class JobDirectory {
     const names = namesOf(existing);
     if (names.join("/") === namesOf(path).join("/")) return;
     using parent = this.#descend(names.slice(0, -1), null);
-    const source = parent.#entry(names.at(-1) ?? ".");
+    const source = parent.pathOf(names.at(-1) ?? ".");
     const found = lstatSync(source, { throwIfNoEntry: false });
     if (found === undefined || found.isDirectory()) {
       throw new JobPathError(`it is a hard link to ${existing}, which is not a file here`);
@@ -171,9 +186,9 @@ export class JobDirectory {
   hasLinkOn(path: Path): boolean {
     const [name, ...rest] = namesOf(path);
     if (name === undefined) return false;
-    const found = lstatSync(this.#entry(name), { throwIfNoEntry: false });
+    const found = lstatSync(this.pathOf(name), { throwIfNoEntry: false });
     if (found?.isDirectory() !== true) return found?.isSymbolicLink() ?? false;
-    using child = new JobDirectory(this.#entry(name));
+    using child = new JobDirectory(this.pathOf(name));
     return child.hasLinkOn(pathBytes(rest.join("/")));
   }
 
@@ -209,7 +224,7 @@ export class JobDirectory {
 
   /** The job may still be running: an entry can vanish or change its kind at any time. */
   async *#visit(name: string, above: readonly string[], walk: Walk): AsyncGenerator<FoundEntry> {
-    const entry = this.#entry(name);
+    const entry = this.pathOf(name);
     const path = pathBytes([...above, name].join("/"));
     const stats = orNull(() => lstatSync(entry));
     const makeReadable = (): boolean => grantAccess(entry);
@@ -230,12 +245,11 @@ export class JobDirectory {
 
   /** Returns true if something was moved up to `root` instead of being removed. */
   async #empty(root: JobDirectory, depth: number): Promise<boolean> {
-    // Builds leave read-only directories. If another user owns it, the removal reports the error.
-    succeeds(() => chmodSync(this.#self(), 0o700));
+    this.makeWritable();
     const names = await this.#list();
     let hasLifted = false;
     for (let start = 0; start < names.length; start += BATCH) {
-      const entries = names.slice(start, start + BATCH).map((name) => this.#entry(name));
+      const entries = names.slice(start, start + BATCH).map((name) => this.pathOf(name));
       // All are awaited before an error is thrown: they name this directory by its descriptor.
       const results = await Promise.allSettled(entries.map(unlinkUnlessDirectory));
       for (const [i, entry] of entries.entries()) {
@@ -257,8 +271,8 @@ export class JobDirectory {
   async #emptyOrLift(entry: Buffer, depth: number): Promise<boolean> {
     using child = new JobDirectory(entry);
     if (depth >= DEPTH_MAX) {
-      succeeds(() => chmodSync(child.#self(), 0o700));
-      await rename(entry, this.#entry(crypto.randomUUID()));
+      child.makeWritable();
+      await rename(entry, this.pathOf(crypto.randomUUID()));
       return true;
     }
     return await child.#empty(this, depth + 1);
@@ -269,7 +283,7 @@ export class JobDirectory {
     const name = names.at(-1);
     if (name === undefined) throw new JobPathError("it has no name");
     using parent = this.#descend(names.slice(0, -1), creation);
-    const entry = parent.#entry(name);
+    const entry = parent.pathOf(name);
     const found = lstatSync(entry, { throwIfNoEntry: false });
     if (found?.isDirectory()) rmdirSync(entry);
     else if (found !== undefined) unlinkSync(entry);
@@ -278,7 +292,7 @@ export class JobDirectory {
 
   /** With `creation`, missing directories are made. */
   #descend(names: readonly string[], creation: Creation | null): JobDirectory {
-    let current = new JobDirectory(this.#entry("."));
+    let current = new JobDirectory(this.pathOf("."));
     for (const name of names) {
       using parent = current;
       current = parent.#child(name, creation);
@@ -287,7 +301,7 @@ export class JobDirectory {
   }
 
   #child(name: string, creation: Creation | null): JobDirectory {
-    const entry = this.#entry(name);
+    const entry = this.pathOf(name);
     const found = lstatSync(entry, { throwIfNoEntry: false });
     // This check only improves the message. `O_NOFOLLOW` is what protects against a running job.
     if (found !== undefined && !found.isDirectory()) {
@@ -299,7 +313,7 @@ export class JobDirectory {
     using made = new JobDirectory(entry);
     if (isRoot()) chownSync(made.#self(), creation.owner.uid, creation.owner.gid);
     chmodSync(made.#self(), creation.directoryMode);
-    return new JobDirectory(made.#entry("."));
+    return new JobDirectory(made.pathOf("."));
   }
 
   async #list(): Promise<readonly string[]> {
@@ -309,10 +323,6 @@ export class JobDirectory {
 
   #self(): string {
     return `/proc/self/fd/${this.#fd}`;
-  }
-
-  #entry(name: string): Buffer {
-    return pathBytes(`${this.#self()}/${name}`);
   }
 }
 
@@ -338,7 +348,7 @@ const PATH_ERRORS: Readonly<Record<string, string>> = {
 };
 
 /** One character for each byte. A leading slash is ignored, as tar does. */
-function namesOf(path: Path): readonly string[] {
+export function namesOf(path: Path): readonly string[] {
   const text = Buffer.from(path).toString("latin1");
   const names = text.split("/").filter((name) => name !== "" && name !== ".");
   if (names.includes("..")) throw new JobPathError("a path must not contain ..");

@@ -1,5 +1,5 @@
 import { realpathSync } from "node:fs";
-import { resolve } from "node:path";
+import { join, resolve } from "node:path";
 import { assert } from "../../lib/assert.ts";
 import { err, ok, orNull, type Result } from "../../lib/result.ts";
 import { startDirectory, WORK_DIRECTORY } from "../../model/artifact-paths.ts";
@@ -31,11 +31,13 @@ import {
 } from "../drivers/task-driver.ts";
 import { mountableExecutable } from "../executable.ts";
 import { withOwnGpus } from "../gpus/assigned-gpus.ts";
+import { tracksChanges } from "../kept-work/stamp-tree.ts";
+import { WorkReuse, workOwner } from "../kept-work/work-reuse.ts";
 import { makeDiskTmp } from "./disk-tmp.ts";
 import { hasLinkBelow } from "./job-directory.ts";
 import { sealedWithin } from "./sealed.ts";
 import type { GivenSecrets, SecretFiles } from "./secret-files.ts";
-import type { Unpacking } from "./unpack-upload.ts";
+import { type Unpacking, UPLOAD_DIRECTORY } from "./unpack-upload.ts";
 import { unpackWork } from "./unpack-work.ts";
 import { createUserVolume } from "./user-volume.ts";
 import { writeFiles } from "./write-files.ts";
@@ -48,13 +50,16 @@ export type PreparedSandbox = Pick<
   Pick<TaskLaunch, "isOwnAccount" | "sealed"> &
   Pick<GivenSecrets, "variables"> & {
     readonly externalFiles?: ExternalFiles;
+    readonly reuse?: WorkReuse | undefined;
     readonly copyArtifacts?: CopyArtifacts | undefined;
   };
 
 /** The upload and artifacts of a task, if they are outside the task's directory. */
 export type ExternalFiles = { readonly directory: string; readonly ownerId: number };
 
-export type Preparing = Pick<Unpacking, "cache" | "onUnpacked"> & {
+export type Preparing = Pick<Unpacking, "cache" | "keptWork" | "onUnpacked"> & {
+  /** Whether a sandbox or container confines the job, so that none of its processes outlives it. */
+  readonly hasSandbox?: boolean;
   /** Whether /tmp is on disk, unless a mount prevents that. */
   readonly hasDiskTmp?: boolean;
   readonly request: TaskRequest;
@@ -111,7 +116,8 @@ async function prepare(preparing: Preparing): Promise<Result<PreparedSandbox, St
   if (!user.ok) return user;
   const { name, ids } = user.value;
   const { directory, fileOwner = ids } = preparing;
-  const upload = await uploadOf(preparing, fileOwner);
+  const reuse = reuseOf(preparing, fileOwner);
+  const upload = await uploadOf({ ...preparing, reuse }, fileOwner);
   if (!upload.ok) return upload;
   await recordUnpackedTime(spec, directory);
   const secrets = preparing.secrets.give(request.attemptId, spec);
@@ -126,6 +132,7 @@ async function prepare(preparing: Preparing): Promise<Result<PreparedSandbox, St
   const runtime = await runtimeMounts(spec, preparing.hostDirectory);
   return ok({
     ...ids,
+    reuse,
     isOwnAccount: (owner ?? ownUser(spec))?.uid === process.getuid?.(),
     mayBeRoot: permissions.rootUser,
     etcPaths: etcPaths.value,
@@ -297,8 +304,17 @@ function isRedirected(path: string, { folders: directories, volumes }: Permissio
     .some((outer) => path.startsWith(`${outer}/`) && hasLinkBelow(outer, path.slice(outer.length)));
 }
 
+/** A small upload is not divided, and is unpacked about as fast as it would be checked. */
+function reuseOf(preparing: Preparing, user: User): WorkReuse | undefined {
+  const { keptWork, hasSandbox, request, hostDirectory, directory } = preparing;
+  if (!(keptWork && hasSandbox && request.archives && tracksChanges(hostDirectory)))
+    return undefined;
+  const path = join(directory, UPLOAD_DIRECTORY);
+  return new WorkReuse(keptWork, { path, owner: workOwner(request), user });
+}
+
 async function uploadOf(
-  preparing: Preparing,
+  preparing: Preparing & Pick<Unpacking, "reuse">,
   user: User,
 ): Promise<Result<readonly Mount[], StartFailure>> {
   const { upload: hash } = preparing.request.spec;

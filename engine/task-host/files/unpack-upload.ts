@@ -16,7 +16,10 @@ import { readTar, TarError, type TarMember } from "../../blobs/formats/read-tar.
 import { unreachable } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { isGzip, isZlibError } from "../../lib/tar-header.ts";
+import type { TreeSize } from "../../model/disk/plan-kept-work.ts";
 import { UNDATED_MILLIS } from "../../model/undated-files.ts";
+import type { KeptWork } from "../kept-work/kept-work.ts";
+import type { WorkReuse } from "../kept-work/work-reuse.ts";
 import { archivePath } from "./archive-path.ts";
 import type { Member } from "./cached-input.ts";
 import type { InputCache } from "./input-cache.ts";
@@ -29,7 +32,7 @@ export const UPLOAD_DIRECTORY = "upload";
 /** A compressed upload can expand a thousandfold. The larger of these limits applies. */
 const UNPACKED_BYTES_MAX = 4 * 1024 ** 3;
 const EXPANSION_MAX = 4;
-const EXPANDS_TOO_FAR = "it expands to more than 4 GiB, and to more than four times its size";
+const EXPANSION_ERROR = "it expands to more than 4 GiB, and to more than four times its size";
 const MEMBERS_MAX = 1_000_000;
 /** The node's disk is checked whenever this much more has been unpacked. */
 const DISK_CHECK_BYTES = 1024 ** 2;
@@ -40,6 +43,9 @@ type Header = Omit<TarMember, "content">;
 
 export type Unpacking = {
   readonly cache?: InputCache;
+  readonly keptWork?: KeptWork;
+  /** Set if the attempt may start from a kept /work, and leave one. */
+  readonly reuse?: WorkReuse | undefined;
   /** Whether other attempts have the same inputs. */
   readonly isShared?: boolean;
   /** No sandbox confines the job, so the links among its inputs must stay among them. */
@@ -64,26 +70,34 @@ export type Unpacking = {
  * result means that a retry would also fail. Throws on a node failure, such as a damaged copy.
  */
 export async function unpackUpload(unpacking: Unpacking): Promise<Result<string, string>> {
-  const { hostDirectory, archives = [unpacking.hash], user } = unpacking;
+  const { hostDirectory, archives = [unpacking.hash], user, reuse } = unpacking;
   const paths = archives.map((hash) => archivePath(hostDirectory, hash));
   if (!paths.every(existsSync)) {
     const remedy = "upload it again with nl run --upload DIR or nl apply -f FILE";
     return err(`the uploaded directory is no longer on any reachable node: ${remedy}`);
   }
   const nowSeconds = Date.now() / 1000;
+  const onProgress = (): void => watchWrites(unpacking)(0);
+  const tree = await reuse?.begin({ archives, nowSeconds, onProgress });
   const { value: target } = createWorkDirectory(unpacking);
   using directory = JobDirectory.open(target);
-  const count = limitTotals(paths);
+  const count = limitTotals(paths, tree?.content);
   for (const hash of archives) {
+    if (tree?.isComplete(hash)) continue;
     const error = await visitArchive({ ...unpacking, hash }, async (member) => {
+      if (tree?.add(hash, member) === false) return;
       count(member);
       const isUndated = member.modifiedSeconds * 1000 === UNDATED_MILLIS;
       const modifiedSeconds = isUndated ? nowSeconds : member.modifiedSeconds;
       const creation = { owner: user, directoryMode: 0o755 };
       await extract({ ...member, modifiedSeconds }, directory, creation);
     });
+    if (reuse?.isReused && !tree?.isRegular)
+      throw new Error("these archives must be unpacked in order, into an empty directory");
     if (error !== null) return err(`${error}: correct the archive and upload it again`);
+    tree?.markComplete(hash);
   }
+  await reuse?.finish();
   return ok(target);
 }
 
@@ -94,15 +108,15 @@ const unpackedBytesMax = (paths: readonly string[]): number =>
   );
 
 /** The returned function counts a member. It throws if the archives together exceed a limit. */
-function limitTotals(paths: readonly string[]): (member: Header) => void {
+function limitTotals(paths: readonly string[], present?: TreeSize): (member: Header) => void {
   const bytesMax = unpackedBytesMax(paths);
-  let [entries, bytes] = [0, 0];
+  let { entries, bytes } = present ?? { entries: 0, bytes: 0 };
   return ({ sizeBytes }) => {
     entries += 1;
     bytes += sizeBytes;
     if (entries > MEMBERS_MAX)
       throw new JobPathError(`the upload has more than ${MEMBERS_MAX} entries`);
-    if (bytes > bytesMax) throw new JobPathError(EXPANDS_TOO_FAR);
+    if (bytes > bytesMax) throw new JobPathError(EXPANSION_ERROR);
   };
 }
 
@@ -224,7 +238,7 @@ async function* archiveChunks(
   let bytes = 0;
   for await (const chunk of tar) {
     bytes += chunk.length;
-    if (bytes > bytesMax) throw new JobPathError(EXPANDS_TOO_FAR);
+    if (bytes > bytesMax) throw new JobPathError(EXPANSION_ERROR);
     onBytes(chunk.length);
     yield chunk;
     // Files are written synchronously, and the lease and other tasks must not wait for all of them.

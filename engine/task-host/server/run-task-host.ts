@@ -142,6 +142,7 @@ async function serve({ options, directory, lock, journal }: Serving): Promise<nu
   if (movesItself) removeOwnCgroup(hostKey, cgroupRoot);
   else await cgroups?.removeAll();
   lock.release();
+  await tasks.clearCaches();
   return EXIT_DONE;
 }
 

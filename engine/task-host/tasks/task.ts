@@ -139,6 +139,7 @@ export class Task {
   #sandbox: SandboxView | null = null;
   #externalFiles: ExternalFiles | undefined;
   #copyArtifacts: PreparedSandbox["copyArtifacts"];
+  #reuse: PreparedSandbox["reuse"];
   #running: RunningTask | null = null;
   #began: Began | null = null;
   /** Null for an adopted task. */
@@ -271,8 +272,9 @@ export class Task {
       };
       const sandbox = await this.#world.prepare(this.request, task, gate.signal);
       if (!sandbox.ok) return sandbox;
-      const { variables, externalFiles, copyArtifacts, ...found } = sandbox.value;
+      const { variables, externalFiles, copyArtifacts, reuse, ...found } = sandbox.value;
       this.#externalFiles = externalFiles;
+      this.#reuse = reuse;
       this.#preparedAt = Date.now();
       this.#copyArtifacts = copyArtifacts;
       const { spec, mounts, uid, etcPaths } = found;
@@ -363,6 +365,7 @@ export class Task {
       target: this.output.directory,
       hasFailed,
       limits: this.#world.limits,
+      onCollected: () => this.#reuse?.keep(outcome.end),
     };
     const printed = await this.#printedResult();
     const collected = await collectArtifacts(spec, files, printed?.ok ? printed.value : null);

@@ -324,6 +324,9 @@ export class Tasks {
     await Promise.all(this.#options.ladder.all().map((driver) => driver.close?.()));
   }
 
+  /** Call it when the host exits, because no other can use its caches. */
+  readonly clearCaches = (): Promise<void> => this.#disk.clearCaches();
+
   /** The attempt is reported only after the write. If the write fails, the attempt is forgotten. */
   async #write(attemptId: AttemptId, writing: Promise<boolean>): Promise<boolean> {
     this.#unwritten.set(attemptId, writing);
@@ -382,17 +385,18 @@ export class Tasks {
   }
 
   #prepare(...args: Parameters<TaskWorld["prepare"]>): ReturnType<TaskWorld["prepare"]> {
-    const [request, { hasSandbox, ...task }, signal] = args;
+    const [request, task, signal] = args;
     const { directory: hostDirectory } = this.#options;
     const permissions = readPermissions(hostDirectory);
     const secrets = this.#secrets;
     const own = [...permissions.sealed, hostDirectory, secrets.directory];
     const sealed = sealedPaths(own, process.env);
-    const { hasFreeSpace, inputCache: cache } = this.#disk;
+    const { hasFreeSpace, inputCache: cache, keptWork } = this.#disk;
     const preparing = {
       ...task,
       request,
       cache,
+      keptWork,
       permissions,
       sealed,
       hostDirectory,
@@ -401,7 +405,7 @@ export class Tasks {
       hasFreeSpace,
     };
     if (request.spec.here !== "") return prepareHere(preparing, this.#options.copier);
-    return hasSandbox ? prepareSandbox(preparing) : preparePlain(preparing);
+    return task.hasSandbox ? prepareSandbox(preparing) : preparePlain(preparing);
   }
 
   async #onEnd(status: TaskStatus, files?: InlineFiles): Promise<void> {
