@@ -21,12 +21,16 @@ const STARTS_APART = 100_000;
 const TIMEOUT_MILLIS = 600_000;
 const COPIED = [
   ...[
+    "cmd",
     "engine",
     "proto",
     "tests/sim",
     "tests/lineage",
     "tests/disk",
     "tests/mail",
+    "tests/uploads",
+    "tests/cluster/harness",
+    "tests/faults/loop-disk.ts",
     "tests/support",
     "tests/mutants/hunt.ts",
   ],

@@ -44,6 +44,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "tests/cluster/dashboard.test.ts",
     "tests/cluster/data-directory.test.ts",
     "tests/cluster/diagnosis.test.ts",
+    "tests/cluster/exact-uploads.test.ts",
     "tests/cluster/failing-disk.test.ts",
     "tests/cluster/failover.test.ts",
     "tests/cluster/first-minute.test.ts",
@@ -132,6 +133,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "tests/mail/random-failures.test.ts",
     "tests/sim/batches.test.ts",
     "tests/sim/shrink.test.ts",
+    "tests/uploads/exact-work.test.ts",
   ],
   release: [
     "tests/cluster/broken-invariant.test.ts",

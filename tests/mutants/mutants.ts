@@ -20,6 +20,7 @@ import { RESOURCE_MUTANTS } from "./resource-mutants.ts";
 import { STORE_MUTANTS } from "./store-mutants.ts";
 import { TABLE_MUTANTS } from "./table-mutants.ts";
 import { TRIGGER_MUTANTS } from "./trigger-mutants.ts";
+import { WORK_MUTANTS } from "./work-mutants.ts";
 
 /**
  * Deliberate bugs, as text replacements. A mutant that no longer matches the source fails a test,
@@ -47,4 +48,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...CARRY_MUTANTS,
   ...DISK_MUTANTS,
   ...EFFECT_MUTANTS,
+  ...WORK_MUTANTS,
 ];

@@ -1,0 +1,141 @@
+import { afterEach, beforeEach, describe, expect, test } from "bun:test";
+import { chownSync, globSync, mkdirSync, rmSync, statfsSync } from "node:fs";
+import { AS_OWNER } from "../disk/limited-home.ts";
+import { run } from "../faults/loop-disk.ts";
+import { isMissing } from "../support/requirements.ts";
+import { runsTier } from "../support/tier.ts";
+import { EditLoop, type Job } from "../uploads/edit-loop.ts";
+import { FILE_SYSTEMS } from "../uploads/file-systems.ts";
+import { buildProbe } from "../uploads/project.ts";
+import { Lab } from "./harness/lab.ts";
+import { LocalCluster } from "./harness/local-cluster.ts";
+import { LAST_RELEASE, oldBuild } from "./harness/old-build.ts";
+import { isAlive, send } from "./harness/processes.ts";
+import { installBinary } from "./harness/program.ts";
+import { runNl } from "./harness/run-nl.ts";
+import { until } from "./harness/until.ts";
+
+/** See tests/uploads/README.md. */
+
+type Variant = {
+  readonly seed: number;
+  readonly driver: "process" | "docker" | "plain";
+  readonly fileSystem: keyof typeof FILE_SYSTEMS;
+  readonly user: "root" | "nobody";
+};
+
+const MIB = 1024 * 1024;
+const MIN_FREE_BYTES = 200 * MIB;
+const NOBODY = 65_534;
+const ROUNDS = runsTier("release") ? 12 : 3;
+const USUAL: Variant = { seed: 1, driver: "process", fileSystem: "ext4", user: "nobody" };
+const OTHERS: readonly Variant[] = [
+  { seed: 2, driver: "docker", fileSystem: "ext4", user: "root" },
+  { seed: 3, driver: "process", fileSystem: "btrfs", user: "root" },
+  { seed: 4, driver: "process", fileSystem: "tmpfs", user: "nobody" },
+  { seed: 5, driver: "plain", fileSystem: "ext4", user: "nobody" },
+];
+
+let lab: Lab;
+let cluster: LocalCluster;
+let loop: EditLoop;
+/** The binary that `nl` runs, and the user that runs it. */
+let program: readonly string[];
+let asUser: readonly string[];
+
+async function nl(words: readonly string[], more: Record<string, string> = {}): Promise<string> {
+  const env = { ...cluster.env, NL_MIN_FREE: `${MIN_FREE_BYTES / MIB}MiB`, ...more };
+  const ran = await runNl(words, { program: [...asUser, ...program], env, cwd: lab.directory });
+  if (ran.code !== 0) throw new Error(`nl ${words[0]} exited with ${ran.code}: ${ran.stderr}`);
+  return ran.stdout;
+}
+
+function runJob({ project, owner, script }: Job): Promise<string> {
+  // Collecting artifacts moves files out of /work.
+  const flags = loop.random.chance(30) ? ["--artifact", "data/*"] : [];
+  const words = ["run", ...flags, "--upload", project.path, "--", "sh", "-c", script];
+  const asBob = { NL_CERT: "bob/client.pem", NL_KEY: "bob/client-key.pem" };
+  return nl(words, owner === "bob" ? asBob : {});
+}
+
+async function start({ seed, driver, fileSystem, user }: Variant): Promise<void> {
+  mkdirSync(lab.path("disk"));
+  FILE_SYSTEMS[fileSystem](lab.path("disk"));
+  asUser = user === "root" ? [] : AS_OWNER;
+  for (const name of user === "root" ? [] : ["disk", "home"])
+    chownSync(lab.path(name), NOBODY, NOBODY);
+  cluster = await LocalCluster.allocate(lab, "disk/nl");
+  await nl(["up", "--nodes=1", `--driver=${driver}`, `--port-base=${cluster.portBase}`]);
+  await nl(["certs", "issue", "--user", "bob", "--role", "admin", "--out", "bob"]);
+  const project = { directory: lab.path("project"), probe: buildProbe(lab.directory) };
+  const rootMode = driver === "plain" ? "700" : "755";
+  loop = new EditLoop({ ...project, seed, rootMode, largeBytes: 9 * MIB, run: runJob });
+}
+
+/** Returns whether any job has reused a file. */
+async function runRounds(count: number): Promise<boolean> {
+  const reuses: boolean[] = [];
+  for (let i = 0; i < count; i++) reuses.push(await loop.round(i % 3 === 1 ? "bob" : "alice"));
+  return reuses.includes(true);
+}
+
+async function killHost(): Promise<void> {
+  const pid = cluster.taskHostPid("n1");
+  send(pid, "SIGKILL");
+  await until("another host runs", () => !isAlive(pid) && cluster.taskHostPid("n1"));
+}
+
+const hasUnpackedFiles = (): boolean => globSync(`${cluster.root}/**/probe`).length > 0;
+
+const isUnable = isMissing("root", "sandbox", "gcc", "mkfs", "btrfs");
+
+describe.skipIf(isUnable)("every job sees exactly its upload", () => {
+  beforeEach(async () => {
+    lab = new Lab();
+    program = [lab.path("nl")];
+    await installBinary(lab.path("nl"));
+  });
+  afterEach(() => lab.close());
+
+  test.each([USUAL, ...(runsTier("release") ? OTHERS : [])])(
+    "with $driver on $fileSystem as $user, also after a killed host and on a filling disk",
+    async (variant) => {
+      await start(variant);
+      const isKept = variant.driver !== "plain" && variant.fileSystem !== "tmpfs";
+      expect(await runRounds(ROUNDS)).toBe(isKept);
+
+      await killHost();
+      await until("the files of the killed host are deleted", () => !hasUnpackedFiles());
+      expect(await loop.round()).toBe(false);
+
+      const { bavail, bsize } = statfsSync(cluster.root);
+      run("fallocate", "-l", `${bavail * bsize - 1.9 * MIN_FREE_BYTES}`, lab.path("disk/other"));
+      await until("the kept files are deleted", () => !hasUnpackedFiles());
+      expect(await loop.round()).toBe(false);
+
+      rmSync(lab.path("disk/other"));
+      await loop.round();
+      await nl(["down"]);
+      await until("the stopped node has deleted them too", () => !hasUnpackedFiles());
+    },
+  );
+
+  if (!runsTier("release")) return;
+
+  test("from either client, before and after the upgrade of the node", async () => {
+    const [current, old] = [program, await oldBuild(lab, LAST_RELEASE)];
+    program = old;
+    await start({ ...USUAL, seed: 6 });
+    program = current;
+    expect(await runRounds(3)).toBe(false);
+
+    await cluster.kill("n1");
+    await nl(["up"]);
+
+    expect(await runRounds(ROUNDS)).toBe(true);
+    program = old;
+    expect(await loop.round()).toBe(false);
+    program = current;
+    expect(await runRounds(3)).toBe(true);
+  });
+});
