@@ -63,6 +63,13 @@ describe("whole nodes", () => {
     expect(reports.reduce((sum, { coverage }) => sum + coverage.fired, 0)).toBeGreaterThan(60);
   });
 
+  test("let runs and a long queue take turns", async () => {
+    const { reports, failures } = await runner.run({ layer: "turns", from: 0, count: 4 });
+
+    expect(failures).toEqual([]);
+    expect(reports.reduce((sum, { coverage }) => sum + coverage.fired, 0)).toBeGreaterThan(40);
+  });
+
   test("S16: run every due time once while a minority of the clocks is wrong", async () => {
     const { reports, failures } = await runner.run({ layer: "clocks", from: 0, count: 6 });
 

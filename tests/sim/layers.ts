@@ -15,6 +15,7 @@ import { SqliteSimulation } from "./sqlite/sqlite-simulation.ts";
 import { keepProfile } from "./store/kept-runs.ts";
 import { temporaryProfile } from "./temporary/temporary-profile.ts";
 import { triggerProfile } from "./triggers/trigger-profile.ts";
+import { turnsProfile } from "./turns/batch-and-runs.ts";
 import { zoneProfile } from "./zones/changing-rules.ts";
 
 const LYING_DISKS = { lostSyncChance: 0.05 };
@@ -29,6 +30,7 @@ const LAYERS: Readonly<Record<string, CreateWorld>> = {
   events: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, eventsProfile),
   broken: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, brokenProfile),
   triggers: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, triggerProfile),
+  turns: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, turnsProfile),
   clocks: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, clockProfile),
   zones: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, zoneProfile),
   carry: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, carryProfile),

@@ -114,6 +114,8 @@ function maintain(scene: Scene): void {
   if (random.chance(0.3)) silenceVoter(scene);
   if (random.chance(0.4)) probes.fillStores();
   if (random.chance(0.5)) probes.addScheduleOn(random.pick(fleet.nodes).site);
+  const listed = sitesOf([random.pick(fleet.nodes), random.pick(fleet.nodes)]);
+  if (scene.client.view().featureLevel >= MACHINES_LEVEL) probes.addListedSchedule(listed);
   awaitRest(scene);
 }
 

@@ -22,6 +22,8 @@ import { SITE_LABEL, type Site } from "./site.ts";
 /** The schedule that may run anywhere. It has an upload, and keeps the files of its runs. */
 export const PORTABLE = "portable";
 
+const LISTED = "listed";
+
 const DAY_MILLIS = 86_400_000;
 /** Several elections. */
 const WRITE_MILLIS = 6_000;
@@ -38,6 +40,7 @@ export class Probes {
   readonly #random: SimRandom;
   readonly #acknowledged = new Set<JobId>();
   readonly #keptJobs = new Set<JobId>();
+  #listed: readonly Site[] = [];
 
   constructor(fleet: Fleet, client: FleetClient, random: SimRandom) {
     this.#fleet = fleet;
@@ -57,6 +60,14 @@ export class Probes {
     const require = [`${SITE_LABEL}=${site.name}`];
     this.#putSchedule(`on-${site.name}`, { ...this.#spec(0), require });
     this.schedules.set(`on-${site.name}`, site);
+  }
+
+  /** A schedule with `here` that names these machines. */
+  addListedSchedule(sites: readonly Site[]): void {
+    const machine = sites.map(({ name }) => name).join();
+    this.#putSchedule(LISTED, { ...this.#spec(0), here: "/srv/etl", machine });
+    this.schedules.set(LISTED, null);
+    this.#listed = sites;
   }
 
   /** Jobs whose files nobody asked to keep. */
@@ -99,7 +110,18 @@ export class Probes {
     this.#client.becomesTrue(RUN_MILLIS, () => open().length === 0);
     const stopped = open();
     for (const { jobId } of stopped) this.cancel(jobId);
+    for (const { name, jobId } of runs) if (name === LISTED) this.#mustUseFirstMachine(jobId);
     return stopped.map(({ name }) => name);
+  }
+
+  #mustUseFirstMachine(jobId: JobId): void {
+    const attempts = this.#client.view().attemptsOf(jobId);
+    const nodeId = attempts.find(({ exitCode }) => exitCode === 0)?.nodeId;
+    const actual = this.#fleet.nodes.find((node) => node.nodeId === nodeId)?.site;
+    const first = this.#listed.find(({ isLost }) => !isLost);
+    must(actual === first, "a job runs on its first machine that is up", () => {
+      return `${jobId} ran on ${actual?.name} instead of ${first?.name}`;
+    });
   }
 
   /** The kept files that a holder on a reachable machine has on its disk. */

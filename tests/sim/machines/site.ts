@@ -21,6 +21,8 @@ export type SiteNode = {
 
 export const siteLabels = ({ name, bootCount }: Site, nodeId: NodeId): NodeLabels => ({
   [SITE_LABEL]: name,
+  "nl.machine": name,
+  "nl.account/user/sim:admin": "",
   ...machineIdLabels(`${name} ${bootCount}`, { account: "sim", directory: nodeId }),
 });
 
