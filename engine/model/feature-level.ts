@@ -138,6 +138,9 @@ export const SUCCESS_LEVEL = 11;
 /** From this level on, an upload can be a list of archives. */
 export const DIVIDED_UPLOADS_LEVEL = 11;
 
+/** From this level on, a due run is queued behind the first waiting job instead of the last. */
+export const ANCHOR_LEVEL = 11;
+
 /** From this level on, votes and copies spread by machine, and workers do not end the lease exemption. */
 export const MACHINES_LEVEL = 11;
 

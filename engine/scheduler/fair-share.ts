@@ -29,7 +29,9 @@ export class FairShare {
   /** Jobs assigned by this plan and by the one still being committed. */
   readonly #given = new Map<string, number>();
   /** Jobs per share; null if no shares are set. */
-  readonly #jobsPerShare: number | null;
+  #jobsPerShare: number | null;
+  /** For a forecast: the users whose jobs have all ended. */
+  readonly #finishedUsers = new Set<string>();
   #isSharing = true;
 
   constructor(view: ClusterView, capacities: readonly Capacity[], inFlight: readonly Assignment[]) {
@@ -54,6 +56,19 @@ export class FairShare {
   take(job: Job): void {
     for (const limit of this.#limitsOf(job))
       this.#given.set(limit, (this.#given.get(limit) ?? 0) + 1);
+  }
+
+  /** For a forecast: the job ends. */
+  release(job: Job): void {
+    for (const limit of this.#limitsOf(job))
+      this.#given.set(limit, (this.#given.get(limit) ?? 0) - 1);
+  }
+
+  /** For a forecast: the user has no waiting jobs. Once none runs, the others divide the share. */
+  retire(principal: string): void {
+    if (this.#jobsPerShare === null || this.#running(principal) > 0) return;
+    this.#finishedUsers.add(principal);
+    this.#jobsPerShare = this.#jobsForOne(this.#capacities);
   }
 
   /** The hard limits that keep the job from getting a slot: quota subjects, and its array. */
@@ -126,6 +141,7 @@ export class FairShare {
     if (!isShared) return null;
     let shares = 0;
     for (const subject of this.#view.owners.all()) {
+      if (this.#finishedUsers.has(subject)) continue;
       if (subject.startsWith("user/")) shares += shareOf(quotaOf(this.#quotas, subject));
     }
     const common = capacities.filter(({ node }) => node.owner === undefined);

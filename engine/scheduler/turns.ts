@@ -30,9 +30,9 @@ export class Turns {
     }
   }
 
-  /** The jobs whose turn comes before that of `job`. */
+  /** The jobs whose turn comes before that of `job`. A due run does not lend its position. */
   before(job: QueuedJob): readonly Head[] {
-    if (this.#heads.size === 0) return [];
+    if (this.#heads.size === 0 || job.anchor !== undefined) return [];
     const turn = this.#lastTurn(job);
     return this.#headsLike(job).filter((head) => this.#lastTurn(head.job) < turn);
   }
@@ -45,6 +45,17 @@ export class Turns {
     const heads = this.#headsLike(job);
     heads.splice(heads.indexOf(first), 1);
     return first;
+  }
+
+  /** The head that gets the position of `first`, among those that `mayStart` accepts. */
+  choose(first: Head, heads: readonly Head[], mayStart: (head: Head) => boolean): Head {
+    if (this.#heads.size === 0 || first.job.anchor !== undefined) return first;
+    const key = peerKey(first.job);
+    return heads.reduce(
+      (best, head) =>
+        peerKey(head.job) === key && this.#comesFirst(head.job, best.job) && mayStart(head) ? head : best,
+      first,
+    );
   }
 
   /** Whether the job has had its turn in this pass. */
@@ -84,7 +95,7 @@ export class Turns {
   }
 }
 
-function firstKinds(view: ClusterView, now: UnixMillis): readonly WaitingKind<QueuedJob>[] {
+export function firstKinds(view: ClusterView, now: UnixMillis): readonly WaitingKind<QueuedJob>[] {
   const { due, rows } = view.readyKinds(now);
   const kinds = due.slice(0, KINDS_MAX);
   for (let row = rows.next(); !row.done && kinds.length < KINDS_MAX; row = rows.next()) {

@@ -36,6 +36,7 @@ import { HeldBackJobs } from "./inputs/held-back-jobs.ts";
 import { inputObstacle } from "./inputs/input-obstacle.ts";
 import { machineSlots } from "./machine-slots.ts";
 import { MissingUnits } from "./missing-units.ts";
+import { startPosition } from "./order/next-starts.ts";
 import { tenureCause, tenureReason } from "./tenure-obstacle.ts";
 
 /** Why a job is waiting: a summary, and the obstacle on each node. */
@@ -91,7 +92,7 @@ export class WhyWaiting {
       this.#keptByMachines(job);
     if (kept !== null) return { words: kept, position: 0, nodes: [] };
     const { isForCapacity, ...reasons } = this.#withAvoided(job, this.#reasonsForJob(job));
-    return { ...reasons, position: isForCapacity ? view.countAhead(jobId, now) + 1 : 0 };
+    return { ...reasons, position: isForCapacity ? startPosition(view, jobId, now) : 0 };
   }
 
   /** The short form of the reason; empty when the job is not waiting. */

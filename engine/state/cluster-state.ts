@@ -15,7 +15,7 @@ import type { ExpiredJob } from "./store/expired-jobs.ts";
 import type { FinishedJobs } from "./store/finished-jobs.ts";
 import type { JobOwners } from "./store/job-owners.ts";
 import type { Held } from "./store/live-attempts.ts";
-import type { ReadyKinds } from "./store/pending-queue.ts";
+import type { Anchor, ReadyKinds } from "./store/pending-queue.ts";
 import type { IndexedKind, RecordKind, SmallRecord } from "./store/record-kind.ts";
 import type { SlotQueues } from "./store/slot-queues.ts";
 
@@ -86,6 +86,8 @@ export type Job = {
   readonly followedIndex?: Index | undefined;
   /** Set for every rerun from `LINEAGE_LEVEL` on. */
   readonly rerunCause?: RerunCause | undefined;
+  /** For a job of a due run: the position in the queue that it directly follows. */
+  readonly anchor?: Anchor | undefined;
 };
 
 /** The fields that a job has after its first assignment, or once it has finished. */

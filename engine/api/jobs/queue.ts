@@ -1,14 +1,11 @@
-import type { QueuedJob } from "../../../proto/gen/nl/v1/queue.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
-import type { NlError } from "../../model/error-code.ts";
-import type { UnixMillis } from "../../model/ids.ts";
+import { err, ok } from "../../lib/result.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
-import { isBefore, type Waiting } from "../../state/store/pending-queue.ts";
 import type { Handler } from "../operations/handler.ts";
 import { withView } from "../operations/handler.ts";
 import { readView } from "../pipeline/read.ts";
 import { notACursor } from "./list-jobs.ts";
+import { queuePage } from "./queue-page.ts";
 import { resolveJob } from "./resolve-job.ts";
 import { whyWaiting } from "./why-waiting.ts";
 
@@ -19,38 +16,16 @@ const LIMIT_MAX = 1_000;
 export const listQueue: Handler<"listQueue"> = async (context, caller, request) => {
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
-  const after = parseCursor(request.cursor);
-  if (!after.ok) return after;
   const { view } = reading.value;
-  const limit = Math.min(request.limit || LIMIT_DEFAULT, LIMIT_MAX);
+  const page = queuePage(view, request.cursor, Math.min(request.limit || LIMIT_DEFAULT, LIMIT_MAX));
+  if (page === null) return err(notACursor());
   const why = whyWaiting(context);
-  const jobs: QueuedJob[] = [];
-  let last: QueuePosition | null = after.value;
-  let nextCursor = "";
-  for (const job of view.pending()) {
-    if (last !== null && !isBefore(last, job)) continue;
-    if (last !== null && jobs.length === limit) {
-      nextCursor = `${last.submittedAt}.${last.queueKey}`;
-      break;
-    }
-    last = job;
+  const jobs = page.jobs.flatMap((job) => {
     const waiting = why.of(job.id);
-    if (waiting === null) continue;
-    jobs.push({ ...rowOf(job), position: waiting.position, waitingFor: waiting.words });
-  }
-  return ok({ jobs, total: view.counts.pending, index: view.appliedIndex, nextCursor });
+    return waiting ? { ...rowOf(job), position: waiting.position, waitingFor: waiting.words } : [];
+  });
+  return ok({ ...page, jobs, total: view.counts.pending, index: view.appliedIndex });
 };
-
-/** Jobs may leave the queue between pages, but the relative order of two jobs never changes. */
-type QueuePosition = Pick<Waiting, "submittedAt" | "queueKey">;
-
-function parseCursor(text: string): Result<QueuePosition | null, NlError> {
-  if (text === "") return ok(null);
-  const [, submittedAt, queueKey] = /^(\d{1,16})\.(\d{1,16})$/.exec(text) ?? [];
-  return submittedAt === undefined || queueKey === undefined
-    ? err(notACursor())
-    : ok({ submittedAt: Number(submittedAt) as UnixMillis, queueKey: Number(queueKey) });
-}
 
 function rowOf({ id, spec, principal, submittedAt }: Job) {
   const { name, priority } = specOf(spec);

@@ -1,3 +1,4 @@
+import { chooseAnchor } from "../../scheduler/order/choose-anchor.ts";
 import { wallTime } from "../../calendar/wall-clock.ts";
 import { ZONE_RULES_LEVEL } from "../../model/feature-level.ts";
 import { mintJobId, type UnixMillis } from "../../model/ids.ts";
@@ -119,7 +120,8 @@ export class FireSchedules {
     const hasWallTimes =
       replica.view.featureLevel >= ZONE_RULES_LEVEL && next.cause === "due" && timezone !== "UTC";
     const walls = hasWallTimes && { wallTime: wallTime(next.instant, timezone), nextWall, lastAt };
-    const chosen = { ...instant, ...walls, jobIds, flowId, needs, mayChangeAny: false };
+    const anchorId = starts ? chooseAnchor(replica.view, schedule, replica.time()) : undefined;
+    const chosen = { ...instant, ...walls, jobIds, flowId, needs, anchorId, mayChangeAny: false };
     this.#leadership.propose({ kind: "fire-schedule", name, revision, ...chosen }, (proposed) => {
       this.#proposed.delete(name);
       if (!this.#leadership.hasEnded) this.#checkIn(name, proposed.ok ? 0 : RETRY_MILLIS);

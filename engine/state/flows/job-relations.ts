@@ -5,11 +5,9 @@ import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { RerunIndex } from "../lineage/rerun-index.ts";
 import { ScheduledJobs } from "../schedules/scheduled-jobs.ts";
-import { byQueuePosition, ordinalOf } from "../store/pending-queue.ts";
+import { byQueuePosition, ordinalOf, type QueuePosition } from "../store/pending-queue.ts";
 import { SortedChunks } from "../store/sorted-chunks.ts";
 import type { StoredJob } from "../store/state-store.ts";
-
-type QueuePosition = Parameters<typeof byQueuePosition>[0];
 
 /** The holder of a concurrency key, and the jobs that wait for it in queue order. */
 type KeyHolders = {

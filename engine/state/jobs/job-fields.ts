@@ -1,5 +1,6 @@
 import type { Approval } from "../../model/approval.ts";
 import {
+  ANCHOR_LEVEL,
   LINEAGE_LEVEL,
   MAINTENANCE_LEVEL,
   NEEDS_LEVEL,
@@ -14,10 +15,12 @@ import type { Attempt } from "../cluster-state.ts";
 import type { RerunCause } from "../lineage/run-record.ts";
 import { SCHEDULE_LINK, type ScheduleLink } from "../schedules/schedule-link.ts";
 import { LaterFields } from "../store/later-fields.ts";
+import type { Anchor } from "../store/pending-queue.ts";
 import {
   choice,
   type Field,
   flag,
+  group,
   later,
   number,
   omittable,
@@ -99,6 +102,7 @@ type JobFields = {
   readonly cancelledBy?: string | undefined;
   readonly followedIndex?: Index | undefined;
   readonly rerunCause?: RerunCause | undefined;
+  readonly anchor?: Anchor | undefined;
 };
 
 export type AttemptFields = {
@@ -121,6 +125,7 @@ export const JOB_FIELDS = new LaterFields<JobFields>({
   cancelledBy: omittable(MAINTENANCE_LEVEL, word()),
   followedIndex: omittable(LINEAGE_LEVEL, number<Index>()),
   rerunCause: omittable(LINEAGE_LEVEL, word<RerunCause>()),
+  anchor: omittable(ANCHOR_LEVEL, group<Anchor>({ submittedAt: number(), queueKey: number() })),
 });
 
 export const ATTEMPT_FIELDS = new LaterFields<AttemptFields>({

@@ -17,6 +17,7 @@ import { parseEnum } from "../parse-enum.ts";
 import { QUOTA, quotaOf, quotaSubjectsOf } from "../quotas/quota.ts";
 import { recordRerun } from "../runs/follow-run.ts";
 import { rejectOverlap } from "../schedules/overlap.ts";
+import { anchorOfJob } from "../schedules/run-anchor.ts";
 import { isUserOf, SECRET } from "../secrets/secret.ts";
 import { rejectUnreservedId } from "../slurm/slurm-reservation.ts";
 import { hashBytes } from "../snapshot/record-hash.ts";
@@ -166,6 +167,7 @@ function addJob(applying: Applying, submitted: SubmittedJob, links: JobLinks | n
   const { at, index, principal, state } = applying;
   const spec = state.internSpec(submitted.spec);
   const recordsCause = submitted.rerunOf !== undefined && state.featureLevel >= LINEAGE_LEVEL;
+  const anchor = anchorOfJob(applying, spec);
   const job = applying.addJob({
     id: submitted.jobId,
     spec,
@@ -178,6 +180,7 @@ function addJob(applying: Applying, submitted: SubmittedJob, links: JobLinks | n
     run: null,
     links,
     ...runFields(applying, submitted),
+    ...(anchor && { anchor }),
     ...(recordsCause && { rerunCause: submitted.rerunCause ?? "request" }),
   });
   if (spec.relates) enqueue(applying, job, specOf(spec));
@@ -192,7 +195,7 @@ function runFields(
   const hasOwnValues = run?.hasOwnValues ?? earlier?.hasOwnValues;
   const origin = { ...(runCause && { runCause }), ...(hasOwnValues && { hasOwnValues }) };
   if (run === null) return { scheduled: earlier?.scheduled ?? null, ...origin };
-  const { cause: _, hasOwnValues: __, ...link } = run;
+  const { cause: _, hasOwnValues: __, anchor: ___, ...link } = run;
   const step = earlier?.scheduled?.step ?? jobId;
   return { scheduled: { ...link, step }, ...origin };
 }

@@ -64,6 +64,8 @@ export type FireSchedule = {
   readonly needs?: readonly NeededTime[];
   /** For `asked`: replaces the carried result as the run starts. */
   readonly previousResult?: string | undefined;
+  /** The waiting job behind which the run is queued. */
+  readonly anchorId?: string | undefined;
 };
 
 const CAUSES = ["due", "waiting", "asked", "needs"] as const;
@@ -289,6 +291,7 @@ function start(applying: Applying, schedule: Schedule, command: FireSchedule): S
     key: { at, runId: flowId, jobIds },
     parameters: { jobs },
     previousResult: command.previousResult,
+    anchorId: command.anchorId,
     hasOwnValues,
   });
   if (rejection === null)

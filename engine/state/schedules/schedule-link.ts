@@ -1,6 +1,7 @@
 import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
 import type { RunCause } from "../../model/triggers/triggers.ts";
+import type { Anchor } from "../store/pending-queue.ts";
 import { type Field, group, number, text, word } from "../store/record-fields.ts";
 
 /** One run of a schedule. */
@@ -20,7 +21,7 @@ type RunLink = {
 };
 
 /** The additions are stored in fields of their own, because the encoding of the link is released. */
-export type StartingRun = RunLink & { readonly cause?: RunCause; readonly hasOwnValues?: boolean };
+export type StartingRun = RunLink & { readonly cause?: RunCause; readonly hasOwnValues?: boolean; readonly anchor?: Anchor | undefined };
 
 export type FlowRun = Omit<RunLink, "jobCount">;
 

@@ -26,6 +26,7 @@ import { recordChosenParameters } from "../runs/chosen-parameters.ts";
 import { recordStart } from "../runs/follow-run.ts";
 import { runAt } from "../runs/read-runs.ts";
 import { timezoneFor } from "../runs/record-firing.ts";
+import { anchorOfRun } from "./run-anchor.ts";
 import type { Schedule, ScheduledJob } from "./schedule.ts";
 import type { StartingRun } from "./schedule-link.ts";
 
@@ -45,6 +46,7 @@ type NewRun = {
   readonly hasOwnValues?: boolean;
   /** Replaces the carried result. */
   readonly previousResult?: string | undefined;
+  readonly anchorId?: string | undefined;
 };
 
 /** These rejections end when other jobs finish. */
@@ -70,7 +72,8 @@ export function startRun(applying: Applying, run: NewRun): RunRejection | null {
     run,
     run.cause === "backfill" ? definition.timezone : timezoneFor(definition, earlier),
   );
-  const owner = applying.inNameOf(definition.principal, link);
+  const anchor = anchorOfRun(state, run);
+  const owner = applying.inNameOf(definition.principal, link && { ...link, anchor });
   const rejection = withOwnerRights(applying, definition, (all) => submit(owner, run, all));
   if (rejection !== null) return rejection;
   // As with a rerun, the failures of the earlier runs of this time are taken over.

@@ -26,29 +26,33 @@ export const ordinalOf = (key: number): number => key % ORDINALS;
 export const queuePriority = (job: QueuePosition): number =>
   PRIORITY_MAX - Math.floor(job.queueKey / ORDINALS);
 
+/** The position of a job that others are queued directly behind (ADR-0126). */
+export type Anchor = { readonly queueKey: number; readonly submittedAt: UnixMillis };
+
+export type QueuePosition = Anchor & { readonly anchor?: Anchor | undefined };
+
 /** The job fields that the queue reads. */
-export type Waiting = {
-  readonly queueKey: number;
-  readonly submittedAt: UnixMillis;
+export type Waiting = QueuePosition & {
   readonly principal: string;
   readonly spec: { readonly project: string };
   readonly reason: JobReason;
   readonly run: { readonly notBefore: UnixMillis | null } | null;
 };
 
-type QueuePosition = Pick<Waiting, "queueKey" | "submittedAt">;
-
 /**
- * The waiting time that equals one priority point. A job can be overtaken only by jobs submitted
- * within 25 hours after it, and the relative order of two jobs never changes.
+ * The waiting time that equals one priority point. Except by due runs, a job can be overtaken only
+ * by jobs submitted within 25 hours after it, and the relative order of two jobs never changes.
  */
 const POINT_MILLIS = 15 * 60_000;
 
 const rankOf = ({ queueKey: key, submittedAt }: QueuePosition): number =>
   submittedAt + Math.floor(key / ORDINALS) * POINT_MILLIS;
 
+const byRank = (a: Anchor, b: Anchor): number => rankOf(a) - rankOf(b) || a.queueKey - b.queueKey;
+
+/** A job's own rank is always behind its anchor's, so the second comparison puts the anchor first. */
 export const byQueuePosition = (a: QueuePosition, b: QueuePosition): number =>
-  rankOf(a) - rankOf(b) || a.queueKey - b.queueKey;
+  byRank(a.anchor ?? a, b.anchor ?? b) || byRank(a, b);
 
 /** The order in which jobs start. */
 export const isBefore = (a: QueuePosition, b: QueuePosition): boolean => byQueuePosition(a, b) < 0;
