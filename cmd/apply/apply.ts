@@ -8,6 +8,7 @@ import type { CommandContext } from "../cli/world.ts";
 import { withScheduleClient } from "../connection/with-schedule-client.ts";
 import { warnUnlessAtBoot } from "../dev-cluster/at-boot/boot-state.ts";
 import { isForPeople, outputFormat } from "../print/print.ts";
+import { withMachineChecks } from "./check-machines.ts";
 import { readDesiredFiles } from "./desired-set.ts";
 import { plan, type Step } from "./plan.ts";
 import { printSteps } from "./print-steps.ts";
@@ -64,8 +65,11 @@ export const apply = command({
     const files = await readDesiredFiles(context);
     return withScheduleClient(context, async (client) => {
       const options = { takeOver: invocation.isSet("take-over"), prune: invocation.isSet("prune") };
-      const steps = await plan(client, files, { ...options, shell: world.env });
-      if (invocation.isSet("dry-run")) return preview(steps, context);
+      const planned = await plan(client, files, { ...options, shell: world.env });
+      const isPreview = invocation.isSet("dry-run");
+      const { interrupted } = world;
+      const steps = await withMachineChecks(client, planned, { isPreview, interrupted });
+      if (isPreview) return preview(steps, context);
       if (!files.isSingleFile && !(await confirmRemovals(steps, context))) return EXIT_FAILED;
       // Send uploads even if nothing changes: the nodes that stored them may be gone.
       await files.uploads.send(client);

@@ -1,6 +1,7 @@
 import { isMapping } from "../../engine/lib/is-mapping.ts";
 import { INHERITED_VARIABLE } from "../../engine/model/here.ts";
 import type { Values } from "../../engine/model/job-fields/field.ts";
+import { listedMachines } from "../../engine/model/machine-list.ts";
 import { isProxyVariable } from "../../engine/model/proxy-variables.ts";
 import type { RunEffect } from "../../engine/records/schedule-record.ts";
 import type { World } from "../cli/world.ts";
@@ -10,6 +11,7 @@ type Versions = { readonly before: Values; readonly after: Values };
 
 const KEEP_VARIABLES =
   "this shell differs, so apply from the earlier shell, or set env in the file; for Python, run .venv/bin/python";
+const WRITE_VARIABLES = "a job with machine takes nothing from your shell, so set what it needs in the file";
 const KEEP_DIRECTORY = "to keep it there, apply the files in the earlier directory";
 
 /**
@@ -26,6 +28,7 @@ export function hereEffects(schedule: string, fields: Versions, shell: World["en
   return [
     ...effect("moved", "moves", jobs.flatMap(moves), KEEP_DIRECTORY),
     ...effect("environment", "loses", lost, KEEP_VARIABLES),
+    ...effect("machine", "no longer gets your", jobs.flatMap(lostWithList), WRITE_VARIABLES),
   ];
 }
 
@@ -41,8 +44,19 @@ const hereJobs = ({ before, after }: Versions): readonly Versions[] =>
 
 const mapping = (value: unknown): Values => (isMapping(value) ? value : {});
 
+const machinesOf = ({ machine = "" }: Values): readonly string[] => listedMachines(`${machine}`);
+
+/** What a job had from the shell before it got its list of machines. */
+function lostWithList({ before, after }: Versions): readonly string[] {
+  if (machinesOf(before).length > 1 || machinesOf(after).length < 2) return [];
+  const variables = Object.keys(mapping(before["env"]))
+    .filter((name) => INHERITED_VARIABLE.test(name) || isProxyVariable(name))
+    .filter((name) => !(name in mapping(after["env"])));
+  return before["umask"] && !after["umask"] ? [...variables, "umask"] : variables;
+}
+
 function moves({ before, after }: Versions): readonly string[] {
-  const isSameMachine = before["machine"] === after["machine"];
+  const isSameMachine = machinesOf(before)[0] === machinesOf(after)[0];
   const [from, to] = [before, after].map(({ here, machine }) =>
     isSameMachine || !machine ? here : `${machine}:${here}`,
   );

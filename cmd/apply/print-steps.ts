@@ -1,3 +1,4 @@
+import { hostname } from "node:os";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { effectsField } from "../../engine/records/schedule-record.ts";
 import type { CommandContext, World } from "../cli/world.ts";
@@ -37,6 +38,7 @@ const SHELL_FIELD = /^(?:jobs|finally)\..+\.(?:env\.(\w+)|machine|umask)$/;
 
 /** A job with `here` takes these from the caller, unless the file sets them. */
 function isFromShell({ field, after }: FieldChange, { env }: World): boolean {
+  if (field.endsWith(".machine") && after !== hostname()) return false;
   const [found, variable] = SHELL_FIELD.exec(field) ?? [];
   return (
     found !== undefined && after !== null && (variable === undefined || after === env[variable])

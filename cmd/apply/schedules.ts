@@ -4,6 +4,7 @@ import { isMapping } from "../../engine/lib/is-mapping.ts";
 import { ok } from "../../engine/lib/result.ts";
 import type { Values } from "../../engine/model/job-fields/field.ts";
 import { LIMITS } from "../../engine/model/limits.ts";
+import { hasSeveralMachines } from "../../engine/model/machine-list.ts";
 import type { ScheduleDefinition } from "../../engine/model/schedule.ts";
 import { USER_LIMITS } from "../../engine/model/users/user-limits.ts";
 import { whenFromWire } from "../../engine/model/wire/schedule-message.ts";
@@ -71,6 +72,7 @@ const desiredFor = (schedule: ScheduleDefinition, hasDefaultZone: boolean): Desi
       fields,
       effects,
       hasDefaultZone,
+      failovers: schedule.jobs.flatMap(({ spec }) => (hasSeveralMachines(spec.machine) ? spec : [])),
       after: preview && fieldsOf(preview),
     };
     const time = nextAt === 0 ? "no future runs" : `next ${zonedTime(nextAt, schedule.timezone)}`;

@@ -1,3 +1,4 @@
+import { listedMachines } from "../../engine/model/machine-list.ts";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
@@ -101,11 +102,11 @@ function scheduleLines({ report, oldNodes }: Restored): readonly string[] {
 /** No node runs yet, so only host names can be compared. `nl snapshot resume` checks the rest. */
 function boundLines({ report, servers }: Restored): readonly string[] {
   const elsewhere = report.boundSchedules.filter(
-    ({ machine }) => servers !== null || machine !== hostname(),
+    ({ machine }) => servers !== null || !listedMachines(machine).includes(hostname()),
   );
   return section(
     "schedules with here cannot run until a node has their host name or shares their directory (nl help machines)",
-    elsewhere.map(({ name, machine }) => `${name} needs ${machine}`),
+    elsewhere.map(({ name, machine }) => `${name} needs ${listedMachines(machine).join(" or ")}`),
   );
 }
 

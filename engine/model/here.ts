@@ -1,6 +1,7 @@
 import { GPUS_NEED, HOST_LABEL, type Need, type NodeLabels } from "./constraints.ts";
 import { SPEC_DEFAULTS } from "./job-fields/spec-defaults.ts";
 import { type JobSpec, STDOUT_RESULT } from "./job-spec.ts";
+import { listedMachines } from "./machine-list.ts";
 import type { Permissions } from "./permissions.ts";
 import { plainPath } from "./plain-path.ts";
 import { isProxyVariable } from "./proxy-variables.ts";
@@ -10,7 +11,7 @@ import { isRestricted } from "./restricted.ts";
 
 export const DEFAULT_UMASK = "022";
 
-const MACHINE = "nl.machine";
+export const MACHINE_LABEL = "nl.machine";
 const SHARED = "nl.shared/";
 const ADMIN_ONLY = "admin";
 const IF_SHARED = "if the directory is on shared storage";
@@ -19,11 +20,14 @@ const accountLabel = (principal: string): string => `nl.account/${principal}`;
 
 export function hereLabels({ accounts, machine, shared }: Permissions): NodeLabels {
   return Object.fromEntries([
-    ...(accounts.length === 0 ? [] : [[MACHINE, machine]]),
+    ...(accounts.length === 0 ? [] : [[MACHINE_LABEL, machine]]),
     ...accounts.map((one) => [accountLabel(one.principal), one.needsAdmin ? ADMIN_ONLY : ""]),
     ...shared.map((path) => [`${SHARED}${plainPath(path)}`, ""]),
   ]);
 }
+
+export const offersAccount = (labels: NodeLabels, principal: string): boolean =>
+  accountLabel(principal) in labels;
 
 /** Whether the user's account on this node is root or nl's own, and so can read nl's keys. */
 export const accountNeedsAdmin = (labels: NodeLabels, principal: string): boolean =>
@@ -32,6 +36,7 @@ export const accountNeedsAdmin = (labels: NodeLabels, principal: string): boolea
 /** What the job of `principal` needs from a node. The scheduler and the task host both check it. */
 export function hereNeeds(spec: JobSpec, principal: string): readonly Need[] {
   const { here, machine } = spec;
+  const machines = listedMachines(machine);
   const user = principal.replace(/^user\//, "");
   const common = { field: "here", writes: false, isFreeToOwner: false };
   const account: Need = {
@@ -48,10 +53,10 @@ export function hereNeeds(spec: JobSpec, principal: string): readonly Need[] {
   };
   const directory: Need = {
     ...common,
-    label: `${MACHINE}=${machine}:${here}`,
+    label: `${MACHINE_LABEL}=${machine}:${here}`,
     isMet: (labels) =>
-      (machine !== "" && machineName(labels) === machine) || isShared(here, labels),
-    what: machine === "" ? `the directory ${here}` : `the directory ${here} of ${machine}`,
+      machines.includes(machineName(labels)) || isShared(here, labels),
+    what: machine === "" ? `the directory ${here}` : `the directory ${here} of ${machines.join(" or ")}`,
     setting: ["shared", here],
     condition: machine === "" ? `${NAME_MACHINE}, or ${IF_SHARED}` : IF_SHARED,
     machine,
@@ -60,7 +65,7 @@ export function hereNeeds(spec: JobSpec, principal: string): readonly Need[] {
   return spec.gpus === "" ? needs : [...needs, GPUS_NEED];
 }
 
-const machineName = (labels: NodeLabels): string => labels[MACHINE] ?? labels[HOST_LABEL] ?? "";
+export const machineName = (labels: NodeLabels): string => labels[MACHINE_LABEL] ?? labels[HOST_LABEL] ?? "";
 
 function isShared(directory: string, labels: NodeLabels): boolean {
   const label = `${SHARED}${plainPath(directory)}/`;

@@ -5,6 +5,7 @@ import type { Assignment } from "../state/command.ts";
 import { CLUSTER_DEFAULTS, JOB_DEFAULTS } from "../state/defaults/job-defaults.ts";
 import { awaitsExemptionEnd } from "../state/nodes/lease-exemption.ts";
 import type { Demand } from "../state/store/demand.ts";
+import { MachineChoice } from "./machine-choice.ts";
 
 /** A node's free capacity. Mutable and private to one plan, which reduces it as it assigns jobs. */
 export type Capacity = {
@@ -16,6 +17,8 @@ export type Capacity = {
   readonly timeLeftMillis: number;
   /** The cluster's own default, or 0. */
   readonly defaultTimeoutMillis: number;
+  /** Shared by all nodes. With null, every machine that a job lists suits it. */
+  readonly machines: MachineChoice | null;
   freeSlots: number;
   freeCpuMillis: number;
   /** As if the node were alone on its machine. It ranks nodes; `memory` decides what fits. */
@@ -48,6 +51,7 @@ export function capacitiesOf(
   const defaultTimeoutMillis = view.records(JOB_DEFAULTS).get(CLUSTER_DEFAULTS)?.timeoutMillis ?? 0;
   const nodes = [...included].sort((a, b) => (a.id < b.id ? -1 : 1));
   const pools = new Map<string, MemoryPool>();
+  const machines: MachineChoice = new MachineChoice(view, () => capacities);
   const capacities = nodes.map((node): Capacity => {
     const held = view.heldOn(node.id);
     const poolId = memoryPoolId(node);
@@ -60,6 +64,7 @@ export function capacitiesOf(
       awaitsExemptionEnd: awaitsExemptionEnd(view, node.id),
       timeLeftMillis: node.endsAt === 0 ? Number.POSITIVE_INFINITY : Math.max(0, node.endsAt - now),
       defaultTimeoutMillis,
+      machines,
       freeSlots: node.slots - held.slots,
       freeCpuMillis: node.cpuMillis - held.cpuMillis,
       freeMemoryBytes: node.memoryBytes - held.memoryBytes,

@@ -1,4 +1,5 @@
 import { conflictingLabels, lacks, type Need, offeredParent } from "../model/constraints.ts";
+import { listedMachines } from "../model/machine-list.ts";
 import {
   type NodeChange,
   remedyText,
@@ -122,8 +123,6 @@ export function missingSettings(
 
 function changeFor(closest: NodeGap, gaps: readonly NodeGap[]): NodeChange {
   const { node, needs } = closest;
-  const machine = needs.find((need) => need.machine)?.machine;
-  const isAbsent = machine !== undefined && gaps.every((gap) => hostNameOf(gap.node) !== machine);
   const settings = settingsFor(closest);
   const flags = settingFlags(settings);
   // Earlier clients adapt a bare command to `nl up`, but only one with a single kind of flag.
@@ -137,13 +136,23 @@ function changeFor(closest: NodeGap, gaps: readonly NodeGap[]): NodeChange {
   );
   const preface = [
     ...[...new Set(parents)].map((path) => `mount the offered directory ${path} instead, or `),
-    isAbsent
-      ? `if ${machine} was renamed, submit the job or its schedule again; otherwise add ${machine} with nl cluster add, or `
-      : "",
+    machineAlternative(closest, gaps),
     ...needs.map(({ condition }) => (condition === undefined ? "" : `${condition}, `)),
     reopen === null ? "" : `${reopen}, and `,
   ].join("");
   return { nodeId: isForAnyNode ? "" : node.id, settings, preface };
+}
+
+/** For a node that lacks the job's directory: the remedy that needs no shared storage. */
+function machineAlternative({ node, needs }: NodeGap, gaps: readonly NodeGap[]): string {
+  const names = listedMachines(needs.find((need) => need.machine)?.machine ?? "");
+  const [first] = names;
+  if (first === undefined) return "";
+  if (gaps.every((gap) => !names.includes(hostNameOf(gap.node)))) {
+    return `if ${first} was renamed, submit the job or its schedule again; otherwise add ${first} with nl cluster add, or `;
+  }
+  const host = hostNameOf(node);
+  return needs.length === 1 && host !== "" ? `to use that path on ${host}, write machine: ${host} in a job file, or ` : "";
 }
 
 function settingsFor({ labels, needs }: NodeGap): readonly SettingValue[] {

@@ -16,6 +16,7 @@ export type Obstacle =
   | { readonly kind: "no-driver"; readonly drivers: readonly string[] }
   | { readonly kind: "lacks"; readonly need: Need }
   | { readonly kind: "unlabelled"; readonly label: string }
+  | { readonly kind: "fallback"; readonly preferred: string }
   | { readonly kind: "too-small"; readonly missing: Missing }
   | { readonly kind: "full"; readonly missing: Missing }
   | UnitObstacle
@@ -64,6 +65,8 @@ export function unsuitedFor(capacity: Capacity, requirements: NodeRequirements):
   if (need !== null) return { kind: "lacks", need };
   const label = requirements.requires.find((required) => !hasLabel(capacity.node, required));
   if (label !== undefined) return { kind: "unlabelled", label };
+  const preferred = capacity.machines?.preferredTo(capacity, requirements);
+  if (preferred !== undefined) return { kind: "fallback", preferred };
   if (isOutdated(capacity.node, requirements)) return { kind: "outdated" };
   return tenureObstacle(capacity, requirements.tenure);
 }

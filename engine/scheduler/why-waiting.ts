@@ -264,7 +264,7 @@ function reasonsFor(capacities: readonly Capacity[], demand: Demand, units: Miss
     const found = open.find(({ obstacle }) => obstacle?.kind === kind)?.obstacle;
     if (found && "summary" in found) return { isForCapacity, words: found.summary, nodes };
   }
-  const gaps = obstacles.map(({ gap }) => gap);
+  const gaps = obstacles.flatMap(({ gap, obstacle }) => (obstacle?.kind === "fallback" ? [] : gap));
   const [temporary] = open.flatMap(({ obstacle, gap }) =>
     obstacle?.kind === "temporary" && !gap.isTooSmall ? [tenureCause(obstacle)] : [],
   );
@@ -342,6 +342,8 @@ export function reasonFor(obstacle: Obstacle): string {
       return `does not offer ${obstacle.need.what}`;
     case "unlabelled":
       return `lacks the label ${obstacle.label}`;
+    case "fallback":
+      return `gets the job only if ${obstacle.preferred} is lost or drained`;
     case "too-small":
       return `is too small: it lacks ${amount(obstacle.missing)}`;
     case "full":

@@ -1,4 +1,5 @@
 import { type JobSpec, STDOUT_RESULT } from "../../model/job-spec.ts";
+import { listedMachines } from "../../model/machine-list.ts";
 import { pathError } from "./sandbox-rules.ts";
 import { type SpecError, specError } from "./spec-error.ts";
 
@@ -36,6 +37,10 @@ export function checkHere(spec: JobSpec): SpecError | null {
   }
   const error = pathError(spec.here);
   if (error !== null) return specError("here", error, "here: /home/alice/reports");
+  const machines = listedMachines(spec.machine);
+  if (machines.includes("") || new Set(machines).size < machines.length) {
+    return specError("machine", "has an empty or repeated host name", "machine: [desk, spare]");
+  }
   if (spec.network === "bridge") return HERE_HAS_NETWORK;
   if (spec.secrets.some(({ variable }) => variable === "")) {
     return specError("secrets", "cannot be files in a job with here", "use NAME:VARIABLE");

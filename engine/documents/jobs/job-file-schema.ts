@@ -39,6 +39,7 @@ function shapeOf(fields: Fields, purpose: Purpose): Record<string, z.ZodType> {
 
 const text = z.string();
 const texts = z.array(text);
+const textList = z.array(text.min(1, "must not be empty")).min(1, "must not be an empty list");
 const mapping = z.record(text, text);
 const amounts = z.record(text, z.union([z.number(), text]));
 
@@ -56,7 +57,7 @@ function listSchema({ acceptsMapping, hasAmounts }: ListField): z.ZodType {
 function fieldSchema(key: string, field: Field, purpose: Purpose): z.ZodType {
   switch (field.type) {
     case "text":
-      return text;
+      return field.acceptsList ? z.union([text, textList]) : text;
     case "boolean":
       return z.boolean();
     case "number":

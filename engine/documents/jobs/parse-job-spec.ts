@@ -145,6 +145,7 @@ function readField(
 
 function plainValue(field: Field, input: unknown): unknown {
   if (input === undefined) return field.default ?? (field.type === "mapping" ? {} : "");
+  if (field.type === "text" && Array.isArray(input)) return input.join();
   if (field.type !== "list" || !isMapping(input)) return input;
   return Object.entries(input).map(([key, value]) => (value === "" ? key : `${key}=${value}`));
 }

@@ -81,6 +81,17 @@ test.each<[string, Raft, boolean[]]>([
   expect(new Fleet().column("quorumLost", raft)).toEqual(expected);
 });
 
+test("a list of machines survives a loss while two of them are up and offer the account", () => {
+  const fleet = new Fleet();
+  for (const number of [1, 4]) fleet.configure(number, {}, { "nl.account/user/alice": "" });
+
+  fleet.schedule("both", { here: "/srv", machine: "desk,a" });
+  fleet.schedule("one", { here: "/srv", machine: "desk,b" });
+
+  expect(fleet.column("schedules")).toEqual([["one"], [], []]);
+  expect(fleet.column("schedules", { down: [1] })).toEqual([[], ["both"], []]);
+});
+
 test("containers are told apart by a node, and name the others on their host", () => {
   const fleet = new Fleet();
   for (const n of [4, 5]) fleet.configure(n, {}, { "nl.host": "nl", "nl.machine-id/boot": "1" });

@@ -50,7 +50,12 @@ export type NumberField = Common<number> & {
 /** A rule for non-empty text, or for each item of a list. */
 export type Format = { readonly pattern: RegExp; readonly message: string; readonly hint: string };
 
-type TextField = Common<string> & { readonly type: "text"; readonly format?: Format };
+type TextField = Common<string> & {
+  readonly type: "text";
+  readonly format?: Format;
+  /** Job files may write `[A, B]` for `A,B`. */
+  readonly acceptsList?: true;
+};
 
 type BooleanField = Common<false> & { readonly type: "boolean" };
 

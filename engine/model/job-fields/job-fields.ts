@@ -552,7 +552,8 @@ export const JOB_FIELDS = {
     default: "",
     level: 5,
     format: { pattern: /^[!-~]{1,255}$/, message: "must be a host name", hint: "machine: build-1" },
-    description: "Host name of the machine that has the `here` directory; the CLI sets its own",
+    acceptsList: true,
+    description: "Host name of the machine that has the `here` directory, or several for failover; the CLI sets its own",
   },
   umask: {
     type: "text",

@@ -1,6 +1,7 @@
 import {
   GPUS_HERE_LEVEL,
   HERE_FILES_LEVEL,
+  MACHINES_LEVEL,
   MAIL_LEVEL,
   PIPELINES_LEVEL,
   RECEIVERS_LEVEL,
@@ -8,6 +9,7 @@ import {
   V1_LEVEL,
 } from "../feature-level.ts";
 import { INPUTS_VARIABLE, type JobSpec, type Notify, STDOUT_RESULT } from "../job-spec.ts";
+import { hasSeveralMachines } from "../machine-list.ts";
 import { MAILTO, TO_NONE, urlSecretOf } from "../notifications/receiver.ts";
 import { defaultAmong, type Field, type Fields, type Values } from "./field.ts";
 import { type KeysWith, NEWER_FIELDS, valueIn, withValue } from "./field-list.ts";
@@ -67,6 +69,7 @@ function hasFilesHere({ here, artifacts, result, after, command }: LevelledSpec)
 
 /** The level of options that are newer than the fields they are in, and of combinations. */
 function optionsLevel(spec: LevelledSpec): number {
+  if (hasSeveralMachines(spec.machine)) return MACHINES_LEVEL;
   if (spec.notify.some(({ to }) => to === TO_NONE)) return MAIL_LEVEL;
   if (hasFilesHere(spec)) return HERE_FILES_LEVEL;
   if (spec.notify.some(isNewerTarget)) return RECEIVERS_LEVEL;

@@ -3,6 +3,7 @@ import { type Need, needsOf } from "../../model/constraints.ts";
 import { mayPruneCache } from "../../model/disk/user-cache.ts";
 import { hereNeeds } from "../../model/here.ts";
 import type { DriverChoice, JobSpec, Placement } from "../../model/job-spec.ts";
+import { hasSeveralMachines, listedMachines } from "../../model/machine-list.ts";
 import { PLAIN_FOR_EVERYONE } from "../../model/node/plain-access.ts";
 import { isRestrictedSpec } from "../access/restricted-spec.ts";
 import { readTenure, type Tenure } from "../jobs/node-tenure.ts";
@@ -37,12 +38,19 @@ export type NodeRequirements = {
   readonly prefers: readonly string[];
   /** Empty means the cluster's default. */
   readonly placement: Placement | "";
+  /** Set for a job with `here` that lists several machines. */
+  readonly machines?: MachineList | undefined;
   /** Only temporary workers can fail to meet it. */
   readonly tenure: Tenure | null;
   /** It can run on a node that is low on disk space. */
   readonly mayPruneCache?: boolean;
   /** Set only for a job with `here`: the feature level that a personal worker needs for it. */
   readonly hereLevel?: number | undefined;
+};
+
+/** It includes the job's size, because a machine that is too small is skipped. */
+export type MachineList = Pick<Demand, "cpuMillis" | "memoryBytes"> & {
+  readonly names: readonly string[];
 };
 
 type KeyedRequirements = { readonly requirements: NodeRequirements; readonly key: string };
@@ -145,8 +153,10 @@ function readRequirements(
   const claims = claimsOf(decoded.value);
   const prunes = mayPruneCache(decoded.value);
   const hereLevel = isHere ? levelOfSpec(decoded.value) : undefined;
+  const machines = machineList(decoded.value, bytes);
   const key = JSON.stringify([
     hereLevel,
+    machines,
     prunes,
     driver,
     isRestricted,
@@ -161,6 +171,7 @@ function readRequirements(
   if (known !== undefined) return { requirements: known, key };
   const requirements = {
     ...base,
+    machines,
     needs,
     claims,
     principal,
@@ -172,6 +183,12 @@ function readRequirements(
   };
   recentRequirements.set(key, requirements);
   return { requirements, key };
+}
+
+function machineList({ machine }: JobSpec, bytes: Uint8Array): MachineList | undefined {
+  if (!hasSeveralMachines(machine)) return undefined;
+  const { cpuMillis, memoryBytes } = placementOf(bytes);
+  return { names: listedMachines(machine), cpuMillis, memoryBytes };
 }
 
 /**

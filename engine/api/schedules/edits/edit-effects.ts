@@ -15,6 +15,7 @@ import { ownerEffects } from "./owner-effects.ts";
 import { type Edit, effectOn } from "./run-effect.ts";
 import { type Effects, timeEffects } from "./time-effects.ts";
 import { unplaceableJobs } from "./unplaceable-jobs.ts";
+import { unusableMachines } from "./unusable-machines.ts";
 import { waitingEffects } from "./waiting-effects.ts";
 
 type Request = {
@@ -29,7 +30,7 @@ type Request = {
 /** What a command does to runs. A dry run and the change itself both call it (ADR-0083). */
 export function editEffects(view: ClusterView, request: Request): Required<Effects> {
   const { body, principal, now, planned } = request;
-  const unplaceable = unplaceableJobs(view, body, principal);
+  const unplaceable = [...unplaceableJobs(view, body, principal), ...unusableMachines(view, body, principal)];
   const before = view.records(SCHEDULE).get(body.name);
   const wanted = { ...body.order, id: body.name, principal };
   const ofOwner = ownerEffects(view, wanted, before);

@@ -1,0 +1,120 @@
+import type { Client, Node } from "../../engine/client/client.ts";
+import { plainSpec } from "../../engine/documents/jobs/plain-spec.ts";
+import { MACHINE_LABEL, machineName, offersAccount } from "../../engine/model/here.ts";
+import { mintJobId } from "../../engine/model/ids.ts";
+import type { JobSpec } from "../../engine/model/job-spec.ts";
+import { listedMachines } from "../../engine/model/machine-list.ts";
+import type { MachineLoss } from "../../engine/model/node/losses.ts";
+import { bunRandom } from "../../engine/node/bun-platform.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import type { Step } from "./plan.ts";
+
+type Location = Pick<JobSpec, "here" | "machine">;
+
+type Options = {
+  /** A preview runs no job. */
+  readonly isPreview: boolean;
+  readonly interrupted: AbortSignal;
+};
+
+type Checking = Options & {
+  readonly client: Client;
+  /** The nodes that offer the caller's account. The server warns of machines without one. */
+  readonly nodes: readonly Node[];
+  readonly losses: readonly MachineLoss[];
+  /** By machine and directory, so that each is tested once. */
+  readonly tests: Map<string, Promise<string>>;
+};
+
+const WAIT_MILLIS = 10_000;
+const POLL_MILLIS = 100;
+const PRIORITY_MAX = 100;
+
+/** Adds warnings for the schedules that list several machines, but would not fail over. */
+export async function withMachineChecks(
+  client: Client,
+  steps: readonly Step[],
+  options: Options,
+): Promise<readonly Step[]> {
+  if (!steps.some(({ failovers }) => failovers?.length)) return steps;
+  const { user } = orFail(await client.whoAmI());
+  const nodes = orFail(await client.listNodes()).nodes.filter(({ labels }) => offersAccount(labels, `user/${user}`));
+  const losses = orFail(await client.getLosses()).machines;
+  const checking = { ...options, client, nodes, losses, tests: new Map() };
+  return Promise.all(steps.map((step) => withWarnings(step, checking)));
+}
+
+async function withWarnings(step: Step, checking: Checking): Promise<Step> {
+  const { name: schedule, failovers = [] } = step;
+  const findings = await Promise.all(
+    failovers.flatMap(({ here, machine: list }) => [
+      quorumWarning(list, checking),
+      ...listedMachines(list).map((machine) => directoryWarning({ here, machine }, checking)),
+    ]),
+  );
+  const warnings = [...new Set(findings)].filter(Boolean).map((text) => ({
+    kind: "machine",
+    schedule,
+    instants: [],
+    message: `schedule ${schedule} ${text}`,
+  }));
+  return {
+    ...step,
+    effects: [...(step.effects ?? []), ...warnings],
+    take: async () => [...((await step.take()) ?? []), ...warnings],
+  };
+}
+
+const nodesOn = (machine: string, { nodes }: Checking): readonly Node[] =>
+  nodes.filter(({ labels }) => machineName(labels) === machine);
+
+function quorumWarning(list: string, checking: Checking): string {
+  const [first = ""] = listedMachines(list);
+  const ids = nodesOn(first, checking).map(({ id }) => id);
+  const loss = checking.losses.find(({ nodes }) => nodes.some((id) => ids.includes(id)));
+  return loss?.quorumLost
+    ? `cannot fail over if ${first} is lost, because the cluster then has no quorum; that needs servers on three machines: nl help machines`
+    : "";
+}
+
+async function directoryWarning(location: Location, checking: Checking): Promise<string> {
+  const { here, machine } = location;
+  const nodes = nodesOn(machine, checking);
+  if (checking.isPreview || nodes.length === 0) return "";
+  if (!nodes.some(({ liveness, eligibility }) => liveness === "alive" && eligibility === "ready")) {
+    return notTested(machine, "it is down or drained");
+  }
+  return checking.tests.getOrInsertComputed(`${machine} ${here}`, () => runTest(location, checking));
+}
+
+const notTested = (machine: string, reason: string): string =>
+  `was not tested on ${machine} (${reason}); to test it, apply again later`;
+
+/** The job is removed, so that its failure does not appear among the user's own. */
+async function runTest({ here, machine }: Location, checking: Checking): Promise<string> {
+  const { client, interrupted } = checking;
+  const jobId = mintJobId((n) => bunRandom().below(n));
+  const submitted = await client.submitJob({ jobId, spec: testSpec({ here, machine }) });
+  if (!submitted.ok) return notTested(machine, submitted.error.message);
+  const signal = AbortSignal.any([interrupted, AbortSignal.timeout(WAIT_MILLIS)]);
+  try {
+    for (; ; await Bun.sleep(POLL_MILLIS)) {
+      const { job } = orFail(await client.getJob(jobId));
+      if (job?.state === "completed") return "";
+      if (job?.state === "failed") return `would fail on ${machine}: ${job.detail || job.reason}`;
+      if (signal.aborted) return notTested(machine, `test job: ${job?.waitingFor || job?.state}`);
+    }
+  } finally {
+    await client.cancelJob(jobId);
+    await client.removeJob(jobId);
+  }
+}
+
+const testSpec = (location: Location): JobSpec => ({
+  ...plainSpec(["true"]),
+  ...location,
+  name: "nl-apply",
+  priority: PRIORITY_MAX,
+  // A node on another machine may share the directory.
+  require: [`${MACHINE_LABEL}=${location.machine}`],
+});

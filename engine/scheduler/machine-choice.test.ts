@@ -1,0 +1,125 @@
+import { expect, test } from "bun:test";
+import { MACHINES_LEVEL } from "../model/feature-level.ts";
+import { levelOfSpec } from "../model/job-fields/spec-defaults.ts";
+import type { RegisterNode } from "../state/command.ts";
+import { slotKeyOf } from "../state/jobs/attempts/assigned-ahead.ts";
+import { job, node, specWith } from "../state/testing/test-cluster.ts";
+import { matchingNodes } from "./matching-nodes.ts";
+import { plan } from "./plan.ts";
+import { PlannedCluster } from "./testing/planned-cluster.ts";
+import { WhyWaiting } from "./why-waiting.ts";
+
+const LISTED = { here: "/srv/etl", machine: "desk,spare" };
+const [OTHER, SPARE, DESK] = [1, 2, 3];
+
+const on = (host: string, more = {}) => ({
+  slots: 1,
+  labels: { "nl.host": host, "nl.machine": host, "nl.account/user/alice": "", ...more },
+});
+
+const machines = (desk: Partial<RegisterNode> = {}, other = {}): PlannedCluster =>
+  new PlannedCluster([on("other", other), on("spare"), { ...on("desk"), ...desk }]);
+
+const plannedNodes = ({ input }: PlannedCluster) => plan(input).assignments.map(({ nodeId }) => nodeId);
+
+const DRAIN = { kind: "drain-node", nodeId: node(DESK), deadlineMillis: 1, message: "" } as const;
+
+test.each<[string, (cluster: PlannedCluster) => unknown]>([
+  ["lost", (cluster) => cluster.mark(DESK, "lost")],
+  ["drained", (cluster) => cluster.run(DRAIN)],
+])("a job runs on the first machine until that is %s", (_, close) => {
+  const cluster = machines();
+  cluster.submit(1, LISTED);
+  expect(plannedNodes(cluster)).toEqual([node(DESK)]);
+
+  close(cluster);
+
+  expect(plannedNodes(cluster)).toEqual([node(SPARE)]);
+});
+
+test.each<[string, Partial<RegisterNode>]>([
+  ["lacks the account", { labels: { "nl.host": "desk" } }],
+  ["is too small", { memoryBytes: 1 }],
+  ["is only a server", { roles: ["server"] }],
+])("a machine that %s is skipped", (_, desk) => {
+  const cluster = machines(desk);
+
+  cluster.submit(1, LISTED);
+
+  expect(plannedNodes(cluster)).toEqual([node(SPARE)]);
+});
+
+test.each<[string, (cluster: PlannedCluster) => unknown]>([
+  ["waits for capacity", (cluster) => cluster.start(2, {}, DESK)],
+  ["waits for n3, which is not responding", ({ suspects }) => suspects.add(node(DESK))],
+  ["waits for n3, which is low on disk space", ({ lowOnDisk }) => lowOnDisk.add(node(DESK))],
+])("the first machine keeps a job that %s", (words, disturb) => {
+  const cluster = machines();
+  cluster.submit(1, LISTED);
+
+  disturb(cluster);
+
+  const why = new WhyWaiting(cluster.input).of(job(1));
+  expect(plannedNodes(cluster)).toEqual([]);
+  expect(why?.words).toStartWith(words);
+  expect(why?.nodes[1]?.reason).toBe("gets the job only if desk is lost or drained");
+});
+
+test("a retry stays on the first machine", () => {
+  const cluster = machines();
+  cluster.start(1, { ...LISTED, retries: { ...specWith().retries, count: 1 } }, DESK);
+
+  cluster.finish(1, 1);
+  cluster.wait(7_000);
+
+  expect(plannedNodes(cluster)).toEqual([node(DESK)]);
+});
+
+test("after the first machine returns, the second keeps its job, but gets none ahead", () => {
+  const cluster = machines();
+  cluster.mark(DESK, "lost");
+  cluster.batch("alice", [1, 9], LISTED);
+  cluster.fill();
+  const counts = new Map([[node(SPARE), new Map([[slotKeyOf(cluster.job(1), 1) ?? "", 8]])]]);
+
+  cluster.mark(DESK, "alive");
+
+  const { assignments } = plan({ ...cluster.input, turnover: { windowMillis: 1_000, counts } });
+  expect(assignments.map(({ jobId, nodeId }) => [jobId, nodeId])).toEqual([[job(2), node(DESK)]]);
+  expect(cluster.newest(1)).toMatchObject({ nodeId: node(SPARE), state: "assigned" });
+});
+
+test.each([
+  [{}, []],
+  [{ "nl.shared//srv": "" }, [node(OTHER)]],
+])("an unlisted machine comes last, and only if it shares the directory: %j", (labels, last) => {
+  const cluster = machines({}, labels);
+  cluster.submit(1, LISTED);
+  cluster.mark(DESK, "lost");
+  expect(plannedNodes(cluster)).toEqual([node(SPARE)]);
+
+  cluster.mark(SPARE, "lost");
+
+  expect(plannedNodes(cluster)).toEqual(last);
+});
+
+test("a job for all nodes matches every listed machine", () => {
+  const cluster = machines();
+
+  cluster.submit(1, LISTED);
+
+  expect(matchingNodes(cluster.state, cluster.job(1))).toEqual({ ok: true, value: [SPARE, DESK].map(node) });
+});
+
+test("a job that requires a node on another machine is pointed to the field machine", () => {
+  const cluster = machines();
+
+  cluster.submit(1, { ...LISTED, machine: "desk", require: ["node=n2"] });
+
+  expect(new WhyWaiting(cluster.input).of(job(1))?.remedy).toContain("write machine: spare");
+});
+
+test("only a list needs the level of machines", () => {
+  expect(levelOfSpec(specWith(LISTED))).toBe(MACHINES_LEVEL);
+  expect(levelOfSpec(specWith({ ...LISTED, machine: "desk" }))).toBeLessThan(MACHINES_LEVEL);
+});
