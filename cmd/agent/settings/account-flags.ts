@@ -28,8 +28,10 @@ export function ownUser(): UnixUser {
   return findUser(`${uid}`) ?? { name: process.env["USER"] ?? `${uid}`, uid, gid, home: homedir() };
 }
 
+export const ACCOUNT_SYNTAX = /^([^=]+)=(\w[\w.@$-]*)$/;
+
 function parseAccount(text: string): Account {
-  const [, user = "", name = ""] = /^([^=]+)=(\w[\w.@$-]*)$/.exec(text) ?? [];
+  const [, user = "", name = ""] = ACCOUNT_SYNTAX.exec(text) ?? [];
   if (!isUserName(user)) {
     throw new UsageError(`--account: "${text}" is not USER=ACCOUNT`, "--account alice=alice");
   }
@@ -39,7 +41,7 @@ function parseAccount(text: string): Account {
   }
   const own = process.getuid?.();
   if (own === 0 || own === found.uid) return accountOf(`user/${user}`, found);
-  throw new UsageError(`--account: only root can run jobs as ${name}`, "run nl agent as root");
+  throw new UsageError(`--account: only root can run jobs as ${name}`, `have ${name} run nl worker up, or run nl agent as root`);
 }
 
 const accountOf = (principal: string, user: UnixUser): Account => ({

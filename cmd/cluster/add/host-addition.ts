@@ -11,6 +11,7 @@ import { type RemoteChange, RemoteHost } from "../rolling/remote-host.ts";
 import { type HostResult, stepError } from "../rolling/roll.ts";
 import { reportedLevel, requireLevel } from "./binary-level.ts";
 import { copySettings } from "./copy-settings.ts";
+import { readCaller } from "./default-account.ts";
 import type { FoundNode, HostObstacle, NodeFlags, Replies } from "./messages.ts";
 import { type NodeBinary, requireSystem } from "./node-binary.ts";
 import { greetHost, sendBinary } from "./open-host.ts";
@@ -220,15 +221,18 @@ export class HostAddition {
       addresses: joinAddresses(addresses),
       isServer,
       rpcAddresses,
+      caller: await readCaller(client),
     });
     joining.rpcAddress = (await session.receive("joining")).rpcAddress;
-    const { nodeId } = await session.receive("joined");
+    const { nodeId, account, warning } = await session.receive("joined");
     // A failure removes this node, so a host must not be able to name another.
     if (earlier.includes(nodeId) || claimed.has(nodeId)) {
       throw nlFailure("wrong_state", `node ${nodeId} already exists`, "see: nl cluster members");
     }
     claimed.add(nodeId);
     this.#done(`joined as ${role} ${nodeId}, at ${joining.rpcAddress}`);
+    if (account) this.#done(`accepts your jobs with here (--account ${account})`);
+    if (warning) this.#plan.progress.warn(this.#host, warning);
     return nodeId;
   }
 

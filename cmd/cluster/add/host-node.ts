@@ -6,9 +6,11 @@ import { isWorkerOnly, KnownServers } from "../../../engine/node/known-servers.t
 import { directoryOwner } from "../../../engine/node/open-node.ts";
 import type { DriverStatus } from "../../../engine/platform/task-host.ts";
 import { measureFreeBytes, measureQuotaBytes } from "../../../engine/storage/disk/free-space.ts";
+import { machineLabels } from "../../../engine/task-host/lease/machine-labels.ts";
 import { ownAddresses, requireServer } from "../../agent/join-defaults.ts";
 import { joinOrMove } from "../../agent/join-or-move.ts";
 import { machineName } from "../../agent/service-unit.ts";
+import { findUser } from "../../agent/settings/account-flags.ts";
 import { listenAddresses } from "../../agent/settings/listen-addresses.ts";
 import { nodeSettings } from "../../agent/settings/node-settings.ts";
 import { Invocation } from "../../cli/invocation.ts";
@@ -17,6 +19,7 @@ import type { World } from "../../cli/world.ts";
 import { joinedDirectory, nearestExisting, withoutLinks } from "../../data-root/data-root.ts";
 import { ownDrivers } from "../../data-root/own-drivers.ts";
 import { planAdoption } from "./adoption.ts";
+import { type Caller, type DefaultAccount, defaultAccount } from "./default-account.ts";
 import { inheritSettings } from "./inherit-settings.ts";
 import { type Installation, readInstallation, saveInstallation } from "./installation.ts";
 import type { FoundNode, NodeFlags, Replies, Requests } from "./messages.ts";
@@ -34,7 +37,7 @@ export class HostNode {
   readonly #service: NodeService;
   readonly #world: World;
   readonly #identity: NodeFlags;
-  readonly #given: NodeFlags;
+  #given: NodeFlags;
   readonly #hadProgram: boolean;
   readonly #previous: PreviousBinary;
   /** What `replace` has started, and `keep` saves. */
@@ -97,6 +100,17 @@ export class HostNode {
 
   drivers(): Promise<readonly DriverStatus[]> {
     return ownDrivers(dirname(this.directory), basename(this.directory));
+  }
+
+  /** Adds the default of `--account` to the flags of a first installation. */
+  async offerAccount(caller: Caller): Promise<DefaultAccount> {
+    if ("account" in this.#given || this.#installation() !== null) return {};
+    const { config } = await nodeSettings(invocationWith(this.#flags()), this.#world);
+    const login = findUser(`${process.getuid?.()}`);
+    const labels = machineLabels(nearestExisting(this.directory));
+    const offered = defaultAccount(caller, { config, login, labels });
+    if (offered.account) this.#given = { ...this.#given, account: [offered.account] };
+    return offered;
   }
 
   /** A server joins as a learner, so that a failure cannot cost the cluster its quorum. */

@@ -76,10 +76,11 @@ async function install(
   const request = await serveChanges(node, next);
   if (request?.kind === "start") reply("started", await node.start(request));
   if (request?.kind !== "join") return false;
+  const offered = request.caller && (await node.offerAccount(request.caller));
   const nodeId = await node.join(request, (rpcAddress) => reply("joining", { rpcAddress }));
   let isStarted = false;
   try {
-    const start = reply("joined", { nodeId }) ? await serveChanges(node, next) : null;
+    const start = reply("joined", { nodeId, ...offered }) ? await serveChanges(node, next) : null;
     isStarted = start?.kind === "start" && reply("started", await node.start(start));
     return isStarted;
   } finally {

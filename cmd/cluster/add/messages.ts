@@ -1,6 +1,7 @@
 import type { NodeId } from "../../../engine/model/ids.ts";
 import type { DriverStatus } from "../../../engine/platform/task-host.ts";
 import type { FlagValue } from "../../cli/invocation.ts";
+import type { Caller, DefaultAccount } from "./default-account.ts";
 
 /** The messages between `nl cluster add` and a host: one line of JSON each, in strict turns. */
 
@@ -31,6 +32,7 @@ export type Requests = {
     readonly isServer: boolean;
     /** The gRPC addresses of the servers, of which the host must reach one. */
     readonly rpcAddresses?: readonly string[];
+    readonly caller?: Caller;
   };
   /** Copies the settings of the server at this gRPC address. Null if the node is that server. */
   readonly inherit: { readonly address: string | null };
@@ -95,7 +97,7 @@ export type Replies = {
   readonly uninstalled: { readonly keptProgram: string };
   /** Precedes the join request, so that a member can be found even if `joined` is lost. */
   readonly joining: { readonly rpcAddress: string };
-  readonly joined: { readonly nodeId: string };
+  readonly joined: DefaultAccount & { readonly nodeId: string };
   readonly started: { readonly isChanged: boolean; readonly how: string; readonly warning: string };
 };
 

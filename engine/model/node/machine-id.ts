@@ -41,6 +41,12 @@ export function memoryPoolId(node: Labelled & { readonly memoryBytes: number }):
 
 export const nodeDirectory = ({ labels }: Labelled): string => labels[DIRECTORY] ?? "";
 
+/** The labels that `canStopEachOther` compares. */
+export const machineIdentity = (labels: NodeLabels): NodeLabels => ({
+  [MACHINE_ID]: labels[MACHINE_ID] ?? "",
+  [ACCOUNT]: labels[ACCOUNT] ?? "",
+});
+
 /** Whether each of two nodes can see and stop the processes and containers of the other. */
 export const canStopEachOther = (one: Labelled, other: Labelled): boolean =>
   machineId(one) !== "" &&
