@@ -52,6 +52,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "tests/cluster/guide.test.ts",
     "tests/cluster/here-files.test.ts",
     "tests/cluster/here-parity.test.ts",
+    "tests/cluster/here-spare.test.ts",
     "tests/cluster/upgrade-by-start.test.ts",
     "tests/cluster/incremental-load.test.ts",
     "tests/cluster/incremental-recipes.test.ts",

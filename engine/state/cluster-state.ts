@@ -266,7 +266,7 @@ export interface ClusterView {
   readonly newestMark: StateMark;
   hashAt(index: Index): string | undefined;
 
-  readonly jobs: ReadonlyMap<JobId, Job>;
+  readonly jobs: ReadonlyMap<JobId, QueuedJob>;
   readonly nodes: ReadonlyMap<NodeId, NodeRecord>;
   /** Without personal workers, whose claims must decide nothing for other users (ADR-0125). */
   readonly commonNodes: ReadonlyMap<NodeId, NodeRecord>;

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { chownSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { hostname } from "node:os";
 import { GUIDE } from "../../cmd/help/topics.ts";
 import { startMailServer } from "../../engine/notifications/testing/mail-server.ts";
 import { isMissing } from "../support/requirements.ts";
@@ -44,6 +45,7 @@ const REPLACEMENTS: readonly (readonly [string, string])[] = [
   ["10.0.0.1", "127.0.0.1"],
   ["127.0.0.1:7191", `127.0.0.1:${portBase + 20}`],
   ["cluster add me@box", `cluster add me@box --listen 127.0.0.1:${portBase + 4}`],
+  ["machine: box", `machine: "${hostname()}"\nrequire: {node: box}`],
   ["https://hooks.example.com", chat.url.origin],
   ["https://monitor.example.com", chat.url.origin],
   ["hooks.example.com", chat.url.host],

@@ -36,3 +36,18 @@ test("a job with here needs a newer level only if it uses its inputs", () => {
 
   expect(levels).toEqual([false, true]);
 });
+
+test.each([[["desk", "spare"]], ["desk,spare"]])("machine accepts %j", (machine) => {
+  expect(parse({ here: "/srv", machine })).toMatchObject({ value: { machine: "desk,spare" } });
+});
+
+test.each([
+  [[], "empty list"],
+  [[""], "must not be empty"],
+  [["desk", "desk"], "repeated host name"],
+  ["desk,", "empty or repeated"],
+  [["desk", "my box"], "must be a host name"],
+  [["desk", 7], "machine.1"],
+])("machine rejects %j", (machine, message) => {
+  expect(JSON.stringify(parse({ here: "/srv", machine }))).toContain(message);
+});
