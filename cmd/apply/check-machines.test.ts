@@ -22,8 +22,14 @@ async function check(lists: readonly string[], isPreview: boolean) {
     cancelJob: async () => ok(calls.push("cancel")),
     removeJob: async () => ok(calls.push("remove")),
   } as unknown as Client;
-  const steps = await withMachineChecks(client, lists.map(stepWith), { isPreview, interrupted: AbortSignal.abort() });
-  return { calls, warnings: steps.map(({ effects = [] }) => effects.map(({ message }) => message)) };
+  const steps = await withMachineChecks(client, lists.map(stepWith), {
+    isPreview,
+    interrupted: AbortSignal.abort(),
+  });
+  return {
+    calls,
+    warnings: steps.map(({ effects = [] }) => effects.map(({ message }) => message)),
+  };
 }
 
 const stepWith = (machine: string): Step => ({

@@ -38,7 +38,9 @@ export async function withMachineChecks(
 ): Promise<readonly Step[]> {
   if (!steps.some(({ failovers }) => failovers?.length)) return steps;
   const { user } = orFail(await client.whoAmI());
-  const nodes = orFail(await client.listNodes()).nodes.filter(({ labels }) => offersAccount(labels, `user/${user}`));
+  const nodes = orFail(await client.listNodes()).nodes.filter(({ labels }) =>
+    offersAccount(labels, `user/${user}`),
+  );
   const losses = orFail(await client.getLosses()).machines;
   const checking = { ...options, client, nodes, losses, tests: new Map() };
   return Promise.all(steps.map((step) => withWarnings(step, checking)));
@@ -84,7 +86,9 @@ async function directoryWarning(location: Location, checking: Checking): Promise
   if (!nodes.some(({ liveness, eligibility }) => liveness === "alive" && eligibility === "ready")) {
     return notTested(machine, "it is down or drained");
   }
-  return checking.tests.getOrInsertComputed(`${machine} ${here}`, () => runTest(location, checking));
+  return checking.tests.getOrInsertComputed(`${machine} ${here}`, () =>
+    runTest(location, checking),
+  );
 }
 
 const notTested = (machine: string, reason: string): string =>

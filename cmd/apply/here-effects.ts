@@ -11,7 +11,8 @@ type Versions = { readonly before: Values; readonly after: Values };
 
 const KEEP_VARIABLES =
   "this shell differs, so apply from the earlier shell, or set env in the file; for Python, run .venv/bin/python";
-const WRITE_VARIABLES = "a job with machine takes nothing from your shell, so set what it needs in the file";
+const WRITE_VARIABLES =
+  "a job with machine takes nothing from your shell, so set what it needs in the file";
 const KEEP_DIRECTORY = "to keep it there, apply the files in the earlier directory";
 
 /**

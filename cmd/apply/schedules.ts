@@ -72,7 +72,9 @@ const desiredFor = (schedule: ScheduleDefinition, hasDefaultZone: boolean): Desi
       fields,
       effects,
       hasDefaultZone,
-      failovers: schedule.jobs.flatMap(({ spec }) => (hasSeveralMachines(spec.machine) ? spec : [])),
+      failovers: schedule.jobs.flatMap(({ spec }) =>
+        hasSeveralMachines(spec.machine) ? spec : [],
+      ),
       after: preview && fieldsOf(preview),
     };
     const time = nextAt === 0 ? "no future runs" : `next ${zonedTime(nextAt, schedule.timezone)}`;

@@ -54,9 +54,11 @@ export function hereNeeds(spec: JobSpec, principal: string): readonly Need[] {
   const directory: Need = {
     ...common,
     label: `${MACHINE_LABEL}=${machine}:${here}`,
-    isMet: (labels) =>
-      machines.includes(machineName(labels)) || isShared(here, labels),
-    what: machine === "" ? `the directory ${here}` : `the directory ${here} of ${machines.join(" or ")}`,
+    isMet: (labels) => machines.includes(machineName(labels)) || isShared(here, labels),
+    what:
+      machine === ""
+        ? `the directory ${here}`
+        : `the directory ${here} of ${machines.join(" or ")}`,
     setting: ["shared", here],
     condition: machine === "" ? `${NAME_MACHINE}, or ${IF_SHARED}` : IF_SHARED,
     machine,
@@ -65,7 +67,8 @@ export function hereNeeds(spec: JobSpec, principal: string): readonly Need[] {
   return spec.gpus === "" ? needs : [...needs, GPUS_NEED];
 }
 
-export const machineName = (labels: NodeLabels): string => labels[MACHINE_LABEL] ?? labels[HOST_LABEL] ?? "";
+export const machineName = (labels: NodeLabels): string =>
+  labels[MACHINE_LABEL] ?? labels[HOST_LABEL] ?? "";
 
 function isShared(directory: string, labels: NodeLabels): boolean {
   const label = `${SHARED}${plainPath(directory)}/`;

@@ -152,7 +152,9 @@ function machineAlternative({ node, needs }: NodeGap, gaps: readonly NodeGap[]):
     return `if ${first} was renamed, submit the job or its schedule again; otherwise add ${first} with nl cluster add, or `;
   }
   const host = hostNameOf(node);
-  return needs.length === 1 && host !== "" ? `to use that path on ${host}, write machine: ${host} in a job file, or ` : "";
+  return needs.length === 1 && host !== ""
+    ? `to use that path on ${host}, write machine: ${host} in a job file, or `
+    : "";
 }
 
 function settingsFor({ labels, needs }: NodeGap): readonly SettingValue[] {

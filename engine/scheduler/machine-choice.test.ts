@@ -20,7 +20,8 @@ const on = (host: string, more = {}) => ({
 const machines = (desk: Partial<RegisterNode> = {}, other = {}): PlannedCluster =>
   new PlannedCluster([on("other", other), on("spare"), { ...on("desk"), ...desk }]);
 
-const plannedNodes = ({ input }: PlannedCluster) => plan(input).assignments.map(({ nodeId }) => nodeId);
+const plannedNodes = ({ input }: PlannedCluster) =>
+  plan(input).assignments.map(({ nodeId }) => nodeId);
 
 const DRAIN = { kind: "drain-node", nodeId: node(DESK), deadlineMillis: 1, message: "" } as const;
 
@@ -108,7 +109,10 @@ test("a job for all nodes matches every listed machine", () => {
 
   cluster.submit(1, LISTED);
 
-  expect(matchingNodes(cluster.state, cluster.job(1))).toEqual({ ok: true, value: [SPARE, DESK].map(node) });
+  expect(matchingNodes(cluster.state, cluster.job(1))).toEqual({
+    ok: true,
+    value: [SPARE, DESK].map(node),
+  });
 });
 
 test("a job that requires a node on another machine is pointed to the field machine", () => {

@@ -6,7 +6,12 @@ import { permanentObstacle } from "./feasibility.ts";
 import { MissingUnits } from "./missing-units.ts";
 
 /** Conditions that pass, and so move no job. Without `machines`, the choice does not consult itself. */
-const UNDISTURBED = { isSuspect: false, isLowOnDisk: false, awaitsExemptionEnd: false, machines: null };
+const UNDISTURBED = {
+  isSuspect: false,
+  isLowOnDisk: false,
+  awaitsExemptionEnd: false,
+  machines: null,
+};
 
 /**
  * Chooses the machine for jobs that list several. Valid until the state changes.
@@ -32,7 +37,9 @@ export class MachineChoice {
   preferredTo({ node }: Capacity, requirements: NodeRequirements): string | undefined {
     const { machines } = requirements;
     if (machines === undefined) return undefined;
-    const chosen = this.#chosen.getOrInsertComputed(requirements, () => this.#choose(machines, requirements));
+    const chosen = this.#chosen.getOrInsertComputed(requirements, () =>
+      this.#choose(machines, requirements),
+    );
     return chosen === machineName(node.labels) ? undefined : chosen;
   }
 

@@ -15,7 +15,10 @@ export function matchingNodes(view: ClusterView, job: Job): Result<readonly Node
   const nodes = capacitiesOf({ view, suspects: none, lowOnDisk: none, inFlight: [] }).map(
     (capacity) => {
       const node = { ...capacity.node, liveness: "alive" } as const;
-      return { id: node.id, obstacle: unsuitedFor({ ...capacity, node, machines: null }, requirements) };
+      return {
+        id: node.id,
+        obstacle: unsuitedFor({ ...capacity, node, machines: null }, requirements),
+      };
     },
   );
   const matching = nodes.filter(({ obstacle }) => obstacle === null).map(({ id }) => id);

@@ -53,7 +53,9 @@ export class Turns {
     const key = peerKey(first.job);
     return heads.reduce(
       (best, head) =>
-        peerKey(head.job) === key && this.#comesFirst(head.job, best.job) && mayStart(head) ? head : best,
+        peerKey(head.job) === key && this.#comesFirst(head.job, best.job) && mayStart(head)
+          ? head
+          : best,
       first,
     );
   }

@@ -17,9 +17,16 @@ export type IdleNodes = {
 
 export const unmetDemands = (view: ClusterView): UnmetDemand => idleNodes(view).unmet;
 
-export function idleNodes(view: ClusterView, includes: (node: NodeRecord) => boolean = () => true): IdleNodes {
+export function idleNodes(
+  view: ClusterView,
+  includes: (node: NodeRecord) => boolean = () => true,
+): IdleNodes {
   const nodes = capacitiesOf({ view, suspects: new Set(), lowOnDisk: new Set(), inFlight: [] })
-    .map((one) => ({ ...one, machines: null, node: { ...one.node, liveness: "alive", drain: null } as const }))
+    .map((one) => ({
+      ...one,
+      machines: null,
+      node: { ...one.node, liveness: "alive", drain: null } as const,
+    }))
     .filter((one) => closedTo(one) === null && includes(one.node));
   const units = new MissingUnits(view);
   const obstacleOn = (one: Capacity, demand: Demand): Obstacle | null => {

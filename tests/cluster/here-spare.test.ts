@@ -53,7 +53,10 @@ describe.skipIf(isMissing("root", "unshare"))("a second machine with an ordinary
   }, SETUP_MILLIS);
 
   test("gets only the jobs with here that name it", async () => {
-    writeFileSync(lab.path("job.yaml"), "{here: ., machine: spare, pending_timeout: 30s, run: id -u}");
+    writeFileSync(
+      lab.path("job.yaml"),
+      "{here: ., machine: spare, pending_timeout: 30s, run: id -u}",
+    );
 
     await shell("nl run -f job.yaml", `${NOBODY}`);
     const hosts = await shell("nl map --here --shell -- 'hostname #{}' ::: 1 2 3 4", DESK);

@@ -41,7 +41,10 @@ function parseAccount(text: string): Account {
   }
   const own = process.getuid?.();
   if (own === 0 || own === found.uid) return accountOf(`user/${user}`, found);
-  throw new UsageError(`--account: only root can run jobs as ${name}`, `have ${name} run nl worker up, or run nl agent as root`);
+  throw new UsageError(
+    `--account: only root can run jobs as ${name}`,
+    `have ${name} run nl worker up, or run nl agent as root`,
+  );
 }
 
 const accountOf = (principal: string, user: UnixUser): Account => ({

@@ -9,7 +9,9 @@ const defaults = defaultNodeConfig({ cores: 1, profile: "development" });
 const permissions = { ...defaults.permissions, machine: "box" };
 const config = { ...defaults, permissions };
 const HOST = { config, login: { name: "me", uid: 1_000 }, labels: labelsOf("second") };
-const accounts = [{ ...HOST.login, gid: 1_000, home: "/", principal: "user/bea", needsAdmin: true }];
+const accounts = [
+  { ...HOST.login, gid: 1_000, home: "/", principal: "user/bea", needsAdmin: true },
+];
 
 const OFFERED = { account: "ann=me" };
 const WARNED = { warning: expect.stringContaining("another node has the host name box") };
@@ -31,7 +33,10 @@ test.each<[string, Partial<Parameters<typeof defaultAccount>[1]>]>([
   ["a login without a name", { login: null }],
   ["a login that the flag rejects", { login: { name: "CORP\\me", uid: 1_000 } }],
   ["the production profile", { config: { permissions, profile: "production" } }],
-  ["a node that has accounts", { config: { ...config, permissions: { ...permissions, accounts } } }],
+  [
+    "a node that has accounts",
+    { config: { ...config, permissions: { ...permissions, accounts } } },
+  ],
 ])("there is no default for %s", (_, change) => {
   expect(defaultAccount({ user: "ann", nodes: [] }, { ...HOST, ...change })).toEqual({});
 });

@@ -56,7 +56,9 @@ test("each waiting job is on one page, although the forecast changes between pag
 
   expect(ids.toSorted()).toEqual([...cluster.state.pending()].map(({ id }) => id));
   const why = new WhyWaiting(cluster.input);
-  expect(listed(cluster, 1_000).map((id) => why.of(id)?.position)).toEqual(ids.map((_, at) => at + 1));
+  expect(listed(cluster, 1_000).map((id) => why.of(id)?.position)).toEqual(
+    ids.map((_, at) => at + 1),
+  );
 });
 
 test.each(["x", "1", "1.2_", "~", "~1".repeat(257)])("rejects a malformed cursor (%#)", (text) => {

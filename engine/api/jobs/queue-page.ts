@@ -1,7 +1,12 @@
 import type { UnixMillis } from "../../model/ids.ts";
 import { FORECAST_MAX, nextStarts } from "../../scheduler/order/next-starts.ts";
 import type { ClusterView, QueuedJob } from "../../state/cluster-state.ts";
-import { type Anchor, isBefore, ordinalOf, type QueuePosition } from "../../state/store/pending-queue.ts";
+import {
+  type Anchor,
+  isBefore,
+  ordinalOf,
+  type QueuePosition,
+} from "../../state/store/pending-queue.ts";
 
 type QueuePage = { readonly jobs: readonly QueuedJob[]; readonly nextCursor: string };
 
@@ -44,7 +49,10 @@ function parseCursor(text: string): Cursor | null {
   const [, own, anchor, ordinals] = CURSOR.exec(text) ?? [];
   if (ordinals === undefined) return null;
   const last = parsePosition(own);
-  const early = ordinals.split("~").slice(1).map((one) => Number.parseInt(one, RADIX));
+  const early = ordinals
+    .split("~")
+    .slice(1)
+    .map((one) => Number.parseInt(one, RADIX));
   return { early: new Set(early), last: last && { ...last, anchor: parsePosition(anchor) } };
 }
 
@@ -55,6 +63,8 @@ function parsePosition(text: string | undefined): Anchor | undefined {
 }
 
 function cursorText({ early, last }: Cursor): string {
-  const positions = [last, last?.anchor].flatMap((one) => (one ? `${one.submittedAt}.${one.queueKey}` : []));
+  const positions = [last, last?.anchor].flatMap((one) =>
+    one ? `${one.submittedAt}.${one.queueKey}` : [],
+  );
   return [positions.join("_"), ...early.values().map((one) => one.toString(RADIX))].join("~");
 }

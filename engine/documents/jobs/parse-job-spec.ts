@@ -164,8 +164,11 @@ export function firstIssue(issues: readonly Issue[], written: Written): SpecErro
       return wrongType(field, issue.expected, { value: issue.input, text: written(path) });
     case "invalid_value":
       return notOneOf(field, issue.values.map(String), issue.input);
-    case "invalid_union":
+    case "invalid_union": {
+      const item = Array.isArray(issue.input) && issue.errors.flat().find((one) => one.path.length);
+      if (item) return firstIssue([{ ...item, path: [...issue.path, ...item.path] }], written);
       return wrongType(field, "string", { value: issue.input, text: written(path) });
+    }
     default:
       return specError(field, issue.message);
   }

@@ -553,7 +553,8 @@ export const JOB_FIELDS = {
     level: 5,
     format: { pattern: /^[!-~]{1,255}$/, message: "must be a host name", hint: "machine: build-1" },
     acceptsList: true,
-    description: "Host name of the machine that has the `here` directory, or several for failover; the CLI sets its own",
+    description:
+      "Host name of the machine that has the `here` directory, or several for failover; the CLI sets its own",
   },
   umask: {
     type: "text",

@@ -61,7 +61,12 @@ test.each([
 test("all steps of a run pass the queue, except those with a lower priority", () => {
   const cluster = busy();
   const after = [{ job: "a", when: "success" }] as const;
-  const steps = [{ name: "a" }, { name: "b", after, ...KEY }, { name: "c", after, ...KEY }, { name: "d", priority: 10 }];
+  const steps = [
+    { name: "a" },
+    { name: "b", after, ...KEY },
+    { name: "c", after, ...KEY },
+    { name: "d", priority: 10 },
+  ];
   cluster.run(putNightly({ jobs: steps.map(scheduledJob) }));
 
   cluster.fire(RUN);
@@ -106,7 +111,8 @@ test("a manual run is queued last", () => {
 test("a run of a backfill is queued last", () => {
   const cluster = busy();
   const { name, order } = putNightly();
-  const revision = cluster.state.records(SCHEDULE).get(name)?.revision ?? cluster.state.appliedIndex;
+  const revision =
+    cluster.state.records(SCHEDULE).get(name)?.revision ?? cluster.state.appliedIndex;
   const range = { from: minute(-1), to: minute(-1), total: 1, maxParallel: 1, rerun: false };
   const plan = { ...order, backfillId: "b", ...range, ...WHOLE_RUNS };
   cluster.run({ kind: "start-backfill", name, revision, plan });
@@ -152,7 +158,12 @@ test("the position outlasts the anchor's deletion, a take-over and a restore", (
   cluster.collect(2);
   cluster.change({ ...putNightly(), mayUseAll: true }, { principal: "user/bea" });
 
-  const bootstrap = { clusterId: "c2", clusterName: "new", at: cluster.now, members: [nodeInfo(7)] };
+  const bootstrap = {
+    clusterId: "c2",
+    clusterName: "new",
+    at: cluster.now,
+    members: [nodeInfo(7)],
+  };
   const state = restoreState(cluster.state, bootstrap);
 
   expect(state.records(SCHEDULE).get("nightly")?.principal).toBe("user/bea");

@@ -49,7 +49,9 @@ function competitionTest(idle: IdleNodes, schedule: Schedule): (demand: Demand) 
   const known = new Map<string, readonly NodeId[]>();
   const nodesOf = (demand: Demand) =>
     known.getOrInsertComputed(demand.key, () => awaitedNodes(idle, demand));
-  const own = new Set(schedule.jobs.flatMap(({ spec }) => nodesOf(readDemand(spec, schedule.principal))));
+  const own = new Set(
+    schedule.jobs.flatMap(({ spec }) => nodesOf(readDemand(spec, schedule.principal))),
+  );
   return (demand) => nodesOf(demand).some((id) => own.has(id));
 }
 

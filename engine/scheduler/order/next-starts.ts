@@ -48,7 +48,12 @@ function* forecast(view: ClusterView): Generator<QueuedJob> {
   const kinds = firstKinds(view, view.appliedAt);
   // Shares and turns keep the order of jobs that count against the same limits.
   if (new Set(kinds.map(({ first }) => limitsKey(first))).size < 2) return;
-  const capacities = capacitiesOf({ view, suspects: new Set(), lowOnDisk: new Set(), inFlight: [] });
+  const capacities = capacitiesOf({
+    view,
+    suspects: new Set(),
+    lowOnDisk: new Set(),
+    inFlight: [],
+  });
   const heads: Head[] = kinds
     .filter(({ demand }) => capacities.some((one) => permanentObstacle(one, demand) === null))
     .map((kind) => ({ job: kind.first, demand: kind.demand, others: kind.others() }))
@@ -64,7 +69,8 @@ function* forecast(view: ClusterView): Generator<QueuedJob> {
       const ended = running.shift();
       if (ended === undefined) return;
       shares.release(ended);
-      if (heads.every(({ job }) => job.principal !== ended.principal)) shares.retire(ended.principal);
+      if (heads.every(({ job }) => job.principal !== ended.principal))
+        shares.retire(ended.principal);
       continue;
     }
     shares.take(head.job);

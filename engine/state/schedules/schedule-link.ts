@@ -21,7 +21,11 @@ type RunLink = {
 };
 
 /** The additions are stored in fields of their own, because the encoding of the link is released. */
-export type StartingRun = RunLink & { readonly cause?: RunCause; readonly hasOwnValues?: boolean; readonly anchor?: Anchor | undefined };
+export type StartingRun = RunLink & {
+  readonly cause?: RunCause;
+  readonly hasOwnValues?: boolean;
+  readonly anchor?: Anchor | undefined;
+};
 
 export type FlowRun = Omit<RunLink, "jobCount">;
 

@@ -30,7 +30,10 @@ type Request = {
 /** What a command does to runs. A dry run and the change itself both call it (ADR-0083). */
 export function editEffects(view: ClusterView, request: Request): Required<Effects> {
   const { body, principal, now, planned } = request;
-  const unplaceable = [...unplaceableJobs(view, body, principal), ...unusableMachines(view, body, principal)];
+  const unplaceable = [
+    ...unplaceableJobs(view, body, principal),
+    ...unusableMachines(view, body, principal),
+  ];
   const before = view.records(SCHEDULE).get(body.name);
   const wanted = { ...body.order, id: body.name, principal };
   const ofOwner = ownerEffects(view, wanted, before);

@@ -23,5 +23,10 @@ export function unusableMachines(
       return `schedule ${schedule} cannot run on ${machine}: ${reason}; see nl help machines`;
     });
   });
-  return [...new Set(messages)].map((message) => ({ kind: "machine", schedule, instants: [], message }));
+  return [...new Set(messages)].map((message) => ({
+    kind: "machine",
+    schedule,
+    instants: [],
+    message,
+  }));
 }

@@ -186,7 +186,11 @@ export interface FireSchedule {
     | number
     | undefined;
   /** The latest decided time that the leader knew. Since feature level 10. */
-  lastAt?: number | undefined;
+  lastAt?:
+    | number
+    | undefined;
+  /** The waiting job behind which the run is queued. From feature level 11. */
+  anchorId?: string | undefined;
 }
 
 export interface NeededTime {
@@ -1290,6 +1294,7 @@ function createBaseFireSchedule(): FireSchedule {
     nextWall: undefined,
     wallTime: undefined,
     lastAt: undefined,
+    anchorId: undefined,
   };
 }
 
@@ -1342,6 +1347,9 @@ export const FireSchedule: MessageFns<FireSchedule> = {
     }
     if (message.lastAt !== undefined) {
       writer.uint32(656).uint64(message.lastAt);
+    }
+    if (message.anchorId !== undefined) {
+      writer.uint32(666).string(message.anchorId);
     }
     return writer;
   },
@@ -1487,6 +1495,14 @@ export const FireSchedule: MessageFns<FireSchedule> = {
             message.lastAt = longToNumber(reader.uint64());
             continue;
           }
+          case 83: {
+            if (tag !== 666) {
+              break;
+            }
+
+            message.anchorId = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1520,6 +1536,7 @@ export const FireSchedule: MessageFns<FireSchedule> = {
     message.nextWall = object.nextWall ?? undefined;
     message.wallTime = object.wallTime ?? undefined;
     message.lastAt = object.lastAt ?? undefined;
+    message.anchorId = object.anchorId ?? undefined;
     return message;
   },
 };
