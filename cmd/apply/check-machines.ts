@@ -19,7 +19,7 @@ type Options = {
 
 type Checking = Options & {
   readonly client: Client;
-  /** The nodes that offer the caller's account. The server warns of machines without one. */
+  readonly principal: string;
   readonly nodes: readonly Node[];
   readonly losses: readonly MachineLoss[];
   /** By machine and directory, so that each is tested once. */
@@ -38,11 +38,9 @@ export async function withMachineChecks(
 ): Promise<readonly Step[]> {
   if (!steps.some(({ failovers }) => failovers?.length)) return steps;
   const { user } = orFail(await client.whoAmI());
-  const nodes = orFail(await client.listNodes()).nodes.filter(({ labels }) =>
-    offersAccount(labels, `user/${user}`),
-  );
+  const { nodes } = orFail(await client.listNodes());
   const losses = orFail(await client.getLosses()).machines;
-  const checking = { ...options, client, nodes, losses, tests: new Map() };
+  const checking = { ...options, client, principal: `user/${user}`, nodes, losses, tests: new Map() };
   return Promise.all(steps.map((step) => withWarnings(step, checking)));
 }
 
@@ -72,16 +70,19 @@ const nodesOn = (machine: string, { nodes }: Checking): readonly Node[] =>
 
 function quorumWarning(list: string, checking: Checking): string {
   const [first = ""] = listedMachines(list);
-  const ids = nodesOn(first, checking).map(({ id }) => id);
-  const loss = checking.losses.find(({ nodes }) => nodes.some((id) => ids.includes(id)));
-  return loss?.quorumLost
+  const own = nodesOn(first, checking);
+  const loss = checking.losses.find(({ nodes }) => own.some(({ id }) => nodes.includes(id)));
+  // There is no report if all nodes but personal workers are on one machine.
+  const isFatal = loss?.quorumLost ?? own.some(({ roles }) => roles.includes("server"));
+  return isFatal
     ? `cannot fail over if ${first} is lost, because the cluster then has no quorum; that needs servers on three machines: nl help machines`
     : "";
 }
 
 async function directoryWarning(location: Location, checking: Checking): Promise<string> {
   const { here, machine } = location;
-  const nodes = nodesOn(machine, checking);
+  const nodes = nodesOn(machine, checking).filter((one) => offersAccount(one, checking.principal));
+  // The server warns of a machine without the account.
   if (checking.isPreview || nodes.length === 0) return "";
   if (!nodes.some(({ liveness, eligibility }) => liveness === "alive" && eligibility === "ready")) {
     return notTested(machine, "it is down or drained");

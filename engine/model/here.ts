@@ -26,8 +26,11 @@ export function hereLabels({ accounts, machine, shared }: Permissions): NodeLabe
   ]);
 }
 
-export const offersAccount = (labels: NodeLabels, principal: string): boolean =>
-  accountLabel(principal) in labels;
+/** A personal worker can claim any label, but offers only its owner's account. */
+export const offersAccount = (
+  { labels, owner }: { readonly labels: NodeLabels; readonly owner?: string | undefined },
+  principal: string,
+): boolean => accountLabel(principal) in labels && (owner || principal) === principal;
 
 /** Whether the user's account on this node is root or nl's own, and so can read nl's keys. */
 export const accountNeedsAdmin = (labels: NodeLabels, principal: string): boolean =>

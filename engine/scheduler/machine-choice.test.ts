@@ -3,6 +3,7 @@ import { MACHINES_LEVEL } from "../model/feature-level.ts";
 import { levelOfSpec } from "../model/job-fields/spec-defaults.ts";
 import type { RegisterNode } from "../state/command.ts";
 import { slotKeyOf } from "../state/jobs/attempts/assigned-ahead.ts";
+import { addPersonalWorker } from "../state/testing/personal-worker.ts";
 import { job, node, specWith } from "../state/testing/test-cluster.ts";
 import { matchingNodes } from "./matching-nodes.ts";
 import { plan } from "./plan.ts";
@@ -64,6 +65,18 @@ test.each<[string, (cluster: PlannedCluster) => unknown]>([
   expect(plannedNodes(cluster)).toEqual([]);
   expect(why?.words).toStartWith(words);
   expect(why?.nodes[1]?.reason).toBe("gets the job only if desk is lost or drained");
+});
+
+test("the owner's personal worker counts, and another user's does not, whatever it claims", () => {
+  const cluster = machines({ labels: {} });
+  cluster.submit(1, LISTED);
+  addPersonalWorker(cluster, "user/eve", on("desk"));
+  const { nodeId } = addPersonalWorker(cluster, "user/alice", on("desk"));
+  expect(plannedNodes(cluster)).toEqual([nodeId]);
+
+  cluster.run({ kind: "mark-node", nodeId, liveness: "lost" });
+
+  expect(plannedNodes(cluster)).toEqual([node(SPARE)]);
 });
 
 test("a retry stays on the first machine", () => {

@@ -70,6 +70,7 @@ describe.skipIf(isMissing("root", "unshare"))("a second machine with an ordinary
     const output = await apply(".", [DESK, "spare"]);
 
     expect(output).toMatch(/warning: schedule etl no longer gets your .*PATH/);
+    expect(output).toContain(`cannot fail over if ${DESK} is lost`);
     expect(output).not.toMatch(/moves|takes machine|would fail|cannot run/);
   });
 
@@ -86,7 +87,7 @@ describe.skipIf(isMissing("root", "unshare"))("a second machine with an ordinary
     const output = await apply("private", [DESK, "spare", "typo"]);
 
     expect(output).toMatch(/would fail on spare: .*private/);
-    expect(output).toContain("cannot run on typo: no node that runs jobs has that host name");
+    expect(output).toContain("cannot run on typo: no node for your jobs has that host name");
     expect(output).not.toContain(`on ${DESK}`);
     expect(await shell("nl ps --all")).not.toContain("nl-apply");
   });

@@ -25,7 +25,7 @@ export type DefaultAccount = { readonly account?: string; readonly warning?: str
 export async function readCaller(client: Client): Promise<Caller> {
   const { user } = orFail(await client.whoAmI());
   const nodes = orFail(await client.listNodes())
-    .nodes.filter(({ labels }) => offersAccount(labels, `user/${user}`))
+    .nodes.filter((node) => offersAccount(node, `user/${user}`))
     .map(({ labels }) => ({ machine: machineName(labels), labels: machineIdentity(labels) }));
   return { user, nodes };
 }

@@ -10,6 +10,7 @@ import type { Losses, MachineLoss } from "../../model/node/losses.ts";
 import type { NodeConfig } from "../../model/node/node-config.ts";
 import { settingsLabels } from "../../model/node/server-settings.ts";
 import type { ScheduleSpec } from "../../state/schedules/schedule.ts";
+import { addPersonalWorker } from "../../state/testing/personal-worker.ts";
 import { blobId } from "../../state/testing/stored-data.ts";
 import { joinCommands, workerInfo } from "../../state/testing/temporary-worker.ts";
 import { job, node, nodeInfo, TestCluster } from "../../state/testing/test-cluster.ts";
@@ -90,6 +91,18 @@ test("a list of machines survives a loss while two of them are up and offer the 
 
   expect(fleet.column("schedules")).toEqual([["one"], [], []]);
   expect(fleet.column("schedules", { down: [1] })).toEqual([[], ["both"], []]);
+});
+
+test("a listed workstation counts while its personal worker is up", () => {
+  const fleet = new Fleet();
+  fleet.configure(1, {}, { "nl.account/user/alice": "" });
+  const { nodeId } = addPersonalWorker(fleet, "user/alice", { labels: { "nl.host": "laptop" } });
+  fleet.schedule("etl", { here: "/srv", machine: "desk,laptop" });
+  expect(fleet.column("schedules")).toEqual([[], [], []]);
+
+  fleet.run({ kind: "mark-node", nodeId, liveness: "lost" });
+
+  expect(fleet.column("schedules")).toEqual([["etl"], [], []]);
 });
 
 test("containers are told apart by a node, and name the others on their host", () => {

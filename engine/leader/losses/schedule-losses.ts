@@ -113,9 +113,14 @@ function nodeDependency(step: Step, idle: IdleNodes, machines: Machines): Depend
   if (down.length >= (step.isOnAllNodes ? 1 : open.length)) {
     return unavailable(`${subject(down)} down`);
   }
-  return step.isOnAllNodes
-    ? { reason: "", machines: open.flatMap(({ id }) => machines.of(id) ?? []) }
-    : dependsOn(machines.onlyOneWith(open.map(({ id }) => id)));
+  if (step.isOnAllNodes) {
+    return { reason: "", machines: open.flatMap(({ id }) => machines.of(id) ?? []) };
+  }
+  // A user's workstation is no machine of the report, but it counts if her job lists it.
+  const isWorkstation = ({ id, owner }: NodeRecord): boolean =>
+    owner !== undefined && machines.isUp(id) && machines.of(id) === undefined;
+  if (step.demand.requirements.machines && open.some(isWorkstation)) return dependsOn(undefined);
+  return dependsOn(machines.onlyOneWith(open.map(({ id }) => id)));
 }
 
 const subject = (nodes: readonly NodeRecord[]): string =>

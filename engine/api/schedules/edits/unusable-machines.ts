@@ -19,7 +19,7 @@ export function unusableMachines(
         idleNodes(view, ({ labels }) => machineName(labels) === machine),
       );
       if (nodes.suitableFor(demand).length > 0) return [];
-      const reason = nodes.unmet(demand) || "no node that runs jobs has that host name";
+      const reason = nodes.unmet(demand) || "no node for your jobs has that host name";
       return `schedule ${schedule} cannot run on ${machine}: ${reason}; see nl help machines`;
     });
   });
