@@ -1,4 +1,3 @@
-import { personalSettings } from "./settings/personal-settings.ts";
 import { writeSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { succeeds } from "../../engine/lib/result.ts";
@@ -31,6 +30,7 @@ import { awaitSavedAddress } from "./own-address.ts";
 import { runDoctor } from "./run-doctor.ts";
 import { nodeSettings } from "./settings/node-settings.ts";
 import { withSealed } from "./settings/permission-flags.ts";
+import { personalSettings } from "./settings/personal-settings.ts";
 import { type ReloadSettings, runningSettings } from "./settings/running-settings.ts";
 import { SETTING_ARGS, SETTINGS_REPEAT, settingArgs } from "./settings/settings.ts";
 import { rejectLimitsUnlessTemporary, runTemporaryWorker } from "./temporary-worker.ts";

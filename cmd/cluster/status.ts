@@ -1,9 +1,9 @@
-import { withoutPersonal } from "../../engine/model/node/personal-node.ts";
 import type { ClusterStatus, Node } from "../../engine/client/client.ts";
 import { formatDuration } from "../../engine/lib/format-duration.ts";
 import type { Losses } from "../../engine/model/node/losses.ts";
 import { statusOf, takesJobs } from "../../engine/model/node/node-status.ts";
 import { withoutHints } from "../../engine/model/node/node-warnings.ts";
+import { withoutPersonal } from "../../engine/model/node/personal-node.ts";
 import { pauseText } from "../../engine/model/notes/pause-text.ts";
 import { approvalsText } from "../../engine/ui/view/attention.ts";
 import { type JobCounts, totalJobCount, wholeJobs } from "../../engine/ui/view/job-counts.ts";

@@ -1,8 +1,8 @@
-import { ownerName } from "../../engine/model/node/personal-node.ts";
 import type { Node } from "../../engine/client/client.ts";
 import { compareNaturally } from "../../engine/model/node/compare-naturally.ts";
 import { hostNameOf } from "../../engine/model/node/node-labels.ts";
 import { statusOf } from "../../engine/model/node/node-status.ts";
+import { ownerName } from "../../engine/model/node/personal-node.ts";
 import { nodeNotes } from "../../engine/ui/view/node-notes.ts";
 import { problemsFirst } from "../../engine/ui/view/node-order.ts";
 import { command, switchFlag } from "../cli/command.ts";

@@ -1,4 +1,3 @@
-import { detailWithWorker } from "../scheduler/awaited-worker.ts";
 import { clip } from "../lib/clean-text.ts";
 import { localDate } from "../lib/local-time.ts";
 import { err, ok, type Result } from "../lib/result.ts";
@@ -13,6 +12,7 @@ import type {
   SealedSecret,
   TargetSecrets,
 } from "../platform/notifier.ts";
+import { detailWithWorker } from "../scheduler/awaited-worker.ts";
 import { mayStillUse } from "../state/access/owner-rights.ts";
 import { itemOf } from "../state/arrays/element-id.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";

@@ -1,9 +1,9 @@
-import { rejectionError } from "../state/rejection-table.ts";
 import { unreachable } from "../lib/assert.ts";
 import { type NlError, nlError } from "../model/error-code.ts";
 import type { NodeId } from "../model/ids.ts";
 import type { ProposeFailure } from "../replica/replica.ts";
 import type { Rejection } from "../state/command.ts";
+import { rejectionError } from "../state/rejection-table.ts";
 
 /** The error for an executor whose report or registration did not enter the log. */
 export function proposeError(failure: ProposeFailure): NlError {

@@ -26,7 +26,7 @@ import {
   stagingOf,
 } from "../storage/data-directory.ts";
 import { syncPath } from "../storage/node-files.ts";
-import { isWorkerOnly, markTemporary, rememberServers, markPersonal } from "./known-servers.ts";
+import { isWorkerOnly, markPersonal, markTemporary, rememberServers } from "./known-servers.ts";
 import { type NodeAddresses, readNodeAddresses, writeNodeAddresses } from "./node-addresses.ts";
 
 /** Creates the directory of a node that joins a cluster, and changes a node's address. */

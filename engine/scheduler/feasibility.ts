@@ -1,7 +1,7 @@
-import { mayReceive } from "../state/nodes/personal-workers.ts";
 import { firstLack, type Need } from "../model/constraints.ts";
 import { isPlainReserved } from "../model/node/plain-access.ts";
 import type { NodeRecord } from "../state/cluster-state.ts";
+import { mayReceive } from "../state/nodes/personal-workers.ts";
 import type { Demand, NodeRequirements } from "../state/store/demand.ts";
 import type { Capacity } from "./capacity.ts";
 import type { UnitObstacle } from "./missing-units.ts";

@@ -1,6 +1,6 @@
 import type { AttemptId, JobId, NodeId, UnixMillis } from "../model/ids.ts";
 import type { Placement } from "../model/job-spec.ts";
-import type { ClusterView, QueuedJob, NodeRecord } from "../state/cluster-state.ts";
+import type { ClusterView, NodeRecord, QueuedJob } from "../state/cluster-state.ts";
 import type { Assignment } from "../state/command.ts";
 import { grownMemoryOf } from "../state/jobs/attempts/grow-memory.ts";
 import type { Demand } from "../state/store/demand.ts";

@@ -1,5 +1,3 @@
-import { workerCause } from "./awaited-worker.ts";
-import { mayReceive } from "../state/nodes/personal-workers.ts";
 import { unreachable } from "../lib/assert.ts";
 import type { JobId, NodeId, UnixMillis } from "../model/ids.ts";
 import type { NodeChange } from "../model/node/node-change.ts";
@@ -10,8 +8,10 @@ import type { ClusterView, Job, SpecRecord } from "../state/cluster-state.ts";
 import { isQueued } from "../state/jobs/attempts/assigned-ahead.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
 import { summarize } from "../state/log-command.ts";
+import { mayReceive } from "../state/nodes/personal-workers.ts";
 import { QUOTA, quotaOf, quotaSubjectsOf } from "../state/quotas/quota.ts";
 import type { Demand, NodeRequirements } from "../state/store/demand.ts";
+import { workerCause } from "./awaited-worker.ts";
 import { blockedBy } from "./blocked-by.ts";
 import { type Capacity, capacitiesOf, demandOf } from "./capacity.ts";
 import {
@@ -25,11 +25,11 @@ import {
 import { AvoidedNodes, type AvoidInput } from "./failures/avoided-nodes.ts";
 import {
   closedTo,
+  isOutdated,
   type Missing,
   type Obstacle,
   obstacleFor,
   permanentObstacle,
-  isOutdated,
 } from "./feasibility.ts";
 import { awaitedItems } from "./inputs/awaited-items.ts";
 import { HeldBackJobs } from "./inputs/held-back-jobs.ts";

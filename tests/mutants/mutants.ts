@@ -1,4 +1,3 @@
-import { PERSONAL_MUTANTS } from "./personal-mutants.ts";
 import { AHEAD_MUTANTS } from "./ahead-mutants.ts";
 import { BUCKET_MUTANTS } from "./bucket-mutants.ts";
 import { CARRY_MUTANTS } from "./carry-mutants.ts";
@@ -15,6 +14,7 @@ import { NODE_MUTANTS } from "./node-mutants.ts";
 import { NOTIFICATION_MUTANTS } from "./notification-mutants.ts";
 import { ORDER_MUTANTS } from "./order-mutants.ts";
 import { OWN_MUTANTS } from "./own-mutants.ts";
+import { PERSONAL_MUTANTS } from "./personal-mutants.ts";
 import { RERUN_MUTANTS } from "./rerun-mutants.ts";
 import { RESOURCE_MUTANTS } from "./resource-mutants.ts";
 import { STORE_MUTANTS } from "./store-mutants.ts";

@@ -1,8 +1,8 @@
-import { PERSONAL_MINIMA, type PersonalCounter } from "./personal/personal-coverage.ts";
 import { BUCKET_MINIMA, type BucketCounter } from "./bucket/bucket-coverage.ts";
 import { FAULTS, type Fault } from "./fault.ts";
 import { LEASE_MINIMA, type LeaseCounter } from "./lease/lease-coverage.ts";
 import { MACHINES_MINIMA, type MachinesCounter } from "./machines/machines-coverage.ts";
+import { PERSONAL_MINIMA, type PersonalCounter } from "./personal/personal-coverage.ts";
 import { STORE_MINIMA, type StoreCounter } from "./store/store-coverage.ts";
 
 /** How often each fault and situation occurred in one run. Too little coverage fails a batch. */

@@ -1,4 +1,3 @@
-import { createPersonalWorld } from "./personal/personal-world.ts";
 import { brokenProfile } from "./broken/broken-profile.ts";
 import { carryProfile } from "./carry/carried-count.ts";
 import { clockProfile } from "./clocks/clock-profile.ts";
@@ -9,6 +8,7 @@ import { createMachinesWorld } from "./machines/machines-world.ts";
 import { bucketProfile, storeProfile } from "./node/node-profile.ts";
 import { NodeSimulation } from "./node/node-simulation.ts";
 import { pauseProfile } from "./pauses/pause-profile.ts";
+import { createPersonalWorld } from "./personal/personal-world.ts";
 import { createRecordsWorld } from "./records/records-world.ts";
 import { type CreateWorld, type Limits, NO_LIMITS, type Trace, type World } from "./run.ts";
 import { SqliteSimulation } from "./sqlite/sqlite-simulation.ts";

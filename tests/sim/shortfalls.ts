@@ -1,10 +1,10 @@
-import { PERSONAL_MINIMA } from "./personal/personal-coverage.ts";
 import { BUCKET_MINIMA } from "./bucket/bucket-coverage.ts";
 import { MODEL_FAULTS } from "./core/core-faults.ts";
 import type { Coverage } from "./coverage.ts";
 import { FAULTS, type Fault } from "./fault.ts";
 import { LEASE_MINIMA } from "./lease/lease-coverage.ts";
 import { MACHINES_MINIMA } from "./machines/machines-coverage.ts";
+import { PERSONAL_MINIMA } from "./personal/personal-coverage.ts";
 import { median, type RunReport, total } from "./run.ts";
 import { STORE_MINIMA } from "./store/store-coverage.ts";
 

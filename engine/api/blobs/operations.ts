@@ -4,7 +4,7 @@ import { OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { isSelf, readWire, rejectOther } from "../nodes/worker.ts";
 import { CHUNK_BYTES, type Operation, read, write } from "../operations/declare.ts";
-import { OWN_NODE, SERVERS_OR_OWN_NODE, andPersonal } from "../operations/grants.ts";
+import { andPersonal, OWN_NODE, SERVERS_OR_OWN_NODE } from "../operations/grants.ts";
 import type { Handler } from "../operations/handler.ts";
 import { ordersToWire, reportFromWire } from "./blob-wire.ts";
 import { getInputs } from "./get-inputs.ts";

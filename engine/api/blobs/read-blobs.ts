@@ -1,4 +1,3 @@
-import { isPersonalCaller } from "../../security/personal-binding.ts";
 import {
   BlobsService,
   type ReadBlobsRequest,
@@ -15,6 +14,7 @@ import { failWith, type NlError } from "../../model/error-code.ts";
 import type { AttemptId, NodeId } from "../../model/ids.ts";
 import type { BlobRange, BlobSlice } from "../../platform/blob-store.ts";
 import { blobLocation } from "../../scheduler/inputs/manifest-of.ts";
+import { isPersonalCaller } from "../../security/personal-binding.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import type { Handler } from "../operations/handler.ts";
 import type { ApiContext } from "../pipeline/context.ts";

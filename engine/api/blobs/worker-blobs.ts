@@ -1,8 +1,8 @@
-import { isPersonalCaller } from "../../security/personal-binding.ts";
 import type { LocalData } from "../../blobs/local-data.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
+import { isPersonalCaller } from "../../security/personal-binding.ts";
 import type { CallServer } from "../nodes/control-link.ts";
 import { readWire } from "../nodes/worker.ts";
 import type { Caller } from "../pipeline/caller.ts";

@@ -1,8 +1,4 @@
-import { rejectPersonalToken } from "./personal-token.ts";
-import { isAdmin } from "../access/node-account.ts";
-import { permissionDenied } from "../pipeline/permission-denied.ts";
-import { rejectUnlessOwner } from "../pipeline/caller.ts";
-import { type JoinRequest, ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
+import { ClusterService, type JoinRequest } from "../../../proto/gen/nl/v1/cluster.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { V1_LEVEL, WORKERS_LEVEL } from "../../model/feature-level.ts";
@@ -19,10 +15,14 @@ import type { NodeRecord, NodeRole } from "../../state/cluster-state.ts";
 import type { JoiningNode } from "../../state/command.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import { grantCredential } from "../access/credential-grant.ts";
+import { isAdmin } from "../access/node-account.ts";
 import { serversOf } from "../nodes/worker-session.ts";
 import type { Handler } from "../operations/handler.ts";
+import { rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
+import { permissionDenied } from "../pipeline/permission-denied.ts";
 import { proposeOne } from "../pipeline/propose.ts";
+import { rejectPersonalToken } from "./personal-token.ts";
 
 const LIFETIME_MILLIS_MAX = 30 * 24 * 3_600_000;
 export const USES_MAX = 1_000;

@@ -1,9 +1,7 @@
-import { isAdmin } from "../access/node-account.ts";
-import { rejectNode } from "../pipeline/caller.ts";
 import {
+  ClusterService,
   type FormerMember,
   type Member,
-  ClusterService,
 } from "../../../proto/gen/nl/v1/cluster.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
@@ -14,7 +12,9 @@ import { dataOnlyOn } from "../../state/blobs/uncopied-data.ts";
 import { wasRemoved } from "../../state/cluster/worker-names.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 import { unknownNode } from "../../state/nodes/rejection.ts";
+import { isAdmin } from "../access/node-account.ts";
 import type { Handler } from "../operations/handler.ts";
+import { rejectNode } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { noLeader } from "../pipeline/errors.ts";
 import { proposeOne } from "../pipeline/propose.ts";

@@ -12,12 +12,12 @@ import {
 } from "../operations/declare.ts";
 import {
   ADMINS,
+  andPersonal,
   OPERATORS,
+  OWNERS_OR_ADMINS,
   SERVERS,
   USERS,
   USERS_AND_NODES,
-  andPersonal,
-  OWNERS_OR_ADMINS,
 } from "../operations/grants.ts";
 import { getLosses } from "./get-losses.ts";
 import { createJoinToken, join, revokeJoinToken, USES_MAX } from "./joining.ts";

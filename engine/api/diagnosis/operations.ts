@@ -6,7 +6,7 @@ import { LOG_LINES, LOG_LINES_MAX } from "../../model/node/diagnosis.ts";
 import { clusterEvent } from "../../records/cluster-schema.ts";
 import { count } from "../http/input.ts";
 import { type Operation, read } from "../operations/declare.ts";
-import { ADMINS, USERS_AND_NODES, andPersonal } from "../operations/grants.ts";
+import { ADMINS, andPersonal, USERS_AND_NODES } from "../operations/grants.ts";
 import type { Handler } from "../operations/handler.ts";
 import { clusterEvents } from "./cluster-events.ts";
 import { checkNode, readNodeLog } from "./diagnose-node.ts";

@@ -1,4 +1,3 @@
-import { bindingOf } from "../../security/personal-binding.ts";
 import type { IncomingMessage } from "node:http";
 import { ClusterService, JoinRequest, JoinResponse } from "../../../proto/gen/nl/v1/cluster.ts";
 import { hostOf } from "../../lib/host-of.ts";
@@ -10,6 +9,7 @@ import type { Logger } from "../../platform/logger.ts";
 import { certificatesIn, type TlsIdentity } from "../../security/certificates/certificate-files.ts";
 import { certifyNode, readRequest } from "../../security/certificates/certificates.ts";
 import type { LoadAuthorities } from "../../security/certificates/held-certificates.ts";
+import { bindingOf } from "../../security/personal-binding.ts";
 import { hashJoinSecret } from "../../security/tokens/join-token.ts";
 import type { Api } from "../pipeline/api.ts";
 import { Gate } from "../pipeline/gate.ts";

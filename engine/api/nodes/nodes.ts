@@ -1,4 +1,3 @@
-import type { ApiContext } from "../pipeline/context.ts";
 import { type DrainNodeRequest, NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
@@ -10,6 +9,7 @@ import { needsLevel } from "../access/errors.ts";
 import { probeNodes } from "../diagnosis/probe-node.ts";
 import type { Handler } from "../operations/handler.ts";
 import { rejectNode } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
 import { nodePools } from "../resources/pool-messages.ts";

@@ -18,12 +18,12 @@ import {
 import {
   ADMINS,
   ADMINS_OR_NODES,
-  OWNERS_OR_OWN_NODE,
+  andPersonal,
   OWN_NODE,
+  OWNERS_OR_OWN_NODE,
   SERVERS,
   USERS,
   USERS_AND_NODES,
-  andPersonal,
 } from "../operations/grants.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readLocalUsage } from "../usage/live-usage.ts";

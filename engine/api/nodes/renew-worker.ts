@@ -1,4 +1,3 @@
-import { bindingOf } from "../../security/personal-binding.ts";
 import {
   type HoldAuthoritiesRequest,
   type RenewNodeRequest,
@@ -12,6 +11,7 @@ import type { NodeId } from "../../model/ids.ts";
 import type { CertificateFileError } from "../../security/certificates/certificate-files.ts";
 import { certifyNode } from "../../security/certificates/certificates.ts";
 import type { HeldCertificates } from "../../security/certificates/held-certificates.ts";
+import { bindingOf } from "../../security/personal-binding.ts";
 import type { NodeRecord } from "../../state/cluster-state.ts";
 import { asThisNode, callOneNode } from "../pipeline/call-node.ts";
 import type { Caller } from "../pipeline/caller.ts";

@@ -1,10 +1,10 @@
-import { isPersonalCaller } from "../../security/personal-binding.ts";
 import type { RegisterNode as RegisterMessage } from "../../../proto/gen/nl/v1/command.ts";
 import type { RegisterResponse } from "../../../proto/gen/nl/v1/worker.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import type { AttemptId, Index, NodeId } from "../../model/ids.ts";
 import type { Heartbeat } from "../../platform/control-link.ts";
+import { isPersonalCaller } from "../../security/personal-binding.ts";
 import type { RegisterNode } from "../../state/command.ts";
 import { reportFromWire } from "../../state/jobs/attempts/report-attempts.ts";
 import { registerFromWire } from "../../state/nodes/register-node.ts";

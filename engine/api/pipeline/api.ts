@@ -1,5 +1,3 @@
-import { withoutPersonal } from "../../model/node/personal-node.ts";
-import { isPersonalCaller } from "../../security/personal-binding.ts";
 import { isDeepStrictEqual } from "node:util";
 import {
   type BackupChunk,
@@ -19,6 +17,7 @@ import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { assert } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
+import { withoutPersonal } from "../../model/node/personal-node.ts";
 import type { Change } from "../../model/notes/change-text.ts";
 import { POLICIES } from "../../model/operations.ts";
 import { USER_LIMITS } from "../../model/users/user-limits.ts";
@@ -29,6 +28,7 @@ import type {
   ResultRequest,
 } from "../../platform/result-reader.ts";
 import type { TaskRequest, TaskSecret } from "../../platform/task-host.ts";
+import { isPersonalCaller } from "../../security/personal-binding.ts";
 import { FollowBlobs } from "../blobs/follow-blobs.ts";
 import { readChanges } from "../changes/get-changes.ts";
 import { DigestCache } from "../cluster/digest-cache.ts";

@@ -1,4 +1,4 @@
-import { err, ok, type Result, orNull } from "../../lib/result.ts";
+import { err, ok, orNull, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
 import type { Rpc } from "../../model/wire/rpc.ts";

@@ -1,4 +1,3 @@
-import { matchesRecord } from "../../security/personal-binding.ts";
 import { ForwardService } from "../../../proto/gen/nl/v1/forward.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { type ErrorCode, type NlError, nlError } from "../../model/error-code.ts";
@@ -6,6 +5,7 @@ import { isSharedOperation } from "../../model/users/shared-operations.ts";
 import { teamNameOf } from "../../model/users/team-name.ts";
 import type { Principal } from "../../security/identity.ts";
 import { type Actor, mayAccess, type Owned } from "../../security/ownership.ts";
+import { matchesRecord } from "../../security/personal-binding.ts";
 import type { PresentedCredential } from "../../security/presented-credential.ts";
 import { accessOf } from "../../security/roles.ts";
 import { wasRemoved } from "../../state/cluster/worker-names.ts";

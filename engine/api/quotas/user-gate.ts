@@ -1,6 +1,6 @@
-import { isPersonalCaller } from "../../security/personal-binding.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
+import { isPersonalCaller } from "../../security/personal-binding.ts";
 import { auditedAs, type Caller } from "../pipeline/caller.ts";
 import type { WatchSink } from "../watch/subscriber.ts";
 import type { WatchSession } from "../watch/watch-hub.ts";

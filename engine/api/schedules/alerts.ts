@@ -1,8 +1,8 @@
-import { detailWithWorker } from "../../scheduler/awaited-worker.ts";
 import type {
   ScheduleAlert,
   Schedule as ScheduleMessage,
 } from "../../../proto/gen/nl/v1/schedules.ts";
+import { detailWithWorker } from "../../scheduler/awaited-worker.ts";
 import {
   healthOf,
   SCHEDULE_HEALTH,

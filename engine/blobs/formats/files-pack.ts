@@ -4,7 +4,7 @@ import {
   filesFrom,
   isWithin,
 } from "../../platform/artifact-reader.ts";
-import { type PackReader, packTrailer, writePack, isCount } from "./pack.ts";
+import { isCount, type PackReader, packTrailer, writePack } from "./pack.ts";
 
 /** The artifacts of one attempt: the contents of its files, and an index that describes them. */
 

@@ -1,5 +1,5 @@
 import type { OutputChunk } from "../../platform/output-reader.ts";
-import { type PackReader, uint32, writePack, isCount } from "./pack.ts";
+import { isCount, type PackReader, uint32, writePack } from "./pack.ts";
 
 /** The output of one attempt: its chunks in order, each as two lengths, a JSON head and its data. */
 

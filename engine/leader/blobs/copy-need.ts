@@ -1,10 +1,10 @@
-import { isPersonalWorker } from "../../state/nodes/personal-workers.ts";
 import { type Holder, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import { isReachable } from "../../scheduler/inputs/blob-holders.ts";
 import type { BlobRecord } from "../../state/blobs/blob.ts";
 import { failureDomain, spansDomains } from "../../state/blobs/failure-domain.ts";
 import { isObjectStoreWritable } from "../../state/blobs/object-store.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
+import { isPersonalWorker } from "../../state/nodes/personal-workers.ts";
 import type { LeaderSettings } from "../settings.ts";
 
 /**

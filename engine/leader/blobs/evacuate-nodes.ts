@@ -1,3 +1,4 @@
+import { isPersonalWorker } from "../../state/nodes/personal-workers.ts";
 import { type Holder, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { isReachable } from "../../scheduler/inputs/blob-holders.ts";
@@ -116,6 +117,7 @@ export class EvacuateNodes {
     const isOther = (holder: Holder): boolean =>
       holder !== nodeId &&
       !silent.has(holder) &&
+      !isPersonalWorker(view, holder) &&
       (holder === OBJECT_STORE ||
         (isReachable(view, holder) && view.nodes.get(holder)?.seat !== "leaving"));
     const alone = Iterator.from(view.records(BLOB).values()).filter(

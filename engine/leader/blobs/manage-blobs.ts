@@ -1,4 +1,3 @@
-import { KnownBlobs } from "../personal/known-blobs.ts";
 import { assert } from "../../lib/assert.ts";
 import { err, ok } from "../../lib/result.ts";
 import { type BlobId, type Holder, isUpload, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
@@ -26,6 +25,7 @@ import type { Fact } from "../../state/fact.ts";
 import { UPLOAD_LIST } from "../../state/uploads/upload-list.ts";
 import { noLeader } from "../heartbeats.ts";
 import type { Leadership } from "../leadership.ts";
+import { KnownBlobs } from "../personal/known-blobs.ts";
 import { proposeError } from "../propose-error.ts";
 import { admitArtifacts } from "./admit-artifacts.ts";
 import { addsDomain } from "./copy-need.ts";

@@ -1,8 +1,8 @@
-import { machineId } from "../../model/node/machine-id.ts";
 import { hostOf } from "../../lib/host-of.ts";
 import { OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { groupByMachine } from "../../model/node/group-by-machine.ts";
+import { machineId } from "../../model/node/machine-id.ts";
 import { hostNameOf } from "../../model/node/node-labels.ts";
 import { isReachable } from "../../scheduler/inputs/blob-holders.ts";
 import { publishedSettings } from "../../state/blobs/store-settings.ts";

@@ -1,8 +1,8 @@
-import { withoutPersonal } from "./personal-node.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { HOST_LABEL } from "../constraints.ts";
 import { type NlError, nlError } from "../error-code.ts";
+import { withoutPersonal } from "./personal-node.ts";
 
 type Named = {
   readonly id: string;

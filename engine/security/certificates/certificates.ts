@@ -3,7 +3,7 @@ import { isIP } from "node:net";
 import type { X509CertificateGenerator } from "@peculiar/x509";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NodeId, UnixMillis } from "../../model/ids.ts";
-import { isName, type Role, formatPrincipal, type PersonalBinding } from "../identity.ts";
+import { formatPrincipal, isName, type PersonalBinding, type Role } from "../identity.ts";
 import { maxRoleAttribute } from "../presented-credential.ts";
 import { isUserName } from "../user-name.ts";
 import { CLUSTER_SERVER_NAME, NOMAD_LITE_SERVER_NAME, nodeServerName } from "./server-name.ts";

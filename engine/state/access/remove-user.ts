@@ -1,4 +1,3 @@
-import { removeWorkers } from "./remove-workers.ts";
 import { ACCESS_LEVEL } from "../../model/feature-level.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { Applying } from "../applying.ts";
@@ -7,6 +6,7 @@ import type { LogCommand } from "../log-command.ts";
 import { SCHEDULE } from "../schedules/schedule.ts";
 import { revokeFormerMembers } from "./membership.ts";
 import { credentialRights } from "./owner-rights.ts";
+import { removeWorkers } from "./remove-workers.ts";
 import { requireAdmin } from "./require-admin.ts";
 import { TEAM, teamsWith } from "./team.ts";
 import { USER } from "./user.ts";

@@ -1,10 +1,10 @@
-import { removeWorkers } from "./remove-workers.ts";
 import { isFull, LIMITS } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
 import { revokeFormerMembers } from "./membership.ts";
+import { removeWorkers } from "./remove-workers.ts";
 import { requireAdmin } from "./require-admin.ts";
 import { USER, USER_ROLES, type UserRecord, type UserRole } from "./user.ts";
 

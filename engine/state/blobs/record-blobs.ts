@@ -1,5 +1,3 @@
-import type { ClusterView } from "../cluster-state.ts";
-import { isPersonalWorker } from "../nodes/personal-workers.ts";
 import {
   type BlobId,
   type Holder,
@@ -16,14 +14,16 @@ import type {
 } from "../../model/blobs/blob-sync.ts";
 import {
   DATA_PROGRESS_LEVEL,
+  PERSONAL_LEVEL,
   STORE_LEVEL,
   V1_LEVEL,
-  PERSONAL_LEVEL,
 } from "../../model/feature-level.ts";
-import type { AttemptId, UnixMillis, NodeId } from "../../model/ids.ts";
+import type { AttemptId, NodeId, UnixMillis } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
+import type { ClusterView } from "../cluster-state.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand, WireMessage } from "../log-command.ts";
+import { isPersonalWorker } from "../nodes/personal-workers.ts";
 import { parseEnum } from "../parse-enum.ts";
 import { BLOB, type BlobRecord, UNSEALED } from "./blob.ts";
 import { giveUpCopies } from "./trim-blobs.ts";

@@ -1,7 +1,7 @@
-import { V1_LEVEL, PERSONAL_LEVEL } from "../../model/feature-level.ts";
+import { PERSONAL_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { JoinToken } from "../cluster-state.ts";
 import { NODE_ROLE } from "../nodes/node-role.ts";
-import { flag, later, number, text, word, omittable } from "../store/record-fields.ts";
+import { flag, later, number, omittable, text, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
 export const JOIN_TOKEN = recordKind<JoinToken>({

@@ -1,12 +1,12 @@
-import { ownerRights } from "../access/owner-rights.ts";
-import { isFull, LIMITS } from "../../model/limits.ts";
-import { personalFields, workersOf } from "../nodes/personal-workers.ts";
 import { NOBODY, type NodeId, type PeerId } from "../../model/ids.ts";
+import { isFull, LIMITS } from "../../model/limits.ts";
+import { ownerRights } from "../access/owner-rights.ts";
 import type { Applying } from "../applying.ts";
 import type { JoinToken, NodeRecord } from "../cluster-state.ts";
 import type { JoiningNode, Outcome, Rejection } from "../command.ts";
 import type { ClusterState } from "../create-state.ts";
 import type { LogCommand } from "../log-command.ts";
+import { personalFields, workersOf } from "../nodes/personal-workers.ts";
 import { lastWorkerNumber, noteWorkerName, wasRemoved } from "./worker-names.ts";
 
 type RedeemJoinToken = {

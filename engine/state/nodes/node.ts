@@ -1,4 +1,4 @@
-import { MACHINES_LEVEL, V1_LEVEL, PERSONAL_LEVEL } from "../../model/feature-level.ts";
+import { MACHINES_LEVEL, PERSONAL_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { DrainIntent, NodeRecord, NodeRole } from "../cluster-state.ts";
 import {
   choice,

@@ -1,6 +1,5 @@
-import { hostNameOf } from "../../model/node/node-labels.ts";
-import { personalFields, workersOf } from "./personal-workers.ts";
 import { NOBODY, type NodeId, type PeerId } from "../../model/ids.ts";
+import { hostNameOf } from "../../model/node/node-labels.ts";
 import type { Applying } from "../applying.ts";
 import { wasRemoved } from "../cluster/worker-names.ts";
 import type { Outcome, RegisterNode, Rejection } from "../command.ts";
@@ -10,6 +9,7 @@ import { parseEnum } from "../parse-enum.ts";
 import { stillAdopted } from "./adopt-retention.ts";
 import { reviewExemption } from "./lease-exemption.ts";
 import { NODE_ROLES } from "./node-role.ts";
+import { personalFields, workersOf } from "./personal-workers.ts";
 
 type RegisterNodeBody = { readonly kind: "register-node"; readonly node: RegisterNode };
 

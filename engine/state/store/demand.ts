@@ -1,7 +1,7 @@
-import { levelOfSpec } from "../../model/job-fields/spec-defaults.ts";
 import { type Need, needsOf } from "../../model/constraints.ts";
 import { mayPruneCache } from "../../model/disk/user-cache.ts";
 import { hereNeeds } from "../../model/here.ts";
+import { levelOfSpec } from "../../model/job-fields/spec-defaults.ts";
 import type { DriverChoice, JobSpec, Placement } from "../../model/job-spec.ts";
 import { hasSeveralMachines, listedMachines } from "../../model/machine-list.ts";
 import { PLAIN_FOR_EVERYONE } from "../../model/node/plain-access.ts";

@@ -1,10 +1,10 @@
-import { HOST_LABEL } from "../../model/constraints.ts";
 import { assert } from "../../lib/assert.ts";
-import { workerInfo } from "./temporary-worker.ts";
-import type { TestCluster } from "./test-cluster.ts";
+import { HOST_LABEL } from "../../model/constraints.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
 import type { CommandBody, RegisterNode } from "../command.ts";
+import { workerInfo } from "./temporary-worker.ts";
+import type { TestCluster } from "./test-cluster.ts";
 
 /** The commands with which the proposing user adds a personal worker. It requests the name `n9`. */
 export function personalJoinCommands(storeId: string): readonly [CommandBody, CommandBody] {

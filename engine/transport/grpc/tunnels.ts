@@ -1,4 +1,3 @@
-import { type BoundNode, matchesRecord } from "../../security/personal-binding.ts";
 import { isIPv6 } from "node:net";
 import type { TLSSocket } from "node:tls";
 import type { Client } from "@grpc/grpc-js";
@@ -6,6 +5,7 @@ import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
 import type { Timers } from "../../platform/timers.ts";
 import { identifyCaller } from "../../security/identity.ts";
+import { type BoundNode, matchesRecord } from "../../security/personal-binding.ts";
 import { gatherWrites } from "../gather-writes.ts";
 import { connectOnce } from "./connect-once.ts";
 import { closeWhenSilent, NEVER_MILLIS } from "./silence-watch.ts";

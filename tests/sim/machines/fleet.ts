@@ -12,7 +12,7 @@ import type { NodeProfile } from "../node/node-profile.ts";
 import { leaderCalls, simControlLink } from "../node/sim-control-link.ts";
 import { simHostLink } from "../node/sim-host-link.ts";
 import { SimNode } from "../node/sim-node.ts";
-import { SimWorker, workerIds, type PersonalParts } from "../node/sim-worker.ts";
+import { type PersonalParts, SimWorker, workerIds } from "../node/sim-worker.ts";
 import type { Trace } from "../run.ts";
 import { SimStore } from "../store/sim-store.ts";
 import { SimNetwork } from "../world/network.ts";

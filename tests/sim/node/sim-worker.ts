@@ -1,4 +1,3 @@
-import type { RegisterNode } from "../../../engine/state/command.ts";
 import type { Departure } from "../../../engine/executor/departure.ts";
 import { RemoteExecutor } from "../../../engine/executor/remote-executor.ts";
 import { ok } from "../../../engine/lib/result.ts";
@@ -10,6 +9,7 @@ import type { Clock } from "../../../engine/platform/clock.ts";
 import type { Done } from "../../../engine/platform/completion.ts";
 import type { HostBeat, HostLink, HostOrders } from "../../../engine/platform/host-link.ts";
 import type { Logger } from "../../../engine/platform/logger.ts";
+import type { RegisterNode } from "../../../engine/state/command.ts";
 import { type Member, PropertyViolated } from "../checker.ts";
 import { withdrawnFrom, withoutWithdrawnStarts } from "../checkers/jobs/withdrawn-starts.ts";
 import type { SimCluster } from "../cluster.ts";
@@ -18,7 +18,7 @@ import type { SimStore } from "../store/sim-store.ts";
 import { SimProcess } from "../world/sim-process.ts";
 import type { SimRandom } from "../world/sim-random.ts";
 import type { Machine } from "./machine.ts";
-import { leaderCalls, type LeaderCall } from "./sim-control-link.ts";
+import { type LeaderCall, leaderCalls } from "./sim-control-link.ts";
 import { EXECUTOR_SETTINGS, registrationOf, type SimNode } from "./sim-node.ts";
 
 /** A worker node has no peer id. The network knows it by one that no server reaches. */

@@ -1,4 +1,3 @@
-import { withoutPersonal } from "../../../model/node/personal-node.ts";
 import type {
   GetClusterHealthResponse,
   ListWorkersRequest,
@@ -10,6 +9,7 @@ import { type Node, NodesService } from "../../../../proto/gen/nl/v1/nodes.ts";
 import { ok, type Result } from "../../../lib/result.ts";
 import type { NlError } from "../../../model/error-code.ts";
 import { type NodeStatus, statusOf } from "../../../model/node/node-status.ts";
+import { withoutPersonal } from "../../../model/node/personal-node.ts";
 import { type CompatCall, callNativeApi } from "../call-api.ts";
 
 /** Used only to count the dead letters. */

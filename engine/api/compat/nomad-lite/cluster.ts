@@ -1,4 +1,3 @@
-import { withoutPersonal } from "../../../model/node/personal-node.ts";
 import type {
   DrainNodeResponse,
   GetClusterStatusResponse,
@@ -13,6 +12,7 @@ import { type Node, NodesService } from "../../../../proto/gen/nl/v1/nodes.ts";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import type { NlError } from "../../../model/error-code.ts";
 import { isUp, statusOf } from "../../../model/node/node-status.ts";
+import { withoutPersonal } from "../../../model/node/personal-node.ts";
 import { unknownNode } from "../../../state/nodes/rejection.ts";
 import { type CompatCall, callForNumbers, callNativeApi, withTimeout } from "../call-api.ts";
 import { submittedIn, toNomadCommand } from "./log-command.ts";

@@ -1,4 +1,3 @@
-import { mayReceive } from "../../nodes/personal-workers.ts";
 import { STORE_LEVEL } from "../../../model/feature-level.ts";
 import { attemptId, type JobId, type NodeId } from "../../../model/ids.ts";
 import { NOTHING_RAN } from "../../../model/run-facts.ts";
@@ -11,6 +10,7 @@ import type { Assignment, Outcome } from "../../command.ts";
 import { withFollowed } from "../../lineage/run-record.ts";
 import { type LogCommand, summarize, type WireMessage } from "../../log-command.ts";
 import { awaitsExemptionEnd } from "../../nodes/lease-exemption.ts";
+import { mayReceive } from "../../nodes/personal-workers.ts";
 import { parseEnum } from "../../parse-enum.ts";
 import { UnitReserver } from "../../resources/reserve-units.ts";
 import { isParked } from "../../store/pending-queue.ts";

@@ -1,7 +1,7 @@
-import { withoutPersonal } from "../../../model/node/personal-node.ts";
 import { cleanLine } from "../../../lib/clean-text.ts";
 import { formatLatency } from "../../../lib/format-duration.ts";
 import { statusOf } from "../../../model/node/node-status.ts";
+import { withoutPersonal } from "../../../model/node/personal-node.ts";
 import { type Attention, approvalsText, cachedAttention } from "../attention.ts";
 import { counted, fitRight, formatAge, formatCount } from "../format.ts";
 import type { Scene } from "../frame.ts";

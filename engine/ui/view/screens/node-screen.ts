@@ -1,6 +1,6 @@
-import { ownerName } from "../../../model/node/personal-node.ts";
 import type { Node } from "../../../client/client.ts";
 import { cleanLine } from "../../../lib/clean-text.ts";
+import { ownerName } from "../../../model/node/personal-node.ts";
 import { fit, formatBytes, formatCount } from "../format.ts";
 import type { Scene } from "../frame.ts";
 import { sparkCell } from "../history/sparkline.ts";

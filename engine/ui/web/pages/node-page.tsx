@@ -1,6 +1,6 @@
-import { ownerName } from "../../../model/node/personal-node.ts";
 import type { Node } from "../../../client/client.ts";
 import { hostNameOf } from "../../../model/node/node-labels.ts";
+import { ownerName } from "../../../model/node/personal-node.ts";
 import { nodeNotes } from "../../view/node-notes.ts";
 import { peerRole, peerRows, statusText, statusTone } from "../../view/peer-rows.ts";
 import { JobTable } from "../parts/job-table.tsx";

@@ -1,7 +1,7 @@
-import { withoutPersonal } from "../../../model/node/personal-node.ts";
 import type { ReactNode } from "react";
 import type { Losses } from "../../../model/node/losses.ts";
 import { withoutHints } from "../../../model/node/node-warnings.ts";
+import { withoutPersonal } from "../../../model/node/personal-node.ts";
 import { lossWarnings, warningLine } from "../../view/loss-text.ts";
 import type { Model } from "../../view/model.ts";
 import { nodeNotes } from "../../view/node-notes.ts";

@@ -1,6 +1,6 @@
-import { ownerName } from "../../../model/node/personal-node.ts";
 import type { Node } from "../../../client/client.ts";
 import { hostNameOf } from "../../../model/node/node-labels.ts";
+import { ownerName } from "../../../model/node/personal-node.ts";
 import { formatBytes, formatCount } from "../../view/format.ts";
 import {
   type PeerRow,

@@ -1,6 +1,6 @@
-import { withoutPersonal } from "../../../model/node/personal-node.ts";
 import { useContext } from "react";
 import { isLoopback } from "../../../model/node/is-loopback.ts";
+import { withoutPersonal } from "../../../model/node/personal-node.ts";
 import { pauseText } from "../../../model/notes/pause-text.ts";
 import { mayOffer } from "../../../model/users/may-offer.ts";
 import type { Model } from "../../view/model.ts";
