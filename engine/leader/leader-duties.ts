@@ -1,4 +1,3 @@
-import { boundedBeat, boundedBlobReport } from "./personal/bounded-reports.ts";
 import { err, ok } from "../lib/result.ts";
 import type { BlobOrders, BlobReport } from "../model/blobs/blob-sync.ts";
 import type { NlError } from "../model/error-code.ts";
@@ -27,6 +26,7 @@ import { SleepLog } from "./leases/sleep-log.ts";
 import { lossesOf } from "./losses/losses-of.ts";
 import { NodeDisks } from "./node-disks.ts";
 import { NotifyDuty } from "./notify.ts";
+import { boundedBeat, boundedBlobReport } from "./personal/bounded-reports.ts";
 import { proposeError, registrationError } from "./propose-error.ts";
 import { RaiseLevel } from "./raise-level.ts";
 import { ReconcileMembers } from "./reconcile-members.ts";

@@ -18,6 +18,7 @@ import { SECRET } from "../../engine/state/secrets/secret.ts";
 import { SLURM_RESERVATION } from "../../engine/state/slurm/slurm-reservation.ts";
 import type { RecordKind } from "../../engine/state/store/record-kind.ts";
 import { TEMPLATE } from "../../engine/state/templates/template.ts";
+import { personalJoinCommands } from "../../engine/state/testing/personal-worker.ts";
 import { node, type TestCluster } from "../../engine/state/testing/test-cluster.ts";
 import { putNightly } from "../../engine/state/testing/test-schedule.ts";
 
@@ -43,6 +44,15 @@ const setSecret = (name: string): CommandBody => ({
   mayChangeAny: false,
 });
 
+const personalWorkers = (ownerOf: (i: number) => string): Table => ({
+  add: (cluster, i) => {
+    const [token, redeem] = personalJoinCommands(`x${i}`);
+    cluster.change(token, { principal: ownerOf(i) });
+    return cluster.run(redeem);
+  },
+  keys: ({ nodes, commonNodes }) => [...nodes.keys()].filter((id) => !commonNodes.has(id)),
+});
+
 /** How to fill each table that the histories of schedules do not. */
 export const OTHER_TABLES = {
   jobs: { add: (cluster, i) => cluster.submit(i), keys: ({ jobs }) => [...jobs.keys()] },
@@ -65,6 +75,9 @@ export const OTHER_TABLES = {
     note: "",
     expiresAt: 1e12 as UnixMillis,
   })),
+  personalWorkers: personalWorkers((i) => `user/u${i}`),
+  workersPerUser: personalWorkers(() => "user/bea"),
+  joinTokensPerUser: table(JOIN_TOKEN, (name) => personalJoinCommands(name)[0]),
   joinTokens: table(JOIN_TOKEN, (tokenId) => ({
     kind: "create-join-token",
     tokenId,

@@ -14,6 +14,7 @@ import { failWith, type NlError } from "../../model/error-code.ts";
 import type { AttemptId, NodeId } from "../../model/ids.ts";
 import type { BlobRange, BlobSlice } from "../../platform/blob-store.ts";
 import { blobLocation } from "../../scheduler/inputs/manifest-of.ts";
+import type { Principal } from "../../security/identity.ts";
 import { isPersonalCaller } from "../../security/personal-binding.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import type { Handler } from "../operations/handler.ts";
@@ -36,10 +37,7 @@ const readable = new WeakMap<Job, ReadonlySet<BlobId>>();
 export const readBlobs: Handler<"readBlobs"> = async (context, caller, request) => {
   const wanted = parseRequest(request);
   if (!wanted.ok) return wanted;
-  const self = caller.principal.kind === "node" ? caller.principal.nodeId : null;
-  // A personal worker serves no other node, so it has no reader to ask about.
-  if (request.reader !== "" && isPersonalCaller(caller.principal)) return err(notAnInput(self));
-  const nodeId = request.reader === "" ? self : (request.reader as NodeId);
+  const nodeId = readerOf(caller.principal, request);
   if (!isServer(context, nodeId)) {
     const job = await jobOfAttempt(context, caller, { attemptId: request.attemptId, nodeId });
     if (!job.ok) return job;
@@ -53,6 +51,12 @@ export const readBlobs: Handler<"readBlobs"> = async (context, caller, request) 
   const [failure] = read.slices.some(({ sizeBytes }) => sizeBytes > 0) ? [] : failures;
   return failure === undefined ? ok(read) : err(failure);
 };
+
+/** A worker can ask about another reader. A personal one serves no other node, so it cannot. */
+function readerOf(principal: Principal, { reader }: ReadBlobsRequest): NodeId | null {
+  if (reader !== "" && !isPersonalCaller(principal)) return reader as NodeId;
+  return principal.kind === "node" ? principal.nodeId : null;
+}
 
 export function parseRequest(request: ReadBlobsRequest): Result<Wanted, NlError> {
   const { ranges, recentOutputs } = request;

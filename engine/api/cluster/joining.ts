@@ -1,4 +1,8 @@
-import { ClusterService, type JoinRequest } from "../../../proto/gen/nl/v1/cluster.ts";
+import {
+  ClusterService,
+  type CreateJoinTokenRequest,
+  type JoinRequest,
+} from "../../../proto/gen/nl/v1/cluster.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { V1_LEVEL, WORKERS_LEVEL } from "../../model/feature-level.ts";
@@ -18,7 +22,7 @@ import { grantCredential } from "../access/credential-grant.ts";
 import { isAdmin } from "../access/node-account.ts";
 import { serversOf } from "../nodes/worker-session.ts";
 import type { Handler } from "../operations/handler.ts";
-import { rejectUnlessOwner } from "../pipeline/caller.ts";
+import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { permissionDenied } from "../pipeline/permission-denied.ts";
 import { proposeOne } from "../pipeline/propose.ts";
@@ -32,21 +36,11 @@ const PROPOSAL_MILLIS = 1_000;
 /** Runs on the leader. The secret appears only in this response; the log stores its hash. */
 export const createJoinToken: Handler<"createJoinToken"> = async (context, caller, request) => {
   const personal = request.personal || undefined;
-  if (!personal && !isAdmin(caller))
-    return err(permissionDenied(caller.principal, ClusterService.createJoinToken.path));
-  const role = request.role || "server";
-  const uses = request.uses || 1;
-  if (role !== "server" && role !== "worker") {
-    return failWith("invalid_argument", "role: must be server or worker");
-  }
-  const temporary = request.temporary || undefined;
-  const rejection = personal
-    ? rejectPersonalToken(context, caller, request)
-    : rejectRole(role, temporary === true, context.replica.view.featureLevel);
+  const rejection = (personal ? rejectPersonalToken : rejectCommonToken)(context, caller, request);
   if (rejection !== null) return err(rejection);
-  if (request.lifetimeMillis > LIFETIME_MILLIS_MAX || uses > USES_MAX) {
-    return failWith("invalid_argument", `a join token is limited to 30 days and ${USES_MAX} uses`);
-  }
+  const role = request.role === "worker" ? "worker" : "server";
+  const uses = request.uses || 1;
+  const temporary = request.temporary || undefined;
   const wanted = { kind: "join-token", lifetimeMillis: request.lifetimeMillis } as const;
   const grant = grantCredential(context, caller, wanted);
   if (!grant.ok) return grant;
@@ -79,6 +73,23 @@ export const createJoinToken: Handler<"createJoinToken"> = async (context, calle
     ),
   });
 };
+
+function rejectCommonToken(
+  { replica }: ApiContext,
+  caller: Caller,
+  request: CreateJoinTokenRequest,
+): NlError | null {
+  if (!isAdmin(caller))
+    return permissionDenied(caller.principal, ClusterService.createJoinToken.path);
+  const role = request.role || "server";
+  if (role !== "server" && role !== "worker") {
+    return nlError("invalid_argument", "role: must be server or worker");
+  }
+  if (request.lifetimeMillis > LIFETIME_MILLIS_MAX || request.uses > USES_MAX) {
+    return nlError("invalid_argument", `a join token is limited to 30 days and ${USES_MAX} uses`);
+  }
+  return rejectRole(role, request.temporary === true, replica.view.featureLevel);
+}
 
 function rejectRole(role: NodeRole, isTemporary: boolean, featureLevel: number): NlError | null {
   if (role === "server") {

@@ -18,9 +18,10 @@ export async function readResult(
     if (!chunk.ok) return err(chunk.error.message);
     if (chunk.value.path !== path || chunk.value.kind !== undefined) continue;
     const { sizeBytes, offset, data } = chunk.value;
-    if (sizeBytes > bytesMax) return ok({ kind: "too-large", sizeBytes });
-    receivedBytes += Math.max(1, data.length);
-    if (receivedBytes > bytesMax) return err("its node has sent more than the size of the file");
+    // A personal worker can send more than the size that it states, or empty chunks without end.
+    receivedBytes += data.length;
+    const knownBytes = Math.max(sizeBytes, receivedBytes, parts.length);
+    if (knownBytes > bytesMax) return ok({ kind: "too-large", sizeBytes: knownBytes });
     parts.push(data);
     missingBytes = sizeBytes - offset - data.length;
   }

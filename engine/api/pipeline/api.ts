@@ -208,9 +208,7 @@ function operations(
     const rejection = rejectCall(path, method, request.length);
     if (method === undefined || rejection !== null) return err(rejection ?? unknownMethod(path));
     const caller = admitted.value;
-    const run = () => answered({ context, longLived, original }, method, { caller, request });
-    const isLimited = method.runsOn === "leader" && isPersonalCaller(caller.principal);
-    return isLimited ? personalCalls.answer(caller, run) : run();
+    return answered({ context, longLived, original, personalCalls }, method, { caller, request });
   };
   const submitJobs = declaredMethod(JobsService.submitJobs);
   const streams = new Gate(SUBMIT_STREAMS_MAX);
@@ -276,14 +274,18 @@ type Answering = {
   readonly longLived: LongLivedCalls;
   /** The caller as authenticated, who is authorized again while a call waits. */
   readonly original: Caller;
+  readonly personalCalls: UserGate;
 };
 
 function answered(
-  { context, longLived, original }: Answering,
+  { context, longLived, original, personalCalls }: Answering,
   method: Method,
   { caller, request }: { readonly caller: Caller; readonly request: Buffer },
 ): Promise<Result<Uint8Array, NlError>> {
-  if (method.runsOn === "leader") return callAtLeader(context, method, { caller, request });
+  if (method.runsOn === "leader") {
+    const run = () => callAtLeader(context, method, { caller, request });
+    return isPersonalCaller(caller.principal) ? personalCalls.answer(caller, run) : run();
+  }
   if (!method.waits) return method.run(context, caller, request);
   return longLived.answer(original, method.path, (current) =>
     method.run(context, current, request),

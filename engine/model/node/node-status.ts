@@ -57,13 +57,7 @@ type NodeFacts = NodeFields & {
 /** The one definition of a node's status. A drain hides the problems that it may be meant for. */
 export function nodeStatus(node: NodeFacts): StatusWithCause {
   const { roles, liveness, eligibility, joining = "", failures } = node;
-  const is = (status: NodeStatus, cause = ""): StatusWithCause => ({ status, cause });
-  if (liveness !== "alive" && node.owner !== undefined)
-    return is("offline", "its owner can start it with nl worker up");
-  if (liveness !== "alive" && eligibility === "drained" && !roles.includes("server"))
-    return is("retired", "it was drained and then stopped");
-  if (liveness === "lost" || node.isPeerDown) return is("down", "the leader cannot reach it");
-  if (liveness !== "alive") return is("suspect", "its agent is not responding, so no job starts");
+  if (liveness !== "alive" || node.isPeerDown) return silentStatus(node);
   if (eligibility === "draining" || eligibility === "drained")
     return is(eligibility, drainCause(node));
   if (joining !== "") return is("joining", joining);
@@ -73,6 +67,17 @@ export function nodeStatus(node: NodeFacts): StatusWithCause {
   if (node.drivers.length === 0) return is("no driver", "no job can start; run nl doctor there");
   return is(failures?.isFailing ? "failing" : "ready", failures?.evidence);
 }
+
+function silentStatus(node: NodeFacts): StatusWithCause {
+  const { roles, liveness, eligibility } = node;
+  if (node.owner !== undefined) return is("offline", "its owner can start it with nl worker up");
+  if (eligibility === "drained" && !roles.includes("server"))
+    return is("retired", "it was drained and then stopped");
+  if (liveness === "lost" || node.isPeerDown) return is("down", "the leader cannot reach it");
+  return is("suspect", "its agent is not responding, so no job starts");
+}
+
+const is = (status: NodeStatus, cause = ""): StatusWithCause => ({ status, cause });
 
 /** The status that a server has sent. One of an earlier release sends only the facts. */
 export function statusOf(

@@ -100,7 +100,7 @@ function recordSealed(applying: Applying, holder: Holder, { attemptId, blobs }: 
   for (const { id, content, sizeBytes } of blobs) {
     const recorded = state.blobs.of(attemptId, content);
     if (recorded?.id === id) addHolder(applying, recorded, holder);
-    if (recorded === undefined && isOrigin) dropFalseClaim(applying, attempt.nodeId, id);
+    if (isOrigin) dropFalseClaim(applying, attempt.nodeId, id);
     if (recorded !== undefined || !isFree(id) || !mayRecord(content)) continue;
     const holders = sizeBytes === 0 ? [] : [holder];
     const sentAt = 0 as UnixMillis;

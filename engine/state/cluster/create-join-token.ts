@@ -1,4 +1,4 @@
-import { V1_LEVEL } from "../../model/feature-level.ts";
+import { PERSONAL_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { isFull, LIMITS } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
@@ -17,7 +17,6 @@ type CreateJoinToken = {
   readonly lifetimeMillis: number;
   readonly uses: number;
   readonly temporary?: boolean | undefined;
-  /** These are set only from `PERSONAL_LEVEL` on. */
   readonly personal?: boolean | undefined;
   readonly ownerIsAdmin?: boolean | undefined;
 };
@@ -41,7 +40,7 @@ function applyCreateJoinToken(applying: Applying, command: CreateJoinToken): Out
   const { tokenId, secretHash, role, lifetimeMillis, uses } = command;
   if (state.joinTokens.has(tokenId)) return applying.done(true);
   forgetOldTokens(applying);
-  const isPersonal = command.personal || undefined;
+  const isPersonal = (state.featureLevel >= PERSONAL_LEVEL && command.personal) || undefined;
   if (isPersonal) forgetOldestOwnToken(applying);
   // Counted separately, so that users cannot keep an administrator from adding a node.
   const alike = [...state.joinTokens.values()].filter((one) => one.isPersonal === isPersonal);
