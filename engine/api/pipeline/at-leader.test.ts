@@ -131,4 +131,20 @@ describe("a call for the leader", () => {
     expect(answer).toMatchObject({ ok: false, error: { code: "indefinite" } });
     expect(world.clock.monotonicMillis() - startedAt).toBeLessThan(2_000);
   });
+
+  test("that transfers leadership outlasts the election that it causes", async () => {
+    const node = follower();
+    const { timers } = node.cluster.world;
+    const call = (_to: unknown, _call: unknown, done: (answer: unknown) => void) =>
+      timers.after(1_500, () => done(ok(answered)));
+    Object.assign(node.context, { leaderLink: { call } });
+    const transfer = { ...method, path: ClusterService.transferLeader.path };
+
+    const answering = callAtLeader(node.context, transfer, { caller: node.caller, request });
+    const { replica } = node.cluster.leader();
+    const other = node.cluster.nodes.find((one) => one.replica !== replica);
+    replica.transferLeader(other?.peerId as PeerId, () => {});
+
+    expect(await node.settle(answering)).toEqual(ok(answered));
+  });
 });

@@ -1,3 +1,4 @@
+import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
 import { err, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { ForwardedCall } from "../../platform/leader-link.ts";
@@ -76,6 +77,8 @@ function hop(
     };
     const stopListening = context.leadership.listen(() => {
       stopListening();
+      // A transfer causes the change itself, and is answered only when the election has ended.
+      if (call.method === ClusterService.transferLeader.path) return;
       const giveUp = (): void => finish(err(indefinite(`the call to node ${leader.nodeId}`)));
       cancelGrace = context.platform.timers.after(DEPOSED_GRACE_MILLIS, giveUp);
     });
