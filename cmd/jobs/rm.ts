@@ -1,5 +1,8 @@
 import type { Client, Job } from "../../engine/client/client.ts";
+import { ok, type Result } from "../../engine/lib/result.ts";
+import { failWith, type NlError } from "../../engine/model/error-code.ts";
 import { counted } from "../../engine/ui/view/format.ts";
+import { switchFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { changeJobs, selectingCommand } from "./select/change-jobs.ts";
@@ -13,6 +16,7 @@ const RM = {
   summary: "Remove finished jobs and their output before they expire",
   operation: "Jobs.RemoveJob",
   examples: ["nl rm 01j9xk5a", "nl rm --state failed", "nl ps -q --state failed | nl rm -"],
+  args: { "dry-run": switchFlag("List the selected jobs, without removing them") },
   states: FINISHED_STATES,
   isFinal: true,
   selects: () => ({ withStanding: true, withReruns: true }),
@@ -25,8 +29,27 @@ export const rm = selectingCommand(RM, (client, context) => {
   const narrow = (selected: readonly Selected[]) =>
     withoutCurrentOutput(withoutKeptRuns(selected, context), context);
   const change = isSelection(context.invocation) ? { narrow } : { note: currentOutputNote };
-  return changeJobs(client, context, { ...RM, call, ...change });
+  const action = context.invocation.isSet("dry-run") ? DRY_RUN : { call };
+  return changeJobs(client, context, { ...RM, ...action, ...change });
 });
+
+const DRY_RUN = { call: findFinished, isFinal: false, word: () => "would be removed" } as const;
+
+async function findFinished(
+  client: Client,
+  id: string,
+): Promise<Result<{ readonly jobId: string }, NlError>> {
+  const found = await client.getJob(id);
+  if (!found.ok) return found;
+  const { id: jobId = id, state } = found.value.job ?? {};
+  return FINISHED_STATES.some((finished) => finished === state)
+    ? ok({ jobId })
+    : failWith(
+        "wrong_state",
+        `job ${jobId} has not finished`,
+        `cancel it first: nl cancel ${jobId}`,
+      );
+}
 
 /** A filter such as an age matches the runs that a schedule keeps without its user meaning them. */
 function withoutKeptRuns(

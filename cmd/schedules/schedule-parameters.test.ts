@@ -131,9 +131,12 @@ test("nl rm spares kept runs, unless the selection names their jobs", async () =
   await sam("apply -", file("plain", dump));
   for (const name of ["dump", "dump", "plain", "plain"]) await sam(`schedule run ${name} --wait`);
 
+  const preview = await sam("rm -l kind=dump --dry-run");
   const filtered = await sam("rm -l kind=dump --yes");
   const named = await sam("rm --name dump --yes");
 
+  expect(preview.out).toBe(filtered.out.replace("removed", "would be removed"));
+  expect(preview.err).toBe(filtered.err);
   expect(filtered.out.match(/removed/g)).toHaveLength(1);
   expect(filtered.err).toContain("skipped 3 jobs that schedules keep: dump, plain");
   expect(named.out.match(/removed/g)).toHaveLength(2);
