@@ -20,6 +20,7 @@ test.each([
   ["a restore between two sinks", 1_224],
   ["a second poll that has the cursor and finds nothing", 3_416],
   ["the rerun of an empty array", 3_469],
+  ["a report's backfill after a change of the load's time", 6_025],
   ["a rerun that empties one of two inboxes", 10_502],
   ["--current for a step whose work has moved to a new step", 13_904],
 ])("every invariant holds with %s (seed %d)", (_, seed) => check(seed));

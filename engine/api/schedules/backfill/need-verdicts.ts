@@ -56,7 +56,12 @@ function followedRun(
   // An earlier poll counts only if it came after the dependent's previous time.
   const isRecent = (poll: UnixMillis): boolean =>
     poll > (latestTime(waiting.dependent, (waiting.at - 1) as UnixMillis) ?? 0);
-  const at = withWork !== null && withWork !== time.at && isRecent(withWork) ? withWork : time.at;
+  // A run from before a change of times stands only for its own date.
+  const isForOtherDate = (poll: UnixMillis): boolean =>
+    isFormerTime(needed, poll) && !isSameDate(needed, poll, time.at ?? poll);
+  const isEarlierPoll =
+    withWork !== null && withWork !== time.at && isRecent(withWork) && !isForOtherDate(withWork);
+  const at = isEarlierPoll ? withWork : time.at;
   return at === null ? undefined : runOfDate(view, needed, at);
 }
 
@@ -74,7 +79,12 @@ function runOfDate(view: ClusterView, needed: Schedule, at: UnixMillis): Schedul
 function movedRun(view: ClusterView, needed: Schedule, at: UnixMillis): ScheduledRun | undefined {
   const former = followedTime(view, needed, at);
   if (former === undefined || at > needed.startsAt) return undefined;
-  const isSameDate = localDate(former, needed.timezone) === localDate(at, needed.timezone);
-  const isMoved = isSameDate && latestTime(needed, former) !== former;
+  const isMoved = isSameDate(needed, former, at) && isFormerTime(needed, former);
   return isMoved ? runAt(view, needed, former) : undefined;
 }
+
+const isFormerTime = (schedule: Schedule, at: UnixMillis): boolean =>
+  at <= schedule.startsAt && latestTime(schedule, at) !== at;
+
+const isSameDate = ({ timezone }: Schedule, a: UnixMillis, b: UnixMillis): boolean =>
+  localDate(a, timezone) === localDate(b, timezone);
