@@ -28,6 +28,11 @@ export const STORE_MUTANTS: readonly Mutant[] = [
     find: ': { kind: "sealing" };',
     replace: ': { kind: "none" };',
   }),
+  mutant("S13", "only the first archive of a divided upload is fetched", {
+    file: "engine/model/blobs/manifest.ts",
+    find: "archives ?? (",
+    replace: "archives?.slice(0, 1) ?? (",
+  }),
   // Data with two copies survives the loss of any one node.
   mutant(
     "S4",
