@@ -1,3 +1,4 @@
+import { uploadBlob } from "../../engine/model/blobs/blob-id.ts";
 import type { UnixMillis } from "../../engine/model/ids.ts";
 import type { LimitName } from "../../engine/model/limits.ts";
 import { CREDENTIAL } from "../../engine/state/access/credential.ts";
@@ -21,6 +22,7 @@ import { TEMPLATE } from "../../engine/state/templates/template.ts";
 import { personalJoinCommands } from "../../engine/state/testing/personal-worker.ts";
 import { node, type TestCluster } from "../../engine/state/testing/test-cluster.ts";
 import { putNightly } from "../../engine/state/testing/test-schedule.ts";
+import { UPLOAD_LIST } from "../../engine/state/uploads/upload-list.ts";
 
 type Table = {
   /** Adds the entry with this number. */
@@ -57,6 +59,11 @@ const personalWorkers = (ownerOf: (i: number) => string): Table => ({
 export const OTHER_TABLES = {
   jobs: { add: (cluster, i) => cluster.submit(i), keys: ({ jobs }) => [...jobs.keys()] },
   schedules: table(SCHEDULE, (name) => ({ ...putNightly(), name })),
+  listedArchives: table(UPLOAD_LIST, (name) => ({
+    kind: "record-upload-list",
+    id: uploadBlob(Bun.SHA256.hash(name, "hex")),
+    archives: [uploadBlob("a".repeat(64))],
+  })),
   users: table(USER, (name) => ({ kind: "set-user", name, role: "viewer", disabled: null })),
   teams: table(TEAM, (name) => ({ kind: "set-team", name, members: [] })),
   defaultReceivers: {

@@ -36,7 +36,8 @@ export const planUpload = withView<"planUpload">(({ context, caller, view, reque
     const sizeBytes = view.records(BLOB).get(uploadBlob(hash))?.sizeBytes ?? totalBytes;
     return sizeBytes === totalBytes && uploadList(view, hash) === undefined;
   };
-  const hasCapacity = listedCount(view, caller) < ORDINARY_SHARE * LIMITS.listedArchives;
+  const listedCount = view.index(UPLOAD_LIST).listedCount(authorOf(caller.principal));
+  const hasCapacity = listedCount < ORDINARY_SHARE * LIMITS.listedArchives;
   const keepsHash = matchesDefinitions || matchesJobs;
   return ok({
     mayDivide: view.featureLevel >= UPLOAD_LIST.level && (hasCapacity || keepsHash),
@@ -62,14 +63,10 @@ function* jobUploads(view: ClusterView, caller: Caller): Generator<string> {
   }
 }
 
-const listedCount = (view: ClusterView, { principal }: Caller): number =>
-  view.index(UPLOAD_LIST).listedCount(authorOf(principal));
-
 /** Makes one upload of archives that the caller has sent. */
 export const putUploadList: Handler<"putUploadList"> = async (context, caller, { archives }) => {
   const { view } = context.replica;
-  const rejection =
-    needsLevel(view, "a divided upload", UPLOAD_LIST) ?? rejectList(view, caller, archives);
+  const rejection = needsLevel(view, "a divided upload", UPLOAD_LIST) ?? rejectList(archives);
   if (rejection !== null) return err(rejection);
   const foreign = await foreignUploads(context, caller, new Set(archives));
   if (!foreign.ok) return foreign;
@@ -88,17 +85,12 @@ export const putUploadList: Handler<"putUploadList"> = async (context, caller, {
   return recorded.ok ? ok({ hash }) : recorded;
 };
 
-function rejectList(view: ClusterView, caller: Caller, hashes: readonly string[]): NlError | null {
+function rejectList(hashes: readonly string[]): NlError | null {
   const { length } = hashes;
   const areHashes = new Set(hashes.map(uploadBlob).filter(isBlobId)).size === length;
-  if (length === 0 || length > ARCHIVES_MAX || !areHashes) {
-    const message = `archives must be 1 to ${ARCHIVES_MAX} different SHA-256 hashes`;
-    return nlError("invalid_argument", message, "send each archive with PutUpload first");
-  }
-  const isKnown = uploadList(view, listHash(hashes))?.senders.includes(authorOf(caller.principal));
-  if (isKnown || listedCount(view, caller) + length <= LIMITS.listedArchives) return null;
-  const message = `your uploads would have more than ${LIMITS.listedArchives} archives in total`;
-  return nlError("refused", message, "delete finished jobs with nl rm, or upload a .tar file");
+  if (length > 0 && length <= ARCHIVES_MAX && areHashes) return null;
+  const message = `archives must be 1 to ${ARCHIVES_MAX} different SHA-256 hashes`;
+  return nlError("invalid_argument", message, "send each archive with PutUpload first");
 }
 
 /** Null if the size of an archive stays unknown. */

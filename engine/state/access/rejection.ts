@@ -57,6 +57,12 @@ export const ACCESS_REJECTIONS = {
       `${name} may be the last administrator, so this change could not be undone`,
       "add another administrator first: nl user set NAME --role admin",
     ),
-  /** Decided by the API: the replicated state does not record who sent an upload. */
+  "too-many-archives": ({ limit }: { readonly limit: number }) =>
+    nlError(
+      "refused",
+      `your uploads would have more than ${limit} archives in total`,
+      "delete finished jobs with nl rm, or upload a .tar file",
+    ),
+  /** Decided by the API: the replicated state does not record who sent an archive. */
   "not-your-upload": ({ hash }: { readonly hash: string }) => notYourUpload(hash),
 };

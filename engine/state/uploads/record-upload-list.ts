@@ -1,5 +1,6 @@
 import type { BlobId } from "../../model/blobs/blob-id.ts";
 import { DIVIDED_UPLOADS_LEVEL } from "../../model/feature-level.ts";
+import { isFull, LIMITS } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
 import { parseBlobId } from "../blobs/record-blobs.ts";
 import type { Outcome } from "../command.ts";
@@ -29,6 +30,11 @@ export const RECORD_UPLOAD_LIST: LogCommand<RecordUploadList, "recordUploadList"
 function applyRecordUploadList(applying: Applying, { id, archives }: RecordUploadList): Outcome {
   const { state, principal, at: sentAt } = applying;
   const known = state.records(UPLOAD_LIST).get(id);
+  const count = state.index(UPLOAD_LIST).listedCount(principal) + archives.length;
+  if (!known?.senders.includes(principal) && isFull("listedArchives", count - 1)) {
+    const limit = LIMITS.listedArchives;
+    return { kind: "refused", rejection: { kind: "too-many-archives", limit } };
+  }
   const senders = [...new Set(known?.senders).add(principal)];
   applying.put(UPLOAD_LIST, { id, archives, senders, sentAt });
   return applying.done();
