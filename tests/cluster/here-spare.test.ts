@@ -58,7 +58,7 @@ describe.skipIf(isMissing("root", "unshare"))("a second machine with an ordinary
       "{here: ., machine: spare, pending_timeout: 30s, run: id -u}",
     );
 
-    await shell("nl run -f job.yaml", `${NOBODY}`);
+    await shell("nl logs -f $(nl submit -f job.yaml)", `${NOBODY}`);
     const hosts = await shell("nl map --here --shell -- 'hostname #{}' ::: 1 2 3 4", DESK);
 
     expect(hosts).not.toContain("spare");

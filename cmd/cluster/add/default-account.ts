@@ -7,7 +7,7 @@ import { ACCOUNT_SYNTAX } from "../../agent/settings/account-flags.ts";
 import { orFail } from "../../cli/nl-failure.ts";
 
 /** The user who adds a host, and the nodes that already run that user's jobs with `here`. */
-export type Caller = {
+export type AddingUser = {
   readonly user: string;
   readonly nodes: readonly { readonly machine: string; readonly labels: NodeLabels }[];
 };
@@ -22,7 +22,7 @@ type Host = {
 /** `account` is a value of `--account`. */
 export type DefaultAccount = { readonly account?: string; readonly warning?: string };
 
-export async function readCaller(client: Client): Promise<Caller> {
+export async function readCaller(client: Client): Promise<AddingUser> {
   const { user } = orFail(await client.whoAmI());
   const nodes = orFail(await client.listNodes())
     .nodes.filter((node) => offersAccount(node, `user/${user}`))
@@ -39,7 +39,7 @@ export async function readCaller(client: Client): Promise<Caller> {
  * Example: ann adds me@box, and gets `--account ann=me`. If her own machine is also named box, her
  * jobs would alternate between the two, so she gets a warning instead.
  */
-export function defaultAccount({ user, nodes }: Caller, host: Host): DefaultAccount {
+export function defaultAccount({ user, nodes }: AddingUser, host: Host): DefaultAccount {
   const { login, config } = host;
   const { accounts, machine } = config.permissions;
   if (login === null || login.uid === 0) return {};

@@ -19,7 +19,7 @@ import type { World } from "../../cli/world.ts";
 import { joinedDirectory, nearestExisting, withoutLinks } from "../../data-root/data-root.ts";
 import { ownDrivers } from "../../data-root/own-drivers.ts";
 import { planAdoption } from "./adoption.ts";
-import { type Caller, type DefaultAccount, defaultAccount } from "./default-account.ts";
+import { type AddingUser, type DefaultAccount, defaultAccount } from "./default-account.ts";
 import { inheritSettings } from "./inherit-settings.ts";
 import { type Installation, readInstallation, saveInstallation } from "./installation.ts";
 import type { FoundNode, NodeFlags, Replies, Requests } from "./messages.ts";
@@ -103,7 +103,7 @@ export class HostNode {
   }
 
   /** Adds the default of `--account` to the flags of a first installation. */
-  async offerAccount(caller: Caller): Promise<DefaultAccount> {
+  async offerAccount(caller: AddingUser): Promise<DefaultAccount> {
     if ("account" in this.#given || this.#installation() !== null) return {};
     const { config } = await nodeSettings(invocationWith(this.#flags()), this.#world);
     const login = findUser(`${process.getuid?.()}`);

@@ -1,7 +1,7 @@
 import type { NodeId } from "../../../engine/model/ids.ts";
 import type { DriverStatus } from "../../../engine/platform/task-host.ts";
 import type { FlagValue } from "../../cli/invocation.ts";
-import type { Caller, DefaultAccount } from "./default-account.ts";
+import type { AddingUser, DefaultAccount } from "./default-account.ts";
 
 /** The messages between `nl cluster add` and a host: one line of JSON each, in strict turns. */
 
@@ -32,7 +32,7 @@ export type Requests = {
     readonly isServer: boolean;
     /** The gRPC addresses of the servers, of which the host must reach one. */
     readonly rpcAddresses?: readonly string[];
-    readonly caller?: Caller;
+    readonly caller?: AddingUser;
   };
   /** Copies the settings of the server at this gRPC address. Null if the node is that server. */
   readonly inherit: { readonly address: string | null };
