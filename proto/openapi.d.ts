@@ -109,8 +109,8 @@ export type JobDocument = {
   readonly placement?: "" | "least-loaded" | "round-robin" | "random" | "capacity-aware" | "binpack" | "spread";
   /** Run in this directory as your Unix account, without a sandbox; relative to the job file (`nl help sandbox`) */
   readonly here?: string;
-  /** Host name of the machine that has the `here` directory; the CLI sets its own */
-  readonly machine?: string;
+  /** Host name of the machine that has the `here` directory, or several for failover; the CLI sets its own */
+  readonly machine?: string | ReadonlyArray<string>;
   /** Umask of a job with `here`, such as `"077"`; the CLI sets its own, otherwise 022 */
   readonly umask?: string;
   /** Allow placeholders where an item or a parameter would run as code */
@@ -511,8 +511,8 @@ export type StepDocument = {
   readonly placement?: "" | "least-loaded" | "round-robin" | "random" | "capacity-aware" | "binpack" | "spread" | Placeholder;
   /** Run in this directory as your Unix account, without a sandbox; relative to the job file (`nl help sandbox`) */
   readonly here?: string;
-  /** Host name of the machine that has the `here` directory; the CLI sets its own */
-  readonly machine?: string;
+  /** Host name of the machine that has the `here` directory, or several for failover; the CLI sets its own */
+  readonly machine?: string | ReadonlyArray<string>;
   /** Umask of a job with `here`, such as `"077"`; the CLI sets its own, otherwise 022 */
   readonly umask?: string;
   /** Allow placeholders where an item or a parameter would run as code */
@@ -801,8 +801,8 @@ export type JobDefinition = {
   readonly placement?: "" | "least-loaded" | "round-robin" | "random" | "capacity-aware" | "binpack" | "spread";
   /** Run in this directory as your Unix account, without a sandbox; relative to the job file (`nl help sandbox`) */
   readonly here?: string;
-  /** Host name of the machine that has the `here` directory; the CLI sets its own */
-  readonly machine?: string;
+  /** Host name of the machine that has the `here` directory, or several for failover; the CLI sets its own */
+  readonly machine?: string | ReadonlyArray<string>;
   /** Umask of a job with `here`, such as `"077"`; the CLI sets its own, otherwise 022 */
   readonly umask?: string;
   /** Allow placeholders where an item or a parameter would run as code */

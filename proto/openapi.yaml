@@ -3574,8 +3574,14 @@ components:
           description: "Run in this directory as your Unix account, without a sandbox; relative to the job file (`nl help sandbox`)"
           type: string
         machine:
-          description: "Host name of the machine that has the `here` directory; the CLI sets its own"
-          type: string
+          description: "Host name of the machine that has the `here` directory, or several for failover; the CLI sets its own"
+          anyOf:
+            - type: string
+            - minItems: 1
+              type: array
+              items:
+                type: string
+                minLength: 1
         umask:
           description: "Umask of a job with `here`, such as `\"077\"`; the CLI sets its own, otherwise 022"
           type: string
@@ -4793,8 +4799,14 @@ components:
           description: "Run in this directory as your Unix account, without a sandbox; relative to the job file (`nl help sandbox`)"
           type: string
         machine:
-          description: "Host name of the machine that has the `here` directory; the CLI sets its own"
-          type: string
+          description: "Host name of the machine that has the `here` directory, or several for failover; the CLI sets its own"
+          anyOf:
+            - type: string
+            - minItems: 1
+              type: array
+              items:
+                type: string
+                minLength: 1
         umask:
           description: "Umask of a job with `here`, such as `\"077\"`; the CLI sets its own, otherwise 022"
           type: string
@@ -6305,8 +6317,13 @@ components:
           description: "Run in this directory as your Unix account, without a sandbox; relative to the job file (`nl help sandbox`)"
           type: string
         machine:
-          description: "Host name of the machine that has the `here` directory; the CLI sets its own"
-          type: string
+          description: "Host name of the machine that has the `here` directory, or several for failover; the CLI sets its own"
+          anyOf:
+            - type: string
+            - type: array
+              items:
+                type: string
+                minLength: 1
         umask:
           description: "Umask of a job with `here`, such as `\"077\"`; the CLI sets its own, otherwise 022"
           type: string
@@ -6990,7 +7007,7 @@ components:
               httpAddress:
                 type: string
               status:
-                description: "One of: down, suspect, no driver, disk full, failing, joining, draining, drained, ready, server only, retired. Later releases may add values"
+                description: "One of: down, suspect, no driver, disk full, failing, joining, draining, drained, ready, server only, offline, retired. Later releases may add values"
                 type: string
               statusCause:
                 description: "The reason for the status, in words; may be empty"
@@ -7091,6 +7108,9 @@ components:
                   additionalProperties: {}
               unreachable:
                 description: "For a worker node that the responding server cannot connect to: the remedy"
+                type: string
+              owner:
+                description: "user/NAME, for a personal worker"
                 type: string
               temporary:
                 description: Set for a temporary worker
@@ -7528,6 +7548,9 @@ components:
               httpAddress:
                 type: string
               storeId:
+                type: string
+              owner:
+                description: "user/NAME, for a personal worker"
                 type: string
               matchIndex:
                 type: number
@@ -8939,8 +8962,14 @@ components:
           description: "Run in this directory as your Unix account, without a sandbox; relative to the job file (`nl help sandbox`)"
           type: string
         machine:
-          description: "Host name of the machine that has the `here` directory; the CLI sets its own"
-          type: string
+          description: "Host name of the machine that has the `here` directory, or several for failover; the CLI sets its own"
+          anyOf:
+            - type: string
+            - minItems: 1
+              type: array
+              items:
+                type: string
+                minLength: 1
         umask:
           description: "Umask of a job with `here`, such as `\"077\"`; the CLI sets its own, otherwise 022"
           type: string
@@ -11257,8 +11286,13 @@ components:
           description: "Run in this directory as your Unix account, without a sandbox; relative to the job file (`nl help sandbox`)"
           type: string
         machine:
-          description: "Host name of the machine that has the `here` directory; the CLI sets its own"
-          type: string
+          description: "Host name of the machine that has the `here` directory, or several for failover; the CLI sets its own"
+          anyOf:
+            - type: string
+            - type: array
+              items:
+                type: string
+                minLength: 1
         umask:
           description: "Umask of a job with `here`, such as `\"077\"`; the CLI sets its own, otherwise 022"
           type: string
