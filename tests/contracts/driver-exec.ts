@@ -85,6 +85,16 @@ export function runsPrograms(lab: DriverLab, { isSandbox }: { readonly isSandbox
     expect(await opened.value.exited).not.toBe(0);
   });
 
+  test("the children of an exec command are not reported as background processes", async () => {
+    const started = await lab.start(["sh", "-c", "echo up; until test -e go; do sleep 0.05; done"]);
+    await firstOutput(started);
+
+    await started.task.open(silent(["sh", "-c", "(sleep 1000 & touch go; wait); true"]));
+
+    const { exit } = await lab.end(started);
+    expect([exit.exitCode, exit.killedProcesses ?? []]).toEqual([0, []]);
+  });
+
   if (!isSandbox) return;
   test("an exec command sees the task's processes, and none of the host's", async () => {
     const started = await lab.start(["sh", "-c", "echo up; exec sleep 4711"]);

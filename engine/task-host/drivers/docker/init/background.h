@@ -4,6 +4,7 @@
  */
 
 enum { SEPARATOR = 0x1e, NAME_BYTES_MAX = 16, EXIT_MILLIS = 250, PAUSE_MILLIS = 20 };
+enum { STATUS_BYTES = 4 * NAME_BYTES_MAX, ANCESTORS_MAX = 32 };
 /* A pipe delivers a write of this size in one part. */
 enum { REPORT_BYTES_MAX = 4096 };
 
@@ -42,12 +43,34 @@ static int check_descriptor(long directory, const char *name, int depth) {
   return depth == 0 && !background.holds_output;
 }
 
-/* `line` is "PID (NAME) STATE PARENT ...". Process 1 and exec sessions have the parent 0. */
-static int add_if_running(const char *line) {
-  const char *name = line, *end = line + length(line);
+/* Reads "PID (NAME) STATE PARENT ..." into `line`. Returns the end of NAME, or 0 after an exit. */
+static const char *read_status(long process, char line[STATUS_BYTES]) {
+  long file = open_at(process, "stat", 0), size = CALL(READ, file, (long)line, STATUS_BYTES - 1);
+  CALL(CLOSE, file);
+  if (size <= 0) return 0;
+  for (line[size] = 0; size > 0; size--)
+    if (line[size] == ')') return line + size;
+  return 0;
+}
+
+/* Process 1 and exec sessions have the parent 0. A process of unknown origin counts as the job's. */
+static int is_of_job(long processes, long parent) {
+  for (int depth = 0; parent > 1 && depth < ANCESTORS_MAX; depth++) {
+    char line[STATUS_BYTES];
+    long process = open_at(processes, number_text(parent), 0);
+    const char *end = read_status(process, line);
+    CALL(CLOSE, process);
+    if (!end) return 1;
+    parent = parse_number(end + 4);
+  }
+  return parent != 0;
+}
+
+static int add_if_running(long processes, long process) {
+  char line[STATUS_BYTES];
+  const char *name = line, *end = read_status(process, line);
+  if (!end || end[2] == 'Z' || !is_of_job(processes, parse_number(end + 4))) return 0;
   while (*name && *name++ != '(') {}
-  while (end > name && *end != ')') end--;
-  if (*end != ')' || end[2] == 'Z' || parse_number(end + 4) == 0) return 0;
   background.count++;
   if (background.report_bytes + (end - name) + 2 > REPORT_BYTES_MAX) return 1;
   for (append('/'); name < end; name++) append(*name == '/' || *name == SEPARATOR ? '?' : *name);
@@ -56,14 +79,13 @@ static int add_if_running(const char *line) {
 
 static int check_process(long processes, const char *name, int depth) {
   if (parse_number(name) == 0) return 1;
-  char line[4 * NAME_BYTES_MAX] = {0};
-  long process = open_at(processes, name, 0), file = open_at(process, "stat", 0);
-  if (CALL(READ, file, (long)line, sizeof line - 1) > 0 && add_if_running(line)) {
+  long process = open_at(processes, name, 0);
+  if (add_if_running(processes, process)) {
     long descriptors = open_at(process, "fd", 0);
     each_entry(descriptors, depth, check_descriptor);
     CALL(CLOSE, descriptors);
   }
-  CALL(CLOSE, file), CALL(CLOSE, process);
+  CALL(CLOSE, process);
   return 1;
 }
 
