@@ -1,3 +1,5 @@
+import { printRemarks } from "./print-remarks.ts";
+import { isAboutKilled } from "../../engine/model/notes/run-remarks.ts";
 import type { ScheduleFiring } from "../../engine/client/client.ts";
 import { firingRecord } from "../../engine/records/schedule-record.ts";
 import { jobDisplayName } from "../../engine/ui/view/job-rows.ts";
@@ -44,6 +46,7 @@ export const scheduleHistory = command({
       ].join("; ");
     };
     printRows(runs, printing(timezone, world.now(), what), { invocation, world });
+    printRemarks({ remarks: described[0]?.remarks?.items.filter(isAboutKilled) }, world);
     if (incompleteUntil !== undefined && described.length > 0 && runs.length !== limit) {
       world.err(`note: the records are incomplete up to ${zonedTime(incompleteUntil, timezone)}\n`);
     }

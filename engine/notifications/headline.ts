@@ -1,3 +1,5 @@
+import { isAboutKilled } from "../model/notes/run-remarks.ts";
+import { killedInNote } from "../model/notes/background-note.ts";
 import { clip } from "../lib/clean-text.ts";
 import { type Topic, topicOfAlert, topicOfJob } from "../model/notifications/topic.ts";
 import type { Message, ReportedAlert, ReportedJob } from "../platform/notifier.ts";
@@ -98,9 +100,12 @@ const flowClauses = (jobs: readonly ReportedJob[]): readonly Clause[] =>
     .map((state) => ({ severity: state, text: `flow ${state}` }));
 
 const runClauses = (jobs: readonly ReportedJob[]): readonly Clause[] =>
-  [...new Set(jobs.map(runQualifier))]
+  [...new Set(jobs.flatMap((job) => [runQualifier(job), killedClause(job)]))]
     .filter(Boolean)
     .map((text) => ({ severity: "completed", text }));
+
+const killedClause = ({ detail, run }: ReportedJob): string =>
+  killedInNote(detail) || run?.remarks.some(isAboutKilled) ? "background processes killed" : "";
 
 /** An alert that has begun is always named. Its end is named only if it has not begun again. */
 function alertClauses(alerts: readonly ReportedAlert[]): readonly Clause[] {

@@ -27,6 +27,8 @@ const HELD = step("a", {
   },
 });
 
+const KILLED = { kind: "killed-processes", step: "b", message: "killed", remedy: "" } as const;
+
 const alert = (state: "firing" | "resolved") =>
   ({ schedule: "etl", kind: "late", state, detail: "why", since: AT, day: "2026-12-24" }) as const;
 
@@ -43,6 +45,10 @@ test.each<[string, Partial<Message>]>([
   [
     "a completed; empty run",
     { jobs: [{ ...HELD, run: { empty: true, cursorHeld: false, remarks: [] } }] },
+  ],
+  [
+    "a completed; background processes killed",
+    { jobs: [{ ...HELD, run: { empty: false, cursorHeld: false, remarks: [KILLED] } }] },
   ],
   ["load failed: exit code 1", { jobs: [step("load")] }],
   ["b, c failed; a completed", { jobs: [step("a", { state: "completed" }), step("b"), step("c")] }],

@@ -97,6 +97,7 @@ export const firingRecord = (firing: ScheduleFiring): FiringRecord => ({
 
 const runNotes = (firing: ScheduleFiring): Partial<FiringRecord> => ({
   ...(firing.failedStep && { failedStep: firing.failedStep }),
+  ...(firing.retries && { retries: firing.retries }),
   ...(firing.outOfDate && { outOfDate: firing.outOfDate }),
   ...(firing.rerunId && { rerun: firing.rerunId }),
   ...(firing.replaced && { replaced: firing.replaced.runs }),

@@ -31,6 +31,7 @@ export const REMARKS_SHAPE = {
 export const RUN_NOTES_SHAPE = {
   timezone: text.describe("The time zone that its jobs were given").optional(),
   failedStep: text.optional(),
+  retries: number.describe("The attempts after the first, of all its jobs").optional(),
   repaired: boolean.describe("It had failed, and a rerun or backfill has completed").optional(),
   outOfDate: text.describe("The first steps that are out of date, separated by commas").optional(),
   missedAfter: number.describe("How many of the following times were missed too").optional(),

@@ -12,7 +12,7 @@ export function flowTimes(view: ClusterView, flow: Flow): FlowTimes {
   const own = jobs.filter(({ links }) => links?.flow === flow.id);
   const first = jobs.find((job) => job.scheduled !== null);
   return {
-    ...(jobs.length === flow.jobs.length && runTimes(own)),
+    ...(jobs.length === flow.jobs.length && runTimes(view, own)),
     ...(first?.scheduled && { scheduledAt: first.scheduled.at, timezone: zoneOfJob(view, first) }),
   };
 }

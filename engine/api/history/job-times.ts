@@ -1,6 +1,5 @@
 import type { TimeSpan } from "../../../proto/gen/nl/v1/history.ts";
 import type { JobId } from "../../model/ids.ts";
-import { wasDeclined } from "../../model/run-facts.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
@@ -28,14 +27,6 @@ export const displayState = (job: Job): string => (isSkipped(job) ? "skipped" : 
 export function durationOf({ run }: Job, now: number): number | undefined {
   if (run === null || run.startedAt === null) return undefined;
   return Math.max(0, (run.finishedAt ?? now) - run.startedAt);
-}
-
-/** An attempt that its node declined was not a try. */
-export function retriesOf(view: ClusterView, { id, state, run }: Job): number {
-  if (run === null || run.attempt <= 1) return 0;
-  const charged = run.failures + run.losses;
-  if (charged + Number(state === "completed") === run.attempt) return run.attempt - 1;
-  return Math.max(0, view.attemptsOf(id).filter((one) => !wasDeclined(one)).length - 1);
 }
 
 /** When the job was submitted or, if that is later, when the last of its dependencies finished. */

@@ -1,3 +1,4 @@
+import { killedProcesses } from "./killed-processes.ts";
 import type {
   GetOverviewRequest,
   GetOverviewResponse,
@@ -48,6 +49,9 @@ export function* overview(
   const { failed, running, waiting } = lists;
   const overdue = yield* longRuns.overdue(limit);
   const alerts = lateSchedules(view, now);
+  const killed = [...view.records(SCHEDULE).values()]
+    .flatMap((schedule) => killedProcesses(view, schedule, now) ?? [])
+    .sort((a, b) => b.at - a.at);
   const lateJob = (late: Late): LateJob | undefined => {
     const job = summarize(late.job);
     return job && { ...late, job };
@@ -66,6 +70,7 @@ export function* overview(
     overdueTotal: overdue.total,
     lateSchedules: alerts.slice(0, limit),
     lateSchedulesTotal: alerts.length,
+    killedProcesses: killed[0] && { runs: killed.slice(0, limit), total: killed.length },
     buckets: charts.buckets(),
     index: view.appliedIndex,
   };

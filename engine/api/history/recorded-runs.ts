@@ -122,5 +122,5 @@ function pastRun(run: ScheduledRun): PastRun {
   const from = (isFlowRun(run) && run.rerunId === undefined ? submittedAt : null) ?? startedAt;
   const durationMillis =
     from === null || finishedAt === null ? undefined : Math.max(0, finishedAt - from - idleMillis);
-  return { id, state, submittedAt: submittedAt ?? at, durationMillis, retries: 0 };
+  return { id, state, submittedAt: submittedAt ?? at, durationMillis, retries: run.retries ?? 0 };
 }

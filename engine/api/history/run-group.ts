@@ -1,3 +1,4 @@
+import { retriesOf } from "../../state/jobs/run-times.ts";
 import { JobHistory, type PastRun } from "../../../proto/gen/nl/v1/history.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
@@ -6,7 +7,7 @@ import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { memberOf } from "../../state/lineage/find-lineage.ts";
-import { durationOf, readyAt, retriesOf, spansOf } from "./job-times.ts";
+import { durationOf, readyAt, spansOf } from "./job-times.ts";
 import { median } from "./median.ts";
 import { peakMemoryOf, resourceFit } from "./resource-fit.ts";
 import { mapInSlices, recordCount, type Sliced } from "./slices.ts";

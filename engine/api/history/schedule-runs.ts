@@ -1,3 +1,4 @@
+import { retriesOf } from "../../state/jobs/run-times.ts";
 import type {
   ListScheduleRunsRequest,
   ListScheduleRunsResponse,
@@ -12,7 +13,7 @@ import { specOf } from "../../state/jobs/spec-of.ts";
 import { memberOf } from "../../state/lineage/find-lineage.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { scheduleHistory } from "../schedules/schedule-history.ts";
-import { displayState, durationOf, isArray, retriesOf } from "./job-times.ts";
+import { displayState, durationOf, isArray } from "./job-times.ts";
 import { mapInSlices, type Sliced } from "./slices.ts";
 import { jobName } from "./spec-texts.ts";
 
@@ -68,6 +69,7 @@ function runMessage(
     empty: firing.empty,
     isCursorHeld: firing.isCursorHeld,
     remarks: firing.remarks,
+    retries: firing.retries,
     emptyRuns: firing.emptyRuns,
     emptySince: firing.emptySince,
     previousResult: firing.previousResult,

@@ -1,3 +1,4 @@
+import { AWAITED_RESUME, awaitsResume } from "../schedules/queued-run.ts";
 import { formatDuration } from "../../lib/format-duration.ts";
 import { awaitsApproval } from "../../model/approval.ts";
 import { rejectionText } from "../../model/notes/rejection-text.ts";
@@ -47,7 +48,7 @@ export function scheduleStatus(facts: ScheduleFacts): Finding {
     (schedule.paused ? undefined : missedRun(latest)) ??
     alertOf(facts, () => true, "alert") ??
     earlierFailure(view, day) ??
-    activity(view, unfinished) ??
+    activity(facts, unfinished) ??
     idleStatus(schedule, latest?.state === "skipped" ? latest : result, day)
   );
 }
@@ -66,9 +67,14 @@ function unfinishedRuns(view: ClusterView, schedule: Schedule): readonly Schedul
     .filter((run) => isRegular(run) && isActive(run));
 }
 
-function activity(view: ClusterView, unfinished: readonly ScheduledRun[]): Finding | undefined {
+function activity(
+  { view, schedule }: ScheduleFacts,
+  unfinished: readonly ScheduledRun[],
+): Finding | undefined {
   const running = unfinished.findLast((run) => waitOf(view, run) === "");
   const run = running ?? unfinished[0];
+  if (run && awaitsResume(view, schedule, run.at))
+    return about(run, "pending", `waiting for ${AWAITED_RESUME}`);
   return run && about(run, running ? "running" : "pending", waitOf(view, run));
 }
 
@@ -127,6 +133,7 @@ function lateness(facts: ScheduleFacts, unfinished: readonly ScheduledRun[]): Fi
 
 /** Why an unfinished run is late; empty if it is not. */
 function delayOf({ view, schedule, now }: ScheduleFacts, run: ScheduledRun): string {
+  if (awaitsResume(view, schedule, run.at)) return "";
   if (run.state === "waiting") return isLongWait(view, run.at, now) ? waitOf(view, run) : "";
   const waits = jobsOfRun(view, run).map((job) => waitingSince(job, spansOf(view, job, now)));
   if (waits.some((since) => since !== null && isLongWait(view, since, now))) {

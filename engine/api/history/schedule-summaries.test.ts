@@ -247,3 +247,15 @@ test("lists problems first, searches, and has one upcoming time for each hour", 
   expect(next).toEqual([{ schedule: "nightly", at: minute(2) }]);
   expect(summaries.map(({ upcoming }) => upcoming.length)).toEqual([25, 0]);
 });
+
+test("a queued run of a paused schedule is not late, and does not wait for a finished job", () => {
+  const cluster = new RecordedSchedule({ overlap: "queue" });
+  cluster.fire(1);
+  cluster.fire(2);
+  cluster.run({ kind: "pause-schedule", name: "nightly", paused: true, mayChangeAny: true });
+  cluster.exit(1);
+
+  const status = statusOf(cluster, minute(2) + 5 * HOUR);
+
+  expect(status).toBe("pending: waiting for the schedule to be resumed");
+});

@@ -1,3 +1,5 @@
+import { killedProcesses } from "./killed-processes.ts";
+import { isAboutKilled } from "../../model/notes/run-remarks.ts";
 import type {
   ListScheduleSummariesRequest,
   ListScheduleSummariesResponse,
@@ -108,7 +110,13 @@ function* summaryOf(
   const marks = yield* mapInSlices(
     day.toReversed(),
     () => 1,
-    (one) => ({ at: one.at, state: markState(view, one), count: 1, cursorHeld: one.isCursorHeld }),
+    (one) => ({
+      at: one.at,
+      state: markState(view, one),
+      count: 1,
+      cursorHeld: one.isCursorHeld,
+      hasKilledProcesses: one.remarks?.some(isAboutKilled),
+    }),
   );
   const hours = Map.groupBy(marks, (mark) => Math.floor(mark.at / HOUR_MILLIS));
   const upcoming = yield* mapInSlices(
@@ -127,6 +135,7 @@ function* summaryOf(
     jobId: job?.id ?? "",
     marks: Array.from(hours.values(), worstMark),
     upcoming,
+    killedProcesses: killedProcesses(view, schedule, now),
     cursorHeld: (isCompletion(status) && held?.isSuccess) || undefined,
   };
 }
@@ -142,7 +151,8 @@ function worstMark(marks: readonly RunMark[]): RunMark {
     WORST_FIRST.includes(state) ? WORST_FIRST.indexOf(state) : WORST_FIRST.length;
   const worst = marks.reduce((a, b) => (order(b) < order(a) ? b : a));
   const isHeld = isCompletion(worst.state) && marks.some(({ cursorHeld }) => cursorHeld);
-  return { ...worst, count: marks.length, cursorHeld: isHeld || undefined };
+  const hasKilledProcesses = marks.some((mark) => mark.hasKilledProcesses) || undefined;
+  return { ...worst, count: marks.length, hasKilledProcesses, cursorHeld: isHeld || undefined };
 }
 
 const isCompletion = (word: string): boolean => word === "completed" || word === "repaired";

@@ -1,3 +1,5 @@
+import { historyKey } from "../../state/runs/run-history.ts";
+import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import type { ListJobsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { JobSpec_LabelsEntry as LabelMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { patternTest } from "../../lib/text-pattern.ts";
@@ -32,6 +34,7 @@ export function jobMatcher(view: ClusterView, request: ListJobsRequest): Test {
     const owner = `user/${request.owner.replace(/^user\//, "")}`;
     tests.push(({ principal }) => principal === owner);
   }
+  if (request.schedule) tests.push(scheduleTest(view, request.schedule));
   if (name !== "") tests.push(nameTest(name));
   if (submittedBefore > 0) tests.push(({ submittedAt }) => submittedAt < submittedBefore);
   if (command !== "") tests.push(({ spec }) => commandLine(spec.bytes).includes(command));
@@ -122,6 +125,14 @@ function rowFacts(
     state,
     hasFailedElements: Boolean(elements?.failed),
   };
+}
+
+/** A present schedule does not have the jobs of another user's removed one with the same name. */
+function scheduleTest(view: ClusterView, name: string): Test {
+  const present = view.records(SCHEDULE).get(name);
+  return ({ scheduled }) =>
+    scheduled?.schedule === name &&
+    (present === undefined || historyKey(scheduled).createdIndex === present.createdIndex);
 }
 
 function nameTest(name: string): Test {

@@ -125,6 +125,7 @@ function countOf(view: ClusterView, request: ListJobsRequest): number {
     request.activeAt !== undefined ||
     request.latestRuns ||
     request.owner ||
+    request.schedule ||
     request.withElements ||
     request.search
   )

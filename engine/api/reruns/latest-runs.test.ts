@@ -286,7 +286,7 @@ describe("tables and timelines", () => {
     cluster.rerun(LOAD, 1);
     cluster.exit(job(1), 0, 9_000);
 
-    expect(idleMillis([job(1), LOAD].map(cluster.stored))).toBe(60_000);
+    expect(idleMillis(cluster.state, [job(1), LOAD].map(cluster.stored))).toBe(60_000);
   });
 
   test("an array is one row of a timeline, which names its slowest element", () => {

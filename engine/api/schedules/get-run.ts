@@ -74,7 +74,7 @@ export const getRun: Handler<"getRun"> = async (context, caller, { name, date })
     scheduledAt: at,
     timezone: zoneOfRun(run) || source.timezone,
     principal: schedule?.principal ?? "",
-    ...runInfo(run, jobs),
+    ...runInfo(view, run, jobs),
     ...remarksOfRun(run),
     runChanges: jobs[0] && changesOfJob(view, jobs[0]),
   });
@@ -110,13 +110,17 @@ function removedSchedule(view: ClusterView, id: string): RunSource | undefined {
   return run && { ...historyKey(run), timezone: run.timezone || "UTC" };
 }
 
-function runInfo({ at, state }: ScheduledRun, jobs: readonly Job[]): Partial<FlowInfo> {
+function runInfo(
+  view: ClusterView,
+  { at, state }: ScheduledRun,
+  jobs: readonly Job[],
+): Partial<FlowInfo> {
   const [first] = jobs;
   if (first === undefined) return { state, submittedAt: at };
   const { id, principal, submittedAt } = first;
   const states = Map.groupBy(jobs, (job) => (jobs.length === 1 ? state : displayState(job)));
   const counts = Object.fromEntries([...states].map(([name, { length }]) => [name, length]));
-  return { id, principal, submittedAt, state, counts, ...runTimes(jobs) };
+  return { id, principal, submittedAt, state, counts, ...runTimes(view, jobs) };
 }
 
 /** The latest job of an array may have only some of its elements. */

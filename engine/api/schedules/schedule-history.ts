@@ -1,8 +1,9 @@
+import { AWAITED_RESUME, awaitsResume } from "./queued-run.ts";
 import type { ScheduleFiring } from "../../../proto/gen/nl/v1/schedules.ts";
 import { nextInstant } from "../../calendar/instants.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { idleMillis, runTimes } from "../../state/jobs/run-times.ts";
+import { idleMillis, retriesOf, runTimes } from "../../state/jobs/run-times.ts";
 import { ownRuns } from "../../state/lineage/latest-runs.ts";
 import { valueText } from "../../state/runs/carried-value.ts";
 import { runsBefore } from "../../state/runs/read-runs.ts";
@@ -79,7 +80,8 @@ function firingMessage(view: ClusterView, schedule: Schedule, run: ScheduledRun)
   };
   if (hasStarted(run)) return { ...time, ...resultFields(view, run), detail: "" };
   const blocked = blockedRun(schedule, run.at);
-  const detail = (blocked && needsStatus(view, schedule, blocked).detail) || (run.detail ?? "");
+  const recorded = awaitsResume(view, schedule, run.at) ? AWAITED_RESUME : (run.detail ?? "");
+  const detail = (blocked && needsStatus(view, schedule, blocked).detail) || recorded;
   return { ...time, detail, jobs: [], flowState: "" };
 }
 
@@ -99,6 +101,8 @@ function resultFields(
     failedStep,
     rerunId,
     jobs,
+    retries:
+      run.retries ?? (stored.reduce((sum, job) => sum + retriesOf(view, job), 0) || undefined),
     cause: run.cause || undefined,
     version: run.version || undefined,
     flowId: run.flowId || undefined,
@@ -110,7 +114,7 @@ function resultFields(
     hasOwnValues: run.hasOwnValues,
     isExpired: !jobs.some(({ id }) => view.jobs.has(id as JobId)) || undefined,
     ...(state === "running"
-      ? { ...runTimes(stored), idleMillis: idleMillis(stored) }
+      ? { ...runTimes(view, stored), idleMillis: idleMillis(view, stored) }
       : recordedTimes(run)),
   };
 }

@@ -1,3 +1,5 @@
+import { BACKGROUND_REMEDY } from "./background-note.ts";
+
 /**
  * What the state of a scheduled run does not show. Its record stores these facts, and the API words
  * them. Each row of `TEXTS` describes the fields that its kind uses.
@@ -111,6 +113,11 @@ const TEXTS = {
     message: `${step} did not keep the files behind a link: ${cause}`,
     remedy: "to follow a link, write its name in a pattern of artifacts",
   }),
+  /** `cause` counts and names those of `step`. `others` are further steps that left some. */
+  "killed-processes": ({ step, cause, others }: Facts) => ({
+    message: `nl killed ${cause} of ${step}${others.length === 0 ? "" : `, and more of ${others.join(", ")}`}`,
+    remedy: BACKGROUND_REMEDY,
+  }),
   "shared-cursor": () => ({
     message: "it receives the cursor of the default parameters, and does not move it",
     remedy: "for a cursor of their own, give these values a schedule of their own",
@@ -146,6 +153,9 @@ export const remark = (kind: RemarkKind, step = "", cause = ""): Remark => ({
   cause,
   others: [],
 });
+
+export const isAboutKilled = ({ kind }: { readonly kind: string }): boolean =>
+  kind === ("killed-processes" satisfies RemarkKind);
 
 export type WordedRemark = Pick<Remark, "kind" | "step"> & RemarkText;
 

@@ -139,7 +139,7 @@ function fromStoredJobs(
     replaced: replaced.length === 0 ? undefined : newestWithin("replacedRuns", replaced),
     hasOwnValues: first.hasOwnValues || undefined,
   };
-  const rebuilt = withResult(run, storedResult(view, newest, run));
+  const rebuilt = withResult(view, run, storedResult(view, newest, run));
   if (!mayReplaceStored(view, rebuilt, runs))
     return rebuilt.state === "unknown" ? withLastSuccess(view, rebuilt) : rebuilt;
   if (rebuilt.state === "completed" && isLastSuccess(view, rebuilt)) return rebuilt;
@@ -235,7 +235,7 @@ function fromTombstones(view: ClusterView, blank: ScheduledRun, { jobIds }: Firi
   const result = deletedResult(view, run, jobIds);
   if (result === undefined) return run;
   const isFailure = result.state === "failed" || result.state === "cancelled";
-  return isFailure && mayBeReplaced(view, run) ? run : withResult(run, result);
+  return isFailure && mayBeReplaced(view, run) ? run : withResult(view, run, result);
 }
 
 function deletedResult(

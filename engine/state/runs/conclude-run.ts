@@ -1,6 +1,7 @@
+import { attemptFacts } from "./run-attempts.ts";
 import type { JobId } from "../../model/ids.ts";
 import { newestWithin } from "../../model/limits.ts";
-import { type Remark, remark } from "../../model/notes/run-remarks.ts";
+import { isAboutKilled, type Remark, remark } from "../../model/notes/run-remarks.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { flowById } from "../flows/flow.ts";
@@ -34,6 +35,7 @@ import { EARLIER_SUCCESS, type ScheduledRun } from "./scheduled-run.ts";
  *   out of date, and ran the schedule's own definition.
  * - Every obstacle is a remark. If the cursor would have moved without it, the cursor is held.
  * - A remark never changes the state of a run, or its dependents.
+ * - A killed background process is a remark with any result, and never an obstacle.
  * - A rerun that had nothing to do restores the success that it replaced.
  *
  * Example: `extract` returns 20 after receiving 10, `fetch` has no items, and so `load` is skipped. The
@@ -51,6 +53,16 @@ export function concludeRun(
   run: ScheduledRun,
   result: RunResult,
 ): ScheduledRun {
+  const { retries, killed } = attemptFacts(applying.state, result);
+  const concluded = concludeWork(applying, { ...run, retries: retries || undefined }, result);
+  if (killed === undefined) return concluded;
+  // The first remark is the reason for held work, and a backfill needs the last one.
+  const others = (concluded.remarks ?? []).filter((one) => !isAboutKilled(one));
+  const kept = others.length < REMARKS_MAX ? others : others.toSpliced(-2, 1);
+  return withRemarks(concluded, [...kept, killed]);
+}
+
+function concludeWork(applying: Applying, run: ScheduledRun, result: RunResult): ScheduledRun {
   const { state } = applying;
   const received = startRemarks(state, run);
   if (run.state !== "completed") return withRemarks({ ...run, isCursorHeld: undefined }, received);

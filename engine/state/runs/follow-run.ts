@@ -74,7 +74,7 @@ export function recordRerun(applying: Applying, jobId: JobId): void {
   const counts = result?.state === "running" || flowId !== run.flowId || isJobFinished(job);
   if (result === undefined || !counts) return;
   if (applying.state.featureLevel >= SUCCESS_LEVEL) putResult(applying, run, result);
-  else putRun(applying, withResult(run, result));
+  else putRun(applying, withResult(applying.state, run, result));
 }
 
 /** Call when a job has finished, after its flow has advanced. */
@@ -87,7 +87,7 @@ export function recordJobEnd(applying: Applying, job: Job): void {
   const result = presentResult(state, run);
   if (result === undefined || result.state === "running") return;
   if (state.featureLevel >= SUCCESS_LEVEL) putResult(applying, run, result);
-  else putRun(applying, finishCarrying(applying, withResult(run, result), result));
+  else putRun(applying, finishCarrying(applying, withResult(applying.state, run, result), result));
   if (result.state !== "completed") return;
   for (const { id, rerunCause } of allJobsOf(state, run)) {
     if (rerunCause !== "lost-files") applying.remove(DEAD_LETTER, id);
@@ -95,7 +95,7 @@ export function recordJobEnd(applying: Applying, job: Job): void {
 }
 
 function putResult(applying: Applying, run: ScheduledRun, result: RunResult): void {
-  const concluded = concludeRun(applying, withResult(run, result), result);
+  const concluded = concludeRun(applying, withResult(applying.state, run, result), result);
   putRun(applying, concluded);
   noteHeldWork(applying, concluded);
 }

@@ -65,23 +65,30 @@ export function jobResult(view: ClusterView, jobId: string, runId: string): RunR
 export const isCarrier = (job: Job | undefined): boolean =>
   job?.state === "completed" && job.spec.relates && specOf(job.spec).carry;
 
-export function withResult(run: ScheduledRun, result: RunResult): ScheduledRun {
+export function withResult(view: ClusterView, run: ScheduledRun, result: RunResult): ScheduledRun {
   const { state, flowId, failedStep, outOfDate, rerunId, isEmpty, jobs } = result;
-  const times = state === "running" ? {} : timesAfter(run, jobs);
+  const times = state === "running" ? {} : timesAfter(view, run, jobs);
   return { ...run, state, flowId, failedStep, outOfDate, rerunId, isEmpty, ...times };
 }
 
-function timesAfter(run: ScheduledRun, jobs: RunResult["jobs"]): Partial<ScheduledRun> {
+function timesAfter(
+  view: ClusterView,
+  run: ScheduledRun,
+  jobs: RunResult["jobs"],
+): Partial<ScheduledRun> {
   const stored = jobs.flatMap((job) => job ?? []);
   if (stored.length === jobs.length) {
-    const { startedAt = null, finishedAt = null } = runTimes(stored);
-    return { startedAt, finishedAt, idleMillis: idleMillis(stored) || undefined };
+    const { startedAt = null, finishedAt = null } = runTimes(view, stored);
+    return { startedAt, finishedAt, idleMillis: idleMillis(view, stored) || undefined };
   }
   // The times of deleted steps are only in the record, so the later work is added to it.
   const { finishedAt: before, submittedAt } = run;
   const later = stored.filter((job) => (job.run?.startedAt ?? 0) >= (before ?? 0));
-  const { startedAt, finishedAt } = runTimes(later);
+  const { startedAt, finishedAt } = runTimes(view, later);
   if (startedAt === undefined || finishedAt === undefined) return {};
   if (before === null) return run.state === "running" ? { startedAt: submittedAt, finishedAt } : {};
-  return { finishedAt, idleMillis: (run.idleMillis ?? 0) + startedAt - before + idleMillis(later) };
+  return {
+    finishedAt,
+    idleMillis: (run.idleMillis ?? 0) + startedAt - before + idleMillis(view, later),
+  };
 }

@@ -61,6 +61,8 @@ type RareFields = {
   readonly detail: string | undefined;
   /** The part of its duration in which it had finished and had not yet been rerun. */
   readonly idleMillis: number | undefined;
+  /** The attempts after the first, of the jobs and elements that count. */
+  readonly retries: number | undefined;
   readonly failedStep: string | undefined;
   /** The first steps whose dependencies have newer work. The steps after them are not listed. */
   readonly outOfDate: readonly string[] | undefined;
@@ -164,6 +166,7 @@ const RARE_FIELDS: FieldsOf<RareFields> = {
   isCursorHeld: omittable(SUCCESS_LEVEL, flag()),
   resultId: omittable(SUCCESS_LEVEL, text()),
   chosenParameters: omittable(SUCCESS_LEVEL, list(word())),
+  retries: omittable(SUCCESS_LEVEL, number()),
 };
 const RARE_NAMES = Object.keys(RARE_FIELDS) as readonly (keyof RareFields)[];
 

@@ -1,5 +1,5 @@
+import { backgroundNote } from "../../model/notes/background-note.ts";
 import { unreachable } from "../../lib/assert.ts";
-import { cleanLine } from "../../lib/clean-text.ts";
 import { OVER_LIMIT_DETAIL } from "../../model/blobs/omitted-artifacts.ts";
 import { describeWriteError } from "../../model/disk/low-disk-messages.ts";
 import { EXIT_KILLED } from "../../model/failure-exit-code.ts";
@@ -139,16 +139,6 @@ const memoryNote = (exit: TaskExit, spec: JobSpec): string =>
 function describeMemory({ peakMemoryBytes }: TaskExit, { resources }: JobSpec): string {
   const peak = peakMemoryBytes > 0 ? ` (peak ${mebibytes(peakMemoryBytes)})` : "";
   return `${mebibytes(resources.memoryBytes)}${peak}`;
-}
-
-const NAMES_MAX = 5;
-
-function backgroundNote(processes: readonly string[]): string {
-  const names = [...new Set(processes)].sort();
-  const listed = names.length > NAMES_MAX ? [...names.slice(0, NAMES_MAX), "…"] : names;
-  const count = `${processes.length} background process${processes.length === 1 ? "" : "es"}`;
-  const remedy = "end the script with wait to let background work finish";
-  return `killed ${count} (${cleanLine(listed.join(", "))}) after the command exited: ${remedy}`;
 }
 
 const mebibytes = (bytes: number): string => `${Math.round(bytes / 1024 / 1024)} MiB`;

@@ -68,17 +68,18 @@ function findAttention({ jobs, polled: { overview }, status, updatedAt }: Model)
   const overdueRuns = (overview?.lateSchedules ?? []).filter(({ kind }) => kind === "overdue");
   const alerts = [...(status?.alerts ?? []), ...overdueRuns].map(alertText);
   const otherAlerts = (status?.alerts ?? []).filter(({ kind }) => !isAboutTime(kind)).length;
+  const killed = overview?.killedProcesses ?? { runs: [], total: 0 };
   const undecided = all.filter(awaitsApproval).slice(0, UNDECIDED_MAX);
   const open = unresolved(recent, all);
   const first = [...undecided, ...open.slice(0, FAILED_MAX), ...late.slice(0, LATE_MAX)];
   return {
     jobs: new Map(first.map((job) => [job.id, job])),
-    alerts,
+    alerts: [...alerts, ...killed.runs.map((run) => alertText({ ...run, detail: run.message }))],
     failed: (overview?.failedTotal ?? 0) + failed.filter((job) => job.finishedAt > since).length,
     hasRecovered: open.length === 0 && listsAllFailures(overview),
     repaired: overview?.repairedTotal ?? 0,
     late: lateTotal - (reported.length - late.length) + alerts.length - otherAlerts,
-    otherAlerts,
+    otherAlerts: otherAlerts + killed.total,
   };
 }
 

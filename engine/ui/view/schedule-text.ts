@@ -92,6 +92,7 @@ export function runNotes(
 ): readonly string[] {
   return [
     run.emptyRuns && `${run.emptyRuns} in a row`,
+    run.retries && `${run.retries} ${run.retries === 1 ? "retry" : "retries"}`,
     valueNote(run),
     run.outOfDate && `out of date: ${cleanLine(run.outOfDate)}`,
     run.missedAfter && `missed ${run.missedAfter} after it`,
@@ -101,7 +102,7 @@ export function runNotes(
 
 type Noted = Pick<
   ScheduleFiring,
-  "outOfDate" | "missedAfter" | "emptyRuns" | "previousResult" | "storedResult"
+  "retries" | "outOfDate" | "missedAfter" | "emptyRuns" | "previousResult" | "storedResult"
 >;
 
 const VALUE_LENGTH_MAX = 40;

@@ -19,8 +19,11 @@ export const POLL = { ...STEP, empty_on_exit: EMPTY };
 export const CARRY = { ...STEP, result: { from: "stdout", format: "text" }, carry: true };
 export const HOURLY = { cron: "0 * * * *" };
 
-/** By step: its result or exit code, or one for each attempt. Any other step completes. */
-type Script = Readonly<Record<string, string | number | readonly (string | number)[]>>;
+/** A result, an exit code, or the whole report. */
+type End = string | number | Exclude<Exit, string>;
+
+/** By step: its end, or one for each attempt. Any other step completes. */
+type Script = Readonly<Record<string, End | readonly End[]>>;
 
 const MIDNIGHT = Date.UTC(2030, 0, 7);
 
@@ -122,6 +125,7 @@ export class ScriptedLoad {
     const end =
       ends[this.tasks.filter(({ name }) => name === task.name).length] ?? ends.at(-1) ?? 0;
     this.tasks.push(task);
+    if (typeof end === "object") return end;
     return typeof end === "string" ? { exitCode: 0, carriedResult: end } : { exitCode: end };
   }
 }

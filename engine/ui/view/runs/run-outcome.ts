@@ -1,6 +1,7 @@
+import { isAboutKilled } from "../../../model/notes/run-remarks.ts";
 import { cleanLine } from "../../../lib/clean-text.ts";
 
-type RemarkText = { readonly message: string; readonly remedy: string };
+type RemarkText = { readonly kind: string; readonly message: string; readonly remedy: string };
 
 /** What qualifies the state `completed`, under the names that it has in gRPC and in JSON. */
 export type Qualified = {
@@ -25,9 +26,12 @@ export const remarkMessages = (run: Qualified): readonly string[] =>
 export const remarkSentences = (run: Qualified): readonly string[] =>
   remarksOf(run).map(({ message, remedy }) => (remedy === "" ? message : `${message}; ${remedy}`));
 
+export const hasKilledProcesses = (run: Qualified): boolean => remarksOf(run).some(isAboutKilled);
+
 function remarksOf(run: Qualified): readonly RemarkText[] {
   const { remarks = [] } = run;
-  return ("items" in remarks ? remarks.items : remarks).map(({ message, remedy }, i) => ({
+  return ("items" in remarks ? remarks.items : remarks).map(({ kind, message, remedy }, i) => ({
+    kind,
     message: cleanLine(i === 0 && isHeld(run) ? `cursor held: ${message}` : message),
     remedy: cleanLine(remedy),
   }));

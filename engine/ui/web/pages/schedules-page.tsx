@@ -141,6 +141,7 @@ function ScheduleRow({ summary, now, onChange }: RowProps) {
   const details = [
     at && relativeTime(Date.parse(at), now),
     detail,
+    summary.killedProcesses?.message,
     backfill?.state === "running" && `backfill ${backfillText(backfill)}`,
   ]
     .filter(Boolean)

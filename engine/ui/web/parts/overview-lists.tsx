@@ -73,20 +73,29 @@ function Late({ overview, list, model, now, length }: ListsProps) {
   const schedules = list.counts
     .filter(({ status }) => isLateOrAlerting(status))
     .reduce((sum, { count }) => sum + count, 0);
+  const killed = overview.killedProcesses ?? { runs: [], total: 0 };
+  const listed = [
+    ...list.late,
+    ...killed.runs.map(({ schedule, at, message }) => ({ schedule, since: at, detail: message })),
+  ];
   const unreported = overview.overdueTotal + overview.waitingTotal - reported.length;
   return (
     <Panel
       title="Late or alerting"
-      total={schedules + jobs.length + unreported}
+      total={schedules + killed.total + jobs.length + unreported}
       tone="warn"
       none="No schedule or job is late."
     >
-      {list.late.slice(0, length).map(({ schedule, since, detail }) => (
-        <ScheduleItem key={schedule} name={schedule} time={formatAge(now - Date.parse(since))}>
+      {listed.slice(0, length).map(({ schedule, since, detail }) => (
+        <ScheduleItem
+          key={schedule + detail}
+          name={schedule}
+          time={formatAge(now - Date.parse(since))}
+        >
           {detail}
         </ScheduleItem>
       ))}
-      {jobs.slice(0, Math.max(0, length - list.late.length)).map(({ job, since, usualMillis }) => (
+      {jobs.slice(0, Math.max(0, length - listed.length)).map(({ job, since, usualMillis }) => (
         <JobItem key={job.id} job={job} time={formatAge(now - Date.parse(since))}>
           {usualMillis === null
             ? waitReason(job, model) || "waiting for a node"

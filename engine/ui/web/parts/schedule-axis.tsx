@@ -82,7 +82,7 @@ function Row({ row, now }: { readonly row: ScheduleSummaryRecord; readonly now: 
       <td className="track">
         <div role="img" aria-label={`Runs in the last 24 hours: ${runs}`}>
           {marks
-            .map((mark) => ({ ...mark, state: qualifier(mark) ?? mark.state }))
+            .map((mark) => ({ ...mark, state: markWord(mark) }))
             .map(({ at, state, count }) => (
               <i
                 key={at}
@@ -105,6 +105,9 @@ function Row({ row, now }: { readonly row: ScheduleSummaryRecord; readonly now: 
     </tr>
   );
 }
+
+const markWord = (mark: ScheduleSummaryRecord["marks"][number]): string =>
+  mark.hasKilledProcesses && mark.state !== "failed" ? "alert" : (qualifier(mark) ?? mark.state);
 
 function nextText({ schedule, upcoming }: ScheduleSummaryRecord, now: number): string {
   if (schedule.paused) return "paused";
@@ -133,7 +136,7 @@ const LEGEND = {
   empty: "empty, skipped or trial",
   repaired: "repaired",
   failed: "failed",
-  missed: "missed, waiting, held or cancelled",
+  missed: "missed, waiting, held, alert or cancelled",
   running: "unfinished",
   upcoming: "upcoming",
 };

@@ -11,9 +11,9 @@ import { Link } from "./link.tsx";
 
 /** A schedule's status. It links to the run that decides it. */
 export function StatusLink({ summary }: { readonly summary: ScheduleSummaryRecord }) {
-  const { schedule, at, detail, flow, job } = summary;
+  const { schedule, at, detail, flow, job, killedProcesses: killed } = summary;
   const status = qualifier(summary) ?? summary.status;
-  const { glyph, tone } = statusMark(status);
+  const { glyph, tone } = statusMark(killed && status !== "failed" ? "alert" : status);
   const stored: Route | null = job === null ? null : { view: "job", id: job };
   const to: Route =
     flow === null
@@ -22,7 +22,7 @@ export function StatusLink({ summary }: { readonly summary: ScheduleSummaryRecor
   const title = [at && dayAndTime(Date.parse(at)), detail].filter(Boolean).join(": ");
   return (
     <Link to={to} className={`status-link tone-${tone}`}>
-      <span title={title}>
+      <span title={[title, killed?.message].filter(Boolean).join("; ")}>
         <span aria-hidden="true">{glyph}</span> {status}
       </span>
     </Link>

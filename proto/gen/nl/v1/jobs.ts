@@ -474,7 +474,11 @@ export interface ListJobsRequest {
     | boolean
     | undefined;
   /** A filter of `nl top`. If present, jobs are abridged as in a watch. Older servers ignore it. */
-  search?: string | undefined;
+  search?:
+    | string
+    | undefined;
+  /** Only the jobs of this schedule, with their reruns. Older servers ignore it. */
+  schedule?: string | undefined;
 }
 
 export interface ListJobsResponse {
@@ -4161,6 +4165,7 @@ function createBaseListJobsRequest(): ListJobsRequest {
     owner: undefined,
     withElements: undefined,
     search: undefined,
+    schedule: undefined,
   };
 }
 
@@ -4225,6 +4230,9 @@ export const ListJobsRequest: MessageFns<ListJobsRequest> = {
     }
     if (message.search !== undefined) {
       writer.uint32(2202).string(message.search);
+    }
+    if (message.schedule !== undefined) {
+      writer.uint32(2210).string(message.schedule);
     }
     return writer;
   },
@@ -4402,6 +4410,14 @@ export const ListJobsRequest: MessageFns<ListJobsRequest> = {
             message.search = reader.string();
             continue;
           }
+          case 276: {
+            if (tag !== 2210) {
+              break;
+            }
+
+            message.schedule = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4439,6 +4455,7 @@ export const ListJobsRequest: MessageFns<ListJobsRequest> = {
     message.owner = object.owner ?? undefined;
     message.withElements = object.withElements ?? undefined;
     message.search = object.search ?? undefined;
+    message.schedule = object.schedule ?? undefined;
     return message;
   },
 };

@@ -435,7 +435,11 @@ export interface ScheduleFiring {
     | undefined;
   /** As in FlowInfo. */
   isCursorHeld?: boolean | undefined;
-  remarks?: RunRemarks | undefined;
+  remarks?:
+    | RunRemarks
+    | undefined;
+  /** The attempts after the first, of the jobs that count. Absent if there were none. */
+  retries?: number | undefined;
 }
 
 export interface ReplacedRuns {
@@ -3059,6 +3063,7 @@ function createBaseScheduleFiring(): ScheduleFiring {
     hasOwnValues: undefined,
     isCursorHeld: undefined,
     remarks: undefined,
+    retries: undefined,
   };
 }
 
@@ -3150,6 +3155,9 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
     }
     if (message.remarks !== undefined) {
       RunRemarks.encode(message.remarks, writer.uint32(890).fork()).join();
+    }
+    if (message.retries !== undefined) {
+      writer.uint32(896).uint32(message.retries);
     }
     return writer;
   },
@@ -3399,6 +3407,14 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
             message.remarks = RunRemarks.decode(reader, reader.uint32());
             continue;
           }
+          case 112: {
+            if (tag !== 896) {
+              break;
+            }
+
+            message.retries = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3449,6 +3465,7 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
     message.remarks = (object.remarks !== undefined && object.remarks !== null)
       ? RunRemarks.fromPartial(object.remarks)
       : undefined;
+    message.retries = object.retries ?? undefined;
     return message;
   },
 };

@@ -1,0 +1,42 @@
+import { killedInNote } from "../../model/notes/background-note.ts";
+import { type Remark, remark } from "../../model/notes/run-remarks.ts";
+import { indexesOf } from "../arrays/element-id.ts";
+import type { ClusterView, Job } from "../cluster-state.ts";
+import { retriesOf } from "../jobs/run-times.ts";
+import { specOf } from "../jobs/spec-of.ts";
+import { ownRuns } from "../lineage/latest-runs.ts";
+import type { RunResult } from "./run-result.ts";
+
+type AttemptFacts = { readonly retries: number; readonly killed: Remark | undefined };
+
+/** What the record of a finished run keeps of the attempts of the jobs that count. */
+export function attemptFacts(view: ClusterView, { state, jobs }: RunResult): AttemptFacts {
+  let retries = 0;
+  if (state === "running") return { retries, killed: undefined };
+  const killedByStep = new Map<string, string>();
+  for (const job of jobs.filter((one) => one !== undefined)) {
+    for (const task of tasksOf(view, job)) {
+      retries += retriesOf(view, task);
+      const killed = detailsOf(view, task).map(killedInNote).findLast(Boolean);
+      if (killed !== undefined) killedByStep.set(specOf(job.spec).name, killed);
+    }
+  }
+  const [first, ...rest] = killedByStep;
+  const others = rest.map(([step]) => step);
+  return { retries, killed: first && { ...remark("killed-processes", ...first), others } };
+}
+
+/** The job itself, or the stored elements of an array and of its partial reruns. */
+function tasksOf(view: ClusterView, job: Job): readonly Job[] {
+  if (specOf(job.spec).array === null) return [job];
+  return ownRuns(view, job).jobs.flatMap(({ id, spec }) => {
+    const { array } = specOf(spec);
+    return array ? indexesOf(array).flatMap((index) => view.element(id, index) ?? []) : [];
+  });
+}
+
+/** An array can have 100,000 elements, so attempts are looked up only if they can have a note. */
+const detailsOf = (view: ClusterView, { id, run }: Job): readonly string[] =>
+  run === null || (run.attempt <= 1 && run.detail === "")
+    ? []
+    : view.attemptsOf(id).map(({ detail }) => detail);
