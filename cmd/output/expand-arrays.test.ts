@@ -3,7 +3,7 @@ import type { Client, Job } from "../../engine/client/client.ts";
 import { err, ok } from "../../engine/lib/result.ts";
 import { nlError } from "../../engine/model/error-code.ts";
 import { expandArrays } from "./expand-arrays.ts";
-import { withLabels } from "./log-labels.ts";
+import { withLabels, withNames } from "./log-labels.ts";
 
 const spec = { name: "shards", command: [] };
 const array = { id: "aaaaaaaaaaaa", array: "", elements: { total: 3 }, spec } as unknown as Job;
@@ -26,7 +26,7 @@ test("an array expands to its elements in index order", async () => {
 
   expect(given.map(({ id }) => id)).toEqual(["element0", "element2", "element10"]);
   expect(listed).toEqual(given);
-  expect(withLabels(given).map(({ label }) => label)).toEqual([
+  expect(withLabels(withNames(given)).map(({ label }) => label)).toEqual([
     "shards/0  | ",
     "shards/2  | ",
     "shards/10 | ",

@@ -1,8 +1,13 @@
+import { deletedRunsNote, jobsOfSchedule, wholeSchedule } from "./schedule-logs.ts";
+import { noteKilled } from "./note-killed.ts";
+import { eachAttempt } from "./each-attempt.ts";
+import { resolveSelection } from "../jobs/select/resolve-selection.ts";
+import type { Client, Job } from "../../engine/client/client.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { timeArg, timeFlag } from "../cli/input/time-flags.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { UsageError } from "../cli/usage-error.ts";
-import type { World } from "../cli/world.ts";
+import type { CommandContext, World } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { outOfDateNote, printRepairNotes } from "../flows/repair-notes.ts";
 import { FINISHED_STATES, LIVE_STATES } from "../jobs/select/job-states.ts";
@@ -19,7 +24,7 @@ import { outputFormat } from "../print/print.ts";
 import { DATE_ARGS, noteLastRun, noteOutcome } from "../schedules/named-run.ts";
 import { deletedElementsNote, deletedStepNotes } from "./deleted-notes.ts";
 import { expandArrays } from "./expand-arrays.ts";
-import { noteFailures, withLabels } from "./log-labels.ts";
+import { type NamedJob, noteFailures, withLabels, withNames } from "./log-labels.ts";
 import { noteNewerRun } from "./note-newer-run.ts";
 import { type LogOptions, readLogs } from "./read-logs.ts";
 
@@ -38,6 +43,7 @@ export const logs = command({
     "nl logs -f 01j9xk5a",
     "nl logs -t --lines 20 01j9xk5a",
     "nl logs nightly --date yesterday --state failed",
+    "nl logs nightly --all --since 7d --attempt all",
     "nl logs --state failed --lines 5",
     "nl logs -f -l batch=nightly --since 10m",
   ],
@@ -46,13 +52,16 @@ export const logs = command({
     lines: valueFlag("N", "Show only the last N lines", "n"),
     since: timeArg("Show only output since this time"),
     times: switchFlag("Show a timestamp on each line", "t"),
-    attempt: valueFlag("N", "Attempt number (default: the latest)"),
+    attempt: valueFlag("N|all", "Attempt number, or all attempts (default: the latest)"),
     tail: valueFlag("BYTES", "Show only the last BYTES bytes (approximate)"),
     ...WHICH_ARGS,
+    all: switchFlag("Select all jobs; with the name of a schedule, all its runs"),
     ...DATE_ARGS,
   },
   repeat: SELECT_REPEAT,
-  foreign: { "--grep": "nl logs --all 2>&1 | grep TEXT; nl inspect ID then names the run" },
+  foreign: {
+    "--grep": "nl logs SCHEDULE --all --attempt all 2>&1 | grep TEXT; for all jobs, omit SCHEDULE",
+  },
   positionals: {
     name: "ID",
     min: 1,
@@ -62,56 +71,96 @@ export const logs = command({
   run: usingClient(async (client, { invocation, world }) => {
     const options = readLogOptions(invocation, world);
     const given = { invocation: invocation.without("since"), world };
-    const run = await selectRun(client, given);
-    if (run === null) noteOutcome(await noteLastRun(client, invocation.text("flow"), world), world);
-    const context = { invocation: run?.invocation ?? given.invocation, world };
-    const states = defaultStates(options, run !== null);
-    const groups: (readonly Selected[])[] = [];
-    const {
-      flow = "",
-      name,
-      array,
-      states: wanted = [],
-    } = selectionOf(context.invocation, world, states);
-    const isNamed = (flow !== "" || name !== "") && array === "";
-    const selects = {
-      latestRuns: isNamed || invocation.positionals.length > 0,
-      withStanding: true,
-    };
-    const notes = new Set<string | null>(await deletedStepNotes(client, { flow, name }));
-    const pages = run?.jobs ? [run.jobs] : selectedJobs(client, context, { states, selects });
-    for await (const page of pages) {
-      const writers = page.map((one) => {
-        const latestRuns = one.isByName ?? isNamed;
-        return expandArrays(client, one, { states: wanted, flow, latestRuns }, (job, found) => {
-          if (!latestRuns) noteNewerRun(job, world);
-          notes.add(outOfDateNote(job));
-          if (hasAllFinished(wanted)) notes.add(deletedElementsNote(job, found, latestRuns));
-        });
-      });
-      groups.push(...(await Promise.all(writers)));
-    }
-    printRepairNotes(notes, world);
-    // Lists start with the newest job, but a flow is read from its first step.
-    const jobs = (flow === "" ? groups : groups.toReversed()).flat();
-    if (jobs.length === 0) {
-      await checkStepName(client, context.invocation);
-      world.err("no jobs match\n");
-    }
-    if (options.follow && jobs.some(({ job }) => (job?.array ?? "") !== "")) {
-      world.err("nl: array elements that start later are not followed\n");
-    }
-    noteFailures(jobs, world);
-    return readLogs(client, withLabels(jobs), { options, format: outputFormat(invocation), world });
+    const schedule = await wholeSchedule(client, { invocation, world });
+    const jobs = await (schedule === null
+      ? selectJobs(client, given)
+      : selectAllRuns(client, given, { schedule, since: options.since }));
+    // Most runs of a schedule have no second attempt, and that is no error.
+    const isByAttempt =
+      hasAllAttempts(invocation) || (schedule !== null && options.attempt !== null);
+    const parts = (isByAttempt ? await eachAttempt(client, jobs) : jobs).filter(
+      ({ attempt }) =>
+        attempt === undefined || options.attempt === null || attempt === options.attempt,
+    );
+    if (parts.length === 0 && jobs.length > 0) world.err("no attempts match\n");
+    const format = outputFormat(invocation);
+    const code = await readLogs(client, withLabels(parts), { options, format, world });
+    await noteKilled(client, jobs, { world, follow: options.follow });
+    return code;
   }),
 });
+
+async function selectJobs(client: Client, given: CommandContext): Promise<readonly NamedJob[]> {
+  const { invocation, world } = given;
+  const run = await selectRun(client, given);
+  if (run === null) noteOutcome(await noteLastRun(client, invocation.text("flow"), world), world);
+  const context = { invocation: run?.invocation ?? given.invocation, world };
+  const states = defaultStates(invocation, run !== null);
+  const groups: (readonly Selected[])[] = [];
+  const {
+    flow = "",
+    name,
+    array,
+    states: wanted = [],
+  } = selectionOf(context.invocation, world, states);
+  const isNamed = (flow !== "" || name !== "") && array === "";
+  const selects = {
+    latestRuns: isNamed || invocation.positionals.length > 0,
+    withStanding: true,
+  };
+  const notes = new Set<string | null>(await deletedStepNotes(client, { flow, name }));
+  const fetched = new Map<string, Job>();
+  const pages = run?.jobs ? [run.jobs] : selectedJobs(client, context, { states, selects });
+  for await (const page of pages) {
+    const writers = page.map((one) => {
+      const latestRuns = one.isByName ?? isNamed;
+      return expandArrays(client, one, { states: wanted, flow, latestRuns }, (job, found) => {
+        fetched.set(one.id, job);
+        if (!latestRuns) noteNewerRun(job, world);
+        notes.add(outOfDateNote(job));
+        if (hasAllFinished(wanted)) notes.add(deletedElementsNote(job, found, latestRuns));
+      });
+    });
+    groups.push(...(await Promise.all(writers)));
+  }
+  printRepairNotes(notes, world);
+  // Lists start with the newest job, but a flow is read from its first step.
+  const jobs = (flow === "" ? groups : groups.toReversed()).flat();
+  if (jobs.length === 0) {
+    await checkStepName(client, context.invocation);
+    world.err("no jobs match\n");
+  }
+  if (invocation.isSet("follow") && jobs.some(({ job }) => (job?.array ?? "") !== "")) {
+    world.err("nl: array elements that start later are not followed\n");
+  }
+  noteFailures(jobs, world);
+  return withNames(jobs).map((one) => ({ ...one, job: one.job ?? fetched.get(one.id) ?? null }));
+}
+
+async function selectAllRuns(
+  client: Client,
+  { invocation, world }: CommandContext,
+  { schedule, since }: { readonly schedule: string; readonly since: number },
+): Promise<readonly NamedJob[]> {
+  const filters = selectionOf(invocation, world, defaultStates(invocation, true));
+  const selection = { ...(await resolveSelection(client, filters, world)), schedule };
+  const jobs = await jobsOfSchedule(client, selection, since);
+  printRepairNotes([await deletedRunsNote(client, schedule, since)], world);
+  if (jobs.length === 0) world.err("no jobs match\n");
+  noteFailures(jobs, world);
+  return jobs;
+}
+
+const hasAllAttempts = (invocation: Invocation): boolean => invocation.text("attempt") === "all";
 
 const hasAllFinished = (states: readonly string[]): boolean =>
   states.length === 0 || FINISHED_STATES.every((state) => states.includes(state));
 
 /** Following a run includes the steps that have finished, as following a job includes its past. */
-function defaultStates({ follow }: LogOptions, isRun: boolean): readonly string[] {
-  if (!follow) return ["running", ...FINISHED_STATES];
+function defaultStates(invocation: Invocation, isRun: boolean): readonly string[] {
+  // A job that waits for a retry has earlier attempts.
+  if (hasAllAttempts(invocation)) return [...LIVE_STATES, ...FINISHED_STATES];
+  if (!invocation.isSet("follow")) return ["running", ...FINISHED_STATES];
   return isRun ? [...LIVE_STATES, ...FINISHED_STATES] : LIVE_STATES;
 }
 
@@ -121,11 +170,14 @@ function readLogOptions(invocation: Invocation, world: World): LogOptions {
   if (lines !== null && tailBytes !== null) {
     throw new UsageError("--lines and --tail cannot be used together", "--tail counts bytes");
   }
+  if (hasAllAttempts(invocation) && invocation.isSet("follow")) {
+    throw new UsageError("--attempt all and --follow cannot be used together", "omit one of them");
+  }
   if (tailBytes !== null && world.errIsTerminal)
     world.err(`nl: --tail counts bytes; for lines, use -n ${tailBytes}\n`);
   return {
     follow: invocation.isSet("follow"),
-    attempt: invocation.integer("attempt", 1, 1_000_000),
+    attempt: hasAllAttempts(invocation) ? null : invocation.integer("attempt", 1, 1_000_000),
     lines,
     tailBytes: tailBytes ?? 0,
     showsTimes: invocation.isSet("times"),

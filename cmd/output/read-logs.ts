@@ -31,8 +31,12 @@ export const WHOLE_LOG: LogOptions = {
   since: 0,
 };
 
-/** `label` is the prefix of each line. */
-export type LoggedJob = { readonly id: string; readonly label: string };
+/** `label` is the prefix of each line. `attempt` replaces that of the options. */
+export type LoggedJob = {
+  readonly id: string;
+  readonly label: string;
+  readonly attempt?: number | undefined;
+};
 
 type Reader = Pick<Client, "readOutput" | "getJob">;
 type Reading = { readonly options: LogOptions; readonly format: Format; readonly world: World };
@@ -56,8 +60,8 @@ export async function readLogs(
   const codes = new Set<number>();
   // The message of a denial names no job, and an array would repeat it for each element.
   const denials = new Set<string>();
-  const isChosen = options.attempt !== null;
-  const print = async ({ id, label }: LoggedJob, chunks: Chunks): Promise<void> => {
+  const print = async ({ id, label, attempt }: LoggedJob, chunks: Chunks): Promise<void> => {
+    const isChosen = (attempt ?? options.attempt) !== null;
     const printing = { ...options, client, jobId: id, label, isChosen };
     const printer = new LogPrinter(printing, world, targets);
     const error = await printAll(chunks, printer);
@@ -65,7 +69,8 @@ export async function readLogs(
     if (error?.code === "forbidden") denials.add(error.message);
     codes.add(error === null ? 0 : ERROR_CODES[error.code].exit);
   };
-  const open = ({ id }: LoggedJob): Chunks => prefetched(readChunks(client, id, options));
+  const open = ({ id, attempt }: LoggedJob): Chunks =>
+    prefetched(readChunks(client, id, { ...options, attempt: attempt ?? options.attempt }));
   if (options.follow) await followed(jobs, (job) => print(job, open(job)), world);
   else await inOrder(jobs, open, print);
   const [only = 0] = codes;

@@ -1,0 +1,97 @@
+import type { Client, Job, JobSelection } from "../../engine/client/client.ts";
+import { counted } from "../../engine/ui/view/format.ts";
+import { jobDisplayName } from "../../engine/ui/view/job-rows.ts";
+import { runDate } from "../../engine/ui/view/runs/run-text.ts";
+import { NlFailure } from "../cli/nl-failure.ts";
+import type { CommandContext } from "../cli/world.ts";
+import { jobPages } from "../jobs/select/job-pages.ts";
+import { readHistory } from "../schedules/read-history.ts";
+import { expandArrays } from "./expand-arrays.ts";
+import type { NamedJob } from "./log-labels.ts";
+
+/** The selection of `nl logs SCHEDULE --all`. */
+
+type Finder = Pick<Client, "listJobs" | "getFlow" | "getJob">;
+type Selection = JobSelection & { readonly schedule: string };
+
+/** The times of lines come from the clock of the job's node. */
+const CLOCK_MARGIN_MILLIS = 60_000;
+
+/** The schedule whose runs are all requested. Prints a note if the flags only seem to request them. */
+export async function wholeSchedule(
+  client: Client,
+  { invocation, world }: CommandContext,
+): Promise<string | null> {
+  const [name, other] = invocation.positionals;
+  const [isAll, follows] = [invocation.isSet("all"), invocation.isSet("follow")];
+  const isOneRun = invocation.isGiven("date") || invocation.isGiven("flow");
+  const mayMeanAll = isAll || (invocation.isGiven("since") && !follows);
+  if (!name || other !== undefined || isOneRun || !mayMeanAll) return null;
+  // The runs of a removed schedule can still be read.
+  if (!(await isPresent(client, name)) && !(await client.getRun(name, "")).ok) return null;
+  if (isAll && !follows) return name;
+  const remedy = follows ? "omit --follow" : "add --all";
+  world.err(`nl: this is one run of ${name}; for all its runs, ${remedy}\n`);
+  return null;
+}
+
+async function isPresent(client: Client, name: string): Promise<boolean> {
+  const found = await client.getSchedule(name);
+  if (found.ok || ["not_found", "invalid_argument"].includes(found.error.code)) return found.ok;
+  throw new NlFailure(found.error);
+}
+
+/** The stored jobs that can have output since a time, by scheduled time and then by submission. */
+export async function jobsOfSchedule(
+  client: Finder,
+  selection: Selection,
+  since: number,
+): Promise<readonly NamedJob[]> {
+  const listed: Job[] = [];
+  for await (const { jobs } of jobPages(client, { ...selection, withStanding: true })) {
+    // An older server ignores the filter.
+    const own = jobs.filter(({ schedule }) => schedule === selection.schedule);
+    listed.push(
+      ...own.filter(({ finishedAt }) => (finishedAt || since) >= since - CLOCK_MARGIN_MILLIS),
+    );
+  }
+  listed.reverse().sort((a, b) => (a.scheduledAt ?? 0) - (b.scheduledAt ?? 0));
+  const hasSteps = new Set(listed.map(jobDisplayName)).size > 1;
+  const named: NamedJob[] = [];
+  for (const step of listed) {
+    const { states = [] } = selection;
+    for (const { id, job } of await expandArrays(client, { id: step.id, job: step }, { states })) {
+      named.push({ id, job, name: nameOf(step, job ?? step, hasSteps) });
+    }
+  }
+  return named;
+}
+
+/** `2026-12-24 02:15 load (replaced)`. `job` is `step`, or one of its elements. */
+function nameOf(step: Job, job: Job, hasSteps: boolean): string {
+  const isReplaced = Boolean(job.newerRun) || step.standing?.runChanges?.isReplaced;
+  return [
+    runDate(step.scheduledAt, step.scheduleTimezone),
+    (hasSteps || job.array !== "") && jobDisplayName(job),
+    isReplaced && "(replaced)",
+  ]
+    .filter(Boolean)
+    .join(" ");
+}
+
+/** A search that finds nothing must not seem to have covered the deleted runs. */
+export async function deletedRunsNote(
+  client: Client,
+  name: string,
+  since: number,
+): Promise<string | null> {
+  if (!(await isPresent(client, name)))
+    return `schedule ${name} was removed, and some of its runs may have been deleted`;
+  const { runs, timezone, incompleteUntil = 0 } = await readHistory(client, name, {});
+  const deleted = runs.filter((run) => run.isExpired && (run.finishedAt ?? run.instant) >= since);
+  const parts = [
+    deleted.length > 0 && `the jobs of ${counted(deleted.length, "run")} have been deleted`,
+    incompleteUntil > since && `runs up to ${runDate(incompleteUntil, timezone)} may be missing`,
+  ].filter(Boolean);
+  return parts.length === 0 ? null : `${parts.join(", and ")} (nl help retention)`;
+}
