@@ -1,9 +1,14 @@
+import { TO_CHANGE_PRIORITY, TO_MARK_DONE, TO_RENAME, TO_RUN_LATER } from "./cli/alternatives.ts";
 import type { SubCommandsDef } from "citty";
 import { group, type NlGroup, type Synonyms } from "./cli/command.ts";
 
 /** Verbs that users expect in these groups, but that belong to other commands. */
 const SCHEDULE_WORDS: Synonyms = {
-  guesses: { apply: "nl apply", create: "add", set: "nl apply", rename: "nl help git" },
+  guesses: { apply: "nl apply", create: "add", set: "nl apply" },
+  hints: { rename: TO_RENAME, mv: TO_RENAME },
+};
+const FLOW_WORDS: Synonyms = {
+  hints: { skip: TO_MARK_DONE, mark: TO_MARK_DONE, done: TO_MARK_DONE },
 };
 const USER_WORDS: Synonyms = {
   guesses: { add: "nl certs issue --user NAME", create: "nl certs issue --user NAME" },
@@ -21,6 +26,14 @@ const NODE_WORDS: Synonyms = {
 
 const WORDS: Synonyms = {
   aliases: { list: "ps", kill: "cancel", server: "agent" },
+  hints: {
+    at: TO_RUN_LATER,
+    priority: TO_CHANGE_PRIORITY,
+    renice: TO_CHANGE_PRIORITY,
+    move: TO_CHANGE_PRIORITY,
+    skip: TO_MARK_DONE,
+    mark: TO_MARK_DONE,
+  },
   guesses: {
     backfill: "schedule backfill",
     jobs: "ps",
@@ -45,8 +58,10 @@ const WORDS: Synonyms = {
 };
 
 /** A group that is built when it is used. */
-const subGroup = (name: string, description: string, subCommands: SubCommandsDef) => (): NlGroup =>
-  group({ meta: { name, description }, subCommands });
+const subGroup =
+  (name: string, description: string, subCommands: SubCommandsDef, words?: Synonyms) =>
+  (): NlGroup =>
+    group({ meta: { name, description }, subCommands }, words);
 
 /** The command tree. Subcommands are lazy, so only the command that runs is loaded. */
 export const tree: NlGroup = group(
@@ -114,14 +129,19 @@ export const tree: NlGroup = group(
       approve: async () => (await import("./approvals/approve.ts")).approve,
       reject: async () => (await import("./approvals/approve.ts")).reject,
       release: async () => (await import("./jobs/hold.ts")).release,
-      flow: subGroup("flow", "Run and manage flows of dependent jobs", {
-        run: async () => (await import("./flows/flow-run.ts")).flowRun,
-        ls: async () => (await import("./flows/flow.ts")).flowLs,
-        show: async () => (await import("./flows/flow.ts")).flowShow,
-        wait: async () => (await import("./flows/flow.ts")).flowWait,
-        cancel: async () => (await import("./flows/flow.ts")).flowCancel,
-        rerun: async () => (await import("./flows/flow-rerun.ts")).flowRerun,
-      }),
+      flow: subGroup(
+        "flow",
+        "Run and manage flows of dependent jobs",
+        {
+          run: async () => (await import("./flows/flow-run.ts")).flowRun,
+          ls: async () => (await import("./flows/flow.ts")).flowLs,
+          show: async () => (await import("./flows/flow.ts")).flowShow,
+          wait: async () => (await import("./flows/flow.ts")).flowWait,
+          cancel: async () => (await import("./flows/flow.ts")).flowCancel,
+          rerun: async () => (await import("./flows/flow-rerun.ts")).flowRerun,
+        },
+        FLOW_WORDS,
+      ),
       dlq: subGroup("dlq", "Manage failed jobs in the dead-letter queue", {
         ls: async () => (await import("./jobs/dlq.ts")).dlqLs,
         get: async () => (await import("./jobs/dlq.ts")).dlqGet,

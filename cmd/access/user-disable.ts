@@ -41,7 +41,7 @@ export async function reportStoppedSchedules(
   if (names.length === 0) return;
   world.err(
     `warning: these schedules of ${name} start no more runs: ${names.join(", ")}; ` +
-      `to run them as your own: ${asTyped("nl apply --take-over -f FILE", world.env)}\n`,
+      `to run them as your own: ${asTyped("nl schedule export NAME >FILE, and then nl apply --take-over -f FILE", world.env)}\n`,
   );
 }
 

@@ -1,3 +1,4 @@
+import { linkEffects } from "./link-effects.ts";
 import { isMapping } from "../../engine/lib/is-mapping.ts";
 import { INHERITED_VARIABLE } from "../../engine/model/here.ts";
 import type { Values } from "../../engine/model/job-fields/field.ts";
@@ -20,7 +21,11 @@ const KEEP_DIRECTORY = "to keep it there, apply the files in the earlier directo
  * caller's shell. An unchanged file can therefore break a schedule, and no review shows it.
  */
 export function hereEffects(schedule: string, fields: Versions, shell: World["env"]): RunEffect[] {
-  const jobs = hereJobs(fields);
+  const all = hereJobs(fields);
+  const jobs = all.filter(({ before }) => before["here"]);
+  const newDirectories = all.flatMap(({ before, after: { here } }) =>
+    here === before["here"] ? [] : String(here),
+  );
   const effect = (kind: string, verb: string, parts: readonly string[], remedy: string) => {
     const message = `schedule ${schedule} ${verb} ${[...new Set(parts)].join(", ")}; ${remedy}`;
     return parts.length === 0 ? [] : [{ kind, schedule, instants: [], message }];
@@ -30,18 +35,19 @@ export function hereEffects(schedule: string, fields: Versions, shell: World["en
     ...effect("moved", "moves", jobs.flatMap(moves), KEEP_DIRECTORY),
     ...effect("environment", "loses", lost, KEEP_VARIABLES),
     ...effect("machine", "no longer gets your", jobs.flatMap(lostWithList), WRITE_VARIABLES),
+    ...linkEffects(schedule, newDirectories, shell),
   ];
 }
 
 const hereJobs = ({ before, after }: Versions): readonly Versions[] =>
   ["jobs", "finally"]
     .flatMap((part) =>
-      Object.entries(mapping(before[part])).map(([name, job]) => ({
-        before: mapping(job),
-        after: mapping(mapping(after[part])[name]),
+      Object.entries(mapping(after[part])).map(([name, job]) => ({
+        before: mapping(mapping(before[part])[name]),
+        after: mapping(job),
       })),
     )
-    .filter((job) => job.before["here"] && job.after["here"]);
+    .filter((job) => job.after["here"]);
 
 const mapping = (value: unknown): Values => (isMapping(value) ? value : {});
 

@@ -198,7 +198,7 @@ async function planChange(
     project: stored.project,
     ...(await section.describe(client, name)).fields,
   };
-  const here = before ? hereEffects(name, { before, after }, planning.shell) : [];
+  const here = hereEffects(name, { before: before ?? {}, after }, planning.shell);
   return {
     ...step,
     values: fieldChanges(before ?? {}, { project, ...after }),

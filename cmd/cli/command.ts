@@ -99,6 +99,8 @@ export type Synonyms = {
   readonly aliases?: Readonly<Record<string, string>>;
   /** Rejected names that get a suggestion: word → what to type instead. */
   readonly guesses?: Readonly<Record<string, string>>;
+  /** Rejected names that no single command replaces: word → the whole hint. */
+  readonly hints?: Readonly<Record<string, string>>;
 };
 
 export type NlGroup = CommandDef & { readonly words: Synonyms };

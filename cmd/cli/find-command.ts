@@ -86,14 +86,16 @@ async function unknownCommand(
   word: string,
   path: readonly string[],
 ): Promise<UsageError> {
-  const { aliases = {}, guesses = {} } = commandSynonyms(parent);
+  const { aliases = {}, guesses = {}, hints = {} } = commandSynonyms(parent);
+  const message = `unknown command "${[...path.slice(1), word].join(" ")}"`;
+  if (Object.hasOwn(hints, word)) return new UsageError(message, hints[word]);
   const known = Object.keys({ ...(await resolve(parent.subCommands ?? {})), ...aliases });
   const close = Object.hasOwn(guesses, word)
     ? word
     : (verbSynonyms(word, known) ?? nearest(word, [...known, ...Object.keys(guesses)]));
   const guess = close === null ? null : (guesses[close] ?? close);
   return new UsageError(
-    `unknown command "${[...path.slice(1), word].join(" ")}"`,
+    message,
     guess === null ? `see: ${path.join(" ")} --help` : `did you mean "${guess}"?`,
   );
 }

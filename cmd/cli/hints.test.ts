@@ -9,7 +9,19 @@ const errorOf = (line: string): Promise<string> =>
 
 test.each([
   ["user add ann", "nl certs issue"],
-  ["schedule rename a b", "nl help git"],
+  ["schedule rename a b", "history stays"],
+  ["schedule mv a b", "--previous-result"],
+  ["submit --at 23:00 -- true", "nl schedule add NAME --at 23:00 --timezone"],
+  ["run --at 23:00 -- true", "nl schedule add NAME --at 23:00 --timezone"],
+  ["priority abcd 100", "nl cancel ID"],
+  ["rerun abcd --priority 100", "--set priority="],
+  ["flow skip etl load", `--set 'run="true"'`],
+  ["flow rerun etl --skip load", `--set 'run="true"'`],
+  ["schedule add a --every 2w -- true", "14d"],
+  ["schedule import - -o csv", "@csv"],
+  ["schedule import - -o crontab", "would lose"],
+  ["schedule export a --crontab", "would lose"],
+  ["up --folder /srv/team", "NL_FOLDER="],
   ["up --notify-host example.com", "NL_NOTIFY_HOST"],
   ["logs --grep text", "| grep"],
   ["flow ls --state failed", "nl ps --state failed"],
@@ -24,4 +36,29 @@ test("a secret that is given as an argument is not printed", async () => {
 
   expect(error).toContain("| nl secret set");
   expect(error).not.toContain("swordfish");
+});
+
+async function validated(fields: object): Promise<string> {
+  const file = JSON.stringify({ schedules: { s: { cron: "@daily", ...fields } } });
+  const { out, err } = await runInProcess(["validate", "-"], file);
+  return out + err;
+}
+
+test.each([{ run: "true" }, { jobs: { a: { run: "true" } } }])(
+  "a condition outside alert is directed there, next to %j",
+  async (fields) => {
+    expect(await validated({ ...fields, done_by: "07:00" })).toContain("alert: {done_by:");
+  },
+);
+
+test.each([
+  [{ run: "docker exec app clean", timeout: "1m" }, true],
+  [{ command: ["/usr/bin/docker", "run", "app"], timeout: "1m" }, true],
+  [{ jobs: { a: { run: "cd app; docker compose exec -T app clean" } }, timeout: "1m" }, true],
+  [{ jobs: { a: { run: "podman run app" } }, defaults: { timeout: "1m" } }, true],
+  [{ run: "docker exec app clean" }, false],
+  [{ run: "docker exec app timeout 50 clean", timeout: "1m" }, false],
+  [{ run: "docker pull app && npm run build", timeout: "1m" }, false],
+])("the timeout of %j leaves a command in its container: %p", async (fields, isLeft) => {
+  expect(/in its container.*overlap/.test(await validated(fields))).toBe(isLeft);
 });

@@ -23,6 +23,16 @@ const PATH_VARIABLES = [
   ),
 ];
 
+/** By flag of `nl agent`: how `nl up` takes that setting. */
+export const SETTING_HINTS: Readonly<Record<string, string>> = Object.fromEntries(
+  Object.entries(SETTINGS)
+    .filter(([name]) => !NOT_KEPT.includes(name))
+    .map(([name, { valueHint = "true" }]) => [
+      `--${name}`,
+      `set it as a variable: ${envVariableName(name)}=${valueHint} nl up`,
+    ]),
+);
+
 export const isSetting = (variable: string): boolean =>
   variable === FILE || Object.keys(SETTINGS).map(envVariableName).includes(variable);
 

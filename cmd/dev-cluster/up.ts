@@ -1,3 +1,4 @@
+import { SETTING_HINTS } from "./saved-settings.ts";
 import { DRIVERS } from "../../engine/model/job-spec.ts";
 import { counted } from "../../engine/ui/view/format.ts";
 import { gpuFlag } from "../agent/settings/gpu-flags.ts";
@@ -75,7 +76,7 @@ export const up = command({
     fresh: switchFlag("Move existing data aside and start a new cluster"),
   },
   repeat: ["allow", "gpu"],
-  foreign: { "--notify-host": "set it as a variable: NL_NOTIFY_HOST=HOST nl up" },
+  foreign: SETTING_HINTS,
   takesCommand: true,
   run: runUp,
 });

@@ -1,3 +1,4 @@
+import { TO_MARK_DONE } from "../cli/alternatives.ts";
 import type { Client } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { flowParameters, parametersUnknown } from "../../engine/model/run-parameters.ts";
@@ -54,6 +55,7 @@ export const flowRerun = command({
     "dry-run": switchFlag("Show which steps would run and why"),
   },
   repeat: ["from-step"],
+  foreign: { "--skip": TO_MARK_DONE },
   positionals: { name: "FLOW", min: 1, max: 1 },
   run: usingClient(async (client, context) => {
     const { invocation } = context;

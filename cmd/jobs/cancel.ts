@@ -1,7 +1,16 @@
-import { changeCommand } from "./select/change-jobs.ts";
+import { isOneWord } from "./select/selection.ts";
+import { isForPeople, outputFormat } from "../print/print.ts";
+import { asTyped } from "../cli/program-name.ts";
+import { NlFailure } from "../cli/nl-failure.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { isJobId } from "../../engine/model/ids.ts";
+import type { Client, Job } from "../../engine/client/client.ts";
+import { changeJobs, selectingCommand } from "./select/change-jobs.ts";
 import { LIVE_STATES } from "./select/job-states.ts";
 
-export const cancel = changeCommand({
+type Cancelled = { readonly jobId: string; readonly state: string };
+
+const CANCEL = {
   name: "cancel",
   summary: "Cancel jobs (SIGTERM, then SIGKILL after the grace period)",
   operation: "Jobs.CancelJob",
@@ -13,12 +22,35 @@ export const cancel = changeCommand({
   ],
   states: LIVE_STATES,
   // Requests overlap, so the flow could release its finally step just before that is cancelled.
-  takes: ({ spec, reason }) => !(spec?.isFinally && reason === "blocked"),
+  takes: ({ spec, reason }: Job) => !(spec?.isFinally && reason === "blocked"),
   isFinal: true,
   movedOn: "already_over",
-  call: (client, id) => client.cancelJob(id),
-  record: ({ jobId: id, state }) => ({ id, state: stateNow(state) }),
-  word: ({ state }) => stateNow(state),
+  call: (client: Client, id: string) => client.cancelJob(id),
+  record: ({ jobId: id, state }: Cancelled) => ({ id, state: stateNow(state) }),
+  word: ({ state }: Cancelled) => stateNow(state),
+} as const;
+
+export const cancel = selectingCommand(CANCEL, async (client, context) => {
+  const { invocation, world } = context;
+  const code = await changeJobs(client, context, CANCEL).catch(async (failure: unknown) => {
+    if (!(failure instanceof NlFailure) || !UNRESOLVED.includes(failure.error.code)) throw failure;
+    const hint = await scheduleHint(client, invocation);
+    throw hint === null ? failure : new NlFailure({ ...failure.error, hint });
+  });
+  // A name can also look like the prefix of an id, or select the finished job of an earlier run.
+  const isExplained = code !== 0 && isForPeople(outputFormat(invocation));
+  const hint = isExplained ? await scheduleHint(client, invocation) : null;
+  if (hint !== null) world.err(`hint: ${asTyped(hint, world.env)}\n`);
+  return code;
 });
+
+const UNRESOLVED: readonly string[] = ["not_found", "ambiguous_id"];
+
+async function scheduleHint(client: Client, invocation: Invocation): Promise<string | null> {
+  if (!isOneWord(invocation)) return null;
+  const name = invocation.first();
+  if (isJobId(name) || !(await client.getSchedule(name)).ok) return null;
+  return `${name} is a schedule; to remove it: nl schedule rm ${name}; to stop a run: nl flow cancel ${name} --date last`;
+}
 
 const stateNow = (state: string): string => (state === "cancelled" ? "cancelled" : "cancelling");

@@ -1,3 +1,4 @@
+import { noteOneTimeSchedules } from "../schedules/note-one-time.ts";
 import type { Client, Job, JobSelection } from "../../engine/client/client.ts";
 import { pause } from "../../engine/client/pause.ts";
 import { UNKNOWN_AGE_MILLIS } from "../../engine/model/unknown-age.ts";
@@ -18,7 +19,7 @@ import { type JobPage, jobPages } from "./select/job-pages.ts";
 import { LIVE_STATES } from "./select/job-states.ts";
 import { Missing, namedJobPages } from "./select/named-job-pages.ts";
 import { resolveSelection } from "./select/resolve-selection.ts";
-import { jobsOfRun, selectRun } from "./select/run-selection.ts";
+import { hasFilter, jobsOfRun, selectRun } from "./select/run-selection.ts";
 import { SELECT_ARGS, SELECT_REPEAT, SOME_JOBS, selectionOf } from "./select/selection.ts";
 import { readSortOrder } from "./select/sort-jobs.ts";
 import { RunningUsage } from "./usage/running-usage.ts";
@@ -64,7 +65,14 @@ export const ps = command({
 
 type Lister = Pick<
   Client,
-  "listJobs" | "listNodes" | "getFlow" | "getJob" | "getLiveUsage" | "getRun" | "getSchedule"
+  | "listJobs"
+  | "listNodes"
+  | "getFlow"
+  | "getJob"
+  | "getLiveUsage"
+  | "getRun"
+  | "getSchedule"
+  | "listSchedules"
 >;
 
 const WATCH_MILLIS = 2_000;
@@ -125,6 +133,11 @@ export async function listJobs(
   if (invocation.isSet("stale")) reportStaleness(listed.ageMillis, world);
   if (invocation.positionals.length > 0) return missing.exitCode(listed.count);
   reportOmittedJobs(listed, invocation, world);
+  const isPlain =
+    !hasFilter(invocation.without("all")) &&
+    !["flow", "at", "stale", "watch"].some((flag) => invocation.isGiven(flag));
+  if (listed.count === 0 && isPlain && isForPeople(outputFormat(invocation)))
+    await noteOneTimeSchedules(client, world);
   return 0;
 }
 

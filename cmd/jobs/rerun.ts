@@ -1,3 +1,5 @@
+import { asTyped } from "../cli/program-name.ts";
+import { TO_CHANGE_PRIORITY } from "../cli/alternatives.ts";
 import type { Client, Job } from "../../engine/client/client.ts";
 import { tryParseJson } from "../../engine/lib/try-parse-json.ts";
 import { failWith } from "../../engine/model/error-code.ts";
@@ -63,6 +65,7 @@ const RERUN = {
   },
   repeat: ["set", "env"],
   foreign: {
+    "--priority": TO_CHANGE_PRIORITY,
     "-f --file": "to rerun a flow with a file: nl flow rerun FLOW -f FILE",
     "--": "to change the command: nl rerun ID --set run='CMD'; for several ids, omit --",
   },
@@ -94,12 +97,16 @@ export const rerun = selectingCommand(RERUN, async (client, context) => {
   const changes = await readChanges(client, context);
   const reruns = new SubmittedReruns();
   let hasSlurmJob = false;
+  const continuing = new Set<string>();
   const call = async (_: Client, jobId: string) => {
     hasSlurmJob ||= /^sb\d{10}/.test(jobId);
-    return reruns.add(await rerunOne(client, jobId, { invocation, changes }));
+    const result = await rerunOne(client, jobId, { invocation, changes });
+    if (result.ok && continuing.has(jobId)) world.err(asTyped(bothRunWarning(jobId), world.env));
+    return reruns.add(result);
   };
   let hasUpload = false;
   const note = (job: Job): string | null => {
+    if (continuesAfterRerun(job) && !invocation.isSet("failed")) continuing.add(job.id);
     hasUpload ||= Boolean(job.spec?.upload) && !job.standing?.runChanges?.changedSteps.length;
     return invocation.isSet("failed") || invocation.isSet("current") ? null : partialRunNote(job);
   };
@@ -122,6 +129,14 @@ export const rerun = selectingCommand(RERUN, async (client, context) => {
   await printRemarksOfJobs(client, ids, world);
   return code || waited;
 });
+
+const continuesAfterRerun = ({ state, reason, spec }: Job): boolean =>
+  !FINISHED_STATES.includes(state) &&
+  reason !== "cancelling" &&
+  spec?.concurrency?.overlap !== "replace";
+
+const bothRunWarning = (id: string): string =>
+  `warning: job ${id} is unfinished, so both it and its rerun will run; to keep only the rerun: nl cancel ${id}\n`;
 
 /** Only a rerun of the flow evaluates the conditions of its steps again. */
 function rerunFlow(

@@ -1,3 +1,4 @@
+import { TO_RUN_LATER } from "../cli/alternatives.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { TYPE_ARGS, TYPE_REPEAT } from "../templates/type-flags.ts";
@@ -7,6 +8,7 @@ import { SPEC_ARGS, SPEC_REPEAT } from "./submit/spec-flags.ts";
 const NO_TERMINAL =
   "use -i alone to forward standard input, or nl exec to open a shell in a running job";
 const FOREIGN = {
+  "--at": TO_RUN_LATER,
   "--rm": "omit it: a job's container is always removed",
   "-t": NO_TERMINAL,
   "--tty": NO_TERMINAL,

@@ -1,3 +1,4 @@
+import { TO_RUN_LATER } from "../cli/alternatives.ts";
 import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
@@ -44,6 +45,7 @@ export const submit = command({
     wait: switchFlag("Wait for the job to finish and return its exit code"),
   },
   repeat: [...SPEC_REPEAT, ...TYPE_REPEAT],
+  foreign: { "--at": TO_RUN_LATER },
   takesCommand: true,
   run: (invocation, world) =>
     invocation.isSet("jsonl") ? submitMany(invocation, world) : submitOne(invocation, world),

@@ -136,16 +136,16 @@ test("gives up on a node that does not return", async () => {
 test.each([
   [
     { nodeId: "", settings: [{ name: "label", value: "a=b" }], preface: "" },
-    "start or restart a node with: ",
+    "start or restart a node with: nl agent --label a=b; under nl up, its owner adds this to the saved values: NL_LABEL=a=b nl up",
   ],
   // An earlier server sends only the sentence.
-  [undefined, ""],
-])("prints once why the last element waits, and its remedy (%#)", async (nodeChange, start) => {
+  [undefined, "nl agent --label a=b"],
+])("prints once why the last element waits, and its remedy (%#)", async (nodeChange, hint) => {
   const waiting = { waitingFor: "waits for a label", remedy: "nl agent --label a=b", nodeChange };
 
   const seen = await follow([], { before: [waiting, waiting] });
 
-  expect(seen.err).toBe(`nl: array: waits for a label\nhint: ${start}nl agent --label a=b\n`);
+  expect(seen.err).toBe(`nl: array: waits for a label\nhint: ${hint}\n`);
 });
 
 test("a position in the queue is printed once, and does not hide a later reason", async () => {

@@ -1,3 +1,4 @@
+import { TO_PRINT_CRONTAB, TO_PRINT_CSV } from "../cli/alternatives.ts";
 import { versioned } from "../../engine/records/versioned.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -40,10 +41,17 @@ export function outputFormat(invocation: Invocation): Format {
   const wanted = invocation.text("output") ?? "table";
   const known = FORMATS.find((format) => format === wanted);
   if (known === undefined) {
-    throw new UsageError(`unknown output format "${wanted}"`, `one of: ${FORMATS.join(", ")}`);
+    const hint = FOREIGN_FORMATS.get(wanted) ?? `one of: ${FORMATS.join(", ")}`;
+    throw new UsageError(`unknown output format "${wanted}"`, hint);
   }
   return known;
 }
+
+const FOREIGN_FORMATS: ReadonlyMap<string, string> = new Map([
+  ["csv", TO_PRINT_CSV],
+  ["cron", TO_PRINT_CRONTAB],
+  ["crontab", TO_PRINT_CRONTAB],
+]);
 
 export const isForPeople = (format: Format): boolean => format === "table" || format === "wide";
 

@@ -1,3 +1,4 @@
+import { linkEffects } from "../apply/link-effects.ts";
 import type { ArgsDef } from "citty";
 import { parseTime } from "../../engine/documents/parse-time.ts";
 import { orNull } from "../../engine/lib/result.ts";
@@ -72,6 +73,7 @@ export const scheduleAdd = command({
       const isPaused = await willBePaused(client, schedule);
       printChange({ ...schedule, change, nextAt, isPaused }, { invocation, world });
       world.err(effectLines(effects));
+      if (change !== "same") world.err(effectLines(linkEffects(name, [spec.here], world.env)));
       if (hasDefaultZone && setsZone(planned)) noteDefaultZone([name], world);
       if (change === "created") warnUnlessAtBoot({ invocation, world });
       return 0;

@@ -1,3 +1,4 @@
+import { TO_PRINT_CRONTAB } from "../cli/alternatives.ts";
 import type { Client } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { toYaml } from "../../engine/lib/to-yaml.ts";
@@ -24,6 +25,11 @@ export const scheduleExport = command({
   examples: ["nl schedule export nightly > nightly.yaml", "nl schedule export etl report"],
   args: { before: valueFlag("N", "Print the definition before change N of nl schedule changes") },
   positionals: { name: "NAME", min: 1, max: 10_000 },
+  foreign: {
+    "--crontab": TO_PRINT_CRONTAB,
+    "--cron": TO_PRINT_CRONTAB,
+    "--format": `use -o yaml or -o json; ${TO_PRINT_CRONTAB}`,
+  },
   run: usingClient(async (client, { invocation, world }) => {
     const number = changeNumber(invocation);
     if (number !== null && invocation.positionals.length > 1)

@@ -112,10 +112,14 @@ const zoneComment = (timezone: string): string =>
 
 const SANDBOXED = "these jobs run in a sandbox; to run them as cron does, add --here\n";
 
+const CATCH_UP =
+  "After an outage, the last missed run starts late; to skip it as cron does, --set catch_up=none.";
+
 const headForHere = (timezone: string): string => `\
 # For nl apply -f. ${zoneComment(timezone)} with --set timezone=ZONE.
 # Entries with here: run on this machine as your Unix account; the others run in a sandbox.
 # A run is skipped while the previous one is still running.
+# ${CATCH_UP}
 `;
 
 /** The header that explains, once for all entries, how jobs differ from cron's environment. */
@@ -125,6 +129,7 @@ const headerComment = (timezone: string): string => `\
 # Cron ran these entries on one machine, with full access to it. nl runs each on any node, as nobody
 # in a sandbox: no network, no files of the node, half a core, 256 MiB and a timeout of one hour.
 # To run your own entries as cron did, import them with --here.
+# ${CATCH_UP}
 # A run is skipped while the previous one is still running. Add fields for what an entry needs
 # (nl help jobs), or set them on all entries with nl schedule import:
 #   --set 'volumes=["/srv/data:/srv/data"]'    mount a directory of the node

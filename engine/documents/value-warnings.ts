@@ -49,6 +49,25 @@ export function sharedFileWarnings(job: Fields, outer: Fields): FieldWarning[] {
   return [{ field: [field], sentence }];
 }
 
+/** A timeout stops only Docker's client. `job` and `outer` are as for `sharedFileWarnings`. */
+export function containerWarnings(job: Fields, outer: Fields): FieldWarning[] {
+  if (!job["timeout"] && !outer["timeout"]) return [];
+  const field = job["run"] === undefined ? "command" : "run";
+  const script = [job[field] ?? []].flat().join(" ").replaceAll("\\\n", " ");
+  if (!script.split(/[\n;|&]/).some(isUnlimitedInContainer)) return [];
+  const sentence =
+    "after the timeout, the command can continue in its container, and a retry or the next run " +
+    "can overlap it; limit it there too: docker exec CONTAINER timeout SECONDS COMMAND";
+  return [{ field: [field], sentence }];
+}
+
+function isUnlimitedInContainer(command: string): boolean {
+  const words = command.split(/[\s"'(]+/);
+  const client = words.findIndex((word) => /(?:^|\/)(?:docker|podman)(?:-compose)?$/.test(word));
+  const rest = client < 0 ? [] : words.slice(client);
+  return (rest.includes("exec") || rest.includes("run")) && !rest.includes("timeout");
+}
+
 function variableWarnings(env: Fields, parameters: ReadonlySet<string>): FieldWarning[] {
   return Object.entries(env).flatMap(([name, value]) => {
     const found = HOME.exec(String(value))?.[0] ?? variableIn(String(value), parameters);

@@ -24,9 +24,7 @@ export function callerProxies(
   written: readonly string[],
 ): Readonly<Record<string, string>> {
   const { invocation, world, hasId } = context;
-  const flags = invocation.list("env").map((pair) => pair.replace(/=.*/s, ""));
-  const secrets = writtenVariables({ secrets: invocation.list("secret") });
-  if ([...written, ...flags, ...secrets].some(isProxyVariable)) return {};
+  if ([...written, ...flagVariables(invocation)].some(isProxyVariable)) return {};
   const names = Object.keys(world.env).filter((name) => isProxyVariable(name) && world.env[name]);
   const withheld = names.filter((name) => hasProxyCredential(world.env[name] ?? ""));
   const passed = names.filter((name) => !withheld.includes(name));
@@ -41,7 +39,13 @@ export function callerProxies(
   return Object.fromEntries(passed.map((name) => [name, inheritedValue(name, world.env) ?? ""]));
 }
 
-function warnWithheld(
+/** The variables that `--env` and `--secret` set. */
+export const flagVariables = (invocation: Invocation): readonly string[] => [
+  ...invocation.list("env").map((pair) => pair.replace(/=.*/s, "")),
+  ...writtenVariables({ secrets: invocation.list("secret") }),
+];
+
+export function warnWithheld(
   { invocation, world }: CallerContext,
   names: readonly string[],
   why: string,

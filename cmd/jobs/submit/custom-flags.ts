@@ -15,6 +15,7 @@ import {
   type Notify,
   SPEC_FILES_BYTES_MAX,
   type SpecFile,
+  WHENS,
 } from "../../../engine/model/job-spec.ts";
 import { TO_NONE, withoutNone } from "../../../engine/model/notifications/receiver.ts";
 import { describeSystemError } from "../../cli/fs-failure.ts";
@@ -94,13 +95,27 @@ function relationFlags(invocation: Invocation): SpecChange {
 /** Receivers add to those of a file. `none` replaces them, and they replace `none`. */
 function notifyFlag(invocation: Invocation): SpecChange {
   const added = orThrow(parseNotify([...new Set(invocation.list("notify"))]));
+  const when = oneOf("notify-when", invocation.text("notify-when") ?? "failure", WHENS);
+  if (invocation.isGiven("notify-when") && withoutNone(added).length === 0) {
+    throw new UsageError("--notify-when needs a receiver", "add --notify mailto:ADDRESS, or a URL");
+  }
   if (added.length === 0) return (spec) => spec;
   if (added.some(({ to }) => to === TO_NONE)) return (spec) => ({ ...spec, notify: added });
   return (spec) => {
     const own = withoutNone(spec.notify);
-    const isNew = ({ to }: Notify) => own.every((one) => one.to !== to || one.when === "success");
-    return { ...spec, notify: [...own, ...added.filter(isNew)] };
+    const others = added.flatMap((one) => unreported({ ...one, when }, own));
+    return { ...spec, notify: [...own, ...others] };
   };
+}
+
+/** Narrows a receiver to the outcomes that the file does not already report to it. */
+function unreported(added: Notify, own: readonly Notify[]): readonly Notify[] {
+  const [when, other] = (["failure", "success"] as const).filter((outcome) => {
+    const reports = (one: Notify) => one.to === added.to && [outcome, "any"].includes(one.when);
+    return reports(added) && !own.some(reports);
+  });
+  if (when === undefined) return [];
+  return [other === undefined ? { ...added, when } : added];
 }
 
 /** `--array` takes a count, or indexes in Slurm's syntax, which replace the items of a file. */

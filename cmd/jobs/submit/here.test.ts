@@ -113,3 +113,27 @@ test("a submission that sets a proxy itself takes none from the shell", async ()
   expect(JSON.stringify([spec, job, steps])).not.toMatch(/proxy\.test|NO_PROXY/);
   expect(world.printed).toEqual([]);
 });
+
+test("names the variables of a conda environment that the job does not get", async () => {
+  const env = {
+    CONDA_PREFIX: "/opt/geo",
+    CONDA_EXE: "/opt/geo/bin/conda",
+    PATH: "/opt/geo/bin:/bin",
+    GDAL_DATA: "/opt/geo/share/gdal",
+    JAVA_HOME: "/opt/geo",
+    CFLAGS: "-O2 -I/opt/geo/include",
+    PROJ_DATA: "/opt/geo/share/proj",
+    OTHER: "/opt/geology",
+  };
+  const [byFlag, byFile, sandboxed] = [callerWith(env), callerWith(env), callerWith(env)];
+  const file = { run: "true", here: ".", env: { PROJ_DATA: "x" } };
+
+  const spec = specFlags(given({ here: true, env: ["PROJ_DATA"] }), byFlag)(JOB);
+  await withHere(file, "job.yaml", { invocation: given({}), world: byFile });
+  specFlags(given({}), sandboxed)(JOB);
+
+  expect(byFlag.printed.join()).toContain("not get CFLAGS, GDAL_DATA, JAVA_HOME, which");
+  expect(byFlag.printed.join()).toContain("-e CFLAGS -e GDAL_DATA -e JAVA_HOME");
+  expect([byFile.printed, sandboxed.printed]).toEqual([byFlag.printed, []]);
+  expect(spec.env).not.toHaveProperty("GDAL_DATA");
+});

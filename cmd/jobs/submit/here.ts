@@ -1,3 +1,4 @@
+import { warnOfCondaVariables } from "./conda-variables.ts";
 import { hostname } from "node:os";
 import { dirname, resolve } from "node:path";
 import { eachJob, STEP_PARTS } from "../../../engine/documents/flows/each-job.ts";
@@ -33,10 +34,13 @@ function inheritedVariables(own: World["env"]): Readonly<Record<string, string>>
   return Object.fromEntries(names.map((name) => [name, inheritedValue(name, own) ?? ""]));
 }
 
-const callerVariables = (context: CallerContext, written: readonly string[]) => ({
-  ...inheritedVariables(context.world.env),
-  ...callerProxies(context, written),
-});
+function callerVariables(
+  context: CallerContext,
+  written: readonly string[],
+): Readonly<Record<string, string>> {
+  warnOfCondaVariables(context, written);
+  return { ...inheritedVariables(context.world.env), ...callerProxies(context, written) };
+}
 
 /** Empty for the default, so that most jobs and their printed definitions do without the field. */
 export function ownUmask(): string {

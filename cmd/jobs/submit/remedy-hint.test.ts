@@ -47,3 +47,7 @@ test("a node that was added to the local cluster is not restarted with nl up", (
 test("nl up is not suggested when all of its nodes have left", () => {
   expect(remedyHint(change({ label: "a=b" }), { nodes: [] })).not.toContain("nl up");
 });
+
+test.each(["", "n1"])("a colleague also gets the command for the owner of nl up: %j", (nodeId) => {
+  expect(remedyHint(change({ folder: "/srv" }, nodeId), null)).toEndWith("NL_FOLDER=/srv nl up");
+});

@@ -39,8 +39,13 @@ function restartCommand(change: NodeChange, local: Local | null): string {
     return `${preface || "to grant it: "}${upCommand(settings, local)}`;
   }
   const flags = settingFlags(settings);
-  if (nodeId === "") return `${preface}start or restart a node with: nl agent ${flags}`;
-  return `${remedyText(change)} (or nl cluster add HOST ${flags}), and keep its other values of these flags`;
+  // A colleague cannot see how the owner has started the cluster.
+  const ofOwner =
+    local === null
+      ? `; under nl up, its owner adds this to the saved values: ${upCommand(settings, {})}`
+      : "";
+  if (nodeId === "") return `${preface}start or restart a node with: nl agent ${flags}${ofOwner}`;
+  return `${remedyText(change)} (or nl cluster add HOST ${flags}), and keep its other values of these flags${ofOwner}`;
 }
 
 /** The flags and variables of `nl up` replace the saved values, so the command repeats those. */

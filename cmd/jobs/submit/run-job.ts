@@ -1,3 +1,4 @@
+import { containerWarnings } from "../../../engine/documents/value-warnings.ts";
 import type { Client, Job, Submission } from "../../../engine/client/client.ts";
 import { idFromKey, KEY_LENGTH_MAX } from "../../../engine/documents/jobs/id-from-key.ts";
 import { validateSpec } from "../../../engine/documents/jobs/spec-rules.ts";
@@ -117,6 +118,8 @@ export async function completeSpec(
   const whole = await withFullIds(spec, client);
   await noteDeletedDependencies(whole, client, world);
   warnOfSharedFiles(whole, { invocation, world });
+  const timed = { command: whole.command, timeout: invocation.text("timeout") };
+  for (const { sentence } of containerWarnings(timed, {})) world.err(`warning: ${sentence}\n`);
   if (path === null) return whole;
   const packed = orReject(validateSpec({ ...whole, upload: await uploads.pack(path) }));
   uploads.noteContents(packed);

@@ -152,3 +152,34 @@ test.each([
 
   expect(notify.map(({ to }) => to)).toEqual(expected);
 });
+
+describe("--notify-when", () => {
+  const [ANN, BEA] = ["mailto:ann@example.com", "mailto:bea@example.com"];
+  const receivers = (flags: Flags, notify: unknown = []): readonly string[] => {
+    const spec = specFlags(given(flags), callerWith({}))(fromDocument({ run: "true", notify }));
+    return spec.notify.map(({ to, when }) => `${to} ${when}`);
+  };
+
+  test.each(["failure", "success", "any"])("%s applies only to the flag's receivers", (when) => {
+    const found = receivers({ notify: [ANN], "notify-when": when }, BEA);
+
+    expect(found).toEqual([`${BEA} failure`, `${ANN} ${when}`]);
+  });
+
+  test.each([
+    ["failure", "any", ["failure", "success"]],
+    ["success", "any", ["success", "failure"]],
+    ["success", "success", ["success"]],
+    ["any", "success", ["any"]],
+  ])("%s in the file and %s in the flag report each outcome once", (when, flag, expected) => {
+    const found = receivers({ notify: [ANN], "notify-when": flag }, { to: ANN, when });
+
+    expect(found).toEqual(expected.map((one) => `${ANN} ${one}`));
+  });
+
+  test("is rejected without a receiver, and with an unknown value", () => {
+    expect(() => receivers({ "notify-when": "any" }, ANN)).toThrow("needs a receiver");
+    expect(() => receivers({ "notify-when": "any", notify: ["none"] })).toThrow("needs a receiver");
+    expect(() => receivers({ "notify-when": "end", notify: [ANN] })).toThrow("notify-when");
+  });
+});

@@ -1,3 +1,9 @@
+import {
+  mayStartService,
+  REDIRECT_WARNING,
+  redirectsMessages,
+  SERVICE_WARNING,
+} from "./command-warnings.ts";
 import type { SpecError } from "../../../engine/documents/jobs/spec-error.ts";
 import { parseSchedule } from "../../../engine/documents/schedules/schedule-document.ts";
 import { cleanLine, escapeControls } from "../../../engine/lib/clean-text.ts";
@@ -34,6 +40,7 @@ export function asSchedules(
     rejected.push(`${where}: ${message}`);
     return `${trailingComment(`left out: ${written}`)}\n${trailingComment(`  ${message}`)}`;
   };
+  let hasRedirection = false;
   const yaml = items.map((item) => {
     if (item.kind === "comment") return trailingComment(item.text);
     if (item.kind === "warning") return warn(item.where, item.message);
@@ -45,8 +52,14 @@ export function asSchedules(
     const error = validationError(name, fields);
     if (error !== null) return leaveOut(item, error);
     schedules[name] = fields;
-    const note = lacksHome(item.command, fields) ? `${warn(item.where, NO_HOME)}\n` : "";
-    return `${note}${scheduleYaml(name, fields)}`;
+    const isFirstRedirection = !hasRedirection && redirectsMessages(item.command);
+    hasRedirection ||= isFirstRedirection;
+    const notes = [
+      lacksHome(item.command, fields) && NO_HOME,
+      mayStartService(item.command) && SERVICE_WARNING,
+      isFirstRedirection && REDIRECT_WARNING,
+    ].flatMap((message) => (message ? warn(item.where, message) : []));
+    return [...notes, scheduleYaml(name, fields)].join("\n");
   });
   const body = yaml
     .join("\n")

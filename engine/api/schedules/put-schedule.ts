@@ -295,7 +295,11 @@ function rejectChange(
   if (mayAccess(actorOf(caller, SchedulesService.putSchedule.path), known)) return null;
   const error = rejectionError({ kind: "not-your-schedule", name: known.id });
   const hint = mayTakeOver ? TAKE_OVER_HINT : `with the operator role, ${TAKE_OVER_HINT}`;
-  return nlError(error.code, error.message, hint);
+  return nlError(
+    error.code,
+    error.message,
+    `choose another name, because all users share them; ${hint}`,
+  );
 }
 
 const TAKE_OVER_HINT = "to replace it and become its owner: nl apply --take-over";

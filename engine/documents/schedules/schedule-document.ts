@@ -87,11 +87,22 @@ function readSingleJob(name: string, fields: unknown, written: Written): Result<
 /** Job fields are validated by the job schema. */
 function misspelt(field: string): SpecError | null {
   if (Object.hasOwn(FIELD_DESCRIPTIONS, field)) return null;
+  if (
+    Object.values(SCHEDULE_FIELDS.alert.options).some((one) => "part" in one && one.part === field)
+  )
+    return specError(field, "is a field of alert", `write alert: {${field}: …}`);
   const suggestion =
     field === "depends_on" ? "needs" : nearest(field, Object.keys(SCHEDULE_FIELDS));
   return suggestion === null
     ? null
     : specError(field, "is not a field of a schedule", `did you mean ${suggestion}?`);
+}
+
+/** Weeks are no unit of `every`, because they suggest a fixed weekday and time. */
+function weeksHint(value: unknown): string {
+  const [, weeks] = /^(\d+) ?w(?:eeks?)?$/.exec(String(value)) ?? [];
+  if (weeks === undefined) return "";
+  return `use ${7 * Number(weeks)}d, which counts from now; for a fixed weekday, see nl help schedules`;
 }
 
 /** Reads fields one at a time, and keeps the first error. */
@@ -116,7 +127,7 @@ class FieldReader {
     if (value === undefined) return null;
     const parsed = parseDuration(value);
     if (parsed.ok) return parsed.value;
-    this.#reject(specError(field, parsed.error));
+    this.#reject(specError(field, parsed.error, weeksHint(value)));
     return null;
   }
 

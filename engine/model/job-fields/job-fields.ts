@@ -630,6 +630,11 @@ export const JOB_FIELDS = {
         repeats: true,
         description: "Report a failure to a webhook, secret:NAME, mailto:ADDRESS, command or none",
       },
+      {
+        name: "notify-when",
+        value: "OUTCOME",
+        description: "What --notify reports when the job ends: failure (default), success or any",
+      },
     ],
   },
   after: {

@@ -190,7 +190,7 @@ describe("a node that cannot start jobs", () => {
     expect(world.count(({ run }) => run?.failures === 1)).toBe(4 + 4);
     expect(world.report).toMatchObject({
       isFailing: true,
-      evidence: `8 jobs of alice did not start: ${NO_VOLUME.detail}`,
+      evidence: `8 attempts of alice did not start: ${NO_VOLUME.detail}`,
     });
     expect(new WhyWaiting(world.input).of(job(40))).toMatchObject({
       words: "waits for another node: such jobs keep failing on n1",
@@ -237,7 +237,7 @@ describe("a node that cannot start jobs", () => {
     world.run(10_000);
 
     expect(world.failed).toBe(4 + 2);
-    expect(world.report?.evidence).toStartWith("6 jobs of alice did not start");
+    expect(world.report?.evidence).toStartWith("6 attempts of alice did not start");
   });
 
   test("does not show other users what a failure quotes", () => {

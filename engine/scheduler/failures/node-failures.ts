@@ -101,7 +101,7 @@ export class NodeFailures {
     const failure = { firstFence, failedAt: view.appliedAt };
     if (startedAt === null && START_FAILURES.has(end)) {
       const owner = job.principal.replace(/^user\//, "");
-      const evidence = `jobs of ${owner} did not start: ${startDetail(attempt)}`;
+      const evidence = `attempts of ${owner} did not start: ${startDetail(attempt)}`;
       // A missing image is more often misspelled than absent from one node.
       const isOfNode = end !== "no-image";
       this.#open(job, startScope, view).onFailure(nodeId, { ...failure, evidence, isOfNode });

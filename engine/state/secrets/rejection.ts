@@ -10,7 +10,7 @@ export const SECRET_REJECTIONS = {
     nlError(
       "forbidden",
       `secret ${name} belongs to another user`,
-      "only its owner or an administrator can change it: nl secret ls",
+      "only its owner or an administrator can change it; for your own secret, choose another name",
     ),
   "secret-of-others": ({ name }: Named) =>
     nlError(

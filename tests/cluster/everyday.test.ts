@@ -1,0 +1,94 @@
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import { mkdirSync, rmdirSync, symlinkSync } from "node:fs";
+import { processDriver } from "../support/requirements.ts";
+import { Lab } from "./harness/lab.ts";
+import { LocalCluster } from "./harness/local-cluster.ts";
+
+const lab = new Lab();
+const cluster = await LocalCluster.allocate(lab, "dev");
+const nl = (line: string, ...more: readonly string[]) => cluster.nl([...line.split(" "), ...more]);
+beforeAll(async () => {
+  expect(await cluster.up("--nodes", "1", "--driver", processDriver())).toMatchObject({ code: 0 });
+});
+afterAll(() => lab.close());
+
+async function apply(name: string, fields: object): Promise<void> {
+  const schedules = { [name]: { cron: "@yearly", ...fields } };
+  await Bun.write(lab.path("s.json"), JSON.stringify({ schedules }));
+  expect(await nl("apply -f s.json")).toMatchObject({ code: 0 });
+}
+
+test("the logs of a schedule have every run and attempt, oldest first", async () => {
+  const run = "test $NL_ATTEMPT = 2 || { echo ERROR; exit 1; }; echo fine";
+  await apply("scraper", { here: ".", run, retries: { count: 1, backoff: "1s" } });
+  await nl("schedule backfill scraper --from 2024-01-01 --to 2025-01-01 --wait");
+  await nl("rerun scraper --date 2024-01-01 --wait --set", "run=echo fixed");
+
+  const all = await nl("logs scraper --all --since 7d --attempt all");
+  const last = await nl("logs scraper --since 7d");
+
+  expect(all.stdout.replace(/ +/g, " ").trim().split("\n")).toEqual([
+    "2024-01-01 00:00 (replaced) #1 | ERROR",
+    "2024-01-01 00:00 (replaced) #2 | fine",
+    "2024-01-01 00:00 #1 | fixed",
+    "2025-01-01 00:00 #1 | ERROR",
+    "2025-01-01 00:00 #2 | fine",
+  ]);
+  expect(last).toMatchObject({ stdout: "fine\n", stderr: expect.stringContaining("add --all") });
+  expect(await nl("logs scraper --all --attempt 2")).toMatchObject({ code: 0 });
+  expect(await nl("logs scraper -f --attempt all")).toMatchObject({ code: 2 });
+  expect((await nl("schedule history scraper")).stdout).toContain("completed; 1 retry");
+
+  await nl("rm", (await nl("ps -q scraper --date 2025-01-01")).stdout.trim());
+  expect((await nl("logs scraper --all")).stderr).toContain("the jobs of 1 run have been deleted");
+});
+
+test("a killed process is named wherever the run is read", async () => {
+  await apply("web", { here: ".", run: "sleep 90 >/dev/null 2>&1 &" });
+
+  for (const line of ["schedule run web --follow", "logs web", "schedule history web"]) {
+    const { code, stdout, stderr } = await nl(line);
+    expect([code, stdout + stderr], line).toEqual([
+      0,
+      expect.stringMatching(/killed 1 background process.*systemctl --user/),
+    ]);
+  }
+});
+
+test("a new schedule names the link that it will not follow", async () => {
+  const cwd = lab.path("current");
+  await Bun.write(lab.path("release/s.yaml"), "schedules: {filed: {every: 9d, here: ., run: ls}}");
+  symlinkSync("release", cwd);
+  const warnings = async (line: string): Promise<string> =>
+    (await cluster.nl(line.split(" "), { cwd, env: { PWD: cwd } })).stderr;
+
+  const added = await warnings("schedule add typed --every 9d --here --timeout 1m docker exec a b");
+
+  expect(added).toContain(`here: ${cwd}`);
+  expect(added).toContain("in its container");
+  expect(await warnings("apply -f s.yaml")).toContain(`here: ${cwd}`);
+  expect(await warnings("apply -f s.yaml")).not.toContain(cwd);
+});
+
+test("nl doctor names a schedule whose directory is missing", async () => {
+  mkdirSync(lab.path("project"));
+  await apply("moved", { here: "project", run: "true" });
+  rmdirSync(lab.path("project"));
+
+  expect((await nl("doctor")).stdout).toMatch(/schedule moved: \S+project does not exist/);
+});
+
+test("nl ps and nl cancel lead to a one-time schedule", async () => {
+  await nl("schedule add tonight --at 2099-01-01T23:00 --here -- true");
+
+  expect((await nl("ps")).stderr).toContain("schedule tonight runs once");
+  expect((await nl("cancel tonight")).stderr).toContain("nl schedule rm tonight");
+});
+
+test("the rerun of an unfinished job warns that both run", async () => {
+  const id = (await nl("submit -q --require disk=none -- true")).stdout.trim();
+
+  const { code, stderr } = await nl(`rerun ${id} --set priority=100`);
+
+  expect([code, stderr]).toEqual([0, expect.stringContaining(`nl cancel ${id}`)]);
+});
