@@ -1,5 +1,5 @@
-import { TO_CHANGE_PRIORITY, TO_MARK_DONE, TO_RENAME, TO_RUN_LATER } from "./cli/alternatives.ts";
 import type { SubCommandsDef } from "citty";
+import { TO_CHANGE_PRIORITY, TO_MARK_DONE, TO_RENAME, TO_RUN_LATER } from "./cli/alternatives.ts";
 import { group, type NlGroup, type Synonyms } from "./cli/command.ts";
 
 /** Verbs that users expect in these groups, but that belong to other commands. */

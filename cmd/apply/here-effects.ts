@@ -1,4 +1,3 @@
-import { linkEffects } from "./link-effects.ts";
 import { isMapping } from "../../engine/lib/is-mapping.ts";
 import { INHERITED_VARIABLE } from "../../engine/model/here.ts";
 import type { Values } from "../../engine/model/job-fields/field.ts";
@@ -6,6 +5,7 @@ import { listedMachines } from "../../engine/model/machine-list.ts";
 import { isProxyVariable } from "../../engine/model/proxy-variables.ts";
 import type { RunEffect } from "../../engine/records/schedule-record.ts";
 import type { World } from "../cli/world.ts";
+import { linkEffects } from "./link-effects.ts";
 
 /** The fields of a schedule, or of one of its jobs. */
 type Versions = { readonly before: Values; readonly after: Values };

@@ -1,4 +1,3 @@
-import { SETTING_HINTS } from "./saved-settings.ts";
 import { DRIVERS } from "../../engine/model/job-spec.ts";
 import { counted } from "../../engine/ui/view/format.ts";
 import { gpuFlag } from "../agent/settings/gpu-flags.ts";
@@ -36,7 +35,7 @@ import { checkHost, splitListenFlag } from "./listen-host.ts";
 import { moveAside } from "./move-aside.ts";
 import { moveCluster, nodesOnPorts } from "./move-cluster.ts";
 import { COLUMNS_MAX, printEndpoints, warnOfOtherCluster } from "./print-endpoints.ts";
-import { editedFile, requireFile, savedSettings } from "./saved-settings.ts";
+import { editedFile, requireFile, SETTING_HINTS, savedSettings } from "./saved-settings.ts";
 import {
   adoptBootVariables,
   mergeVariables,

@@ -1,10 +1,10 @@
 import { statSync } from "node:fs";
 import { hostname } from "node:os";
-import { orNull } from "../../engine/lib/result.ts";
 import {
   allOutcomeWarnings,
   type ReviewedSchedule,
 } from "../../engine/documents/schedules/outcome-warnings.ts";
+import { orNull } from "../../engine/lib/result.ts";
 import { SUCCESS_LEVEL } from "../../engine/model/feature-level.ts";
 import { outcomeRules } from "../schedules/outcome-rules.ts";
 import { storedDefinitions } from "../schedules/stored-definitions.ts";

@@ -1,12 +1,12 @@
-import { isOneWord } from "./select/selection.ts";
-import { isForPeople, outputFormat } from "../print/print.ts";
-import { asTyped } from "../cli/program-name.ts";
-import { NlFailure } from "../cli/nl-failure.ts";
-import type { Invocation } from "../cli/invocation.ts";
-import { isJobId } from "../../engine/model/ids.ts";
 import type { Client, Job } from "../../engine/client/client.ts";
+import { isJobId } from "../../engine/model/ids.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { NlFailure } from "../cli/nl-failure.ts";
+import { asTyped } from "../cli/program-name.ts";
+import { isForPeople, outputFormat } from "../print/print.ts";
 import { changeJobs, selectingCommand } from "./select/change-jobs.ts";
 import { LIVE_STATES } from "./select/job-states.ts";
+import { isOneWord } from "./select/selection.ts";
 
 type Cancelled = { readonly jobId: string; readonly state: string };
 

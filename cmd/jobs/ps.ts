@@ -1,4 +1,3 @@
-import { noteOneTimeSchedules } from "../schedules/note-one-time.ts";
 import type { Client, Job, JobSelection } from "../../engine/client/client.ts";
 import { pause } from "../../engine/client/pause.ts";
 import { UNKNOWN_AGE_MILLIS } from "../../engine/model/unknown-age.ts";
@@ -13,6 +12,7 @@ import { withClient } from "../connection/with-client.ts";
 import { isForPeople, outputFormat, PrintedList } from "../print/print.ts";
 import { afterControl, CLEAR_SCREEN } from "../print/terminal-controls.ts";
 import { DATE_ARGS } from "../schedules/named-run.ts";
+import { noteOneTimeSchedules } from "../schedules/note-one-time.ts";
 import { withFailedItems } from "../schedules/run-failures.ts";
 import { jobPrinting, pastJobPrinting } from "./print-jobs.ts";
 import { type JobPage, jobPages } from "./select/job-pages.ts";

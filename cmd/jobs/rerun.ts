@@ -1,5 +1,3 @@
-import { asTyped } from "../cli/program-name.ts";
-import { TO_CHANGE_PRIORITY } from "../cli/alternatives.ts";
 import type { Client, Job } from "../../engine/client/client.ts";
 import { tryParseJson } from "../../engine/lib/try-parse-json.ts";
 import { failWith } from "../../engine/model/error-code.ts";
@@ -7,10 +5,12 @@ import { type JobId, mintJobId } from "../../engine/model/ids.ts";
 import { ARRAY_COUNT_MAX } from "../../engine/model/job-spec.ts";
 import { bunRandom } from "../../engine/node/bun-platform.ts";
 import { definitionOf } from "../../engine/records/definition.ts";
+import { TO_CHANGE_PRIORITY } from "../cli/alternatives.ts";
 import { switchFlag, valueFlag } from "../cli/command.ts";
 import { createWaitLimit } from "../cli/input/wait-timeout.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
+import { asTyped } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { jobToRerun, submitRerun } from "../flows/submit-rerun.ts";

@@ -1,6 +1,6 @@
-import { TO_RUN_LATER } from "../cli/alternatives.ts";
 import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
+import { TO_RUN_LATER } from "../cli/alternatives.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import type { Invocation } from "../cli/invocation.ts";

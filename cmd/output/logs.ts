@@ -1,7 +1,3 @@
-import { deletedRunsNote, jobsOfSchedule, wholeSchedule } from "./schedule-logs.ts";
-import { noteKilled } from "./note-killed.ts";
-import { eachAttempt } from "./each-attempt.ts";
-import { resolveSelection } from "../jobs/select/resolve-selection.ts";
 import type { Client, Job } from "../../engine/client/client.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { timeArg, timeFlag } from "../cli/input/time-flags.ts";
@@ -11,6 +7,7 @@ import type { CommandContext, World } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { outOfDateNote, printRepairNotes } from "../flows/repair-notes.ts";
 import { FINISHED_STATES, LIVE_STATES } from "../jobs/select/job-states.ts";
+import { resolveSelection } from "../jobs/select/resolve-selection.ts";
 import { checkStepName } from "../jobs/select/resolve-step.ts";
 import { selectRun } from "../jobs/select/run-selection.ts";
 import {
@@ -23,10 +20,13 @@ import {
 import { outputFormat } from "../print/print.ts";
 import { DATE_ARGS, noteLastRun, noteOutcome } from "../schedules/named-run.ts";
 import { deletedElementsNote, deletedStepNotes } from "./deleted-notes.ts";
+import { eachAttempt } from "./each-attempt.ts";
 import { expandArrays } from "./expand-arrays.ts";
 import { type NamedJob, noteFailures, withLabels, withNames } from "./log-labels.ts";
+import { noteKilled } from "./note-killed.ts";
 import { noteNewerRun } from "./note-newer-run.ts";
 import { type LogOptions, readLogs } from "./read-logs.ts";
+import { deletedRunsNote, jobsOfSchedule, wholeSchedule } from "./schedule-logs.ts";
 
 const TAIL_BYTES_MAX = 64 * 1024 * 1024;
 const LINES_MAX = 10_000_000;

@@ -1,5 +1,5 @@
-import { TO_PRINT_CRONTAB, TO_PRINT_CSV } from "../cli/alternatives.ts";
 import { versioned } from "../../engine/records/versioned.ts";
+import { TO_PRINT_CRONTAB, TO_PRINT_CSV } from "../cli/alternatives.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext, World } from "../cli/world.ts";

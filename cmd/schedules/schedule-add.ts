@@ -1,10 +1,10 @@
-import { linkEffects } from "../apply/link-effects.ts";
 import type { ArgsDef } from "citty";
 import { parseTime } from "../../engine/documents/parse-time.ts";
 import { orNull } from "../../engine/lib/result.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
 import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../engine/model/schedule.ts";
 import { SCHEDULE_FIELDS, type ScheduleField } from "../../engine/model/schedule-fields.ts";
+import { linkEffects } from "../apply/link-effects.ts";
 import { effectLines } from "../apply/run-effects.ts";
 import { willBePaused } from "../apply/schedules.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";

@@ -1,4 +1,3 @@
-import { TO_PRINT_CRONTAB } from "../cli/alternatives.ts";
 import type { Client } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { toYaml } from "../../engine/lib/to-yaml.ts";
@@ -6,6 +5,7 @@ import type { Values } from "../../engine/model/job-fields/field.ts";
 import { hasHiddenValue, REDACTED } from "../../engine/model/redacted.ts";
 import { scheduleRecord } from "../../engine/records/schedule-record.ts";
 import { fieldChanges } from "../apply/field-changes.ts";
+import { TO_PRINT_CRONTAB } from "../cli/alternatives.ts";
 import { command, valueFlag } from "../cli/command.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";

@@ -1,6 +1,5 @@
-import { printRemarks } from "./print-remarks.ts";
-import { isAboutKilled } from "../../engine/model/notes/run-remarks.ts";
 import type { ScheduleFiring } from "../../engine/client/client.ts";
+import { isAboutKilled } from "../../engine/model/notes/run-remarks.ts";
 import { firingRecord } from "../../engine/records/schedule-record.ts";
 import { jobDisplayName } from "../../engine/ui/view/job-rows.ts";
 import { remarkMessages } from "../../engine/ui/view/runs/run-outcome.ts";
@@ -10,6 +9,7 @@ import { command, valueFlag } from "../cli/command.ts";
 import { usingScheduleClient } from "../connection/with-schedule-client.ts";
 import { isForPeople, numeric, outputFormat, type Printing, printRows } from "../print/print.ts";
 import { zonedTime } from "../print/zoned-time.ts";
+import { printRemarks } from "./print-remarks.ts";
 import { failuresByTime, readHistory } from "./read-history.ts";
 
 export const scheduleHistory = command({

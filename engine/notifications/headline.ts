@@ -1,6 +1,6 @@
-import { isAboutKilled } from "../model/notes/run-remarks.ts";
-import { killedInNote } from "../model/notes/background-note.ts";
 import { clip } from "../lib/clean-text.ts";
+import { killedInNote } from "../model/notes/background-note.ts";
+import { isAboutKilled } from "../model/notes/run-remarks.ts";
 import { type Topic, topicOfAlert, topicOfJob } from "../model/notifications/topic.ts";
 import type { Message, ReportedAlert, ReportedJob } from "../platform/notifier.ts";
 import { alertState, alertsOf, dayOf, runQualifier } from "./report.ts";

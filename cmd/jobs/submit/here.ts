@@ -1,4 +1,3 @@
-import { warnOfCondaVariables } from "./conda-variables.ts";
 import { hostname } from "node:os";
 import { dirname, resolve } from "node:path";
 import { eachJob, STEP_PARTS } from "../../../engine/documents/flows/each-job.ts";
@@ -21,6 +20,7 @@ import { inheritedValue } from "../../cli/input/invalid-utf8.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import type { World } from "../../cli/world.ts";
 import { type CallerContext, callerProxies, writtenVariables } from "./caller-proxies.ts";
+import { warnOfCondaVariables } from "./conda-variables.ts";
 import { rejection, type SpecChange } from "./spec-values.ts";
 
 /** What the client adds to a job with `here`: its directory, machine, umask and some variables. */

@@ -1,7 +1,7 @@
-import { containerWarnings } from "../../../engine/documents/value-warnings.ts";
 import type { Client, Job, Submission } from "../../../engine/client/client.ts";
 import { idFromKey, KEY_LENGTH_MAX } from "../../../engine/documents/jobs/id-from-key.ts";
 import { validateSpec } from "../../../engine/documents/jobs/spec-rules.ts";
+import { containerWarnings } from "../../../engine/documents/value-warnings.ts";
 import { isJobId, type JobId, mintJobId } from "../../../engine/model/ids.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { bunRandom } from "../../../engine/node/bun-platform.ts";

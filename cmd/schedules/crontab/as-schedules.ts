@@ -1,13 +1,13 @@
+import type { SpecError } from "../../../engine/documents/jobs/spec-error.ts";
+import { parseSchedule } from "../../../engine/documents/schedules/schedule-document.ts";
+import { cleanLine, escapeControls } from "../../../engine/lib/clean-text.ts";
+import { CRON_MARK } from "../../dev-cluster/at-boot/cron-line.ts";
 import {
   mayStartService,
   REDIRECT_WARNING,
   redirectsMessages,
   SERVICE_WARNING,
 } from "./command-warnings.ts";
-import type { SpecError } from "../../../engine/documents/jobs/spec-error.ts";
-import { parseSchedule } from "../../../engine/documents/schedules/schedule-document.ts";
-import { cleanLine, escapeControls } from "../../../engine/lib/clean-text.ts";
-import { CRON_MARK } from "../../dev-cluster/at-boot/cron-line.ts";
 import type { Fields, Item, SourceLine } from "./read-crontab.ts";
 import { scheduleName } from "./schedule-name.ts";
 

@@ -1,4 +1,3 @@
-import { retriesOf } from "../../state/jobs/run-times.ts";
 import type {
   ListScheduleRunsRequest,
   ListScheduleRunsResponse,
@@ -9,6 +8,7 @@ import type { JobId } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { retriesOf } from "../../state/jobs/run-times.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { memberOf } from "../../state/lineage/find-lineage.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";

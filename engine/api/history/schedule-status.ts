@@ -1,4 +1,3 @@
-import { AWAITED_RESUME, awaitsResume } from "../schedules/queued-run.ts";
 import { formatDuration } from "../../lib/format-duration.ts";
 import { awaitsApproval } from "../../model/approval.ts";
 import { rejectionText } from "../../model/notes/rejection-text.ts";
@@ -9,6 +8,7 @@ import { jobsOfRun } from "../../state/runs/run-jobs.ts";
 import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { healthMessage } from "../schedules/alerts.ts";
+import { AWAITED_RESUME, awaitsResume } from "../schedules/queued-run.ts";
 import { spansOf, waitingSince } from "./job-times.ts";
 import { isLongRun, isLongWait, overdueTime, USUAL_RUNS } from "./lateness.ts";
 import { median } from "./median.ts";

@@ -1,5 +1,3 @@
-import { killedProcesses } from "./killed-processes.ts";
-import { isAboutKilled } from "../../model/notes/run-remarks.ts";
 import type {
   ListScheduleSummariesRequest,
   ListScheduleSummariesResponse,
@@ -9,6 +7,7 @@ import type {
 import { nextInstant } from "../../calendar/instants.ts";
 import { undecidedInstant } from "../../calendar/planned-time.ts";
 import type { UnixMillis } from "../../model/ids.ts";
+import { isAboutKilled } from "../../model/notes/run-remarks.ts";
 import { isLateOrAlerting, SCHEDULE_STATUSES } from "../../model/schedule-status.ts";
 import { SCHEDULE_HEALTH } from "../../state/alerts/schedule-health.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
@@ -18,6 +17,7 @@ import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { nextRuns } from "../schedules/next-runs.ts";
 import { scheduleMessage } from "../schedules/schedule-message.ts";
+import { killedProcesses } from "./killed-processes.ts";
 import { DAY_MILLIS } from "./period.ts";
 import { isRunRepaired } from "./repairs.ts";
 import { type Finding, scheduleStatus } from "./schedule-status.ts";

@@ -1,5 +1,3 @@
-import { historyKey } from "../../state/runs/run-history.ts";
-import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import type { ListJobsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { JobSpec_LabelsEntry as LabelMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { patternTest } from "../../lib/text-pattern.ts";
@@ -12,6 +10,8 @@ import { DEAD_LETTER } from "../../state/jobs/dead-letter.ts";
 import { SPEC_FIELD, wireFields } from "../../state/jobs/spec-wire-fields.ts";
 import { newerRun, ownRuns, stepRuns } from "../../state/lineage/latest-runs.ts";
 import { isRerun } from "../../state/lineage/run.ts";
+import { historyKey } from "../../state/runs/run-history.ts";
+import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { stateAt } from "../history/job-times.ts";
 import { jobName } from "../history/spec-texts.ts";
 import { jobOrigin, mergedProgress } from "../reruns/latest-row.ts";

@@ -1,4 +1,3 @@
-import { AWAITED_RESUME, awaitsResume } from "./queued-run.ts";
 import type { ScheduleFiring } from "../../../proto/gen/nl/v1/schedules.ts";
 import { nextInstant } from "../../calendar/instants.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
@@ -17,6 +16,7 @@ import { needsStatus } from "../../state/schedules/needs-status.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { firingIds } from "../../state/schedules/start-run.ts";
 import { isRunRepaired } from "../history/repairs.ts";
+import { AWAITED_RESUME, awaitsResume } from "./queued-run.ts";
 import { remarksOfRun } from "./remark-messages.ts";
 
 /** The latest `limit` scheduled times before `before`. */

@@ -1,4 +1,3 @@
-import { attemptFacts } from "./run-attempts.ts";
 import type { JobId } from "../../model/ids.ts";
 import { newestWithin } from "../../model/limits.ts";
 import { isAboutKilled, type Remark, remark } from "../../model/notes/run-remarks.ts";
@@ -24,6 +23,7 @@ import {
   partialInput,
 } from "./flow-work.ts";
 import { changedStep } from "./own-definition.ts";
+import { attemptFacts } from "./run-attempts.ts";
 import { historyKey, historyOf } from "./run-history.ts";
 import { isCarrier, type RunResult } from "./run-result.ts";
 import { EARLIER_SUCCESS, type ScheduledRun } from "./scheduled-run.ts";

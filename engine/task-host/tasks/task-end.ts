@@ -1,4 +1,3 @@
-import { backgroundNote } from "../../model/notes/background-note.ts";
 import { unreachable } from "../../lib/assert.ts";
 import { OVER_LIMIT_DETAIL } from "../../model/blobs/omitted-artifacts.ts";
 import { describeWriteError } from "../../model/disk/low-disk-messages.ts";
@@ -6,6 +5,7 @@ import { EXIT_KILLED } from "../../model/failure-exit-code.ts";
 import { enforcedLimit } from "../../model/here.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { SHUTDOWN_DETAIL } from "../../model/node/shutdown.ts";
+import { backgroundNote } from "../../model/notes/background-note.ts";
 import { type MeasuredUse, measuredUseOf, NOT_MEASURED } from "../../model/usage/measured-use.ts";
 import type { StopReason, TaskStatus } from "../../platform/task-host.ts";
 import type { Collected } from "../artifacts/collect-artifacts.ts";

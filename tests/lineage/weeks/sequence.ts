@@ -1,4 +1,3 @@
-import { compareLogs } from "./logs.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { type LimitName, type Limits, overrideLimits } from "../../../engine/model/limits.ts";
 import { SimRandom } from "../../sim/world/sim-random.ts";
@@ -14,6 +13,7 @@ import {
   UPGRADE,
 } from "./actions.ts";
 import { DAY, MINUTE } from "./definition.ts";
+import { compareLogs } from "./logs.ts";
 import { type Answers, compareDate, compareHistories } from "./readers.ts";
 import { undo } from "./undo.ts";
 import { type Setup, World } from "./world.ts";
