@@ -133,13 +133,14 @@ export async function listJobs(
   if (invocation.isSet("stale")) reportStaleness(listed.ageMillis, world);
   if (invocation.positionals.length > 0) return missing.exitCode(listed.count);
   reportOmittedJobs(listed, invocation, world);
-  const isPlain =
-    !hasFilter(invocation.without("all")) &&
-    !["flow", "at", "stale", "watch"].some((flag) => invocation.isGiven(flag));
-  if (listed.count === 0 && isPlain && isForPeople(outputFormat(invocation)))
-    await noteOneTimeSchedules(client, world);
+  if (listed.count === 0 && isPlainTable(invocation)) await noteOneTimeSchedules(client, world);
   return 0;
 }
+
+const isPlainTable = (invocation: Invocation): boolean =>
+  isForPeople(outputFormat(invocation)) &&
+  !hasFilter(invocation.without("all")) &&
+  !["flow", "at", "stale", "watch"].some((flag) => invocation.isGiven(flag));
 
 /** Output for programs is not truncated: one page would be mistaken for the full list. */
 function limitOf({ invocation, world }: CommandContext, pageLength: number): number {

@@ -92,12 +92,12 @@ export const firingRecord = (firing: ScheduleFiring): FiringRecord => ({
     date: localDate(firing.instant, firing.timezone),
   }),
   ...(firing.version && { version: firing.version }),
+  ...(firing.retries && { retries: firing.retries }),
   ...runNotes(firing),
 });
 
 const runNotes = (firing: ScheduleFiring): Partial<FiringRecord> => ({
   ...(firing.failedStep && { failedStep: firing.failedStep }),
-  ...(firing.retries && { retries: firing.retries }),
   ...(firing.outOfDate && { outOfDate: firing.outOfDate }),
   ...(firing.rerunId && { rerun: firing.rerunId }),
   ...(firing.replaced && { replaced: firing.replaced.runs }),

@@ -41,6 +41,15 @@ export function asSchedules(
     return `${trailingComment(`left out: ${written}`)}\n${trailingComment(`  ${message}`)}`;
   };
   let hasRedirection = false;
+  const notesOf = (item: Extract<Item, { kind: "entry" }>, fields: Fields): readonly string[] => {
+    const isFirstRedirection = !hasRedirection && redirectsMessages(item.command);
+    hasRedirection ||= isFirstRedirection;
+    return [
+      lacksHome(item.command, fields) && NO_HOME,
+      mayStartService(item.command) && SERVICE_WARNING,
+      isFirstRedirection && REDIRECT_WARNING,
+    ].flatMap((message) => (message ? warn(item.where, message) : []));
+  };
   const yaml = items.map((item) => {
     if (item.kind === "comment") return trailingComment(item.text);
     if (item.kind === "warning") return warn(item.where, item.message);
@@ -52,14 +61,7 @@ export function asSchedules(
     const error = validationError(name, fields);
     if (error !== null) return leaveOut(item, error);
     schedules[name] = fields;
-    const isFirstRedirection = !hasRedirection && redirectsMessages(item.command);
-    hasRedirection ||= isFirstRedirection;
-    const notes = [
-      lacksHome(item.command, fields) && NO_HOME,
-      mayStartService(item.command) && SERVICE_WARNING,
-      isFirstRedirection && REDIRECT_WARNING,
-    ].flatMap((message) => (message ? warn(item.where, message) : []));
-    return [...notes, scheduleYaml(name, fields)].join("\n");
+    return [...notesOf(item, fields), scheduleYaml(name, fields)].join("\n");
   });
   const body = yaml
     .join("\n")

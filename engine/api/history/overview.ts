@@ -1,4 +1,3 @@
-import { killedProcesses } from "./killed-processes.ts";
 import type {
   GetOverviewRequest,
   GetOverviewResponse,
@@ -14,6 +13,7 @@ import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { isCurrentFailure } from "../reruns/latest-row.ts";
 import { healthMessage } from "../schedules/alerts.ts";
 import { durationOf, isArray, spansOf, waitingSince, wasLeftOut } from "./job-times.ts";
+import { killedProcesses } from "./killed-processes.ts";
 import { isLongRun, isLongWait, OVERDUE_MILLIS, overdueTime, USUAL_RUNS } from "./lateness.ts";
 import { median } from "./median.ts";
 import { Buckets, type Period } from "./period.ts";

@@ -2,7 +2,7 @@ import { cleanLine } from "../../lib/clean-text.ts";
 import { redactDetail } from "../redacted.ts";
 
 /** The note of an attempt on the processes that outlived it. Apply reads it: reword only its remedy. */
-const NOTE = /(?:^|; )killed (\d+ background process(?:es)? \(.*?\)) after the command exited/;
+const NOTE = /(?:^|; )killed (\d+ background \w+ \(.*?\)) after the command exited/;
 
 const NAMES_MAX = 5;
 

@@ -7,6 +7,7 @@ import type { World } from "./world.ts";
 
 /** `nl logs NAME --all` selects the stored jobs of the ledger, oldest first, under their dates. */
 export async function compareLogs(world: World): Promise<void> {
+  if (!world.hasRecords) return;
   for (const ledger of world.live) {
     const found = await jobsOfSchedule(clientOf(world, ledger), { schedule: ledger.name }, 0);
     const seen = [...world.jobs.values()]

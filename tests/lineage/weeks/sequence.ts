@@ -106,7 +106,7 @@ async function explore(world: World, random: SimRandom, mix: Mix) {
     const runs = world.live.flatMap(({ sortedRuns }) => sortedRuns);
     if (world.hasRecords && runs.length > 0) await compareDate(world, random.pick(runs));
   }
-  if (world.hasRecords) await compareLogs(world);
+  await compareLogs(world);
   const reached = new Set(limits.reached);
   if (world.hasDeletedForCapacity) reached.add("finishedJobs");
   return { steps: steps.slice(0, comparable), reached };

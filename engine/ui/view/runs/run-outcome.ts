@@ -1,5 +1,5 @@
-import { isAboutKilled } from "../../../model/notes/run-remarks.ts";
 import { cleanLine } from "../../../lib/clean-text.ts";
+import { isAboutKilled } from "../../../model/notes/run-remarks.ts";
 
 type RemarkText = { readonly kind: string; readonly message: string; readonly remedy: string };
 
