@@ -9,11 +9,19 @@ import { closedTo, permanentObstacle } from "../feasibility.ts";
 import type { Head } from "../jobs-in-order.ts";
 import { firstKinds, Turns } from "../turns.ts";
 
+type Forecast = {
+  readonly index: Index;
+  readonly jobs: QueuedJob[];
+  readonly rest: Iterator<QueuedJob>;
+};
+
 /** Later jobs are listed in queue order. */
 export const FORECAST_MAX = 256;
+/** Each start compares all kinds of jobs, so the forecast is shorter if there are many. */
+const COMPARISONS_MAX = 4_096;
 
 /** Every read of a waiting job needs the forecast, which depends only on the state. */
-const forecasts = new WeakMap<ClusterView, { index: Index; jobs: readonly QueuedJob[] }>();
+const forecasts = new WeakMap<ClusterView, Forecast>();
 
 /**
  * The jobs that start next, where quotas, shares or the turns of arrays can change the queue's
@@ -25,23 +33,34 @@ const forecasts = new WeakMap<ClusterView, { index: Index; jobs: readonly Queued
  * Example: Ann and Bob have equal shares of two slots, and Ann's jobs hold both. A3, A4, B1 and B2
  * wait in that order. When a job ends, Ann still has her share, so the forecast is B1, A3, B2, A4.
  */
-export function nextStarts(view: ClusterView): readonly QueuedJob[] {
-  if (view.records(QUOTA).size === 0 && view.elementCounts.pending === 0) return [];
-  const known = forecasts.get(view);
-  if (known?.index === view.appliedIndex) return known.jobs;
-  const jobs = forecast(view).take(FORECAST_MAX).toArray();
-  forecasts.set(view, { index: view.appliedIndex, jobs });
-  return jobs;
-}
+export const nextStarts = (view: ClusterView): readonly QueuedJob[] => startsUntil(view, null);
 
 /** The 1-based position of a ready job in the order of starts. */
 export function startPosition(view: ClusterView, jobId: JobId, now: UnixMillis): number {
-  const next = nextStarts(view);
+  const next = startsUntil(view, jobId);
   const at = next.findIndex(({ id }) => id === jobId);
   if (at >= 0) return at + 1;
   const job = view.jobs.get(jobId);
   const passing = next.filter((other) => job !== undefined && isBefore(job, other));
   return view.countAhead(jobId, now) + passing.length + 1;
+}
+
+/** Computes only as much of the forecast as is needed to find this job. */
+function startsUntil(view: ClusterView, jobId: JobId | null): readonly QueuedJob[] {
+  if (view.records(QUOTA).size === 0 && view.elementCounts.pending === 0) return [];
+  const index = view.appliedIndex;
+  if (forecasts.get(view)?.index !== index) forecasts.delete(view);
+  const { jobs, rest } = forecasts.getOrInsertComputed(view, () => ({
+    index,
+    jobs: [],
+    rest: forecast(view).take(FORECAST_MAX),
+  }));
+  if (jobs.some(({ id }) => id === jobId)) return jobs;
+  for (let next = rest.next(); !next.done; next = rest.next()) {
+    jobs.push(next.value);
+    if (next.value.id === jobId) break;
+  }
+  return jobs;
 }
 
 function* forecast(view: ClusterView): Generator<QueuedJob> {
@@ -63,7 +82,9 @@ function* forecast(view: ClusterView): Generator<QueuedJob> {
   const running = runningJobs(view, capacities);
   // Jobs wait, so those that run are all that fit, unless the cluster is paused.
   const slots = running.length || openSlots(capacities);
-  while (heads.length > 0) {
+  let comparisons = 0;
+  while (heads.length > 0 && comparisons < COMPARISONS_MAX) {
+    if (running.length < slots) comparisons += heads.length;
     const head = running.length < slots ? nextHead(heads, shares, turns) : undefined;
     if (head === undefined) {
       const ended = running.shift();
