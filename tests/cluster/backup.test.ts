@@ -60,6 +60,10 @@ describe.skipIf(isMissing("sandbox"))("after the loss of every node", () => {
     await nl("user disable bob");
     await nl("secret set key");
     await nl("apply -f s.yaml");
+    mkdirSync(lab.path("old"));
+    writeFileSync(lab.path("old", "in.txt"), "earlier\n");
+    await nl("schedule add removed --every 24h --upload old -- cat in.txt");
+    await nl("schedule rm removed");
     await nl("flow run f.yaml");
     await nl("wait build sign");
     await nl("snapshot save plain.snap");
@@ -106,6 +110,8 @@ describe.skipIf(isMissing("sandbox"))("after the loss of every node", () => {
     await nl("schedule run tick");
     await nl("wait tick");
     expect((await nl("logs tick")).stdout).toBe("uploaded\n");
+    await nl("schedule undo removed");
+    expect((await nl("schedule run removed --follow")).stdout).toContain("earlier\n");
     await destroy();
   });
 
@@ -121,5 +127,6 @@ describe.skipIf(isMissing("sandbox"))("after the loss of every node", () => {
     const failed = await cluster.nl(["wait", "announce", "bundle", "--timeout", "30s"]);
     expect(failed.stderr).toContain("cannot read the files of sign");
     expect(failed.stderr).toContain("its upload was not restored");
+    expect((await cluster.nl(["schedule", "undo", "removed"])).stderr).toContain("was lost");
   });
 });

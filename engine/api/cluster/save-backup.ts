@@ -1,3 +1,5 @@
+import { pinnedUploads } from "../../state/uploads/pinned-uploads.ts";
+import { archiveHashes } from "../../state/uploads/upload-list.ts";
 import { type BackupChunk, ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
 import { UpkeepService } from "../../../proto/gen/nl/v1/upkeep.ts";
 import { asBuffer } from "../../lib/as-buffer.ts";
@@ -104,7 +106,7 @@ async function backupEntries(
     return failWith("refused", message, "use another server: --addr HOST:PORT");
   }
   const hashes = new Set(needed.values().flatMap((archives) => archives.values()));
-  const uploads = await uploadEntries(context, hashes);
+  const uploads = await uploadEntries(context, hashes.union(archivesForUndo(context)));
   const missing = [...needed].filter(([, archives]) => !archives.isSubsetOf(uploads));
   const manifest: BackupManifest = {
     format: BACKUP_FORMAT,
@@ -121,6 +123,12 @@ async function backupEntries(
     snapshotEntry(held),
     ...uploads.values(),
   ]);
+}
+
+/** Only an undo needs some of these, so a backup is complete without one that is lost or about to expire. */
+function archivesForUndo({ replica }: ApiContext): ReadonlySet<string> {
+  const { view } = replica;
+  return archiveHashes(view, pinnedUploads(view, replica.time() + TIMED_BACKUP_MILLIS));
 }
 
 /** The only part of a backup that knows where uploads are stored. Omits those that no server has. */

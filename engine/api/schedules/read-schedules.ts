@@ -43,7 +43,7 @@ export const getSchedule: Handler<"getSchedule"> = async (context, caller, reque
   const after = request.after || context.platform.clock.now();
   const present = schedule && scheduleResponse(view, caller, { ...request, after, schedule });
   if (!request.withChanges) return present ? ok(present) : err(unknownSchedule(request.name));
-  const changes = recordedChanges(view, caller, request.name);
+  const changes = recordedChanges(context, caller, request.name);
   if (!changes.ok) return changes;
   const response = present ?? GetScheduleResponse.fromPartial({ index: view.appliedIndex });
   return ok({ ...response, changes: { items: [...changes.value] } });

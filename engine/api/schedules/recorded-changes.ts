@@ -1,10 +1,10 @@
+import { archivesOf } from "../../state/uploads/upload-list.ts";
 import {
   type ScheduleChange as ChangeMessage,
   SchedulesService,
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { uploadBlob } from "../../model/blobs/blob-id.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import { UNDO_LEVEL } from "../../model/feature-level.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
@@ -16,7 +16,6 @@ import type { ClusterView } from "../../state/cluster-state.ts";
 import { historyOf, RUN_HISTORY, type RunHistory } from "../../state/runs/run-history.ts";
 import { hasSameJobs } from "../../state/schedules/changes/record-change.ts";
 import {
-  keepsUploads,
   SCHEDULE_CHANGE,
   type ScheduleChange,
 } from "../../state/schedules/changes/schedule-change.ts";
@@ -27,6 +26,7 @@ import { inNameOf, isOwner, ownerName } from "../access/as-owner.ts";
 import { needsLevel } from "../access/errors.ts";
 import { isAdmin, rejectStart } from "../access/node-account.ts";
 import { type Caller, mayUseByRole } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
 import { statelessMessage } from "./schedule-message.ts";
 
 /**
@@ -38,10 +38,11 @@ import { statelessMessage } from "./schedule-message.ts";
  * administrator's rights. The administrator can only export the definition, and apply it knowingly.
  */
 export function recordedChanges(
-  view: ClusterView,
+  context: ApiContext,
   caller: Caller,
   name: string,
 ): Result<readonly ChangeMessage[], NlError> {
+  const { view } = context.replica;
   const tooOld = needsLevel(view, "recording the changes of schedules", { level: UNDO_LEVEL });
   if (tooOld !== null) return err(tooOld);
   const histories = historiesOf(view, caller, name);
@@ -53,7 +54,7 @@ export function recordedChanges(
   );
   if (readable.length === 0) return denied(first);
   const changes = readable.map(changesOf).find(({ length }) => length > 0) ?? [];
-  return ok(changes.map((change) => changeMessage(view, caller, change)));
+  return ok(changes.map((change) => changeMessage(context, caller, change)));
 }
 
 /** The schedules that have had this name, in the order in which the caller is likely to mean them. */
@@ -81,7 +82,7 @@ function denied(history: RunHistory): Result<never, NlError> {
   return failWith("forbidden", message, hint);
 }
 
-function changeMessage(view: ClusterView, caller: Caller, change: ScheduleChange): ChangeMessage {
+function changeMessage(context: ApiContext, caller: Caller, change: ScheduleChange): ChangeMessage {
   const { number, at, by, kind, principal, before } = change;
   return {
     number,
@@ -90,11 +91,12 @@ function changeMessage(view: ClusterView, caller: Caller, change: ScheduleChange
     kind,
     principal,
     before: before && mayRead(caller, change) ? statelessMessage(before) : undefined,
-    obstacle: obstacleTo(view, caller, change),
+    obstacle: obstacleTo(context, caller, change),
   };
 }
 
-function obstacleTo(view: ClusterView, caller: Caller, change: ScheduleChange): string {
+function obstacleTo(context: ApiContext, caller: Caller, change: ScheduleChange): string {
+  const { view } = context.replica;
   const { before } = change;
   if (before === undefined) return "the schedule did not exist before it";
   const present = view.records(SCHEDULE).get(before.id);
@@ -106,13 +108,20 @@ function obstacleTo(view: ClusterView, caller: Caller, change: ScheduleChange): 
   if (!isOwner(caller, before)) return present && hasSameJobs(before, present) ? "" : ownership;
   if (wouldGainNodeAccount(view, caller, before))
     return "the earlier definition was applied without the admin role, which its jobs require";
-  const hasUploads = before.jobs
-    .flatMap(({ spec }) => blobsOf(spec))
-    .every((hash) => view.records(BLOB).get(uploadBlob(hash))?.isTrimmed === false);
-  return hasUploads || keepsUploads(change, view.appliedAt)
+  const added = uploadsOf(before).difference(uploadsOf(present));
+  return added.values().every((hash) => isStored(context, hash))
     ? ""
-    : "the upload of the earlier definition has expired";
+    : "the upload of the earlier definition has expired or was lost";
 }
+
+const uploadsOf = (schedule: Schedule | undefined): ReadonlySet<string> =>
+  new Set(schedule?.jobs.flatMap(({ spec }) => blobsOf(spec)));
+
+/** A new or restored archive is on the disk a moment before it has a record. */
+const isStored = ({ replica: { view }, data }: ApiContext, hash: string): boolean =>
+  archivesOf(view, hash).every(
+    (id) => (view.records(BLOB).get(id)?.holders.length ?? 0) > 0 || data.bytes.sizeOf(id) !== null,
+  );
 
 /** A token with a lower role can store such jobs in an administrator's name (ADR-0030). */
 function wouldGainNodeAccount(view: ClusterView, caller: Caller, before: Schedule): boolean {

@@ -1,3 +1,4 @@
+import { recentDefinitions } from "../../state/schedules/changes/schedule-change.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { type Actor, mayAccess, type Owned } from "../../security/ownership.ts";
@@ -89,7 +90,8 @@ function removeOwn(view: ClusterView, actor: Actor, hashes: Set<string>): Readon
     }
   };
   for (const hash of templateUploads(view)) hashes.delete(hash);
-  for (const schedule of view.records(SCHEDULE).values()) {
+  const earlier = recentDefinitions(view, view.appliedAt);
+  for (const schedule of [...view.records(SCHEDULE).values(), ...earlier]) {
     for (const { spec } of schedule.jobs) note(schedule, blobsOf(spec));
   }
   for (const job of view.newestFirst()) {

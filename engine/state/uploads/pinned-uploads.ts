@@ -46,7 +46,10 @@ function definedUploads(view: ClusterView): Set<string> {
 }
 
 /** The uploads that must stay: also those that an undo may bring back. */
-export function pinnedUploads(view: ClusterView, now = view.appliedAt): ReadonlySet<string> {
+export function pinnedUploads(
+  view: ClusterView,
+  now: number = view.appliedAt,
+): ReadonlySet<string> {
   const earlier = recentDefinitions(view, now).flatMap(({ jobs }) => jobs);
   return definedUploads(view).union(new Set(earlier.flatMap(({ spec }) => blobsOf(spec))));
 }

@@ -9,7 +9,7 @@ const DAILY = { cron: "0 2 * * *" };
 
 /** For each change, what keeps this user from undoing it. */
 function obstacles(nl: EditedCluster, user: string): readonly string[] | string {
-  const read = recordedChanges(nl.state, nl.caller(user), "load");
+  const read = recordedChanges(nl.context, nl.caller(user), "load");
   return read.ok ? read.value.map(({ obstacle }) => obstacle) : read.error.code;
 }
 
@@ -34,7 +34,9 @@ test("sharing a schedule does not share its changes", async () => {
   await nl.put("load", { ...DAILY, team: "data" });
   const member = { ...nl.caller("bob"), sharedBy: () => nl.state.records(SCHEDULE).get("load") };
 
-  expect(recordedChanges(nl.state, member, "load")).toMatchObject({ error: { code: "forbidden" } });
+  expect(recordedChanges(nl.context, member, "load")).toMatchObject({
+    error: { code: "forbidden" },
+  });
 });
 
 test("an undo does not give the node's account to jobs that a lower role has defined", async () => {

@@ -1,11 +1,17 @@
+import { neededUploads } from "../../uploads/pinned-uploads.ts";
+import { BLOB } from "../../blobs/blob.ts";
+import { noChanges } from "../../../model/blobs/blob-sync.ts";
+import { uploadBlob } from "../../../model/blobs/blob-id.ts";
 import { expect, test } from "bun:test";
 import { UNDO_LEVEL } from "../../../model/feature-level.ts";
 import { LIMITS, overrideLimits } from "../../../model/limits.ts";
 import { encodeSpec } from "../../jobs/spec-codec.ts";
-import { specWith, TestCluster } from "../../testing/test-cluster.ts";
+import { specWith, TestCluster, node } from "../../testing/test-cluster.ts";
 import { putNightly } from "../../testing/test-schedule.ts";
 import type { ScheduleSpec } from "../schedule.ts";
 import { SCHEDULE_CHANGE } from "./schedule-change.ts";
+
+const DAY_MILLIS = 86_400_000;
 
 class Cluster extends TestCluster {
   constructor(featureLevel = UNDO_LEVEL) {
@@ -81,4 +87,25 @@ test("the owner with the most bytes loses the oldest change, which leaves no gap
   cluster.remove("taken");
 
   expect(cluster.changes).toEqual(["small 1 removed", "other 1 changed", "taken 3 removed"]);
+});
+
+test.each(["edit", "removal"])("an upload stays for seven days after its %s", (how) => {
+  const cluster = new Cluster();
+  const upload = "a".repeat(64);
+  const id = uploadBlob(upload);
+  cluster.run({ kind: "record-blobs", ...noChanges(node(1)), uploads: [{ id, sizeBytes: 1 }] });
+  cluster.put("a", withJob({ upload }));
+  cluster.wait(30 * DAY_MILLIS);
+
+  if (how === "edit") cluster.put("a");
+  else cluster.remove("a");
+  const needed = neededUploads(cluster.state);
+  const stays = [7 * DAY_MILLIS - 1, 1].map((millis) => {
+    cluster.wait(millis);
+    cluster.run({ kind: "forget-uploads", ids: [id] });
+    return cluster.state.records(BLOB).has(id);
+  });
+
+  expect(stays).toEqual([true, false]);
+  expect(needed, "its loss must not fail a backup").toEqual(new Set());
 });

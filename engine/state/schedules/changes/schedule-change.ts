@@ -104,13 +104,10 @@ export const SCHEDULE_CHANGE = indexedKind(
   () => new ChangeIndex(),
 );
 
-export const keepsUploads = ({ at }: ScheduleChange, now: number): boolean =>
-  now - at < LIMITS.earlierUploadMillis;
-
 /** The earlier definitions that still keep their uploads. */
 export const recentDefinitions = (view: ClusterView, now: number): readonly Schedule[] =>
   [...view.records(SCHEDULE_CHANGE).values()]
-    .filter((change) => keepsUploads(change, now))
+    .filter(({ at }) => now - at < LIMITS.earlierUploadMillis)
     .flatMap(({ before }) => before ?? []);
 
 /** An allowance for the short fields. */
