@@ -51,10 +51,12 @@ schedules:
   const stdin = 'project: shop\nschedules: {other: {cron: "@yearly", run: a}}';
   await repository.nl(["apply", "-f", "-", "--prune", "--yes"], { stdin });
 
+  const missing = await schedule("get load");
   const early = await schedule("undo report");
   const undone = await schedule("undo load");
   await schedule("undo report");
 
+  expect(missing.err).toContain("nl schedule undo load");
   expect(early.err).toContain("needs load, which does not exist");
   expect(undone.err).toContain("project shop; change its files too");
   expect((await repository.nl(["apply", "-f", directory])).err).toEndWith("nothing to change\n");

@@ -10,14 +10,13 @@ import { HISTORY_PAGE_MAX } from "../../model/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { valueText } from "../../state/runs/carried-value.ts";
 import { historyOf } from "../../state/runs/run-history.ts";
-import { unknownSchedule } from "../../state/schedules/rejection.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { maySeeValues, valuesSince } from "../jobs/redact-job.ts";
 import type { Handler } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import { readView } from "../pipeline/read.ts";
 import { removalEffects } from "./edits/edit-effects.ts";
-import { recordedChanges } from "./recorded-changes.ts";
+import { missingSchedule, recordedChanges } from "./recorded-changes.ts";
 import { scheduleHistory } from "./schedule-history.ts";
 import { scheduleMessage } from "./schedule-message.ts";
 import { waitingRun } from "./waiting-run.ts";
@@ -42,7 +41,8 @@ export const getSchedule: Handler<"getSchedule"> = async (context, caller, reque
   const schedule = view.records(SCHEDULE).get(request.name);
   const after = request.after || context.platform.clock.now();
   const present = schedule && scheduleResponse(view, caller, { ...request, after, schedule });
-  if (!request.withChanges) return present ? ok(present) : err(unknownSchedule(request.name));
+  if (!request.withChanges)
+    return present ? ok(present) : err(missingSchedule(view, caller, request.name));
   const changes = recordedChanges(context, caller, request.name);
   if (!changes.ok) return changes;
   const response = present ?? GetScheduleResponse.fromPartial({ index: view.appliedIndex });

@@ -57,6 +57,14 @@ export function recordedChanges(
   return ok(changes.map((change) => changeMessage(context, caller, change)));
 }
 
+/** The error for a name that no schedule has. Its former owner learns how to get it back. */
+export function missingSchedule(view: ClusterView, caller: Caller, name: string): NlError {
+  const [history] = historiesOf(view, caller, name).filter((one) => isOwner(caller, one));
+  const error = unknownSchedule(name);
+  if (!history || view.index(SCHEDULE_CHANGE).of(history.id).length === 0) return error;
+  return { ...error, hint: `it was removed; to restore it: nl schedule undo ${name}` };
+}
+
 /** The schedules that have had this name, in the order in which the caller is likely to mean them. */
 function historiesOf(view: ClusterView, caller: Caller, name: string): readonly RunHistory[] {
   const schedule = view.records(SCHEDULE).get(name);
