@@ -67,7 +67,7 @@ describe.skipIf(isMissing("sandbox"))("after the loss of every node", () => {
     await nl("flow run f.yaml");
     await nl("wait build sign");
     await nl("snapshot save plain.snap");
-    expect((await nl("snapshot save complete.age", ...PASSPHRASE)).stderr).toContain(" 2 uploads,");
+    expect((await nl("snapshot save complete.age", ...PASSPHRASE)).stderr).toContain(" 3 uploads,");
     await nl("certs rotate --authority");
     await nl("certs rotate --authority --finish");
     copyFileSync(join(cluster.root, "n1", "certs", "ca-key.pem"), lab.path("rotated-key.pem"));

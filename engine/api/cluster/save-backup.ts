@@ -1,5 +1,3 @@
-import { pinnedUploads } from "../../state/uploads/pinned-uploads.ts";
-import { archiveHashes } from "../../state/uploads/upload-list.ts";
 import { type BackupChunk, ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
 import { UpkeepService } from "../../../proto/gen/nl/v1/upkeep.ts";
 import { asBuffer } from "../../lib/as-buffer.ts";
@@ -17,6 +15,8 @@ import { encodeSnapshotHead } from "../../model/wire/snapshot-head.ts";
 import type { HeldSnapshot } from "../../replica/snapshots/snapshot-holds.ts";
 import type { NodeRecord } from "../../state/cluster-state.ts";
 import { uploadsToBackUp } from "../../state/snapshot/lost-outputs.ts";
+import { pinnedUploads } from "../../state/uploads/pinned-uploads.ts";
+import { archiveHashes } from "../../state/uploads/upload-list.ts";
 import { isRenewable } from "../access/credential-grant.ts";
 import { parseSettings } from "../nodes/read-settings.ts";
 import { isWorker } from "../nodes/renew-worker.ts";
@@ -105,14 +105,15 @@ async function backupEntries(
     const message = `node ${context.nodeId} cannot read the key of the cluster's CA`;
     return failWith("refused", message, "use another server: --addr HOST:PORT");
   }
-  const hashes = new Set(needed.values().flatMap((archives) => archives.values()));
-  const uploads = await uploadEntries(context, hashes.union(archivesForUndo(context)));
+  const wanted = new Map([...uploadsForUndo(context), ...needed]);
+  const hashes = new Set(wanted.values().flatMap((archives) => archives.values()));
+  const uploads = await uploadEntries(context, hashes);
   const missing = [...needed].filter(([, archives]) => !archives.isSubsetOf(uploads));
   const manifest: BackupManifest = {
     format: BACKUP_FORMAT,
     nodes: await nodesOf(context, caller),
     uploads: [...uploads.keys()],
-    uploadCount: needed.size - missing.length,
+    uploadCount: [...wanted.values()].filter((archives) => archives.isSubsetOf(uploads)).length,
     missingUploads: missing.map(([hash]) => hash),
   };
   const certificates = authorities.value.map(({ certificatePem }) => certificatePem).join("");
@@ -126,9 +127,10 @@ async function backupEntries(
 }
 
 /** Only an undo needs some of these, so a backup is complete without one that is lost or about to expire. */
-function archivesForUndo({ replica }: ApiContext): ReadonlySet<string> {
+function uploadsForUndo({ replica }: ApiContext): Contents["needed"] {
   const { view } = replica;
-  return archiveHashes(view, pinnedUploads(view, replica.time() + TIMED_BACKUP_MILLIS));
+  const hashes = pinnedUploads(view, replica.time() + TIMED_BACKUP_MILLIS);
+  return new Map(hashes.values().map((hash) => [hash, archiveHashes(view, [hash])]));
 }
 
 /** The only part of a backup that knows where uploads are stored. Omits those that no server has. */

@@ -1,7 +1,7 @@
 import {
   type CarriedResult,
-  GetScheduleResponse,
   type GetScheduleRequest,
+  GetScheduleResponse,
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { nextInstants } from "../../calendar/instants.ts";
 import { err, ok } from "../../lib/result.ts";

@@ -1,4 +1,3 @@
-import { archivesOf } from "../../state/uploads/upload-list.ts";
 import {
   type ScheduleChange as ChangeMessage,
   SchedulesService,
@@ -22,6 +21,7 @@ import {
 import { unknownSchedule } from "../../state/schedules/rejection.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { blobsOf } from "../../state/uploads/pinned-uploads.ts";
+import { archivesOf } from "../../state/uploads/upload-list.ts";
 import { inNameOf, isOwner, ownerName } from "../access/as-owner.ts";
 import { needsLevel } from "../access/errors.ts";
 import { isAdmin, rejectStart } from "../access/node-account.ts";

@@ -1,10 +1,10 @@
-import { recentDefinitions } from "../../state/schedules/changes/schedule-change.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { type Actor, mayAccess, type Owned } from "../../security/ownership.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { CommandBody, SubmittedJob } from "../../state/command.ts";
 import { repeatedJob } from "../../state/lineage/find-lineage.ts";
+import { recentDefinitions } from "../../state/schedules/changes/schedule-change.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import {
   blobsOf,

@@ -1,9 +1,9 @@
-import { recentDefinitions } from "../schedules/changes/schedule-change.ts";
 import { specBlobs } from "../../model/job-fields/spec-blobs.ts";
 import type { ClusterView, SpecRecord } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { decodeSpec } from "../jobs/spec-codec.ts";
 import { SPEC_FIELD, wireFields } from "../jobs/spec-wire-fields.ts";
+import { recentDefinitions } from "../schedules/changes/schedule-change.ts";
 import { SCHEDULE } from "../schedules/schedule.ts";
 import { TEMPLATE } from "../templates/template.ts";
 

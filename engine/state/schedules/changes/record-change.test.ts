@@ -1,13 +1,13 @@
-import { neededUploads } from "../../uploads/pinned-uploads.ts";
-import { BLOB } from "../../blobs/blob.ts";
-import { noChanges } from "../../../model/blobs/blob-sync.ts";
-import { uploadBlob } from "../../../model/blobs/blob-id.ts";
 import { expect, test } from "bun:test";
+import { uploadBlob } from "../../../model/blobs/blob-id.ts";
+import { noChanges } from "../../../model/blobs/blob-sync.ts";
 import { UNDO_LEVEL } from "../../../model/feature-level.ts";
 import { LIMITS, overrideLimits } from "../../../model/limits.ts";
+import { BLOB } from "../../blobs/blob.ts";
 import { encodeSpec } from "../../jobs/spec-codec.ts";
-import { specWith, TestCluster, node } from "../../testing/test-cluster.ts";
+import { node, specWith, TestCluster } from "../../testing/test-cluster.ts";
 import { putNightly } from "../../testing/test-schedule.ts";
+import { neededUploads } from "../../uploads/pinned-uploads.ts";
 import type { ScheduleSpec } from "../schedule.ts";
 import { SCHEDULE_CHANGE } from "./schedule-change.ts";
 
