@@ -26,6 +26,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "cmd/uploads/changed-files.test.ts",
     "cmd/uploads/divided-uploads.test.ts",
     "engine/api/access/access-matrix-sharing.test.ts",
+    "engine/api/access/personal-certificate.test.ts",
     "engine/api/access/sharing-model.test.ts",
     "engine/api/operations/long-strings.test.ts",
     "engine/api/pipeline/live-failover.test.ts",
