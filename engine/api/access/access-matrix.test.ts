@@ -161,6 +161,8 @@ function mayDo(caller: Caller, method: string, target: Target): boolean {
   const role = ROLES.find((known) => known === caller);
   if (role === undefined) return false;
   const access = accessOf({ kind: "user", name: ME, role }, method);
+  // These requests name no personal worker; personal-access.test.ts has those that do.
+  if (/(JoinToken|RemoveMember|[dD]rainNode)$/.test(method)) return access === "all";
   // A list shows each caller their own objects, so nothing is denied.
   return access === "all" || (access === "own" && (target === "own" || method.includes("/List")));
 }
@@ -337,7 +339,7 @@ function bodyFor(path: string, target: Target): object {
   if (path.endsWith("/rerun")) return { id: newJobId() };
   if (path.endsWith("/exec")) return { command: ["true"] };
   if (path.endsWith("/backfill")) return BACKFILL;
-  if (path.endsWith("/signal")) return {};
+  if (/\/(signal|drain|leave|join-tokens)$/.test(path)) return {};
   if (path.endsWith("/redeem")) return { token: "none" };
   if (path === "/v1/schedules/{id}") return { cron: "@daily", run: "true" };
   return path === "/v1/credentials/revoke" ? { id: `token/${tokens[target]}` } : { to: "nobody" };

@@ -14,7 +14,7 @@ import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 import { unknownNode } from "../../state/nodes/rejection.ts";
 import { isAdmin } from "../access/node-account.ts";
 import type { Handler } from "../operations/handler.ts";
-import { rejectNode } from "../pipeline/caller.ts";
+import { type Caller, rejectNode } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { noLeader } from "../pipeline/errors.ts";
 import { proposeOne } from "../pipeline/propose.ts";
@@ -77,11 +77,9 @@ export const promoteMember: Handler<"promoteMember"> = async (context, caller, r
 
 /** Marks the node for removal. The leader, or its successor, performs the remaining steps. */
 export const removeMember: Handler<"removeMember"> = async (context, caller, request) => {
-  const found = findNode(context, request.nodeId);
+  const found = removableNode(context, caller, request.nodeId as NodeId);
   if (!found.ok) return found;
   const node = found.value;
-  const denied = rejectNode(caller, ClusterService.removeMember.path, node);
-  if (denied !== null) return err(denied);
   // The owner of a personal worker must not postpone the deadline that an administrator has set.
   const deadlineMillis = request.deadlineMillis || LEAVE_DEADLINE_MILLIS;
   const isLater = context.replica.time() + deadlineMillis > (node.drain?.deadlineAt ?? 0);
@@ -109,6 +107,17 @@ export const removeMember: Handler<"removeMember"> = async (context, caller, req
     finish();
   }
 };
+
+/** A node that has left may have been the caller's own, so that is reported to any caller. */
+function removableNode(
+  context: ApiContext,
+  caller: Caller,
+  id: NodeId,
+): Result<NodeRecord, NlError> {
+  const { view } = context.replica;
+  const denied = rejectNode(caller, ClusterService.removeMember.path, view.nodes.get(id) ?? { id });
+  return denied === null || wasRemoved(view, id) ? findNode(context, id) : err(denied);
+}
 
 const ANOTHER_LEAVES = nlError(
   "overloaded",

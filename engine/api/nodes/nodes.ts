@@ -8,7 +8,7 @@ import { Ledger } from "../../state/resources/ledger.ts";
 import { needsLevel } from "../access/errors.ts";
 import { probeNodes } from "../diagnosis/probe-node.ts";
 import type { Handler } from "../operations/handler.ts";
-import { rejectNode } from "../pipeline/caller.ts";
+import { type Caller, rejectNode } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
@@ -39,13 +39,12 @@ export const listNodes: Handler<"listNodes"> = async (context, caller, request) 
 };
 
 export const drainNode: Handler<"drainNode"> = async (context, caller, request) => {
-  const nodeId = nodeName(request.nodeId);
+  const nodeId = permittedNode({ context, caller }, NodesService.drainNode.path, request.nodeId);
   if (!nodeId.ok) return nodeId;
   const { view } = context.replica;
   const { keepDeadline, keepMessage, noDeadline } = request;
   const level = { level: MAINTENANCE_LEVEL };
   const rejection =
-    rejectNode(caller, NodesService.drainNode.path, ownedNode(context, nodeId.value)) ??
     rejectDrain(request) ??
     (noDeadline ? needsLevel(view, "a drain without a deadline", level) : null);
   if (rejection !== null) return err(rejection);
@@ -62,14 +61,8 @@ export const drainNode: Handler<"drainNode"> = async (context, caller, request) 
 };
 
 export const undrainNode: Handler<"undrainNode"> = async (context, caller, request) => {
-  const nodeId = nodeName(request.nodeId);
+  const nodeId = permittedNode({ context, caller }, NodesService.undrainNode.path, request.nodeId);
   if (!nodeId.ok) return nodeId;
-  const rejection = rejectNode(
-    caller,
-    NodesService.undrainNode.path,
-    ownedNode(context, nodeId.value),
-  );
-  if (rejection !== null) return err(rejection);
   const hasFailures = context.duties.contacts().get(nodeId.value)?.failures !== undefined;
   const hasLevel = context.replica.view.featureLevel >= MAINTENANCE_LEVEL;
   const done = await proposeOne(context, caller, {
@@ -81,13 +74,19 @@ export const undrainNode: Handler<"undrainNode"> = async (context, caller, reque
   return isCleared ? ok({ index: context.replica.view.appliedIndex }) : done;
 };
 
-const ownedNode = ({ replica }: ApiContext, id: NodeId) => replica.view.nodes.get(id) ?? { id };
-
-/** Checks only the name's syntax; whether the node exists is decided at apply. */
-const nodeName = (id: string): Result<NodeId, NlError> =>
-  isName(id)
-    ? ok(id as NodeId)
+/** Checks the caller's access and the name's syntax; whether the node exists is decided at apply. */
+function permittedNode(
+  { context, caller }: { readonly context: ApiContext; readonly caller: Caller },
+  method: string,
+  name: string,
+): Result<NodeId, NlError> {
+  const id = name as NodeId;
+  const denied = rejectNode(caller, method, context.replica.view.nodes.get(id) ?? { id });
+  if (denied !== null) return err(denied);
+  return isName(id)
+    ? ok(id)
     : failWith("invalid_argument", "invalid node id", "list nodes with nl node ls");
+}
 
 function rejectDrain(request: DrainNodeRequest): NlError | null {
   if (request.deadlineMillis > DRAIN_DEADLINE_MILLIS_MAX) {
