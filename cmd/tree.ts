@@ -178,6 +178,10 @@ export const tree: NlGroup = group(
           },
           NODE_WORDS,
         ),
+      worker: subGroup("worker", "Run your jobs under your own Unix account", {
+        up: async () => (await import("./worker/worker-up.ts")).workerUp,
+        down: async () => (await import("./worker/worker-down.ts")).workerDown,
+      }),
       drain: async () => (await import("./nodes/drain.ts")).drain,
       undrain: async () => (await import("./nodes/undrain.ts")).undrain,
       cluster: subGroup("cluster", "Manage cluster membership and the Raft log", {

@@ -15,6 +15,7 @@ import {
   requireContextsPath,
 } from "../connection/contexts.ts";
 import { contextCache, expireMembers } from "../connection/known-members.ts";
+import { printWorkerHint } from "../worker/worker-hint.ts";
 import { certificateIn } from "./teams/team-context.ts";
 
 /** Exchanges the link for a certificate, and makes that the current context. No error has the link. */
@@ -52,6 +53,7 @@ export async function acceptInvitation(link: string, world: World): Promise<void
       : `${hiding} overrides the current context; to use the new one: export NL_CONTEXT=${name}`;
   const identity = [`${user} (${role})`, ...teams.map((team) => `team ${team}`)].join(", ");
   world.err(`${cleanLine(identity)}\n${next}\n`);
+  printWorkerHint(role, world);
 }
 
 const UNREACHED = "the invitation is still unused; check that this machine can reach the cluster";

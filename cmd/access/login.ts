@@ -15,6 +15,7 @@ import { directoryCache, forgetMembers } from "../connection/known-members.ts";
 import { loginDirectory, rememberRemote } from "../connection/remote-cluster.ts";
 import { readClusterFile } from "../data-root/cluster-file.ts";
 import { dataRoot, forPeople } from "../data-root/data-root.ts";
+import { printWorkerHint } from "../worker/worker-hint.ts";
 
 const HTTPS_PORT = 7181;
 const TOKEN_BYTES_MAX = 16 * 1024;
@@ -81,6 +82,7 @@ export const login = command({
     forgetMembers(directoryCache(root));
     const end = new Date(expiresAt).toISOString().slice(0, 16).replace("T", " ");
     world.err(`${user} (${role}), expires ${end} UTC; next: ${programName(world.env)} status\n`);
+    if (file === undefined) printWorkerHint(role, world);
     return 0;
   },
 });

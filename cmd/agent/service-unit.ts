@@ -36,6 +36,10 @@ After=network-online.target docker.service
 
 export const machineName = (): string => tryReadFile("/etc/machine-id")?.trim() || hostname();
 
+/** The unit of a personal worker. An account can have several, next to that of another node. */
+export const workerUnitName = (directory: string): string =>
+  `nl-worker-${Bun.hash.crc32(machineName() + directory).toString(16)}.service`;
+
 export function unitDirectory(manager: Manager, env: World["env"]): string {
   if (manager === "system") return "/etc/systemd/system";
   return join(env["XDG_CONFIG_HOME"] || join(env["HOME"] || homedir(), ".config"), "systemd/user");

@@ -68,6 +68,7 @@ export const SECTIONS: Readonly<Record<string, readonly string[]>> = {
   ],
   "Manage the cluster": [
     "node",
+    "worker",
     "drain",
     "undrain",
     "cluster",

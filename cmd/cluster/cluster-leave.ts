@@ -95,7 +95,7 @@ export function retentionWarning(
 }
 
 /** Waits until the node has left, and reports what that means for the cluster. */
-export async function awaitLeave(leaving: Leaving): Promise<void> {
+export async function awaitLeave(leaving: Leaving, { reportsVoters = true } = {}): Promise<void> {
   const { client, nodeId, limit, invocation, world } = leaving;
   await awaitMembers({ client, world, limit }, (listed) => leaveProgress(listed, nodeId));
   const left = await client.listMembers({ formerNodeId: nodeId });
@@ -105,7 +105,7 @@ export async function awaitLeave(leaving: Leaving): Promise<void> {
   }
   await forgetLocalNode(nodeId, { invocation, world });
   world.err(`${nodeId} has left the cluster; its name cannot be reused\n`);
-  if (left.ok) await reportVoters(client, left.value.members, world);
+  if (left.ok && reportsVoters) await reportVoters(client, left.value.members, world);
 }
 
 /** Describes what the removal is waiting for; null once the node has left. */

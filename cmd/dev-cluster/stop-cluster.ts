@@ -17,7 +17,7 @@ export type Stopped = {
   readonly stuck: readonly string[];
 };
 
-type Stopping = {
+export type Stopping = {
   /** The maximum time that tasks get between TERM and KILL. */
   readonly graceMillis: number;
   /** Receives a line that names the jobs that are stopped. */

@@ -78,6 +78,7 @@ export const REFERENCE: ReadonlyMap<string, Page> = new Map([
   ["maintenance", page(() => import("./maintenance.md", { with: { type: "text" } }))],
   ["standbys", page(() => import("./standbys.md", { with: { type: "text" } }))],
   ["runbook", page(() => import("./runbook.md", { with: { type: "text" } }))],
+  ["personal-workers", page(() => import("./personal-workers.md", { with: { type: "text" } }))],
   ["temporary-workers", page(() => import("./temporary-workers.md", { with: { type: "text" } }))],
   ["config", page(() => import("./config.md", { with: { type: "text" } }), settings)],
   ["authentication", page(() => import("./authentication.md", { with: { type: "text" } }))],

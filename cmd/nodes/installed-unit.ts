@@ -1,12 +1,18 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
-import { type Manager, machineName, quoted, unitDirectory } from "../agent/service-unit.ts";
+import {
+  type Manager,
+  machineName,
+  quoted,
+  unitDirectory,
+  workerUnitName,
+} from "../agent/service-unit.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { runTool } from "../dev-cluster/at-boot/run-tool.ts";
 
-/** The unit of `nl service install`, `nl cluster add` or the Debian package. */
+/** The unit of `nl service install`, `nl cluster add`, `nl worker up` or the Debian package. */
 export type InstalledUnit = { readonly manager: Manager; readonly name: string };
 
 const PACKAGE_UNITS = "/lib/systemd/system";
@@ -16,6 +22,7 @@ export function installedUnit(directory: string, env: World["env"]): InstalledUn
   if (!existsSync("/run/systemd/system")) return null;
   const candidates: readonly InstalledUnit[] = [
     { manager: "user", name: `nl-${machineName()}.service` },
+    { manager: "user", name: workerUnitName(directory) },
     { manager: "user", name: "nl.service" },
     { manager: "system", name: "nl.service" },
   ];

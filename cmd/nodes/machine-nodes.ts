@@ -12,6 +12,7 @@ import { clusterFile, readClusterFile } from "../data-root/cluster-file.ts";
 import { dataRoot, joinedDirectory, withoutLinks } from "../data-root/data-root.ts";
 import { livingProcess } from "../data-root/process-file.ts";
 import { agentDirectories } from "../data-root/process-scan.ts";
+import { defaultWorkerDirectory } from "../worker/worker-directory.ts";
 
 /** A node whose directory is on this machine. */
 export type MachineNode = {
@@ -51,7 +52,12 @@ export function machineNodes({
   const isNamed = invocation.isGiven("data") || Boolean(env["NL_DATA_DIR"]);
   const elsewhere = isNamed
     ? []
-    : [joinedDirectory(env), ...withEntries(SERVICE_ROOT), ...agentDirectories(env["HOME"])];
+    : [
+        joinedDirectory(env),
+        defaultWorkerDirectory(env),
+        ...withEntries(SERVICE_ROOT),
+        ...agentDirectories(env["HOME"]),
+      ];
   const found = [...withEntries(root), ...elsewhere.filter(isJoined)].filter(
     (one) => existsSync(nodeAddressesPath(one)) && !hasLeftLocalCluster(one),
   );

@@ -1,5 +1,7 @@
 import { basename, dirname } from "node:path";
 import { unreachable } from "../../engine/lib/assert.ts";
+import { personalOwner } from "../../engine/node/known-servers.ts";
+import { selfProgram } from "../cli/process/self-command.ts";
 import { findAgentPid } from "../agent/agent-process.ts";
 import { machineName } from "../agent/service-unit.ts";
 import { command } from "../cli/command.ts";
@@ -89,7 +91,9 @@ async function startAdded(
     );
   }
   requireOwner(directory);
-  const { how } = await new NodeService(installedProgram(), directory).start(flags);
+  const isPersonal = personalOwner(directory) !== null;
+  const program = isPersonal ? selfProgram() : installedProgram();
+  const { how } = await new NodeService(program, directory, { isPersonal }).start(flags);
   world.err(`started ${nodeId} (${how})\n`);
 }
 

@@ -13,6 +13,7 @@ import {
   operateNodes,
   restartNodes,
   stopAndRestore,
+  usePersonalWorker,
 } from "./every-command/cluster-steps.ts";
 import { manageSchedules, manageTemplates, runFlows } from "./every-command/flow-steps.ts";
 import {
@@ -84,6 +85,7 @@ concurrently("local tools work without a cluster", useLocalTools);
 
 test("a node is drained, the cluster is paused, and leadership moves", () => operateNodes(runner));
 concurrently("a host is added and removed", addHost);
+concurrently("a personal worker is started and removed", usePersonalWorker);
 concurrently("a server joins, is promoted and leaves", joinServer);
 test("a node is killed and restarted", () => restartNodes(runner));
 test("the cluster is saved, stopped, restored and recovered", () => stopAndRestore(runner));

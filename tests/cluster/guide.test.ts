@@ -4,6 +4,7 @@ import { hostname } from "node:os";
 import { GUIDE } from "../../cmd/help/topics.ts";
 import { startMailServer } from "../../engine/notifications/testing/mail-server.ts";
 import { isMissing } from "../support/requirements.ts";
+import { writeBootTools } from "./harness/boot-tools.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { MANUAL, quoted, runSteps, type Step, stepsOf } from "./harness/manual-page.ts";
@@ -53,17 +54,12 @@ const REPLACEMENTS: readonly (readonly [string, string])[] = [
   ["git@example.com:shop.git", lab.path("ann", "shop.git")],
   ["git init", `git init -q --bare ${lab.path("ann", "shop.git")} && git init`],
   ["nl user invite bea --team data", `nl user invite bea --team data >${lab.path("link")}`],
+  ["nl worker up", "nl worker up --yes"],
   ["'LINK'", `"$(cat ${lab.path("link")})"`],
   ["--out ../ci", `--out ${lab.path("ci")}`],
 ];
 
-/** These keep the test away from the services and the crontab of the machine that runs it. */
-const PROGRAMS = {
-  systemctl: "exit 1",
-  loginctl: "exit 1",
-  crontab: 'touch ~/crontab; if [ "$1" = -l ]; then cat ~/crontab; else cat >~/crontab; fi',
-  ssh: `for command; do :; done; cd ${lab.path("box")}; HOME=$PWD exec sh -c "$command"`,
-};
+const SSH = `for command; do :; done; cd ${lab.path("box")}; HOME=$PWD exec sh -c "$command"`;
 
 const homeOf = (user: string): string => lab.path(user || "ann");
 
@@ -80,9 +76,8 @@ describe.skipIf(isMissing("sandbox", "curl", "git", "sqlite"))("the guide", () =
 
   beforeAll(async () => {
     await installBinary(lab.path("bin", "nl"));
-    for (const [name, script] of Object.entries(PROGRAMS)) {
-      writeFileSync(lab.path("bin", name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
-    }
+    writeBootTools(lab.path("bin"));
+    writeFileSync(lab.path("bin", "ssh"), `#!/bin/sh\n${SSH}\n`, { mode: 0o755 });
     for (const user of ["ann", "bea", "ci", "box"]) {
       mkdirSync(homeOf(user));
       if (isRoot) chownSync(homeOf(user), NOBODY, NOBODY);

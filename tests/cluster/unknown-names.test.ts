@@ -21,7 +21,7 @@ const NAME_HINT = /^\[?(?:NAMES?|USER|TEAM|NODE|CONTEXT|FLOW|FIELD|HOST|SERIAL|I
 /** The uses that change nothing that has this name. */
 const EXEMPT: Readonly<Record<string, RegExp>> = {
   "configures a new node":
-    /^nl (?:up|agent|task-host|service install|(?:cluster|certs) init|cluster add|node move|snapshot restore)\b/,
+    /^nl (?:up|agent|task-host|service install|(?:cluster|certs) init|cluster add|worker up|node move|snapshot restore)\b/,
   reads: /^nl (?:doctor|config (?:show|validate)|snapshot inspect)\b/,
   "selects a cluster": / --(?:context|issuer)$/,
   "is a value": / --(?:driver|network|format|signal|store-region|env|param|set)$/,

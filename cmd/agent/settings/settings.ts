@@ -6,6 +6,7 @@ import {
   type SettingRow,
 } from "../../../engine/model/node/setting-rows.ts";
 import { switchFlag, valueFlag } from "../../cli/command.ts";
+import type { World } from "../../cli/world.ts";
 
 /** One flag, with what it inherits from its row. */
 export type Setting = SettingFlag & Pick<SettingRow, "reloads"> & { readonly field: SettingField };
@@ -34,6 +35,12 @@ export function settingArgs(names: readonly string[]): ArgsDef {
       valueHint === undefined ? switchFlag(description) : valueFlag(valueHint, description),
     ]);
   return Object.fromEntries(args);
+}
+
+/** An environment without the variables that configure a node. */
+export function withoutSettings(env: World["env"]): World["env"] {
+  const names = new Set(["config", ...Object.keys(SETTINGS)].map(envVariableName));
+  return Object.fromEntries(Object.entries(env).filter(([name]) => !names.has(name)));
 }
 
 /** `min-free` → `NL_MIN_FREE`. */

@@ -13,6 +13,9 @@ import { machineName } from "../../agent/service-unit.ts";
 import { findUser } from "../../agent/settings/account-flags.ts";
 import { listenAddresses } from "../../agent/settings/listen-addresses.ts";
 import { nodeSettings } from "../../agent/settings/node-settings.ts";
+import { withoutSettings } from "../../agent/settings/settings.ts";
+import { selfProgram } from "../../cli/process/self-command.ts";
+import type { Stopping } from "../../dev-cluster/stop-cluster.ts";
 import { Invocation } from "../../cli/invocation.ts";
 import { nlFailure, orFail } from "../../cli/nl-failure.ts";
 import type { World } from "../../cli/world.ts";
@@ -23,14 +26,16 @@ import { type AddingUser, type DefaultAccount, defaultAccount } from "./default-
 import { inheritSettings } from "./inherit-settings.ts";
 import { type Installation, readInstallation, saveInstallation } from "./installation.ts";
 import type { FoundNode, NodeFlags, Replies, Requests } from "./messages.ts";
-import { NodeService, UNSUPERVISED } from "./node-service.ts";
+import { NodeService, UNSUPERVISED, WITH_CRON } from "./node-service.ts";
 import { PreviousBinary } from "./previous-binary.ts";
 import { rebootMachine } from "./reboot-machine.ts";
 import { replacedSettings } from "./replaced-settings.ts";
 
+type HostOptions = { readonly world: World; readonly isPersonal?: boolean };
+
 const MIB = 2 ** 20;
 
-/** The node that `nl cluster add` creates or upgrades on this machine. */
+/** The node that `nl cluster add` or `nl worker up` creates or upgrades on this machine. */
 export class HostNode {
   readonly directory: string;
   readonly #program: string;
@@ -46,11 +51,11 @@ export class HostNode {
   #adopted: NodeFlags | null = null;
 
   /** `program` is where the running binary is to be installed. */
-  constructor(program: string, flags: NodeFlags, world: World) {
+  constructor(program: string, flags: NodeFlags, { world, isPersonal = false }: HostOptions) {
     const { dir = joinedDirectory(world.env), name = "", listen = "", ...given } = flags;
     this.directory = withoutLinks(resolve(String(dir)));
     this.#program = program;
-    this.#service = new NodeService(program, this.directory);
+    this.#service = new NodeService(program, this.directory, { isPersonal });
     this.#world = world;
     this.#identity = withoutEmpty({ name, listen });
     this.#given = given;
@@ -58,13 +63,23 @@ export class HostNode {
     this.#previous = new PreviousBinary(program, this.directory);
   }
 
+  /** A personal worker runs the user's own nl, so that each account needs no copy of it. */
+  static personal(flags: NodeFlags, world: World): HostNode {
+    const env = withoutSettings(world.env);
+    return new HostNode(selfProgram(), flags, { world: { ...world, env }, isPersonal: true });
+  }
+
   /** Changes nothing. Throws if no node can be installed here. */
   async inspect(): Promise<FoundNode | null> {
     this.#service.requireOwnUnit();
     const found = this.find();
     const node = found === null || found.isManaged ? found : this.#planAdoption(found);
-    await nodeSettings(invocationWith(this.#flags()), this.#world);
+    await this.checkSettings();
     return node;
+  }
+
+  async checkSettings(): Promise<void> {
+    await nodeSettings(invocationWith(this.#flags()), this.#world);
   }
 
   /** The node in the directory. Throws if that belongs to another machine. */
@@ -164,6 +179,21 @@ export class HostNode {
       await this.restore();
       throw error;
     }
+  }
+
+  /** Starts or restarts the node with the program as it is, and installs no binary. */
+  async startProgram({ servers }: Requests["start"]): Promise<Installation> {
+    const flags = this.#flags();
+    if (this.#hasLost(servers)) new KnownServers(this.directory).learn(servers);
+    const installation = { machine: machineName(), flags, ...(await this.#service.start(flags)) };
+    this.#save(installation);
+    return installation;
+  }
+
+  /** The reverse of `startProgram`. */
+  async stop(stopping: Stopping): Promise<void> {
+    await this.#service.remove(stopping);
+    if (this.#installation()?.how === WITH_CRON) this.#service.requireNoRebootLine();
   }
 
   /** Restarts the node with this binary and the given flags, until `keep` or `restore`. */
@@ -268,7 +298,11 @@ export class HostNode {
     const former = directoryOwner(this.directory);
     if (!former.ok) return;
     await this.#service.remove();
-    renameSync(this.directory, `${this.directory}.${former.value.nodeId}`);
+    const first = `${this.directory}.${former.value.nodeId}`;
+    let aside = first;
+    // A restored cluster can assign a name again.
+    for (let number = 2; existsSync(aside); number++) aside = `${first}.${number}`;
+    renameSync(this.directory, aside);
   }
 
   #installation(): Installation | null {

@@ -40,7 +40,7 @@ export const installNode = command({
     });
     const first = await next();
     if (first?.kind !== "inspect" && first?.kind !== "find") return EXIT_FAILED;
-    const node = new HostNode(invocation.first(), first.flags, world);
+    const node = new HostNode(invocation.first(), first.flags, { world });
     if (first.kind === "find") {
       await withRootLock(node.directory, world, () => uninstall(node, next));
       return 0;

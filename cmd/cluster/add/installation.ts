@@ -4,7 +4,7 @@ import { replaceFile } from "../../../engine/storage/small-files/replace-file.ts
 import { tryReadFile } from "../../../engine/storage/small-files/try-read-file.ts";
 import type { NodeFlags, Replies } from "./messages.ts";
 
-/** What `nl cluster add` saves in the directory of a node that it has installed or adopted. */
+/** What `nl cluster add` and `nl worker up` save in the directory of a node that they manage. */
 export type Installation = Pick<Replies["started"], "how" | "warning"> & {
   /** Hosts may share their home directories, but never a node. */
   readonly machine: string;

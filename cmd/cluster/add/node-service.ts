@@ -14,16 +14,28 @@ import { basename, dirname, join } from "node:path";
 import { orNull, type Result } from "../../../engine/lib/result.ts";
 import { tryReadFile } from "../../../engine/storage/small-files/try-read-file.ts";
 import { runningExecutable } from "../../../engine/task-host/executable.ts";
-import { type Manager, machineName, quoted, unitDirectory } from "../../agent/service-unit.ts";
+import {
+  type Manager,
+  machineName,
+  quoted,
+  unitDirectory,
+  workerUnitName,
+} from "../../agent/service-unit.ts";
+import { withoutSettings } from "../../agent/settings/settings.ts";
 import { nlFailure } from "../../cli/nl-failure.ts";
 import { nodeLog } from "../../data-root/cluster-file.ts";
 import { joinedDirectory, withoutLinks } from "../../data-root/data-root.ts";
 import { agentPid, logBytes, logSince, stopAgent } from "../../data-root/node-process.ts";
-import { cronWord, readCronLines, setRebootLine } from "../../dev-cluster/at-boot/cron-line.ts";
+import {
+  cronWord,
+  readCronLines,
+  setRebootLine,
+  WORKER_CRON_MARK,
+} from "../../dev-cluster/at-boot/cron-line.ts";
 import { enableLingering, isLingering } from "../../dev-cluster/at-boot/lingering.ts";
 import { runTool } from "../../dev-cluster/at-boot/run-tool.ts";
 import { exitReason } from "../../dev-cluster/start-report.ts";
-import { stopCluster } from "../../dev-cluster/stop-cluster.ts";
+import { type Stopping, stopCluster } from "../../dev-cluster/stop-cluster.ts";
 import type { NodeFlags, Replies } from "./messages.ts";
 
 const START_LIMIT_MILLIS = 60_000;
@@ -33,6 +45,7 @@ const UNIT = "nl.service";
 
 /** How a node runs that nothing starts at boot. */
 export const UNSUPERVISED = "background process";
+export const WITH_CRON = "background process, @reboot in the crontab";
 
 /** Where the remote script puts the binary for this account. */
 export const installedProgram = (): string =>
@@ -49,16 +62,20 @@ export class NodeService {
   readonly mayShareHome: boolean;
   readonly #program: string;
   readonly #directory: string;
-  readonly #manager: Manager = process.getuid?.() === 0 ? "system" : "user";
+  readonly #isPersonal: boolean;
+  readonly #manager: Manager;
   readonly #name: string;
   readonly #unit: string;
 
-  constructor(program: string, directory: string) {
+  constructor(program: string, directory: string, { isPersonal = false } = {}) {
+    this.#isPersonal = isPersonal;
+    this.#manager = process.getuid?.() === 0 && !isPersonal ? "system" : "user";
     this.#program = program;
     this.#directory = directory;
     this.mayShareHome =
       this.#manager === "user" && directory !== withoutLinks(joinedDirectory(process.env));
-    this.#name = this.mayShareHome ? `nl-${machineName()}.service` : UNIT;
+    const common = this.mayShareHome ? `nl-${machineName()}.service` : UNIT;
+    this.#name = isPersonal ? workerUnitName(directory) : common;
     this.#unit = join(unitDirectory(this.#manager, process.env), this.#name);
   }
 
@@ -109,7 +126,7 @@ export class NodeService {
   }
 
   /** Stops the node with its tasks, and removes what `start` installed. */
-  async remove(): Promise<void> {
+  async remove(stopping: Stopping = { graceMillis: 0 }): Promise<void> {
     if (this.hasOwnUnit()) {
       this.#systemctl("disable", "--now", this.#name);
       this.#systemctl("reset-failed", this.#name);
@@ -118,8 +135,15 @@ export class NodeService {
     }
     this.#setRebootLine(null);
     const only = [basename(this.#directory)];
-    const { stuck } = await stopCluster(dirname(this.#directory), { graceMillis: 0, only });
+    const { stuck } = await stopCluster(dirname(this.#directory), { ...stopping, only });
     if (stuck.length > 0) throw nlFailure("refused", "a process of the node does not stop");
+  }
+
+  /** Throws unless the crontab is known to have no line that starts the node. */
+  requireNoRebootLine(): void {
+    if (this.#setRebootLine(null)) return;
+    const sentence = "the node has stopped, but your crontab may still start it at boot";
+    throw nlFailure("refused", sentence, "remove its @reboot line: crontab -e");
   }
 
   /** Call after `remove`. Whether another node, also of another host, may need the program. */
@@ -184,7 +208,9 @@ export class NodeService {
     const command = [this.#program, "agent", ...words];
     const logFrom = logBytes(root, id);
     const log = openSync(nodeLog(root, id), "a", 0o600);
-    const agent = Bun.spawn(command, { detached: true, stdio: ["ignore", log, log] });
+    // The settings and the directory of the user's shell would be missing after a reboot.
+    const asAtBoot = this.#isPersonal ? { cwd: "/", env: withoutSettings(process.env) } : {};
+    const agent = Bun.spawn(command, { ...asAtBoot, detached: true, stdio: ["ignore", log, log] });
     closeSync(log);
     agent.unref();
     await this.#untilServing({
@@ -199,7 +225,7 @@ export class NodeService {
       : "no service manager is running";
     return this.#setRebootLine(command)
       ? {
-          how: "background process, @reboot in the crontab",
+          how: WITH_CRON,
           warning: `${cause}, so nothing restarts the node after a crash`,
         }
       : {
@@ -221,7 +247,8 @@ export class NodeService {
 
   #setRebootLine(command: readonly string[] | null): boolean {
     const log = nodeLog(dirname(this.#directory), basename(this.#directory));
-    const end = ` >>${cronWord(log)} 2>&1 # added by nl cluster add`;
+    const mark = this.#isPersonal ? WORKER_CRON_MARK : "# added by nl cluster add";
+    const end = ` >>${cronWord(log)} 2>&1 ${mark}`;
     return setRebootLine(command, end, process.env).ok;
   }
 

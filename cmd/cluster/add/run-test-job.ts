@@ -1,6 +1,7 @@
 import type { Client, Job, Node } from "../../../engine/client/client.ts";
 import { plainSpec } from "../../../engine/documents/jobs/plain-spec.ts";
 import { type JobId, mintJobId } from "../../../engine/model/ids.ts";
+import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { type NodeChange, settingFlags } from "../../../engine/model/node/node-change.ts";
 import { TEST_JOB_NAME } from "../../../engine/model/test-job.ts";
 import { bunRandom } from "../../../engine/node/bun-platform.ts";
@@ -30,13 +31,18 @@ const LEADER_IS_LOW = "ran no job: the leader's disk is almost full";
  * Submits a job that only this node can run. It goes before the jobs that already wait. Returns null
  * if the leader is low on disk, because the change that is tested may be the remedy for that.
  */
-export async function submitTestJob(client: Client, nodeId: string): Promise<JobId | null> {
+export async function submitTestJob(
+  client: Client,
+  nodeId: string,
+  fields: Partial<JobSpec> = {},
+): Promise<JobId | null> {
   const jobId = mintJobId((n) => bunRandom().below(n));
   const spec = {
     ...plainSpec(["true"]),
     name: TEST_JOB_NAME,
     priority: PRIORITY_MAX,
     require: [`node=${nodeId}`],
+    ...fields,
   };
   const submitted = await client.submitJob({ jobId, spec });
   if (!submitted.ok && submitted.error.code === "low_disk") return null;

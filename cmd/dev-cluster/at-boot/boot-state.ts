@@ -33,9 +33,10 @@ export function bootFields(context: CommandContext): readonly (readonly [string,
     : [["boot", state.ok ? `${state.value}${bootDoubt(state.value)}` : `no (${state.error})`]];
 }
 
+export const bootDoubt = (method: string): string => (method === CRON ? cronDoubt() : "");
+
 /** A crontab has no effect without a daemon. This user may be unable to see one that runs. */
-export function bootDoubt(method: string): string {
-  if (method !== CRON) return "";
+export function cronDoubt(): string {
   const pids = (orNull(() => readdirSync("/proc")) ?? []).filter((name) => /^\d+$/.test(name));
   const hasDaemon = pids.some((pid) => /^\w?crond?\n/.test(tryReadFile(`/proc/${pid}/comm`) ?? ""));
   return hasDaemon ? "" : ", but no running cron daemon was found";

@@ -8,7 +8,10 @@ import { runTool } from "./run-tool.ts";
 /** Ends the crontab line that starts a local cluster. */
 export const CRON_MARK = "# added by nl up --at-boot";
 
-/** Receives the output of that line. */
+/** Ends the one that starts a personal worker. */
+export const WORKER_CRON_MARK = "# added by nl worker up";
+
+/** Receives the output of a local cluster's line. */
 export const bootLog = (root: string): string => join(root, "at-boot.log");
 
 /** The lines of the user's crontab. Fails unless cron confirms that there is none. */

@@ -52,7 +52,11 @@ export async function enableAtBoot(
   units.remove(units.ids.filter((id) => method === "cron" || !ids.includes(id)));
   if (method === "systemd") await enableUnits(units, ids, steps);
   else steps.line("  ✓ starts at boot: added an @reboot line to your crontab");
-  for (const path of [program, root].filter((path) => /^\/(?:tmp|run|dev\/shm)\//.test(path))) {
+  warnOfTemporaryPaths([program, root], steps);
+}
+
+export function warnOfTemporaryPaths(paths: readonly string[], steps: Reporter): void {
+  for (const path of paths.filter((path) => /^\/(?:tmp|run|dev\/shm)\//.test(path))) {
     steps.warn(`${path} may be deleted at boot: move it to a permanent directory`);
   }
 }

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { orFail } from "../../../cmd/cli/nl-failure.ts";
 import { agentPid } from "../../../cmd/data-root/node-process.ts";
 import { processDriver } from "../../support/requirements.ts";
+import { writeBootTools } from "../harness/boot-tools.ts";
 import { until } from "../harness/until.ts";
 import type { Runner } from "./runner.ts";
 import { INSTALLED_BINARY, scriptedHost } from "./scripted-host.ts";
@@ -74,9 +75,18 @@ export async function addHost(r: Runner): Promise<void> {
   writeFileSync(r.lab.path("ssh/ssh"), ssh, { mode: 0o755 });
   const env = { PATH: `${r.lab.path("ssh")}:${r.lab.env["PATH"]}` };
 
-  await r.nl(`cluster add --binary ${INSTALLED_BINARY} box.invalid`, "w1 ran job", { env });
-  await r.nl("cluster remove --yes box.invalid", "stopped w1", { env });
-  await until("w1 has left", async () => (await roleOf(r, "w1")) === undefined);
+  const add = `cluster add -q --binary ${INSTALLED_BINARY} box.invalid`;
+  const id = await r.nl(add, /w\d ran job/, { env });
+  await r.nl("cluster remove --yes box.invalid", `stopped ${id}`, { env });
+  await until(`${id} has left`, async () => (await roleOf(r, id)) === undefined);
+}
+
+export async function usePersonalWorker(r: Runner): Promise<void> {
+  writeBootTools(r.lab.path("boot-tools"));
+  const env = { PATH: `${r.lab.path("boot-tools")}:${r.lab.env["PATH"]}` };
+
+  await r.nl("worker up --yes --dir personal", "ran a test job as", { env });
+  await r.nl("worker down --remove --dir personal", /has left the cluster.*stopped w/s, { env });
 }
 
 export async function stopAndRestore(r: Runner): Promise<void> {

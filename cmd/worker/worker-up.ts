@@ -1,0 +1,45 @@
+import { settingArgs } from "../agent/settings/settings.ts";
+import { command, valueFlag } from "../cli/command.ts";
+import { givenDuration } from "../cli/input/duration-flag.ts";
+import { ignoringClosedPipe } from "../cli/interrupted.ts";
+import { requireLinux } from "../cli/process/require-linux.ts";
+import { HostNode } from "../cluster/add/host-node.ts";
+import { withClient } from "../connection/with-client.ts";
+import { withRootLock } from "../data-root/root-lock.ts";
+import { WORKER_DIR_ARG, workerDirectory } from "./worker-directory.ts";
+import { WorkerStart } from "./worker-start.ts";
+
+const REPEATED = ["label", "shared", "allow"];
+/** The settings that matter to jobs with `here`. */
+const SETTINGS = ["slots", "min-free", ...REPEATED];
+
+export const workerUp = command({
+  name: "up",
+  summary: "Start a worker that runs your jobs with --here under your account on this machine",
+  operation: "Cluster.CreateJoinToken",
+  examples: ["nl worker up", "nl worker up --yes --slots 2"],
+  args: {
+    dir: WORKER_DIR_ARG,
+    ...settingArgs(SETTINGS),
+    timeout: valueFlag("TIME", "Time allowed for the test job (default 2m)"),
+  },
+  repeat: REPEATED,
+  async run(invocation, baseWorld) {
+    requireLinux();
+    const world = ignoringClosedPipe(baseWorld);
+    const context = { invocation, world };
+    const timeoutMillis = givenDuration("timeout", invocation.text("timeout") ?? "2m");
+    const given = SETTINGS.filter((name) => invocation.isGiven(name)).map(
+      (name) => [name, invocation.text(name) ?? invocation.list(name)] as const,
+    );
+    const dir = workerDirectory(context);
+    // Its jobs use no sandbox, so the machine needs none, and none is probed.
+    const host = HostNode.personal({ ...Object.fromEntries(given), dir, driver: "plain" }, world);
+    await withClient(context, (client) =>
+      withRootLock(dir, world, () =>
+        new WorkerStart({ ...context, client, host, timeoutMillis }).run(),
+      ),
+    );
+    return 0;
+  },
+});
