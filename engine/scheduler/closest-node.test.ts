@@ -170,7 +170,7 @@ test.each<[string, readonly Agent[], object, string]>([
     "the account on its own machine",
     [{ host: "box", ...BOB }, { host: "desk" }],
     AT_DESK,
-    "offers a Unix account for bob: restart n2 with nl agent --account bob=ACCOUNT",
+    "offers a Unix account for bob: run nl worker up on desk; or, as an administrator: restart n2 with nl agent --account bob=ACCOUNT",
   ],
   [
     "the field machine",
@@ -183,7 +183,7 @@ test.each<[string, readonly Agent[], object, string]>([
     "a machine without a node",
     [{ host: "box", ...BOB }],
     AT_DESK,
-    "/data/x of desk: if desk was renamed, submit the job or its schedule again; otherwise add desk with nl cluster add, or if the directory is on shared storage",
+    "/data/x of desk: run nl worker up on desk; or, as an administrator: if desk was renamed, submit the job or its schedule again; otherwise add desk with nl cluster add, or if the directory is on shared storage",
   ],
   [
     "its drained machine",

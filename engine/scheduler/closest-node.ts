@@ -8,7 +8,7 @@ import {
 } from "../model/node/node-change.ts";
 import { hostNameOf } from "../model/node/node-labels.ts";
 import type { NodeRecord } from "../state/cluster-state.ts";
-import type { Demand } from "../state/store/demand.ts";
+import type { Demand, NodeRequirements } from "../state/store/demand.ts";
 import type { Capacity } from "./capacity.ts";
 import {
   closedTo,
@@ -18,6 +18,7 @@ import {
   NAME_LABEL,
   type Obstacle,
 } from "./feasibility.ts";
+import { missingWorker } from "./missing-worker.ts";
 
 /** Everything that keeps a job off a node, where `permanentObstacle` gives only the first. */
 export type NodeGap = {
@@ -28,6 +29,8 @@ export type NodeGap = {
   readonly lacksDriver: boolean;
   readonly isTooSmall: boolean;
 };
+
+type Remedy = { readonly remedy: string; readonly nodeChange?: NodeChange };
 
 type Offer = Pick<Need, "what" | "setting" | "condition" | "machine">;
 
@@ -101,8 +104,9 @@ const isBuiltIn = (label: string): boolean =>
 export function missingSettings(
   closest: NodeGap,
   gaps: readonly NodeGap[],
-  required: readonly string[],
-): { readonly words: string; readonly remedy: string; readonly nodeChange?: NodeChange } {
+  requirements: NodeRequirements,
+): Remedy & { readonly words: string } {
+  const required = requirements.requires;
   const conflict = conflictingLabels(required);
   if (conflict !== null) {
     const words = `no node can have both ${conflict.join(" and ")}`;
@@ -117,8 +121,22 @@ export function missingSettings(
   ];
   const words = `waits for a node ${parts.join(" ")}`;
   if (labels.some(isBuiltIn)) return { words, remedy: "check the node's name: nl node ls" };
-  const nodeChange = changeFor(closest, gaps);
-  return { words, remedy: remedyText(nodeChange), nodeChange };
+  const worker = missingWorker(
+    gaps.map(({ node }) => node),
+    requirements,
+  );
+  return { words, ...remedyFor(closest.node, changeFor(closest, gaps), worker) };
+}
+
+/** A new personal worker comes first, because it needs no administrator. */
+function remedyFor(node: NodeRecord, change: NodeChange, worker: string | null): Remedy {
+  if (node.owner !== undefined) {
+    const restart = `on ${hostNameOf(node)}, run nl worker up ${settingFlags(change.settings)}`;
+    return { remedy: worker ?? `${change.preface}${restart}` };
+  }
+  const first = worker === null ? "" : `${worker}; or, as an administrator: `;
+  const nodeChange = { ...change, preface: `${first}${change.preface}` };
+  return { remedy: remedyText(nodeChange), nodeChange };
 }
 
 function changeFor(closest: NodeGap, gaps: readonly NodeGap[]): NodeChange {

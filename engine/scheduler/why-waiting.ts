@@ -292,7 +292,7 @@ function causeFor(gaps: readonly NodeGap[], { requirements }: Demand): Cause {
     return { words: "no node is accepting jobs" };
   if (open.length > 0 && workers.every(({ isTooSmall }) => isTooSmall))
     return { words: "too large for every node" };
-  if (needsSettings(closest)) return missingSettings(closest, gaps, requirements.requires);
+  if (needsSettings(closest)) return missingSettings(closest, gaps, requirements);
   return remainingCause(closest, requirements);
 }
 

@@ -26,10 +26,8 @@ test.each([
   expect(remedyHint(wanted, local).split("; ")[0]).toBe(`to grant it: ${restart}`);
 });
 
-test.each([local, null])("a missing account has remedies that need no root", (cluster) => {
-  expect(remedyHint(change({ account: "bob=ACCOUNT" }), cluster)).toMatch(
-    /the node's own account.*replace --here with --upload \.$/,
-  );
+test.each([local, null])("a missing account has a remedy that needs no root", (cluster) => {
+  expect(remedyHint(change({ account: "bob=ACCOUNT" }), cluster)).toMatch(/the node's own account/);
 });
 
 test("a remedy keeps its condition", () => {

@@ -24,8 +24,7 @@ type Named = { readonly id: string };
 type Local = Pick<LocalCluster, "allow" | "settings"> & { readonly nodes: readonly Named[] };
 
 const WHICH_ACCOUNT =
-  "; an administrator can use the node's own account, and a node that runs as root offers any " +
-  "account; otherwise replace --here with --upload .";
+  "; ACCOUNT is the node's own account for an administrator, or any on a node that runs as root";
 
 /** The command for a change, which depends on the way in which its node was started. */
 export function remedyHint(change: NodeChange, local: Local | null): string {

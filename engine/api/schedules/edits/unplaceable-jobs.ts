@@ -1,4 +1,6 @@
 import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
+import { missingWorker } from "../../../scheduler/missing-worker.ts";
+import { workersOf } from "../../../state/nodes/personal-workers.ts";
 import { unmetDemands } from "../../../scheduler/unmet-demands.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import { type Claim, GPU } from "../../../state/resources/claims.ts";
@@ -12,9 +14,14 @@ export function unplaceableJobs(
   principal: string,
 ): readonly RunEffect[] {
   const unmet = unmetDemands(view);
-  const lacks = order.jobs.flatMap(({ name, spec }) =>
-    lacksOf(readDemand(spec, principal), unmet).map((lack) => ({ name, ...lack })),
-  );
+  const lacks = order.jobs.flatMap(({ name, spec }) => {
+    const demand = readDemand(spec, principal);
+    return lacksOf(demand, unmet).map((lack) => {
+      const nodes = [...view.commonNodes.values(), ...workersOf(view, principal)];
+      const remedy = missingWorker(nodes, demand.requirements);
+      return { name, ...lack, reason: remedy === null ? lack.reason : `${lack.reason}; ${remedy}` };
+    });
+  });
   return [...Map.groupBy(lacks, ({ reason }) => reason)].map(([reason, jobs]) => {
     const steps = order.jobs.length === 1 ? "" : `${jobs.map(({ name }) => name).join(", ")} of `;
     const message = `no node can run ${steps}schedule ${schedule}, so its runs will wait: ${reason}`;

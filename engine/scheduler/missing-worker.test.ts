@@ -1,0 +1,46 @@
+import { expect, test } from "bun:test";
+import { FEATURE_LEVEL } from "../model/feature-level.ts";
+import type { NodeId } from "../model/ids.ts";
+import type { JobSpec } from "../model/job-spec.ts";
+import { AT_DESK, addPersonalWorker } from "../state/testing/personal-worker.ts";
+import { job, TestCluster } from "../state/testing/test-cluster.ts";
+import { demandOf } from "./capacity.ts";
+import { missingWorker } from "./missing-worker.ts";
+import { WhyWaiting } from "./why-waiting.ts";
+
+function waiting(fields: Partial<JobSpec>, workerOwner: string): TestCluster {
+  const cluster = new TestCluster({ nodes: 1, featureLevel: FEATURE_LEVEL });
+  addPersonalWorker(cluster, workerOwner);
+  cluster.submit(1, { ...AT_DESK, ...fields });
+  return cluster;
+}
+
+function remedyIn({ state: view, now }: TestCluster): string | undefined {
+  const none = new Set<NodeId>();
+  return new WhyWaiting({ view, now, suspects: none, lowOnDisk: none }).of(job(1))?.remedy;
+}
+
+test.each([
+  ["desk", "user/eve"],
+  ["laptop", "user/alice"],
+])("a job on %s first suggests a worker there, if desk has one of %s", (machine, owner) => {
+  expect(remedyIn(waiting({ machine }, owner))).toStartWith(`run nl worker up on ${machine}`);
+});
+
+test("the setting of a personal worker is given to nl worker up", () => {
+  expect(remedyIn(waiting({ require: ["disk=ssd"] }, "user/alice"))).toBe(
+    "on desk, run nl worker up --label disk=ssd",
+  );
+});
+
+test.each<[string, Partial<JobSpec>, string]>([
+  ["has its worker", {}, "user/alice"],
+  ["names no machine", { machine: "" }, "user/alice"],
+  ["requires a node", { machine: "box", require: ["node=n1"] }, "user/alice"],
+  ["belongs to a team", {}, "user/team:data"],
+])("no worker is suggested for a job that %s", (_, fields, principal) => {
+  const cluster = waiting(fields, "user/alice");
+  const requirements = { ...demandOf(cluster.job(1)).requirements, principal };
+
+  expect(missingWorker([...cluster.state.nodes.values()], requirements)).toBeNull();
+});
