@@ -15,7 +15,9 @@ export const configReload = command({
   positionals: { name: "[NODE...]", min: 0, max: 64 },
   run: usingClient(async (client, { invocation, world }) => {
     const named = invocation.positionals;
-    const known = named.length > 0 ? [] : orFail(await client.listNodes()).nodes;
+    const listed = named.length > 0 ? [] : orFail(await client.listNodes()).nodes;
+    // A personal worker has only the settings that its owner gave it.
+    const known = listed.filter(({ owner }) => !owner);
     const unreachable = known.filter(({ liveness }) => liveness !== "alive");
     for (const { id } of unreachable)
       world.err(`! ${id} is unreachable: it will read its configuration when it starts\n`);

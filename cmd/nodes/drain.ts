@@ -17,6 +17,8 @@ import { EXIT_INTERRUPTED, EXIT_NOT_MET } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
+import { machineId } from "../../engine/model/node/machine-id.ts";
+import { describePersonal } from "../worker/describe-personal.ts";
 import { reportRunningJobs } from "./report-running-jobs.ts";
 
 const POLL_MILLIS = 500;
@@ -49,6 +51,7 @@ export const drain = command({
       const named = new Set(invocation.positionals.map((name) => findNode(nodes, name)));
       for (const node of named) await startDrain(client, node, { change, world, limit });
       const ids = [...named].map(({ id }) => id);
+      warnOfPersonalWorkers(nodes, named, world);
       const warning = await checkQuorum(client, ids, limit);
       if (warning) world.err(`warning: ${warning}\n`);
       if (invocation.isSet("detach")) return 0;
@@ -84,6 +87,24 @@ async function startDrain(
   world.err(`${node.id} is draining (${details.join(": ")}); ${undoing(node.id, world)}\n`);
   if (deadlineMillis === null) return;
   await limit.within(reportRunningJobs(client, { nodeId: node.id, deadlineMillis }, world));
+}
+
+/** A drain often precedes a reboot, which would also stop the jobs of these workers. */
+function warnOfPersonalWorkers(
+  nodes: readonly Node[],
+  named: ReadonlySet<Node>,
+  world: World,
+): void {
+  const machines = new Set([...named].filter(({ owner }) => !owner).map(machineId));
+  machines.delete("");
+  const open = nodes.filter(
+    (node) => node.owner && !node.drain && !named.has(node) && machines.has(machineId(node)),
+  );
+  if (open.length === 0) return;
+  const also = `${programName(world.env)} drain ${open.map(({ id }) => id).join(" ")}`;
+  world.err(
+    `warning: the same machine has ${describePersonal(open)}; to empty it, also run: ${also}\n`,
+  );
 }
 
 /** Only the leader knows at once which voters respond. The drain does not depend on the answer. */

@@ -10,6 +10,7 @@ import { withClient } from "../../connection/with-client.ts";
 import { dataRoot } from "../../data-root/data-root.ts";
 import { resolveNodeId } from "../../nodes/resolve-node-id.ts";
 import { type Printing, printRows } from "../../print/print.ts";
+import { describePersonal } from "../../worker/describe-personal.ts";
 import { saveOrigin, teamContextWith } from "../teams/team-context.ts";
 import { obtainTeamCertificate } from "../teams/team-use.ts";
 
@@ -70,12 +71,19 @@ async function rotateAuthority(
   client: Client,
   { finish, world }: { readonly finish: boolean; readonly world: World },
 ): Promise<Row> {
+  // Read first, because this connection may end with the old CA.
+  const nodes = finish ? orFail(await client.listNodes()).nodes : [];
+  const absent = nodes.filter(({ owner, liveness }) => owner && liveness !== "alive");
   const { fingerprint, expiresAt, ending } = orFail(await client.rotateAuthority({ finish }));
   const next = asTyped("nl certs rotate --authority --finish", world.env);
   if (finish) {
     world.err("the old CA was removed: credentials issued under it are no longer valid\n");
     world.err("save a new backup: restoring an older complete backup brings the old CA back\n");
     world.err("for plain snapshots, copy certs/ca-key.pem again: it has the new and old keys\n");
+    if (absent.length > 0) {
+      const up = asTyped("nl worker up", world.env);
+      world.err(`cannot reach ${describePersonal(absent)}; each owner must run: ${up}\n`);
+    }
   } else {
     const once = asTyped("nl certs rotate", world.env);
     world.err(`both CAs are now trusted. Each user must run: ${once}\n`);

@@ -22,7 +22,10 @@ export async function observeNodes(client: Client): Promise<readonly NodeState[]
     throw nlFailure("wrong_state", "the set of voters is changing", "see: nl cluster members");
   }
   const nodes = new Map(orFail(await client.listNodes()).nodes.map((node) => [node.id, node]));
-  return listed.members.map((member) => stateOf(member, nodes.get(member.nodeId), index));
+  // A personal worker that is off must hold up neither the feature level nor a reboot.
+  return listed.members
+    .filter(({ owner }) => !owner)
+    .map((member) => stateOf(member, nodes.get(member.nodeId), index));
 }
 
 export const hasStored = ({ role, active, matchIndex }: Member, index: number): boolean =>

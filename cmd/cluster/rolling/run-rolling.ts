@@ -15,6 +15,7 @@ import type { BringUp } from "../../dev-cluster/bring-up.ts";
 import { findNode } from "../../nodes/drain.ts";
 import { outputFormat } from "../../print/print.ts";
 import { Steps } from "../../print/steps.ts";
+import { describePersonal } from "../../worker/describe-personal.ts";
 import { binaryLevel, requireLevel } from "../add/binary-level.ts";
 import { HostProgress } from "../add/host-progress.ts";
 import type { NodeBinary } from "../add/node-binary.ts";
@@ -69,7 +70,9 @@ async function createRun(
 ) {
   const nodes = selectNodes(orFail(await client.listNodes()).nodes, request.names);
   const { clusterId, featureLevel } = orFail(await client.getStatus());
-  const skipped = new Set(request.skip?.map((name) => findNode(nodes, name).id));
+  const personal = nodes.filter(({ owner }) => owner);
+  const excluded = request.skip?.map((name) => findNode(nodes, name)) ?? [];
+  const skipped = new Set([...excluded, ...personal].map(({ id }) => id));
   const supportedLevel = request.binary && binaryLevel(request.binary);
   requireLevel(supportedLevel, featureLevel);
   if (request.binary?.isDefault) {
@@ -78,6 +81,10 @@ async function createRun(
     if (reason !== null) throw nlFailure("wrong_state", reason, hint);
   }
   const steps = new Steps(world);
+  if (personal.length > 0) {
+    const how = asTyped("nl worker up", world.env);
+    steps.warn(`skipping ${describePersonal(personal)}; each owner runs: ${how}`);
+  }
   const root = dataRoot(invocation.text("data"), world.env);
   const cluster = orFail(readClusterFile(root));
   const isHere = cluster?.clusterId === clusterId && succeeds(() => rejectClusterElsewhere(root));
@@ -105,8 +112,14 @@ async function createRun(
   };
 }
 
-const selectNodes = (nodes: readonly Node[], names: readonly string[]): readonly Node[] =>
-  names.length === 0 ? nodes : [...new Set(names.map((name) => findNode(nodes, name)))];
+function selectNodes(nodes: readonly Node[], names: readonly string[]): readonly Node[] {
+  if (names.length === 0) return nodes;
+  const named = [...new Set(names.map((name) => findNode(nodes, name)))];
+  const personal = named.filter(({ owner }) => owner);
+  if (personal.length === 0) return named;
+  const sentence = `cannot restart ${describePersonal(personal)}`;
+  throw nlFailure("refused", sentence, "the owner runs this on its machine: nl worker up");
+}
 
 async function preview(run: Run): Promise<readonly HostResult[]> {
   const { hosts, unreached } = await findHosts(run);
