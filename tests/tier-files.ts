@@ -149,6 +149,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "tests/cluster/nat.test.ts",
     "tests/cluster/node-status.test.ts",
     "tests/cluster/overload.test.ts",
+    "tests/cluster/own-accounts.test.ts",
     "tests/cluster/recording.test.ts",
     "tests/cluster/recovered-by-mistake.test.ts",
     "tests/cluster/replaced-binary.test.ts",

@@ -35,7 +35,7 @@ const SILENCE_RULES = `
     chain outbound { type filter hook output priority filter; policy drop; }
   }`;
 
-const SYSTEMCTL = `#!/bin/sh
+export const SYSTEMCTL = `#!/bin/sh
 echo "$*" >>"$HOME/systemctl.log"
 for name; do :; done
 unit=/etc/systemd/system/$name
