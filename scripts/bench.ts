@@ -14,6 +14,7 @@ import { benchMap } from "./bench/map.ts";
 import { benchMeasuring } from "./bench/measuring.ts";
 import { benchMemory } from "./bench/memory.ts";
 import { benchNodes } from "./bench/nodes/nodes.ts";
+import { benchPersonal } from "./bench/nodes/personal.ts";
 import { benchWorkers } from "./bench/nodes/workers.ts";
 import { parseOptions } from "./bench/options.ts";
 import { benchRaft } from "./bench/raft.ts";
@@ -30,7 +31,7 @@ import { benchTransfers } from "./bench/transfers.ts";
 
 /** `bun run bench submit`, `bun run bench up`, …: see scripts/bench/README.md. */
 
-const USAGE = `usage: bun run bench release|submit|raft|up|jobs|map|docker|data|edits|transfers|large-file|disk-guard|nodes|workers|measuring|memory|snapshot|failover|soak|slow-disk|top|history|schedules|records [options]
+const USAGE = `usage: bun run bench release|submit|raft|up|jobs|map|docker|data|edits|transfers|large-file|disk-guard|nodes|workers|personal|measuring|memory|snapshot|failover|soak|slow-disk|top|history|schedules|records [options]
 options: --rounds N --seconds S --only TEXT --no-etcd --distinct --binary PATH
          --baseline PATH --profile DIR --data DIR --kills N --minutes N --jobs N --workers N`;
 
@@ -48,6 +49,7 @@ const BENCHES = new Map([
   ["disk-guard", benchDiskGuard],
   ["nodes", benchNodes],
   ["workers", benchWorkers],
+  ["personal", benchPersonal],
   ["measuring", benchMeasuring],
   ["memory", benchMemory],
   ["up", benchUp],
@@ -69,6 +71,7 @@ const ROUNDS = new Map([
   ["edits", "3"],
   ["transfers", "3"],
   ["nodes", "3"],
+  ["personal", "2"],
   ["release", "6"],
 ]);
 

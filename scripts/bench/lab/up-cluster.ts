@@ -119,7 +119,7 @@ export function connectClient({ root, addresses }: UpCluster): Client {
 }
 
 /** Waits for the task host, which starts shortly after the agent. */
-async function processesOf(root: string, id: string): Promise<UpCluster["nodes"][number]> {
+export async function processesOf(root: string, id: string): Promise<UpCluster["nodes"][number]> {
   const deadline = performance.now() + HOST_MILLIS_MAX;
   const directory = nodeDirectory(root, id);
   for (;;) {

@@ -51,7 +51,10 @@ export async function benchWorkers(lab: Lab, options: BenchOptions): Promise<voi
   requireTargets(results);
 }
 
-const agentWords = (root: string, { name, token, members, rpcAddress }: WorkerJoin): string[] => [
+export const agentWords = (
+  root: string,
+  { name, token, members, rpcAddress }: WorkerJoin,
+): string[] => [
   ...["agent", "--dir", nodeDirectory(root, name), "--name", name, "--roles", "worker"],
   ...["--driver", "process", "--web", "off", "--listen", rpcAddress],
   ...["--join", token, "--addr", members.join(",")],
