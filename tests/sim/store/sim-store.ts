@@ -65,6 +65,7 @@ export class SimStore {
   readonly #drains: DrainsKeepData;
   readonly #isScrubbed: boolean;
   readonly #isReliable: boolean;
+  readonly #mayDivide: boolean;
   /** Null in the `node` layer, which would spend its time waiting for repairs. */
   readonly #badCopies: BadCopies | null;
   readonly #bucket: SimObjectStore | null;
@@ -81,10 +82,17 @@ export class SimStore {
   constructor(
     cluster: SimCluster<SimNode>,
     random: SimRandom,
-    { isAboutData, hasBucket, storeLimitsBytes, isAboutMachines = false }: NodeProfile,
+    {
+      featureLevel,
+      isAboutData,
+      hasBucket,
+      storeLimitsBytes,
+      isAboutMachines = false,
+    }: NodeProfile,
   ) {
     this.#cluster = cluster;
     this.#random = random;
+    this.#mayDivide = featureLevel >= DIVIDED_UPLOADS_LEVEL;
     this.#isReliable = isAboutMachines;
     this.#isScrubbed = isAboutData && random.chance(SCRUB_CHANCE);
     this.#badCopies = isAboutData ? new BadCopies(cluster, this.#disks, this.#isScrubbed) : null;
@@ -113,8 +121,7 @@ export class SimStore {
 
   /** Sends a directory. If it is divided, its archives may arrive at different servers. */
   upload(done: (id: BlobId) => void): void {
-    const mayDivide = (this.#newest?.featureLevel ?? 0) >= DIVIDED_UPLOADS_LEVEL;
-    const id = mayDivide && this.#random.chance(0.5) ? DIVIDED_UPLOAD : WHOLE_UPLOAD;
+    const id = this.#mayDivide && this.#random.chance(0.5) ? DIVIDED_UPLOAD : WHOLE_UPLOAD;
     const archives = sentArchives(id);
     const commands = new RepeatedCommands(this.#cluster, this.#random);
     const finish = (): void => {
