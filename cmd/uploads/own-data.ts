@@ -2,7 +2,7 @@ import { createPublicKey, type KeyObject, X509Certificate } from "node:crypto";
 import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { tryParseJson } from "../../engine/lib/try-parse-json.ts";
-import { readSmallFile } from "./read-small-file.ts";
+import { readSmallBytes, readSmallFile } from "./read-small-file.ts";
 
 /**
  * Recognises nl's own data by its content rather than its location: a cluster can live in any
@@ -23,10 +23,10 @@ export function isDataDirectory(directory: string): boolean {
   return hasField(join(directory, "cluster.json"), "clusterId");
 }
 
-/** False if `ownFiles` would ignore this file, whatever the other files are. */
+/** False if `ownFiles` would ignore this file, whatever the other files are. It decodes no text. */
 export const mayBeOwn = (path: string): boolean =>
   ["contexts.json", "login.json"].includes(basename(path)) ||
-  readSmallFile(path, PEM_BYTES_MAX).includes("-----BEGIN ");
+  readSmallBytes(path, PEM_BYTES_MAX).includes("-----BEGIN ");
 
 /** The names among `names` that hold a key, an issued certificate, a login or contexts. */
 export function ownFiles(
@@ -39,6 +39,7 @@ export function ownFiles(
   const own = new Set<string>();
   for (const name of names) {
     const path = join(directory, name);
+    if (!mayBeOwn(path)) continue;
     if (basename(name) === "contexts.json" && hasField(path, "contexts")) own.add(name);
     if (basename(name) === "login.json" && hasField(path, "addresses")) own.add(name);
     if (!credentials.add(name, read(path))) continue;

@@ -1,11 +1,14 @@
 import { readFileSync, statSync } from "node:fs";
 
+export const readSmallFile = (path: string, maxBytes = 1024 * 1024): string =>
+  readSmallBytes(path, maxBytes).toString();
+
 /** Empty unless it is a readable regular file of at most `maxBytes`: a FIFO would block. */
-export function readSmallFile(path: string, maxBytes = 1024 * 1024): string {
+export function readSmallBytes(path: string, maxBytes: number): Buffer {
   try {
     const stats = statSync(path);
-    return stats.isFile() && stats.size <= maxBytes ? readFileSync(path, "utf8") : "";
+    return stats.isFile() && stats.size <= maxBytes ? readFileSync(path) : Buffer.alloc(0);
   } catch {
-    return "";
+    return Buffer.alloc(0);
   }
 }

@@ -75,7 +75,9 @@ function header(entry: TarEntry, type = typeOf(entry)): Uint8Array {
   block.write(type, 156, "latin1");
   Buffer.from(link).copy(block, 157, 0, NAME_BYTES_MAX);
   block.write("ustar\u000000", 257, "latin1");
-  const sum = block.reduce((total, byte) => total + byte, 0);
+  let sum = 0;
+  // `reduce` would take most of the time of a header.
+  for (let at = 0; at < BLOCK_BYTES; at++) sum += block[at] ?? 0;
   block.write(`${sum.toString(8).padStart(6, "0")}\0 `, 148, "latin1");
   return block;
 }
