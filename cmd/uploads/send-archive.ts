@@ -27,7 +27,7 @@ export type Transfer = {
   chunkBytes: number;
 };
 
-type Sending = Pick<PutUploadRequest, "hash" | "totalBytes" | "skipsRepair"> & {
+type Sending = Pick<PutUploadRequest, "hash" | "totalBytes" | "isOneOfMany"> & {
   readonly transfer: Transfer;
   readonly content: HashedArchive | PackedStream;
   /** The response to a query that was just made. */
@@ -117,8 +117,8 @@ const chunkOf = (steps: PatchStep[], base: UploadIndex | null) =>
     : { data: NO_DATA, patch: { base: base.hash, steps } };
 
 export function put(sending: Omit<Sending, "content">, chunk: Chunk) {
-  const { transfer, hash, totalBytes, skipsRepair } = sending;
+  const { transfer, hash, totalBytes, isOneOfMany } = sending;
   const { client, world } = transfer;
   if (world.interrupted.aborted) throw new Interrupted("nothing was submitted");
-  return client.putUpload({ hash, totalBytes, skipsRepair, ...chunk });
+  return client.putUpload({ hash, totalBytes, isOneOfMany, ...chunk });
 }

@@ -23,17 +23,17 @@ export async function sendDivided(
   directory: DividedDirectory,
 ): Promise<boolean> {
   const sent = new SentArchives(directory);
-  const query = async (archive: Archive, skipsRepair: boolean): Promise<Progress> => {
+  const query = async (archive: Archive, isOneOfMany: boolean): Promise<Progress> => {
     // A patch is passed on to the servers that have its base, so an empty one finds them.
     const patch = sent.has(archive.hash) ? { base: archive.hash, steps: [] } : undefined;
-    const answer = await put({ ...archive, transfer, skipsRepair }, { ...QUERY, patch });
+    const answer = await put({ ...archive, transfer, isOneOfMany }, { ...QUERY, patch });
     return { archive, taken: orFail(answer) };
   };
   const finish = async ({ archive, taken: start }: Progress): Promise<Progress> => {
     let taken = start;
     if (!taken.complete) {
       const content = await archive.read();
-      const sending = { ...archive, transfer, content, taken, skipsRepair: true };
+      const sending = { ...archive, transfer, content, taken, isOneOfMany: true };
       taken = await sendArchive(sending, sent.baseFor(content.index));
       sent.add(content.index);
     } else if (archive.index !== undefined) sent.add(archive.index);

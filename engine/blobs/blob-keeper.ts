@@ -153,9 +153,11 @@ export class BlobKeeper {
     this.#changes.setProgress(attemptId, detail);
   }
 
-  noteUpload(upload: StoredBlob): void {
+  /** With `isOneOfMany`, it shares a log entry with the archives that follow it. */
+  noteUpload(upload: StoredBlob, isOneOfMany = false): void {
     this.#changes.add("uploads", upload);
-    this.#syncWithin(0);
+    if (isOneOfMany) this.syncSoon();
+    else this.#syncWithin(0);
   }
 
   noteDropped(id: BlobId): void {

@@ -4,6 +4,7 @@ import { type BlobId, isBlobId, uploadBlob } from "../../model/blobs/blob-id.ts"
 import { ARCHIVES_MAX, uploadTooLarge } from "../../model/blobs/divided-upload.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { LIMITS } from "../../model/limits.ts";
+import { holdersOf } from "../../scheduler/inputs/blob-holders.ts";
 import { listHash } from "../../security/list-hash.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { notYourUpload } from "../../state/access/rejection.ts";
@@ -21,7 +22,7 @@ import { foreignUploads } from "./upload-access.ts";
 
 /** The rest of a user's limit is for uploads that must keep their hash. */
 const ORDINARY_SHARE = 0.9;
-/** How long another server may take to report an archive that it has received. */
+/** How long a server may take to report an archive that it has received. */
 const RECORD_MILLIS = 3_000;
 const POLL_MILLIS = 50;
 
@@ -93,12 +94,19 @@ function rejectList(hashes: readonly string[]): NlError | null {
   return nlError("invalid_argument", message, "send each archive with PutUpload first");
 }
 
-/** Null if the size of an archive stays unknown. */
+/**
+ * Waits for the servers' reports where the state would mislead: a job fails at once if an archive that
+ * was sent again is still recorded as lost. Null if a report does not arrive.
+ */
 async function totalBytesOf(context: ApiContext, ids: readonly BlobId[]): Promise<number | null> {
   const { replica, data, platform } = context;
+  const sizeOf = (id: BlobId): number | null => {
+    const blob = replica.view.records(BLOB).get(id);
+    if (blob === undefined) return data.bytes.sizeOf(id);
+    return holdersOf(replica.view, blob).length > 0 ? blob.sizeBytes : null;
+  };
   for (let waitedMillis = 0; waitedMillis < RECORD_MILLIS; waitedMillis += POLL_MILLIS) {
-    const records = replica.view.records(BLOB);
-    const sizes = ids.flatMap((id) => records.get(id)?.sizeBytes ?? data.bytes.sizeOf(id) ?? []);
+    const sizes = ids.flatMap((id) => sizeOf(id) ?? []);
     if (sizes.length === ids.length) return sizes.reduce((sum, size) => sum + size);
     await new Promise<void>((resolve) => platform.timers.after(POLL_MILLIS, resolve));
   }

@@ -64,8 +64,7 @@ export const putUpload: Handler<"putUpload"> = async (context, caller, request) 
     forwarded ? null : copy(context, caller, request),
   ]);
   if (!taken.ok) return taken;
-  const id = uploadBlob(request.hash);
-  if (taken.value.complete) record(context, id);
+  if (taken.value.complete) record(context, request);
   if (forwarded) return ok({ ...taken.value, perUser: true });
   const findTakers = request.patch === undefined ? dataTakers : patchTakers;
   const [first = taken.value, second] = await findTakers(context, caller, {
@@ -118,12 +117,12 @@ async function patchTakers(
 /** The progress at the first of the servers, and the number of copies once it is complete. */
 async function withCopies(
   context: ApiContext,
-  { hash, skipsRepair }: PutUploadRequest,
+  { hash, isOneOfMany }: PutUploadRequest,
   [{ offset, complete }, second]: readonly [UploadTaken, UploadTaken | undefined],
 ) {
   if (!complete) return { offset, complete };
   const isCopied =
-    second?.complete || (!skipsRepair && (await isRepaired(context, uploadBlob(hash))));
+    second?.complete || (!isOneOfMany && (await isRepaired(context, uploadBlob(hash))));
   const copies = isCopied ? 2 : 1;
   return { offset, complete, copies, hasOtherServers: hasOtherServers(context) };
 }
@@ -133,10 +132,11 @@ const hasOtherServers = ({ replica, nodeId }: ApiContext): boolean =>
     ({ id, roles }) => id !== nodeId && roles.includes("server"),
   );
 
-function record(context: ApiContext, id: BlobId): void {
+function record(context: ApiContext, { hash, isOneOfMany }: PutUploadRequest): void {
+  const id = uploadBlob(hash);
   const sizeBytes = context.data.bytes.sizeOf(id);
   if (sizeBytes !== null && !isFresh(context, id))
-    context.data.keeper.noteUpload({ id, sizeBytes });
+    context.data.keeper.noteUpload({ id, sizeBytes }, isOneOfMany);
 }
 
 /** The leader asks about an upload before each job that names it, which must not cost an entry. */

@@ -305,7 +305,7 @@ export class SimStore {
       const upload = { id, sizeBytes: id === WHOLE_UPLOAD ? 5_000 : 2_500 };
       this.#diskOf(nodeId).write(upload);
       this.#diskOf(nodeId).newUploads.add(id);
-      keeper.noteUpload(upload);
+      keeper.noteUpload(upload, id !== WHOLE_UPLOAD);
     });
     time.after(UPLOAD_RETRY_MILLIS, () => {
       if (!this.#records.has(id)) return this.#upload(id, done);

@@ -656,8 +656,11 @@ export interface PutUploadRequest {
   isPipelined?:
     | boolean
     | undefined;
-  /** The response does not wait for the store to make a missing second copy. */
-  skipsRepair?: boolean | undefined;
+  /**
+   * For the archives of a divided upload. The server records them in batches, and its response does
+   * not wait for the store to make a missing second copy.
+   */
+  isOneOfMany?: boolean | undefined;
 }
 
 /** A chunk of at most 8 MiB, described in terms of an earlier upload. */
@@ -5900,7 +5903,7 @@ function createBasePutUploadRequest(): PutUploadRequest {
     data: new Uint8Array(0),
     patch: undefined,
     isPipelined: undefined,
-    skipsRepair: undefined,
+    isOneOfMany: undefined,
   };
 }
 
@@ -5924,8 +5927,8 @@ export const PutUploadRequest: MessageFns<PutUploadRequest> = {
     if (message.isPipelined !== undefined) {
       writer.uint32(48).bool(message.isPipelined);
     }
-    if (message.skipsRepair !== undefined) {
-      writer.uint32(56).bool(message.skipsRepair);
+    if (message.isOneOfMany !== undefined) {
+      writer.uint32(56).bool(message.isOneOfMany);
     }
     return writer;
   },
@@ -5996,7 +5999,7 @@ export const PutUploadRequest: MessageFns<PutUploadRequest> = {
               break;
             }
 
-            message.skipsRepair = reader.bool();
+            message.isOneOfMany = reader.bool();
             continue;
           }
         }
@@ -6024,7 +6027,7 @@ export const PutUploadRequest: MessageFns<PutUploadRequest> = {
       ? UploadPatch.fromPartial(object.patch)
       : undefined;
     message.isPipelined = object.isPipelined ?? undefined;
-    message.skipsRepair = object.skipsRepair ?? undefined;
+    message.isOneOfMany = object.isOneOfMany ?? undefined;
     return message;
   },
 };
