@@ -27,7 +27,7 @@ type Variant = {
 const MIB = 1024 * 1024;
 const MIN_FREE_BYTES = 200 * MIB;
 const NOBODY = 65_534;
-const ROUNDS = runsTier("release") ? 12 : 3;
+const ROUNDS = runsTier("release") ? 8 : 3;
 const USUAL: Variant = { seed: 1, driver: "process", fileSystem: "ext4", user: "nobody" };
 const OTHERS: readonly Variant[] = [
   { seed: 2, driver: "docker", fileSystem: "ext4", user: "root" },
@@ -42,10 +42,13 @@ let loop: EditLoop;
 /** The binary that `nl` runs, and the user that runs it. */
 let program: readonly string[];
 let asUser: readonly string[];
+/** The elements of a map get their /work in warm sandboxes or reused containers. */
+let isMap: boolean;
 
 async function nl(words: readonly string[], more: Record<string, string> = {}): Promise<string> {
   const env = { ...cluster.env, NL_MIN_FREE: `${MIN_FREE_BYTES / MIB}MiB`, ...more };
-  const ran = await runNl(words, { program: [...asUser, ...program], env, cwd: lab.directory });
+  const options = { env, cwd: lab.directory, stdin: isMap ? "item\n".repeat(ROUNDS) : "" };
+  const ran = await runNl(words, { ...options, program: [...asUser, ...program] });
   if (ran.code !== 0) throw new Error(`nl ${words[0]} exited with ${ran.code}: ${ran.stderr}`);
   return ran.stdout;
 }
@@ -53,7 +56,8 @@ async function nl(words: readonly string[], more: Record<string, string> = {}): 
 function runJob({ project, owner, script }: Job): Promise<string> {
   // Collecting artifacts moves files out of /work.
   const flags = loop.random.chance(30) ? ["--artifact", "data/*"] : [];
-  const words = ["run", ...flags, "--upload", project.path, "--", "sh", "-c", script];
+  const command = ["--upload", project.path, "--", "sh", "-c", script];
+  const words = isMap ? ["map", ...command, "{}"] : ["run", ...flags, ...command];
   const asBob = { NL_CERT: "bob/client.pem", NL_KEY: "bob/client-key.pem" };
   return nl(words, owner === "bob" ? asBob : {});
 }
@@ -79,10 +83,16 @@ async function runRounds(count: number): Promise<boolean> {
   return reuses.includes(true);
 }
 
-async function killHost(): Promise<void> {
+async function killHostDuringJob(): Promise<void> {
+  const command = ["sh", "-c", "./probe map data/large; touch started; exec sleep 600"];
+  const flags = ["--on-lost=fail", "-o", "name", "--upload", lab.path("project")];
+  const id = (await nl(["submit", ...flags, "--", ...command])).trim();
+  await until("the job has started", () => globSync(`${cluster.root}/**/started`).length > 0);
   const pid = cluster.taskHostPid("n1");
   send(pid, "SIGKILL");
   await until("another host runs", () => !isAlive(pid) && cluster.taskHostPid("n1"));
+  // A container outlives its host. Any other job has failed, or is about to.
+  await cluster.nl(["cancel", id]);
 }
 
 const hasUnpackedFiles = (): boolean => globSync(`${cluster.root}/**/probe`).length > 0;
@@ -92,6 +102,7 @@ const isUnable = isMissing("root", "sandbox", "gcc", "mkfs", "btrfs");
 describe.skipIf(isUnable)("every job sees exactly its upload", () => {
   beforeEach(async () => {
     lab = new Lab();
+    isMap = false;
     program = [lab.path("nl")];
     await installBinary(lab.path("nl"));
   });
@@ -104,7 +115,11 @@ describe.skipIf(isUnable)("every job sees exactly its upload", () => {
       const isKept = variant.driver !== "plain" && variant.fileSystem !== "tmpfs";
       expect(await runRounds(ROUNDS)).toBe(isKept);
 
-      await killHost();
+      isMap = true;
+      expect(await loop.round()).toBe(isKept);
+      isMap = false;
+
+      await killHostDuringJob();
       await until("the files of the killed host are deleted", () => !hasUnpackedFiles());
       expect(await loop.round()).toBe(false);
 

@@ -20,12 +20,14 @@ export type LoopOptions = {
   readonly isUndated?: boolean;
   /** Without a sandbox, the directory is private. */
   readonly rootMode?: string;
-  /** Uploads the project, runs the script in it, and returns its standard output. */
+  /** Uploads the project, runs the script in one or more jobs, and returns their output. */
   readonly run: (job: Job) => Promise<string>;
 };
 
 /** The clock of a file system lags by up to a tick. */
 const TICK_MILLIS = 10;
+/** Each listing begins with the directory itself. */
+const SEPARATOR = /\0(?=\.\t)/;
 const NOW = "time of unpacking";
 const UNMARKED = "own 1, flags 0, attributes 0";
 
@@ -58,16 +60,19 @@ export class EditLoop {
     const expected = new Set(project.entries().map((entry) => this.#describe(entry)));
     expected.add([".", `40${rootMode}`, "", UNMARKED, NOW, NOW].join(" | "));
     const startedAt = Date.now();
-    const seen = parseListing(await run({ project, owner, script, isUndated }), startedAt);
-    const lines = new Set(seen.map(({ line }) => line));
-    const identified = seen.filter(({ identity }) => !identity.endsWith(" 0.0"));
+    const output = await run({ project, owner, script, isUndated });
+    const listings = output.split(SEPARATOR).map((one) => parseListing(one, startedAt));
+    const identified = listings.flat().filter(({ identity }) => !identity.endsWith(" 0.0"));
     const reused = identified.filter(({ identity }) => this.#owners.has(identity));
     const foreign = reused.filter(({ identity }) => this.#owners.get(identity) !== owner);
-    this.#requireNone([
-      ...[...expected.difference(lines)].map((line) => `missing: ${line}`),
-      ...[...lines.difference(expected)].map((line) => `unexpected: ${line}`),
-      ...foreign.map(({ line }) => `from another user: ${line}`),
-    ]);
+    for (const listing of listings) {
+      const lines = new Set(listing.map(({ line }) => line));
+      this.#requireNone([
+        ...[...expected.difference(lines)].map((line) => `missing: ${line}`),
+        ...[...lines.difference(expected)].map((line) => `unexpected: ${line}`),
+      ]);
+    }
+    this.#requireNone(foreign.map(({ line }) => `from another user: ${line}`));
     for (const { identity } of identified) this.#owners.set(identity, owner);
     this.#history.push(`# job ${this.#history.length + 1} of ${owner}\n${damage}`);
     return reused.length > 0;
