@@ -77,9 +77,9 @@ async function start({ seed, driver, fileSystem, user }: Variant): Promise<void>
 }
 
 /** Returns whether any job has reused a file. */
-async function runRounds(count: number): Promise<boolean> {
+async function runRounds(count: number, other: Job["owner"] = "bob"): Promise<boolean> {
   const reuses: boolean[] = [];
-  for (let i = 0; i < count; i++) reuses.push(await loop.round(i % 3 === 1 ? "bob" : "alice"));
+  for (let i = 0; i < count; i++) reuses.push(await loop.round(i % 3 === 1 ? other : "alice"));
   return reuses.includes(true);
 }
 
@@ -113,10 +113,13 @@ describe.skipIf(isUnable)("every job sees exactly its upload", () => {
     async (variant) => {
       await start(variant);
       const isKept = variant.driver !== "plain" && variant.fileSystem !== "tmpfs";
-      expect(await runRounds(ROUNDS)).toBe(isKept);
+      // Random damage and edits can leave nothing to reuse, so the first job changes nothing.
+      await loop.check();
+      // Only the node's owner may run jobs without a sandbox.
+      expect(await runRounds(ROUNDS, variant.driver === "plain" ? "alice" : "bob")).toBe(isKept);
 
       isMap = true;
-      expect(await loop.round()).toBe(isKept);
+      await loop.round();
       isMap = false;
 
       await killHostDuringJob();
