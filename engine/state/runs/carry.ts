@@ -77,9 +77,16 @@ export function recordResult(applying: Applying, jobId: JobId, text: string): vo
 }
 
 /** Whether a success of this run would become the value: no run that started later has stored one. */
-export const canStoreResult = (view: ClusterView, { carry, ...run }: ScheduledRun): boolean =>
-  carry?.mayStore === true &&
-  carry.startedIndex >= (historyOf(view, historyKey(run))?.carried?.startedIndex ?? 0);
+export const canStoreResult = (view: ClusterView, run: ScheduledRun): boolean =>
+  run.carry?.mayStore === true &&
+  !isPassedBackfill(view, run) &&
+  run.carry.startedIndex >= (historyOf(view, historyKey(run))?.carried?.startedIndex ?? 0);
+
+/** The repair of a later time can move the cursor after a backfill has started. */
+const isPassedBackfill = (view: ClusterView, run: ScheduledRun): boolean =>
+  view.featureLevel >= SUCCESS_LEVEL &&
+  run.cause === "backfill" &&
+  run.at < (historyOf(view, historyKey(run))?.carried?.at ?? 0);
 
 /** Makes the result of a finished run the schedule's value, if it may. Returns the run's record. */
 export function finishCarrying(

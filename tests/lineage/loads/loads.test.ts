@@ -23,6 +23,8 @@ test.each([
   ["a report's backfill after a change of the load's time", 6_025],
   ["a rerun that empties one of two inboxes", 10_502],
   ["--current for a step whose work has moved to a new step", 13_904],
+  ["an empty rerun that makes a kept run a success", 14_961],
+  ["the repair of a backfill after that of a later run", 15_207],
 ])("every invariant holds with %s (seed %d)", (_, seed) => check(seed));
 
 test(`every invariant holds in ${HISTORIES} random histories`, async () => {

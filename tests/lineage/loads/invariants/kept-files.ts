@@ -5,7 +5,7 @@ import { type Invariant, isSuccess, type SeenRun, timeText, type World } from ".
 import { Violation } from "./violation.ts";
 
 /** One start of a run or of a rerun that left files. */
-type Work = { readonly at: number; readonly isSuccess: boolean; readonly lines: LogLine[] };
+type Work = { readonly at: number; isSuccess: boolean; readonly lines: LogLine[] };
 
 /**
  * The newest files of each step and time stay readable throughout `keep`, unless an operator has
@@ -27,7 +27,12 @@ export function keptFiles(world: World): Invariant {
   };
   const add = (run: SeenRun): void => {
     // Having nothing to do replaces nothing, and displaces nothing.
-    if (run.state === "completed" && !run.lines.some(isCompleted)) return;
+    if (run.state === "completed" && !run.lines.some(isCompleted)) {
+      // It can still repair a run whose other steps have done their work.
+      const repaired = works.findLast(({ at }) => at === run.instant);
+      if (repaired !== undefined && isSuccess(run)) repaired.isSuccess = true;
+      return;
+    }
     const files = run.lines.filter((line) => isCompleted(line) && line.batches.length > 0);
     if (keep !== "1y" || files.length > 0) forget(run.instant);
     const isOpen = run.state === "running";
