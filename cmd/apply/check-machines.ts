@@ -40,7 +40,14 @@ export async function withMachineChecks(
   const { user } = orFail(await client.whoAmI());
   const { nodes } = orFail(await client.listNodes());
   const losses = orFail(await client.getLosses()).machines;
-  const checking = { ...options, client, principal: `user/${user}`, nodes, losses, tests: new Map() };
+  const checking = {
+    ...options,
+    client,
+    principal: `user/${user}`,
+    nodes,
+    losses,
+    tests: new Map(),
+  };
   return Promise.all(steps.map((step) => withWarnings(step, checking)));
 }
 

@@ -1,7 +1,7 @@
-import { listedMachines } from "../../engine/model/machine-list.ts";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { listedMachines } from "../../engine/model/machine-list.ts";
 import type { BackupNode, GivenSettings } from "../../engine/model/wire/backup-manifest.ts";
 import type { RestoreReport } from "../../engine/node/restore-cluster.ts";
 import { counted } from "../../engine/ui/view/format.ts";

@@ -1,7 +1,7 @@
-import { chooseAnchor } from "../../scheduler/order/choose-anchor.ts";
 import { wallTime } from "../../calendar/wall-clock.ts";
 import { ZONE_RULES_LEVEL } from "../../model/feature-level.ts";
 import { mintJobId, type UnixMillis } from "../../model/ids.ts";
+import { chooseAnchor } from "../../scheduler/order/choose-anchor.ts";
 import { SCHEDULE_HEALTH } from "../../state/alerts/schedule-health.ts";
 import { changesPause, currentPause, pausesOf } from "../../state/cluster/pause.ts";
 import type { Fact } from "../../state/fact.ts";
