@@ -8,6 +8,7 @@ import {
   drainRequest,
   quorumWarning,
 } from "../../engine/model/node/drain-request.ts";
+import { machineId } from "../../engine/model/node/machine-id.ts";
 import { namedNode } from "../../engine/model/node/named-node.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { answered, TIMEOUT_ARG, type WaitLimit, waitLimit } from "../cli/input/wait-timeout.ts";
@@ -17,7 +18,6 @@ import { EXIT_INTERRUPTED, EXIT_NOT_MET } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
-import { machineId } from "../../engine/model/node/machine-id.ts";
 import { describePersonal } from "../worker/describe-personal.ts";
 import { reportRunningJobs } from "./report-running-jobs.ts";
 

@@ -1,12 +1,12 @@
 import { basename, dirname } from "node:path";
 import { unreachable } from "../../engine/lib/assert.ts";
 import { personalOwner } from "../../engine/node/known-servers.ts";
-import { selfProgram } from "../cli/process/self-command.ts";
 import { findAgentPid } from "../agent/agent-process.ts";
 import { machineName } from "../agent/service-unit.ts";
 import { command } from "../cli/command.ts";
 import { Interrupted, ignoringClosedPipe } from "../cli/interrupted.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
+import { selfProgram } from "../cli/process/self-command.ts";
 import type { CommandContext, World } from "../cli/world.ts";
 import type { Installation } from "../cluster/add/installation.ts";
 import { installedProgram, NodeService } from "../cluster/add/node-service.ts";

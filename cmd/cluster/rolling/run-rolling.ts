@@ -5,7 +5,7 @@ import { givenDuration } from "../../cli/input/duration-flag.ts";
 import { ignoringClosedPipe } from "../../cli/interrupted.ts";
 import { nlFailure, orFail } from "../../cli/nl-failure.ts";
 import { asTyped } from "../../cli/program-name.ts";
-import type { CommandContext } from "../../cli/world.ts";
+import type { CommandContext, World } from "../../cli/world.ts";
 import { withClient } from "../../connection/with-client.ts";
 import { readClusterFile } from "../../data-root/cluster-file.ts";
 import { dataRoot } from "../../data-root/data-root.ts";
@@ -71,7 +71,8 @@ async function createRun(
   const nodes = selectNodes(orFail(await client.listNodes()).nodes, request.names);
   const { clusterId, featureLevel } = orFail(await client.getStatus());
   const personal = nodes.filter(({ owner }) => owner);
-  const excluded = request.skip?.map((name) => findNode(nodes, name)) ?? [];
+  const { skip = [] } = request;
+  const excluded = skip.map((name) => findNode(nodes, name));
   const skipped = new Set([...excluded, ...personal].map(({ id }) => id));
   const supportedLevel = request.binary && binaryLevel(request.binary);
   requireLevel(supportedLevel, featureLevel);
@@ -81,10 +82,7 @@ async function createRun(
     if (reason !== null) throw nlFailure("wrong_state", reason, hint);
   }
   const steps = new Steps(world);
-  if (personal.length > 0) {
-    const how = asTyped("nl worker up", world.env);
-    steps.warn(`skipping ${describePersonal(personal)}; each owner runs: ${how}`);
-  }
+  reportPersonal(personal, steps, world);
   const root = dataRoot(invocation.text("data"), world.env);
   const cluster = orFail(readClusterFile(root));
   const isHere = cluster?.clusterId === clusterId && succeeds(() => rejectClusterElsewhere(root));
@@ -119,6 +117,12 @@ function selectNodes(nodes: readonly Node[], names: readonly string[]): readonly
   if (personal.length === 0) return named;
   const sentence = `cannot restart ${describePersonal(personal)}`;
   throw nlFailure("refused", sentence, "the owner runs this on its machine: nl worker up");
+}
+
+function reportPersonal(workers: readonly Node[], steps: Steps, { env }: World): void {
+  if (workers.length === 0) return;
+  const how = asTyped("nl worker up", env);
+  steps.warn(`skipping ${describePersonal(workers)}; each owner runs: ${how}`);
 }
 
 async function preview(run: Run): Promise<readonly HostResult[]> {

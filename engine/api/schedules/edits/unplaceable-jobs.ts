@@ -1,8 +1,8 @@
 import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
 import { missingWorker } from "../../../scheduler/missing-worker.ts";
-import { workersOf } from "../../../state/nodes/personal-workers.ts";
 import { unmetDemands } from "../../../scheduler/unmet-demands.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
+import { workersOf } from "../../../state/nodes/personal-workers.ts";
 import { type Claim, GPU } from "../../../state/resources/claims.ts";
 import type { PutSchedule } from "../../../state/schedules/put-schedule.ts";
 import { type Demand, readDemand } from "../../../state/store/demand.ts";
