@@ -1,4 +1,4 @@
-import { type Dispatch, dispatch } from "./cli/dispatch.ts";
+import { type Dispatch, dispatch, VERSION_FLAGS } from "./cli/dispatch.ts";
 import { requireUtf8Arguments } from "./cli/input/invalid-utf8.ts";
 import { prescanArgs } from "./cli/prescan-args.ts";
 import { handOverToCoreutils } from "./cli/process/coreutils-nl.ts";
@@ -17,8 +17,8 @@ if (isVersionRequest(commandLine)) console.log(versionLine());
 else await start(commandLine);
 
 /** Scripts call this often, so it is answered before anything else is loaded. */
-function isVersionRequest(words: readonly string[]): boolean {
-  return words.length === 1 && words[0] === "version";
+function isVersionRequest([first = "", ...rest]: readonly string[]): boolean {
+  return rest.length === 0 && (first === "version" || VERSION_FLAGS.has(first));
 }
 
 async function start(words: readonly string[]): Promise<never> {

@@ -19,6 +19,8 @@ export type Dispatch =
     }
   | { readonly kind: "topic"; readonly name: string };
 
+export const VERSION_FLAGS: ReadonlySet<string> = new Set(["--version", "-V", "-v"]);
+
 const ARGUMENT_BYTES_MAX = 256 * 1024;
 
 /** Finds the command and parses its arguments. Throws a `UsageError` if the line is wrong. */
@@ -42,8 +44,6 @@ function dispatchLeaf(
   checkPositionals(leaf, path.join(" "), invocation);
   return { kind: "run", command: leaf, invocation };
 }
-
-const VERSION_FLAGS: ReadonlySet<string> = new Set(["--version", "-V", "-v"]);
 
 /** `nl help`, `nl help run`, `nl help cluster log`, `nl help exit-codes`, `nl help --search WORD`. */
 async function helpOn(root: CommandDef, words: readonly string[]): Promise<Dispatch> {
