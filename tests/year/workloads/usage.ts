@@ -18,6 +18,7 @@ const DAYS_MIN = 8 * CYCLE_DAYS;
 /** Compiled code and the records of runs still grow a little. */
 const HEAP_GROWTH_MAX = 1.2;
 const COLUMN_WIDTH = 13;
+const TYPES_PRINTED = 8;
 
 /** Memory, open files and the data directory level off. Job data stays within the limits. */
 export function usage(year: Year): Workload {
@@ -33,8 +34,8 @@ export function usage(year: Year): Workload {
   const takeSample = async (): Promise<void> => {
     samples.push(measure(year));
     if (samples.length % CYCLE_DAYS === 0) {
-      const heaps = pidsOf(year).map((pid) => measureHeap(dirname(year.binary), pid));
-      const heapMiB = sum(await Promise.all(heaps)) / MIB;
+      const heaps = pidsOf(year).map((pid) => measureHeap(dirname(year.binary), pid, "size"));
+      const heapMiB = sum((await Promise.all(heaps)).map(({ bytes }) => bytes)) / MIB;
       if (year.today.number > lastKillDay(year)) heapsMiB.push(heapMiB);
       const seconds = (performance.now() - startedAt) / 1000;
       const recent = samples.slice(-CYCLE_DAYS);
@@ -43,6 +44,7 @@ export function usage(year: Year): Workload {
       const jobDataMiB = Math.max(...recent.map((sample) => sample.jobDataMiB));
       printRow([samples.length, seconds, ...cells, jobDataMiB, heapMiB]);
     }
+    if (samples.length === year.days) await printHeaps(year);
     // A limit that has fallen may stay as high as it was, also while the ballasts were released.
     const limits = cluster.nodeIds.map((id) => year.limitOf(id) + releasedBytes / 2);
     highestLimit = Math.max(highestLimit, ...limits);
@@ -92,6 +94,20 @@ function measure(year: Year): Sample {
 
 const pidsOf = ({ cluster }: Year): readonly number[] =>
   cluster.nodeIds.flatMap((id) => [cluster.local.agentPid(id), ...cluster.hostPids(id)]);
+
+/** Of the first node. */
+async function printHeaps({ cluster, binary }: Year): Promise<void> {
+  const [id = ""] = cluster.nodeIds;
+  const inMiB = (bytes: number): string => `${(bytes / MIB).toFixed(1)} MiB`;
+  for (const [at, pid] of [cluster.local.agentPid(id), ...cluster.hostPids(id)].entries()) {
+    const { bytes, externalBytes, types } = await measureHeap(dirname(binary), pid, "types");
+    const owner = `the ${at === 0 ? "agent" : "task host"} of ${id}`;
+    console.log(`heap of ${owner}: ${inMiB(bytes)}, of which ${inMiB(externalBytes)} are external`);
+    for (const type of types.slice(0, TYPES_PRINTED)) {
+      console.log(`${inMiB(type.bytes).padStart(COLUMN_WIDTH)}  ${type.count} × ${type.name}`);
+    }
+  }
+}
 
 function printRow(cells: readonly (string | number)[]): void {
   const texts = cells.map((cell) => (typeof cell === "string" ? cell : +cell.toFixed(1)));
