@@ -1,5 +1,6 @@
 import { reexec } from "../cmd/cli/process/self-command.ts";
 import { isNodeEnvironment, nodeEnvironment } from "../engine/model/node/runtime-environment.ts";
+import { benchBurst } from "./bench/burst.ts";
 import { benchData } from "./bench/data.ts";
 import { benchDiskGuard } from "./bench/disk-guard.ts";
 import { benchDocker } from "./bench/docker.ts";
@@ -31,7 +32,7 @@ import { benchTransfers } from "./bench/transfers.ts";
 
 /** `bun run bench submit`, `bun run bench up`, …: see scripts/bench/README.md. */
 
-const USAGE = `usage: bun run bench release|submit|raft|up|jobs|map|docker|data|edits|transfers|large-file|disk-guard|nodes|workers|personal|measuring|memory|snapshot|failover|soak|slow-disk|top|history|schedules|records [options]
+const USAGE = `usage: bun run bench release|submit|raft|up|jobs|map|docker|data|edits|transfers|large-file|disk-guard|nodes|workers|personal|measuring|memory|burst|snapshot|failover|soak|slow-disk|top|history|schedules|records [options]
 options: --rounds N --seconds S --only TEXT --no-etcd --distinct --binary PATH
          --baseline PATH --profile DIR --data DIR --kills N --minutes N --jobs N --workers N`;
 
@@ -52,6 +53,7 @@ const BENCHES = new Map([
   ["personal", benchPersonal],
   ["measuring", benchMeasuring],
   ["memory", benchMemory],
+  ["burst", benchBurst],
   ["up", benchUp],
   ["snapshot", benchSnapshot],
   ["failover", benchFailover],

@@ -1,16 +1,19 @@
 import { readdirSync, readFileSync } from "node:fs";
 
-export type Usage = { readonly rssBytes: number; readonly cpuMillis: number };
+export type Usage = { readonly anonymousBytes: number; readonly cpuMillis: number };
 
 const NANOS_A_MILLI = 1e6;
 
-/** Resident memory and CPU time so far of a process, from /proc; Linux only. */
+/**
+ * The anonymous memory and CPU time so far of a process, from /proc; Linux only. RSS would add the
+ * pages of the executable, which all processes share and the kernel can reclaim.
+ */
 export function usageOf(pid: number): Usage {
   const status = readFileSync(`/proc/${pid}/status`, "latin1");
-  const kilobytes = Number(/^VmRSS:\s+(\d+) kB$/m.exec(status)?.[1] ?? Number.NaN);
+  const kilobytes = Number(/^RssAnon:\s+(\d+) kB$/m.exec(status)?.[1] ?? Number.NaN);
   const threads = readdirSync(`/proc/${pid}/task`);
   const nanos = threads.reduce((sum, thread) => sum + nanosOf(`/proc/${pid}/task/${thread}`), 0);
-  return { rssBytes: kilobytes * 1024, cpuMillis: nanos / NANOS_A_MILLI };
+  return { anonymousBytes: kilobytes * 1024, cpuMillis: nanos / NANOS_A_MILLI };
 }
 
 /** Exact, unlike `stat`, whose 10 ms ticks overstate threads that wake up often. */
@@ -26,13 +29,13 @@ function nanosOf(directory: string): number {
 export async function watchIdle(
   pids: readonly number[],
   seconds: number,
-): Promise<readonly { readonly rssBytes: number; readonly cpuShare: number }[]> {
+): Promise<readonly { readonly anonymousBytes: number; readonly cpuShare: number }[]> {
   const before = pids.map(usageOf);
   const from = performance.now();
   await Bun.sleep(seconds * 1000);
   const elapsed = performance.now() - from;
   return pids.map((pid, at) => {
-    const { rssBytes, cpuMillis } = usageOf(pid);
-    return { rssBytes, cpuShare: (cpuMillis - (before[at]?.cpuMillis ?? 0)) / elapsed };
+    const { anonymousBytes, cpuMillis } = usageOf(pid);
+    return { anonymousBytes, cpuShare: (cpuMillis - (before[at]?.cpuMillis ?? 0)) / elapsed };
   });
 }

@@ -46,6 +46,9 @@ const TARGETS: readonly Target[] = [
   })),
 ];
 
+/** Of the CPU time of separate jobs to that of 1.3.0, which gives each a new sandbox. */
+const SEPARATE_CPU_RATIO_MAX = 0.8;
+
 /** Many short jobs on three nodes and with other tools, in interleaved rounds. */
 export async function benchMap(lab: Lab, options: BenchOptions): Promise<void> {
   const meter = new CpuMeter(lab);
@@ -61,8 +64,9 @@ export async function benchMap(lab: Lab, options: BenchOptions): Promise<void> {
   );
   console.log(rateTable(rows));
   const names = clusters.map(({ root }) => basename(root));
-  if (clusters.length > 0) console.log(`\n${table([["agents' RSS in MB", ...names], ...memory])}`);
-  const targets = checkTargets(rows);
+  if (clusters.length > 0)
+    console.log(`\n${table([["agents' anonymous memory in MB", ...names], ...memory])}`);
+  const targets = [...checkTargets(rows), ...checkSeparateCpu(rows)];
   if (targets.length > 0) console.log(`\n${targetTable(targets)}`);
 }
 
@@ -111,7 +115,7 @@ function readCpu(cluster: UpCluster | null, { clusters, meter }: Meters): Cpu {
 }
 
 const agentMegabytes = ({ nodes }: UpCluster): string =>
-  nodes.map(({ agent }) => Math.round(usageOf(agent).rssBytes / 2 ** 20)).join(", ");
+  nodes.map(({ agent }) => Math.round(usageOf(agent).anonymousBytes / 2 ** 20)).join(", ");
 
 function rateTable(rows: readonly Row[]): string {
   const lines = rows.map(({ name, workload, sleepMillis = 0, cluster, samples }) => {
@@ -141,13 +145,33 @@ function checkTargets(rows: readonly Row[]): readonly TargetResult[] {
   });
 }
 
-/** The ratio of two rows' rates within each round; empty unless both ran. */
-function roundRatios(rows: readonly Row[], name: string, reference: string): readonly number[] {
+function checkSeparateCpu(rows: readonly Row[]): readonly TargetResult[] {
+  const pairs = roundPairs(rows, SEPARATE_JOBS, baselineOf(SEPARATE_JOBS));
+  const ratios = pairs.map(([own, other]) => own.cpuPerJob.total / other.cpuPerJob.total);
+  if (!ratios.some(Number.isFinite)) return [];
+  const result = {
+    name: `CPU time of ${SEPARATE_JOBS} / baseline`,
+    value: `${ratio(median(ratios))} (${ratios.map(ratio).join(", ")})`,
+    target: `≤ ${SEPARATE_CPU_RATIO_MAX}`,
+    holds: median(ratios) <= SEPARATE_CPU_RATIO_MAX,
+  };
+  return [result];
+}
+
+const roundRatios = (rows: readonly Row[], name: string, reference: string): readonly number[] =>
+  roundPairs(rows, name, reference).map(([own, other]) => own.perSecond / other.perSecond);
+
+/** The samples of two rows in each round; empty unless both ran. */
+function roundPairs(
+  rows: readonly Row[],
+  name: string,
+  reference: string,
+): readonly (readonly [Sample, Sample])[] {
   const [own = [], other = []] = [name, reference].map(
     (wanted) => rows.find((row) => row.name === wanted)?.samples,
   );
-  return own.flatMap(({ perSecond }, round) => {
+  return own.flatMap((sample, round) => {
     const compared = other[round];
-    return compared === undefined ? [] : perSecond / compared.perSecond;
+    return compared === undefined ? [] : [[sample, compared] as const];
   });
 }

@@ -19,7 +19,7 @@ const IDLE_SECONDS = 120;
 const WATCH_SECONDS = 30;
 const MEGABYTE = 1024 * 1024;
 
-const AGENT_MEGABYTES_MAX = 250;
+const AGENT_MEGABYTES_MAX = 200;
 const GROWTH_MAX = 0.1;
 
 /** The memory of a local cluster two minutes after a map with output, and after a second one. */
@@ -65,8 +65,8 @@ function sample(name: string, { nodes }: UpCluster): Sample {
   console.error(`  ${name}`);
   return {
     name,
-    agentBytes: nodes.map(({ agent }) => usageOf(agent).rssBytes),
-    hostBytes: nodes.map(({ host }) => usageOf(host).rssBytes),
+    agentBytes: nodes.map(({ agent }) => usageOf(agent).anonymousBytes),
+    hostBytes: nodes.map(({ host }) => usageOf(host).anonymousBytes),
     cpuShare: null,
   };
 }
@@ -78,7 +78,7 @@ function report({ nodes }: UpCluster, samples: readonly Sample[]): string {
     ...[...agentBytes, ...hostBytes].map((bytes) => (bytes / MEGABYTE).toFixed(0)),
     cpuShare === null ? "" : `${(cpuShare * 100).toFixed(1)} %`,
   ]);
-  return table([["RSS in MB", ...columns, "CPU of all"], ...rows]);
+  return table([["anonymous memory in MB", ...columns, "CPU of all"], ...rows]);
 }
 
 function verdict(first: Sample, second: Sample): string {

@@ -96,7 +96,13 @@ class Rewriters {
   }
 }
 
-type Worst = { loopLag: number; logWrite: number; heartbeat: number; apply: number; rss: number };
+type Worst = {
+  loopLag: number;
+  logWrite: number;
+  heartbeat: number;
+  apply: number;
+  memory: number;
+};
 
 /** Polls the status of the three nodes once a second and keeps the worst values. */
 class Watch {
@@ -107,7 +113,7 @@ class Watch {
     logWrite: 0,
     heartbeat: 0,
     apply: 0,
-    rss: 0,
+    memory: 0,
   }));
 
   constructor(cluster: FailoverCluster) {
@@ -130,9 +136,9 @@ class Watch {
     const rows = this.#worst.map((one, at) => [
       `n${at + 1}`,
       ...[one.loopLag, one.logWrite, one.heartbeat, one.apply].map((value) => millis(value)),
-      `${Math.round(one.rss / 1024 / 1024)} MB`,
+      `${Math.round(one.memory / 1024 / 1024)} MB`,
     ]);
-    const head = ["worst, ms", "loop lag", "log write", "heartbeat", "apply turn", "RSS"];
+    const head = ["worst, ms", "loop lag", "log write", "heartbeat", "apply turn", "anonymous"];
     return `terms ${this.terms()}: ${this.#terms.size - 1} elections\n${table([head, ...rows])}`;
   }
 
@@ -145,6 +151,6 @@ class Watch {
     worst.logWrite = Math.max(worst.logWrite, (status.logWrite?.maxMicros ?? 0) / 1_000);
     worst.apply = Math.max(worst.apply, (status.apply?.maxMicros ?? 0) / 1_000);
     if (isLeader) worst.heartbeat = Math.max(worst.heartbeat, ...beats.map((beat) => beat / 1_000));
-    worst.rss = Math.max(worst.rss, usageOf(this.#cluster.pidOf(at)).rssBytes);
+    worst.memory = Math.max(worst.memory, usageOf(this.#cluster.pidOf(at)).anonymousBytes);
   }
 }

@@ -33,8 +33,8 @@ const COMMITS_A_JOB = 6;
 const UP_MILLIS_MAX = 2_500;
 const VERSION_RATIO_MAX = 1.4;
 const RUN_EXTRA_MILLIS = 80;
-const AGENT_MEGABYTES_MAX = 130;
-const HOST_MEGABYTES_MAX = 80;
+const AGENT_MEGABYTES_MAX = 75;
+const HOST_MEGABYTES_MAX = 35;
 const IDLE_SHARE_MAX = 0.015;
 const PENDING_BYTES_MAX = 500;
 
@@ -174,13 +174,13 @@ async function idleFigures(lab: Lab, binary: string): Promise<readonly Figure[]>
   const agents = watched.filter((_, at) => at % 2 === 0);
   const hosts = watched.filter((_, at) => at % 2 === 1);
   const megabytes = (all: typeof watched): number =>
-    Math.max(...all.map(({ rssBytes }) => rssBytes)) / 1024 / 1024;
+    Math.max(...all.map(({ anonymousBytes }) => anonymousBytes)) / 1024 / 1024;
   const share = Math.max(
     ...agents.map(({ cpuShare }, at) => cpuShare + (hosts[at]?.cpuShare ?? 0)),
   );
   return [
-    atMost("idle agent, RSS (largest of 3)", megabytes(agents), AGENT_MEGABYTES_MAX),
-    atMost("idle task host, RSS (largest of 3)", megabytes(hosts), HOST_MEGABYTES_MAX),
+    atMost("idle agent, anonymous memory (largest of 3)", megabytes(agents), AGENT_MEGABYTES_MAX),
+    atMost("idle task host, anonymous memory (largest of 3)", megabytes(hosts), HOST_MEGABYTES_MAX),
     {
       name: `both, CPU over ${IDLE_SECONDS} s (busiest of 3)`,
       value: `${(share * 100).toFixed(2)} % of a core`,

@@ -7,6 +7,9 @@
  * them (`BUN_IDLE_GC_SECONDS`) add up to ten minutes by default. These collections are concurrent,
  * whereas `Bun.gc(true)` blocks for as long as it takes to mark every job.
  *
+ * Code that still runs now and then stays compiled, also after `Bun.gc(true)`. `Bun.shrink()` would
+ * drop it, but is deprecated.
+ *
  * Huge pages stay off, as by default: the kernel refills the gaps in them, and so undoes each release.
  */
 const IDLE_SETTINGS = {
