@@ -112,6 +112,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "tests/contracts/task-host-shutdown.test.ts",
     "tests/contracts/task-hosts.test.ts",
     "tests/contracts/warm-sandbox.test.ts",
+    "tests/contracts/backlog-sandbox.test.ts",
     "tests/faults/seeds.test.ts",
     "tests/integrations/actionlint.test.ts",
     "tests/integrations/dashboard-sign-on.test.ts",

@@ -281,6 +281,9 @@ async function createTaskHosts({ directory, config, logger }: Serving, nodeId: s
       get reusesContainers() {
         return config.containerReuse === "on";
       },
+      get sandboxReuse() {
+        return config.sandboxReuse;
+      },
       get artifactLimitBytes() {
         return config.artifactLimitBytes ?? defaultSizeLimit(config.storeLimitBytes);
       },

@@ -1,6 +1,8 @@
 import type { JobSpec } from "../model/job-spec.ts";
+import { teamUser } from "../model/users/team-name.ts";
 import { failingRequest, type TaskRequest } from "../platform/task-host.ts";
-import type { Attempt, ClusterView, SpecRecord } from "../state/cluster-state.ts";
+import type { Attempt, ClusterView, Job, SpecRecord } from "../state/cluster-state.ts";
+import { slotKeyOf } from "../state/jobs/attempts/assigned-ahead.ts";
 import { elementError, taskSpec } from "../state/jobs/task-spec.ts";
 import { earlierAttempts } from "./earlier-attempts.ts";
 
@@ -12,9 +14,10 @@ type Cluster = { readonly clusterId: string; readonly specOf: (record: SpecRecor
  */
 export function taskRequest(
   view: ClusterView,
-  { id: attemptId, jobId, fence }: Attempt,
+  attempt: Attempt,
   { clusterId, specOf }: Cluster,
 ): TaskRequest | null {
+  const { id: attemptId, jobId, fence } = attempt;
   const job = view.jobs.get(jobId);
   if (job === undefined) return null;
   const { principal, links } = job;
@@ -23,11 +26,22 @@ export function taskRequest(
   try {
     const cause = elementError(job, spec);
     if (cause !== null) return failingRequest(request, cause);
-    const task = { ...request, spec: taskSpec(view, job, spec) };
+    const sharing = isInBacklog(view, job, attempt) && { backlog: principal };
+    const task = { ...request, ...sharing, spec: taskSpec(view, job, spec) };
     const mayResume = spec.here !== "" && spec.artifacts.length > 0;
     return mayResume ? { ...task, earlierAttempts: earlierAttempts(view, job) } : task;
   } catch (error) {
     // The job is in the log, so an exception would stop each server in turn, at every restart.
     return failingRequest(request, `cannot build the task: ${String(error)}`);
   }
+}
+
+/** Whether a separate job may share a sandbox with similar jobs of its owner (ADR-0130). */
+function isInBacklog(view: ClusterView, job: Job, { number, ahead }: Attempt): boolean {
+  const { links, principal, scheduled, spec } = job;
+  // A job does not record which member of a team submitted it, or started its shared schedule.
+  const isPersonal = scheduled === null && !principal.startsWith(`user/${teamUser("")}`);
+  // Jobs that can take over each other's slot have the default lease, and no GPU.
+  if (links?.array || !isPersonal || slotKeyOf(job, number) === null) return false;
+  return ahead !== "" || view.readyKinds(view.appliedAt).has(spec.demandOf(principal), job);
 }

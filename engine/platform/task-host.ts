@@ -22,8 +22,10 @@ export type TaskRequest = {
   readonly archives?: readonly string[];
   /** False if a leader below feature level 6 has put the inputs into the upload. */
   readonly hasManifest?: boolean;
-  /** The array that the job is an element of. Only its elements may share a warm sandbox. */
+  /** The array that the job is an element of. Its elements may share a warm sandbox. */
   readonly array?: string;
+  /** The owner, if this separate job may share a process sandbox with their other jobs. */
+  readonly backlog?: string;
   /** For a job with `here` and artifacts: the unsuccessful attempts whose files it keeps. */
   readonly earlierAttempts?: readonly AttemptPeriod[];
 };

@@ -33,7 +33,7 @@ export function encodeRequest(
   opened: readonly TaskSecret[] = [],
 ): StartTaskRequest {
   const { attemptId, fence, clusterId, spec, principal, missing = "", array = "" } = request;
-  const { inputs = "", archives = [], earlierAttempts = [] } = request;
+  const { inputs = "", archives = [], earlierAttempts = [], backlog = "" } = request;
   const attemptNumber = parseAttemptId(attemptId).number;
   const secrets = opened.map((one) =>
     one.kind === "open"
@@ -48,7 +48,7 @@ export function encodeRequest(
     hasManifest: true,
     earlierAttempts: [...earlierAttempts],
   };
-  return { ...ids, ...files, spec: message, principal, secrets, missing, array };
+  return { ...ids, ...files, spec: message, principal, secrets, missing, array, backlog };
 }
 
 export const decodeSecrets = ({ secrets }: StartTaskRequest): readonly TaskSecret[] =>
@@ -69,7 +69,9 @@ export function decodeRequest(wire: StartTaskRequest): TaskRequest | null {
     ...(wire.hasManifest ? {} : { hasManifest: false }),
     ...(wire.earlierAttempts.length > 0 && { earlierAttempts: wire.earlierAttempts }),
   };
-  return { attemptId, fence, clusterId, principal, spec: spec.value, ...staging, missing, array };
+  const ids = { attemptId, fence, clusterId, principal };
+  const sharing = { array, ...(wire.backlog !== "" && { backlog: wire.backlog }) };
+  return { ...ids, spec: spec.value, ...staging, ...sharing, missing };
 }
 
 export const decodeLease = ({ servers, ...times }: RenewLeaseRequest): Lease => ({

@@ -42,10 +42,12 @@ let attemptCount = process.pid * 1_000;
 export class DriverLab {
   readonly #create: (directory: string) => TaskDriver;
   readonly #array: string;
+  readonly #backlog: string;
   #made: { readonly directory: string; readonly driver: TaskDriver } | null = null;
 
-  /** With `array`, every command is an element of that array. */
-  constructor(create: (directory: string) => TaskDriver, array = "") {
+  /** With `array`, every command is an element of that array. Likewise for `backlog`. */
+  constructor(create: (directory: string) => TaskDriver, array = "", backlog = "") {
+    this.#backlog = backlog;
     this.#array = array;
     this.#create = create;
   }
@@ -139,6 +141,7 @@ export class DriverLab {
       fence: attemptCount,
       clusterId: "testcluster",
       array: this.#array,
+      backlog: this.#backlog,
       spec: { ...SPEC_DEFAULTS, name: "", image: "", env: {}, labels: {}, ...spec, command },
       directory,
       env: { ...spec.env, NL_JOB_ID: "testtesttest", NL_ATTEMPT: `${attemptCount}`, NL_FENCE: "9" },

@@ -69,3 +69,14 @@ export const PERMANENT: Readonly<Record<string, string>> = {
     $server = IO::Socket::INET->new(Listen => 1, LocalAddr => "127.0.0.1:8080") or die $!;
     $client = IO::Socket::INET->new("127.0.0.1:8080"); close $server->accept`),
 };
+
+/** These depend on how the job's first process was started. */
+export const OWN_PROCESS: Readonly<Record<string, string>> = {
+  "a new session": "exec setsid sh -c 'exit 3'",
+  "a new process group": `exec ${perl("setpgrp or die $!")}`,
+  "a signal to its group": "trap 'echo caught' TERM; kill 0",
+  "the priority of its session": "echo 5 2>&- >/proc/self/autogroup; true",
+  "a copy to its output": "echo x >x; cp -p x /dev/stdout; stat -L -c %u:%g:%a /dev/stderr",
+  "a watch on its parent": `exec ${perl("syscall(434, getppid, 0) >= 0 or die $!")}`,
+  "all its processes": `exec ${perl("while ($n < 200 && ($p = fork) ne '') { $p or exit; $n++ } print $n; 1 while wait > 0")}`,
+};

@@ -5,7 +5,11 @@ import { hostDirectory } from "../../engine/model/node/host-directories.ts";
 import { NO_PERMISSIONS } from "../../engine/model/permissions.ts";
 import type { TaskRequest } from "../../engine/platform/task-host.ts";
 import { TaskHosts } from "../../engine/task-host/client/task-hosts.ts";
-import { sendSignal } from "../../engine/task-host/drivers/process/process-table.ts";
+import {
+  descendantsOf,
+  processName,
+  sendSignal,
+} from "../../engine/task-host/drivers/process/process-table.ts";
 import { isMissing } from "../support/requirements.ts";
 import { runsTier } from "../support/tier.ts";
 import { commandLines } from "./process-list.ts";
@@ -45,9 +49,12 @@ const isRunning = ({ spec }: TaskRequest): boolean =>
   commandLines().includes(spec.command.slice(2).join(" "));
 
 /** Its program has none of the task's variables. */
-async function startTask(spec: Partial<JobSpec> = {}, array = ""): Promise<TaskRequest> {
+async function startTask(
+  spec: Partial<JobSpec> = {},
+  sharing: Pick<TaskRequest, "array" | "backlog"> = {},
+): Promise<TaskRequest> {
   const request = taskRequest(["env", "-i", "/bin/sleep", `${600 + Math.random()}`], spec);
-  await agent.start({ ...request, array });
+  await agent.start({ ...request, ...sharing });
   await agent.phase(request.attemptId, "running");
   await lab.until(() => isRunning(request));
   return request;
@@ -75,7 +82,7 @@ test.each(DRIVERS)(
 
 test.each(DRIVERS)("a frozen host keeps a %s task that outlives the lease", async (driver) => {
   await startNode(driver);
-  const due = await Promise.all([startTask(), startTask({}, "array")]);
+  const due = await Promise.all([startTask(), startTask({}, { array: "array" })]);
   const waiting = await startTask({ onLost: "wait" });
 
   freezeAndExpire();
@@ -90,3 +97,23 @@ test.each(DRIVERS)("a frozen host keeps a %s task that outlives the lease", asyn
   expect(isRunning(waiting)).toBe(true);
   expect(lab.hostPid()).toBe(hostPid);
 });
+
+test.skipIf(isMissing("root", "perl"))(
+  "a backlog ends with the lease, next to an element that outlives it",
+  async () => {
+    await startNode("process");
+    const sharing = { backlog: "user/alice" };
+    const short = { ...taskRequest(["true"]), ...sharing };
+    await agent.start(short);
+    await agent.phase(short.attemptId, "exited");
+    const due = await startTask({}, sharing);
+    const starters = descendantsOf(hostPid).filter(({ pid }) => processName(pid) === "nl-starter");
+    const waiting = await startTask({ onLost: "wait" }, { array: "array" });
+
+    freezeAndExpire();
+    await lab.until(() => !isRunning(due));
+
+    expect(starters).toHaveLength(1);
+    expect(isRunning(waiting)).toBe(true);
+  },
+);

@@ -41,6 +41,20 @@ for (const [sandbox] of SANDBOXES) {
   });
 }
 
+describe.skipIf(isMissing("root", "unshare", "perl"))("the backlog of an ordinary user", () => {
+  test("can write to the output of process 1 by default", async () => {
+    const { results } = await asUser("unshare auto", ["true", "echo kept >/proc/1/fd/1"]);
+
+    expect(results[1]?.stdout).toBe("kept\n");
+  });
+
+  describe("with sandbox-reuse on", () => {
+    warmSandboxContract(async (scripts) =>
+      (await asUser("unshare on", ["true", ...scripts])).results.slice(1),
+    );
+  });
+});
+
 describe.skipIf(isMissing("root", "unshare"))("the launcher of an ordinary user", () => {
   const MEMFD_SETTING = "/proc/sys/vm/memfd_noexec";
   const TAMPER = ["echo x >>/proc/1/exe || echo kept; chmod 0 /proc/1/exe", "echo next"];

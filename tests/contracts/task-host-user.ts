@@ -8,18 +8,21 @@ import { DriverLab, firstOutput } from "./driver-lab.ts";
 /**
  * Runs shell scripts as tasks, for tests that need an ordinary user: `SANDBOX PIDS SCRIPT…`.
  * With `warm` after the sandbox's name, all scripts are elements of one array. With
- * `warm-work`, each also has its own /work.
+ * `warm-work`, each also has its own /work. With `auto` or `on`, they are a backlog with that setting.
  * The directory $VOLUME is mounted read-only at /volume.
  * Prints the probe and the outcomes of each script and of an exec command.
  */
 const [wanted = "", pids = "", ...scripts] = process.argv.slice(2);
-const [sandboxName, array = ""] = wanted.split(" ");
+const [sandboxName, mode = ""] = wanted.split(" ");
+const sandboxReuse = mode === "auto" || mode === "on" ? mode : undefined;
+const [array, backlog] = sandboxReuse === undefined ? [mode, ""] : ["", "user/alice"];
 const cgroups = Cgroups.open("never");
-const lab = new DriverLab((hostDirectory) => {
+const createDriver = (hostDirectory: string): ProcessDriver => {
   const sandboxes = [bubblewrapSandbox(), unshareSandbox(), plainSandbox()];
   const sandbox = sandboxes.find(({ name }) => name === sandboxName) ?? plainSandbox();
-  return new ProcessDriver({ sandbox, cgroups, hostDirectory });
-}, array);
+  return new ProcessDriver({ sandbox, cgroups, hostDirectory, settings: { sandboxReuse } });
+};
+const lab = new DriverLab(createDriver, array, backlog);
 const resources = { cpuMillis: 500, memoryBytes: 64 * 1024 * 1024, pids: Number(pids) };
 const source = process.env["VOLUME"];
 const mounts = source === undefined ? [] : [{ source, target: "/volume", readOnly: true }];

@@ -3,7 +3,7 @@ import { shellQuote } from "../../engine/model/script-file.ts";
 import type { Ran } from "./driver-lab.ts";
 import { ESCAPE_SCRIPT, FORBIDDEN_CALLS_PROGRAM } from "./escapes.ts";
 
-/** Runs shell scripts, one after another, as elements of one array. */
+/** Runs shell scripts, one after another, as elements of one array or backlog. */
 type RunElements = (scripts: readonly string[]) => Promise<readonly Ran[]>;
 
 /** Differs between sandboxes: the first process and its start time, and the network namespace. */
@@ -62,8 +62,11 @@ const SHARED_STATE: Readonly<Record<string, readonly [show: string, change: stri
   ],
 };
 
-/** What a warm sandbox promises, whether root or an ordinary user creates it. */
-export function warmSandboxContract(run: RunElements): void {
+/**
+ * What a warm sandbox promises, whether root or an ordinary user creates it. With `mayWatchStarter`,
+ * pidfd_open succeeds, as it does for process 1 of a new sandbox.
+ */
+export function warmSandboxContract(run: RunElements, { mayWatchStarter = false } = {}): void {
   /** The output of each script, after checking that all ran in one warm sandbox. */
   const inOneSandbox = async (...scripts: readonly string[]): Promise<readonly string[]> => {
     const [first, ...rest] = await run([SANDBOX_ID, ...scripts, SANDBOX_ID]);
@@ -130,7 +133,7 @@ export function warmSandboxContract(run: RunElements): void {
       INDIRECT_SIGNALS,
     );
 
-    expect(outputs[0]).toBe("tried\n");
+    expect(outputs[0]).toBe(mayWatchStarter ? "434\ntried\n" : "tried\n");
   });
 
   test("no escape works for an element", async () => {

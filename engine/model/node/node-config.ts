@@ -57,6 +57,7 @@ export type NodeConfig = {
   readonly lifetimeMillis: number | null;
   /** `off` gives every element of an array a new container. */
   readonly containerReuse: "on" | "off";
+  readonly sandboxReuse: SandboxReuse;
   /** Used while leading: the retention time of finished jobs, unless a limit is reached first. */
   readonly keepJobsMillis: number;
   /** Larger output and artifacts get no second copy; null = no limit. The leader's value counts. */
@@ -303,3 +304,6 @@ const SAFETY: readonly Rule[] = [
     message: () => "any user of this machine can connect without TLS: remove the port",
   },
 ];
+
+/** Whether separate jobs share process sandboxes. With `auto`, they do if nl runs as root. */
+export type SandboxReuse = "auto" | "on" | "off";

@@ -127,6 +127,14 @@ export const SETTING_ROWS = {
     default: "on",
     reloads: true,
   },
+  sandboxReuse: {
+    flag: "sandbox-reuse",
+    valueHint: "auto|on|off",
+    description: "Reuse process sandboxes for a user's short separate jobs (nl help sandbox)",
+    type: { kind: "choice", values: ["auto", "on", "off"] },
+    default: "auto",
+    reloads: true,
+  },
   slots: {
     flag: "slots",
     valueHint: "N",

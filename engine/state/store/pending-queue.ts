@@ -2,7 +2,7 @@ import type { Index, UnixMillis } from "../../model/ids.ts";
 import type { JobReason } from "../cluster-state.ts";
 import type { Demand } from "./demand.ts";
 import { SortedChunks } from "./sorted-chunks.ts";
-import { type KindRow, type WaitingKind, WaitingKinds } from "./waiting-kinds.ts";
+import { type KindRow, type Owned, type WaitingKind, WaitingKinds } from "./waiting-kinds.ts";
 
 /** Exceeds any realistic number of log entries times the jobs per entry. */
 const ORDINALS = 2 ** 46;
@@ -69,6 +69,8 @@ export type ReadyKinds<J> = {
   readonly due: readonly WaitingKind<J>[];
   /** All other groups, ordered by their first job. */
   readonly rows: Iterator<KindRow<J>>;
+  /** Whether `rows` has the group that a job with this demand would join. */
+  readonly has: (demand: Demand, job: Owned) => boolean;
 };
 
 const NONE: Iterator<never> = [][Symbol.iterator]();
@@ -134,7 +136,7 @@ export class PendingQueue<J extends Waiting> {
       first: job,
       others: () => NONE,
     }));
-    return { due, rows: this.#kinds.rows() };
+    return { due, rows: this.#kinds.rows(), has: (demand, job) => this.#kinds.has(demand, job) };
   }
 
   countReady(now: UnixMillis): number {

@@ -28,7 +28,7 @@ export type Least = {
 };
 
 /** When all jobs differ, most groups have one job, so the list of others is created lazily. */
-type Owned = {
+export type Owned = {
   readonly principal: string;
   readonly spec: { readonly project: string };
   readonly links?: { readonly array: string } | null;
@@ -102,6 +102,10 @@ export class WaitingKinds<J extends Position & Owned, Position> {
       kind.rest?.remove(next);
       this.#moveTo(kind, next);
     }
+  }
+
+  has(demand: Demand, job: Owned): boolean {
+    return this.#kinds.has(waitingKindKey(demand, job));
   }
 
   *rows(): IterableIterator<KindRow<J>> {

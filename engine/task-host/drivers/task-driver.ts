@@ -43,6 +43,8 @@ export type TaskLaunch = {
   readonly spec: JobSpec;
   /** The array that the job is an element of, or empty. Unlike a variable, a job cannot set it. */
   readonly array?: string;
+  /** The owner, if this separate job may share a process sandbox with their other jobs. */
+  readonly backlog?: string;
   /** The task's private directory. Its first user creates it; it is removed with the task. */
   readonly directory: string;
   /** The spec's environment and the NL_ variables. The driver adds PATH and HOME. */

@@ -5,8 +5,9 @@ import { err } from "../../lib/result.ts";
 import { type AttemptId, parseAttemptId } from "../../model/ids.ts";
 import type { Logger } from "../../platform/logger.ts";
 import type { Lease, TaskStatus } from "../../platform/task-host.ts";
+import { tryReadFile } from "../../storage/small-files/try-read-file.ts";
 import { descendantsOf, processName, sendSignal } from "../drivers/process/process-table.ts";
-import { isWarmName } from "../drivers/warm/warm-sandboxes.ts";
+import { isBacklogName, isWarmName } from "../drivers/warm/warm-sandboxes.ts";
 import { servingHostPid } from "../server/task-host-file.ts";
 import { JOURNAL_FILE, Journal, type JournalledTask } from "../tasks/journal.ts";
 import { endingOf } from "../tasks/task-end.ts";
@@ -132,7 +133,8 @@ export class LeaseBackstop {
       attempts,
       members: () => [
         ...cgroupMembers([directory], isDue),
-        ...(killsWarm ? warmProcesses(pid) : []),
+        // The jobs of a backlog have the default lease, which ends before any other.
+        ...treesBelow(pid, killsWarm ? isStarter : isBacklogSandbox),
       ],
     }).catch((error: unknown) => err(String(error)));
     if (killed.ok) return;
@@ -142,10 +144,19 @@ export class LeaseBackstop {
 }
 
 /** Without cgroups, only its starter identifies an element that has cleared its environment. */
-const warmProcesses = (hostPid: number): readonly number[] =>
+const isStarter = (pid: number): boolean => processName(pid) === STARTER_NAME;
+
+/** The outermost process of a warm sandbox has the sandbox's name as its job. */
+function isBacklogSandbox(pid: number): boolean {
+  const environment = tryReadFile(`/proc/${pid}/environ`, "latin1")?.split("\0") ?? [];
+  const job = environment.find((entry) => entry.startsWith("NL_JOB_ID="));
+  return isBacklogName(job?.split("=")[1] ?? "");
+}
+
+const treesBelow = (hostPid: number, isTop: (pid: number) => boolean): readonly number[] =>
   descendantsOf(hostPid)
-    .filter(({ pid }) => processName(pid) === STARTER_NAME)
-    .flatMap((starter) => [starter, ...descendantsOf(starter.pid)])
+    .filter(({ pid }) => isTop(pid))
+    .flatMap((top) => [top, ...descendantsOf(top.pid)])
     .map(({ pid }) => pid);
 
 /** The host's stored lease is the newer one if the host renewed it while the agent was down. */

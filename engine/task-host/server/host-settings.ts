@@ -1,5 +1,6 @@
 import type { Result } from "../../lib/result.ts";
 import { DEFAULT_IMAGE } from "../../model/job-spec.ts";
+import type { SandboxReuse } from "../../model/node/node-config.ts";
 import type { DriverPolicy } from "../drivers/driver-ladder.ts";
 import { readHandoff, writeHandoff } from "./agent-handoff.ts";
 
@@ -9,6 +10,8 @@ export type HostSettings = DriverPolicy & {
   readonly defaultImage: string;
   /** Whether short elements of an array share containers; absent = true. */
   readonly reusesContainers?: boolean | undefined;
+  /** Absent = `auto`. */
+  readonly sandboxReuse?: SandboxReuse | undefined;
   /** With less free disk space, new output is not stored. */
   readonly minFreeBytes: number;
   /** Of the artifacts of one task; absent = the default. */
@@ -46,6 +49,9 @@ export function currentSettings(
     },
     get reusesContainers() {
       return now().reusesContainers;
+    },
+    get sandboxReuse() {
+      return now().sandboxReuse;
     },
     get artifactLimitBytes() {
       return now().artifactLimitBytes;

@@ -201,7 +201,7 @@ function ladderOf(
   const plain = plainSandbox(() => readPermissions(directory).plainAsRoot, hostKey);
   const sandboxes = [unshareSandbox(), bubblewrapSandbox(), plain];
   const processDrivers = sandboxes.map(
-    (sandbox) => new ProcessDriver({ sandbox, cgroups, hostDirectory: directory }),
+    (sandbox) => new ProcessDriver({ sandbox, cgroups, hostDirectory: directory, settings }),
   );
   const docker = new DockerDriver({ hostKey, directory, settings });
   return new DriverLadder([docker, ...processDrivers], settings);

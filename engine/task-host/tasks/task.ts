@@ -199,7 +199,7 @@ export class Task {
 
   /** Omits the sandbox, which already exists when a task is adopted. */
   launch(): TaskLaunch {
-    const { attemptId, fence, clusterId, spec, array = "" } = this.request;
+    const { attemptId, fence, clusterId, spec, array = "", backlog = "" } = this.request;
     const { jobId, number } = parseAttemptId(attemptId);
     const own = {
       NL_JOB_ID: jobId,
@@ -214,6 +214,7 @@ export class Task {
       clusterId,
       spec,
       array,
+      backlog,
       directory: this.#directory,
       env: { ...spec.env, ...own },
       onOutput: (stream, bytes) => this.output.write(stream, bytes),

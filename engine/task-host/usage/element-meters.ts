@@ -45,7 +45,7 @@ export class ElementMeters {
     this.#before ??= cgroupTotals(this.#paths, this.#files.read);
     const fd = this.#peakFd;
     if (fd !== null) succeeds(() => writeSync(fd, "0"));
-    const usedBytes = this.#usedBytes();
+    const usedBytes = this.usedBytes();
     this.#emptyBytes ??= usedBytes;
     this.#leftoverBytes = Math.max(0, usedBytes - this.#emptyBytes);
   }
@@ -76,7 +76,7 @@ export class ElementMeters {
 
   /** Whether the last element left so little memory behind that the next can be measured. */
   isClean(): boolean {
-    return this.#usedBytes() - (this.#emptyBytes ?? 0) <= LEFTOVER_BYTES_MAX;
+    return this.usedBytes() - (this.#emptyBytes ?? 0) <= LEFTOVER_BYTES_MAX;
   }
 
   close(): void {
@@ -107,7 +107,8 @@ export class ElementMeters {
     return Number(this.#buffer.toString("latin1", 0, length));
   }
 
-  #usedBytes(): number {
+  /** All memory that is charged to the cgroup; 0 without one. */
+  usedBytes(): number {
     const paths = this.#paths;
     if (paths === null) return 0;
     const file =

@@ -70,7 +70,7 @@ export const PR = {
   CAP_AMBIENT: 47,
 } as const;
 
-export const CAP = { KILL: 5, SETGID: 6, SETUID: 7, SETPCAP: 8, SYS_ADMIN: 21 } as const;
+export const CAP = { CHOWN: 0, KILL: 5, SETGID: 6, SETUID: 7, SETPCAP: 8, SYS_ADMIN: 21 } as const;
 
 export const RLIMIT = { CORE: 4, NPROC: 6, NOFILE: 7, LOCKS: 10 } as const;
 

@@ -10,6 +10,7 @@ type Entry = MountPoint & {
   readonly parentId: string;
   readonly isBindable: boolean;
   readonly type: string;
+  readonly line: string;
 };
 
 const FLAGS: Readonly<Record<string, number>> = {
@@ -24,7 +25,15 @@ const FLAGS: Readonly<Record<string, number>> = {
 const REMOTE_TYPE = /^(?:nfs|cifs|smb|fuse|autofs|ceph|lustre|gpfs|beegfs|afs|9p)/;
 
 /** Stands for a parent that lies outside this process's root directory. */
-const OUTSIDE: Entry = { id: "", parentId: "", path: "", flags: 0, isBindable: true, type: "" };
+const OUTSIDE: Entry = {
+  id: "",
+  parentId: "",
+  path: "",
+  flags: 0,
+  isBindable: true,
+  type: "",
+  line: "",
+};
 
 let last: { readonly text: string; readonly table: MountTable } | null = null;
 
@@ -36,6 +45,7 @@ export function readMountTable(): MountTable {
 
 /** Before Linux 5.12, no call restricts a tree of mounts, so a plan must name each of them. */
 export class MountTable {
+  readonly #entries: readonly Entry[];
   readonly #children: ReadonlyMap<string, readonly Entry[]>;
 
   /** `text` has the format of /proc/self/mountinfo. */
@@ -44,6 +54,7 @@ export class MountTable {
     const ids = new Set(entries.map(({ id }) => id));
     // Of two mounts on one parent, the one nearer to the root hides the other.
     entries.sort((a, b) => a.path.length - b.path.length);
+    this.#entries = entries;
     this.#children = Map.groupBy(entries, ({ id, parentId }) =>
       ids.has(parentId) && parentId !== id ? parentId : OUTSIDE.id,
     );
@@ -64,6 +75,13 @@ export class MountTable {
     return this.#visibleBelow(directory).flatMap((one) =>
       REMOTE_TYPE.test(one.type) ? one.path : [],
     );
+  }
+
+  /** The lines of the mounts that contain one of these real paths, or lie below one. */
+  linesAround(paths: readonly string[]): readonly string[] {
+    return this.#entries
+      .filter((one) => paths.some((path) => isWithin(path, one.path) || isWithin(one.path, path)))
+      .map(({ line }) => line);
   }
 
   #visibleBelow(directory: string): readonly Entry[] {
@@ -93,5 +111,6 @@ function parseEntry(line: string): Entry {
     flags: options.split(",").reduce((flags, name) => flags | (FLAGS[name] ?? 0), 0),
     isBindable: !rest.slice(0, rest.indexOf("-")).includes("unbindable"),
     type: rest[rest.indexOf("-") + 1] ?? "",
+    line,
   };
 }

@@ -1,4 +1,4 @@
-import { realpathSync } from "node:fs";
+import { existsSync, realpathSync } from "node:fs";
 import { err, ok, orNull, type Result } from "../../../lib/result.ts";
 import { readMountTable } from "../launcher/mount-table.ts";
 import { NOBODY_ID, type TaskLaunch } from "../task-driver.ts";
@@ -84,7 +84,7 @@ async function findHiddenPaths(launch: TaskLaunch, hasChosenIds: boolean): Promi
     : recentSearch([...roots, LOCAL], QUICK));
   const paths = [
     ...files.filter((file) => mayRead(file, launch)).map(({ path }) => path),
-    ...sealed.flatMap((path) => orNull(() => realpathSync(path)) ?? []),
+    ...sealed.filter(existsSync).flatMap((path) => orNull(() => realpathSync(path)) ?? []),
   ];
   // The node's settings offer these to every job.
   const targets = new Set(paths.flatMap(targetsOf).filter((path) => !etcPaths.includes(path)));

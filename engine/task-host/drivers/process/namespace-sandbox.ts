@@ -27,7 +27,9 @@ type CreateSandbox = (plan: Plan, launch: TaskLaunch, role: Role) => void;
 
 /** The starter switches user, drops these capabilities and sets the filter for each element. */
 export const starterCapabilities = (): readonly Capability[] =>
-  isRoot() ? ["SYS_ADMIN", "SETPCAP", "SETUID", "SETGID", "KILL"] : ["SYS_ADMIN", "SETPCAP"];
+  isRoot()
+    ? ["SYS_ADMIN", "SETPCAP", "SETUID", "SETGID", "KILL", "CHOWN"]
+    : ["SYS_ADMIN", "SETPCAP"];
 
 /**
  * A sandbox of namespaces. Root creates them as root and drops its privileges inside (ADR-0018);
@@ -84,6 +86,7 @@ function warmPlan(launch: TaskLaunch, enter: WarmPlan["enter"]): WarmPlan | null
       tmpBytes: tmpBytesOf(spec),
       shmBytes: shmBytesOf(spec),
       hasOwnNetwork: spec.network === "none",
+      isBacklog: Boolean(launch.backlog),
       work: work ?? null,
       moreRules: sharedMountRules(launch),
     },

@@ -14,6 +14,7 @@ import type {
   TaskLaunch,
 } from "../task-driver.ts";
 import { unlessAborted } from "../unless-aborted.ts";
+import type { ReuseSettings } from "../warm/backlogs.ts";
 import { isOwnWarmName, isWarmName, WarmSandboxes } from "../warm/warm-sandboxes.ts";
 import { withAccountGroups } from "./account-groups.ts";
 import type { Cgroups, TaskCgroup } from "./cgroups.ts";
@@ -40,6 +41,7 @@ export class ProcessDriver implements TaskDriver {
     readonly sandbox: Sandbox;
     readonly cgroups: Cgroups | null;
     readonly hostDirectory: string;
+    readonly settings?: ReuseSettings;
   }) {
     this.name = options.sandbox.name;
     this.#sandbox = options.sandbox;
@@ -47,6 +49,7 @@ export class ProcessDriver implements TaskDriver {
     this.#hostDirectory = options.hostDirectory;
     this.#warm = new WarmSandboxes({
       sandbox: options.sandbox,
+      settings: options.settings ?? {},
       directory: join(options.hostDirectory, "warm"),
       limit: (name, launch) => this.#limit(name, launch),
     });
@@ -116,6 +119,7 @@ export class ProcessDriver implements TaskDriver {
   }
 
   #watch(task: RunningTask, launch: TaskLaunch): RunningTask {
+    this.#warm.backlogs.observe(launch, task);
     return { ...task, exited: task.exited.finally(() => this.#sandbox.onExit?.(launch)) };
   }
 

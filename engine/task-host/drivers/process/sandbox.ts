@@ -25,7 +25,7 @@ export interface Sandbox {
   enter(launch: TaskLaunch): Result<SandboxEntry, string>;
   /** Enters the sandbox of a running task, for an exec session. */
   join(launch: TaskLaunch, joined: Joined): SandboxEntry;
-  /** How a starter runs this array element. Null if the element needs a sandbox of its own. */
+  /** How a starter runs this task. Null if the task needs a sandbox of its own. */
   warm?(launch: TaskLaunch): WarmPlan | null;
   /** Called before the task's exit is reported, so it can add a note. */
   onExit?(launch: TaskLaunch): void;
@@ -54,6 +54,8 @@ export type Isolation = {
   readonly tmpBytes: number;
   readonly shmBytes: number;
   readonly hasOwnNetwork: boolean;
+  /** Its elements are separate jobs, whose processes must start exactly as in a new sandbox. */
+  readonly isBacklog: boolean;
   /** The element's own /work, which is not among the mounts of the sandbox. */
   readonly work: Mount | null;
   /** Additions to the system call filter. */

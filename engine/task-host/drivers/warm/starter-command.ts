@@ -34,12 +34,15 @@ export function starterCommand(
 }
 
 function isolationSettings(machine: FilterMachine, isolation: Isolation): readonly string[] {
-  const rules = [...STARTER_RULES, ...isolation.moreRules];
+  // From another user, the kernel protects the starter as it does process 1 of a new sandbox.
+  const hasUsualFilter = isolation.isBacklog && isolation.user !== null;
+  const rules = [...(hasUsualFilter ? [] : STARTER_RULES), ...isolation.moreRules];
   const settings = {
     filter: Buffer.from(seccompFilter(machine, rules)).toString("hex"),
     tmp: isolation.tmpBytes,
     shm: isolation.shmBytes,
     loopback: Number(isolation.hasOwnNetwork),
+    backlog: Number(isolation.isBacklog),
     work: Number(isolation.work !== null),
     ...isolation.user,
   };

@@ -1,6 +1,7 @@
-# Runs the elements of one array, one at a time (ADR-0034). `starter-protocol.ts` describes its
-# input and output. In a sandbox it is process 1 and keeps the capabilities to mount and to switch
-# user, so it must not load any module: a job can mount files into the search path.
+# Runs the elements of one array (ADR-0034) or of one backlog (ADR-0130), one at a time.
+# `starter-protocol.ts` describes its input and output. In a sandbox it is process 1 and keeps the
+# capabilities to mount and to switch user, so it must not load any module: a job can mount files
+# into the search path.
 BEGIN { @INC = () }
 
 my %setting = @ARGV;
@@ -55,7 +56,7 @@ my $filter_program = pack "S x6 P", length($filter) / 8, $filter;
 my %scratch_bytes = ("/tmp" => $setting{tmp}, "/dev/shm" => $setting{shm});
 # For an ordinary user, the elements own these and can change their modes.
 my @terminal_paths = ("/dev/pts", "/dev/pts/ptmx");
-my ($signals, $host, %scratch, %fresh, $terminal_modes, $traffic, $no_traffic);
+my ($signals, $host, %scratch, %fresh, $terminal_modes, $traffic, $no_traffic, $session_priority);
 
 # The running element: its process, its wait status, and what its processes have used.
 my ($main, $status, $cpu_micros, $peak_kibibytes);
@@ -86,6 +87,7 @@ sub set_up {
   call "unshare", CLONE_NEWNS;
   mount_scratch($_) for keys %scratch_bytes;
   $terminal_modes = terminal_modes();
+  $session_priority = session_priority();
   # An ordinary user's elements could change the settings of the namespaces, such as pid_max.
   unless ($uid) {
     call "mount", "/proc/sys", "/proc/sys", 0, MS_BIND, 0;
@@ -114,7 +116,7 @@ sub header { pack HEADER, @_ }
 sub run {
   pipe my $stdout, my $to_stdout and pipe my $stderr, my $to_stderr or die "pipe: $!\n";
   # The element may reopen them as /dev/stdout and /dev/stderr.
-  chmod 0666, $to_stdout, $to_stderr if $uid;
+  !$uid or chown($uid, $gid, $to_stdout, $to_stderr) == 2 or die "chown: $!\n";
   # Each element gets its own, because flags and locks stay with an open file.
   open my $empty, "<", "/dev/null" or die "/dev/null: $!\n";
   my $request = read_request();
@@ -163,8 +165,9 @@ sub spawn {
   return $pid if $pid;
   isolate() if $is_isolated;
   syscall($setting{chdir}, $directory) == 0 or die "$directory: $!\n";
+  # In a new sandbox, a job leads no session, so it can create one or a process group.
   syscall($setting{prctl}, PR_SET_PDEATHSIG, SIGKILL) == 0
-    and ($pid = syscall $setting{setsid}) > 0
+    and ($pid = syscall($setting{backlog} ? $setting{getpid} : $setting{setsid})) > 0
     and syscall($setting{rt_sigprocmask}, SIG_UNBLOCK, $child_signal, 0, 8) == 0
     and syscall($setting{dup3}, $stdin, 0, 0) == 0
     and syscall($setting{dup3}, $stdout, 1, 0) == 1
@@ -269,6 +272,7 @@ sub clean_up {
   # Closed connections keep their ports for a minute.
   return 0 if $traffic && traffic() ne $no_traffic;
   return 0 if terminal_modes() ne $terminal_modes;
+  return 0 if $setting{backlog} && session_priority() ne $session_priority;
   return 0 if $setting{work} && !eval { call "umount2", "/work", MNT_DETACH; 1 };
   for my $path (grep { state_of($_) ne $fresh{$_} } keys %scratch_bytes) {
     eval { call "umount2", $path, MNT_DETACH; mount_scratch($path) } or return 0;
@@ -278,6 +282,11 @@ sub clean_up {
 }
 
 sub terminal_modes { join " ", map { (stat)[2] } @terminal_paths }
+
+sub session_priority {
+  open my $file, "<", "/proc/self/autogroup" or return "";
+  return scalar readline $file;
+}
 
 sub is_full {
   my ($path, $counts) = ($_[0], pack "q15");

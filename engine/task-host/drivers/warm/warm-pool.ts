@@ -8,7 +8,7 @@ type Idle<T> = { readonly key: string; readonly warm: T; readonly timer: Timer }
 const IDLE_MILLIS = 2_000;
 /** Beyond this, the sandbox that has been idle for longest is discarded. */
 const IDLE_MAX = 256;
-/** After a failure, the array's elements get a sandbox each for this long. */
+/** After a failure, the tasks with that key get a sandbox each for this long. */
 const COLD_MILLIS = 30_000;
 
 /** The warm sandboxes or containers that wait for an element, by `sandboxKey`. */
@@ -41,9 +41,10 @@ export class WarmPool<T extends Warm> {
   }
 
   /** A new sandbox either works, or reports the cause to the job's owner. */
-  turnCold(key: string, { array }: TaskLaunch, why: string): null {
+  turnCold(key: string, { array, backlog }: TaskLaunch, why: string): null {
     if (this.#cold.has(key)) return null;
-    console.error(`array ${array} runs without a warm ${this.#noun}: ${why}`);
+    const subject = backlog ? `the backlog of ${backlog}` : `array ${array}`;
+    console.error(`${subject} runs without a warm ${this.#noun}: ${why}`);
     this.#cold.add(key);
     setTimeout(() => this.#cold.delete(key), COLD_MILLIS).unref();
     return null;
@@ -63,8 +64,8 @@ export class WarmPool<T extends Warm> {
 
 /**
  * Elements share a sandbox only if their launches are equal in everything that the starter does
- * not set for each of them, including the array and any field that is added later. `work` is the
- * mount that each element has for itself.
+ * not set for each of them, including the array or backlog and any field that is added later.
+ * `work` is the mount that each element has for itself.
  */
 export function sandboxKey(
   launch: TaskLaunch,
@@ -72,7 +73,10 @@ export function sandboxKey(
   identity: unknown,
 ): string {
   const { attemptId, fence, directory, env, spec, mounts, ...shared } = launch;
-  const { name, command, workdir, env: variables, ...sharedSpec } = spec;
+  const { name, command, workdir, env: variables, ...options } = spec;
+  // These differ between separate jobs, and no driver's isolation depends on them.
+  const { labels, description, after, notify, retries, timeoutMillis, explicit, ...sharedSpec } =
+    options;
   // A mount keeps showing a directory that has since been replaced.
   const sources = mounts.map((one) =>
     one === work ? one.target : [one, statSync(one.source).ino],

@@ -12,6 +12,7 @@ import { ProcessTree } from "../process/process-tree.ts";
 import type { Sandbox, WarmPlan } from "../process/sandbox.ts";
 import { sandboxProcesses } from "../process/sandbox-init.ts";
 import type { OutputStream, RunningTask, TaskExit, TaskLaunch } from "../task-driver.ts";
+import { OVERHEAD_BYTES_MAX } from "./backlogs.ts";
 import { ElementBackground } from "./element-background.ts";
 import { starterCommand } from "./starter-command.ts";
 import { type ElementEnd, NO_LISTENER, RELEASE, StarterDecoder } from "./starter-protocol.ts";
@@ -45,7 +46,7 @@ const ERROR_CHARACTERS_MAX = 500;
 const KILL_ROUNDS_MAX = 250;
 const KILL_PAUSE_MILLIS = 2;
 
-/** A sandbox and a cgroup in which a starter runs the elements of one array, one at a time. */
+/** A sandbox and a cgroup in which a starter runs the elements of one array or backlog in turn. */
 export class WarmSandbox {
   readonly #options: WarmOptions;
   readonly #createdAt = performance.now();
@@ -200,7 +201,7 @@ export class WarmSandbox {
       const isOwn = "waitStatus" in end;
       const use = meter.finish(isOwn ? end : null);
       const oomKilled = (cgroup?.oomKills(this.#counters.read) ?? 0) > 0;
-      const isClean = isOwn && end.isReusable && !oomKilled && this.#meters.isClean();
+      const isClean = isOwn && end.isReusable && !oomKilled && this.#hasFreeMemory();
       const hasHitPids = (cgroup?.rejectedForks(this.#counters.read) ?? 0) > 0;
       if (!isClean || hasHitPids || !this.isReusable) await this.discard();
       const exit = isOwn ? this.#exitOf(end) : exitWithStarter(end);
@@ -238,6 +239,13 @@ export class WarmSandbox {
         return opened;
       },
     };
+  }
+
+  #hasFreeMemory(): boolean {
+    const meters = this.#meters;
+    return this.#options.launch.backlog
+      ? meters.usedBytes() <= OVERHEAD_BYTES_MAX
+      : meters.isClean();
   }
 
   /** The same as without a starter: a sandbox reports a signal only as an exit code. */

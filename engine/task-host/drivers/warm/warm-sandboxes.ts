@@ -5,6 +5,7 @@ import type { TaskCgroup } from "../process/cgroups.ts";
 import type { Sandbox, WarmPlan } from "../process/sandbox.ts";
 import { isInstalled } from "../process/system-path.ts";
 import type { RunningTask, StartFailure, StartGate, TaskLaunch } from "../task-driver.ts";
+import { Backlogs, type ReuseSettings, withOverhead } from "./backlogs.ts";
 import { encodeElement } from "./starter-protocol.ts";
 import { sandboxKey, WarmPool } from "./warm-pool.ts";
 import { type Request, WarmSandbox } from "./warm-sandbox.ts";
@@ -12,6 +13,7 @@ import { WorkHandover } from "./work-handover.ts";
 
 type Options = {
   readonly sandbox: Sandbox;
+  readonly settings: ReuseSettings;
   /** The parent of the directories through which elements get their /work. */
   readonly directory: string;
   /** Creates a cgroup with the limits of a task. */
@@ -30,11 +32,14 @@ const MEMORY_BYTES_MIN = 32 * 1024 * 1024;
 
 const NAME_PREFIX = "warm-";
 const OWN_PREFIX = `${NAME_PREFIX}${crypto.randomUUID().slice(0, 8)}-`;
+const BACKLOG_SUFFIX = "-backlog";
 let createdCount = 0;
 
 /** Whether a cgroup is that of a warm sandbox, of this task host or a previous one. */
 export const isWarmName = (name: string): boolean => name.startsWith(NAME_PREFIX);
 export const isOwnWarmName = (name: string): boolean => name.startsWith(OWN_PREFIX);
+export const isBacklogName = (name: string): boolean =>
+  isWarmName(name) && name.endsWith(BACKLOG_SUFFIX);
 
 const ABORTED = err<StartFailure>({ kind: "aborted", detail: "" });
 
@@ -42,10 +47,12 @@ const ABORTED = err<StartFailure>({ kind: "aborted", detail: "" });
 export class WarmSandboxes {
   readonly #options: Options;
   readonly #pool = new WarmPool<WarmSandbox>("sandbox");
+  readonly backlogs: Backlogs;
   readonly #isPossible = isInstalled("perl");
 
   constructor(options: Options) {
     this.#options = options;
+    this.backlogs = new Backlogs(options.settings);
   }
 
   /** Null if the task has not run and needs a sandbox of its own. */
@@ -56,8 +63,10 @@ export class WarmSandboxes {
     const plan = this.#planOf(launch);
     const request = plan && requestOf(plan);
     if (plan === null || request === null) return null;
-    const key = sandboxKey(launch, plan.isolation?.work, plan.identity);
-    if (this.#pool.isCold(key)) return null;
+    const key = launch.backlog
+      ? this.backlogs.admit(launch, plan)
+      : sandboxKey(launch, plan.isolation?.work, plan.identity);
+    if (key === null || this.#pool.isCold(key)) return null;
     const idle = this.#pool.take(key);
     const found = idle === null ? await this.#open(launch, plan, gate.signal) : ok(idle);
     if (gate.signal.aborted || !gate.mayStart()) {
@@ -84,10 +93,11 @@ export class WarmSandboxes {
   }
 
   #planOf(launch: TaskLaunch): WarmPlan | null {
-    const { array = "", stdin, spec } = launch;
-    const isSuited =
-      array !== "" && stdin === null && spec.resources.memoryBytes >= MEMORY_BYTES_MIN;
-    return isSuited && this.#isPossible ? (this.#options.sandbox.warm?.(launch) ?? null) : null;
+    const { array = "", backlog, stdin, spec } = launch;
+    const { sandbox } = this.#options;
+    const mayShare = backlog ? sandbox.isNamespace && this.backlogs.mayShare : array !== "";
+    const isSuited = mayShare && stdin === null && spec.resources.memoryBytes >= MEMORY_BYTES_MIN;
+    return isSuited && this.#isPossible ? (sandbox.warm?.(launch) ?? null) : null;
   }
 
   async #open(
@@ -96,8 +106,8 @@ export class WarmSandboxes {
     signal: AbortSignal,
   ): Promise<Result<WarmSandbox, string>> {
     const { sandbox, limit, directory } = this.#options;
-    const name = `${OWN_PREFIX}${++createdCount}`;
-    const cgroup = limit(name, launch);
+    const name = `${OWN_PREFIX}${++createdCount}${launch.backlog ? BACKLOG_SUFFIX : ""}`;
+    const cgroup = limit(name, launch.backlog ? withOverhead(launch) : launch);
     if (!cgroup.ok) return err(cgroup.error.detail);
     const handover = plan.isolation?.work ? new WorkHandover(join(directory, name)) : null;
     const warm = new WarmSandbox({ name, sandbox, plan, launch, cgroup: cgroup.value, handover });

@@ -76,6 +76,8 @@ export interface StartTaskRequest {
   earlierAttempts: AttemptPeriod[];
   /** To the task host: the hashes of a divided upload's archives, in order. Since host protocol 10. */
   archives: string[];
+  /** The owner, if this separate job may share a process sandbox. Since host protocol 10. */
+  backlog: string;
 }
 
 /** In Unix milliseconds, inclusive. */
@@ -522,6 +524,7 @@ function createBaseStartTaskRequest(): StartTaskRequest {
     array: "",
     earlierAttempts: [],
     archives: [],
+    backlog: "",
   };
 }
 
@@ -565,6 +568,9 @@ export const StartTaskRequest: MessageFns<StartTaskRequest> = {
     }
     for (const v of message.archives) {
       writer.uint32(818).string(v!);
+    }
+    if (message.backlog !== "") {
+      writer.uint32(1202).string(message.backlog);
     }
     return writer;
   },
@@ -686,6 +692,14 @@ export const StartTaskRequest: MessageFns<StartTaskRequest> = {
             message.archives.push(reader.string());
             continue;
           }
+          case 150: {
+            if (tag !== 1202) {
+              break;
+            }
+
+            message.backlog = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -716,6 +730,7 @@ export const StartTaskRequest: MessageFns<StartTaskRequest> = {
     message.array = object.array ?? "";
     message.earlierAttempts = object.earlierAttempts?.map((e) => AttemptPeriod.fromPartial(e)) || [];
     message.archives = object.archives?.map((e) => e) || [];
+    message.backlog = object.backlog ?? "";
     return message;
   },
 };

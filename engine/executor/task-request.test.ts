@@ -1,0 +1,47 @@
+import { expect, spyOn, test } from "bun:test";
+import { FEATURE_LEVEL } from "../model/feature-level.ts";
+import type { JobSpec } from "../model/job-spec.ts";
+import type { Attempt, Job } from "../state/cluster-state.ts";
+import { specOf } from "../state/jobs/spec-of.ts";
+import { job, START, TestCluster } from "../state/testing/test-cluster.ts";
+import { taskRequest } from "./task-request.ts";
+
+const LINKS = { flow: "", rerunOf: "", array: "", index: 0, elements: null } as const;
+const RUN = { schedule: "s", createdIndex: 1, at: START, timezone: "UTC", runId: "r", step: "" };
+
+type Situation = {
+  readonly job?: Partial<Job>;
+  readonly spec?: Partial<JobSpec>;
+  readonly attempt?: Partial<Attempt>;
+  /** Whether Alice has another job, which is pending. */
+  readonly hasWaiting?: boolean;
+};
+
+function backlogOf(situation: Situation): string | undefined {
+  const cluster = new TestCluster({ nodes: 1, featureLevel: FEATURE_LEVEL });
+  cluster.start(1, situation.spec);
+  if (situation.hasWaiting) cluster.submit(2, { command: ["other"] });
+  const attempt = { ...cluster.newest(1), ...situation.attempt };
+  const changed = { ...cluster.job(1), ...situation.job };
+  spyOn(cluster.state.jobs, "get").mockReturnValue(changed);
+  const request = taskRequest(cluster.state, attempt, { clusterId: "c1", specOf });
+  expect(request?.missing).toBeUndefined();
+  return request?.backlog;
+}
+
+test("a job is in its owner's backlog only while their jobs wait", () => {
+  expect(backlogOf({ hasWaiting: true })).toBe("user/alice");
+  expect(backlogOf({ attempt: { ahead: "queued" }, job: { links: LINKS } })).toBe("user/alice");
+  expect(backlogOf({})).toBeUndefined();
+  expect(backlogOf({ hasWaiting: true, job: { principal: "user/bob" } })).toBeUndefined();
+});
+
+test.each<[string, Situation]>([
+  ["of a team", { job: { principal: "user/team:data" } }],
+  ["of a schedule", { job: { scheduled: RUN as Job["scheduled"] } }],
+  ["of an array", { job: { links: { ...LINKS, array: job(2) } } }],
+  ["that outlives the lease", { spec: { onLost: "wait" } }],
+  ["with a longer lease", { spec: { lostAfterMillis: 600_000 } }],
+])("a job %s is in no backlog", (_, situation) => {
+  expect(backlogOf({ ...situation, attempt: { ahead: "queued" } })).toBeUndefined();
+});
