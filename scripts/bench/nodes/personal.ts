@@ -77,7 +77,7 @@ export async function benchPersonal(lab: Lab, options: BenchOptions): Promise<vo
       holds: cost <= CPU_RATIO_MAX,
     },
     {
-      name: "RSS of agent and task host",
+      name: "anonymous memory of agent and task host",
       value: `${personalSize} MB`,
       target: `≤ ${ordinarySize} MB (ordinary worker)`,
       holds: personalSize <= ordinarySize,
@@ -145,7 +145,7 @@ async function succeed(argv: readonly string[]): Promise<void> {
 }
 
 const megabytes = ({ agent, host }: Worker): number =>
-  Math.round((usageOf(agent).rssBytes + usageOf(host).rssBytes) / 2 ** 20);
+  Math.round((usageOf(agent).anonymousBytes + usageOf(host).anonymousBytes) / 2 ** 20);
 
 const meanTotal = (samples: readonly Sample[]): number =>
   sum(samples.map(({ total }) => total)) / samples.length;
