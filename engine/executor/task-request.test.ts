@@ -10,7 +10,7 @@ const LINKS = { flow: "", rerunOf: "", array: "", index: 0, elements: null } as 
 const RUN = { schedule: "s", createdIndex: 1, at: START, timezone: "UTC", runId: "r", step: "" };
 
 type Situation = {
-  readonly job?: Partial<Job>;
+  readonly job?: Partial<Pick<Job, "principal" | "links" | "scheduled">>;
   readonly spec?: Partial<JobSpec>;
   readonly attempt?: Partial<Attempt>;
   /** Whether Alice has another job, which is pending. */

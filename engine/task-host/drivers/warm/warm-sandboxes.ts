@@ -63,10 +63,8 @@ export class WarmSandboxes {
     const plan = this.#planOf(launch);
     const request = plan && requestOf(plan);
     if (plan === null || request === null) return null;
-    const key = launch.backlog
-      ? this.backlogs.admit(launch, plan)
-      : sandboxKey(launch, plan.isolation?.work, plan.identity);
-    if (key === null || this.#pool.isCold(key)) return null;
+    const key = this.#keyOf(launch, plan);
+    if (key === null) return null;
     const idle = this.#pool.take(key);
     const found = idle === null ? await this.#open(launch, plan, gate.signal) : ok(idle);
     if (gate.signal.aborted || !gate.mayStart()) {
@@ -98,6 +96,14 @@ export class WarmSandboxes {
     const mayShare = backlog ? sandbox.isNamespace && this.backlogs.mayShare : array !== "";
     const isSuited = mayShare && stdin === null && spec.resources.memoryBytes >= MEMORY_BYTES_MIN;
     return isSuited && this.#isPossible ? (sandbox.warm?.(launch) ?? null) : null;
+  }
+
+  /** Null if such tasks get new sandboxes at present. */
+  #keyOf(launch: TaskLaunch, plan: WarmPlan): string | null {
+    const key = launch.backlog
+      ? this.backlogs.admit(launch, plan)
+      : sandboxKey(launch, plan.isolation?.work, plan.identity);
+    return key === null || this.#pool.isCold(key) ? null : key;
   }
 
   async #open(
