@@ -28,10 +28,10 @@ export const STORE_MUTANTS: readonly Mutant[] = [
     find: ': { kind: "sealing" };',
     replace: ': { kind: "none" };',
   }),
-  mutant("S13", "only the first archive of a divided upload is fetched", {
-    file: "engine/model/blobs/manifest.ts",
-    find: "archives ?? (",
-    replace: "archives?.slice(0, 1) ?? (",
+  mutant("S13", "a task gets only the first archive of a divided upload", {
+    file: "engine/blobs/input-stager.ts",
+    find: "archives: archives.map(",
+    replace: "archives: archives.slice(0, 1).map(",
   }),
   // Data with two copies survives the loss of any one node.
   mutant(
