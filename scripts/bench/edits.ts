@@ -169,6 +169,11 @@ function targetsOf({ name, isEdit, rounds }: Row): readonly TargetResult[] {
   const storedBytes = Math.max(...rounds.map(({ current }) => current.storedBytes));
   return [
     atMost("CPU ratio", cpu.ratio, CPU_RATIO_MAX),
-    atMost("most stored, MB", storedBytes / 1e6, STORED_BYTES_MAX / 1e6),
+    {
+      name: `${name}: most stored`,
+      value: `${megabytes(storedBytes)} MB`,
+      target: `≤ ${megabytes(STORED_BYTES_MAX)} MB`,
+      holds: storedBytes <= STORED_BYTES_MAX,
+    },
   ];
 }
