@@ -37,9 +37,8 @@ export function ownFiles(
   const read = (path: string): string => readSmallFile(path, PEM_BYTES_MAX);
   const credentials = new Credentials(knownCertificates.map(read));
   const own = new Set<string>();
-  for (const name of names) {
+  for (const name of names.filter((one) => mayBeOwn(join(directory, one)))) {
     const path = join(directory, name);
-    if (!mayBeOwn(path)) continue;
     if (basename(name) === "contexts.json" && hasField(path, "contexts")) own.add(name);
     if (basename(name) === "login.json" && hasField(path, "addresses")) own.add(name);
     if (!credentials.add(name, read(path))) continue;
