@@ -215,7 +215,8 @@ function maintenance(team: Team): void {
 
     await expectReports(team, "2026-03-05");
     const history = await run(cy, "nl schedule history report-bea");
-    expect(history.match(/2026-03-0\d.*completed/g)).toHaveLength(5);
+    expect(history.match(/2026-03-0\d.*completed/g)).toHaveLength(4);
+    expect(history).toMatch(/2026-03-02.*repaired/);
   });
 }
 
