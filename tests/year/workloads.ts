@@ -5,6 +5,7 @@ import { invoices } from "./workloads/invoices.ts";
 import { kills } from "./workloads/kills.ts";
 import { orders } from "./workloads/orders.ts";
 import { outsideProgram } from "./workloads/outside-program.ts";
+import { personalWorker } from "./workloads/personal-worker.ts";
 import { prices } from "./workloads/prices.ts";
 import { runawayJobs } from "./workloads/runaway-jobs.ts";
 import { spaceReport } from "./workloads/space-report.ts";
@@ -23,6 +24,7 @@ export const WORKLOADS: readonly ((year: Year) => Promise<Workload> | Workload)[
   runawayJobs,
   spaceReport,
   certificates,
+  personalWorker,
   upgrade,
   usage,
   kills,

@@ -12,6 +12,7 @@ import { taskHosts } from "../../cmd/data-root/node-process.ts";
 import { connect, type GrpcClient } from "../../engine/client/grpc-client.ts";
 import type { Result } from "../../engine/lib/result.ts";
 import type { NlError } from "../../engine/model/error-code.ts";
+import { writeBootTools } from "../cluster/harness/boot-tools.ts";
 import type { Lab } from "../cluster/harness/lab.ts";
 import { LocalCluster } from "../cluster/harness/local-cluster.ts";
 import { until } from "../cluster/harness/until.ts";
@@ -40,6 +41,7 @@ export class YearCluster {
     this.local = local;
     this.setup = setup;
     this.world = lab.path("world");
+    writeBootTools(lab.path("boot-tools"));
     mkdirSync(this.world);
     chmodSync(this.world, 0o777);
     if (!setup.isRoot) chownSync(lab.path("home"), NOBODY, NOBODY);
@@ -114,10 +116,11 @@ export class YearCluster {
     await until("every node has its ballast", () => this.ballasts === this.setup.nodes);
   }
 
+  /** Leaves out personal workers, which have another disk. */
   async awaitAll(status: string): Promise<void> {
     await until(`every node is ${status}`, async () => {
       const { nodes } = must(await this.client("admin").listNodes());
-      return nodes.every((node) => node.status === status);
+      return nodes.every((node) => node.owner !== undefined || node.status === status);
     });
   }
 
@@ -133,6 +136,7 @@ export class YearCluster {
     }
     const directory = this.directoryOf(user);
     return {
+      PATH: `${this.#lab.path("boot-tools")}:${this.#lab.env["PATH"]}`,
       NL_ADDR: this.local.addresses.join(),
       NL_CA: join(directory, "ca.pem"),
       NL_CERT: join(directory, "client.pem"),
