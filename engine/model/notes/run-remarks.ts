@@ -86,6 +86,10 @@ const TEXTS = {
     message: `rerun ${cause} found only a part of its input, which ${step} did not receive`,
     remedy: `if it has consumed that input, provide it again; see nl flow show ${cause}`,
   }),
+  "retried-rerun": ({ step, cause }: Facts) => ({
+    message: `a rerun of ${step} had nothing to do after a failed attempt, which may have taken new work`,
+    remedy: `check what that attempt has done: nl inspect ${cause}`,
+  }),
   "allowed-failure": ({ step }: Facts) => ({
     message: `the cursor advanced although ${step} failed`,
     remedy: `if ${step} needs every row, remove its allow_failure`,

@@ -45,6 +45,8 @@ import { EARLIER_SUCCESS, type ScheduledRun } from "./scheduled-run.ts";
 /** These limit the size of a record. The first remarks are the most important ones. */
 const [REMARKS_MAX, NAMES_MAX] = [8, 16];
 
+const LASTING_KINDS: readonly Remark["kind"][] = ["earlier-need", "partial-rerun", "retried-rerun"];
+
 type Steps = readonly StepOutcome[];
 
 /** `run` has the result already. Stores the cursor if it may, and returns the record. */
@@ -71,7 +73,10 @@ function concludeWork(applying: Applying, run: ScheduledRun, result: RunResult):
   const polls = flow === undefined ? [] : pollsOf(state, flow, steps);
   const partial = partialInput(steps, polls);
   const success = state.records(EARLIER_SUCCESS).get(run.id);
-  if (run.isEmpty && success !== undefined) return restored(success, run, partial);
+  if (run.isEmpty && success !== undefined) {
+    const partly = listOf(partial).map(({ step }) => remark("partial-rerun", step, run.flowId));
+    return restored(success, run, [...partly, ...retriedReruns(state, steps)]);
+  }
   const afterWork = emptyAfterWork(steps, run.isEmpty === true);
   const obstacles = run.isEmpty ? listOf(partial ?? afterWork) : obstaclesOf(state, run, steps);
   const isClear = obstacles.length === 0;
@@ -81,6 +86,10 @@ function concludeWork(applying: Applying, run: ScheduledRun, result: RunResult):
   return withRemarks({ ...carried, isCursorHeld: isCursorHeld || undefined }, [
     ...(isClear ? listOf(afterWork) : obstacles),
     ...emptyRepetitions(state, run, steps),
+    ...retriedReruns(
+      state,
+      steps.filter(({ status }) => status === "completed"),
+    ),
     ...storedRemarks(state, carried, { carrier, steps }),
     ...fileRemarks(state, result),
     ...received,
@@ -89,21 +98,25 @@ function concludeWork(applying: Applying, run: ScheduledRun, result: RunResult):
 
 export function withRemarks(run: ScheduledRun, all: readonly Remark[]): ScheduledRun {
   const remarks = all
+    .filter((one, index) => index === all.findIndex((other) => isSameRemark(one, other)))
     .slice(0, REMARKS_MAX)
     .map((one) => ({ ...one, others: one.others.slice(0, NAMES_MAX) }));
   return { ...run, remarks: remarks.length === 0 ? undefined : remarks };
 }
 
+const isSameRemark = (a: Remark, b: Remark): boolean =>
+  a.kind === b.kind && a.step === b.step && a.cause === b.cause;
+
 /** What was known when the run started, and what a rerun has consumed, stay true whatever its result. */
 const startRemarks = (view: ClusterView, run: ScheduledRun): readonly Remark[] => [
   ...receivedRemarks(view, run),
-  ...(run.remarks ?? []).filter(({ kind }) => kind === "earlier-need" || kind === "partial-rerun"),
+  ...(run.remarks ?? []).filter(({ kind }) => LASTING_KINDS.includes(kind)),
 ];
 
 function restored(
   success: ScheduledRun,
   empty: ScheduledRun,
-  partial: Remark | undefined,
+  consumed: readonly Remark[],
 ): ScheduledRun {
   const { runId, state, missed, rerunId = runId } = empty;
   const others = [...(empty.replaced ?? []), { runId, state }].filter(
@@ -112,7 +125,7 @@ function restored(
   const replaced = others.length === 0 ? undefined : newestWithin("replacedRuns", others);
   const remarks = [
     ...(success.remarks ?? []).filter(({ kind }) => kind !== "empty-rerun"),
-    ...listOf(partial && remark("partial-rerun", partial.step, empty.flowId)),
+    ...consumed,
   ];
   // A backfill finds its run by this remark, so it must not be cut off.
   const rerun = { ...remark("empty-rerun", "", rerunId), others: [runId, empty.flowId] };
@@ -172,6 +185,13 @@ function emptyRepetitions(view: ClusterView, run: ScheduledRun, steps: Steps): r
     return last?.isEmpty ? remark("empty-rerun", name, last.id) : [];
   });
 }
+
+/** Such a rerun replaces no success, so nothing else would show its first attempt. */
+const retriedReruns = (view: ClusterView, steps: Steps): readonly Remark[] =>
+  steps.flatMap(({ name, own }) => {
+    const last = own.lineage.runs.findLast((one) => isVisibleFrom(own, one));
+    return last?.isEmpty && wasRetried(view, last.id) ? remark("retried-rerun", name, last.id) : [];
+  });
 
 /** A job of this time that failed, and whose step has not completed since. */
 function earlierFailure(view: ClusterView, run: ScheduledRun, steps: Steps): JobId | undefined {

@@ -113,7 +113,8 @@ export const followsFoundWork = (step: StepOutcome, steps: Steps, polls: Steps):
 export function firstWithOlderInput(steps: Steps): StepOutcome | undefined {
   const carrier = steps.find(({ settled: { job } }) => job && specOf(job.spec).carry);
   if (carrier === undefined) return undefined;
-  const sources = upstreamOf(at(steps, stepDependencies(carrier)), steps);
+  // The further rows also reach a step through other steps that were computed again.
+  const sources = downstreamOf([...upstreamOf(at(steps, stepDependencies(carrier)), steps)], steps);
   const hasMissed = ({ settled }: StepOutcome, source: StepOutcome): boolean => {
     const { followedIndex } = settled.runs.findLast(({ isPartial }) => !isPartial) ?? settled.full;
     const { latest } = source.settled;

@@ -21,10 +21,12 @@ test.each([
   ["a second poll that has the cursor and finds nothing", 3_416],
   ["the rerun of an empty array", 3_469],
   ["a report's backfill after a change of the load's time", 6_025],
+  ["two steps that are computed again during an array", 9_508],
   ["a rerun that empties one of two inboxes", 10_502],
   ["--current for a step whose work has moved to a new step", 13_904],
   ["an empty rerun that makes a kept run a success", 14_961],
   ["the repair of a backfill after that of a later run", 15_207],
+  ["an empty rerun whose lost attempt has taken a file", 19_184],
 ])("every invariant holds with %s (seed %d)", (_, seed) => check(seed));
 
 test(`every invariant holds in ${HISTORIES} random histories`, async () => {

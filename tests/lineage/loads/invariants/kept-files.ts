@@ -25,12 +25,15 @@ export function keptFiles(world: World): Invariant {
   const forget = (at?: number): void => {
     for (const work of works) if (at === undefined || work.at === at) work.lines.length = 0;
   };
+  /** An empty rerun can repair a run whose other steps have done their work. */
+  const noteRepair = (run: SeenRun): void => {
+    const repaired = works.findLast(({ at }) => at === run.instant);
+    if (repaired !== undefined && isSuccess(run)) repaired.isSuccess = true;
+  };
   const add = (run: SeenRun): void => {
     // Having nothing to do replaces nothing, and displaces nothing.
     if (run.state === "completed" && !run.lines.some(isCompleted)) {
-      // It can still repair a run whose other steps have done their work.
-      const repaired = works.findLast(({ at }) => at === run.instant);
-      if (repaired !== undefined && isSuccess(run)) repaired.isSuccess = true;
+      noteRepair(run);
       return;
     }
     const files = run.lines.filter((line) => isCompleted(line) && line.batches.length > 0);
