@@ -39,8 +39,7 @@ export function ownFiles(
   const own = new Set<string>();
   for (const name of names.filter((one) => mayBeOwn(join(directory, one)))) {
     const path = join(directory, name);
-    if (basename(name) === "contexts.json" && hasField(path, "contexts")) own.add(name);
-    if (basename(name) === "login.json" && hasField(path, "addresses")) own.add(name);
+    if (isClientConfig(path)) own.add(name);
     if (!credentials.add(name, read(path))) continue;
     // An ignore rule may hide the certificate and not its key.
     for (const one of CERTIFICATE_NAMES) credentials.trust(read(join(dirname(path), one)));
@@ -48,6 +47,10 @@ export function ownFiles(
   for (const name of credentials.own()) own.add(name);
   return own;
 }
+
+const isClientConfig = (path: string): boolean =>
+  (basename(path) === "contexts.json" && hasField(path, "contexts")) ||
+  (basename(path) === "login.json" && hasField(path, "addresses"));
 
 /** Collects PEM blocks. A private key is nl's if it belongs to a certificate of an nl cluster. */
 export class Credentials {

@@ -26,15 +26,7 @@ const CONFLICTS: readonly (readonly [string, (spec: JobSpec) => boolean, string]
 ];
 
 export function checkHere(spec: JobSpec): SpecError | null {
-  if (spec.here === "") {
-    if (spec.givenLimits.length > 0) return specError("givenLimits", "requires here");
-    if (spec.umask !== "") {
-      return specError("umask", "requires here", "start the job's script with the umask command");
-    }
-    return spec.machine === ""
-      ? null
-      : specError("machine", "requires here", "require: {node: n1}");
-  }
+  if (spec.here === "") return checkWithoutHere(spec);
   const error = pathError(spec.here);
   if (error !== null) return specError("here", error, "here: /home/alice/reports");
   const machines = listedMachines(spec.machine);
@@ -47,6 +39,14 @@ export function checkHere(spec: JobSpec): SpecError | null {
   }
   const found = CONFLICTS.find(([, isSet]) => isSet(spec));
   return found === undefined ? checkFilesInside(spec) : conflict(found[0], found[2]);
+}
+
+function checkWithoutHere(spec: JobSpec): SpecError | null {
+  if (spec.givenLimits.length > 0) return specError("givenLimits", "requires here");
+  if (spec.umask !== "") {
+    return specError("umask", "requires here", "start the job's script with the umask command");
+  }
+  return spec.machine === "" ? null : specError("machine", "requires here", "require: {node: n1}");
 }
 
 /** An absolute path inside the directory has already been made relative. */

@@ -1,4 +1,3 @@
-import { isPersonalWorker } from "../../state/nodes/personal-workers.ts";
 import { type Holder, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { isReachable } from "../../scheduler/inputs/blob-holders.ts";
@@ -8,6 +7,7 @@ import { isObjectStoreWritable } from "../../state/blobs/object-store.ts";
 import { describeData, unsealedOn } from "../../state/blobs/uncopied-data.ts";
 import { isLeavingAutomatically } from "../../state/cluster/leave-node.ts";
 import type { DrainIntent, NodeRecord } from "../../state/cluster-state.ts";
+import { isPersonalWorker } from "../../state/nodes/personal-workers.ts";
 import type { Leadership } from "../leadership.ts";
 import { takesCopies } from "./copy-need.ts";
 import { DrainResponses } from "./drain-responses.ts";

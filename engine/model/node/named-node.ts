@@ -15,9 +15,11 @@ export function namedNode<Node extends Named>(
   nodes: readonly Node[],
   name: string,
 ): Result<Node, NlError> {
-  const byId = nodes.filter(({ id }) => id === name);
+  const byId = nodes.find(({ id }) => id === name);
+  if (byId !== undefined) return ok(byId);
   const byHost = nodes.filter(({ labels }) => labels[HOST_LABEL] === name);
-  const found = [byId, withoutPersonal(byHost)].find(({ length }) => length > 0) ?? byHost;
+  const common = withoutPersonal(byHost);
+  const found = common.length > 0 ? common : byHost;
   const [node, other] = found;
   if (node !== undefined && other === undefined) return ok(node);
   const ids = (node ? found : nodes).map(({ id }) => id).join(", ");

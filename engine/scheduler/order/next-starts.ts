@@ -84,14 +84,13 @@ function* forecast(view: ClusterView): Generator<QueuedJob> {
   const slots = running.length || openSlots(capacities);
   let comparisons = 0;
   while (heads.length > 0 && comparisons < COMPARISONS_MAX) {
-    if (running.length < slots) comparisons += heads.length;
-    const head = running.length < slots ? nextHead(heads, shares, turns) : undefined;
+    const candidates = running.length < slots ? heads : [];
+    comparisons += candidates.length;
+    const head = nextHead(candidates, shares, turns);
     if (head === undefined) {
       const ended = running.shift();
       if (ended === undefined) return;
-      shares.release(ended);
-      if (heads.every(({ job }) => job.principal !== ended.principal))
-        shares.retire(ended.principal);
+      releaseSlot(shares, ended, heads);
       continue;
     }
     shares.take(head.job);
@@ -100,6 +99,11 @@ function* forecast(view: ClusterView): Generator<QueuedJob> {
     advance(heads, head);
     yield head.job;
   }
+}
+
+function releaseSlot(shares: FairShare, ended: Job, heads: readonly Head[]): void {
+  shares.release(ended);
+  if (heads.every(({ job }) => job.principal !== ended.principal)) shares.retire(ended.principal);
 }
 
 const limitsKey = ({ principal, spec, links }: Job): string =>

@@ -61,9 +61,7 @@ export type RunRejection = { readonly detail: string; readonly isTemporary: bool
 export function startRun(applying: Applying, run: NewRun): RunRejection | null {
   const { state } = applying;
   const { definition, key } = run;
-  const needsCursor = run.cause === "backfill" && carries(definition);
-  if (needsCursor && backfillCursor(state, definition, key.at).kind === "expired")
-    return { detail: EXPIRED_CURSOR, isTemporary: false };
+  if (hasExpiredCursor(state, run)) return { detail: EXPIRED_CURSOR, isTemporary: false };
   const replaced = [...(state.scheduledJobs(definition).byTime.get(key.at) ?? [])];
   const hasRecords = state.featureLevel >= RUN_RECORDS_LEVEL;
   const earlier = hasRecords ? runAt(state, definition, key.at) : undefined;
@@ -85,6 +83,11 @@ export function startRun(applying: Applying, run: NewRun): RunRejection | null {
   recordOwnValues(applying, run);
   return null;
 }
+
+const hasExpiredCursor = (view: ClusterView, { cause, definition, key }: NewRun): boolean =>
+  cause === "backfill" &&
+  carries(definition) &&
+  backfillCursor(view, definition, key.at).kind === "expired";
 
 /** The schedule after a run has started that is not a backfill's. */
 export function withStartedRun(

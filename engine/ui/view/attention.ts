@@ -66,8 +66,9 @@ function findAttention({ jobs, polled: { overview }, status, updatedAt }: Model)
   });
   const lateTotal = (overview?.overdueTotal ?? 0) + (overview?.waitingTotal ?? 0);
   const overdueRuns = (overview?.lateSchedules ?? []).filter(({ kind }) => kind === "overdue");
-  const alerts = [...(status?.alerts ?? []), ...overdueRuns].map(alertText);
-  const otherAlerts = (status?.alerts ?? []).filter(({ kind }) => !isAboutTime(kind)).length;
+  const active = status?.alerts ?? [];
+  const alerts = [...active, ...overdueRuns].map(alertText);
+  const otherAlerts = active.filter(({ kind }) => !isAboutTime(kind)).length;
   const killed = overview?.killedProcesses ?? { runs: [], total: 0 };
   const undecided = all.filter(awaitsApproval).slice(0, UNDECIDED_MAX);
   const open = unresolved(recent, all);
