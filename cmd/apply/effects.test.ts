@@ -104,6 +104,47 @@ test("a second clone is warned that a schedule with here moves to it", async () 
   expect(await applyIn("two", {})).toBe("");
 });
 
+test("another shell is warned of the umask that a schedule with here loses", async () => {
+  const original = process.umask(0o002);
+  try {
+    await applyIn("two", {});
+    process.umask(0o022);
+
+    expect(await applyIn("two", {})).toMatch(/v loses umask: "002"; .* in the file/);
+    expect(await applyIn("two", {})).toBe("");
+  } finally {
+    process.umask(original);
+  }
+});
+
+const OF_ANN = "env: {HOME: /home/ann, PATH: '/bin:/home/ann/bin', DATA: /home/anna}";
+
+test.each([
+  [`here: /srv, ${OF_ANN}`, "/home/ann", "HOME, PATH"],
+  [`here: /home/ann/p, ${OF_ANN}`, "/home/ann", "here, HOME, PATH"],
+  ["here: /home/ann/p", "/home/ann", "here"],
+  [`here: /home/ann/p, ${OF_ANN}`, "/home/ci", undefined],
+])("a take-over of %s with paths in %s warns of %p", async (fields, home, kept) => {
+  const stdin = `schedules: {left: {cron: '@yearly', machine: desk, run: x, ${fields}}}`;
+  await repository.nl(["apply", "-"], { user: "ann", stdin });
+
+  const { err } = await repository.nl(["apply", "--take-over", "-"], {
+    stdin: stdin.replaceAll("/home/ann", home),
+    env: { HOME: "/home/ci" },
+  });
+  await repository.nl(["schedule", "rm", "left"]);
+
+  expect(err.match(/previous owner's paths in (.*?);/)?.[1]).toBe(kept);
+});
+
+test("a new secret names the administrators, whose jobs can use it too", async () => {
+  const path = `${repository.write("secret", { key: "x" })}/key`;
+
+  const { err } = await repository.nl(["secret", "set", "key", path]);
+
+  expect(err).toContain("the jobs of administrators can also use it");
+});
+
 test("a doubtful outcome is named by apply, validate, an upgrade and nl doctor", async () => {
   const stdin = file("empty_on_exit: 1, alert: {done_by: '07:00'}");
   const warning = expect.stringContaining("schedule a: a has empty_on_exit: 1");

@@ -5,6 +5,7 @@ import { listedMachines } from "../../engine/model/machine-list.ts";
 import { isProxyVariable } from "../../engine/model/proxy-variables.ts";
 import type { RunEffect } from "../../engine/records/schedule-record.ts";
 import type { World } from "../cli/world.ts";
+import { ownUmask } from "../jobs/submit/here.ts";
 import { linkEffects } from "./link-effects.ts";
 
 /** The fields of a schedule, or of one of its jobs. */
@@ -14,6 +15,7 @@ const KEEP_VARIABLES =
   "this shell differs, so apply from the earlier shell, or set env in the file; for Python, run .venv/bin/python";
 const WRITE_VARIABLES =
   "a job with machine takes nothing from your shell, so set what it needs in the file";
+const KEEP_UMASK = "new files get other permissions; to keep them, write that line in the file";
 const KEEP_DIRECTORY = "to keep it there, apply the files in the earlier directory";
 
 /**
@@ -34,9 +36,40 @@ export function hereEffects(schedule: string, fields: Versions, shell: World["en
   return [
     ...effect("moved", "moves", jobs.flatMap(moves), KEEP_DIRECTORY),
     ...effect("environment", "loses", lost, KEEP_VARIABLES),
+    ...effect("umask", "loses", jobs.flatMap(lostUmask), KEEP_UMASK),
     ...effect("machine", "no longer gets your", jobs.flatMap(lostWithList), WRITE_VARIABLES),
     ...linkEffects(schedule, newDirectories, shell),
   ];
+}
+
+/**
+ * An export has the paths of the previous owner. The new owner's job either cannot enter them, and
+ * may find other programs on its PATH, or runs programs that the previous owner can still change.
+ */
+export function takeOverEffects(
+  { name: schedule, previousOwner }: { readonly name: string; readonly previousOwner?: string },
+  fields: Versions,
+  shell: World["env"],
+): RunEffect[] {
+  if (previousOwner === undefined) return [];
+  const kept = new Set(hereJobs(fields).flatMap((job) => previousOwnerFields(job, shell)));
+  if (kept.size === 0) return [];
+  const message =
+    `schedule ${schedule} will run as you, but keeps its previous owner's paths in ${[...kept].join(", ")}; ` +
+    "you may lack access to them, and that user can still change their files; " +
+    "write your own paths in the file, and apply it again";
+  return [{ kind: "owner", schedule, instants: [], message }];
+}
+
+function previousOwnerFields({ before, after }: Versions, shell: World["env"]): readonly string[] {
+  const home = mapping(before["env"])["HOME"];
+  // A job with `machine` records no home directory, so its directory may be in it.
+  if (home === undefined) return before["here"] === after["here"] ? ["here"] : [];
+  if (home === shell["HOME"]) return [];
+  const isInHome = (path: string): boolean => `${path}/`.startsWith(`${home}/`);
+  return Object.entries({ here: after["here"], ...mapping(after["env"]) })
+    .filter(([, value]) => `${value}`.split(":").some(isInHome))
+    .map(([name]) => name);
 }
 
 const hereJobs = ({ before, after }: Versions): readonly Versions[] =>
@@ -80,6 +113,12 @@ function lostVariables({ before, after }: Versions, shell: World["env"]): readon
     if (name !== "PATH") return INHERITED_VARIABLE.test(name) ? [`${name}=${was}`] : [];
     return lostPath(`${was}`, shell[name]);
   });
+}
+
+function lostUmask({ before, after }: Versions): readonly string[] {
+  const [was, now] = [before, after].map(({ umask = "" }) => umask);
+  const isFromShell = now === ownUmask() && machinesOf(after).length < 2;
+  return was !== "" && was !== now && isFromShell ? [`umask: "${was}"`] : [];
 }
 
 function lostPath(before: string, after = ""): readonly string[] {

@@ -14,7 +14,7 @@ import {
 } from "./desired-resource.ts";
 import type { ByName, DesiredFiles } from "./desired-set.ts";
 import { type FieldChange, fieldChanges } from "./field-changes.ts";
-import { hereEffects } from "./here-effects.ts";
+import { hereEffects, takeOverEffects } from "./here-effects.ts";
 import { namedResources } from "./named-resources.ts";
 import {
   afterFormerHeirs,
@@ -198,7 +198,11 @@ async function planChange(
     project: stored.project,
     ...(await section.describe(client, name)).fields,
   };
-  const here = hereEffects(name, { before: before ?? {}, after }, planning.shell);
+  const versions = { before: before ?? {}, after };
+  const here = [
+    ...hereEffects(name, versions, planning.shell),
+    ...takeOverEffects(step, versions, planning.shell),
+  ];
   return {
     ...step,
     values: fieldChanges(before ?? {}, { project, ...after }),

@@ -8,6 +8,9 @@ import { programName } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 
+const ADMINISTRATORS_NOTE =
+  "note: the jobs of administrators can also use it; to prevent that, use a cluster of your own\n";
+
 export const secretSet = command({
   name: "set",
   summary: "Set a secret from a file or standard input; it cannot be read back",
@@ -35,7 +38,9 @@ export const secretSet = command({
         ? listed.value.secrets.flatMap((one) => (one.name === name ? [] : one.name))
         : null;
       const notes =
-        newNameNote("secret", name, others) + (await unknownUserWarnings(client, users));
+        newNameNote("secret", name, others) +
+        (existed ? "" : ADMINISTRATORS_NOTE) +
+        (await unknownUserWarnings(client, users));
       const use = `${programName(world.env)} run --secret ${name}`;
       world.err(
         `secret ${name} is ${existed ? "updated for jobs that start from now on" : "set"}: ` +
