@@ -73,6 +73,15 @@ test("only those who may read a schedule's output see why it cannot run", async 
   expect(await reportFor(other)).toBe("! schedule load cannot run now; see nl help machines\n");
 });
 
+test("the schedules of a disabled user cannot run, although a node suits them", async () => {
+  const owner = await cluster.client({ user: "eve", role: "submitter" });
+  value(await owner.putSchedule(scheduleOf("left", specOf("true")), false));
+
+  value(await admin.setUser({ name: "eve", role: "", disabled: true }));
+
+  expect(await reportFor(admin)).toMatch(/left cannot run now: .*eve is disabled.*--take-over/);
+});
+
 test("nothing is promised for an older server", async () => {
   const getLosses = async () => err(nlError("wrong_state", "runs an older nl"));
 

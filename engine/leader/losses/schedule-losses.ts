@@ -1,5 +1,6 @@
 import type { StoppedSchedule } from "../../model/node/losses.ts";
 import { type IdleNodes, idleNodes } from "../../scheduler/unmet-demands.ts";
+import { ownerRights } from "../../state/access/owner-rights.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
 import { summarize } from "../../state/log-command.ts";
@@ -40,6 +41,8 @@ export function scheduleLosses(view: ClusterView, machines: Machines): ScheduleL
   const reasons = new Map<string, string>();
   const byMachine: NamesByMachine = new Map();
   for (const schedule of active) {
+    const { id, principal } = schedule;
+    if (!ownerRights(view, principal).maySubmit) reasons.set(id, ownerReason(principal));
     for (const dependency of stepsOf(schedule).flatMap(dependenciesOf)) {
       if (dependency.reason !== "") reasons.getOrInsert(schedule.id, dependency.reason);
       for (const machine of dependency.machines) addName(byMachine, machine, schedule.id);
@@ -47,6 +50,9 @@ export function scheduleLosses(view: ClusterView, machines: Machines): ScheduleL
   }
   return withDependents(active, reasons, byMachine);
 }
+
+const ownerReason = (principal: string): string =>
+  `${principal.replace("user/", "user ")} is disabled or a viewer (to change the owner: nl apply --take-over)`;
 
 /** A schedule stops with each schedule that it needs. Changes both maps. */
 function withDependents(
