@@ -1,11 +1,17 @@
 import type { SubCommandsDef } from "citty";
-import { TO_CHANGE_PRIORITY, TO_MARK_DONE, TO_RENAME, TO_RUN_LATER } from "./cli/alternatives.ts";
+import {
+  TO_CHANGE_PRIORITY,
+  TO_HAND_OVER,
+  TO_MARK_DONE,
+  TO_RENAME,
+  TO_RUN_LATER,
+} from "./cli/alternatives.ts";
 import { group, type NlGroup, type Synonyms } from "./cli/command.ts";
 
 /** Verbs that users expect in these groups, but that belong to other commands. */
 const SCHEDULE_WORDS: Synonyms = {
   guesses: { apply: "nl apply", create: "add", set: "nl apply" },
-  hints: { rename: TO_RENAME, mv: TO_RENAME },
+  hints: { rename: TO_RENAME, mv: TO_RENAME, transfer: TO_HAND_OVER, chown: TO_HAND_OVER },
 };
 const FLOW_WORDS: Synonyms = {
   hints: { skip: TO_MARK_DONE, mark: TO_MARK_DONE, done: TO_MARK_DONE },

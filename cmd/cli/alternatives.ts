@@ -2,7 +2,7 @@
 
 export const TO_RENAME =
   "to rename a schedule: nl schedule export OLD >FILE, change the name in FILE, nl apply -f FILE, " +
-  "and nl schedule rm OLD; the history stays with the old name; " +
+  "and nl schedule pause OLD; the history stays with the old name, until nl schedule rm OLD; " +
   "pass a cursor on with nl schedule run NEW --previous-result VALUE (nl help carry)";
 
 export const TO_CHANGE_PRIORITY =
@@ -11,6 +11,14 @@ export const TO_CHANGE_PRIORITY =
 export const TO_RUN_LATER =
   "to run once at a later time: nl schedule add NAME --at 23:00 --timezone ZONE --here -- COMMAND, " +
   "with a ZONE such as Europe/Paris";
+
+export const TO_CHOOSE_MACHINE =
+  "to run on another machine, write here: DIRECTORY and machine: HOST in a file, " +
+  "and run nl submit -f FILE, or nl apply -f FILE for a schedule (nl help second-machine)";
+
+export const TO_HAND_OVER =
+  "the new owner, with the role operator or admin, runs: nl schedule export NAME >FILE, " +
+  "and then nl apply --take-over -f FILE (nl help teams)";
 
 export const TO_MARK_DONE =
   `to pass over a failed step: nl rerun ID --set 'run="true"' --wait, ` +

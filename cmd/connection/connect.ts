@@ -139,7 +139,8 @@ export function localAddresses(root: string, now: number): readonly string[] {
   if (remote !== null) return [...remote, ...learnedMembers(directoryCache(root), remote)];
   if (cluster === null) {
     const hint =
-      "start one: nl up; for a remote cluster: nl context use NAME (nl help authentication)";
+      "start one: nl up; to use a colleague's cluster, get an invitation for this machine, and run " +
+      "nl login 'LINK'; if you have logged in here before: nl context use NAME (nl help authentication)";
     throw nlFailure("no_cluster", "no cluster is running here", hint);
   }
   const running = cluster.nodes.filter(({ id }) => agentPid(root, id) !== null);

@@ -7,6 +7,7 @@ import { SCHEDULE_FIELDS, type ScheduleField } from "../../engine/model/schedule
 import { linkEffects } from "../apply/link-effects.ts";
 import { effectLines } from "../apply/run-effects.ts";
 import { willBePaused } from "../apply/schedules.ts";
+import { TO_CHOOSE_MACHINE } from "../cli/alternatives.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
@@ -50,6 +51,7 @@ export const scheduleAdd = command({
     ...TYPE_ARGS,
   },
   repeat: [...SPEC_REPEAT, ...TYPE_REPEAT],
+  foreign: { "--machine": TO_CHOOSE_MACHINE },
   positionals: { name: "NAME", min: 1, max: 1 },
   takesCommand: true,
   run: async (invocation, world) => {

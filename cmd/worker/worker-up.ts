@@ -21,6 +21,7 @@ export const workerUp = command({
   args: {
     dir: WORKER_DIR_ARG,
     ...settingArgs(SETTINGS),
+    slots: valueFlag("N", "Maximum concurrent tasks (default 1 per core)"),
     timeout: valueFlag("TIME", "Time allowed for the test job (default 2m)"),
   },
   repeat: REPEATED,

@@ -16,7 +16,7 @@ test("names the action and the roles that allow it", () => {
 test("names ownership as the cause when the role allows the action on the user's own jobs", () => {
   expect(denied("submitter", "Jobs/ReadOutput")).toMatchObject({
     message: "permission denied: alice (submitter) may not read the output of jobs of other users",
-    hint: "access to what other users own requires the role operator or admin: nl help roles",
+    hint: expect.stringMatching(/^access to .* requires the role operator or admin.*"team: NAME"/),
   });
 });
 

@@ -25,6 +25,9 @@ const ACTIONS: Readonly<Record<string, string>> = {
 /** Here `own` means the caller's personal workers. Other nodes do not belong to other users. */
 const ON_NODES = ["CreateJoinToken", "RevokeJoinToken", "DrainNode", "UndrainNode", "RemoveMember"];
 
+const SHARED_READS = ["ReadOutput", "ReadArtifacts"];
+const TO_SHARE = 'the owner of a schedule can also share it with "team: NAME"';
+
 /** Names the denied action and the roles that allow it, in terms that need no knowledge of RPCs. */
 export function permissionDenied(principal: Principal, method: string): NlError {
   const name = method.slice(method.lastIndexOf("/") + 1);
@@ -45,8 +48,9 @@ export function permissionDenied(principal: Principal, method: string): NlError 
   if (roles.length === 0) return denied(internal, "this call is internal to the cluster");
   const action = ACTIONS[name] ?? actionOf(name);
   const required = `requires the role ${roles.toReversed().join(" or ")}: nl help roles`;
+  const sharing = SHARED_READS.includes(name) ? `; ${TO_SHARE}` : "";
   return hasOwn && !isOnNodes
-    ? denied(`${action} of other users`, `access to what other users own ${required}`)
+    ? denied(`${action} of other users`, `access to what other users own ${required}${sharing}`)
     : denied(action, `this ${required}`);
 }
 
