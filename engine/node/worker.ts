@@ -18,7 +18,7 @@ import type { TaskAccess } from "../platform/task-access.ts";
 import type { TaskHost } from "../platform/task-host.ts";
 import type { Timers } from "../platform/timers.ts";
 import type { RegisterNode } from "../state/command.ts";
-import { machineLabels } from "../task-host/lease/machine-labels.ts";
+import { machineLabels, machineProofs } from "../task-host/lease/machine-labels.ts";
 import { AnyServer } from "../transport/grpc/any-server.ts";
 import { GrpcBlobLink } from "../transport/grpc/grpc-blob-link.ts";
 import { GrpcServer } from "../transport/grpc/grpc-server.ts";
@@ -224,7 +224,11 @@ const workerApi = (
 const describeMachine = (directory: string): Machine => ({
   cpuMillis: availableParallelism() * 1000,
   memoryBytes: memoryBytes(),
-  labels: { ...machineLabels(directory), ...memoryLabels() },
+  labels: {
+    ...machineLabels(directory),
+    ...memoryLabels(),
+    ...(personalOwner(directory) && machineProofs()),
+  },
 });
 
 const registrationOf = (

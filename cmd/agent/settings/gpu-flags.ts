@@ -1,14 +1,11 @@
-import { createHash } from "node:crypto";
-import { existsSync, readFileSync } from "node:fs";
-import { hostname } from "node:os";
 import { isGpuIndex, type NodeGpus } from "../../../engine/model/node/gpus.ts";
+import { gpuMachineKey } from "../../../engine/task-host/lease/machine-labels.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 
 const UUID = /^(?:GPU|MIG)-[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 const GPUS_MAX = 128;
 const DISCOVERY_TIMEOUT_MILLIS = 20_000;
-const BOOT_ID = "/proc/sys/kernel/random/boot_id";
 
 /** The validated ids of `--gpu`. No two of them can name the same GPU. */
 export function gpuFlag(invocation: Invocation): readonly string[] {
@@ -32,7 +29,7 @@ export function gpuFlag(invocation: Invocation): readonly string[] {
 /** The declared GPUs, or else those that nvidia-smi finds. */
 export function nodeGpusOf(invocation: Invocation, path = process.env["PATH"] ?? ""): NodeGpus {
   const declared = gpuFlag(invocation);
-  return { ids: declared.length > 0 ? declared : discoverGpus(path), machine: machineKey() };
+  return { ids: declared.length > 0 ? declared : discoverGpus(path), machine: gpuMachineKey() };
 }
 
 function discoverGpus(path: string): readonly string[] {
@@ -44,10 +41,4 @@ function discoverGpus(path: string): readonly string[] {
   );
   const lines = success ? stdout.toString().split("\n") : [];
   return lines.map((line) => line.trim()).filter(isGpuIndex);
-}
-
-/** Cloned machines share a host name but not a boot id; for containers it is the reverse. */
-function machineKey(): string {
-  const boot = existsSync(BOOT_ID) ? readFileSync(BOOT_ID, "utf8") : "";
-  return createHash("sha256").update(`${hostname()} ${boot}`).digest("hex").slice(0, 16);
 }

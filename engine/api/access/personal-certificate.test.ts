@@ -7,15 +7,23 @@ import { HostsService } from "../../../proto/gen/nl/v1/hosts.ts";
 import { NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { fingerprintOf, joinCluster } from "../../client/join-cluster.ts";
+import type { NodeLabels } from "../../model/constraints.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId, UnixMillis } from "../../model/ids.ts";
+import { machineId } from "../../model/node/machine-id.ts";
 import {
   createKeyRequest,
   issueNodeCertificate,
   type KeyedCertificate,
 } from "../../security/certificates/certificates.ts";
 import { isWorkerCertificate } from "../../security/identity.ts";
+import { proofLabels } from "../../security/machine-proof.ts";
 import { parseJoinToken } from "../../security/tokens/join-token.ts";
+import {
+  gpuMachineKey,
+  machineLabels,
+  machineProofs,
+} from "../../task-host/lease/machine-labels.ts";
 import { LiveCluster, value } from "../testing/live-cluster.ts";
 import { call } from "../testing/raw-calls.ts";
 
@@ -104,6 +112,25 @@ test.each([
   former.close();
 
   expect(reply.body).toContain(`${name} was removed from this cluster`);
+});
+
+test("it shares the memory and GPUs of a machine only if it proves that it is there", async () => {
+  const admin = await cluster.client({ user: "ann", role: "admin" });
+  const claimed = {
+    "nl.machine-id": machineId({ labels: machineLabels(".") }),
+    "nl.gpus/machine": gpuMachineKey(),
+  };
+  const recorded = async (proofs: NodeLabels): Promise<unknown> => {
+    await call(worker, WorkerService.register, {
+      ...REGISTRATION,
+      labels: { ...claimed, ...proofs },
+    });
+    return value(await admin.listNodes()).nodes.find(({ id }) => id === NODE.nodeId)?.labels;
+  };
+
+  expect(await recorded({})).toEqual({});
+  expect(await recorded(proofLabels({ memory: "guess", gpus: "guess" }))).toEqual({});
+  expect(await recorded(machineProofs())).toEqual(claimed);
 });
 
 test("its open calls are limited, so that other nodes can renew their leases", async () => {

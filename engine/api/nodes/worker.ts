@@ -4,6 +4,7 @@ import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import type { AttemptId, Index, NodeId } from "../../model/ids.ts";
 import type { Heartbeat } from "../../platform/control-link.ts";
+import { provenLabels } from "../../security/machine-proof.ts";
 import { isPersonalCaller } from "../../security/personal-binding.ts";
 import type { RegisterNode } from "../../state/command.ts";
 import { reportFromWire } from "../../state/jobs/attempts/report-attempts.ts";
@@ -49,7 +50,8 @@ export function register(
   request: RegisterMessage,
 ): Promise<Result<RegisterResponse, NlError>> {
   if (!isSelf(caller, request.nodeId)) return rejectOther(caller);
-  const node = readWire(() => registerFromWire(request));
+  const labels = isPersonalCaller(caller.principal) ? provenLabels(request.labels) : request.labels;
+  const node = readWire(() => registerFromWire({ ...request, labels }));
   if (!node.ok) return Promise.resolve(node);
   if (isPersonalCaller(caller.principal) && !isPlausible(node.value)) {
     const sentence = `node ${request.nodeId} has too many labels, or invalid ones`;

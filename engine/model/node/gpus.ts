@@ -9,7 +9,7 @@ export type NodeGpus = {
 type Labels = Readonly<Record<string, string>>;
 
 const IDS = "nl.gpus/ids";
-const MACHINE = "nl.gpus/machine";
+export const GPU_MACHINE = "nl.gpus/machine";
 
 export const NO_GPUS: NodeGpus = { ids: [], machine: "" };
 
@@ -20,10 +20,10 @@ export const isGpuIndex = (id: string): boolean => /^(?:0|[1-9]\d{0,2})$/.test(i
 
 export const gpuLabels = ({ ids, machine }: NodeGpus): Labels => ({
   ...(ids.length === 0 ? {} : { [IDS]: ids.join(",") }),
-  ...(machine === "" ? {} : { [MACHINE]: machine }),
+  ...(machine === "" ? {} : { [GPU_MACHINE]: machine }),
 });
 
 export const gpusOfNode = (node: { readonly id: string; readonly labels: Labels }): NodeGpus => ({
   ids: node.labels[IDS]?.split(",") ?? [],
-  machine: node.labels[MACHINE] ?? node.id,
+  machine: node.labels[GPU_MACHINE] ?? node.id,
 });

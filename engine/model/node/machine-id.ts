@@ -1,6 +1,6 @@
 import type { NodeLabels } from "../constraints.ts";
 
-const MACHINE_ID = "nl.machine-id";
+export const MACHINE_ID = "nl.machine-id";
 const ACCOUNT = "nl.machine-id/account";
 const DIRECTORY = "nl.machine-id/directory";
 const MEMORY_CGROUP = "nl.machine-id/memory-cgroup";

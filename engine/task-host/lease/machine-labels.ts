@@ -1,7 +1,9 @@
 import { createHash } from "node:crypto";
 import { readlinkSync, realpathSync, statSync } from "node:fs";
+import { hostname } from "node:os";
 import type { NodeLabels } from "../../model/constraints.ts";
 import { BOOT_LABEL, machineIdLabels, nodeDirectory } from "../../model/node/machine-id.ts";
+import { proofLabels } from "../../security/machine-proof.ts";
 import { tryReadFile } from "../../storage/small-files/try-read-file.ts";
 import { bootId } from "./boot-clock.ts";
 
@@ -22,11 +24,10 @@ export function machineLabels(directory: string, system?: System): NodeLabels {
   const { DOCKER_HOST = "", DOCKER_CONTEXT = "" } = process.env;
   try {
     const { installationId, bootId } = system ?? ownSystem();
-    const namespaces = ["pid", "net"].map((kind) => readlinkSync(`/proc/self/ns/${kind}`));
     const account = digest([`${process.getuid?.()}`, DOCKER_HOST, DOCKER_CONTEXT]);
     const access = { account, directory: realpathSync(directory) };
     const labels = {
-      ...machineIdLabels(digest([bootId, ...namespaces]), access),
+      ...machineIdLabels(digest([machineText(bootId)]), access),
       [BOOT_LABEL]: digest([bootId]),
     };
     if (installationId === "") return labels;
@@ -36,6 +37,26 @@ export function machineLabels(directory: string, system?: System): NodeLabels {
     return {};
   }
 }
+
+/** Equal for nodes whose equal GPU ids mean the same GPU. */
+export const gpuMachineKey = (): string => digest([gpuMachineText()]).slice(0, 16);
+
+/** What a personal worker adds to its labels, to prove that it is on this machine. */
+export function machineProofs(): NodeLabels {
+  const gpus = gpuMachineText();
+  try {
+    return proofLabels({ memory: machineText(bootId()), gpus });
+  } catch {
+    return proofLabels({ memory: "", gpus });
+  }
+}
+
+const machineText = (boot: string): string =>
+  [boot, ...["pid", "net"].map((kind) => readlinkSync(`/proc/self/ns/${kind}`))].join("\0");
+
+/** Cloned machines share a host name but not a boot id; for containers it is the reverse. */
+const gpuMachineText = (): string =>
+  `${hostname()} ${tryReadFile("/proc/sys/kernel/random/boot_id") ?? ""}`;
 
 /** Whether the node last started on this machine, under this account, in an earlier boot. */
 export function hasRebooted(node: { readonly labels: NodeLabels }, system?: System): boolean {
