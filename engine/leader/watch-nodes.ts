@@ -1,9 +1,11 @@
+import { reportCalls } from "../executor/report.ts";
 import type { Index, NodeId } from "../model/ids.ts";
 import type { Heartbeat } from "../platform/control-link.ts";
 import type { NodeRecord } from "../state/cluster-state.ts";
 import type { Leadership } from "./leadership.ts";
 import type { RemoveTemporaryWorkers } from "./leases/remove-temporary-workers.ts";
 import { StoppedAttempts } from "./leases/stopped-attempts.ts";
+import { ignoredCancellations } from "./personal/ignored-cancellations.ts";
 
 type Heard = {
   atMillis: number;
@@ -26,6 +28,7 @@ export class WatchNodes {
   readonly #lostProposed = new Map<NodeId, Index | null>();
   readonly #stopped: StoppedAttempts;
   readonly #temporary: RemoveTemporaryWorkers;
+  readonly #startedAtMillis: number;
   #suspects: ReadonlySet<NodeId> = new Set();
   #checkedAtMillis: number;
 
@@ -35,7 +38,8 @@ export class WatchNodes {
     this.#leadership = leadership;
     this.#onChange = onChange;
     this.#stopped = new StoppedAttempts(leadership);
-    this.#checkedAtMillis = this.#now();
+    this.#startedAtMillis = this.#now();
+    this.#checkedAtMillis = this.#startedAtMillis;
     this.#check();
   }
 
@@ -105,9 +109,18 @@ export class WatchNodes {
     this.#discountOwnStall();
     for (const node of this.#leadership.options.replica.view.nodes.values()) {
       if (node.registered && this.#silentMillis(node.id) >= lostMillis) this.#lose(node);
+      if (node.owner !== undefined) this.#enforceCancellations(node);
       if (node.isTemporary) this.#temporary.onSilence(node, this.#silentMillis(node.id));
     }
     this.#refreshSuspects();
+  }
+
+  /** A new leader first gives the worker time to receive its orders. */
+  #enforceCancellations(node: NodeRecord): void {
+    const { replica, settings } = this.#leadership.options;
+    if (this.#now() - this.#startedAtMillis < settings.lostMillis) return;
+    const [reports] = reportCalls(ignoredCancellations(replica.view, node, replica.time()));
+    if (reports) this.#leadership.propose({ kind: "report-attempts", reports }, () => {});
   }
 
   /** A stalled leader cannot distinguish its own pause from silence of the nodes. */
