@@ -289,6 +289,25 @@ test("the small output and artifacts of a task are sealed into a bundle", async 
   expect(sealed).toMatchObject(ok(bundled.map(({ id }) => ({ id }))));
 });
 
+test("only the personal worker that seals files can compute their hash", async () => {
+  const tasks: ArtifactReader = {
+    ...NULL_TASK_HOST,
+    artifactSizes: async () => [0],
+    async *readArtifacts() {
+      yield { path: "done", sizeBytes: 0, executable: false, offset: 0, data: Buffer.alloc(0) };
+    },
+  };
+  const task = { attemptId: "a.1", stdoutBytes: 0, stderrBytes: 0 } as TaskStatus;
+  const options = { ...node().access, tasks, discard: ignore };
+  const seal = (packKey: string): Promise<unknown> =>
+    new Promise((done) => new NodeBlobStore({ ...options, packKey }).seal(task, done));
+
+  const sealed = await seal("own");
+
+  expect(await seal("own")).toEqual(sealed);
+  expect(await seal("guess")).not.toEqual(sealed);
+});
+
 const INDEX = JSON.stringify([{ path: "f", file: "artifact-0", sizeBytes: 5, executable: false }]);
 
 test.each([

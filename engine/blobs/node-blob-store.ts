@@ -1,4 +1,4 @@
-import { randomBytes } from "node:crypto";
+import { createHmac, randomBytes } from "node:crypto";
 import { err, ok } from "../lib/result.ts";
 import { BadCopyError } from "../model/blobs/bad-copy-error.ts";
 import { type BlobId, isUpload, packBlob } from "../model/blobs/blob-id.ts";
@@ -24,6 +24,8 @@ const COPIED_BYTES_MAX = 16 * 1024;
 type Options = BlobAccess & {
   readonly tasks: ArtifactReader;
   readonly logger?: Logger;
+  /** The secret of a personal worker, which makes the hashes of its packs unpredictable. */
+  readonly packKey?: string | undefined;
   /** Removes a blob even if it is a new upload. */
   readonly discard: (id: BlobId) => void;
 };
@@ -73,7 +75,10 @@ export class NodeBlobStore implements BlobStore {
 
   excerpt(...[id, attemptId, done]: Args<"excerpt">): void {
     const pack = openPack(this.#options, { id, sizeBytes: this.sizeOf(id) ?? 0, sources: [] });
-    const writing = this.#options.bytes.write(packOutput(`${attemptId}~`, excerptOf(pack)), "pack");
+    const writing = this.#options.bytes.write(
+      packOutput(this.#packOwner(`${attemptId}~`), excerptOf(pack)),
+      "pack",
+    );
     complete(
       writing.then((blob): SealedBlob => ({ ...blob, content: "excerpt" })),
       done,
@@ -116,7 +121,7 @@ export class NodeBlobStore implements BlobStore {
     const { attemptId, stdoutBytes, stderrBytes } = task;
     const blobs: SealOutcome[] = [];
     if (stdoutBytes + stderrBytes > 0) {
-      const pack = packOutput(attemptId, tasks.readFinishedOutput(task));
+      const pack = packOutput(this.#packOwner(attemptId), tasks.readFinishedOutput(task));
       const output = this.recentOutputs.record(attemptId, pack);
       const blob = await bytes.write(output, "pack", task.hasArtifacts ? "now" : "soon");
       blobs.push({ ...blob, content: "output" });
@@ -147,9 +152,17 @@ export class NodeBlobStore implements BlobStore {
     if (sizes === null || sizes.length === 0) return { id: placeholderId(), sizeBytes: 0 };
     const isSmall = sizes.reduce((sum, size) => sum + size) <= COPIED_BYTES_MAX;
     const all = { attemptId, path: "", list: false };
+    const owner = this.#packOwner(attemptId);
     return isSmall
-      ? bytes.write(packFiles(attemptId, tasks.readArtifacts(all)), "pack", "now")
-      : bytes.link(await tasks.packArtifacts(attemptId, onProgress), onProgress);
+      ? bytes.write(packFiles(owner, tasks.readArtifacts(all)), "pack", "now")
+      : bytes.link(await tasks.packArtifacts(attemptId, owner, onProgress), onProgress);
+  }
+
+  /** Of two personal workers that report one hash, the cluster can only believe the first. */
+  #packOwner(name: string): string {
+    const { packKey } = this.#options;
+    if (packKey === undefined) return name;
+    return createHmac("sha256", packKey).update(name).digest().toString("base64url", 0, 16);
   }
 
   async #verifyAll(ids: readonly BlobId[]): Promise<Verified> {

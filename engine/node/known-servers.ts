@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { LinkedNode } from "../platform/leader-link.ts";
@@ -26,8 +27,16 @@ export const personalOwner = (directory: string): PersonalOwner | null =>
     ? (JSON.parse(readFileSync(ownerFile(directory), "utf8")) as PersonalOwner)
     : null;
 
-export const markPersonal = (directory: string, owner: PersonalOwner): void =>
+export const markPersonal = (directory: string, owner: PersonalOwner): void => {
+  writeFileSync(packKeyFile(directory), randomUUID(), { mode: 0o600, flush: true });
   writeFileSync(ownerFile(directory), JSON.stringify(owner), { mode: 0o600, flush: true });
+};
+
+/** Only a personal worker has one. It never changes, so that sealing a task again gives the same pack. */
+export const packKeyOf = (directory: string): string | undefined =>
+  existsSync(packKeyFile(directory)) ? readFileSync(packKeyFile(directory), "utf8") : undefined;
+
+const packKeyFile = (directory: string): string => join(directory, "pack.key");
 
 const ownerFile = (directory: string): string => join(directory, "personal.json");
 

@@ -22,6 +22,7 @@ import type { Timers } from "../platform/timers.ts";
 import { BlobFiles } from "../storage/job-data/blob-files.ts";
 import { ScrubFile } from "../storage/job-data/scrub-file.ts";
 import { UploadFiles } from "../storage/job-data/upload-files.ts";
+import { packKeyOf } from "./known-servers.ts";
 import type { NodeParts } from "./server.ts";
 
 /** A worker node has no replica that could tell it when to ask for orders. */
@@ -74,7 +75,12 @@ export function createNodeData(options: Options): NodeData {
   });
   const onBadCopy = (id: BlobId, holder: Holder): void => keeper.checker.suspect(id, holder);
   const access = { nodeId, bytes, link, onBadCopy };
-  const store = new NodeBlobStore({ ...options, ...access, discard: (id) => bytes.discard(id) });
+  const store = new NodeBlobStore({
+    ...options,
+    ...access,
+    packKey: packKeyOf(directory),
+    discard: (id) => bytes.discard(id),
+  });
   const servers = options.servers ?? (() => []);
   const isServer = options.servers === null;
   const settings = { ...BLOB_DEFAULTS, ...(isServer ? {} : { pollMillis: WORKER_POLL_MILLIS }) };

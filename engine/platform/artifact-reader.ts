@@ -42,7 +42,7 @@ export interface ArtifactReader {
   /** In bytes. Null if none were collected. */
   artifactSizes(attemptId: AttemptId): Promise<readonly number[] | null>;
   /** Moves the files into a pack, which the task keeps. They can still be read. May be repeated. */
-  packArtifacts(attemptId: AttemptId, onProgress?: () => void): Promise<BlobFile>;
+  packArtifacts(attemptId: AttemptId, owner: string, onProgress?: () => void): Promise<BlobFile>;
   readFinishedOutput(task: TaskStatus): AsyncIterable<OutputChunk>;
 }
 

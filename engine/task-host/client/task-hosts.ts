@@ -208,9 +208,13 @@ export class TaskHosts implements TaskHost, TaskAccess {
     yield* readArtifacts(this.#requireOutput(attemptId), wanted);
   }
 
-  async packArtifacts(attemptId: AttemptId, onProgress?: () => void): Promise<BlobFile> {
+  async packArtifacts(
+    attemptId: AttemptId,
+    owner: string,
+    onProgress?: () => void,
+  ): Promise<BlobFile> {
     const directory = this.#requireOutput(attemptId);
-    return packArtifacts(directory, attemptId, onProgress).catch(notingFailure(directory));
+    return packArtifacts(directory, owner, onProgress).catch(notingFailure(directory));
   }
 
   async artifactSizes(attemptId: AttemptId): Promise<readonly number[] | null> {
