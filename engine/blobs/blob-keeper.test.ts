@@ -300,3 +300,27 @@ test("an attempt that joins a background copy reports how much has arrived", () 
   const detail = "fetching its files: 3.0 KiB of 4.0 KiB";
   expect(reports.at(-1)?.changes.progress).toEqual([{ attemptId, detail }]);
 });
+
+test.each([1, 2 ** 33])(
+  "a personal worker that withholds %d bytes delays no other copy",
+  (sizeBytes) => {
+    const { store, reports, sync } = startNode();
+    const from = (nodeId: string, digit: string) => ({
+      id: packBlob(digit.repeat(64)),
+      sizeBytes,
+      sources: [{ nodeId: nodeId as NodeId, address: "tunnel" }],
+    });
+    const asked: string[] = [];
+    store.receive = ({ source }) => void asked.push(source.nodeId);
+
+    sync({ copies: [from("w1", "b")] });
+    sync({ copies: [from("w1", "c"), from("w2", "d")] });
+
+    expect(reports.at(-1)).toMatchObject({
+      wantsCopies: true,
+      largeCopy: undefined,
+      busySources: ["w1"],
+    });
+    expect(asked).toEqual(["w1", "w2"]);
+  },
+);

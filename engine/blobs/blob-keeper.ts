@@ -10,6 +10,7 @@ import {
 } from "../model/blobs/blob-sync.ts";
 import type { BlobLocation, BlobSource } from "../model/blobs/manifest.ts";
 import type { AttemptId, Index } from "../model/ids.ts";
+import { PERSONAL_ADDRESS } from "../model/node/personal-node.ts";
 import type { BlobControl, KeptBlobs, ScrubLog } from "../platform/blob-store.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { Logger } from "../platform/logger.ts";
@@ -59,6 +60,7 @@ export class BlobKeeper {
   readonly #changes = new UnreportedChanges();
   /** Output that is removed when its excerpt is written, unless this node holds it again by then. */
   readonly #trimming = new Set<BlobId>();
+  readonly #busySources = new Set<Holder>();
   #failed: BlobId[] = [];
   #audit: BlobReport["audit"] = "";
   #seenIndex = 0 as Index;
@@ -200,6 +202,7 @@ export class BlobKeeper {
       failed: this.#failed.splice(0),
       wantsCopies: takesCopies && !this.#isCopying && !isDiskLow(),
       largeCopy: this.#largeCopy,
+      busySources: [...this.#busySources],
       audit: this.#audit,
       seenIndex: this.#seenIndex,
       excessBytes: store.excessBytes,
@@ -272,7 +275,10 @@ export class BlobKeeper {
     this.#compare(orders);
     for (const id of orders.verify) this.checker.suspect(id);
     for (const output of orders.excerpts) this.#trim(output);
-    this.#startCopies(orders.copies);
+    for (const [worker, blobs] of Map.groupBy(orders.copies, personalSource)) {
+      if (worker === undefined) this.#startCopies(blobs);
+      else this.#startPersonalCopies(worker, blobs);
+    }
     if (isNewLevel) this.onMaySeal();
   }
 
@@ -314,6 +320,14 @@ export class BlobKeeper {
     });
   }
 
+  /** Its owner decides how slowly it delivers, so only its own copies wait for these. */
+  #startPersonalCopies(worker: Holder, blobs: readonly BlobLocation[]): void {
+    if (this.#busySources.has(worker)) return;
+    this.#busySources.add(worker);
+    this.#copy(blobs, () => this.#busySources.delete(worker));
+    this.syncSoon();
+  }
+
   #copy(blobs: readonly BlobLocation[], onEnd: () => void): void {
     const unpins = new Map(blobs.map(({ id }) => [id, this.inventory.pin([id])]));
     // A silent source must not keep the other copies unreported and pinned.
@@ -336,6 +350,9 @@ export class BlobKeeper {
     this.fetcher.fetch(blobs, "", onFetched, onStored);
   }
 }
+
+const personalSource = ({ sources }: BlobLocation): Holder | undefined =>
+  sources.find(({ address }) => address === PERSONAL_ADDRESS)?.nodeId;
 
 const hasFiles = ({ blobs }: SealedAttempt): boolean =>
   blobs.some(({ content }) => content === "files");

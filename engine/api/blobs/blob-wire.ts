@@ -19,6 +19,7 @@ export const reportToWire = (nodeId: NodeId, report: BlobReport): wire.SyncBlobs
   changes: changesToWire(report.changes),
   checks: [...report.checks],
   failed: [...report.failed],
+  busySources: [...(report.busySources ?? [])],
   space: report.space,
   suspects: [...report.suspects],
   unreadable: [...report.unreadable],
@@ -32,6 +33,7 @@ export function reportFromWire(request: wire.SyncBlobsRequest): BlobReport {
     changes: changesFromWire(request.changes),
     checks: request.checks.map(storedFromWire),
     largeCopy: request.largeCopy === undefined ? undefined : parseBlobId(request.largeCopy),
+    busySources: request.busySources as Holder[],
     failed: request.failed.map(parseBlobId),
     suspects: request.suspects.map(({ id, holder }) => ({
       id: parseBlobId(id),

@@ -1,15 +1,20 @@
 import { describe, expect, test } from "bun:test";
-import { type Holder, OBJECT_STORE, uploadBlob } from "../../model/blobs/blob-id.ts";
+import { type Holder, OBJECT_STORE, packBlob, uploadBlob } from "../../model/blobs/blob-id.ts";
 import { type BlobOrders, type BlobReport, noChanges } from "../../model/blobs/blob-sync.ts";
+import { HOST_LABEL } from "../../model/constraints.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { Index, NodeId, Term } from "../../model/ids.ts";
+import { attemptId } from "../../model/ids.ts";
 import { FakeCluster } from "../../replica/testing/fake-cluster.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
 import { EVACUATION } from "../../state/blobs/evacuation.ts";
 import { UNUSED_OBJECT_STORE } from "../../state/blobs/object-store.ts";
 import type { CommandBody } from "../../state/command.ts";
+import { encodeSpec } from "../../state/jobs/spec-codec.ts";
+import { AT_DESK, personalJoinCommands } from "../../state/testing/personal-worker.ts";
 import { blobId, MIB, StoredData } from "../../state/testing/stored-data.ts";
-import { node, nodeInfo } from "../../state/testing/test-cluster.ts";
+import { workerInfo } from "../../state/testing/temporary-worker.ts";
+import { job, node, nodeInfo, specWith } from "../../state/testing/test-cluster.ts";
 import { Leadership } from "../leadership.ts";
 import { LEADER_DEFAULTS } from "../settings.ts";
 import { ManageBlobs } from "./manage-blobs.ts";
@@ -340,6 +345,32 @@ test("a server makes one large copy at a time, and gets small ones meanwhile", (
   run({ kind: "record-blobs", ...noChanges(n1), uploads: [UPLOAD] });
   expect(ordered(n2, { largeCopy: first.id })).toEqual([id]);
   expect(ordered(n3)).toEqual([second.id]);
+});
+
+test("a slow personal worker fills no order, and is not read once a server has its data", () => {
+  const { run, sync } = startLeader([]);
+  const labels = { [HOST_LABEL]: AT_DESK.machine, "nl.account/user/alice": "" };
+  const worker = workerInfo("w1", "store", { featureLevel: FEATURE_LEVEL, labels });
+  const { nodeId } = worker;
+  const slow = { id: packBlob("b".repeat(64)), sizeBytes: MIB, content: "files" } as const;
+  const sources = (...report: Parameters<typeof sync>) =>
+    sync(...report)?.copies.flatMap((copy) => copy.sources.map((source) => source.nodeId));
+  for (const command of personalJoinCommands(worker.storeId)) run(command);
+  run({ kind: "register-node", node: worker });
+  run({ kind: "submit-jobs", jobs: [{ jobId: job(1), spec: encodeSpec(specWith(AT_DESK)) }] });
+  run({
+    kind: "assign-attempts",
+    assignments: [{ jobId: job(1), number: 1, nodeId, cause: "first" }],
+  });
+  const sealed = [{ attemptId: attemptId(job(1), 1), blobs: [slow] }];
+  run({ kind: "record-blobs", ...noChanges(nodeId), sealed });
+
+  expect(sources(n2)).toEqual([nodeId]);
+  run({ kind: "record-blobs", ...noChanges(n1), uploads: [UPLOAD] });
+  expect(sources(n2, { busySources: [nodeId] })).toEqual([n1]);
+  expect(sources(n3)).toEqual([]);
+  sync(n2, { changes: { ...noChanges(n2), added: [slow.id, id] } });
+  expect(sources(n3)).toEqual([n2]);
 });
 
 describe("with servers on two machines", () => {

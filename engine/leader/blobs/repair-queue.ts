@@ -3,12 +3,13 @@ import { type BlobReport, REPORTED_MAX } from "../../model/blobs/blob-sync.ts";
 import type { BlobLocation } from "../../model/blobs/manifest.ts";
 import { bytesOnDisk } from "../../model/blobs/store-limits.ts";
 import type { NodeId } from "../../model/ids.ts";
-import { isReachable, locationOf } from "../../scheduler/inputs/blob-holders.ts";
+import { isReachable } from "../../scheduler/inputs/blob-holders.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
 import { failureDomain } from "../../state/blobs/failure-domain.ts";
 import { isObjectStoreWritable, OBJECT_STORE_STATE } from "../../state/blobs/object-store.ts";
 import type { Fact } from "../../state/fact.ts";
 import type { Leadership } from "../leadership.ts";
+import { copyLocation, hasBusySource } from "../personal/copy-sources.ts";
 import { addsDomain, type CopyNeed, copyNeed, takesCopies } from "./copy-need.ts";
 import { keptFilesTest, SpreadQueue } from "./spread-queue.ts";
 
@@ -149,14 +150,20 @@ export class RepairQueue {
     const [{ holder }, { largeCopy }] = [report.changes, report];
     const { view } = this.#leadership.options.replica;
     for (const [id, copier] of this.#copying) {
-      if (copier === holder || !isReachable(view, copier, this.#suspects()))
-        this.#copying.delete(id);
+      const hasEnded =
+        copier === holder && !hasBusySource(view, view.records(BLOB).get(id), report.busySources);
+      if (hasEnded || !isReachable(view, copier, this.#suspects())) this.#copying.delete(id);
     }
     if (largeCopy !== undefined && this.#isQueued(largeCopy)) this.#copying.set(largeCopy, holder);
     return this.#targets().includes(holder) ? this.#nextOrder(report) : [];
   }
 
-  #nextOrder({ changes: { holder }, largeCopy, space }: BlobReport): readonly BlobLocation[] {
+  #nextOrder({
+    changes: { holder },
+    largeCopy,
+    space,
+    busySources,
+  }: BlobReport): readonly BlobLocation[] {
     const { view } = this.#leadership.options.replica;
     const isLarge = ({ sizeBytes }: BlobRecord): boolean =>
       sizeBytes > this.#leadership.options.settings.largeBytes;
@@ -167,7 +174,9 @@ export class RepairQueue {
     const fits = (blob: BlobRecord): boolean =>
       !(isLarge(blob) && hasLarge) &&
       (bytesOnDisk(blob.sizeBytes) <= spareBytes || mayDisplace(blob));
-    const repairs = this.blobs().filter((blob) => !isLarge(blob) || fits(blob));
+    const repairs = this.blobs()
+      .filter((blob) => !hasBusySource(view, blob, busySources))
+      .filter((blob) => !isLarge(blob) || fits(blob));
     const spreading = this.#spreading.offerTo(view, holder).filter(fits);
     const unhealthy: ReadonlySet<Holder> = this.#suspects().union(this.#lowOnDisk());
     const healthy = this.#targets().filter((target) => !unhealthy.has(target));
@@ -178,7 +187,7 @@ export class RepairQueue {
       if (order.length === REPORTED_MAX || (order.length > 0 && bytes > ORDER_BYTES_MAX)) break;
       spareBytes -= bytesOnDisk(blob.sizeBytes);
       this.#copying.set(blob.id, holder);
-      order.push(locationOf(view, blob, this.#suspects()));
+      order.push(copyLocation(view, blob, this.#suspects()));
     }
     return order;
   }

@@ -6,7 +6,7 @@ import { protectedBytes } from "../../model/disk/kept-order.ts";
 import type { StoreLimit } from "../../model/disk/store-items.ts";
 import { KEEP_ALERT_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { AttemptId, JobId, NodeId } from "../../model/ids.ts";
-import { isReachable, locationOf } from "../../scheduler/inputs/blob-holders.ts";
+import { isReachable } from "../../scheduler/inputs/blob-holders.ts";
 import type { KeepNote } from "../../state/alerts/keep-alert.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
 import {
@@ -21,6 +21,7 @@ import type { CommandBody } from "../../state/command.ts";
 import type { Fact } from "../../state/fact.ts";
 import { isFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import type { Leadership } from "../leadership.ts";
+import { copyLocation, hasBusySource } from "../personal/copy-sources.ts";
 import { chooseTrimmed, reserveSpace, type TrimInput, type Trimming } from "./choose-trimmed.ts";
 import { isAwaited, takesCopies } from "./copy-need.ts";
 import { Holdings, isLargeOutput } from "./holdings.ts";
@@ -139,6 +140,7 @@ export class TrimStores {
     space,
     wantsCopies,
     largeCopy,
+    busySources,
   }: BlobReport): BlobLocation[] {
     const { view } = this.#leadership.options.replica;
     for (const id of failed) {
@@ -156,7 +158,8 @@ export class TrimStores {
         continue;
       }
       spareBytes -= bytes;
-      order.push(locationOf(view, blob, this.#health.suspects()));
+      if (!hasBusySource(view, blob, busySources))
+        order.push(copyLocation(view, blob, this.#health.suspects()));
     }
     return order;
   }

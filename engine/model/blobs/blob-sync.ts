@@ -61,10 +61,12 @@ export type BlobReport = {
   readonly unreadable: readonly BlobId[];
   /** Own copies that are damaged but partly readable. The leader orders their removal. */
   readonly damaged: readonly BlobId[];
-  /** True only if no earlier order is in progress, except for `largeCopy`. */
+  /** True only if no earlier order is in progress, except for `largeCopy` and `busySources`. */
   readonly wantsCopies: boolean;
   /** The large blob that the holder is copying. It takes only small ones meanwhile. */
   readonly largeCopy?: BlobId | undefined;
+  /** The personal workers from which it is copying. It takes no more of their blobs meanwhile. */
+  readonly busySources?: readonly Holder[];
   /** Requests a page of the blobs that the holder should have. */
   readonly audit: "" | "start" | "continue";
   /** The `index` of the previous response. */

@@ -6,3 +6,6 @@ export const withoutPersonal = <Node extends Listed>(nodes: Iterable<Node>): Nod
 
 /** The user name of a personal worker's owner; empty for any other node. */
 export const ownerName = ({ owner = "" }: Listed): string => owner.replace(/^user\//, "");
+
+/** Not a valid address, so no node dials it. Servers use the worker's own connection. */
+export const PERSONAL_ADDRESS = "tunnel";

@@ -1,5 +1,6 @@
 import type { Holder } from "../../model/blobs/blob-id.ts";
 import type { NodeId } from "../../model/ids.ts";
+import { PERSONAL_ADDRESS } from "../../model/node/personal-node.ts";
 import type { ClusterView, NodeRecord } from "../cluster-state.ts";
 import type { NodeRequirements } from "../store/demand.ts";
 
@@ -14,13 +15,12 @@ import type { NodeRequirements } from "../store/demand.ts";
  * jobs still wait for another node, w1 is not exempt from the lease, and the level can rise.
  */
 
-/** `tunnel` is not a valid address, so no node dials it. Servers use the worker's own connection. */
 export const personalFields = (
   owner: string,
 ): Pick<NodeRecord, "owner" | "roles" | "rpcAddress" | "httpAddress"> => ({
   owner,
   roles: ["worker"],
-  rpcAddress: "tunnel",
+  rpcAddress: PERSONAL_ADDRESS,
   httpAddress: "",
 });
 

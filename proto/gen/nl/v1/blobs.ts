@@ -56,7 +56,11 @@ export interface SyncBlobsRequest {
     | string
     | undefined;
   /** The large blob that the caller is copying. It takes only small ones meanwhile. */
-  largeCopy?: string | undefined;
+  largeCopy?:
+    | string
+    | undefined;
+  /** The personal workers from which the caller is copying. It takes no more of their blobs meanwhile. */
+  busySources: string[];
 }
 
 export interface SuspectCopy {
@@ -224,6 +228,7 @@ function createBaseSyncBlobsRequest(): SyncBlobsRequest {
     damaged: [],
     ticket: undefined,
     largeCopy: undefined,
+    busySources: [],
   };
 }
 
@@ -273,6 +278,9 @@ export const SyncBlobsRequest: MessageFns<SyncBlobsRequest> = {
     }
     if (message.largeCopy !== undefined) {
       writer.uint32(146).string(message.largeCopy);
+    }
+    for (const v of message.busySources) {
+      writer.uint32(154).string(v!);
     }
     return writer;
   },
@@ -410,6 +418,14 @@ export const SyncBlobsRequest: MessageFns<SyncBlobsRequest> = {
             message.largeCopy = reader.string();
             continue;
           }
+          case 19: {
+            if (tag !== 154) {
+              break;
+            }
+
+            message.busySources.push(reader.string());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -446,6 +462,7 @@ export const SyncBlobsRequest: MessageFns<SyncBlobsRequest> = {
     message.damaged = object.damaged?.map((e) => e) || [];
     message.ticket = object.ticket ?? undefined;
     message.largeCopy = object.largeCopy ?? undefined;
+    message.busySources = object.busySources?.map((e) => e) || [];
     return message;
   },
 };
