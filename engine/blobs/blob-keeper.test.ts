@@ -310,8 +310,8 @@ test.each([1, 2 ** 33])(
       sizeBytes,
       sources: [{ nodeId: nodeId as NodeId, address: "tunnel" }],
     });
-    const asked: string[] = [];
-    store.receive = ({ source }) => void asked.push(source.nodeId);
+    const requested: string[] = [];
+    store.receive = ({ source }) => void requested.push(source.nodeId);
 
     sync({ copies: [from("w1", "b")] });
     sync({ copies: [from("w1", "c"), from("w2", "d")] });
@@ -321,6 +321,6 @@ test.each([1, 2 ** 33])(
       largeCopy: undefined,
       busySources: ["w1"],
     });
-    expect(asked).toEqual(["w1", "w2"]);
+    expect(requested).toEqual(["w1", "w2"]);
   },
 );

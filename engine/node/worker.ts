@@ -17,6 +17,7 @@ import type { Random } from "../platform/random.ts";
 import type { TaskAccess } from "../platform/task-access.ts";
 import type { TaskHost } from "../platform/task-host.ts";
 import type { Timers } from "../platform/timers.ts";
+import { proofLabels } from "../security/machine-proof.ts";
 import type { RegisterNode } from "../state/command.ts";
 import { machineLabels, machineProofs } from "../task-host/lease/machine-labels.ts";
 import { AnyServer } from "../transport/grpc/any-server.ts";
@@ -227,7 +228,7 @@ const describeMachine = (directory: string): Machine => ({
   labels: {
     ...machineLabels(directory),
     ...memoryLabels(),
-    ...(personalOwner(directory) && machineProofs()),
+    ...(personalOwner(directory) && proofLabels(machineProofs())),
   },
 });
 

@@ -46,7 +46,7 @@ export const RESOURCE_MUTANTS: readonly Mutant[] = [
   }),
   mutant("G6", "nodes on one machine count its GPUs separately", {
     file: "engine/model/node/gpus.ts",
-    find: "node.labels[MACHINE] ?? node.id",
+    find: "node.labels[GPU_MACHINE] ?? node.id",
     replace: "node.id",
   }),
   mutant("G7", "a node that registers again is assumed to hold nothing", {

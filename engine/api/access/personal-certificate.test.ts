@@ -130,7 +130,7 @@ test("it shares the memory and GPUs of a machine only if it proves that it is th
 
   expect(await recorded({})).toEqual({});
   expect(await recorded(proofLabels({ memory: "guess", gpus: "guess" }))).toEqual({});
-  expect(await recorded(machineProofs())).toEqual(claimed);
+  expect(await recorded(proofLabels(machineProofs()))).toEqual(claimed);
 });
 
 test("its open calls are limited, so that other nodes can renew their leases", async () => {

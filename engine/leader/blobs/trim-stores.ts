@@ -148,7 +148,7 @@ export class TrimStores {
     }
     // The reported space does not allow for a copy in progress.
     if (!wantsCopies || largeCopy !== undefined) return [];
-    const order: BlobLocation[] = [];
+    const order: BlobRecord[] = [];
     let spareBytes = space?.spareBytes ?? 0;
     for (const [id] of this.#moves.entries().filter(([, target]) => target === holder)) {
       const blob = view.records(BLOB).get(id);
@@ -158,10 +158,11 @@ export class TrimStores {
         continue;
       }
       spareBytes -= bytes;
-      if (!hasBusySource(view, blob, busySources))
-        order.push(copyLocation(view, blob, this.#health.suspects()));
+      order.push(blob);
     }
-    return order;
+    return order
+      .filter((blob) => !hasBusySource(view, blob, busySources))
+      .map((blob) => copyLocation(view, blob, this.#health.suspects()));
   }
 
   /** As the node has last reported it to this leader. */

@@ -3,7 +3,6 @@ import { readlinkSync, realpathSync, statSync } from "node:fs";
 import { hostname } from "node:os";
 import type { NodeLabels } from "../../model/constraints.ts";
 import { BOOT_LABEL, machineIdLabels, nodeDirectory } from "../../model/node/machine-id.ts";
-import { proofLabels } from "../../security/machine-proof.ts";
 import { tryReadFile } from "../../storage/small-files/try-read-file.ts";
 import { bootId } from "./boot-clock.ts";
 
@@ -42,12 +41,12 @@ export function machineLabels(directory: string, system?: System): NodeLabels {
 export const gpuMachineKey = (): string => digest([gpuMachineText()]).slice(0, 16);
 
 /** What a personal worker adds to its labels, to prove that it is on this machine. */
-export function machineProofs(): NodeLabels {
+export function machineProofs(): { readonly memory: string; readonly gpus: string } {
   const gpus = gpuMachineText();
   try {
-    return proofLabels({ memory: machineText(bootId()), gpus });
+    return { memory: machineText(bootId()), gpus };
   } catch {
-    return proofLabels({ memory: "", gpus });
+    return { memory: "", gpus };
   }
 }
 
