@@ -8,6 +8,7 @@ import {
 } from "../../../engine/model/blobs/blob-sync.ts";
 import { HOST_LABEL } from "../../../engine/model/constraints.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
+import { MACHINE_LABEL } from "../../../engine/model/here.ts";
 import {
   type Index,
   type NodeId,
@@ -82,6 +83,7 @@ export class LyingWorker implements PersonalParts {
         ...(random.chance(0.7) ? siteLabels(fleet.firstSite, nodeId) : node.labels),
         ...Object.fromEntries(USERS.map((user) => [`nl.account/${user}`, ""])),
         [HOST_LABEL]: HOST,
+        [MACHINE_LABEL]: HOST,
       },
     };
   }
