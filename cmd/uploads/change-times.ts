@@ -1,10 +1,15 @@
-import { readdirSync, readFileSync, statfsSync } from "node:fs";
+import { readdirSync, readFileSync, type Stats, statfsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { orNull } from "../../engine/lib/result.ts";
 import type { ListedFile } from "./directory-files.ts";
 
 /** A file that changed this recently can change again within one tick of its file system's clock. */
 const SETTLED_MILLIS = 2_000;
+/**
+ * The mappings of other accounts may be invisible. Linux writes a changed page to disk after about
+ * 35 s, and the next write to that page sets the change time again.
+ */
+const WRITTEN_BACK_MILLIS = 600_000;
 
 /**
  * By the type that statfs(2) reports. FAT has no change time, network and FUSE file systems may cache
@@ -21,7 +26,7 @@ const FILE_SYSTEMS = {
 /** Decides for which files of a directory the change time (ctime) can be trusted. */
 export class ChangeTimes {
   readonly #directory: string;
-  readonly #settledAt = Date.now() - SETTLED_MILLIS;
+  readonly #listedAt = Date.now();
   readonly #devices = new Map<number, boolean>();
   #mapped: ReadonlySet<number> | null | undefined;
 
@@ -32,7 +37,8 @@ export class ChangeTimes {
   /** Whether any write from now on gives the file another change time than it was listed with. */
   willShowWrite(file: ListedFile): boolean {
     const { ctimeMs, dev, ino } = file.stats;
-    if (ctimeMs > this.#settledAt) return false;
+    const ageMillisMin = mayOthersWrite(file.stats) ? WRITTEN_BACK_MILLIS : SETTLED_MILLIS;
+    if (this.#listedAt - ctimeMs < ageMillisMin) return false;
     if (!this.#devices.getOrInsertComputed(dev, () => this.#isOnKnownSystem(file))) return false;
     if (this.#mapped === undefined) this.#mapped = orNull(mappedInodes);
     return this.#mapped?.has(ino) === false;
@@ -43,6 +49,12 @@ export class ChangeTimes {
     const type = orNull(() => statfsSync(stats.isSymbolicLink() ? dirname(path) : path).type);
     return type !== null && Object.values(FILE_SYSTEMS).includes(type >>> 0);
   }
+}
+
+/** The user's primary group counts as private, because many systems let it write every new file. */
+function mayOthersWrite(stats: Stats): boolean {
+  const othersBits = stats.gid === process.getgid?.() ? 0o002 : 0o022;
+  return stats.isFile() && (stats.uid !== process.getuid?.() || (stats.mode & othersBits) !== 0);
 }
 
 /**

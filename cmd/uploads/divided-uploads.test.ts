@@ -234,6 +234,13 @@ describe.skipIf(process.platform !== "linux" || fs.statfsSync(root).type === TMP
       expect((await pack()).hash).not.toBe(before.hash);
     });
 
+    test("a recent file that another account may have mapped is read again", async () => {
+      fs.chmodSync(at("data"), 0o666);
+      await pack();
+
+      expect((await pack()).readBytes).toBeWithin(LARGE_BYTES, 2 * LARGE_BYTES);
+    });
+
     test("a remembered file that changes before it is sent fails the command", async () => {
       await pack();
       const packed = await pack();
