@@ -12,6 +12,7 @@ import { QUOTA } from "../state/quotas/quota.ts";
 import { RESOURCE } from "../state/resources/resource.ts";
 import type { Leadership } from "./leadership.ts";
 import { RecentTurnover } from "./recent-turnover.ts";
+import { upcomingRuns } from "./schedules/upcoming-runs.ts";
 
 const NOTHING: readonly Assignment[] = [];
 
@@ -94,6 +95,7 @@ export class AssignJobs {
       retryWaitMillis: settings.retryWaitMillis,
       inFlight: NOTHING,
       turnover: this.#turnover.at(this.#plannedAtMillis),
+      upcomingRuns: () => upcomingRuns(replica.view, replica.clockTime(), settings.turnoverMillis),
       policy: this.#leadership.options.placement ?? "least-loaded",
       limits: PLAN_LIMITS,
     });

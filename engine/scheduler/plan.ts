@@ -5,6 +5,7 @@ import type { Assignment } from "../state/command.ts";
 import { grownMemoryOf } from "../state/jobs/attempts/grow-memory.ts";
 import type { Demand } from "../state/store/demand.ts";
 import type { Least } from "../state/store/waiting-kinds.ts";
+import type { UpcomingRun } from "./ahead/awaited-nodes.ts";
 import { planAhead, type Turnover } from "./ahead/plan-ahead.ts";
 import { QueuedAttempts } from "./ahead/queued-attempts.ts";
 import { type Capacity, capacitiesOf, demandOf } from "./capacity.ts";
@@ -33,6 +34,8 @@ export type PlanInput = Pick<AvoidInput, "avoidances" | "retryWaitMillis"> & {
   readonly inFlight: readonly Assignment[];
   /** Jobs are assigned ahead only behind slots that are in it. Absent: behind none. */
   readonly turnover?: Turnover;
+  /** The runs that are due within the window of `turnover`, soonest first. */
+  readonly upcomingRuns?: () => readonly UpcomingRun[];
   /** False for a job whose inputs cannot be fetched now. It takes no slot and reserves no node. */
   readonly hasInputs?: (job: QueuedJob) => boolean;
   readonly policy: Placement;

@@ -93,5 +93,5 @@ function wasPausedAt(schedule: Watched, instant: number, now: UnixMillis): boole
 }
 
 /** The jitter is derived from the firing time, so every leader computes the same delay. */
-const delayOf = ({ id, jitterMillis }: Schedule, instant: UnixMillis): number =>
+export const delayOf = ({ id, jitterMillis }: Schedule, instant: UnixMillis): number =>
   Math.floor(fractionOf(`${id} ${instant}`) * jitterMillis);

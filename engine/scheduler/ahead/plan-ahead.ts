@@ -17,6 +17,7 @@ import { closedTo, permanentObstacle } from "../feasibility.ts";
 import { JobsInOrder } from "../jobs-in-order.ts";
 import type { PlanInput } from "../plan.ts";
 import { Turns } from "../turns.ts";
+import { awaitedNodes } from "./awaited-nodes.ts";
 
 /** The number of short attempts that ended in the last `windowMillis`, by node and slot key. */
 export type Turnover = {
@@ -87,12 +88,15 @@ class AheadDraft {
   /** The slot keys to which lower priorities have already yielded. */
   readonly #outranking = new Set<string | null>();
   readonly #lowestPriority: number;
+  readonly #millisUntilRun: ReadonlyMap<NodeId, number>;
 
   constructor(input: PlanInput, filled: Filled) {
     this.#input = input;
     this.#filled = filled;
     this.#queues = queuesOf(input, filled);
     this.#lowestPriority = Math.min(...this.#queues.map(({ job }) => queuePriority(job)));
+    const capacities = this.#queues.map(({ capacity }) => capacity);
+    this.#millisUntilRun = awaitedNodes(input.upcomingRuns?.() ?? [], capacities);
   }
 
   plan(): AheadPlan {
@@ -185,6 +189,8 @@ class AheadDraft {
     if (best === undefined) return false;
     const nodeId = best.capacity.node.id;
     best.added += 1;
+    // The attempts of one plan start in the order of submission, so older jobs would pass the run.
+    if (job.anchor !== undefined) best.isOpen = false;
     this.#outrank(job);
     this.#addedOn.set(nodeId, (this.#addedOn.get(nodeId) ?? 0) + 1);
     this.#assignments.push({ jobId: job.id, number: 1, nodeId, cause: "first", isAhead: true });
@@ -200,7 +206,16 @@ class AheadDraft {
   #hasSpace(queue: Queue): boolean {
     const { id } = queue.capacity.node;
     const onNode = this.#input.view.slotQueues.queuedOn(id) + (this.#addedOn.get(id) ?? 0);
-    return queue.isOpen && fullness(queue) < 1 && onNode < QUEUED_PER_NODE_MAX;
+    const isFull = fullness(queue) >= 1 || onNode >= QUEUED_PER_NODE_MAX;
+    return queue.isOpen && !isFull && !this.#wouldDelayRun(queue);
+  }
+
+  /** Whether one more attempt might still be queued when a run becomes due. */
+  #wouldDelayRun({ capacity, queued, added, turnover }: Queue): boolean {
+    const millis = this.#millisUntilRun.get(capacity.node.id);
+    if (millis === undefined || this.#input.turnover === undefined) return false;
+    const endsBefore = (turnover * millis) / this.#input.turnover.windowMillis;
+    return queued.length + added + 1 > endsBefore * FILL;
   }
 
   /** A job that waits in a queue still comes before the lower priorities in other queues. */

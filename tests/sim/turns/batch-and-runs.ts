@@ -16,6 +16,7 @@ import { scriptCommand } from "../node/sim-task.ts";
 import { triggerProfile } from "../triggers/trigger-profile.ts";
 import { EPOCH_MILLIS } from "../world/sim-process.ts";
 import type { SimRandom } from "../world/sim-random.ts";
+import { ShortJobsAndRuns } from "./short-jobs-and-runs.ts";
 
 const NAME = "runs and a long queue take turns";
 const SCHEDULES = ["backup", "poll", "report"];
@@ -24,11 +25,13 @@ const EVERY_MILLIS = 100;
 const TURNS_MAX = 2;
 
 /** The worlds of the `turns` layer: many leader changes, and no other jobs. */
-export const turnsProfile = (random: SimRandom): NodeProfile => ({
-  ...triggerProfile(random),
-  jobCount: 0,
-  schedules: BatchAndRuns,
-});
+export function turnsProfile(random: SimRandom): NodeProfile {
+  const profile = { ...triggerProfile(random), jobCount: 0 };
+  if (random.chance(0.5)) return { ...profile, schedules: BatchAndRuns };
+  // A node that stands still keeps the jobs that were assigned ahead, however early that was.
+  const theme = { ...profile.theme, menu: ["transfer"] as const };
+  return { ...profile, theme, schedules: ShortJobsAndRuns };
+}
 
 /** Such jobs run one at a time, and are never assigned ahead. */
 const exclusiveSpec = (nodeId = "n1"): JobSpec =>
