@@ -6,6 +6,7 @@ import {
 } from "../../engine/documents/schedules/outcome-warnings.ts";
 import { orNull } from "../../engine/lib/result.ts";
 import { SUCCESS_LEVEL } from "../../engine/model/feature-level.ts";
+import { listedMachines } from "../../engine/model/machine-list.ts";
 import { outcomeRules } from "../schedules/outcome-rules.ts";
 import { storedDefinitions } from "../schedules/stored-definitions.ts";
 import { type Finding, fine, warning } from "./finding.ts";
@@ -35,7 +36,7 @@ export async function findSchedules({
 /** A moved project or virtual environment would otherwise show only at the next run. */
 function missingDirectories({ name, jobs }: ReviewedSchedule): readonly Finding[] {
   const paths = jobs.flatMap(({ spec: { here, machine, env } }) =>
-    machine === hostname() ? [here, env["VIRTUAL_ENV"] ?? ""] : [],
+    listedMachines(machine).includes(hostname()) ? [here, env["VIRTUAL_ENV"] ?? ""] : [],
   );
   const remedy = `correct the path in its file (nl schedule export ${name}), and apply that`;
   return [...new Set(paths)]

@@ -1,8 +1,10 @@
 import type { Client, Job, JobSelection } from "../../engine/client/client.ts";
+import { isJobId } from "../../engine/model/ids.ts";
 import { counted } from "../../engine/ui/view/format.ts";
 import { jobDisplayName } from "../../engine/ui/view/job-rows.ts";
 import { runDate } from "../../engine/ui/view/runs/run-text.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
+import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { jobPages } from "../jobs/select/job-pages.ts";
 import { readHistory } from "../schedules/read-history.ts";
@@ -28,7 +30,11 @@ export async function wholeSchedule(
   const mayMeanAll = isAll || (invocation.isGiven("since") && !follows);
   if (!name || other !== undefined || isOneRun || !mayMeanAll) return null;
   // The runs of a removed schedule can still be read.
-  if (!(await isPresent(client, name)) && !(await client.getRun(name, "")).ok) return null;
+  if (!(await isPresent(client, name)) && !(await client.getRun(name, "")).ok) {
+    if (!isAll || isJobId(name)) return null;
+    const hint = "list schedules with nl schedule ls; for a job, omit --all";
+    throw new UsageError(`--all reads the runs of a schedule, and none is named ${name}`, hint);
+  }
   if (isAll && !follows) return name;
   const remedy = follows ? "omit --follow" : "add --all";
   world.err(`nl: this is one run of ${name}; for all its runs, ${remedy}\n`);
@@ -48,7 +54,9 @@ export async function jobsOfSchedule(
   since: number,
 ): Promise<readonly NamedJob[]> {
   const listed: Job[] = [];
-  for await (const { jobs } of jobPages(client, { ...selection, withStanding: true })) {
+  // The state of an array is not that of its elements.
+  const { states = [], ...ofSteps } = selection;
+  for await (const { jobs } of jobPages(client, { ...ofSteps, withStanding: true })) {
     // An older server ignores the filter.
     const own = jobs.filter(({ schedule }) => schedule === selection.schedule);
     listed.push(
@@ -59,8 +67,8 @@ export async function jobsOfSchedule(
   const hasSteps = new Set(listed.map(jobDisplayName)).size > 1;
   const named: NamedJob[] = [];
   for (const step of listed) {
-    const { states = [] } = selection;
     for (const { id, job } of await expandArrays(client, { id: step.id, job: step }, { states })) {
+      if (states.length > 0 && !states.includes((job ?? step).state)) continue;
       named.push({ id, job, name: nameOf(step, job ?? step, hasSteps) });
     }
   }

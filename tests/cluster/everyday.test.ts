@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { mkdirSync, rmdirSync, symlinkSync } from "node:fs";
+import { hostname } from "node:os";
 import { processDriver } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
@@ -43,6 +44,23 @@ test("the logs of a schedule have every run and attempt, oldest first", async ()
   expect((await nl("logs scraper --all")).stderr).toContain("the jobs of 1 run have been deleted");
 });
 
+test("the filters of a schedule's logs select the elements of an array", async () => {
+  const run = "echo item $NL_ARRAY_INDEX; exit $NL_ARRAY_INDEX";
+  await apply("parts", { here: ".", run, array: { count: 2 } });
+  await nl("schedule run parts --wait");
+  const items = async (filter: string): Promise<readonly string[]> =>
+    (await nl(`logs parts --all ${filter}`)).stdout.match(/item \d/g) ?? [];
+
+  expect(await items("--state completed")).toEqual(["item 0"]);
+  expect(await items("--node n1")).toEqual(["item 0", "item 1"]);
+});
+
+test("the logs of a misspelt schedule lead to the list of schedules", async () => {
+  const { code, stderr } = await nl("logs scarper --all");
+
+  expect([code, stderr]).toEqual([2, expect.stringContaining("nl schedule ls")]);
+});
+
 test("a killed process is named wherever the run is read", async () => {
   await apply("web", { here: ".", run: "sleep 90 >/dev/null 2>&1 &" });
 
@@ -73,9 +91,13 @@ test("a new schedule names the link that it will not follow", async () => {
 test("nl doctor names a schedule whose directory is missing", async () => {
   mkdirSync(lab.path("project"));
   await apply("moved", { here: "project", run: "true" });
+  await apply("listed", { here: lab.path("project"), machine: [hostname(), "spare"], run: "true" });
   rmdirSync(lab.path("project"));
 
-  expect((await nl("doctor")).stdout).toMatch(/schedule moved: \S+project does not exist/);
+  const { stdout } = await nl("doctor");
+
+  expect(stdout).toMatch(/schedule listed: \S+project does not exist/);
+  expect(stdout).toMatch(/schedule moved: \S+project does not exist/);
 });
 
 test("nl ps and nl cancel lead to a one-time schedule", async () => {
