@@ -29,8 +29,7 @@ export async function wholeSchedule(
   const isOneRun = invocation.isGiven("date") || invocation.isGiven("flow");
   const mayMeanAll = isAll || (invocation.isGiven("since") && !follows);
   if (!name || other !== undefined || isOneRun || !mayMeanAll) return null;
-  // The runs of a removed schedule can still be read.
-  if (!(await isPresent(client, name)) && !(await client.getRun(name, "")).ok) {
+  if (!(await isKnown(client, name))) {
     if (!isAll || isJobId(name)) return null;
     const hint = "list schedules with nl schedule ls; for a job, omit --all";
     throw new UsageError(`--all reads the runs of a schedule, and none is named ${name}`, hint);
@@ -39,6 +38,11 @@ export async function wholeSchedule(
   const remedy = follows ? "omit --follow" : "add --all";
   world.err(`nl: this is one run of ${name}; for all its runs, ${remedy}\n`);
   return null;
+}
+
+/** The runs of a removed schedule can still be read. */
+async function isKnown(client: Client, name: string): Promise<boolean> {
+  return (await isPresent(client, name)) || (await client.getRun(name, "")).ok;
 }
 
 async function isPresent(client: Client, name: string): Promise<boolean> {

@@ -187,14 +187,18 @@ class AheadDraft {
       if (permanentObstacle(queue.capacity, demand) === null) best = queue;
     }
     if (best === undefined) return false;
-    const nodeId = best.capacity.node.id;
-    best.added += 1;
+    this.#add(job, best);
+    return true;
+  }
+
+  #add(job: QueuedJob, queue: Queue): void {
+    const nodeId = queue.capacity.node.id;
+    queue.added += 1;
     // The attempts of one plan start in the order of submission, so older jobs would pass the run.
-    if (job.anchor !== undefined) best.isOpen = false;
+    if (job.anchor !== undefined) queue.isOpen = false;
     this.#outrank(job);
     this.#addedOn.set(nodeId, (this.#addedOn.get(nodeId) ?? 0) + 1);
     this.#assignments.push({ jobId: job.id, number: 1, nodeId, cause: "first", isAhead: true });
-    return true;
   }
 
   #openTo(job: QueuedJob, queues: readonly Queue[]): readonly Queue[] {
