@@ -45,7 +45,7 @@ import { EARLIER_SUCCESS, type ScheduledRun } from "./scheduled-run.ts";
 /** These limit the size of a record. The first remarks are the most important ones. */
 const [REMARKS_MAX, NAMES_MAX] = [8, 16];
 
-const LASTING_KINDS: readonly Remark["kind"][] = ["earlier-need", "partial-rerun", "retried-rerun"];
+const PERSISTENT_KINDS: readonly Remark["kind"][] = ["earlier-need", "partial-rerun", "retried-rerun"];
 
 type Steps = readonly StepOutcome[];
 
@@ -110,7 +110,7 @@ const isSameRemark = (a: Remark, b: Remark): boolean =>
 /** What was known when the run started, and what a rerun has consumed, stay true whatever its result. */
 const startRemarks = (view: ClusterView, run: ScheduledRun): readonly Remark[] => [
   ...receivedRemarks(view, run),
-  ...(run.remarks ?? []).filter(({ kind }) => LASTING_KINDS.includes(kind)),
+  ...(run.remarks ?? []).filter(({ kind }) => PERSISTENT_KINDS.includes(kind)),
 ];
 
 function restored(
