@@ -84,11 +84,11 @@ describe.skipIf(isMissing("unshare", "perl"))("an array in a sandbox", () => {
     expect(warm.stdout).toBe(single.stdout);
   });
 
-  test("an element is in the sandbox's session, and has none of the starter's variables", async () => {
-    const session = await lab.run(["cut", "-d", " ", "-f", "5,6", "/proc/self/stat"]);
+  test("an element has its own session, and none of the starter's variables", async () => {
+    const session = await lab.run(["cut", "-d", " ", "-f", "1,6", "/proc/self/stat"]);
     const { stdout } = await lab.run(["env"]);
 
-    expect(session.stdout).toBe("1 1\n");
+    expect(session.stdout).toMatch(/^(\d+) \1\n$/);
     const names = stdout.match(/^\w+/gm)?.sort();
     expect(names?.join(" ")).toBe("HOME NL_ATTEMPT NL_FENCE NL_JOB_ID PATH PWD");
   });

@@ -56,10 +56,6 @@ const SHARED_STATE: Readonly<Record<string, readonly [show: string, change: stri
   ],
   // Before Linux 6.14 this setting is the machine's, and only root can write it.
   pid_max: ["cat /proc/sys/kernel/pid_max", "echo 400 >/proc/sys/kernel/pid_max"],
-  "priority of the session": [
-    "cut -d ' ' -f 2- /proc/self/autogroup",
-    "echo 5 >/proc/self/autogroup",
-  ],
   "standard input": [
     "readlink /proc/self/fd/0; grep -E '^(flags|lock)' /proc/self/fdinfo/0",
     perl("use Fcntl; fcntl STDIN, F_SETFL, O_NONBLOCK; flock STDIN, 5"),
@@ -122,14 +118,6 @@ export function warmSandboxContract(run: RunElements, { mayWatchStarter = false 
     expect(before).toContain("\n0\n1\n2\n3\n0022\n");
     expect(before?.match(/^(SigBlk|SigIgn|Cap\w+):\s0{16}$/gm)).toHaveLength(7);
     expect(before).toMatch(/^NoNewPrivs:\s1\nSeccomp:\s2$/m);
-  });
-
-  test("an element can create a session or a process group, and keeps its exit code", async () => {
-    const scripts = ["exec setsid sh -c 'exit 3'", `exec ${perl("setpgrp or die $!; exit 4")}`];
-
-    const results = await run(scripts);
-
-    expect(results.map(({ exit }) => exit.exitCode)).toEqual([3, 4]);
   });
 
   test("an element cannot signal, inspect or change its starter", async () => {

@@ -42,6 +42,7 @@ function isolationSettings(machine: FilterMachine, isolation: Isolation): readon
     tmp: isolation.tmpBytes,
     shm: isolation.shmBytes,
     loopback: Number(isolation.hasOwnNetwork),
+    backlog: Number(isolation.isBacklog),
     work: Number(isolation.work !== null),
     ...isolation.user,
   };

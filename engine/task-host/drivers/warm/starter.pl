@@ -165,9 +165,9 @@ sub spawn {
   return $pid if $pid;
   isolate() if $is_isolated;
   syscall($setting{chdir}, $directory) == 0 or die "$directory: $!\n";
-  # As in a new sandbox, the job leads no process group. In a leader, setsid(1) forks and exits 0.
+  # In a new sandbox, a job leads no session, so it can create one or a process group.
   syscall($setting{prctl}, PR_SET_PDEATHSIG, SIGKILL) == 0
-    and ($pid = syscall($is_isolated ? $setting{getpid} : $setting{setsid})) > 0
+    and ($pid = syscall($setting{backlog} ? $setting{getpid} : $setting{setsid})) > 0
     and syscall($setting{rt_sigprocmask}, SIG_UNBLOCK, $child_signal, 0, 8) == 0
     and syscall($setting{dup3}, $stdin, 0, 0) == 0
     and syscall($setting{dup3}, $stdout, 1, 0) == 1
@@ -272,7 +272,7 @@ sub clean_up {
   # Closed connections keep their ports for a minute.
   return 0 if $traffic && traffic() ne $no_traffic;
   return 0 if terminal_modes() ne $terminal_modes;
-  return 0 if session_priority() ne $session_priority;
+  return 0 if $setting{backlog} && session_priority() ne $session_priority;
   return 0 if $setting{work} && !eval { call "umount2", "/work", MNT_DETACH; 1 };
   for my $path (grep { state_of($_) ne $fresh{$_} } keys %scratch_bytes) {
     eval { call "umount2", $path, MNT_DETACH; mount_scratch($path) } or return 0;
