@@ -37,6 +37,8 @@ const PLAIN_PATHS = [
   /[. ]jobs\.name$/,
   /^History\.Get(History|Timeline) name$/,
   /^(Jobs\.ListJobs|Flows\.ListFlows|Flows\.SubmitFlow) name$/,
+  // A filter on a field of the summary, like the name.
+  /^Jobs\.ListJobs schedule$/,
   // Shared by all users on purpose: a key is a lock across the cluster.
   /spec\.concurrency\.key$/,
   // Another user's upload is answered like a missing one: `cmd/uploads/changed-files.test.ts`.
