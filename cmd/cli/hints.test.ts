@@ -68,3 +68,15 @@ test.each([
 ])("the timeout of %j leaves a command in its container: %p", async (fields, isLeft) => {
   expect(/in its container.*overlap/.test(await validated(fields))).toBe(isLeft);
 });
+
+test.each([
+  [{ command: ["/usr/bin/setsid", "./load.sh", "-w"] }, true],
+  [{ run: "cd app && exec setsid ./load.sh" }, true],
+  [{ command: ["bash", "-c", "setsid ./load.sh"] }, true],
+  [{ run: "setsid --wait ./load.sh" }, false],
+  [{ run: "setsid -fw ./load.sh" }, false],
+  [{ run: "setsid ./server & ./load.sh" }, false],
+  [{ run: "man setsid | head" }, false],
+])("setsid in %j can hide the exit code: %p", async (fields, isHidden) => {
+  expect((await validated(fields)).includes("use setsid --wait")).toBe(isHidden);
+});

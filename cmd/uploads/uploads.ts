@@ -4,7 +4,7 @@ import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import { eachJob, JOB_PARTS, mapping, STEP_PARTS } from "../../engine/documents/flows/each-job.ts";
 import { withStepDefaults } from "../../engine/documents/flows/step-defaults.ts";
 import {
-  containerWarnings,
+  commandWarnings,
   type FieldWarning,
   sharedFileWarnings,
   valueWarnings,
@@ -172,7 +172,7 @@ export class Uploads {
     const warnings = [
       ...valueWarnings(job, new Set(names)),
       ...(isDefaults ? [] : sharedFileWarnings(whole, flow)),
-      ...(isDefaults ? [] : containerWarnings(whole, flow)),
+      ...(isDefaults ? [] : commandWarnings(whole, flow)),
     ];
     if (path[0] !== "schedules") return warnings;
     const upload = this.#directories.get(String(whole["upload"]))?.path ?? null;

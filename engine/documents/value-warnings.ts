@@ -49,16 +49,28 @@ export function sharedFileWarnings(job: Fields, outer: Fields): FieldWarning[] {
   return [{ field: [field], sentence }];
 }
 
-/** A timeout stops only Docker's client. `job` and `outer` are as for `sharedFileWarnings`. */
-export function containerWarnings(job: Fields, outer: Fields): FieldWarning[] {
-  if (!job["timeout"] && !outer["timeout"]) return [];
+/** Commands whose work can outlast them. `job` and `outer` are as for `sharedFileWarnings`. */
+export function commandWarnings(job: Fields, outer: Fields): FieldWarning[] {
   const field = job["run"] === undefined ? "command" : "run";
-  const script = [job[field] ?? []].flat().join(" ").replaceAll("\\\n", " ");
-  if (!script.split(/[\n;|&]/).some(isUnlimitedInContainer)) return [];
-  const sentence =
-    "after the timeout, the command can continue in its container, and a retry or the next run " +
-    "can overlap it; limit it there too: docker exec CONTAINER timeout SECONDS COMMAND";
-  return [{ field: [field], sentence }];
+  const script = [job[field] ?? []].flat().join(" ").replaceAll("\\\n", " ").trim();
+  const commands = script.split(/[\n;|&]/);
+  const sentences: string[] = [];
+  // A timeout stops only Docker's client.
+  if ((job["timeout"] || outer["timeout"]) && commands.some(isUnlimitedInContainer)) {
+    sentences.push(
+      "after the timeout, the command can continue in its container, and a retry or the next run " +
+        "can overlap it; limit it there too: docker exec CONTAINER timeout SECONDS COMMAND",
+    );
+  }
+  if (isSetsidWithoutWait(commands.at(-1) ?? ""))
+    sentences.push("setsid can exit with 0 although its command fails; use setsid --wait");
+  return sentences.map((sentence) => ({ field: [field], sentence }));
+}
+
+/** setsid(1) forks if it leads a process group, as the last command of a job can. */
+function isSetsidWithoutWait(command: string): boolean {
+  const options = /^\s*(?:\S+ -\w*c )?(?:exec )?(?:\S*\/)?setsid((?: +-\S+)*) /.exec(command)?.[1];
+  return options !== undefined && !options.includes("w");
 }
 
 function isUnlimitedInContainer(command: string): boolean {

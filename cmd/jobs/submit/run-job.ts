@@ -1,7 +1,7 @@
 import type { Client, Job, Submission } from "../../../engine/client/client.ts";
 import { idFromKey, KEY_LENGTH_MAX } from "../../../engine/documents/jobs/id-from-key.ts";
 import { validateSpec } from "../../../engine/documents/jobs/spec-rules.ts";
-import { containerWarnings } from "../../../engine/documents/value-warnings.ts";
+import { commandWarnings } from "../../../engine/documents/value-warnings.ts";
 import { isJobId, type JobId, mintJobId } from "../../../engine/model/ids.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { bunRandom } from "../../../engine/node/bun-platform.ts";
@@ -119,7 +119,7 @@ export async function completeSpec(
   await noteDeletedDependencies(whole, client, world);
   warnOfSharedFiles(whole, { invocation, world });
   const timed = { command: whole.command, timeout: invocation.text("timeout") };
-  for (const { sentence } of containerWarnings(timed, {})) world.err(`warning: ${sentence}\n`);
+  for (const { sentence } of commandWarnings(timed, {})) world.err(`warning: ${sentence}\n`);
   if (path === null) return whole;
   const packed = orReject(validateSpec({ ...whole, upload: await uploads.pack(path) }));
   uploads.noteContents(packed);

@@ -45,7 +45,11 @@ import { EARLIER_SUCCESS, type ScheduledRun } from "./scheduled-run.ts";
 /** These limit the size of a record. The first remarks are the most important ones. */
 const [REMARKS_MAX, NAMES_MAX] = [8, 16];
 
-const PERSISTENT_KINDS: readonly Remark["kind"][] = ["earlier-need", "partial-rerun", "retried-rerun"];
+const PERSISTENT_KINDS: readonly Remark["kind"][] = [
+  "earlier-need",
+  "partial-rerun",
+  "retried-rerun",
+];
 
 type Steps = readonly StepOutcome[];
 
