@@ -3,9 +3,9 @@ import { basename, dirname, join, resolve } from "node:path";
 import { succeeds } from "../../engine/lib/result.ts";
 import { defaultSizeLimit } from "../../engine/model/blobs/store-limits.ts";
 import type { NodeConfig } from "../../engine/model/node/node-config.ts";
-import { isNodeEnvironment, nodeEnvironment } from "../../engine/model/node/runtime-environment.ts";
+import { missingEnvironment } from "../../engine/model/node/runtime-environment.ts";
 import { bunLogger, type NodeLogger } from "../../engine/node/bun-platform.ts";
-import { isWorkerOnly } from "../../engine/node/known-servers.ts";
+import { isWorkerOnly, personalOwner } from "../../engine/node/known-servers.ts";
 import { LogCopy } from "../../engine/node/node-log.ts";
 import type { RunningNode } from "../../engine/node/server.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
@@ -88,8 +88,7 @@ async function runAgent(typed: Invocation, world: World): Promise<number> {
     fields: {},
     isTerminal: world.errIsTerminal,
   });
-  // The runtime reads its options only at startup. `nl up` sets them; systemd and users do not.
-  if (!isNodeEnvironment(world.env)) world.restart(nodeEnvironment(world.env));
+  restartWithRuntimeOptions(given, world);
   if (given !== null) await joinOrMove(given, invocation, world);
   hideJoinSecret(invocation, world);
   for (const warning of warnings) logger.log("warn", warning);
@@ -100,6 +99,13 @@ async function runAgent(typed: Invocation, world: World): Promise<number> {
   } finally {
     await ephemeral?.remove();
   }
+}
+
+/** The runtime reads its options only at startup. `nl up` sets them; systemd and users do not. */
+function restartWithRuntimeOptions(directory: string | null, world: World): void {
+  const isPersonal = directory !== null && personalOwner(directory) !== null;
+  const env = missingEnvironment(world.env, { isPersonal });
+  if (env !== null) world.restart(env);
 }
 
 /** A member that restarted with an empty log would break its Raft promises to the others. */

@@ -40,6 +40,8 @@ export type RemoteExecutorOptions = {
   readonly onRejected: (rejection: NlError) => void;
   /** Only for a temporary worker. */
   readonly departure?: Departure | undefined;
+  /** How long a poll for work waits while the node has no task. New work ends it at once. */
+  readonly idlePollMillis?: number | undefined;
   readonly settings: ExecutorSettings;
 };
 
@@ -191,7 +193,8 @@ export class RemoteExecutor {
     if (this.#isListening || !this.#isReady()) return;
     if (changeableOf(this.#options.registration) !== this.#reportedSettings) this.#register();
     this.#isListening = true;
-    this.#beat(this.#options.settings.heartbeatMillis, (isNew) => {
+    const { settings, idlePollMillis = settings.heartbeatMillis } = this.#options;
+    this.#beat(this.isBusy ? settings.heartbeatMillis : idlePollMillis, (isNew) => {
       this.#isListening = false;
       // An immediate response with nothing new means that its orders are already in progress.
       if (isNew) this.#listenAgain();

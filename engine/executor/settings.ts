@@ -33,3 +33,10 @@ export const EXECUTOR_DEFAULTS: ExecutorSettings = {
   finishedKept: 500_000,
   finishedKeptMillis: 7 * 24 * 3_600_000,
 };
+
+/**
+ * A machine can have many personal workers, which are mostly idle. A lease is two polls old when it is
+ * renewed, so a poll must take less than half of it.
+ */
+export const personalPollMillis = ({ termAfterMillis }: ExecutorSettings): number =>
+  Math.floor(termAfterMillis / 3);

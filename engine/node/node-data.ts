@@ -22,11 +22,13 @@ import type { Timers } from "../platform/timers.ts";
 import { BlobFiles } from "../storage/job-data/blob-files.ts";
 import { ScrubFile } from "../storage/job-data/scrub-file.ts";
 import { UploadFiles } from "../storage/job-data/upload-files.ts";
-import { packKeyOf } from "./known-servers.ts";
+import { packKeyOf, personalOwner } from "./known-servers.ts";
 import type { NodeParts } from "./server.ts";
 
 /** A worker node has no replica that could tell it when to ask for orders. */
 const WORKER_POLL_MILLIS = 2_000;
+/** Its orders only free its owner's disk, and a machine can have many such workers. */
+const PERSONAL_POLL_MILLIS = 10_000;
 
 type Options = Pick<NodeParts, "identity" | "directory" | "config" | "disk" | "logger"> & {
   readonly clock: Clock;
@@ -83,7 +85,8 @@ export function createNodeData(options: Options): NodeData {
   });
   const servers = options.servers ?? (() => []);
   const isServer = options.servers === null;
-  const settings = { ...BLOB_DEFAULTS, ...(isServer ? {} : { pollMillis: WORKER_POLL_MILLIS }) };
+  const pollMillis = personalOwner(directory) === null ? WORKER_POLL_MILLIS : PERSONAL_POLL_MILLIS;
+  const settings = { ...BLOB_DEFAULTS, ...(isServer ? {} : { pollMillis }) };
   const shared = { ...options, store, control: createBlobControl(nodeId, call), settings, servers };
   const keeper: BlobKeeper = new BlobKeeper({
     ...shared,

@@ -9,6 +9,7 @@ import { createWorkerApi, type WorkerApiOptions } from "../api/pipeline/worker-a
 import { preferRelay } from "../blobs/prefer-relay.ts";
 import { Departure } from "../executor/departure.ts";
 import { RemoteExecutor } from "../executor/remote-executor.ts";
+import { personalPollMillis } from "../executor/settings.ts";
 import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import { NOBODY } from "../model/ids.ts";
 import { nodeLabels } from "../model/node/node-labels.ts";
@@ -68,7 +69,7 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
   const anyServer = new AnyServer({
     credentials: channelOf(tls),
     servers: () => servers.list,
-    callMillis: config.workerHeartbeatMillis + CALL_MILLIS,
+    callMillis: idlePollMillis(parts) + CALL_MILLIS,
   });
   const failed = Promise.withResolvers<Awaited<RunningNode["failed"]>>();
   const call: CallServer = (path, request) => anyServer.call(path, request);
@@ -90,6 +91,7 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
   const departure = createDeparture(parts, platform);
   const executor = new RemoteExecutor({
     departure,
+    idlePollMillis: idlePollMillis(parts),
     ...executing(parts, call),
     taskHost: store.withJobData(parts.worker),
     ...platform,
@@ -253,3 +255,10 @@ const registrationOf = (
   featureLevel: FEATURE_LEVEL,
   version,
 });
+
+function idlePollMillis({ directory, config }: Pick<NodeParts, "directory" | "config">): number {
+  const settings = executorSettings(config);
+  return personalOwner(directory) === null
+    ? settings.heartbeatMillis
+    : Math.max(settings.heartbeatMillis, personalPollMillis(settings));
+}

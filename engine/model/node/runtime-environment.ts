@@ -45,6 +45,9 @@ const SIZE_SETTINGS: Record<keyof typeof SPEED_SETTINGS, string> = {
  */
 const COMPILER_SETTINGS = { BUN_JSC_thresholdForFTLOptimizeAfterWarmUp: "1000000" } as const;
 
+/** On a mostly idle personal worker, the optimizing compilers would take a third of the CPU time. */
+const PERSONAL_SETTINGS = { BUN_JSC_useDFGJIT: "0" } as const;
+
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /** The environment of a node process. The user's values win, except for runtime options. */
@@ -61,3 +64,13 @@ export function taskHostEnvironment(own: Environment): Record<string, string | u
 /** Whether this environment already has the runtime settings of a node. */
 export const isNodeEnvironment = (own: Environment): boolean =>
   Object.keys({ ...IDLE_SETTINGS, ...SPEED_SETTINGS }).every((name) => own[name] !== undefined);
+
+/** The environment with which an agent has to restart, or null if it already has its settings. */
+export function missingEnvironment(
+  own: Environment,
+  node: { readonly isPersonal: boolean },
+): Environment | null {
+  const further = node.isPersonal ? PERSONAL_SETTINGS : {};
+  const isSet = isNodeEnvironment(own) && Object.keys(further).every((name) => name in own);
+  return isSet ? null : { ...further, ...nodeEnvironment(own) };
+}

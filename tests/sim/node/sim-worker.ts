@@ -1,5 +1,6 @@
 import type { Departure } from "../../../engine/executor/departure.ts";
 import { RemoteExecutor } from "../../../engine/executor/remote-executor.ts";
+import { personalPollMillis } from "../../../engine/executor/settings.ts";
 import { ok } from "../../../engine/lib/result.ts";
 import type { NodeLabels } from "../../../engine/model/constraints.ts";
 import type { NlError } from "../../../engine/model/error-code.ts";
@@ -148,6 +149,7 @@ export class SimWorker {
         if (temporary !== undefined) return temporary.onRejected();
         throw new PropertyViolated("members stay", `${nodeId} is rejected: ${message}`);
       },
+      idlePollMillis: personal && personalPollMillis(EXECUTOR_SETTINGS),
       settings: EXECUTOR_SETTINGS,
     }).start();
   }
