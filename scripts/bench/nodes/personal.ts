@@ -26,6 +26,8 @@ const WORKERS = 20;
 const JOBS = Number(process.env["NL_BENCH_JOBS"] ?? 1_000);
 const CPU_RATIO_MAX = 1.1;
 const PARALLEL_STARTS = 3;
+/** A process is not idle until the runtime has collected the garbage of its start (`IDLE_SETTINGS`). */
+const STARTUP_MILLIS = 80_000;
 
 type Worker = UpCluster["nodes"][number];
 
@@ -57,6 +59,10 @@ export async function benchPersonal(lab: Lab, options: BenchOptions): Promise<vo
   const workers = await Promise.all(
     users.map((user) => turns.take(() => startPersonal(bench, user))),
   );
+  const [starting] = await Promise.all([
+    measure({ ...bench, rounds: 1 }, workers),
+    Bun.sleep(STARTUP_MILLIS),
+  ]);
   await runMap(bench);
   const during = await measure(bench, workers);
   const [personalSize, ordinarySize] = [median(workers.map(megabytes)), megabytes(ordinary)];
@@ -64,7 +70,7 @@ export async function benchPersonal(lab: Lab, options: BenchOptions): Promise<vo
   const after = await measure(bench, []);
 
   console.log(`${count} idle personal workers; maps of ${JOBS} items; CPU in ms per job`);
-  const rows = Object.entries({ before, during, after }).flatMap(([phase, samples]) =>
+  const rows = Object.entries({ before, starting, during, after }).flatMap(([phase, samples]) =>
     samples.map(({ total, own }) => [phase, millis(total), millis(own)]),
   );
   console.log(table([["", "total", "in personal workers"], ...rows]));
