@@ -71,10 +71,11 @@ function admitSmall(
   keepsExplicit: boolean,
 ): Result<Admitted, NlError> {
   const key = asBuffer(bytes).toString("latin1");
+  makeRoom();
   const known = remembered.get(key);
   if (known?.defaults === defaults && known.keepsExplicit === keepsExplicit) return ok(known);
   const admitted = admitUncached(bytes, defaults, keepsExplicit);
-  if (admitted.ok) remember(key, admitted.value);
+  if (admitted.ok) remembered.set(key, admitted.value);
   return admitted;
 }
 
@@ -95,14 +96,12 @@ export const tooNew = (level: number, featureLevel: number): NlError =>
     "upgrade every node, or remove the newer fields: nl help upgrades",
   );
 
-function remember(key: string, canonical: Admitted): void {
-  if (isFull("admittedSpecs", remembered.size)) {
-    for (const oldest of remembered.keys()) {
-      remembered.delete(oldest);
-      break;
-    }
+/** Runs before each lookup, so that a lowered limit also applies to specs that are already known. */
+function makeRoom(): void {
+  while (isFull("admittedSpecs", remembered.size)) {
+    const [oldest = ""] = remembered.keys();
+    remembered.delete(oldest);
   }
-  remembered.set(key, canonical);
 }
 
 function admitUncached(
