@@ -62,7 +62,7 @@ const CALL_MILLIS = 5_000;
 const DRAIN_CALLS_MILLIS = 1_000;
 
 export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
-  const { config, directory, disk } = parts;
+  const { directory, disk } = parts;
   const platform = { clock: bunClock(), timers: bunTimers(), random: bunRandom() };
   const tls = holdCertificates(parts, platform.clock);
   const servers = new KnownServers(directory);
