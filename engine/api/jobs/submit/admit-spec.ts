@@ -71,7 +71,7 @@ function admitSmall(
   keepsExplicit: boolean,
 ): Result<Admitted, NlError> {
   const key = asBuffer(bytes).toString("latin1");
-  makeRoom();
+  evictOldest();
   const known = remembered.get(key);
   if (known?.defaults === defaults && known.keepsExplicit === keepsExplicit) return ok(known);
   const admitted = admitUncached(bytes, defaults, keepsExplicit);
@@ -97,7 +97,7 @@ export const tooNew = (level: number, featureLevel: number): NlError =>
   );
 
 /** Runs before each lookup, so that a lowered limit also applies to specs that are already known. */
-function makeRoom(): void {
+function evictOldest(): void {
   while (isFull("admittedSpecs", remembered.size)) {
     const [oldest = ""] = remembered.keys();
     remembered.delete(oldest);
