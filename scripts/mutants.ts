@@ -20,21 +20,8 @@ const STARTS_APART = 100_000;
 /** A copy that runs longer than this has stopped making progress. */
 const TIMEOUT_MILLIS = 600_000;
 const COPIED = [
-  ...[
-    "cmd",
-    "engine",
-    "proto",
-    "tests/sim",
-    "tests/lineage",
-    "tests/disk",
-    "tests/mail",
-    "tests/uploads",
-    "tests/cluster/harness",
-    "tests/faults/loop-disk.ts",
-    "tests/support",
-    "tests/mutants/hunt.ts",
-  ],
-  ...["package.json", "tsconfig.json"],
+  ...["cmd", "engine", "tui", "proto", "scripts", "tests"],
+  ...["package.json", "tsconfig.json", "bunfig.toml"],
 ];
 
 const { values, positionals } = parseWords({
@@ -111,7 +98,8 @@ async function catchesOf(directory: string, { id, detectedBy }: Mutant): Promise
     stdout: "ignore",
     stderr: "pipe",
   });
-  const failed = /^\(fail\) (.*)$/m.exec(await child.stderr.text());
+  // A failed setup has no name, and says nothing about the mutant.
+  const failed = /^\(fail\) (?!.*\(unnamed\))(.*)$/m.exec(await child.stderr.text());
   const isKilled = (await child.exited) !== 0 && failed !== null;
   return [{ from: 0, tried: 1, seed: isKilled ? 0 : null, why: failed?.[1] ?? "" }];
 }

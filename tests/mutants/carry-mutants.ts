@@ -52,11 +52,16 @@ export const CARRY_MUTANTS: readonly Mutant[] = [
     find: "if (!canStoreResult(state, run)) {",
     replace: "if (!run.carry.mayStore) {",
   }),
-  mutant("C4", "the backfill of an old day stores its result", {
-    file: CARRY,
-    find: 'const mayStore = cursor.kind === "present" && ',
-    replace: "const mayStore = ",
-  }),
+  mutant(
+    "C4",
+    "the backfill of an old day stores its result",
+    {
+      file: CARRY,
+      find: 'const mayStore = cursor.kind === "present" && ',
+      replace: "const mayStore = ",
+    },
+    { file: CARRY, find: "!isPassedBackfill(view, run) &&", replace: "" },
+  ),
   mutant("C5", "a former owner's run stores its result", {
     file: CARRY,
     find: "carrier.principal !== history?.principal",
