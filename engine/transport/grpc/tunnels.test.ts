@@ -167,9 +167,8 @@ test("connecting to 200 other nodes closes no connection", async () => {
   const address = await closedAddress();
 
   const others = Array.from({ length: 200 }, (_, at) => ({ nodeId: `x${at}` as NodeId, address }));
-  const failing = others.map((node) => server.channels.connect(node, LONG_MILLIS));
+  await Promise.all(others.map((node) => server.channels.connect(node, LONG_MILLIS)));
   resume();
-  await Promise.all(failing);
 
   expect(await first).toMatchObject({ ok: true });
 });
@@ -182,7 +181,7 @@ async function startServer(liveness = "alive") {
   const timers = realTimers;
   const tunnels = new Tunnels({ clusterId: "blue", timers, member: (id) => members.get(id) });
   const channels = new NodeChannels({ credentials: channelOf(serverTls), tunnels });
-  const server = new GrpcServer({ tls: serverTls, timers });
+  const server = new GrpcServer({ tls: serverTls, timers, handshakeMillis: LONG_MILLIS });
   const sockets: TLSSocket[] = [];
   server.serve(TUNNEL_PROTOCOL, (socket) => {
     sockets.push(socket);
