@@ -242,13 +242,10 @@ test("logout ends that session on every server, and nothing else", async () => {
 test("a user at the limit loses no listed credential, and blocks nobody", async () => {
   const vera = await issued("vera", "viewer");
   const made: string[] = [vera.id];
-  // On a busy machine, a token can be recorded after its call has timed out.
-  let unknownCount = 0;
   // Concurrently: none of a batch has been applied when the next one is checked.
   for (let batch = 0; batch < 6; batch++) {
     const answers = await Promise.all(Array.from({ length: 100 }, () => tokenOf(vera.client)));
     made.push(...answers.flatMap((answer) => (answer.ok ? [`token/${answer.value.tokenId}`] : [])));
-    unknownCount += answers.filter((one) => !one.ok && one.error.code === "indefinite").length;
   }
 
   value(await vera.client.revokeCredential(made.at(-1) ?? ""));
@@ -256,11 +253,14 @@ test("a user at the limit loses no listed credential, and blocks nobody", async 
   made.push(`certificate/${value(await renew(vera.client)).serial}`);
   made.push((await issued("vera", "viewer")).id);
 
-  expect(rejected).toMatchObject({ error: { message: expect.stringContaining("vera") } });
+  const limit = 440;
+  const message = expect.stringContaining(`vera has reached the limit of ${limit} `);
+  expect(rejected).toMatchObject({ error: { message } });
   const { credentials } = value(await vera.client.listCredentials());
   const listed = new Set(credentials.map(({ id }) => id));
   expect(made.filter((id) => !listed.has(id))).toEqual([]);
-  expect(credentials.length - made.length).toBeLessThanOrEqual(unknownCount);
+  // `made` can be shorter, because a call that timed out and was retried has created two tokens.
+  expect(credentials.length).toBe(limit + 2);
   expect(await tokenOf(admin)).toMatchObject({ ok: true });
 });
 
