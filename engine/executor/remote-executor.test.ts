@@ -275,3 +275,18 @@ test("repeats a start that timed out before it reached the task host", () => {
 
   expect(cluster.attempt(`${JOB}.1`)?.state).toBe("exited");
 });
+
+test.each([0, 1_000])("after a stop %d ms into a poll, jobs wait for the next agent", (millis) => {
+  cluster.world.advance(millis);
+  executor.stop();
+  executor.announceStop(() => {});
+  cluster.world.advance(2 * HOP_MILLIS);
+
+  cluster.submit(JOB);
+  cluster.world.advance(60_000);
+  expect(cluster.leadingNode().replica.view.attemptsOf(JOB as JobId)).toEqual([]);
+
+  agent().start();
+  cluster.world.advance(2_000);
+  expect(cluster.job(JOB)?.state).toBe("completed");
+});

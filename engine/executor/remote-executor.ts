@@ -103,6 +103,13 @@ export class RemoteExecutor {
     this.#options.taskHost.stop();
   }
 
+  /** Call after `stop`. The leader would otherwise assign jobs until it notices the silence. */
+  announceStop(done: () => void): void {
+    const { link, nodeId } = this.#options;
+    if (this.#isRegistered) link.holdTasks({ nodeId, tasks: [], agent: null }, () => done());
+    else done();
+  }
+
   /** Whether a leader is acknowledging heartbeats, so that this node may start attempts. */
   get isLed(): boolean {
     const { clock, settings } = this.#options;

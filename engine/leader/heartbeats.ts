@@ -62,6 +62,13 @@ export class Heartbeats {
     this.#take({ nodeId, done, isUrgent });
   }
 
+  /** Answers a poll that has waited. Its agent may have announced its stop meanwhile. */
+  finishPoll(beat: HostBeat, done: Done<HeartbeatAnswer, NlError>): void {
+    const { nodeId } = beat;
+    if (this.#nodes.isAgentDown(nodeId)) this.#take({ nodeId, done, isUrgent: true });
+    else this.receiveFromWorker(beat, true, done);
+  }
+
   onNodeRemoved(nodeId: NodeId): void {
     this.#granted.delete(nodeId);
   }

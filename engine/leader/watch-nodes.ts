@@ -11,7 +11,7 @@ type Heard = {
   atMillis: number;
   readonly beat: Heartbeat | null;
   /**
-   * The last contact came from the task host: its tasks keep running, but no new ones can start.
+   * The last contact came from the task host, or from an agent that stops. No new tasks can start.
    */
   readonly isAgentDown: boolean;
 };
@@ -57,6 +57,10 @@ export class WatchNodes {
     const beat = this.#heard.get(nodeId)?.beat ?? null;
     this.#heard.set(nodeId, { atMillis: this.#now(), beat, isAgentDown: true });
     if (!this.#suspects.has(nodeId)) this.#refreshSuspects();
+  }
+
+  isAgentDown(nodeId: NodeId): boolean {
+    return this.#heard.get(nodeId)?.isAgentDown === true;
   }
 
   /** A registration also counts as contact. */
@@ -178,7 +182,7 @@ export class WatchNodes {
     for (const node of replica.view.nodes.values()) {
       if (!node.registered) continue;
       const isSilent = this.#silentMillis(node.id) >= settings.suspectMillis;
-      if (isSilent || this.#heard.get(node.id)?.isAgentDown) suspects.add(node.id);
+      if (isSilent || this.isAgentDown(node.id)) suspects.add(node.id);
     }
     const isSame =
       suspects.size === this.#suspects.size && [...suspects].every((id) => this.#suspects.has(id));

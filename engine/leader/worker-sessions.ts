@@ -3,6 +3,7 @@ import { err, ok } from "../lib/result.ts";
 import type { NlError } from "../model/error-code.ts";
 import type { NodeId } from "../model/ids.ts";
 import type { Done } from "../platform/completion.ts";
+import type { HeartbeatAnswer } from "../platform/control-link.ts";
 import type { HostBeat } from "../platform/host-link.ts";
 import type { Orders } from "../platform/leader-calls.ts";
 import type { Fact } from "../state/fact.ts";
@@ -44,10 +45,11 @@ export class WorkerSessions {
   receive(beat: HostBeat, done: Done<Orders, NlError>): void {
     const waitMillis = beat.agent?.waitMillis ?? 0;
     const isUrgent = beat.agent !== null && (waitMillis === 0 || !this.#isSteady(beat));
-    this.#request(beat, { isUrgent }, (answer) => {
+    const respond = this.#withOrders(beat, (answer) => {
       if (answer.ok && waitMillis > 0 && canWait(answer.value)) this.#wait(beat, waitMillis, done);
       else done(answer);
     });
+    this.#heartbeats.receiveFromWorker(beat, isUrgent, respond);
   }
 
   onFacts(facts: readonly Fact[]): void {
@@ -73,12 +75,8 @@ export class WorkerSessions {
     );
   }
 
-  #request(
-    beat: HostBeat,
-    { isUrgent }: { readonly isUrgent: boolean },
-    done: Done<Orders, NlError>,
-  ): void {
-    this.#heartbeats.receiveFromWorker(beat, isUrgent, (answer) => {
+  #withOrders(beat: HostBeat, done: Done<Orders, NlError>): Done<HeartbeatAnswer, NlError> {
+    return (answer) => {
       if (!answer.ok || !answer.value.granted) {
         done(answer.ok ? ok(NOT_GRANTED) : answer);
         return;
@@ -88,7 +86,7 @@ export class WorkerSessions {
       // The node repeats its tasks in every heartbeat until the log shows them.
       for (const call of reportCalls(reports)) this.#reports.receive(call, () => {});
       done(ok({ ...orders, granted: true, exemption: answer.value.exemption }));
-    });
+    };
   }
 
   #wait(beat: HostBeat, millis: number, done: Done<Orders, NlError>): void {
@@ -97,7 +95,7 @@ export class WorkerSessions {
     const finish = (): void => {
       cancel();
       if (this.#leadership.hasEnded) done(err(noLeader()));
-      else this.#request(beat, { isUrgent: true }, done);
+      else this.#heartbeats.finishPoll(beat, this.#withOrders(beat, done));
     };
     this.#waiting.set(nodeId, [...(this.#waiting.get(nodeId) ?? []), finish]);
   }

@@ -134,11 +134,20 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
       disk.stop();
       stopping.abort();
       tunnels.stop();
-      await server.stop(DRAIN_CALLS_MILLIS);
+      await Promise.all([announceStop(executor, platform), server.stop(DRAIN_CALLS_MILLIS)]);
       anyServer.close();
       link.close();
     },
   };
+}
+
+/** A cluster that is down delays the stop only briefly. */
+async function announceStop(executor: RemoteExecutor, { timers }: Platform): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const cancel = timers.after(DRAIN_CALLS_MILLIS, resolve);
+  executor.announceStop(resolve);
+  await promise;
+  cancel();
 }
 
 const createDeparture = ({ directory, config }: WorkerParts, { clock }: Platform) =>
