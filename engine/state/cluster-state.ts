@@ -194,6 +194,8 @@ export type NodeRecord = {
   readonly isPromoted?: boolean | undefined;
   /** The longer `keep-jobs` of a removed server. It applies until this server's own changes. */
   readonly adoptedKeepMillis?: number | undefined;
+  /** The same for `backup-keep`. */
+  readonly adoptedBackupKeep?: number | undefined;
   /** `user/NAME`, for a personal worker. It comes from the join token, and never changes. */
   readonly owner?: string | undefined;
 };

@@ -43,7 +43,7 @@ export const BUCKET_MUTANTS: readonly Mutant[] = [
   }),
   mutant("OS5", "the leader's backup-keep applies alone", {
     file: `${DIRECTORY}/object-store-term.ts`,
-    find: "Math.max(backups.keep, ...others)",
+    find: "Math.max(backups.keep, ...others, ...adopted)",
     replace: "backups.keep",
   }),
   // Copies and backups reach a working location.

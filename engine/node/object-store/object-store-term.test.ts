@@ -2,13 +2,15 @@ import { expect, test } from "bun:test";
 import { setImmediate as settle } from "node:timers/promises";
 import { BLOB_DEFAULTS } from "../../blobs/settings.ts";
 import { ok } from "../../lib/result.ts";
+import type { NodeLabels } from "../../model/constraints.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
+import { backupName, objectName } from "../../model/node/object-store-settings.ts";
 import type { ObjectStorage } from "../../platform/blob-store.ts";
 import { FakeWorld } from "../../replica/testing/fake-world.ts";
 import type { Command } from "../../state/command.ts";
-import { TestCluster } from "../../state/testing/test-cluster.ts";
+import { node, nodeInfo, TestCluster } from "../../state/testing/test-cluster.ts";
 import { ObjectStoreTerm } from "./object-store-term.ts";
-import { STORE_TIMES } from "./store-context.ts";
+import { type ConfiguredStore, STORE_TIMES } from "./store-context.ts";
 
 type Options = ConstructorParameters<typeof ObjectStoreTerm>[0];
 
@@ -29,11 +31,22 @@ async function givesUp(isDownAt: (seconds: number) => boolean): Promise<boolean>
       yield* await respond().then(() => []);
     },
   };
+  const backups = { recipients: [], everyMillis: 1, keep: 1 };
+  return (await lead(world, cluster, { storage, backups })).includes("copies");
+}
+
+/** Lets n1 lead for two minutes. Returns the abilities for which it wanted a successor. */
+async function lead(
+  world: FakeWorld,
+  cluster: TestCluster,
+  store: Pick<ConfiguredStore, "storage" | "backups">,
+): Promise<readonly string[]> {
   const needs: string[] = [];
   const options = {
     ...world,
     nodeId: "n1",
-    store: { url: "s3://bucket", storage, backups: { recipients: [], everyMillis: 1, keep: 1 } },
+    store: { url: "s3://bucket", ...store },
+    saveBackup: async () => "",
     replica: {
       view: cluster.state,
       time: world.clock.now,
@@ -53,7 +66,7 @@ async function givesUp(isDownAt: (seconds: number) => boolean): Promise<boolean>
     await settle();
   }
   term.stop();
-  return needs.includes("copies");
+  return needs;
 }
 
 test("a leader that keeps failing at object storage hands over", async () => {
@@ -64,3 +77,43 @@ test("a leader that keeps failing at object storage hands over", async () => {
 test("short outages of the service do not move leadership", async () => {
   expect(await givesUp((seconds) => seconds % 12 < 7)).toBe(false);
 });
+
+test.each([
+  ["with the same setting", [2, 2], 5],
+  ["with its first store setting", [null, 2], 5],
+  ["with a new setting", [2, 3], 3],
+] as const)(
+  "after the server with backup-keep 5 has left, one %s",
+  async (_, [first, keep], kept) => {
+    const cluster = new TestCluster({ nodes: 2, featureLevel: FEATURE_LEVEL });
+    const restart = (number: number, count: number | null): void => {
+      const labels: NodeLabels = count === null ? {} : { "nl.store/backup-keep": `${count}` };
+      cluster.run({
+        kind: "register-node",
+        node: nodeInfo(number, { labels, featureLevel: FEATURE_LEVEL }),
+      });
+    };
+    const names = new Set(
+      [1, 2, 3, 4, 5, 6].map((index) => backupName(index, "2030-01-01T00:00:00Z")),
+    );
+    const storage: ObjectStorage = {
+      read: async () => null,
+      write: async () => {},
+      remove: async (url) => void names.delete(objectName(url)),
+      async *list(url) {
+        if (url.endsWith("/backups"))
+          yield* [...names].map((name) => ({ url: `${url}/${name}`, sizeBytes: 1 }));
+      },
+    };
+    restart(1, first);
+    restart(2, 5);
+
+    cluster.run({ kind: "leave-node", nodeId: node(2), deadlineMillis: 0 });
+    cluster.run({ kind: "forget-node", nodeId: node(2) });
+    restart(1, keep);
+    const backups = { recipients: ["age1"], everyMillis: 60_000, keep };
+    await lead(new FakeWorld(), cluster, { storage, backups });
+
+    expect(names.size).toBe(kept);
+  },
+);

@@ -10,7 +10,7 @@ import {
   storedAtLevel,
   UNUSED_OBJECT_STORE,
 } from "../../state/blobs/object-store.ts";
-import type { StoreAbility } from "../../state/blobs/store-settings.ts";
+import { publishedSettings, type StoreAbility } from "../../state/blobs/store-settings.ts";
 import {
   type ConfiguredStore,
   errorText,
@@ -242,10 +242,12 @@ export class ObjectStoreTerm {
     }
   }
 
-  /** Keeps as many as the server with the highest `backup-keep` would. */
+  /** Keeps as many as the server with the highest `backup-keep` would, even if it has left. */
   async #deleteOldestBackups({ storage, backups }: ConfiguredStore, location: string): Promise<""> {
     const others = otherServers(this.#options).map(({ backupKeep }) => backupKeep);
-    const keep = Math.max(backups.keep, ...others);
+    const servers = publishedSettings(this.#options.replica.view);
+    const adopted = servers.map(({ node }) => node.adoptedBackupKeep ?? 0);
+    const keep = Math.max(backups.keep, ...others, ...adopted);
     const urls = await storedBackups(storage, location);
     for (const url of urls.slice(0, -keep)) await storage.remove(url);
     return "";

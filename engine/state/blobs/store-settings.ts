@@ -38,6 +38,10 @@ export const publishedSettings = (view: ClusterView): readonly PublishedSettings
     .map((node) => ({
       node,
       store: node.labels[STORE_LABEL] ?? "",
-      backupKeep: Number(node.labels[KEEP_LABEL]) || 0,
+      backupKeep: publishedBackupKeep(node.labels) ?? 0,
       ability: node.labels[ABILITY_LABEL] ?? "none",
     }));
+
+/** Apply calls this function, so a change needs a feature level. */
+export const publishedBackupKeep = (labels: NodeLabels): number | null =>
+  Number(labels[KEEP_LABEL]) || null;

@@ -90,6 +90,7 @@ const kind = recordKind<NodeRecord>({
     isPromoted: omittable(MACHINES_LEVEL, flag()),
     adoptedKeepMillis: omittable(MACHINES_LEVEL, number()),
     owner: omittable(PERSONAL_LEVEL, word()),
+    adoptedBackupKeep: omittable(MACHINES_LEVEL, number()),
   },
   hashedAs: {
     tag: 3,
