@@ -2,7 +2,7 @@ import type { Client, Team } from "../../../engine/client/client.ts";
 import { teamUser } from "../../../engine/model/users/team-name.ts";
 import type { World } from "../../cli/world.ts";
 
-/** Makes a change, then names the secrets that the members who lose access may have copied. */
+/** Makes a change, then names the secrets that former members may have copied, and the needs that end. */
 export async function reportFormerMembers(
   { client, world }: { readonly client: Client; readonly world: World },
   isLeaving: (member: string, team: Team) => boolean,
@@ -22,5 +22,30 @@ export async function reportFormerMembers(
       : ["see nl secret ls"];
     if (names.length > 0)
       world.err(`rotate the secrets that they could read: ${names.join(", ")}\n`);
+    for (const warning of await needWarnings(client, team.name, former)) world.err(warning);
   }
+}
+
+/** A need of an administrator can stay valid, which the list of schedules does not show. */
+async function needWarnings(
+  client: Client,
+  team: string,
+  former: readonly string[],
+): Promise<readonly string[]> {
+  const listed = await client.listSchedules();
+  const shared = (listed.ok ? listed.value.schedules : []).filter(
+    ({ definition }) => definition?.team === team,
+  );
+  const owners = new Map(shared.map(({ definition, principal }) => [definition?.name, principal]));
+  return shared.flatMap(({ definition, principal }) =>
+    (definition?.triggers?.needs ?? []).flatMap((needed) => {
+      const other = owners.get(needed) ?? principal;
+      const leaver = former.find((name) => [principal, other].includes(`user/${name}`));
+      if (other === principal || leaver === undefined) return [];
+      return (
+        `warning: schedule ${definition?.name} needs ${needed} through team ${team}, so its runs may now wait; ` +
+        `take over the schedule of ${leaver}, or remove the need: nl help teams\n`
+      );
+    }),
+  );
 }

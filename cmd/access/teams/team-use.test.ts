@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { LiveCluster, value } from "../../../engine/api/testing/live-cluster.ts";
+import { readSchedule } from "../../../engine/documents/schedules/read-schedule.ts";
 import type { UnixMillis } from "../../../engine/model/ids.ts";
 import { saveIdentity } from "../../../engine/security/certificates/certificate-files.ts";
 import { issueClientCertificate } from "../../../engine/security/certificates/certificates.ts";
@@ -85,6 +86,26 @@ test.each(["team set web --members ann", "user disable bea", "user rm bea", "tea
     );
   },
 );
+
+test("removing a member names the schedules whose needs depended on the membership", async () => {
+  const put = async (user: string, name: string, fields: object) => {
+    const find = () => Promise.reject(new Error("no schedule uses a template"));
+    const document = { run: "true", team: "etl", ...fields };
+    const schedule = value(await readSchedule(name, document, { written: () => null, find }));
+    value(await (await cluster.client({ user, role: "submitter" })).putSchedule(schedule, false));
+  };
+  await nl("--context prod team set etl --members cy,dan,eve");
+  await put("cy", "build", { cron: "0 0 29 2 *" });
+  await put("cy", "tidy", { needs: ["build"] });
+  await put("dan", "report", { needs: ["build"] });
+
+  const unrelated = await nl("--context prod team set etl --members cy,dan");
+  const { err } = await nl("--context prod team set etl --members dan");
+
+  expect(unrelated.err).not.toContain("needs");
+  expect(err).toContain("warning: schedule report needs build");
+  expect(err).not.toContain("tidy");
+});
 
 test("a rotation in a team's context keeps both certificates valid under a new CA", async () => {
   await nl("team use data");

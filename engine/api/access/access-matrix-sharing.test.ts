@@ -290,7 +290,7 @@ test("a member cannot set the carried value, and sees only those of shared runs"
   const [first = ""] = value(await run(ann, "111111")).jobIds;
   value(await ann.waitJob(first, AbortSignal.timeout(50_000)));
   value(await ann.removeSchedule(name));
-  value(await ann.putSchedule({ ...schedule, team: "data" }, false));
+  const { effects } = value(await ann.putSchedule({ ...schedule, team: "data" }, false));
   value(await run(ann, "222222"));
 
   const set = await run(bea, "333333");
@@ -300,6 +300,7 @@ test("a member cannot set the carried value, and sees only those of shared runs"
   expect(set).toMatchObject({ error: { code: "forbidden" } });
   expect(await seenBy(ann)).toEqual(["111111", "222222"]);
   expect(await seenBy(bea)).toEqual([undefined, "222222"]);
+  expect(effects.map(({ message }) => message).join()).toContain("not those of its earlier runs");
 });
 
 test("an edit by an earlier client keeps the team", async () => {

@@ -4,6 +4,7 @@ import { SHARING_LEVEL } from "../../../model/feature-level.ts";
 import { TEAM } from "../../../state/access/team.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import { DEFAULT_RECEIVERS } from "../../../state/notifications/default-receivers.ts";
+import { removedHistory } from "../../../state/runs/run-history.ts";
 import type { Schedule } from "../../../state/schedules/schedule.ts";
 import { scheduledSpecs } from "../../../state/schedules/start-run.ts";
 import { ownerName } from "../../access/as-owner.ts";
@@ -29,9 +30,11 @@ function sharing(view: ClusterView, after: Owned, before?: Owned): RunEffect[] {
   }
   const keepsOwner = before?.principal === principal;
   if (keepsOwner && before.team === team) return [];
+  const hasOtherRuns = before !== undefined || removedHistory(view, id, principal) !== undefined;
+  const excluded = hasOtherRuns ? ", but not those of its earlier runs" : "";
   return effect(
     `the members of team ${team} can read the variables, receivers, output and files of schedule ${id}` +
-      `${keepsOwner ? ", including its earlier runs" : ""}, and can run it as ${ownerName(after)}`,
+      `${keepsOwner ? ", including its earlier runs" : excluded}, and can run it as ${ownerName(after)}`,
   );
 }
 
