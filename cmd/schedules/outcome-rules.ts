@@ -14,7 +14,7 @@ const RULES: readonly Rule[] = [
     affects: ({ doneBy }) => Boolean(doneBy),
   },
   {
-    text: "a here step also keeps the files of its failed attempts, and its backfills run one time after another",
+    text: "a here step also keeps the files of its failed attempts, which hold the cursor and raise an alert, and its backfills run one time after another",
     affects: ({ jobs }) => jobs.some(({ spec }) => spec.here && spec.artifacts.length > 0),
   },
   {

@@ -106,7 +106,8 @@ export type AlertKind =
   | "running_for"
   | "failing"
   | "done_by"
-  | "keep";
+  | "keep"
+  | "leftovers";
 
 /** A condition of a schedule that needs attention. */
 export type Alert = {

@@ -110,7 +110,7 @@ const TEXTS = {
   /** `cause` lists files. */
   "resumed-files": ({ step, cause }: Facts) => ({
     message: `${step} kept files of a failed attempt: ${cause}`,
-    remedy: `if they can be incomplete, let ${step} delete them when it starts`,
+    remedy: `check them; let ${step} delete such files when it starts, or touch those that are complete`,
   }),
   /** `cause` lists links. */
   "unfollowed-link": ({ step, cause }: Facts) => ({
@@ -160,6 +160,8 @@ export const remark = (kind: RemarkKind, step = "", cause = ""): Remark => ({
 
 export const isAboutKilled = ({ kind }: { readonly kind: string }): boolean =>
   kind === ("killed-processes" satisfies RemarkKind);
+
+export const isAboutResumed = ({ kind }: Remark): boolean => kind === "resumed-files";
 
 export type WordedRemark = Pick<Remark, "kind" | "step"> & RemarkText;
 

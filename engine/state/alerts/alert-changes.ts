@@ -60,6 +60,8 @@ function resolution(watched: Watched, { kind, since }: Alert): string | null {
   }
   if (kind === "keep") return keepResolution(watched);
   if (schedule.paused) return "the schedule was paused";
+  // A success ends it in `noteLeftovers`.
+  if (kind === "leftovers") return null;
   // A success ends it in `noteJobEnd`: times cannot order a success and a failure in one entry.
   if (kind === "failing") return schedule.alertFailing ? null : "the schedule was changed";
   if (kind === "no_success_for") return noSuccessResolution(watched, since);

@@ -71,6 +71,7 @@ export const ALERT_KIND_FIELD = choice<AlertKind>({
   failing: 5,
   done_by: 7,
   keep: 6,
+  leftovers: 8,
 });
 
 export const SCHEDULE_HEALTH = recordKind<ScheduleHealth>({

@@ -1,6 +1,11 @@
 import type { JobId } from "../../model/ids.ts";
 import { newestWithin } from "../../model/limits.ts";
-import { isAboutKilled, type Remark, remark } from "../../model/notes/run-remarks.ts";
+import {
+  isAboutKilled,
+  isAboutResumed,
+  type Remark,
+  remark,
+} from "../../model/notes/run-remarks.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { flowById } from "../flows/flow.ts";
@@ -32,7 +37,7 @@ import { EARLIER_SUCCESS, type ScheduledRun } from "./scheduled-run.ts";
  * Decides what a run's result means for its cursor and its record (ADR-0119).
  *
  * - The cursor advances only with a success that has no obstacle: it left out no step, has none that is
- *   out of date, and ran the schedule's own definition.
+ *   out of date, kept no file of a failed attempt, and ran the schedule's own definition.
  * - Every obstacle is a remark. If the cursor would have moved without it, the cursor is held.
  * - A remark never changes the state of a run, or its dependents.
  * - A killed background process is a remark with any result, and never an obstacle.
@@ -82,7 +87,11 @@ function concludeWork(applying: Applying, run: ScheduledRun, result: RunResult):
     return restored(success, run, [...partly, ...retriedReruns(state, steps)]);
   }
   const afterWork = emptyAfterWork(steps, run.isEmpty === true);
-  const obstacles = run.isEmpty ? listOf(partial ?? afterWork) : obstaclesOf(state, run, steps);
+  const files = fileRemarks(state, result);
+  const resumed = run.carry === undefined ? [] : files.filter(isAboutResumed);
+  const obstacles = run.isEmpty
+    ? listOf(partial ?? afterWork)
+    : [...obstaclesOf(state, run, steps), ...resumed];
   const isClear = obstacles.length === 0;
   const carried = isClear ? finishCarrying(applying, run, result) : run;
   const carrier = result.carrier ?? steps.map(({ settled }) => settled.full.job).find(isCarrier);
@@ -95,7 +104,7 @@ function concludeWork(applying: Applying, run: ScheduledRun, result: RunResult):
       steps.filter(({ status }) => status === "completed"),
     ),
     ...storedRemarks(state, carried, { carrier, steps }),
-    ...fileRemarks(state, result),
+    ...files,
     ...received,
   ]);
 }

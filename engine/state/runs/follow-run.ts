@@ -2,6 +2,7 @@ import { RUN_RECORDS_LEVEL, SUCCESS_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import { newestWithin } from "../../model/limits.ts";
 import { noteHeldWork, releaseWork } from "../alerts/held-work.ts";
+import { noteLeftovers } from "../alerts/leftovers-alert.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { flowById } from "../flows/flow.ts";
@@ -98,6 +99,7 @@ function putResult(applying: Applying, run: ScheduledRun, result: RunResult): vo
   const concluded = concludeRun(applying, withResult(applying.state, run, result), result);
   putRun(applying, concluded);
   noteHeldWork(applying, concluded);
+  noteLeftovers(applying, concluded);
 }
 
 /** Call when the last copy of the job's artifacts has been given up. */

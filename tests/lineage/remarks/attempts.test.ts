@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import { overview } from "../../../engine/api/history/overview.ts";
 import { scheduleSummaries } from "../../../engine/api/history/schedule-summaries.ts";
 import type { Sliced } from "../../../engine/api/history/slices.ts";
+import { hereNote } from "../../../engine/model/notes/here-notes.ts";
 import { runNotes } from "../../../engine/ui/view/schedule-text.ts";
 import { DAY } from "../weeks/definition.ts";
 import { CARRY, EMPTY, FAILED, POLL, ScriptedLoad, STEP } from "./scripted-load.ts";
@@ -100,4 +101,36 @@ test("retries, the time of all attempts and killed processes outlive the jobs", 
   expect(finishedAt - startedAt).toBeGreaterThan(2_000);
   expect(load.text(1)).toContain(KILLED);
   expect(runNotes(load.run(4))).toEqual([]);
+});
+
+const DOWNLOAD = { ...RETRIED, here: "/data", artifacts: ["*.csv"], notify: "command" };
+const RESUMED = { exitCode: 0, detail: hereNote("resumed", ["1.csv"], 1) };
+
+test("a file of a failed attempt holds the cursor until a run has written all its files", async () => {
+  const jobs = { fetch: DOWNLOAD, write: { ...CARRY, after: "fetch" } };
+  const load = await ScriptedLoad.create({ jobs });
+  load.passHours(1, { write: "1" });
+
+  load.passHours(1, { fetch: [FAILED, RESUMED], write: "2" });
+  expect(load.text()).toBe("completed; cursor held: fetch kept files of a failed attempt: 1.csv");
+  expect([load.cursor, ...load.alerted]).toEqual(["1", "leftovers"]);
+
+  load.passHours(1, { fetch: [FAILED, 0], write: "3" });
+  expect([load.cursor, load.alerts()]).toEqual(["3", ""]);
+});
+
+test("each run that keeps a file of a failed attempt sends an alert, which only a success ends", async () => {
+  const load = await ScriptedLoad.create(DOWNLOAD);
+
+  for (const hour of [1, 2]) {
+    load.alerted.clear();
+    load.passHours(1, { load: [FAILED, RESUMED] });
+    expect([...load.alerted]).toEqual(["leftovers"]);
+    expect(load.alerts()).toMatch(new RegExp(`0${hour}:00.* load .* 1.csv`));
+  }
+
+  load.passHours(1, { load: FAILED });
+  expect(load.alerts()).toStartWith("leftovers");
+  load.passHours(1);
+  expect(load.alerts()).toBe("");
 });

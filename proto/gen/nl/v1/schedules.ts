@@ -455,7 +455,7 @@ export interface NextRun {
 /** An active alert. */
 export interface ScheduleAlert {
   schedule: string;
-  /** "missed", "refused", "stuck", "no_success_for", "running_for", "failing", "done_by", "keep" */
+  /** "missed", "refused", "stuck", "no_success_for", "running_for", "failing", "done_by", "keep", "leftovers" */
   kind: string;
   since: number;
   detail: string;

@@ -1,0 +1,34 @@
+import { utcTime } from "../../lib/local-time.ts";
+import { isAboutResumed, remarkText } from "../../model/notes/run-remarks.ts";
+import type { Applying } from "../applying.ts";
+import { historyKey, presentSchedule } from "../runs/run-history.ts";
+import { isSuccess } from "../runs/run-state.ts";
+import type { ScheduledRun } from "../runs/scheduled-run.ts";
+import { changeAlert } from "./review-alerts.ts";
+import { healthOf } from "./schedule-health.ts";
+
+const RESOLUTION = "another run succeeded without such files; the earlier ones were not checked";
+
+/**
+ * Raises `leftovers` for each run that has kept files of a failed attempt (ADR-0120). Only the owner
+ * can tell whether they are complete, and a run that completes sends no failure message.
+ */
+export function noteLeftovers(applying: Applying, run: ScheduledRun): void {
+  const { state, at } = applying;
+  const schedule = presentSchedule(state, historyKey(run));
+  if (schedule === undefined) return;
+  const active = healthOf(state, schedule.id, at).alerts.find(({ kind }) => kind === "leftovers");
+  const alert = { kind: "leftovers", schedule: schedule.id, since: active?.since ?? at } as const;
+  const texts = (run.remarks ?? [])
+    .filter(isAboutResumed)
+    .map((one) => remarkText(schedule.id, one));
+  const [first] = texts;
+  if (first !== undefined) {
+    const messages = texts.map(({ message }) => message).join("; ");
+    const detail = `the run of ${utcTime(run.at)} may have incomplete files: ${messages}; ${first.remedy}`;
+    if (detail !== active?.detail)
+      changeAlert(applying, schedule, { ...alert, state: "firing", detail });
+  } else if (active !== undefined && isSuccess(run)) {
+    changeAlert(applying, schedule, { ...alert, state: "resolved", detail: RESOLUTION });
+  }
+}
