@@ -156,6 +156,21 @@ test("uploads without a recorded owner belong to the users of their jobs and sch
   );
 });
 
+test("only an administrator restores another user's removed schedule with its upload", async () => {
+  const admin = await cluster.client({ user: "root" });
+  const hash = await upload(alice, "removed");
+  const put = (client: GrpcClient, name: string) =>
+    client.putSchedule(scheduleWith(name, hash), false);
+  await finishedJob(alice, hash);
+  value(await put(alice, "removed"));
+
+  value(await olga.removeSchedule("removed"));
+
+  for (const client of [bob, olga]) expect(await put(client, "removed")).toMatchObject(FORBIDDEN);
+  expect(await put(admin, "another")).toMatchObject(FORBIDDEN);
+  expect(await put(admin, "removed")).toMatchObject(ACCEPTED);
+});
+
 describe("when another server may have the upload", () => {
   const HASH = "a".repeat(64);
 

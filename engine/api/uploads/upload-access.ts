@@ -1,6 +1,7 @@
 import { ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { type Actor, mayAccess, type Owned } from "../../security/ownership.ts";
+import { BLOB } from "../../state/blobs/blob.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { CommandBody, SubmittedJob } from "../../state/command.ts";
 import { repeatedJob } from "../../state/lineage/find-lineage.ts";
@@ -12,7 +13,7 @@ import {
   templateUploads,
   uploadsOfTemplate,
 } from "../../state/uploads/pinned-uploads.ts";
-import { uploadList } from "../../state/uploads/upload-list.ts";
+import { archivesOf, uploadList } from "../../state/uploads/upload-list.ts";
 import { membersAfter } from "../cluster/members-after.ts";
 import { authorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
@@ -31,8 +32,19 @@ function namedBy(view: ClusterView, body: CommandBody): readonly string[] {
   // A new owner needs its own permission for every upload. An administrator can read them anyway.
   const before =
     body.takeOver && !body.mayUseAll ? [] : (view.records(SCHEDULE).get(body.name)?.jobs ?? []);
-  const kept = new Set(before.flatMap(({ spec }) => blobsOf(spec)));
+  const earlier = body.mayUseAll ? earlierUploads(view, body.name) : [];
+  const kept = new Set([...before.flatMap(({ spec }) => blobsOf(spec)), ...earlier]);
   return body.order.jobs.flatMap(({ spec }) => blobsOf(spec)).filter((hash) => !kept.has(hash));
+}
+
+/** The uploads of a schedule's recent definitions that are still stored, whoever owned them. */
+function earlierUploads(view: ClusterView, name: string): readonly string[] {
+  return recentDefinitions(view, view.appliedAt)
+    .filter(({ id }) => id === name)
+    .flatMap(({ jobs }) => jobs.flatMap(({ spec }) => blobsOf(spec)))
+    .filter((hash) =>
+      archivesOf(view, hash).every((id) => (view.records(BLOB).get(id)?.holders.length ?? 0) > 0),
+    );
 }
 
 /** Without those that a rerun keeps from its job: permission to rerun is checked elsewhere. */
