@@ -6,6 +6,7 @@ import { asTyped } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 import { reportFormerMembers } from "./teams/former-members.ts";
+import { listWorkers, reportRemovedWorkers, reportStillStopped } from "./worker-effects.ts";
 
 const switching = (
   one: Pick<Parameters<typeof command>[0], "name" | "summary">,
@@ -20,10 +21,13 @@ const switching = (
       withClient({ invocation, world }, async (client) => {
         const name = invocation.first();
         const warning = await unknownUserWarnings(client, [name]);
+        const workers = disabled ? await listWorkers(client, name) : [];
         const change = () => client.setUser({ name, role: "", disabled }).then(orFail);
         await reportFormerMembers({ client, world }, (one) => disabled && one === name, change);
         world.err(`${name} ${message}\n${warning}`);
+        reportRemovedWorkers(workers, world);
         if (disabled) await reportStoppedSchedules(client, name, world);
+        else await reportStillStopped(client, name, world);
         return 0;
       }),
   });

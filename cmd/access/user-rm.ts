@@ -3,6 +3,7 @@ import { orFail } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { reportFormerMembers } from "./teams/former-members.ts";
+import { listWorkers, reportRemovedWorkers } from "./worker-effects.ts";
 
 export const userRm = command({
   name: "rm",
@@ -12,6 +13,7 @@ export const userRm = command({
   positionals: { name: "NAME", min: 1, max: 1 },
   run: usingClient(async (client, { invocation, world }) => {
     const name = invocation.first();
+    const workers = await listWorkers(client, name);
     const remove = () => client.removeUser(name).then(orFail);
     await reportFormerMembers({ client, world }, (member) => member === name, remove);
     const disable = asTyped(`nl user disable ${name}`, world.env);
@@ -19,6 +21,7 @@ export const userRm = command({
       `valid certificates and tokens of ${name} now work with their own role, ` +
         `even if the user was disabled; to block access: ${disable}\n`,
     );
+    reportRemovedWorkers(workers, world);
     // The removal has succeeded, even if the caller has just removed their own access.
     const listed = await client.listSchedules();
     for (const { principal, definition } of listed.ok ? listed.value.schedules : []) {

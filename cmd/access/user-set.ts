@@ -4,6 +4,12 @@ import { unknownUserWarnings } from "../cli/name-notes.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { withClient } from "../connection/with-client.ts";
+import {
+  listWorkers,
+  reportNewRole,
+  reportRemovedWorkers,
+  reportStillStopped,
+} from "./worker-effects.ts";
 
 export const userSet = command({
   name: "set",
@@ -18,10 +24,14 @@ export const userSet = command({
     return withClient({ invocation, world }, async (client) => {
       const name = invocation.first();
       const warning = await unknownUserWarnings(client, [name]);
+      const workers = await listWorkers(client, name);
       orFail(await client.setUser({ name, role }));
       world.err(
         `${name} has the role ${role}; tokens created with a lower role keep that role\n${warning}`,
       );
+      if (role === "viewer") reportRemovedWorkers(workers, world);
+      else reportNewRole(workers, role, world);
+      await reportStillStopped(client, name, world);
       return 0;
     });
   },

@@ -25,3 +25,13 @@ export async function reportLosses(client: Pick<Client, "getLosses">, world: Wor
   if (summary !== "") world.err(`the cluster survives ${cleanLine(summary)}\n`);
   for (const note of lossNotes(answer.value, world)) world.err(`! ${note}\n`);
 }
+
+/** A sentence for each schedule of one user that cannot run now. An older server reports none. */
+export async function stoppedSchedules(client: Client, user: string): Promise<readonly string[]> {
+  const [losses, listed] = await Promise.all([client.getLosses(), client.listSchedules()]);
+  if (!losses.ok || !listed.ok) return [];
+  const own = listed.value.schedules.filter(({ principal }) => principal === `user/${user}`);
+  return losses.value.stopped
+    .filter(({ name }) => own.some(({ definition }) => definition?.name === name))
+    .map(({ name, reason }) => cleanLine(`schedule ${name} cannot run now: ${reason}`));
+}

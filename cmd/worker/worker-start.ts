@@ -3,7 +3,7 @@ import type { Client } from "../../engine/client/client.ts";
 import { unreachable } from "../../engine/lib/assert.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { hostNameOf } from "../../engine/model/node/node-labels.ts";
-import { markPersonal } from "../../engine/node/known-servers.ts";
+import { markPersonal, personalOwner } from "../../engine/node/known-servers.ts";
 import {
   certificateDirectory,
   pathsIn,
@@ -21,6 +21,7 @@ import type { HostNode } from "../cluster/add/host-node.ts";
 import { UNSUPERVISED, WITH_CRON } from "../cluster/add/node-service.ts";
 import { awaitMembers } from "../cluster/await-members.ts";
 import { joinAddresses } from "../cluster/join-addresses.ts";
+import { stoppedSchedules } from "../cluster/report-losses.ts";
 import { listServers } from "../cluster/rolling/open-node.ts";
 import { connectWith } from "../connection/connect.ts";
 import { cronDoubt } from "../dev-cluster/at-boot/boot-state.ts";
@@ -66,8 +67,22 @@ export class WorkerStart {
     // A promotion since the join has made the credential in this account an administrator's.
     if (role === "admin") markPersonal(host.directory, { principal: owner, needsAdmin: true });
     await this.#start(nodeId);
+    if (role !== "admin") this.#rejectIfReserved(nodeId, role);
     const test = () => testWorker(nodeId, this.#options);
     await this.#steps.step("running a test job", test, (outcome) => outcome);
+    // The test job has the present role, but a schedule has the role with which it was applied.
+    for (const text of await stoppedSchedules(client, user)) this.#steps.warn(text);
+  }
+
+  /** The account may still hold a credential with the admin role, so a restart keeps that rule. */
+  #rejectIfReserved(nodeId: string, role: string): void {
+    const { host, world } = this.#options;
+    if (!personalOwner(host.directory)?.needsAdmin) return;
+    throw nlFailure(
+      "wrong_state",
+      `${nodeId} is running, but its jobs require the admin role, and you have the role ${role}`,
+      `run ${workerCommand("down", host.directory, world.env)} --remove, then repeat this command`,
+    );
   }
 
   async #ensureMember(plan: WorkerPlan, clusterName: string): Promise<string> {

@@ -11,6 +11,9 @@ import { isRestricted } from "./restricted.ts";
 
 export const DEFAULT_UMASK = "022";
 
+/** The only way for a personal worker to stop requiring the admin role. */
+export const REJOIN_WORKER = "run nl worker down --remove, and then nl worker up";
+
 export const MACHINE_LABEL = "nl.machine";
 const SHARED = "nl.shared/";
 const ADMIN_ONLY = "admin";

@@ -28,7 +28,8 @@ export const personalOwner = (directory: string): PersonalOwner | null =>
     : null;
 
 export const markPersonal = (directory: string, owner: PersonalOwner): void => {
-  writeFileSync(packKeyFile(directory), randomUUID(), { mode: 0o600, flush: true });
+  if (packKeyOf(directory) === undefined)
+    writeFileSync(packKeyFile(directory), randomUUID(), { mode: 0o600, flush: true });
   writeFileSync(ownerFile(directory), JSON.stringify(owner), { mode: 0o600, flush: true });
 };
 

@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import type { NodeId } from "../model/ids.ts";
 import type { JobSpec } from "../model/job-spec.ts";
+import { restricted } from "../model/restricted.ts";
 import { AT_DESK, addPersonalWorker } from "../state/testing/personal-worker.ts";
 import { job, TestCluster } from "../state/testing/test-cluster.ts";
 import { demandOf } from "./capacity.ts";
@@ -26,6 +27,18 @@ test.each([
 ])("a job on %s first suggests a worker there, if desk has one of %s", (machine, owner) => {
   expect(remedyIn(waiting({ machine }, owner))).toStartWith(`run nl worker up on ${machine}`);
 });
+
+test.each([[[]], [["node=w1"]]])(
+  "a worker that requires the admin role is named (%j)",
+  (require) => {
+    const cluster = new TestCluster({ nodes: 1, featureLevel: FEATURE_LEVEL });
+    addPersonalWorker(cluster, "user/alice", { labels: { "nl.account/user/alice": "admin" } });
+
+    cluster.submit(1, restricted({ ...AT_DESK, require, labels: {} }));
+
+    expect(remedyIn(cluster)).toMatch(/^w1 requires the admin role.*nl worker down --remove/);
+  },
+);
 
 test("the setting of a personal worker is given to nl worker up", () => {
   expect(remedyIn(waiting({ require: ["disk=ssd"] }, "user/alice"))).toBe(

@@ -46,6 +46,7 @@ if (isIsolated) {
   }, STEP_MILLIS);
   describe("the first day", () => firstDay(team));
   describe("maintenance", () => maintenance(team));
+  describe("changes to a user", () => userChanges(team));
   describe("services", () => services(team));
 } else {
   test.skipIf(isMissing("root", "ip", "python", "sandbox"))(
@@ -57,7 +58,7 @@ if (isIsolated) {
       const [output, code] = await Promise.all([child.stderr.text(), child.exited]);
 
       expect(code, output).toBe(0);
-      expect(output).toContain("13 pass");
+      expect(output).toContain("16 pass");
     },
     900_000,
   );
@@ -217,6 +218,36 @@ function maintenance(team: Team): void {
     const history = await run(cy, "nl schedule history report-bea");
     expect(history.match(/2026-03-0\d.*completed/g)).toHaveLength(4);
     expect(history).toMatch(/2026-03-02.*repaired/);
+  });
+}
+
+function userChanges({ ann, cy }: Team): void {
+  const add = "nl schedule add tidy --replace --every 24h --here -- true";
+  const start = "nl schedule run tidy --wait";
+
+  step("a promotion names the worker, and its restart names the schedules to apply", async () => {
+    await run(cy, add);
+
+    expect(await run(ann, "nl user set cy --role admin")).toMatch(/warning: .*token.*worker up/);
+
+    expect(await run(cy, "nl worker up")).toMatch(/tidy cannot run now.*apply/);
+    await run(cy, `${add}; ${start}`);
+  });
+
+  step("after a demotion, both commands say that the worker must join again", async () => {
+    expect(await run(ann, "nl user set cy --role submitter")).toContain("nl worker down --remove");
+
+    expect(await run(cy, "nl worker up", 4)).toContain("nl worker down --remove");
+    await run(cy, `nl worker down --remove; nl worker up --yes; ${start}`);
+  });
+
+  step("disabling names the removed worker, and enabling the schedules that wait", async () => {
+    expect(await run(ann, "nl user disable cy")).toContain("removes the personal worker");
+    await until("it has left", async () => (await run(ann, "nl node ls -q | wc -l")) === "2\n");
+
+    expect(await run(ann, "nl user enable cy")).toMatch(/tidy cannot run now.*nl worker up/);
+
+    await run(cy, `nl worker up --yes; ${start}`);
   });
 }
 

@@ -129,6 +129,19 @@ describe("a schedule", () => {
     ]);
   });
 
+  test("stops while its need is invalid", () => {
+    const fleet = new Fleet();
+    const asEve = { principal: "user/eve" };
+    fleet.schedule("load", {});
+    fleet.schedule("report", {}, { needs: ["load"] });
+
+    fleet.change({ ...putNightly({}), name: "load", takeOver: true }, asEve);
+
+    expect(fleet.losses().stopped).toEqual([
+      { name: "report", reason: "it needs the schedule load, but neither schedule has a team" },
+    ]);
+  });
+
   test("cannot move to a drained or lost node", () => {
     const fleet = new Fleet();
     fleet.schedule("anywhere", {});

@@ -1,9 +1,13 @@
+import { offersAccount } from "../../model/here.ts";
 import type { StoppedSchedule } from "../../model/node/losses.ts";
+import { missingWorker } from "../../scheduler/missing-worker.ts";
 import { type IdleNodes, idleNodes } from "../../scheduler/unmet-demands.ts";
 import { ownerRights } from "../../state/access/owner-rights.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
 import { summarize } from "../../state/log-command.ts";
+import { workersOf } from "../../state/nodes/personal-workers.ts";
+import { needObstacle } from "../../state/schedules/may-need.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { type Demand, readDemand } from "../../state/store/demand.ts";
 import { blobsOf } from "../../state/uploads/pinned-uploads.ts";
@@ -43,6 +47,7 @@ export function scheduleLosses(view: ClusterView, machines: Machines): ScheduleL
   for (const schedule of active) {
     const { id, principal } = schedule;
     if (!ownerRights(view, principal).maySubmit) reasons.set(id, ownerReason(principal));
+    for (const reason of invalidNeeds(view, schedule)) reasons.getOrInsert(id, reason);
     for (const dependency of stepsOf(schedule).flatMap(dependenciesOf)) {
       if (dependency.reason !== "") reasons.getOrInsert(schedule.id, dependency.reason);
       for (const machine of dependency.machines) addName(byMachine, machine, schedule.id);
@@ -53,6 +58,14 @@ export function scheduleLosses(view: ClusterView, machines: Machines): ScheduleL
 
 const ownerReason = (principal: string): string =>
   `${principal.replace("user/", "user ")} is disabled or a viewer (to change the owner: nl apply --take-over)`;
+
+function invalidNeeds(view: ClusterView, schedule: Schedule): readonly string[] {
+  return (schedule.needs ?? []).flatMap((name) => {
+    const needed = view.records(SCHEDULE).get(name);
+    const cause = needed ? needObstacle(view, schedule, needed)?.cause : "that was removed";
+    return cause === undefined ? [] : `it needs the schedule ${name}, but ${cause}`;
+  });
+}
 
 /** A schedule stops with each schedule that it needs. Changes both maps. */
 function withDependents(
@@ -100,7 +113,7 @@ function dependencyFinder(view: ClusterView, machines: Machines): (step: Step) =
   const known = new Map<string, Dependency>();
   return (step) => [
     known.getOrInsertComputed(`${step.isOnAllNodes} ${step.demand.key}`, () =>
-      nodeDependency(step, idle, machines),
+      withWorkerRemedy(view, step.demand, nodeDependency(step, idle, machines)),
     ),
     ...uploadRecords(view, step.uploads).map((blob) =>
       isAvailable(machines, blob)
@@ -108,6 +121,17 @@ function dependencyFinder(view: ClusterView, machines: Machines): (step: Step) =
         : unavailable("no node that is up has its upload"),
     ),
   ];
+}
+
+function withWorkerRemedy(view: ClusterView, demand: Demand, dependency: Dependency): Dependency {
+  if (dependency.reason === "") return dependency;
+  const { principal } = demand.requirements;
+  const [common, workers] = [[...view.commonNodes.values()], workersOf(view, principal)];
+  // The jobs of such a user were meant for a common node, as after a restore on another machine.
+  if (workers.length === 0 && common.some((node) => offersAccount(node, principal)))
+    return dependency;
+  const remedy = missingWorker([...common, ...workers], demand.requirements);
+  return remedy === null ? dependency : unavailable(`${dependency.reason}; ${remedy}`);
 }
 
 function nodeDependency(step: Step, idle: IdleNodes, machines: Machines): Dependency {

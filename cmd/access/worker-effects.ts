@@ -1,0 +1,41 @@
+import type { Client, Node } from "../../engine/client/client.ts";
+import { accountNeedsAdmin, REJOIN_WORKER } from "../../engine/model/here.ts";
+import { asTyped } from "../cli/program-name.ts";
+import type { World } from "../cli/world.ts";
+import { stoppedSchedules } from "../cluster/report-losses.ts";
+
+/** Call it before the change that removes them. No failure here may prevent a lockout. */
+export async function listWorkers(client: Client, user: string): Promise<readonly Node[]> {
+  const listed = await client.listNodes();
+  return listed.ok ? listed.value.nodes.filter(({ owner }) => owner === `user/${user}`) : [];
+}
+
+export function reportRemovedWorkers(workers: readonly Node[], world: World): void {
+  const up = asTyped("nl worker up", world.env);
+  for (const { id } of workers) {
+    world.err(
+      `warning: this removes the personal worker ${id}; it returns only if its owner repeats ${up}\n`,
+    );
+  }
+}
+
+/** A worker records whether its owner is an administrator, and only its owner can update that. */
+export function reportNewRole(workers: readonly Node[], role: string, world: World): void {
+  const isAdmin = role === "admin";
+  for (const { id, labels, owner = "" } of workers) {
+    if (accountNeedsAdmin(labels, owner) === isAdmin) continue;
+    const text = isAdmin
+      ? `a token with a lower role can gain the admin role through a job on the personal worker ${id}, until its owner repeats nl worker up`
+      : `the personal worker ${id} requires the admin role, so it runs no more jobs; its owner must ${REJOIN_WORKER}`;
+    world.err(`warning: ${asTyped(text, world.env)}\n`);
+  }
+}
+
+/** A user who may submit jobs again does not get the removed workers back. */
+export async function reportStillStopped(
+  client: Client,
+  user: string,
+  world: World,
+): Promise<void> {
+  for (const text of await stoppedSchedules(client, user)) world.err(`warning: ${text}\n`);
+}
