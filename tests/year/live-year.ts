@@ -1,5 +1,5 @@
 import type { Lab } from "../cluster/harness/lab.ts";
-import { RELEASE_1_2 } from "../cluster/harness/old-build.ts";
+import { LAST_RELEASE } from "../cluster/harness/old-build.ts";
 import { CYCLE_DAYS, type Day, dayOf } from "./calendar.ts";
 import { Inbox } from "./inbox.ts";
 import { SharedClock } from "./shared-clock.ts";
@@ -10,14 +10,13 @@ import { type Setup, USERS, YearCluster } from "./year-cluster.ts";
 import { MIB, MIN_FREE_BYTES, YearDisk } from "./year-disk.ts";
 
 type Variant = Setup & {
-  /** When release 1.2.0 runs. It is the last whose stores have a fixed limit by default. */
-  readonly release: "never" | "first" | "always";
+  /** Whether the nodes start on the last release. */
+  readonly hasUpgrade: boolean;
 };
 
 export const VARIANTS: Readonly<Record<string, Variant>> = {
-  "one-node": { nodes: 1, isRoot: false, release: "never" },
-  "three-nodes": { nodes: 3, isRoot: true, release: "first" },
-  "release-1.2.0": { nodes: 1, isRoot: false, release: "always" },
+  "one-node": { nodes: 1, isRoot: false, hasUpgrade: false },
+  "three-nodes": { nodes: 3, isRoot: true, hasUpgrade: true },
 };
 
 /** The run ends early after this many, because the later ones mostly follow from the first. */
@@ -52,14 +51,14 @@ export async function liveYear(
 }
 
 async function startYear(lab: Lab, variant: Variant, days: number): Promise<Year> {
-  const { release, nodes } = variant;
+  const { hasUpgrade, nodes } = variant;
   const clock = new SharedClock(lab.path("clock"), dayOf(-1).at("12:00"));
   const [binary, released] = [lab.path("nl-current"), lab.path("nl-released")];
-  if (release !== "always") await buildForYear(binary, clock);
-  if (release !== "never") await buildForYear(released, clock, RELEASE_1_2);
+  await buildForYear(binary, clock);
+  if (hasUpgrade) await buildForYear(released, clock, LAST_RELEASE);
   const disk = new YearDisk(lab.path("disk"));
   const cluster = await YearCluster.create(lab, variant);
-  cluster.install(release === "never" ? binary : released);
+  cluster.install(hasUpgrade ? released : binary);
   await cluster.up();
   await cluster.awaitBallasts();
   // Each store grows until it is as large as the free space above `min-free`.
@@ -73,7 +72,7 @@ async function startYear(lab: Lab, variant: Variant, days: number): Promise<Year
     await cluster.nl(user, "notify", "default", inbox.urlOf(user));
   }
   // A long run first fills the retention periods under the release.
-  const upgradeDay = release === "first" ? (days > 4 * CYCLE_DAYS ? CYCLE_DAYS : 0) + 7 : -1;
+  const upgradeDay = hasUpgrade ? (days > 4 * CYCLE_DAYS ? CYCLE_DAYS : 0) + 7 : -1;
   return new Year({ days, upgradeDay, binary, clock, disk, cluster, inbox });
 }
 

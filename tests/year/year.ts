@@ -18,7 +18,7 @@ export type Workload = {
 
 type Parts = {
   readonly days: number;
-  /** The day on which release 1.2.0 is replaced; -1 without an upgrade. */
+  /** The day on which the last release is replaced; -1 without an upgrade. */
   readonly upgradeDay: number;
   /** The build to upgrade to. */
   readonly binary: string;
@@ -70,7 +70,7 @@ export class Year {
   }
 
   /** Whether the whole day runs on the build under test. */
-  isUpgraded(day: Day = this.today): boolean {
+  isUpgraded(day: Day): boolean {
     return day.number > this.upgradeDay;
   }
 

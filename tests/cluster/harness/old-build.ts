@@ -66,7 +66,6 @@ export const RELEASES = [
 ] as const satisfies readonly Release[];
 
 export const RELEASE_1_1: Release = RELEASES[4];
-export const RELEASE_1_2: Release = RELEASES[5];
 export const LAST_RELEASE: Release = RELEASES.at(-1) ?? RELEASES[0];
 export const EARLIER_RELEASES: readonly Release[] = RELEASES.slice(0, -1);
 

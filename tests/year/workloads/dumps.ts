@@ -50,7 +50,7 @@ export async function dumps(year: Year): Promise<Workload> {
     name: "dumps",
     plan: (day) => [
       planDump(day),
-      ...(day.number === year.upgradeDay + 1 ? [["09:00", setQuota] as const] : []),
+      ...(day.number === 0 ? [["09:00", setQuota] as const] : []),
       ["23:00", () => kept.review()],
     ],
     finish() {

@@ -12,8 +12,7 @@ export function experiments(year: Year): Workload {
   const experiment = async (day: Day): Promise<void> => {
     if (year.disk.outsideBytes > 0) return;
     const user = USERS[day.number % USERS.length] ?? "ann";
-    // Release 1.2.0 would fill the disk instead.
-    const file = createFile(year, "input", RESULT_BYTES / (year.isUpgraded() ? 1 : 2));
+    const file = createFile(year, "input", RESULT_BYTES);
     const jobId = await submit(year, user, {
       name: "experiment",
       run: "cp /world/input result",

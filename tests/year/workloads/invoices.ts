@@ -51,7 +51,7 @@ export async function invoices(year: Year): Promise<Workload> {
     name: "invoices",
     plan: (day) => [
       ...(day.ofMonth === 1 ? [planRun(day)] : []),
-      ...(day.ofCycle === TRIAL_DAY && year.isUpgraded(day) ? planTrials() : []),
+      ...(day.ofCycle === TRIAL_DAY ? planTrials() : []),
       ["23:00", () => kept.review()],
     ],
     finish: () => `${kept.summary}, ${trials} trials`,

@@ -51,13 +51,15 @@ export function orders(year: Year): Workload {
   };
 
   const plan = (day: Day): readonly Appointment[] => [
-    ...(day.number === year.upgradeDay + 1 ? [["00:10", create] as const] : []),
-    ...(day.ofCycle === UNDO_DAY ? [["03:00", removeAndUndo] as const] : []),
+    ...(day.number === 0 ? [["00:10", create] as const] : []),
+    ...(day.ofCycle === UNDO_DAY && year.isUpgraded(day)
+      ? [["03:00", removeAndUndo] as const]
+      : []),
     [TIME, () => load(day)],
   ];
   return {
     name: "orders",
-    plan: (day) => (year.isUpgraded(day) ? plan(day) : []),
+    plan,
     finish: () => `${cursor} rows were loaded, with ${failures} failed runs`,
   };
 }

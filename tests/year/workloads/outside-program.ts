@@ -109,7 +109,7 @@ export function outsideProgram(year: Year): Workload {
   };
   return {
     name: "outside program",
-    plan: (day) => [...(year.isUpgraded(day) ? plan(day) : []), ["23:30", findFalseAlerts]],
+    plan: (day) => [...plan(day), ["23:30", findFalseAlerts]],
     finish: () => `held the disk ${holds} times; nl ended ${shortages} small shortages`,
   };
 }

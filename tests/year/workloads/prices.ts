@@ -75,13 +75,13 @@ export function prices(year: Year): Workload {
     ];
   };
   const plan = (day: Day): readonly Appointment[] => [
-    ...(day.number === year.upgradeDay + 1 ? [["00:10", create] as const] : []),
+    ...(day.number === 0 ? [["00:10", create] as const] : []),
     ...(day.isWeekday ? planWeekday(day) : []),
     ["23:30", () => expectAlert("unchanged")],
   ];
   return {
     name: "prices",
-    plan: (day) => (year.isUpgraded(day) ? plan(day) : []),
+    plan,
     finish: () => `${polls} polls, ${empty} empty, ${expected.length} messages of done_by`,
   };
 }

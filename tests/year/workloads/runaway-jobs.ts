@@ -58,7 +58,7 @@ export function runawayJobs(year: Year): Workload {
   };
   return {
     name: "runaway jobs",
-    plan: (day) => (year.isUpgraded(day) ? plan(day) : []),
+    plan,
     finish: () => `${stopped} were stopped, and no other job`,
   };
 }

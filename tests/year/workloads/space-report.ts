@@ -73,7 +73,7 @@ export function spaceReport(year: Year): Workload {
   };
   return {
     name: "space report",
-    plan: (day) => (year.isUpgraded(day) ? plan(day) : []),
+    plan,
     finish: () => `${count} reports within ${100 * ERROR_MAX}%`,
   };
 }

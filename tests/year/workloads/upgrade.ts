@@ -6,8 +6,8 @@ import { must } from "../year-cluster.ts";
 import { ENOUGH_BYTES, MIB } from "../year-disk.ts";
 
 /**
- * The upgrade from release 1.2.0, during a job. It deletes nothing, although the disk is so full
- * that the stores exceed their new default limit.
+ * The upgrade from the last release, during a job. It deletes nothing, although the disk is so full
+ * that the stores exceed their default limit.
  */
 export function upgrade(year: Year): Workload {
   const { cluster, disk } = year;
@@ -25,7 +25,7 @@ export function upgrade(year: Year): Workload {
     disk.fillTo(ENOUGH_BYTES - 6 * MIB);
     try {
       const over = cluster.nodeIds.filter((id) => cluster.jobDataBytes(id) > year.limitOf(id));
-      check(over.length > 0, "no store exceeds its new limit");
+      check(over.length > 0, "no store exceeds its limit");
       cluster.install(year.binary);
       await withBystander(year, () => cluster.up("--upgrade"));
       await until("the feature level has risen", async () => {
@@ -33,7 +33,7 @@ export function upgrade(year: Year): Workload {
       });
       const after = await readFiles(ids);
       check(Bun.deepEquals(after, before), `the upgrade has deleted files: ${after}`);
-      summary = `on day ${year.today.number}, with ${over.length} stores over their new limit`;
+      summary = `on day ${year.today.number}, with ${over.length} stores over their limit`;
     } finally {
       await year.releaseDisk();
     }

@@ -48,7 +48,7 @@ export function usage(year: Year): Workload {
     // A limit that has fallen may stay as high as it was, also while the ballasts were released.
     const limits = cluster.nodeIds.map((id) => year.limitOf(id) + releasedBytes / 2);
     highestLimit = Math.max(highestLimit, ...limits);
-    if (year.today.ofCycle !== CYCLE_DAYS - 2 || !year.isUpgraded()) return;
+    if (year.today.ofCycle !== CYCLE_DAYS - 2) return;
     await until(`every store is within ${(highestLimit / MIB).toFixed(1)} MiB`, () =>
       cluster.nodeIds.every((id) => cluster.jobDataBytes(id) <= 1.1 * highestLimit),
     );
