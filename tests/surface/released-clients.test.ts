@@ -8,6 +8,7 @@ import * as fourth from "./client-1.0.0.ts";
 import * as fifth from "./client-1.1.0.ts";
 import * as sixth from "./client-1.2.0.ts";
 import * as seventh from "./client-1.3.0.ts";
+import * as eighth from "./client-1.4.0.ts";
 import * as second from "./client-a5f305d4.ts";
 import * as third from "./client-e7a266bd.ts";
 
@@ -128,5 +129,30 @@ test("a program written against the client of 1.3.0 keeps working", async () => 
     isLink: true,
     teams: [{ name: "readers", members: ["bea"] }],
     zoneCount: 0,
+  });
+});
+
+test("a program written against the client of 1.4.0 keeps working", async () => {
+  expect(await eighth.undoRemoval(options)).toEqual({
+    changes: [{ number: 1, kind: "removed", by: "user/alice", obstacle: "" }],
+    remindMillis: 86_400_000,
+  });
+  expect(await eighth.unsetCursor(options)).toEqual({
+    cursors: ["41", undefined],
+    jobCount: 2,
+    isHeld: false,
+    remarks: [],
+    machineCount: 0,
+    isStopped: true,
+  });
+  expect(await eighth.divideUpload(options)).toEqual({
+    mayDivide: true,
+    hasMatch: false,
+    isListHash: true,
+  });
+  expect(await eighth.administer(options)).toEqual({
+    personal: true,
+    vote: "not_found",
+    listsOthers: true,
   });
 });
