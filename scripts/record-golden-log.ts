@@ -1,7 +1,9 @@
+import { err, ok, type Result } from "../engine/lib/result.ts";
 import {
   CARRY_LEVEL,
   FLOWS_LEVEL,
   LINEAGE_LEVEL,
+  SUCCESS_LEVEL,
   TEAMS_LEVEL,
   V1_LEVEL,
 } from "../engine/model/feature-level.ts";
@@ -21,15 +23,18 @@ import { CLUSTER_GENERATORS } from "../tests/golden/logs/random-cluster-commands
 import { type Generator, JOB_GENERATORS } from "../tests/golden/logs/random-job-commands.ts";
 import { LEVEL_8_GENERATORS } from "../tests/golden/logs/random-level-8-commands.ts";
 import { LEVEL_9_GENERATORS } from "../tests/golden/logs/random-level-9-commands.ts";
-import {
-  LEVEL_10_GENERATORS,
-  principalFor,
-} from "../tests/golden/logs/random-level-10-commands.ts";
+import { LEVEL_10_GENERATORS, userFor } from "../tests/golden/logs/random-level-10-commands.ts";
+import { LEVEL_11_GENERATORS } from "../tests/golden/logs/random-level-11-commands.ts";
 import { PIPELINE_GENERATORS } from "../tests/golden/logs/random-pipeline-commands.ts";
 import { STORE_GENERATORS } from "../tests/golden/logs/random-store-commands.ts";
 import { TEAM_GENERATORS } from "../tests/golden/logs/random-team-commands.ts";
 import { V1_CLUSTER_GENERATORS } from "../tests/golden/logs/random-v1-cluster-commands.ts";
 import { V1_JOB_GENERATORS } from "../tests/golden/logs/random-v1-job-commands.ts";
+import { LEVEL_11_NODES } from "../tests/golden/logs/scenarios/level-11-nodes.ts";
+import { LEVEL_11_RUNS } from "../tests/golden/logs/scenarios/level-11-runs.ts";
+import { LEVEL_11_SCHEDULES } from "../tests/golden/logs/scenarios/level-11-schedules.ts";
+import { RARE_CASES } from "../tests/golden/logs/scenarios/rare-cases.ts";
+import { OWNER, type Recorder, resetNodes } from "../tests/golden/logs/scenarios/scenario.ts";
 import { SimRandom } from "../tests/sim/world/sim-random.ts";
 import { reject } from "./command-line.ts";
 
@@ -41,14 +46,15 @@ import { reject } from "./command-line.ts";
 const EARLIER_LEVEL_ENTRIES = 400;
 /** The log continues beyond the minimum until it covers the level. */
 const ENTRIES_MIN = 7_000;
-const ENTRIES_MAX = 20_000;
+const ENTRIES_MAX = 14_000;
+/** Any change of a rule changes the random commands, which can then miss a rare case. */
+const SEEDS_MAX = 10;
 
 const featureLevel = Number(process.argv[2]);
 if (!Number.isInteger(featureLevel)) reject("usage: record-golden-log.ts LEVEL");
 const path = goldenLogPath(featureLevel);
 if (featureLevel <= LAST_RELEASE.featureLevel) reject("a released level is never recorded again");
 
-const random = new SimRandom(featureLevel, "golden log");
 /** By their first level: some use new fields of earlier commands, which a command's level hides. */
 const generators = [
   { level: 1, rows: [JOB_GENERATORS, CLUSTER_GENERATORS, PIPELINE_GENERATORS, STORE_GENERATORS] },
@@ -56,34 +62,64 @@ const generators = [
   { level: LINEAGE_LEVEL, rows: [LEVEL_8_GENERATORS] },
   { level: TEAMS_LEVEL, rows: [TEAM_GENERATORS, LEVEL_9_GENERATORS] },
   { level: CARRY_LEVEL, rows: [LEVEL_10_GENERATORS] },
+  { level: SUCCESS_LEVEL, rows: [LEVEL_11_GENERATORS] },
 ].map(({ level, rows }) => ({ level, weighted: rows.flat().flatMap(repeatByWeight) }));
-const cluster = new TestCluster({ nodes: 3, featureLevel: FLOWS_LEVEL });
-const { state } = cluster;
-const coverage = new LogCoverage(featureLevel);
-const before = encodeState(state).toBase64();
-const entries: GoldenEntry[] = [];
+const scenarios = [resetNodes, ...LEVEL_11_RUNS, ...LEVEL_11_SCHEDULES, ...LEVEL_11_NODES];
 
-while (state.featureLevel < featureLevel) {
-  for (let i = 0; i < EARLIER_LEVEL_ENTRIES; i++) record(randomCommand());
-  upgrade(state.featureLevel + 1);
-}
-while (entries.length < ENTRIES_MIN || coverage.missing(state).length > 0) {
-  if (entries.length === ENTRIES_MAX) {
-    reject(`extend the generators, which do not reach: ${coverage.missing(state).join(", ")}`);
+for (let seed = featureLevel; seed < featureLevel + SEEDS_MAX; seed++) {
+  const log = recordLog(new SimRandom(seed, "golden log"));
+  if (log.ok) {
+    await Bun.write(path, Bun.gzipSync(JSON.stringify(log.value), { level: 9 }));
+    console.log(`recorded ${log.value.entries.length} entries in ${path}`);
+    process.exit(0);
   }
-  record(randomCommand());
+  console.log(`seed ${seed} does not reach: ${log.error.join(", ")}`);
 }
-
-const commit = Bun.spawnSync(["git", "rev-parse", "--short=8", "HEAD"]).stdout.toString().trim();
-const log: GoldenLog = { commit, before, after: encodeState(state).toBase64(), entries };
-await Bun.write(path, Bun.gzipSync(JSON.stringify(log), { level: 9 }));
-console.log(`recorded ${entries.length} entries in ${path}`, state.counts);
+reject("extend the generators or scenarios in tests/golden/logs");
 
 function repeatByWeight([weight, generator]: readonly [number, Generator]): readonly Generator[] {
   return Array.from({ length: weight }, () => generator);
 }
 
-function randomCommand(): CommandBody {
+/** Fails with the cases that the log lacks. */
+function recordLog(random: SimRandom): Result<GoldenLog, readonly string[]> {
+  const cluster = new TestCluster({ nodes: 3, featureLevel: FLOWS_LEVEL });
+  const { state } = cluster;
+  const coverage = new LogCoverage(featureLevel);
+  const before = encodeState(state).toBase64();
+  const entries: GoldenEntry[] = [];
+  const send = (body: CommandBody, user = OWNER): void => {
+    const change = cluster.change(body, { principal: `user/${user}` });
+    coverage.note(state, change);
+    const data = cluster.entries.at(-1)?.data.toBase64() ?? "";
+    entries.push({ data, outcomes: describeOutcomes(change), hash: state.stateHash() });
+    cluster.wait(1);
+  };
+  const recorder = { random, cluster, send };
+
+  while (state.featureLevel < featureLevel) {
+    for (let i = 0; i < EARLIER_LEVEL_ENTRIES; i++) sendRandom(recorder);
+    upgrade(recorder, state.featureLevel + 1);
+  }
+  for (const scenario of scenarios) scenario(recorder);
+  while (entries.length < ENTRIES_MIN) sendRandom(recorder);
+  for (const scenario of RARE_CASES) scenario(recorder);
+  while (coverage.missing(state).length > 0) {
+    if (entries.length >= ENTRIES_MAX) return err(coverage.missing(state));
+    sendRandom(recorder);
+  }
+  const commit = Bun.spawnSync(["git", "rev-parse", "--short=8", "HEAD"]).stdout.toString().trim();
+  return ok({ commit, before, after: encodeState(state).toBase64(), entries });
+}
+
+function sendRandom({ random, cluster, send }: Recorder): void {
+  const body = randomCommand(random, cluster);
+  send(body, userFor(random, body));
+  cluster.wait(random.pick([0, 100, 3_000, 20_000]));
+}
+
+function randomCommand(random: SimRandom, cluster: TestCluster): CommandBody {
+  const { state } = cluster;
   const usable = generators.flatMap(({ level, weighted }) =>
     level <= state.featureLevel ? weighted : [],
   );
@@ -93,20 +129,9 @@ function randomCommand(): CommandBody {
   }
 }
 
-function upgrade(level: number): void {
-  for (const { id: nodeId, ...node } of [...state.nodes.values()]) {
-    record({ kind: "register-node", node: { ...node, nodeId, featureLevel: level } });
+function upgrade({ cluster, send }: Recorder, level: number): void {
+  for (const { id: nodeId, ...node } of [...cluster.state.nodes.values()]) {
+    send({ kind: "register-node", node: { ...node, nodeId, featureLevel: level } });
   }
-  record({ kind: "raise-feature-level", featureLevel: level });
-}
-
-function record(body: CommandBody): void {
-  const change = cluster.change(body, { principal: principalFor(random, body) });
-  coverage.note(state, change);
-  entries.push({
-    data: cluster.entries.at(-1)?.data.toBase64() ?? "",
-    outcomes: describeOutcomes(change),
-    hash: state.stateHash(),
-  });
-  cluster.wait(random.pick([1, 100, 3_000, 20_000]));
+  send({ kind: "raise-feature-level", featureLevel: level });
 }

@@ -1,5 +1,6 @@
 import { parseSlurmId } from "../../../engine/model/ids.ts";
 import { SHUTDOWN_DETAIL } from "../../../engine/model/node/shutdown.ts";
+import type { RemarkKind } from "../../../engine/model/notes/run-remarks.ts";
 import type { Change } from "../../../engine/state/apply.ts";
 import type { Attempt, ClusterView, Job } from "../../../engine/state/cluster-state.ts";
 import { COMMANDS } from "../../../engine/state/command-table.ts";
@@ -92,6 +93,27 @@ const CASES: Readonly<Record<number, readonly string[]>> = {
     ...fields("run-history", ["carried"]),
     ...fields("failing-receiver", ["reply"]),
   ],
+  11: [
+    ...remarks(["empty-array", "false-condition", "empty-poll", "partial-input", "empty-step"]),
+    ...remarks(["empty-retry", "empty-rerun", "partial-rerun", "retried-rerun"]),
+    ...remarks(["changed-step", "out-of-date", "still-skipped", "allowed-failure"]),
+    ...remarks(["multi-line-cursor", "blank-cursor", "shared-cursor", "no-cursor"]),
+    ...remarks(["unchanged-files", "resumed-files", "unfollowed-link", "killed-processes"]),
+    ...remarks(["quiet-need", "earlier-need", "failed-need", "absent-need"]),
+    ...["changed", "removed", "added"].map((kind) => `${kind} definition`),
+    ...["earlier-success", "schedule-change", "upload list"].map((kind) => `deleted ${kind}`),
+    ...["foreign-need", "host-taken", "too-many-own-workers"].map((kind) => `rejection ${kind}`),
+    ...["stuck", "leftovers"].map((kind) => `alert ${kind}`),
+    "unset cursor",
+    ...fields("create-join-token", ["personal", "ownerIsAdmin"]),
+    ...fields("node", ["isPromoted", "adoptedKeepMillis", "adoptedBackupKeep", "owner"]),
+    ...fields("job", ["anchor"]),
+    ...fields("schedule", ["remindMillis"]),
+    ...fields("schedule-health", ["deadlineDayFrom", "heldWork", "remindedAt"]),
+    ...fields("scheduled-run", ["isCursorHeld", "resultId", "chosenParameters", "retries"]),
+    ...fields("run-history", ["changeCount"]),
+    ...fields("backfill", ["empty", "held", "exceptions"]),
+  ],
 };
 
 /** The level from which a case is no longer written. The logs of earlier levels have it. */
@@ -145,6 +167,10 @@ export class LogCoverage {
 /** The cases in which these fields of a record, or of an accepted command, are set. */
 function fields(kind: string, names: readonly string[]): readonly string[] {
   return names.map((name) => `field ${kind}.${name}`);
+}
+
+function remarks(kinds: readonly RemarkKind[]): readonly string[] {
+  return kinds.map((kind) => `remark ${kind}`);
 }
 
 function describeFields(kind: string, record: object | undefined): readonly string[] {

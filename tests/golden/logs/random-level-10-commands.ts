@@ -31,7 +31,7 @@ const step = (name: string, change: Partial<JobSpec>) =>
 const findSchedule = (view: ClusterView, name: string): Schedule | undefined =>
   view.records(SCHEDULE).get(name);
 
-const putLoad: Generator = (random, { now }) => {
+export const putLoad: Generator = (random, { now }) => {
   const to = random.pick(["command", "mailto:data@example.com", TO_NONE]);
   const notify = [{ to, when: "failure", secret: "" }] as const;
   const result = { result: STDOUT_RESULT, carry: random.chance(0.9) };
@@ -65,7 +65,7 @@ const putDependent: Generator = (random) => {
   return { ...putNightly(order), name, takeOver: true };
 };
 
-const fire: Generator = (random, { state, now }) => {
+export const fire: Generator = (random, { state, now }) => {
   const schedule = findSchedule(state, random.pick(["load", ...NAMES]));
   if (schedule === undefined) return null;
   const firing = firingFields(schedule, mint(random), now);
@@ -204,9 +204,9 @@ const invite: Generator = (random, { now }) => {
 };
 
 /** These schedules mostly have one owner, as `needs` requires, whom no command limits or disables. */
-export function principalFor(random: SimRandom, body: CommandBody): string {
+export function userFor(random: SimRandom, body: CommandBody): string {
   const isOwn = body.kind === "put-schedule" && NAMES.includes(body.name) && random.chance(0.9);
-  return `user/${isOwn ? "erin" : random.pick(USERS)}`;
+  return isOwn ? "erin" : random.pick(USERS);
 }
 
 /** What feature level 10 adds, each with its weight. */

@@ -86,7 +86,7 @@ const rerunStep: Generator = (random, { state }) => {
 };
 
 /** Repeats a partial rerun that has not finished. */
-const rerunFlowTwice: Generator = (random, { state }) => {
+export const rerunFlowTwice: Generator = (random, { state }) => {
   const running = [...state.records(RUNNING_FLOW).values()].findLast(
     ({ progress }) => progress?.rerunOf,
   );

@@ -7,7 +7,10 @@ import type { ClusterView } from "../../../engine/state/cluster-state.ts";
 import { NODE_HEALTH } from "../../../engine/state/events/node-health.ts";
 import { FLOW } from "../../../engine/state/flows/flow.ts";
 import { LEASE_EXEMPTION } from "../../../engine/state/nodes/lease-exemption.ts";
+import { CARRIED_VALUE } from "../../../engine/state/runs/carried-value.ts";
+import { RUN_HISTORY } from "../../../engine/state/runs/run-history.ts";
 import { SCHEDULED_RUN } from "../../../engine/state/runs/scheduled-run.ts";
+import { SCHEDULE_CHANGE } from "../../../engine/state/schedules/changes/schedule-change.ts";
 import type { RecordKind } from "../../../engine/state/store/record-kind.ts";
 
 type Cases = Readonly<Record<string, boolean>>;
@@ -31,10 +34,15 @@ export const RECORD_CASES: Readonly<Record<string, Describe>> = Object.fromEntri
     "trimmed blob": isTrimmed,
     "blob in object storage": holders.includes(OBJECT_STORE),
   })),
-  casesOf(SCHEDULED_RUN, ({ state, isEmpty, cause, receivedId }) => ({
+  casesOf(SCHEDULED_RUN, ({ state, isEmpty, cause, receivedId, remarks = [] }) => ({
+    ...Object.fromEntries(remarks.map(({ kind }) => [`remark ${kind}`, true])),
     "run skipped after an empty run": state === "skipped" && isEmpty === true,
     "backfill with a carried result": cause === "backfill" && receivedId !== undefined,
   })),
+  casesOf(RUN_HISTORY, ({ carried }, view) => ({
+    "unset cursor": carried !== undefined && !view.records(CARRIED_VALUE).has(carried.valueId),
+  })),
+  casesOf(SCHEDULE_CHANGE, ({ kind }) => ({ [`${kind} definition`]: true })),
   casesOf(CREDENTIAL, (credential) => ({
     [credential.revoked ? "used invitation" : "unused invitation"]: isInvitation(credential),
   })),
@@ -50,11 +58,11 @@ export const RECORD_CASES: Readonly<Record<string, Describe>> = Object.fromEntri
 
 function casesOf<Stored extends { readonly id: string }>(
   kind: RecordKind<Stored>,
-  describe: (record: Stored) => Cases,
+  describe: (record: Stored, view: ClusterView) => Cases,
 ): readonly [string, Describe] {
   const describeById: Describe = (view, id) => {
     const record = view.records(kind).get(id);
-    return record === undefined ? {} : describe(record);
+    return record === undefined ? {} : describe(record, view);
   };
   return [kind.name, describeById];
 }

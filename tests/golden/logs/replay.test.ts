@@ -30,6 +30,7 @@ const LOGS = [
   { level: 8, commandCount: 65 },
   { level: 9, commandCount: 72 },
   { level: 10, commandCount: 72 },
+  { level: 11, commandCount: 73 },
 ];
 
 /** Hashing the state after every entry takes over a second for each log. */
