@@ -1,4 +1,4 @@
-import { describe, expect, test } from "bun:test";
+import { describe, expect, spyOn, test } from "bun:test";
 import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
 import { err, ok } from "../../lib/result.ts";
 import { nlError } from "../../model/error-code.ts";
@@ -67,6 +67,25 @@ describe("a call for the leader", () => {
 
     expect(node.hops).toMatchObject([{ timeoutMillis: 2_000 }]);
   });
+
+  test.each([true, false])(
+    "blames a full disk only if the log waits for it: %p",
+    async (diskStalled) => {
+      const node = follower();
+      const context = { ...node.context, diskShortage: () => "only 0 MiB free" };
+      const status = context.replica.status();
+      spyOn(context.replica, "status").mockReturnValue({
+        ...status,
+        raft: { ...status.raft, diskStalled },
+      });
+
+      const call = { caller: { ...node.caller, forwarded: true }, request };
+      const answer = await node.settle(callAtLeader(context, method, call));
+
+      expect(answer).toMatchObject({ error: { code: "no_leader" } });
+      expect(!answer.ok && answer.error.message.includes("disk space")).toBe(diskStalled);
+    },
+  );
 
   test("is not forwarded a second time", async () => {
     const node = follower();

@@ -4,11 +4,11 @@ import type { NlError } from "../../model/error-code.ts";
 import type { ForwardedCall } from "../../platform/leader-link.ts";
 import type { Caller } from "./caller.ts";
 import type { ApiContext } from "./context.ts";
-import { indefinite, noLeader } from "./errors.ts";
+import { indefinite } from "./errors.ts";
 import { forwardedAs } from "./forwarded-as.ts";
 import type { LeaderRoute } from "./leadership.ts";
 import type { Method } from "./method.ts";
-import { LEADER_POLL_MILLIS, LEADER_WAIT_MILLIS } from "./read.ts";
+import { LEADER_POLL_MILLIS, LEADER_WAIT_MILLIS, noLeaderAt } from "./read.ts";
 
 /** Maximum wait for the leader's response, regardless of the caller's deadline. */
 const HOP_MILLIS_MAX = 15_000;
@@ -52,7 +52,8 @@ function callOnce(
   const { caller, request } = call;
   const route = context.leadership.route();
   if (route.kind === "self") return method.run(context, caller, request);
-  if (route.kind === "unknown" || caller.forwarded) return Promise.resolve(err(noLeader()));
+  if (route.kind === "unknown" || caller.forwarded)
+    return Promise.resolve(err(noLeaderAt(context)));
   const left = caller.deadlineMillis - context.platform.clock.monotonicMillis();
   return hop(context, route, {
     ...forwardedAs(caller),

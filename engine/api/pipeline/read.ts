@@ -50,9 +50,20 @@ export async function readView(
     }
     if (failure === "stopped") return err(stoppedHere());
     const left = giveUpAt - clock.monotonicMillis();
-    if (left <= 0) return err(noLeader());
+    if (left <= 0) return err(noLeaderAt(context));
     await context.leadership.changed(version, Math.min(left, LEADER_POLL_MILLIS));
   }
+}
+
+/** A server whose log waits for disk space cannot lead, and so cannot even cancel a job. */
+export function noLeaderAt({ nodeId, replica, diskShortage }: ApiContext): NlError {
+  const error = noLeader();
+  if (diskShortage() === null || !replica.status().raft.diskStalled) return error;
+  return {
+    ...error,
+    message: `${error.message}, and ${nodeId} cannot write its log until you free disk space`,
+    hint: `on the machine of ${nodeId}, kill the process that fills the disk, and delete files outside nl's directory; see nl status`,
+  };
 }
 
 /** The caller was admitted before the barrier, by a state that may have lacked a revocation. */
