@@ -145,6 +145,19 @@ test("a new secret names the administrators, whose jobs can use it too", async (
   expect(err).toContain("the jobs of administrators can also use it");
 });
 
+test("a secret's new list of users names those that it leaves out", async () => {
+  const path = `${repository.write("secret", { key: "x" })}/key`;
+  const leftOut = async (...flags: string[]) => {
+    const { err } = await repository.nl(["secret", "set", "chat", path, ...flags]);
+    return err.match(/no longer lists (.*?), whose.* --users (.*)/)?.slice(1);
+  };
+
+  expect(await leftOut("--users", "ci,ann")).toBeUndefined();
+  expect(await leftOut()).toBeUndefined();
+  expect(await leftOut("--users", "ci,bea")).toEqual(["ann", "ci,bea,ann"]);
+  expect(await leftOut("--users", "ci,bea,ann")).toBeUndefined();
+});
+
 test("a doubtful outcome is named by apply, validate, an upgrade and nl doctor", async () => {
   const stdin = file("empty_on_exit: 1, alert: {done_by: '07:00'}");
   const warning = expect.stringContaining("schedule a: a has empty_on_exit: 1");

@@ -32,14 +32,15 @@ export const secretSet = command({
     const users = (invocation.text("users") ?? "").split(",").filter((user) => user !== "");
     const value = await readValue(file, world);
     return withClient({ invocation, world }, async (client) => {
+      const listed = await client.listSecrets();
+      const before = listed.ok ? listed.value.secrets : null;
       const { existed } = orFail(await client.setSecret({ name, value, users }));
-      const listed = existed ? null : await client.listSecrets();
-      const others = listed?.ok
-        ? listed.value.secrets.flatMap((one) => (one.name === name ? [] : one.name))
-        : null;
+      const others = existed ? null : (before?.map((one) => one.name) ?? null);
+      const formerUsers = before?.find((one) => one.name === name)?.users ?? [];
       const notes =
         newNameNote("secret", name, others) +
         (existed ? "" : ADMINISTRATORS_NOTE) +
+        leftOutWarning(name, formerUsers, users) +
         (await unknownUserWarnings(client, users));
       const use = `${programName(world.env)} run --secret ${name}`;
       world.err(
@@ -50,6 +51,16 @@ export const secretSet = command({
     });
   },
 });
+
+/** A user who loses the secret of her receiver cannot be notified of that, or of any failure. */
+function leftOutWarning(name: string, before: readonly string[], after: readonly string[]): string {
+  const leftOut = before.filter((user) => !after.includes(user));
+  if (after.length === 0 || leftOut.length === 0) return "";
+  return (
+    `warning: secret ${name} no longer lists ${leftOut.join(", ")}, whose jobs and notifications ` +
+    `can fail without it; to keep them, set it again with --users ${[...after, ...leftOut].join(",")}\n`
+  );
+}
 
 /** Reads the value byte for byte. A pipe has no size, so the bytes are counted while reading. */
 async function readValue(file: string, world: World): Promise<Uint8Array> {
