@@ -2,12 +2,13 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { Owned } from "../../security/ownership.ts";
 import { ownerRights } from "../../state/access/owner-rights.ts";
+import { sharingTeam } from "../../state/access/shared-schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
-import { type Caller, mayUseByRole, sharedFor } from "../pipeline/caller.ts";
+import { authorOf, type Caller, mayUseByRole, sharedFor } from "../pipeline/caller.ts";
 import { permissionDenied } from "../pipeline/permission-denied.ts";
-import { inNameOf, isOwner, type Submitter, startAsOwner } from "./as-owner.ts";
-import { rejectStart } from "./node-account.ts";
+import { inNameOf, isOwner, ownerName, type Submitter, startAsOwner } from "./as-owner.ts";
+import { isAdmin, rejectStart } from "./node-account.ts";
 
 /** A request to start stored work: a schedule, or a job or flow that is to run again. */
 type Start = {
@@ -35,7 +36,21 @@ export function authorizeStart(
   const own = mayUseByRole(caller, method, object)
     ? byRole()
     : err(permissionDenied(caller.principal, method));
-  return own.ok ? own : (asMember ?? own);
+  return own.ok ? own : (asMember ?? err(withTeamHint(view, caller, { object, error: own.error })));
+}
+
+/** The administrator who invites a team's members does not become one, and no role replaces that. */
+function withTeamHint(
+  view: ClusterView,
+  caller: Caller,
+  { object, error }: { readonly object: Owned; readonly error: NlError },
+): NlError {
+  if (error.code !== "forbidden" || !isAdmin(caller) || isOwner(caller, object)) return error;
+  const team = sharingTeam(view, object);
+  const self = ownerName({ principal: authorOf(caller.principal) });
+  if (team === undefined || team.members.includes(self)) return error;
+  const join = `nl team set ${team.id} --members ${[...team.members, self].join(",")}`;
+  return { ...error, hint: `the members of team ${team.id} can also start it; to join: ${join}` };
 }
 
 /** With the member's own role, the jobs would be restricted, and might never find a node. */

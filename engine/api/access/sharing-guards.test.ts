@@ -76,6 +76,18 @@ async function finishedRun(
   };
 }
 
+test("an administrator who may not start a shared here job is told to join its team", async () => {
+  const { world, backfill, rerunJob } = await finishedRun({ isHere: true, steps: ["load"] });
+  const hint = "nl team set data --members bea,eve";
+
+  expect(outcome(await backfill("eve", "admin"))).toContain(hint);
+  expect(outcome(await rerunJob(world.as("eve", "admin")))).toContain(hint);
+  expect(outcome(await backfill("eve", "submitter"))).not.toContain("bea");
+
+  await world.setMembers(["bea", "eve"]);
+  expect(outcome(await backfill("eve", "admin"))).toBe("allowed");
+});
+
 describe("a member's rerun", () => {
   test.each<[string, Partial<Definition>, Partial<RerunOptions>, string]>([
     ["of the present definition", {}, {}, "allowed"],

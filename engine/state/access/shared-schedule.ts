@@ -3,7 +3,7 @@ import type { ClusterView, Job } from "../cluster-state.ts";
 import type { Flow } from "../flows/flow.ts";
 import { historyKey, presentSchedule } from "../runs/run-history.ts";
 import type { Schedule } from "../schedules/schedule.ts";
-import { TEAM } from "./team.ts";
+import { TEAM, type Team } from "./team.ts";
 
 /**
  * The schedule through which `object` is now shared with `person`: the object itself, or the one
@@ -17,6 +17,13 @@ export function sharedSchedule(
   const schedule = scheduleOf(view, object);
   if (schedule?.team === undefined || !mayAccess(schedule, object)) return undefined;
   return view.records(TEAM).get(schedule.team)?.members.includes(person) ? schedule : undefined;
+}
+
+/** The team whose members `object` is now shared with. */
+export function sharingTeam(view: ClusterView, object: Owned): Team | undefined {
+  const schedule = scheduleOf(view, object);
+  if (schedule?.team === undefined || !mayAccess(schedule, object)) return undefined;
+  return view.records(TEAM).get(schedule.team);
 }
 
 function scheduleOf(view: ClusterView, object: Owned | Schedule | Flow | Job) {
