@@ -108,6 +108,16 @@ describe("free space", () => {
     expect(assess(spaceOf({ ...COUNTS, ffree: -1 }, NO_QUOTA))).toEqual(HEALTHY);
   });
 
+  test("lacks inodes at a count of zero, except on FUSE, where that can mean unknown", () => {
+    const causeOn = (type: number) =>
+      assess(spaceOf({ ...COUNTS, type, ffree: 0 }, NO_QUOTA)).cause;
+
+    expect({ ext4: causeOn(0xef53), fuse: causeOn(0x65735546) }).toEqual({
+      ext4: "inodes",
+      fuse: null,
+    });
+  });
+
   test("is the rest of a user's soft quota, unless the disk has less", () => {
     const quota = parseUserQuota([400 * 1024, 300 * 1024, 100 * MIB, 900, 0, 200]);
 

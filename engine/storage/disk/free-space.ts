@@ -5,7 +5,10 @@ import { type Quota, readQuota, tighter, UNLIMITED } from "./quota.ts";
 
 type Counts = Pick<StatsFs, "bsize" | "blocks" | "bfree" | "bavail" | "files" | "ffree"> & {
   readonly frsize?: number;
+  readonly type?: number;
 };
+
+const FUSE = 0x65735546;
 
 /**
  * The file system of the directory `path`. Null if it cannot be queried. Synchronous, because waking
@@ -32,8 +35,9 @@ export function spaceOf(counts: Counts, quota: Quota): FileSystemSpace {
   const unit = counts.frsize || counts.bsize;
   const disk = blocks > 0 ? { total: blocks * unit, free: bavail * unit } : UNLIMITED;
   const bytes = tighter(disk, quota.bytes);
-  // CephFS reports the files in use as its total, and -1 as free.
-  const countsInodes = files > 0 && ffree >= 0;
+  // CephFS reports the files in use as its total, and -1 as free, or 0 through FUSE.
+  // A real lack of inodes there shows as a failed write.
+  const countsInodes = files > 0 && ffree >= (counts.type === FUSE ? 1 : 0);
   const inodes = tighter(countsInodes ? { total: files, free: ffree } : UNLIMITED, quota.inodes);
   const isQuota = bytes !== disk;
   return {
