@@ -21,6 +21,7 @@ import { isForPeople, outputFormat, printRecord } from "../print/print.ts";
 import { ProgressLine } from "../print/progress-line.ts";
 import { findBoot, findCluster } from "./check-cluster.ts";
 import { findDrivers, hasSandbox } from "./check-drivers.ts";
+import { findMissingGroups } from "./check-groups.ts";
 import { findAddresses, findLosses, lossTable } from "./check-losses.ts";
 import { findMachine, findNetwork } from "./check-machine.ts";
 import { findAgent, findRemotely, findStatus, findStrayClock, wasRemoved } from "./check-node.ts";
@@ -105,6 +106,7 @@ async function checkMachine(context: CommandContext): Promise<number> {
           )
         : ofMachine),
       ...(await Promise.all(joined.map((node) => findAgent(node, members)))),
+      ...findMissingGroups(here.map((node) => node.directory)),
       ...findCluster(cluster, localNodeIds(invocation, world)),
       ...(cluster.ok ? await findRisks(cluster.value, losses, context) : []),
       findTimeZones(installedRules().version, cluster.ok ? cluster.value.status : null),

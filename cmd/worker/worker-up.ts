@@ -3,9 +3,11 @@ import { command, valueFlag } from "../cli/command.ts";
 import { givenDuration } from "../cli/input/duration-flag.ts";
 import { ignoringClosedPipe } from "../cli/interrupted.ts";
 import { requireLinux } from "../cli/process/require-linux.ts";
+import { asTyped } from "../cli/program-name.ts";
 import { HostNode } from "../cluster/add/host-node.ts";
 import { withClient } from "../connection/with-client.ts";
 import { withRootLock } from "../data-root/root-lock.ts";
+import { findMissingGroups } from "../doctor/check-groups.ts";
 import { WORKER_DIR_ARG, workerDirectory } from "./worker-directory.ts";
 import { WorkerStart } from "./worker-start.ts";
 
@@ -41,6 +43,8 @@ export const workerUp = command({
         new WorkerStart({ ...context, client, host, timeoutMillis }).run(),
       ),
     );
+    for (const { detail, fix } of findMissingGroups([dir]))
+      world.err(`  ! ${detail}\n    ${asTyped(fix, world.env)}\n`);
     return 0;
   },
 });
