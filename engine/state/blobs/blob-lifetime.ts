@@ -2,7 +2,7 @@ import { type BlobId, blobHash } from "../../model/blobs/blob-id.ts";
 import { type JobId, parseAttemptId, type UnixMillis } from "../../model/ids.ts";
 import { LIMITS } from "../../model/limits.ts";
 import type { ClusterView } from "../cluster-state.ts";
-import { pinnedUploads } from "../uploads/pinned-uploads.ts";
+import { definedUploads, pinnedUploads } from "../uploads/pinned-uploads.ts";
 import { UPLOAD_LIST } from "../uploads/upload-list.ts";
 import type { BlobRecord } from "./blob.ts";
 import { uploadsOfRecord } from "./upload-references.ts";
@@ -19,6 +19,7 @@ export class BlobLifetime {
   readonly #now: UnixMillis;
   readonly #finishing: ReadonlySet<JobId>;
   #pinned: ReadonlySet<string> | null = null;
+  #defined: ReadonlySet<string> | null = null;
 
   /** The jobs in `finishing` count as finished. */
   constructor(view: ClusterView, now: UnixMillis, finishing: ReadonlySet<JobId> = new Set()) {
@@ -53,7 +54,7 @@ export class BlobLifetime {
   }
 
   #isInUse(upload: Upload): boolean {
-    return this.#isNew(upload) || this.#hasUnfinishedJob(upload.id) || this.#isPinned(upload.id);
+    return this.#isNew(upload) || this.#hasUnfinishedJob(upload.id) || this.#isDefined(upload.id);
   }
 
   #hasUnfinishedJob(upload: BlobId): boolean {
@@ -65,6 +66,12 @@ export class BlobLifetime {
 
   #isNew({ sentAt }: Upload): boolean {
     return this.#now - sentAt < LIMITS.newUploadMillis;
+  }
+
+  /** An earlier definition does not count: a possible undo must not cost the results of jobs. */
+  #isDefined(upload: BlobId): boolean {
+    this.#defined ??= definedUploads(this.#view);
+    return this.#defined.has(blobHash(upload));
   }
 
   #isPinned(upload: BlobId): boolean {

@@ -36,7 +36,7 @@ export const templateUploads = (view: ClusterView): readonly string[] =>
   [...view.records(TEMPLATE).values()].flatMap(({ definition }) => uploadsOfTemplate(definition));
 
 /** The uploads that schedules and templates reference. A job may need them at any time. */
-function definedUploads(view: ClusterView): Set<string> {
+export function definedUploads(view: ClusterView): Set<string> {
   const hashes = new Set<string>();
   for (const { jobs } of view.records(SCHEDULE).values()) {
     for (const hash of jobs.flatMap(({ spec }) => blobsOf(spec))) hashes.add(hash);
@@ -45,7 +45,7 @@ function definedUploads(view: ClusterView): Set<string> {
   return hashes;
 }
 
-/** The uploads that must stay: also those that an undo may bring back. */
+/** The uploads that do not expire: also those that an undo may bring back. */
 export function pinnedUploads(
   view: ClusterView,
   now: number = view.appliedAt,

@@ -4,9 +4,10 @@ import { noChanges } from "../../model/blobs/blob-sync.ts";
 import { LIMITS } from "../../model/limits.ts";
 import { BLOB } from "../blobs/blob.ts";
 import { BlobLifetime } from "../blobs/blob-lifetime.ts";
+import { encodeSpec } from "../jobs/spec-codec.ts";
 import { uploadsToBackUp } from "../snapshot/lost-outputs.ts";
 import { restoreState } from "../snapshot/restore-state.ts";
-import { node, START, TestCluster } from "../testing/test-cluster.ts";
+import { node, START, specWith, TestCluster } from "../testing/test-cluster.ts";
 import { archivesOf, UPLOAD_LIST } from "./upload-list.ts";
 
 const idOf = (digit: string): BlobId => uploadBlob(digit.repeat(64));
@@ -58,6 +59,24 @@ test("a list that is sent again protects its old archives until its job is submi
   expect(afterExpiry(cluster).needed).toEqual([A, B, C]);
   const [sender = ""] = cluster.state.records(UPLOAD_LIST).get(SECOND)?.senders ?? [];
   expect(cluster.state.index(UPLOAD_LIST).listedCount(sender)).toBe(4);
+});
+
+test("an upload that only an undo could use stays for a week, but a full store may give it up", () => {
+  const cluster = twoUploads();
+  const spec = encodeSpec(specWith({ upload: blobHash(SECOND) }));
+  const timing = { when: { kind: "every", everyMillis: 60_000 }, timezone: "UTC" } as const;
+  const rules = { startsAt: START, overlap: "skip", catchUpMax: 1, jitterMillis: 0 } as const;
+  const order = { ...timing, ...rules, jobs: [{ name: "make", spec, secrets: [] }] };
+  const fields = { name: "make", paused: null, nextAt: START, mayUseAll: false };
+  cluster.run({ kind: "put-schedule", ...fields, order });
+  cluster.run({ kind: "remove-template", name: "make" });
+  expect(afterExpiry(cluster).needed).toEqual([A, B, C]);
+
+  cluster.run({ kind: "remove-schedule", name: "make", mayChangeAny: true });
+  expect(afterExpiry(cluster)).toEqual({ stored: [A, B, C], needed: [A, B] });
+
+  cluster.wait(LIMITS.earlierUploadMillis);
+  expect(afterExpiry(cluster).stored).toEqual([A, B]);
 });
 
 test("a backup has the archives, and a restored cluster their lists", () => {
