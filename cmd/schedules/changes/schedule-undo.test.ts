@@ -63,6 +63,18 @@ schedules:
   expect((await schedule("undo load")).err).toContain("did not exist before change 2");
 });
 
+test("an undo keeps an interval in step with the schedules that needs connects it to", async () => {
+  for (const every of ["1d", "1h"])
+    await apply(`first: {every: ${every}, run: a}, then: {every: ${every}, needs: first, run: a}`);
+  const nextAt = async (name: string): Promise<string> =>
+    JSON.parse((await schedule(`get ${name} -o json`)).out).nextAt;
+
+  await schedule("undo then");
+  await schedule("undo first");
+
+  expect(Date.parse(await nextAt("then")) - Date.parse(await nextAt("first"))).toBe(0);
+});
+
 test("restoring a team warns", async () => {
   await apply('shared: {cron: "@yearly", run: a, team: data}');
   await apply('shared: {cron: "@yearly", run: a}');

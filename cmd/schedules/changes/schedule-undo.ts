@@ -26,10 +26,15 @@ export const scheduleUndo = command({
     outputFormat(invocation);
     const recorded = orFail(await client.getScheduleChanges(name));
     const { number, definition } = orFail(planUndo(recorded, selection));
-    const planned = orFail(await client.restoreSchedule(definition, true));
+    const dependents = orFail(await client.listSchedules()).schedules.flatMap((one) =>
+      one.definition?.triggers?.needs.includes(name) ? one.definition.name : [],
+    );
+    // If their intervals were out of step, a dependent would follow the previous run.
+    const related = [...(definition.triggers?.needs ?? []), ...dependents];
+    const planned = orFail(await client.restoreSchedule(definition, true, related));
     const { change, fields, effects, nextAt } = invocation.isSet("dry-run")
       ? planned
-      : orFail(await client.restoreSchedule(definition, false));
+      : orFail(await client.restoreSchedule(definition, false, related));
     const { preview } = planned;
     const { paused, project } = (preview ?? recorded.schedule)?.definition ?? {};
     const next =

@@ -135,9 +135,10 @@ const undoCalls = (calls: UnaryCalls) => ({
     const message = `recording the changes of schedules requires feature level ${UNDO_LEVEL}`;
     return failWith("refused", message, "upgrade every node: nl help upgrades");
   },
-  /** Like `putSchedule`, for a definition that the cluster has returned. */
-  restoreSchedule: (schedule: DefinitionMessage, dryRun: boolean) => {
-    const request = { schedule, dryRun, takeOver: false, clientLevel: FEATURE_LEVEL };
+  /** Puts a definition that the cluster has returned. It joins the intervals of `others`. */
+  restoreSchedule: (schedule: DefinitionMessage, dryRun: boolean, others: readonly string[]) => {
+    const together = { names: [...others] };
+    const request = { schedule, dryRun, together, takeOver: false, clientLevel: FEATURE_LEVEL };
     return calls.call(SchedulesService.putSchedule, request);
   },
 });
