@@ -22,7 +22,7 @@ export const scheduleRm = command({
       planUndo(recorded.value, { name, number: null }).ok;
     world.err(`schedule ${name} removed${canUndo ? `; to undo: nl schedule undo ${name}` : ""}\n`);
     const effects = removalEffects.filter(({ kind }) =>
-      ["expiring", "carried", "held"].includes(kind),
+      ["dropped", "expiring", "carried", "held"].includes(kind),
     );
     world.err(effectLines(effects));
     return 0;

@@ -1,12 +1,22 @@
 import { expect, test } from "bun:test";
 import { scheduleSummaries } from "../../../engine/api/history/schedule-summaries.ts";
 import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
+import { removeSchedule } from "../../../engine/api/schedules/change-schedule.ts";
 import { overrideLimits } from "../../../engine/model/limits.ts";
 import { backfillText } from "../../../engine/ui/view/schedule-text.ts";
 import { RerunJobRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { ALICE } from "../api-cluster.ts";
 import { successOf } from "../loads/load-cluster.ts";
-import { CARRY, EMPTY, FAILED, HOURLY, POLL, ScriptedLoad, STEP } from "./scripted-load.ts";
+import {
+  CARRY,
+  EMPTY,
+  FAILED,
+  HOURLY,
+  POLL,
+  ScriptedLoad,
+  STEP,
+  timeOfHour,
+} from "./scripted-load.ts";
 
 const WITH_ARRAY = {
   extract: CARRY,
@@ -270,4 +280,38 @@ test("a doubtful cursor is stored, with a remark when it first appears", async (
     "allowed-failure",
   ]);
   expect(load.cursor).toBe("c");
+});
+
+test("a return to earlier jobs names the runs that have moved the cursor since", async () => {
+  const load = await ScriptedLoad.create(CARRY);
+  const warnedTimes = async (run: string) =>
+    (await load.cluster.apply("load", { ...HOURLY, ...CARRY, run })).map((one) => one.instants);
+  load.passHours(1, { load: "10" });
+  await warnedTimes("broken");
+  load.passHours(1, { load: FAILED });
+  expect([await warnedTimes(CARRY.run), await warnedTimes("scratch")]).toEqual([[], []]);
+
+  load.passHours(1, { load: "20" });
+
+  expect(await warnedTimes(CARRY.run)).toEqual([[load.run().instant]]);
+  expect(await warnedTimes(CARRY.run)).toEqual([]);
+});
+
+test("a schedule that returns names the times that passed during its removal", async () => {
+  const load = await ScriptedLoad.create(STEP);
+  const report = { ...STEP, needs: ["load"] };
+  const remove = async (name: string) =>
+    successOf(await removeSchedule(load.cluster.context, ALICE, { name }));
+  await load.cluster.apply("report", report);
+  load.passHours(1);
+  await remove("report");
+  expect(await load.cluster.apply("report", report)).toEqual([]);
+  for (const name of ["report", "load"]) await remove(name);
+
+  load.passHours(3);
+
+  for (const [name, fields] of Object.entries({ load: { ...HOURLY, ...STEP }, report })) {
+    const [effect] = await load.cluster.apply(name, fields);
+    expect(effect?.message).toContain(`${timeOfHour(2)} and 2 more will not be caught up`);
+  }
 });

@@ -3,8 +3,13 @@ import { utcTime } from "../../../lib/local-time.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import { valueText } from "../../../state/runs/carried-value.ts";
 import { carries } from "../../../state/runs/carry.ts";
+import { definitionVersion } from "../../../state/runs/definition-version.ts";
+import { runsBefore } from "../../../state/runs/read-runs.ts";
 import { historyOf, removedHistory } from "../../../state/runs/run-history.ts";
+import { hasSameJobs } from "../../../state/schedules/changes/record-change.ts";
+import { SCHEDULE_CHANGE } from "../../../state/schedules/changes/schedule-change.ts";
 import type { Schedule } from "../../../state/schedules/schedule.ts";
+import { type Edit, effectOn } from "./run-effect.ts";
 
 /** No warning has the value, because the output of `nl apply` often has other readers. */
 
@@ -31,6 +36,30 @@ export function returningValue(view: ClusterView, after: Wanted, before?: Schedu
     `schedule ${id} continues from the carried result of its run of ${utcTime(history.carried.at)}; ` +
       `to start from another: nl schedule run ${id} --previous-result VALUE`,
   );
+}
+
+/** A return to earlier jobs leaves the cursor past the rows that the reverted jobs have handled. */
+export function unrevertedValue({ view, before, after }: Edit): RunEffect[] {
+  const history = historyOf(view, before);
+  if (!history?.carried || !carries(after) || hasSameJobs(before, after)) return [];
+  const reverted = view
+    .index(SCHEDULE_CHANGE)
+    .of(history.id)
+    .findLast((change) => change.before && hasSameJobs(change.before, after));
+  if (reverted?.before === undefined) return [];
+  const earlierVersion = definitionVersion(reverted.before);
+  const instants = runsBefore(view, before)
+    .filter(
+      ({ storedId, finishedAt }) => storedId !== undefined && (finishedAt ?? 0) >= reverted.at,
+    )
+    .filter(({ version, rerunId }) => version !== earlierVersion || rerunId !== undefined)
+    .map(({ at }) => at)
+    .toArray();
+  const predicate =
+    "moved the cursor with the jobs that this change reverts, and the cursor is not rewound; " +
+    `to repeat that work: nl schedule run ${after.id} --previous-result VALUE, ` +
+    `with a value from nl schedule history ${after.id}`;
+  return effectOn({ of: before, instants }, "carried", predicate);
 }
 
 const effect = ({ id }: Wanted, message: string): RunEffect[] => [

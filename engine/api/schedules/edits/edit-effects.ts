@@ -7,13 +7,13 @@ import { allHeirs, outdatedHeirs } from "../../../state/schedules/needs-graph.ts
 import type { PutSchedule } from "../../../state/schedules/put-schedule.ts";
 import { SCHEDULE, type Schedule } from "../../../state/schedules/schedule.ts";
 import { exceptedMonths, shortKeep } from "./calendar-warnings.ts";
-import { remainingValue, returningValue } from "./carry-effects.ts";
+import { remainingValue, returningValue, unrevertedValue } from "./carry-effects.ts";
 import { dependentEffects, strandedByRemoval } from "./dependent-effects.ts";
 import { keepEffects } from "./keep-effects.ts";
 import { outcomeEffects } from "./outcome-effects.ts";
 import { ownerEffects } from "./owner-effects.ts";
 import { type Edit, effectOn } from "./run-effect.ts";
-import { type Effects, timeEffects } from "./time-effects.ts";
+import { type Effects, timeEffects, timesOfRemoval } from "./time-effects.ts";
 import { unplaceableJobs } from "./unplaceable-jobs.ts";
 import { unusableMachines } from "./unusable-machines.ts";
 import { waitingEffects } from "./waiting-effects.ts";
@@ -41,7 +41,13 @@ export function editEffects(view: ClusterView, request: Request): Required<Effec
   const outcomes = outcomeEffects(view, body);
   if (before === undefined) {
     const created = { before, after: newCalendar(view, body), now };
-    const warnings = [...exceptedMonths(created, []), ...shortKeep(created), ...outcomes];
+    const passed = timesOfRemoval(view, { ...created.after, principal }, now);
+    const warnings = [
+      ...passed,
+      ...exceptedMonths(created, []),
+      ...shortKeep(created),
+      ...outcomes,
+    ];
     return { dropped: [], effects: [...warnings, ...carried, ...ofOwner, ...unplaceable] };
   }
   const edit = { view, now, before, after: scheduleAfter(view, before, request) };
@@ -61,6 +67,7 @@ export function editEffects(view: ClusterView, request: Request): Required<Effec
       ...(before.paused && body.paused === null ? [staysPaused(before)] : []),
       ...outcomes,
       ...carried,
+      ...unrevertedValue(edit),
       ...ofOwner,
       ...unplaceable,
     ],

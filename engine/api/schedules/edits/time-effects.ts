@@ -12,7 +12,10 @@ import { EDITS_LEVEL } from "../../../model/feature-level.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
 import { CATCH_UP_ALL } from "../../../model/schedule.ts";
 import { changedTriggers } from "../../../model/triggers/triggers.ts";
+import type { ClusterView } from "../../../state/cluster-state.ts";
 import { hasSucceeded, runAt } from "../../../state/runs/read-runs.ts";
+import { removedHistory } from "../../../state/runs/run-history.ts";
+import { SCHEDULE_CHANGE } from "../../../state/schedules/changes/schedule-change.ts";
 import { dependents, isSameTiming } from "../../../state/schedules/needs-graph.ts";
 import type { DroppedTimes } from "../../../state/schedules/put-schedule.ts";
 import type { Schedule } from "../../../state/schedules/schedule.ts";
@@ -20,6 +23,7 @@ import { type Edit, effectOn } from "./run-effect.ts";
 
 type Overdue = Pick<DroppedTimes, "at" | "until" | "count">;
 type Retiming = Edit & CalendarChange;
+type Returning = Pick<Schedule, "id" | "principal" | "when" | "timezone">;
 
 /** What the command records, and what its caller is shown. */
 export type Effects = {
@@ -50,6 +54,21 @@ export function timeEffects(edits: readonly Edit[]): readonly Effects[] {
       { effects: lastRunEffects({ ...edit, ...change }) },
     ];
   });
+}
+
+/** A schedule that returns counts its times from the present, like a new one. */
+export function timesOfRemoval(view: ClusterView, after: Returning, now: UnixMillis): RunEffect[] {
+  const { id, principal, when, timezone } = after;
+  const history = removedHistory(view, id, principal);
+  const removed = history && view.index(SCHEDULE_CHANGE).of(history.id).at(-1)?.before;
+  if (removed === undefined || when.kind === "none" || when.kind === "at") return [];
+  // The record of a change lacks inherited times.
+  const of = removed.inheritsTimes ? { ...removed, when, timezone } : removed;
+  const overdue = overdueTimes(of, now);
+  if (overdue === null) return [];
+  const remedy = backfillCommand(id, localTime(overdue.at, of.timezone), "today");
+  const predicate = `will not be caught up, because the schedule was removed; instead: ${remedy}`;
+  return effectOn({ of, instants: [overdue.at], count: overdue.count }, "dropped", predicate);
 }
 
 function overdueTimes(schedule: Schedule, now: UnixMillis): Overdue | null {
