@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { isMissing } from "../support/requirements.ts";
 import { TEST_MILLIS } from "../support/test-settings.ts";
 import { runsTier } from "../support/tier.ts";
@@ -58,6 +58,18 @@ test.skipIf(isMissing("sqlite"))("orders works with a loader that reads and prin
   expect(output).toContain("tea,jam,rye");
 });
 
+test.skipIf(isMissing("sqlite"))("orders loads a row that appears below the cursor", async () => {
+  mkdirSync(lab.path("commits", "schedules"), { recursive: true });
+  const setup = STEPS.filter(({ command }) => /orders\.yaml$|CREATE TABLE/.test(command));
+  const command = `sqlite3 shop.db "INSERT INTO orders (id) VALUES (1), (3)"
+    nl schedule run orders --unset-previous-result --wait
+    sqlite3 shop.db "INSERT INTO orders (id) VALUES (2), (4)"
+    nl schedule run orders --wait
+    sqlite3 warehouse.db "SELECT group_concat(id) FROM orders"`;
+
+  await runSteps([...setup, { command, expected: ["1,2,3,4"] }], { cwd: lab.path("commits"), env });
+});
+
 test.each([
   ["reads standard input", READS, ["11", "12", "13"], ["14"]],
   ["prints", PRINTS, ["21"], ["22"]],
@@ -81,7 +93,7 @@ test("inbox loads a late file with an earlier name, and names with special chara
 });
 
 test("inbox fails with its loader, and the next run loads the remaining files", async () => {
-  wrap("cp", 'test "$1" != inbox/42 || exit 1');
+  wrap("cp", 'case "$1" in */42) exit 1 ;; esac');
   const load = await createInbox("failure");
 
   const failed = await load(["41", "42", "43"]);
@@ -89,6 +101,21 @@ test("inbox fails with its loader, and the next run loads the remaining files", 
 
   expect(failed).toEqual({ code: 1, loaded: ["41"] });
   expect(await load([])).toEqual({ code: 0, loaded: ["41", "42", "43"] });
+});
+
+test.each([
+  ["succeeds", "true", "first\nsecond\n"],
+  ["fails", "exit 1", "first\nfirst\nsecond\n"],
+])("inbox loads a name that arrives again during a load that %s", async (name, end, expected) => {
+  wrap("cp", `cat "$1" >>read; if test -e next; then mv next inbox/export; ${end}; fi`);
+  const load = await createInbox(name);
+  writeFileSync(lab.path(name, "inbox", "export"), "first\n");
+  writeFileSync(lab.path(name, "next"), "second\n");
+
+  await load([]);
+  await load([]);
+
+  expect(readFileSync(lab.path(name, "read"), "utf8")).toBe(expected);
 });
 
 test(`inbox loads a backlog of ${BACKLOG} files in one run`, async () => {
