@@ -154,6 +154,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "tests/cluster/recording.test.ts",
     "tests/cluster/recovered-by-mistake.test.ts",
     "tests/cluster/replaced-binary.test.ts",
+    "tests/cluster/restart-from-job.test.ts",
     "tests/cluster/rolling-restart.test.ts",
     "tests/cluster/runbook.test.ts",
     "tests/cluster/saved-snapshot.test.ts",

@@ -10,11 +10,12 @@ import { type LocalNode, nodeDirectory } from "../data-root/cluster-file.ts";
 import { agentPid, startAgent, stopAgent } from "../data-root/node-process.ts";
 import { ownDrivers } from "../data-root/own-drivers.ts";
 import { releasePorts } from "../data-root/ports.ts";
+import { rejectRestartFromJob } from "../data-root/restart-from-job.ts";
 import type { Steps } from "../print/steps.ts";
 import { readBootFile, writeBootFile } from "./at-boot/boot-file.ts";
 import { installedService } from "./at-boot/boot-state.ts";
 import { setCronLine } from "./at-boot/cron-line.ts";
-import { stopUnits } from "./at-boot/managed-nodes.ts";
+import { isManaged, stopUnits } from "./at-boot/managed-nodes.ts";
 import { NodeUnits } from "./at-boot/node-units.ts";
 import { type BringUp, bringUp } from "./bring-up.ts";
 import { agentOptions, startMissing } from "./start-nodes.ts";
@@ -45,12 +46,14 @@ export class LocalHost implements RollingHost {
 
   async prepare(): Promise<void> {
     const { root, cluster, world } = this.#options;
-    const path = installedService(new NodeUnits(root, world.env), this.nodeId);
+    const units = new NodeUnits(root, world.env);
+    const path = installedService(units, this.nodeId);
     if (path !== null) {
       const hint = "replace the binary that this unit starts, then restart it with systemctl";
       throw nlFailure("wrong_state", `${this.nodeId} is run by the service ${path}`, hint);
     }
     const pid = agentPid(root, this.nodeId);
+    if (!isManaged(units, this.nodeId)) rejectRestartFromJob(pid);
     if (pid === null || !runsAnotherExecutable(pid)) return;
     const pids = cluster.nodes.flatMap(({ id }) => agentPid(root, id) ?? []);
     // One test serves all nodes of this machine.

@@ -13,6 +13,9 @@ import {
 } from "../data-root/cluster-file.ts";
 import { agentPid, stopAgent } from "../data-root/node-process.ts";
 import { reservePorts } from "../data-root/ports.ts";
+import { rejectRestartFromJob } from "../data-root/restart-from-job.ts";
+import { isManaged } from "./at-boot/managed-nodes.ts";
+import { NodeUnits } from "./at-boot/node-units.ts";
 import { otherBuilds } from "./other-builds.ts";
 import type { Starting } from "./start-nodes.ts";
 
@@ -57,6 +60,10 @@ export async function moveCluster(
 ): Promise<LocalCluster> {
   const [before, port] = [cluster.host ?? LOOPBACK_HOST, cluster.nodes[0]?.rpcPort];
   if (host === before && nodes[0]?.rpcPort === port) return cluster;
+  const units = new NodeUnits(root, process.env);
+  for (const { id } of cluster.nodes) {
+    if (!isManaged(units, id)) rejectRestartFromJob(agentPid(root, id));
+  }
   const pids = cluster.nodes.flatMap(({ id }) => agentPid(root, id) ?? []);
   await Promise.all(pids.map((pid) => stopAgent(pid, STOP_LIMIT_MILLIS)));
   if (pids.length > 0) steps.line("  ✓ stopped the agents for the new address; jobs keep running");

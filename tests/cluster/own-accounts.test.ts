@@ -157,6 +157,12 @@ function firstDay(team: Team): void {
     expect(await run(bea, "cat starts")).toBe("start\n");
     expect(await run(bea, "crontab -l")).toMatch(/^@reboot .* --slots=3 .*\n$/);
   });
+
+  step("a job cannot restart its worker, which would end with it", async () => {
+    expect(await run(bea, "nl run --here -- nl worker up", 4)).toContain("a job cannot restart");
+
+    await run(bea, "nl run --here -- true");
+  });
 }
 
 function maintenance(team: Team): void {

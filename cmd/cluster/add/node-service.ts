@@ -26,6 +26,7 @@ import { nlFailure } from "../../cli/nl-failure.ts";
 import { nodeLog } from "../../data-root/cluster-file.ts";
 import { joinedDirectory, withoutLinks } from "../../data-root/data-root.ts";
 import { agentPid, logBytes, logSince, stopAgent } from "../../data-root/node-process.ts";
+import { rejectRestartFromJob } from "../../data-root/restart-from-job.ts";
 import {
   cronWord,
   readCronLines,
@@ -120,6 +121,7 @@ export class NodeService {
     const words = ["--dir", this.#directory, ...flagWords(flags)];
     const pid = this.#agentPid;
     const hasSystemd = this.#hasSystemd();
+    if (!hasSystemd) rejectRestartFromJob(pid);
     if (hasSystemd && this.hasOwnUnit()) this.#systemctl("stop", this.#name);
     if (pid !== null && this.#agentPid === pid) await stopAgent(pid, STOP_LIMIT_MILLIS);
     return hasSystemd ? this.#startUnit(words) : this.#startInBackground(words);

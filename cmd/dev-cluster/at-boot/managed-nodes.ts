@@ -5,6 +5,10 @@ import type { Steps } from "../../print/steps.ts";
 import { readBootFile, writeBootFile } from "./boot-file.ts";
 import type { NodeUnits } from "./node-units.ts";
 
+/** Whether systemd starts this node. */
+export const isManaged = (units: NodeUnits, id: string): boolean =>
+  readBootFile(units.root) !== null && units.ids.includes(id);
+
 /** Has systemd start those of the nodes that have a unit, and returns their pids. */
 export function startUnits(
   units: NodeUnits,
