@@ -85,6 +85,7 @@ const handOver: Action = (world) =>
 const recreate: Action = async (world, random) => {
   const { cluster, definition } = world;
   const owner = random.chance(0.6) ? definition.owner : `heir-${cluster.newId()}`;
+  const hadCursor = (await cluster.get("load")).carried !== undefined;
   for (const name of ["report", "load"])
     successOf(await removeSchedule(cluster.context, ownerOf(world), { name }));
   world.note(`remove the schedules, and later apply them as ${owner}`);
@@ -93,7 +94,10 @@ const recreate: Action = async (world, random) => {
   cluster.jobsLeft = Number.POSITIVE_INFINITY;
   cluster.nl.wait(random.pick([0, 9, 31]) * HOUR);
   cluster.settle();
-  const isNamed = (await world.apply({ owner })).some(({ kind }) => kind === "carried");
+  const warning = (await world.apply({ owner })).find(({ kind }) => kind === "carried");
+  if (hadCursor && warning === undefined)
+    throw new Violation("no surprises", "no warning says what became of the cursor", owner);
+  const isNamed = warning?.message.includes("continues from") ?? false;
   const continues = (await cluster.get("load")).carried !== undefined;
   if (continues !== isNamed || (continues && owner !== definition.owner))
     throw new Violation("no surprises", "a new schedule has an unexpected cursor", owner);

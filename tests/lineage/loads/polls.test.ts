@@ -1,7 +1,7 @@
 import { heapStats } from "bun:jsc";
 import { expect, test } from "bun:test";
 import { backfillSchedule } from "../../../engine/api/schedules/backfill-schedule.ts";
-import { runSchedule } from "../../../engine/api/schedules/change-schedule.ts";
+import { removeSchedule, runSchedule } from "../../../engine/api/schedules/change-schedule.ts";
 import { putSchedule } from "../../../engine/api/schedules/put-schedule.ts";
 import { getSchedule } from "../../../engine/api/schedules/read-schedules.ts";
 import { parseSchedule } from "../../../engine/documents/schedules/schedule-document.ts";
@@ -42,12 +42,16 @@ class Poll {
   }
 
   /** Returns the kinds of the warnings. */
-  async put(fields: object, clientLevel = FEATURE_LEVEL): Promise<readonly string[]> {
+  async put(
+    fields: object,
+    clientLevel = FEATURE_LEVEL,
+    owner = ALICE,
+  ): Promise<readonly string[]> {
     const parsed = parseSchedule("poll", { ...POLL, ...fields });
     assert(parsed.ok, "the definition is valid");
     const schedule = scheduleToMessage(parsed.value);
     const request = PutScheduleRequest.fromPartial({ schedule, clientLevel });
-    const put = await putSchedule(this.nl.context, ALICE, request);
+    const put = await putSchedule(this.nl.context, owner, request);
     assert(put.ok, "the schedule is applied");
     return put.value.effects.map(({ kind }) => kind);
   }
@@ -183,6 +187,16 @@ test("an edit that brings carry back warns of the earlier value", async () => {
   const warnings = [await poll.put({ carry: false }), await poll.put({}), await poll.put({})];
 
   expect(warnings).toEqual([[], ["carried"], []]);
+});
+
+test("another owner of a removed name is warned once that she starts without its value", async () => {
+  const poll = await Poll.create();
+  poll.run(["1"]);
+  await removeSchedule(poll.nl.context, ALICE, { name: "poll" });
+  const bob = { ...ALICE, principal: { kind: "user", name: "bob", role: "submitter" } } as const;
+  const put = () => poll.put({}, FEATURE_LEVEL, bob);
+
+  expect([await put(), await put()]).toEqual([["carried"], []]);
 });
 
 test("a value cannot be set while runs are queued, and the error says so", async () => {

@@ -5,10 +5,11 @@ import { valueText } from "../../../state/runs/carried-value.ts";
 import { carries } from "../../../state/runs/carry.ts";
 import { definitionVersion } from "../../../state/runs/definition-version.ts";
 import { runsBefore } from "../../../state/runs/read-runs.ts";
-import { historyOf, removedHistory } from "../../../state/runs/run-history.ts";
+import { historyOf, RUN_HISTORY, removedHistory } from "../../../state/runs/run-history.ts";
 import { hasSameJobs } from "../../../state/schedules/changes/record-change.ts";
 import { SCHEDULE_CHANGE } from "../../../state/schedules/changes/schedule-change.ts";
 import type { Schedule } from "../../../state/schedules/schedule.ts";
+import { ownerName } from "../../access/as-owner.ts";
 import { type Edit, effectOn } from "./run-effect.ts";
 
 /** No warning has the value, because the output of `nl apply` often has other readers. */
@@ -21,7 +22,8 @@ export function remainingValue(view: ClusterView, schedule: Schedule): RunEffect
   return effect(
     schedule,
     `the carried result stays with the name ${schedule.id}: a new schedule of that name continues ` +
-      "from it, and a renamed one starts without it; see nl help carry",
+      `from it only if ${ownerName(schedule)} applies it, and a renamed one starts without it; ` +
+      "see nl help carry",
   );
 }
 
@@ -30,7 +32,8 @@ export function returningValue(view: ClusterView, after: Wanted, before?: Schedu
   if (!carries(after) || (before !== undefined && carries(before))) return [];
   const { id, principal } = after;
   const history = before ? historyOf(view, before) : removedHistory(view, id, principal);
-  if (!history?.carried || valueText(view, history.carried.valueId) === undefined) return [];
+  if (!history?.carried || valueText(view, history.carried.valueId) === undefined)
+    return before ? [] : formerOwnersValue(view, after);
   return effect(
     after,
     `schedule ${id} continues from the carried result of its run of ${utcTime(history.carried.at)}; ` +
@@ -60,6 +63,19 @@ export function unrevertedValue({ view, before, after }: Edit): RunEffect[] {
     `to repeat that work: nl schedule run ${after.id} --previous-result VALUE, ` +
     `with a value from nl schedule history ${after.id}`;
   return effectOn({ of: before, instants }, "carried", predicate);
+}
+
+/** Only a take-over passes the value on. A removal, and another user's apply, restart the load. */
+function formerOwnersValue(view: ClusterView, after: Wanted): RunEffect[] {
+  const { id } = after;
+  const [removed] = view.index(RUN_HISTORY).named(id);
+  if (removed === undefined || valueText(view, removed.carried?.valueId) === undefined) return [];
+  return effect(
+    after,
+    `schedule ${id} starts without the carried result of ${ownerName(removed)}'s removed schedule, ` +
+      "so it can repeat that work; to continue instead, start its first run with: " +
+      `nl schedule run ${id} --previous-result VALUE`,
+  );
 }
 
 const effect = ({ id }: Wanted, message: string): RunEffect[] => [
