@@ -136,7 +136,11 @@ const undoCalls = (calls: UnaryCalls) => ({
     return failWith("refused", message, "upgrade every node: nl help upgrades");
   },
   /** Puts a definition that the cluster has returned. It joins the intervals of `others`. */
-  restoreSchedule: (schedule: DefinitionMessage, dryRun: boolean, others: readonly string[]) => {
+  restoreSchedule: (
+    schedule: DefinitionMessage,
+    dryRun: boolean,
+    others: readonly string[] = [],
+  ) => {
     const together = { names: [...others] };
     const request = { schedule, dryRun, together, takeOver: false, clientLevel: FEATURE_LEVEL };
     return calls.call(SchedulesService.putSchedule, request);
