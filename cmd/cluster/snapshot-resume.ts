@@ -1,9 +1,11 @@
 import { readFileSync, renameSync } from "node:fs";
 import { z } from "zod";
-import type { Client } from "../../engine/client/client.ts";
+import type { Client, ClusterStatus } from "../../engine/client/client.ts";
 import { readJson } from "../../engine/documents/json-document.ts";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
 import type { Result } from "../../engine/lib/result.ts";
 import type { ErrorCode, NlError } from "../../engine/model/error-code.ts";
+import { isDivergedWarning } from "../../engine/model/node/node-warnings.ts";
 import { counted } from "../../engine/ui/view/format.ts";
 import { command } from "../cli/command.ts";
 import { Interrupted } from "../cli/interrupted.ts";
@@ -23,7 +25,11 @@ export const snapshotResume = command({
     const path = invocation.first();
     const work = readResumeFile(path);
     return withClient({ invocation, world }, async (client) => {
-      await requireRestored(client, work);
+      const status = orFail(await client.getStatus());
+      requireRestored(status, work);
+      for (const warning of status.warnings.filter(isDivergedWarning)) {
+        world.err(`! ${cleanLine(warning)}\n`);
+      }
       const { jobs, schedules } = await resume(client, work, world);
       world.err(`released ${counted(jobs, "job")}, resumed ${counted(schedules, "schedule")}\n`);
       // A second run would undo the pauses and holds that users make from now on.
@@ -59,8 +65,7 @@ function readResumeFile(path: string): ResumeFile {
   );
 }
 
-async function requireRestored(client: Client, { clusterId, index }: ResumeFile): Promise<void> {
-  const status = orFail(await client.getStatus());
+function requireRestored(status: ClusterStatus, { clusterId, index }: ResumeFile): void {
   if (status.clusterId === clusterId && status.commitIndex >= index) return;
   const hint = "select the restored cluster with --data DIR or --addr HOST:PORT";
   throw nlFailure("wrong_state", "this is not the cluster that was restored", hint);

@@ -138,7 +138,7 @@ export async function startNode(given: NodeParts): Promise<Result<RunningNode, N
   const tracing = { nodeId: identity.nodeId, replica, ...platform, logger, env: process.env };
   startTraces({ ...tracing, onDropped: metrics.onSpansDropped });
   const serving = { parts, platform, replica, links, server, listeners, metrics, audit };
-  const { api, duties, warnings, store, objects, onDenied } = serve(serving);
+  const { api, duties, warnings, store, objects, onDenied } = serve(serving, peers.transport);
   const endpoint = listeningEndpoint(parts.rpcAddress, parts.config);
   const listening = await server.listen(endpoint);
   if (!listening.ok) {
@@ -317,7 +317,8 @@ function storeOf({ parts, platform, replica, links }: Omit<Leading, "metrics">, 
 }
 
 /** Serves the API on the node's gRPC port, and runs the leader's duties. */
-function serve({ parts, platform, replica, links, server, listeners, metrics, audit }: Serving) {
+function serve(serving: Serving, transport: TlsTransport) {
+  const { parts, platform, replica, links, server, listeners, metrics, audit } = serving;
   const { identity, logger, config } = parts;
   const warnings: string[] = [];
   const onBug = onBugOf(logger);
@@ -352,6 +353,7 @@ function serve({ parts, platform, replica, links, server, listeners, metrics, au
     proxyUrl: config.proxyUrl,
     warnings: () => [
       ...diskWarnings(parts, replica),
+      ...transport.warnings(),
       ...parts.tls.warnings(),
       ...listeners.warnings(),
       ...objects.warnings(),

@@ -15,6 +15,8 @@ export type StreamEnd =
   /** Nothing is listening at the address: the process is gone. */
   | { readonly kind: "refused" }
   | { readonly kind: "failed"; readonly detail: string }
+  /** One of the two has other data than the other expects. */
+  | { readonly kind: "wrong-store"; readonly detail: string }
   /** The peer reports that this node is no longer a member. */
   | { readonly kind: "removed"; readonly detail: string };
 
@@ -89,7 +91,8 @@ export class DialledStream {
     const frame = decodeFrame(bytes);
     if (frame.ok && frame.value.kind === "rejection") {
       const { kind, detail } = frame.value.rejection;
-      this.#end({ kind: kind === "removed" ? kind : "failed", detail: `${kind}: ${detail}` });
+      const isAboutMembers = kind === "removed" || kind === "wrong-store";
+      this.#end({ kind: isAboutMembers ? kind : "failed", detail: `${kind}: ${detail}` });
       return;
     }
     if (!frame.ok || frame.value.kind !== "hello" || this.#hasHello) {

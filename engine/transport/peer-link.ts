@@ -7,6 +7,7 @@ import type { PeerAddress, TransportEvent } from "../platform/transport.ts";
 import type { Message } from "../raft/types.ts";
 import type { AcceptedStream } from "./accepted-stream.ts";
 import { DialledStream, type StreamEnd } from "./dialled-stream.ts";
+import type { DivergedServers } from "./diverged-servers.ts";
 import { encodeBatch, FRAME_BYTES_MAX, type Hello } from "./frame-codec.ts";
 import { redialDelayMillis } from "./redial.ts";
 import { SendQueue } from "./send-queue.ts";
@@ -25,6 +26,7 @@ export type LinkWorld = {
   readonly random: Random;
   readonly logger: Logger;
   readonly membersAt: readonly string[];
+  readonly diverged: DivergedServers;
   readonly emit: (event: TransportEvent) => void;
 };
 
@@ -220,6 +222,9 @@ export class PeerLink {
       this.#canSend = false;
     });
     if (end.kind !== "refused") this.#noteFailure(end.detail);
+    if (end.kind === "wrong-store") {
+      this.#world.diverged.note({ nodeId: this.peer.nodeId, address: this.#dialAddress });
+    }
     if (end.kind === "removed") {
       this.#world.emit({ kind: "removed-by", peer: this.peer.peerId, detail: end.detail });
     }

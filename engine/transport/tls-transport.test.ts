@@ -19,6 +19,7 @@ import {
   peer1,
   peer2,
   readSeqOf,
+  STOPPED_CLOCK,
   speakFor2,
   startNode,
 } from "./testing/transport-lab.ts";
@@ -98,6 +99,20 @@ describe("a Raft stream", () => {
     }
 
     expect(warnings).toMatchObject([{ detail: expect.stringContaining("wrong-store") }]);
+  });
+
+  test("reports a server that expects other data here, for as long as it dials", async () => {
+    let now = 0;
+    const clock = { ...STOPPED_CLOCK, monotonicMillis: () => now };
+    const { node, transport } = await startNode([], { peerId: 1, membersAt: [], clock });
+    const stream = open(node, await lab.node("blue", n2));
+
+    stream.write(encodeHello({ ...hello, toStoreId: "x" }));
+    await stream.ended;
+
+    expect(transport.warnings()).toEqual([expect.stringContaining(`n2 (${hello.address})`)]);
+    now += 60_000;
+    expect(transport.warnings()).toEqual([]);
   });
 
   test("delivers only messages from its own peer to this node", async () => {

@@ -10,6 +10,7 @@ import type { Message } from "../raft/types.ts";
 import type { TlsIdentity } from "../security/certificates/certificate-files.ts";
 import type { Principal } from "../security/identity.ts";
 import { AcceptedStream, rejectStream } from "./accepted-stream.ts";
+import { DivergedServers } from "./diverged-servers.ts";
 import type { Hello } from "./frame-codec.ts";
 import { encodeRejection } from "./frame-codec.ts";
 import {
@@ -68,6 +69,7 @@ export class TlsTransport implements Transport, Handshake {
       random,
       logger,
       membersAt: membersAt.filter((address) => address !== self.address),
+      diverged: new DivergedServers(clock),
       emit: (event) => this.#onEvent?.(event),
     };
   }
@@ -75,6 +77,10 @@ export class TlsTransport implements Transport, Handshake {
   /** Applies a new certificate or CA list to subsequent dials. */
   renew(): void {
     this.#world.secureContext = createSecureContext(secureOptions(this.#options.tls));
+  }
+
+  warnings(): readonly string[] {
+    return this.#world.diverged.warnings();
   }
 
   start(onEvent: (event: TransportEvent) => void): void {
@@ -163,6 +169,9 @@ export class TlsTransport implements Transport, Handshake {
     principal: Principal,
     stream: AcceptedStream,
   ): Result<PeerLink, HandshakeError> {
+    if (principal.kind === "node" && hello.toStoreId !== this.#options.self.storeId) {
+      this.#world.diverged.note({ nodeId: principal.nodeId, address: hello.address });
+    }
     const peer = checkHello(hello, principal, this.#membership());
     if (!peer.ok) return peer;
     if (this.#onEvent === null) return err({ kind: "not-ready", detail: "this node is stopped" });

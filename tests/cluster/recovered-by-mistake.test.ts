@@ -79,6 +79,20 @@ test("two clusters continue, each with its own acked jobs and its own terms", as
   expect((await statusAt(alone)).term).toBeGreaterThan(RECOVERIES);
 });
 
+test("each cluster warns of the other, and names its servers", async () => {
+  const warningsAt = async (id: string) => (await statusAt(id)).warnings.join("\n");
+
+  for (const id of others) {
+    await until(`${alone} names ${id}`, async () =>
+      (await warningsAt(alone)).includes(`${id} (${cluster.addressOf(id)})`),
+    );
+    await until(`${id} names ${alone}`, async () =>
+      (await warningsAt(id)).includes(`${alone} (${cluster.addressOf(alone)})`),
+    );
+    expect(await warningsAt(id)).toContain("may run twice");
+  }
+});
+
 test("a node that is long without a leader is not stopped by the one that removed it", async () => {
   const [first = "", second = ""] = others;
   await end(second);

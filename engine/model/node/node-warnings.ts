@@ -11,3 +11,11 @@ export const SANDBOX_HINT = "jobs without an image run in";
 /** Drops the hint that is true for as long as the node runs. `nl up` and `nl doctor` give it. */
 export const withoutHints = (warnings: readonly string[]): readonly string[] =>
   warnings.filter((warning) => !warning.startsWith(SANDBOX_HINT));
+
+const DIVERGED = "another copy of this cluster is running on";
+
+export const divergedWarning = (servers: readonly string[]): string =>
+  `${DIVERGED} ${servers.join(", ")}, so schedules may run twice; stop the servers from before ` +
+  "the recovery or restore (nl help standbys)";
+
+export const isDivergedWarning = (warning: string): boolean => warning.startsWith(DIVERGED);
