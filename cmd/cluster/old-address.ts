@@ -19,12 +19,8 @@ export async function oldAddress(
   nodes: Iterable<OldNode>,
   hasHost = isOwnHost,
 ): Promise<OldAddress | null> {
-  const open = [...nodes].filter(
-    ({ roles, rpcAddress }) =>
-      roles.includes("server") && rpcAddress !== "" && !isLoopback(rpcAddress),
-  );
   const addresses = await Promise.all(
-    open.map(async ({ rpcAddress }) => ({
+    openServers(nodes).map(async ({ rpcAddress }) => ({
       host: rpcAddress.replace(/:\d+$/, ""),
       port: splitAddress(rpcAddress).port,
       isOwn: await hasHost(hostOf(rpcAddress)),
@@ -32,6 +28,16 @@ export async function oldAddress(
   );
   return addresses.sort((a, b) => Number(b.isOwn) - Number(a.isOwn) || a.port - b.port)[0] ?? null;
 }
+
+export const serverHosts = (nodes: Iterable<OldNode>): readonly string[] => [
+  ...new Set(openServers(nodes).map(({ rpcAddress }) => hostOf(rpcAddress))),
+];
+
+const openServers = (nodes: Iterable<OldNode>): readonly OldNode[] =>
+  [...nodes].filter(
+    ({ roles, rpcAddress }) =>
+      roles.includes("server") && rpcAddress !== "" && !isLoopback(rpcAddress),
+  );
 
 /** What became of the old address. `port` is the first of the restored cluster. */
 export function addressNote(old: OldAddress | null, port: number, program: string): string {

@@ -13,6 +13,9 @@ export type Restored = {
   readonly report: RestoreReport;
   /** The nodes of the old cluster; null for a plain snapshot. */
   readonly oldNodes: readonly BackupNode[] | null;
+  /** The hosts in the addresses of the old servers. */
+  readonly oldHosts: readonly string[];
+  readonly personalWorkers: readonly string[];
   /** Null for a cluster on this machine. */
   readonly servers: readonly { readonly id: string; readonly rpcAddress: string }[] | null;
   readonly droppedSecrets: readonly string[];
@@ -51,7 +54,11 @@ export function restoreText(restored: Restored): string {
       restored.report.dataLocations,
     ),
     ...nodeLines(restored),
-    "if the old cluster is still running, stop it first: it would continue independently",
+    ...section(
+      `personal workers stop until their owners repeat ${restored.program} worker up`,
+      restored.personalWorkers,
+    ),
+    stopLine(restored),
     ...startLines(restored),
     ...resumeLines(restored),
   ];
@@ -153,6 +160,13 @@ function settingsLine(settings: GivenSettings | null): string {
     return [value].flat().map((one) => `--${name} ${shellWord(one)}`);
   });
   return flags.length === 0 ? "defaults" : flags.join(" ");
+}
+
+function stopLine({ oldHosts, program }: Restored): string {
+  const line =
+    "if the old cluster is still running, stop it first: it would continue independently";
+  if (oldHosts.length <= 1) return line;
+  return `! ${line}. It has servers on ${oldHosts.join(", ")}, and ${program} down stops only one machine: run ${program} node stop on the others`;
 }
 
 function startLines({ root, oldNodes, servers, program }: Restored): readonly string[] {

@@ -19,7 +19,7 @@ import { rememberChoices } from "../data-root/cluster-file.ts";
 import { checkNewDirectory, createLocalCluster } from "../dev-cluster/create-cluster.ts";
 import { Steps } from "../print/steps.ts";
 import { DECRYPT_ARGS } from "./backup-key.ts";
-import { addressNote, oldAddress } from "./old-address.ts";
+import { addressNote, oldAddress, serverHosts } from "./old-address.ts";
 import { savedFileReader } from "./open-saved.ts";
 import { restoreFiles, restoreText } from "./restore-report.ts";
 
@@ -79,9 +79,17 @@ async function runRestore(invocation: Invocation, world: World): Promise<number>
   const oldNodes = read.backup?.manifest.nodes ?? null;
   const droppedSecrets = read.backup === null && caKeyPem === null ? read.secrets : [];
   const program = programName(world.env);
+  const members = [...read.state.nodes.values()];
+  const old = {
+    oldNodes,
+    oldHosts: serverHosts(members),
+    personalWorkers: members.flatMap(({ id, owner }) =>
+      owner === undefined ? [] : `${id} of ${owner.replace("user/", "")}`,
+    ),
+  };
   let text = "";
   const onRestored: RestoreSource["onRestored"] = (report) => {
-    text = restoreText({ root, report, oldNodes, servers: nodes, droppedSecrets, program });
+    text = restoreText({ root, report, ...old, servers: nodes, droppedSecrets, program });
     return restoreFiles(report, oldNodes);
   };
   const saved = { ...read, caKeyPem, onRestored };

@@ -144,13 +144,18 @@ export function localAddresses(root: string, now: number): readonly string[] {
     throw nlFailure("no_cluster", "no cluster is running here", hint);
   }
   const running = cluster.nodes.filter(({ id }) => agentPid(root, id) !== null);
+  const joined = addedServers(root, cluster);
+  if (running.length + joined.length === 0) throw notRunning(root, cluster);
+  return [...running.map(localRpcAddress), ...joined];
+}
+
+/** The last known addresses of the servers that `nl up` does not start. */
+export function addedServers(root: string, cluster: LocalCluster): readonly string[] {
   const advertised = cluster.nodes.map((node) => advertisedAddresses(cluster, node).rpcAddress);
-  const joined = learnedMembers(directoryCache(root), [
+  return learnedMembers(directoryCache(root), [
     ...cluster.nodes.map(localRpcAddress),
     ...advertised,
   ]);
-  if (running.length + joined.length === 0) throw notRunning(root, cluster);
-  return [...running.map(localRpcAddress), ...joined];
 }
 
 function notRunning(root: string, { name, nodes }: LocalCluster): NlFailure {

@@ -2,8 +2,9 @@ import { existsSync, readdirSync } from "node:fs";
 import { rename } from "node:fs/promises";
 import { nlFailure } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
-import { clusterFile } from "../data-root/cluster-file.ts";
+import { clusterFile, readClusterFile } from "../data-root/cluster-file.ts";
 import { forPeople } from "../data-root/data-root.ts";
+import { reportOtherNodes } from "./other-nodes.ts";
 import { stopCluster } from "./stop-cluster.ts";
 
 /** Stops the cluster in `root` and renames its directory. Only nl's own directories are moved. */
@@ -16,6 +17,10 @@ export async function moveAside(root: string, world: World): Promise<void> {
       `${root} is not an nl cluster directory and was not moved`,
       "use another directory: --data DIR",
     );
+  }
+  const read = readClusterFile(root);
+  if (read.ok && read.value !== null) {
+    await reportOtherNodes({ root, cluster: read.value, only: undefined, report: world.err });
   }
   const { stuck } = await stopCluster(root, { graceMillis: 0, report: world.err });
   if (stuck.length > 0) {

@@ -1,7 +1,7 @@
 import type { Client } from "../../engine/client/client.ts";
 import { counted } from "../../engine/ui/view/format.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
-import { connectTo } from "../connection/connect.ts";
+import { addedServers, connectTo } from "../connection/connect.ts";
 import { clientDirectory, type LocalCluster, localRpcAddress } from "../data-root/cluster-file.ts";
 import { agentPid } from "../data-root/node-process.ts";
 
@@ -19,12 +19,13 @@ type Stopping = {
 /** Reports what the nodes that have joined will do once these local nodes have stopped. */
 export async function reportOtherNodes({ root, cluster, only, report }: Stopping): Promise<void> {
   const running = cluster.nodes.filter(({ id }) => agentPid(root, id) !== null);
-  if (running.length === 0) return;
+  // The cluster may be running without this machine.
+  const addresses = running.length > 0 ? running.map(localRpcAddress) : addedServers(root, cluster);
+  if (addresses.length === 0) return;
   const local = cluster.nodes.map(({ id }) => id);
   const remaining = running.map(({ id }) => id).filter((id) => only !== undefined && id !== only);
   let client: Client | undefined;
   try {
-    const addresses = running.map(localRpcAddress);
     client = await connectTo(addresses, clientDirectory(root), REQUEST_TIMEOUT_MILLIS);
     const note = await otherNodesNote(client, local, remaining);
     if (note !== null) report(`! ${note}\n`);
@@ -51,11 +52,22 @@ export async function otherNodesNote(
       ? remaining.includes(nodeId)
       : liveness === "alive" && (active || !known),
   );
-  if (2 * left.length > voters.length) {
-    const names = left.map(({ nodeId }) => nodeId).join(" ");
-    const note = `the cluster and its schedules continue on ${names}; to stop those too, run nl node stop on their machines`;
-    return remaining.length === 0 ? note : null;
-  }
+  if (2 * left.length > voters.length) return remaining.length === 0 ? continuation(left) : null;
+  const elsewhere = voters.filter(({ nodeId }) => !local.includes(nodeId));
+  const mayContinue = remaining.length === 0 && 2 * elsewhere.length > voters.length;
+  const later = mayContinue ? continuation(elsewhere, " once enough of them respond") : null;
+  return [later, await strandedJobs(client, local)].filter(Boolean).join("; ") || null;
+}
+
+function continuation(voters: readonly { readonly nodeId: string }[], condition = ""): string {
+  const names = voters.map(({ nodeId }) => nodeId).join(" ");
+  return `the cluster and its schedules continue on ${names}${condition}; to stop those too, run nl node stop on their machines`;
+}
+
+async function strandedJobs(
+  client: Pick<Client, "getLiveUsage">,
+  local: readonly string[],
+): Promise<string | null> {
   // Unlike the list of jobs, this has the elements of arrays.
   const usage = await client.getLiveUsage();
   const jobs = usage.ok ? usage.value.jobs : [];

@@ -39,3 +39,23 @@ test.skipIf(isMissing("root", "ip", "nft", "ssh", "sshd"))(
   },
   TEST_MILLIS,
 );
+
+test.skipIf(isMissing("root", "ip", "nft", "ssh", "sshd"))(
+  "each command that stops or replaces the first machine's cluster names the servers that continue",
+  async () => {
+    const lab = new Lab();
+    onTestFinished(() => lab.close());
+    const site = await Site.create(lab, { desk: "none", a: "none", b: "none" });
+    await grow(site, { localNodes: 1, hasThirdServer: true, steps: ["add a", "add b"] });
+    const output = async (line: string) => (await site.type("desk", line)).output;
+    await site.type("desk", "nl status && nl snapshot save old.snap");
+
+    expect(await output("nl down")).toContain("its schedules continue on");
+    expect(await output("nl snapshot restore old.snap --dir new")).toContain(
+      site.host("b").address,
+    );
+    await site.type("desk", "nl cluster members");
+    expect(await output("nl up --fresh --nodes 1")).toContain("its schedules continue on");
+  },
+  TEST_MILLIS,
+);
