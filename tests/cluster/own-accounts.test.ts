@@ -121,7 +121,7 @@ function firstDay(team: Team): void {
     expect(await run(bea, "nl worker up --yes --slots 3")).toContain("ran a test job as bea");
     expect(await run(cy, "nl worker up --yes")).toContain("ran a test job as cy");
 
-    await until("her job has run", async () => /^bea$/m.test(await run(bea, "cat waiting")));
+    await until("her job has run", () => run(bea, "cat waiting; grep -qx bea waiting"));
   });
 
   step("each schedule has its owner's key and modules, and one overview has all", async () => {
