@@ -33,7 +33,7 @@ import { V1_JOB_GENERATORS } from "../tests/golden/logs/random-v1-job-commands.t
 import { LEVEL_11_NODES } from "../tests/golden/logs/scenarios/level-11-nodes.ts";
 import { LEVEL_11_RUNS } from "../tests/golden/logs/scenarios/level-11-runs.ts";
 import { LEVEL_11_SCHEDULES } from "../tests/golden/logs/scenarios/level-11-schedules.ts";
-import { RARE_CASES } from "../tests/golden/logs/scenarios/rare-cases.ts";
+import { leaveRecords, RARE_CASES } from "../tests/golden/logs/scenarios/rare-cases.ts";
 import { OWNER, type Recorder, resetNodes } from "../tests/golden/logs/scenarios/scenario.ts";
 import { SimRandom } from "../tests/sim/world/sim-random.ts";
 import { reject } from "./command-line.ts";
@@ -47,6 +47,8 @@ const EARLIER_LEVEL_ENTRIES = 400;
 /** The log continues beyond the minimum until it covers the level. */
 const ENTRIES_MIN = 7_000;
 const ENTRIES_MAX = 14_000;
+/** Beyond the minimum, short-lived records are created again at this interval. */
+const RENEWAL_ENTRIES = 250;
 /** Any change of a rule changes the random commands, which can then miss a rare case. */
 const SEEDS_MAX = 10;
 
@@ -106,7 +108,8 @@ function recordLog(random: SimRandom): Result<GoldenLog, readonly string[]> {
   for (const scenario of RARE_CASES) scenario(recorder);
   while (coverage.missing(state).length > 0) {
     if (entries.length >= ENTRIES_MAX) return err(coverage.missing(state));
-    sendRandom(recorder);
+    if (entries.length % RENEWAL_ENTRIES === 0) leaveRecords(recorder);
+    else sendRandom(recorder);
   }
   const commit = Bun.spawnSync(["git", "rev-parse", "--short=8", "HEAD"]).stdout.toString().trim();
   return ok({ commit, before, after: encodeState(state).toBase64(), entries });

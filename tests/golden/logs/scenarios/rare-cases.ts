@@ -39,9 +39,10 @@ const rerunTwice: Scenario = (log) => {
 };
 
 /** The last state needs every record kind, and the random commands soon delete these. */
-const leaveRecords: Scenario = (log) => {
+export const leaveRecords: Scenario = (log) => {
   const { send } = log;
   send({ kind: "put-template", name: "kept", definition: "run: date" });
+  send({ kind: "set-node-receiver", to: "command", format: "", secret: "" });
   send({ kind: "set-resource", name: "dongle", changes: [{ node: "", amount: 1 }], replace: true });
   assign(log, submit(log, { reserve: ["dongle=1"] }));
   const receiver = { receiver: "kept", owner: `user/${OWNER}`, host: "chat.example" };
