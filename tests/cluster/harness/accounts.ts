@@ -25,17 +25,12 @@ export function createAccounts<Name extends string>(
 ): Record<Name, Account> {
   assert(isIsolated, "the accounts of the machine are never changed");
   const users = names.map((name, i) => ({ name, id: FIRST_ID + i, home: lab.path(name) }));
-  const added = {
+  extendEtc(lab.path("etc"), {
     passwd: users.map(({ name, id, home }) => `${name}:x:${id}:${id}::${home}:/bin/sh\n`),
     group: users.map(({ name, id }) => `${name}:x:${id}:\n`),
-  };
-  for (const [file, lines] of Object.entries(added)) {
-    writeFileSync(lab.path(file), readFileSync(`/etc/${file}`, "utf8") + lines.join(""), {
-      mode: 0o644,
-    });
-    const { success } = Bun.spawnSync(["mount", "--bind", lab.path(file), `/etc/${file}`]);
-    assert(success, "root can mount in its own namespace");
-  }
+    // In a container this file is a mount, which the overlay would hide.
+    hosts: [],
+  });
   const accounts = users.map(({ name, id, home }) => {
     mkdirSync(home, { mode: 0o700 });
     chownSync(home, id, id);
@@ -46,4 +41,19 @@ export function createAccounts<Name extends string>(
     return [name, { home, prefix, env, shell }];
   });
   return Object.fromEntries(accounts);
+}
+
+/**
+ * Appends lines to files in /etc. It covers the directory, because Linux detaches a mount on a file
+ * when another namespace replaces that file, as `useradd` does.
+ */
+function extendEtc(layer: string, added: Readonly<Record<string, readonly string[]>>): void {
+  mkdirSync(layer, { mode: 0o755 });
+  for (const [file, lines] of Object.entries(added)) {
+    const text = readFileSync(`/etc/${file}`, "utf8") + lines.join("");
+    writeFileSync(`${layer}/${file}`, text, { mode: 0o644 });
+  }
+  const options = `lowerdir=${layer}:/etc`;
+  const { success } = Bun.spawnSync(["mount", "-t", "overlay", "-o", options, "overlay", "/etc"]);
+  assert(success, "root can mount in its own namespace");
 }
