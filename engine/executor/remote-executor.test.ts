@@ -290,3 +290,22 @@ test.each([0, 1_000])("after a stop %d ms into a poll, jobs wait for the next ag
   cluster.world.advance(2_000);
   expect(cluster.job(JOB)?.state).toBe("completed");
 });
+
+test.each(["before", "after"])("a task survives a stop announced %s the restart", (order) => {
+  host.runMillis = 20_000;
+  cluster.submit(JOB);
+  cluster.world.advance(1_000);
+  const steps = [() => executor.announceStop(() => {}), () => agent().start()];
+
+  executor.stop();
+  for (const step of order === "before" ? steps : steps.toReversed()) {
+    step();
+    cluster.world.advance(500);
+  }
+  cluster.submit("ba9876543210");
+  cluster.world.advance(25_000);
+
+  for (const id of [JOB, "ba9876543210"]) {
+    expect(cluster.job(id)).toMatchObject({ state: "completed", run: { attempt: 1 } });
+  }
+});
