@@ -157,3 +157,11 @@ test("after a change of zone, a need is met by the run of its date, not of its i
 
   expect(await nl.backfill("report", day(12), { to: day(13) })).toEqual(["stale report 12T16"]);
 });
+
+test("a removal names the first time that a backfill has not started", async () => {
+  const nl = await edited(daily(2), daily(2));
+  nl.jobs = { load: "hang" };
+  await nl.backfill("load", day(13), { to: day(16) });
+
+  expect(await nl.remove("load")).toContain("dropped load 14T02");
+});

@@ -82,6 +82,13 @@ describe("a change of times", () => {
     expect(await nl.put("load", daily(22))).toEqual(["stale report 01T20"]);
   });
 
+  test("names that run also if the new time first repeats the day", async () => {
+    const nl = await pipeline();
+    nl.until("01T19");
+
+    expect(await nl.put("load", daily(22))).toContain("stale report 02T20");
+  });
+
   test("keeps a dependent run skipped on an excepted date", async () => {
     const except = ["2027-03-02"];
     const nl = await pipeline({ ...daily(18), except });

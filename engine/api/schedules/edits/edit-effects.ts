@@ -3,6 +3,7 @@ import type { UnixMillis } from "../../../model/ids.ts";
 import { pickTriggers } from "../../../model/triggers/triggers.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import { definitionVersion } from "../../../state/runs/definition-version.ts";
+import { BACKFILL } from "../../../state/schedules/backfill.ts";
 import { allHeirs, outdatedHeirs } from "../../../state/schedules/needs-graph.ts";
 import type { PutSchedule } from "../../../state/schedules/put-schedule.ts";
 import { SCHEDULE, type Schedule } from "../../../state/schedules/schedule.ts";
@@ -78,6 +79,7 @@ export function removalEffects(view: ClusterView, of: Schedule): RunEffect[] {
   const instants = [...of.waiting, ...(of.blocked ?? []).map(({ at }) => at)];
   return [
     ...effectOn({ of, instants }, "dropped", "will stop waiting, and be dropped"),
+    ...endedBackfill(view, of),
     ...effectOn(
       unfinishedRuns(view, of),
       "running",
@@ -87,6 +89,18 @@ export function removalEffects(view: ClusterView, of: Schedule): RunEffect[] {
     ...remainingValue(view, of),
     ...strandedByRemoval(view, of),
   ];
+}
+
+function endedBackfill(view: ClusterView, { id }: Schedule): RunEffect[] {
+  const backfill = view.records(BACKFILL).get(id);
+  if (backfill?.state !== "running" || backfill.nextAt === null) return [];
+  const { nextAt, total, completed, failed, skipped, running } = backfill;
+  const count = total - completed - failed - skipped - running.length;
+  return effectOn(
+    { of: backfill, instants: [nextAt], count },
+    "dropped",
+    "will not start: the removal ends the backfill, and an undo does not resume it",
+  );
 }
 
 function newCalendar(view: ClusterView, { name, order }: PutSchedule) {

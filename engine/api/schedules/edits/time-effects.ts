@@ -158,8 +158,10 @@ function staleRuns(edit: Retiming, at: UnixMillis): readonly RunEffect[] {
 }
 
 /** The first run of each dependent schedule from `at` on, if this one has no time in between. */
-function followers({ view, after, now, newNext }: Retiming, at: UnixMillis) {
-  const next = newNext ?? Number.POSITIVE_INFINITY;
+function followers({ view, after, now, newNext, repeated }: Retiming, at: UnixMillis) {
+  // A time that repeats the last run's period does not replace the one at `at`.
+  const replacement = repeated && newNext ? nextInstant(after, newNext) : newNext;
+  const next = replacement ?? Number.POSITIVE_INFINITY;
   return dependents(view, after)
     .filter((one) => !one.inheritsTimes || one.needs?.[0] !== after.id)
     .map((of) => {
