@@ -52,6 +52,9 @@ export const login = command({
       throw new UsageError(`--${unused} cannot be used with a token file`, "leave one of them out");
     }
     const named = typed.replace(/^https:\/\/|\/+$/g, "");
+    if (named.trim() === "") {
+      throw new UsageError("the address or invitation is empty", "nl login 'LINK'");
+    }
     const address = /:\d+$/.test(named) ? named : `${named}:${HTTPS_PORT}`;
     const root = dataRoot(invocation.text("data"), world.env);
     if (orFail(readClusterFile(root)) !== null) throw ownCluster(forPeople(root, world.env));
