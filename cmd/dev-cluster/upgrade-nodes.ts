@@ -4,8 +4,8 @@ import { Interrupted } from "../cli/interrupted.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { requireLevel } from "../cluster/add/binary-level.ts";
-import { affectedSchedules } from "../cluster/rolling/affected-schedules.ts";
 import { describeRise } from "../cluster/rolling/downgrade.ts";
+import { upgradeWarnings } from "../cluster/rolling/upgrade-warnings.ts";
 import { rememberChoices } from "../data-root/cluster-file.ts";
 import type { BringUp, Up } from "./bring-up.ts";
 import { LocalHost } from "./local-host.ts";
@@ -43,9 +43,7 @@ export async function reportUpgradeByStart(options: BringUp, { started }: Up): P
   const { listedLevel = CARRY_LEVEL } = cluster;
   if (listedLevel >= FEATURE_LEVEL || otherBuilds(options).length > 0) return;
   if (started.length === cluster.nodes.length) {
-    const lines = await withLocalClient(options, (client) =>
-      affectedSchedules(client, listedLevel),
-    );
+    const lines = await withLocalClient(options, (client) => upgradeWarnings(client, listedLevel));
     for (const line of lines) steps.warn(line);
   }
   rememberChoices(root, cluster, { listedLevel: FEATURE_LEVEL });
@@ -67,7 +65,7 @@ export async function upgradeNodes(options: BringUp, before: Up): Promise<Up> {
   });
   const isHeld = Number(cluster.settings?.["NL_HOLD_LEVEL"]) <= before.featureLevel;
   const affected = await withLocalClient(options, (client) =>
-    affectedSchedules(client, before.featureLevel),
+    upgradeWarnings(client, before.featureLevel),
   );
   for (const line of affected) steps.warn(line);
   if (rise !== null && !isHeld) steps.warn(asTyped(rise, world.env));

@@ -13,7 +13,6 @@ import { withClient } from "../../connection/with-client.ts";
 import { outputFormat } from "../../print/print.ts";
 import { reportLosses } from "../report-losses.ts";
 import { reportVoters } from "../report-voters.ts";
-import { affectedSchedules } from "../rolling/affected-schedules.ts";
 import { ConnectedCluster } from "../rolling/connected-cluster.ts";
 import { describeRise, warnOfDowngrade } from "../rolling/downgrade.ts";
 import { recordHosts } from "../rolling/node-hosts.ts";
@@ -22,6 +21,7 @@ import { RemoteHost } from "../rolling/remote-host.ts";
 import { reportResults } from "../rolling/report-results.ts";
 import { type HostResult, roll, stepError } from "../rolling/roll.ts";
 import { RollingLock } from "../rolling/rolling-lock.ts";
+import { upgradeWarnings } from "../rolling/upgrade-warnings.ts";
 import { binaryLevel, requireLevel } from "./binary-level.ts";
 import { awaitEqualSettings } from "./copy-settings.ts";
 import { type AddPlan, HostAddition } from "./host-addition.ts";
@@ -136,7 +136,7 @@ async function changeHosts(
   try {
     if (plan.binary.isDefault) await warnOfDowngrade(hosts, plan);
     const rise = describeRise(plan.featureLevel, { ...plan, hasLocalNodes: false });
-    const affected = rise === null ? [] : await affectedSchedules(client, plan.featureLevel);
+    const affected = rise === null ? [] : await upgradeWarnings(client, plan.featureLevel);
     for (const line of affected) world.err(`! ${line}\n`);
     if (rise !== null && !plan.flags["hold-level"]) world.err(`! ${asTyped(rise, world.env)}\n`);
     const results = await RollingLock.during(client, (lock) =>

@@ -21,7 +21,6 @@ import { HostProgress } from "../add/host-progress.ts";
 import type { NodeBinary } from "../add/node-binary.ts";
 import { PARALLEL_HOSTS } from "../add/open-host.ts";
 import { Turns } from "../add/turns.ts";
-import { affectedSchedules } from "./affected-schedules.ts";
 import { ConnectedCluster, type Connection } from "./connected-cluster.ts";
 import { describeDowngrade, describeRise } from "./downgrade.ts";
 import { findHosts, type HostAddress } from "./find-hosts.ts";
@@ -31,6 +30,7 @@ import { listServers } from "./open-node.ts";
 import { reportResults } from "./report-results.ts";
 import { type HostResult, previewRoll, type Rolling, roll } from "./roll.ts";
 import { RollingLock } from "./rolling-lock.ts";
+import { upgradeWarnings } from "./upgrade-warnings.ts";
 
 type Request = Pick<Connection, "deadline"> & {
   readonly goal: Rolling["goal"];
@@ -90,7 +90,7 @@ async function createRun(
   const hasLocalNodes = (local?.cluster.nodes.length ?? 0) > 0;
   const rise = request.binary && describeRise(featureLevel, { supportedLevel, hasLocalNodes });
   if (rise !== null) {
-    for (const line of await affectedSchedules(client, featureLevel)) steps.warn(line);
+    for (const line of await upgradeWarnings(client, featureLevel)) steps.warn(line);
     steps.warn(asTyped(rise, world.env));
   }
   return {

@@ -20,7 +20,7 @@ type Machine = {
 };
 
 /** With fewer machines, no choice of voters survives the loss of each. */
-const SPREAD_MACHINES_MIN = 3;
+export const SPREAD_MACHINES_MIN = 3;
 
 /**
  * The servers that should vote (ADR-0123). Any other server that may vote is a standby. With three
