@@ -161,6 +161,7 @@ async function restoreHere(options: {
     ...(old?.isOwn && { preferredPort: old.port }),
   });
   if (old?.isOwn) rememberChoices(root, cluster, { host: old.host, hasMoved: true });
+  if (old === null && options.invocation.isGiven("port-base")) return;
   const note = addressNote(old, cluster.nodes[0]?.rpcPort ?? 0, programName(world.env));
   world.err(`${cleanLine(note)}\n`);
 }
