@@ -14,6 +14,9 @@ import { findLocalWorker, type LocalWorker } from "./local-worker.ts";
 import { findMember } from "./plan-worker.ts";
 import { WORKER_DIR_ARG, workerCommand, workerDirectory } from "./worker-directory.ts";
 
+const STOPPED_JOBS =
+  "a stopped job can stay listed as running, and start again with your worker; to prevent that: nl cancel JOB";
+
 export const workerDown = command({
   name: "down",
   summary: "Stop your worker on this machine with its jobs, and no longer start it at boot",
@@ -62,7 +65,9 @@ async function takeDown(host: HostNode, context: CommandContext): Promise<void> 
 }
 
 async function stop(host: HostNode, local: LocalWorker, { world }: CommandContext): Promise<void> {
-  await host.stop({ graceMillis: SHUTDOWN_MILLIS_MAX, report: world.err });
+  const note = asTyped(STOPPED_JOBS, world.env);
+  const report = (jobs: string): void => world.err(`${jobs}${note}\n`);
+  await host.stop({ graceMillis: SHUTDOWN_MILLIS_MAX, report });
   const outcome = local.isRunning ? `stopped ${local.nodeId}` : `${local.nodeId} was not running`;
   world.err(`${outcome}; it does not start at boot\n`);
 }

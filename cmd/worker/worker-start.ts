@@ -70,8 +70,17 @@ export class WorkerStart {
     if (role !== "admin") this.#rejectIfReserved(nodeId, role);
     const test = () => testWorker(nodeId, this.#options);
     await this.#steps.step("running a test job", test, (outcome) => outcome);
+    await this.#warnIfDrained(nodeId);
     // The test job has the present role, but a schedule has the role with which it was applied.
     for (const text of await stoppedSchedules(client, user)) this.#steps.warn(text);
+  }
+
+  async #warnIfDrained(nodeId: string): Promise<void> {
+    const { client, world } = this.#options;
+    const { nodes } = orFail(await client.listNodes());
+    if (nodes.find(({ id }) => id === nodeId)?.drain === undefined) return;
+    const undrain = asTyped(`nl undrain ${nodeId}`, world.env);
+    this.#steps.warn(`${nodeId} gets no jobs until you run: ${undrain}`);
   }
 
   /** The account may still hold a credential with the admin role, so a restart keeps that rule. */

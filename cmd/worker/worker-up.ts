@@ -5,6 +5,8 @@ import { ignoringClosedPipe } from "../cli/interrupted.ts";
 import { requireLinux } from "../cli/process/require-linux.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { HostNode } from "../cluster/add/host-node.ts";
+import { memberCache } from "../connection/connect.ts";
+import { expireMembers } from "../connection/known-members.ts";
 import { withClient } from "../connection/with-client.ts";
 import { withRootLock } from "../data-root/root-lock.ts";
 import { findMissingGroups } from "../doctor/check-groups.ts";
@@ -38,6 +40,8 @@ export const workerUp = command({
     const dir = workerDirectory(context);
     // Its jobs use no sandbox, so the machine needs none, and none is probed.
     const host = HostNode.personal({ ...Object.fromEntries(given), dir, driver: "plain" }, world);
+    // The client must outlive the loss of a server, as the worker does.
+    expireMembers(memberCache(invocation, world));
     await withClient(context, (client) =>
       withRootLock(dir, world, () =>
         new WorkerStart({ ...context, client, host, timeoutMillis }).run(),
