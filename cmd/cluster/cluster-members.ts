@@ -12,7 +12,10 @@ export const clusterMembers = command({
   examples: ["nl cluster members", "nl cluster members -o wide"],
   run: usingClient(async (client, { invocation, world }) => {
     const listed = orFail(await client.listMembers());
-    printRows(listed.members, PRINTING, { invocation, world });
+    const rows = listed.members.toSorted(
+      (a, b) => Number(Boolean(a.owner)) - Number(Boolean(b.owner)),
+    );
+    printRows(rows, PRINTING, { invocation, world });
     const format = outputFormat(invocation);
     if (format !== "table" && format !== "wide") return 0;
     for (const { nodeId, peerId, removedAt } of listed.former) {
@@ -32,7 +35,9 @@ export const clusterMembers = command({
 });
 
 /** The member's current role, and its target role if that differs. */
-function describeRole({ role, seat: raftRole, liveness, standby }: Member): string {
+function describeRole(member: Member): string {
+  const { seat: raftRole, liveness, standby } = member;
+  const role = member.owner ? "personal" : member.role;
   if (raftRole === "leaving") return `${role}, leaving`;
   if (standby) return liveness === "lost" ? "standby, lost" : "standby";
   if (raftRole === "voter" && (role === "learner" || role === "joining")) return `${role}, to vote`;

@@ -1,7 +1,9 @@
 import { existsSync } from "node:fs";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { orNull } from "../../engine/lib/result.ts";
 import type { Losses } from "../../engine/model/node/losses.ts";
 import { namedNode } from "../../engine/model/node/named-node.ts";
+import { personalOwner } from "../../engine/node/known-servers.ts";
 import { installedRules } from "../../engine/node/zones/installed-rules.ts";
 import { tryDrivers } from "../../engine/task-host/server/run-task-host.ts";
 import { command, valueFlag } from "../cli/command.ts";
@@ -28,7 +30,7 @@ import { findAgent, findRemotely, findStatus, findStrayClock, wasRemoved } from 
 import { findSchedules } from "./check-schedules.ts";
 import { nodesIn, withStoreLimit } from "./check-space.ts";
 import { findLocalZone, findTimeZones } from "./check-time-zones.ts";
-import { type Finding, failure, warning } from "./finding.ts";
+import { type Finding, failure, fine, warning } from "./finding.ts";
 import { listMembers, type ReachedCluster, reachCluster } from "./reach-cluster.ts";
 import { realDrivers } from "./real-drivers.ts";
 import { withTrials } from "./with-trials.ts";
@@ -158,12 +160,19 @@ async function findHere(
   }
   const { statuses, features } = await tryDrivers(nearestExisting(root), { withFeatures: true });
   const { hosts, silent } = await realDrivers(nodes);
+  // A personal worker uses neither Docker nor a sandbox, so advice about them would mislead.
+  const isPersonal =
+    nodes.length > 0 &&
+    nodes.every(({ directory }) => orNull(() => personalOwner(directory)) !== null) &&
+    hosts.flat().some(({ name, usable }) => usable && name === "plain");
   const findings = [
-    ...findDrivers(statuses, hosts),
+    ...(isPersonal
+      ? [fine("jobs", "run under your account on your personal worker, without a sandbox")]
+      : findDrivers(statuses, hosts)),
     ...silent.map((id) =>
       warning("node", `the task host of ${id} does not respond, so its drivers are unknown`),
     ),
-    findNetwork(hasSandbox(statuses)),
+    ...(isPersonal ? [] : [findNetwork(hasSandbox(statuses))]),
     ...(await findMachine(root, isRemote || nodes.length > 0)),
   ];
   return withTrials(findings, features);

@@ -14,10 +14,13 @@ export async function followNodes(
   const code = await followArray({ client, invocation, world, jobId, ...printing, cancels: true });
   if (world.interrupted.aborted) return code;
   const [found, listed] = await Promise.all([client.getJob(jobId), client.listNodes()]);
-  const spec = found.ok ? found.value.job?.spec : undefined;
+  const job = found.ok ? found.value.job : undefined;
+  const spec = job?.spec;
   if (!listed.ok || !spec?.array?.items.length) return code;
   const chosen = new Set(spec.array.items);
-  for (const { id, drain } of listed.value.nodes.filter(({ id }) => !chosen.has(id))) {
+  for (const { id, drain, owner } of listed.value.nodes.filter(({ id }) => !chosen.has(id))) {
+    // A personal worker is meant only for its owner's jobs with `here`.
+    if (owner && (owner !== job?.principal || !spec.here)) continue;
     if (drain === undefined && spec.require.length > 0) continue;
     const why = drain === undefined ? "it cannot run this job" : "it is draining";
     world.err(`nl: ${cleanLine(id)} was left out: ${why}\n`);

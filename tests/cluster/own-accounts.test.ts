@@ -58,7 +58,7 @@ if (isIsolated) {
       const [output, code] = await Promise.all([child.stderr.text(), child.exited]);
 
       expect(code, output).toBe(0);
-      expect(output).toContain("16 pass");
+      expect(output).toContain("18 pass");
     },
     900_000,
   );
@@ -100,6 +100,7 @@ function firstDay(team: Team): void {
   const { ann, bea, cy } = team;
 
   step("the login, nl apply and a waiting job name the command", async () => {
+    expect(await run(bea, "nl login ''", 2)).toContain("is empty");
     for (const name of ["bea", "cy"] as const) {
       const { stdout: link } = await ann.shell(`nl user invite ${name} --team data -q`);
       expect(await run(team[name], `nl login '${link.trim()}'`)).toContain("nl worker up");
@@ -178,6 +179,20 @@ function maintenance(team: Team): void {
 
   step("a drain names the workers on the same machine", async () => {
     expect(await run(ann, "nl drain n1 --detach; nl undrain n1")).toContain("w1 (bea), w2 (cy)");
+  });
+
+  step("the start of a drained worker names the command that ends the drain", async () => {
+    await run(bea, "nl drain w1 --detach");
+
+    expect(await run(bea, "nl worker up")).toContain("nl undrain w1");
+
+    await run(bea, "nl undrain w1");
+  });
+
+  step("reports do not treat a personal worker as a faulty common node", async () => {
+    expect(await run(ann, "nl cluster members")).toMatch(/^n1 .*\nw1 +- +personal /m);
+    expect(await run(ann, "nl run --all-nodes -- true")).not.toContain("left out");
+    expect(await run(bea, "nl doctor")).toMatch(/jobs +run under your account/);
   });
 
   step("a worker that is off holds up only its owner", async () => {

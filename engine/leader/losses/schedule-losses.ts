@@ -141,7 +141,10 @@ function nodeDependency(step: Step, idle: IdleNodes, machines: Machines): Depend
   const down = open.filter(({ id }) => !machines.isUp(id));
   if (open.length === 0) return unavailable(`${subject(suitable)} drained`);
   if (down.length >= (step.isOnAllNodes ? 1 : open.length)) {
-    return unavailable(`${subject(down)} down`);
+    const remedy = down.some(({ owner }) => owner)
+      ? " (to start a personal worker: nl worker up)"
+      : "";
+    return unavailable(`${subject(down)} down${remedy}`);
   }
   if (step.isOnAllNodes) {
     return { reason: "", machines: open.flatMap(({ id }) => machines.of(id) ?? []) };
