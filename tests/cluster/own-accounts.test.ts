@@ -58,7 +58,7 @@ if (isIsolated) {
       const [output, code] = await Promise.all([child.stderr.text(), child.exited]);
 
       expect(code, output).toBe(0);
-      expect(output).toContain("18 pass");
+      expect(output).toContain("19 pass");
     },
     900_000,
   );
