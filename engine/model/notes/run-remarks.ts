@@ -107,6 +107,15 @@ const TEXTS = {
     message: `${step} did not keep unchanged files: ${cause}`,
     remedy: "touch the files that belong to the run, and move the others away from its patterns",
   }),
+  "moved-files": ({ step, cause }: Facts) => ({
+    message: `${step} did not keep unchanged files, which an earlier attempt may have moved in: ${cause}`,
+    remedy: `if they belong to the run, let ${step} touch them, and run it again`,
+  }),
+  /** `others` is the time of the first run that did not deliver its range. */
+  "passed-files": ({ step, cause, schedule, others: [since] }: Facts) => ({
+    message: `the cursor advanced although ${step} did not keep unchanged files: ${cause}`,
+    remedy: `if the failed or held runs since ${since} wrote them, let ${step} touch the files of its range, and repeat it: nl schedule run ${schedule} --previous-result VALUE`,
+  }),
   /** `cause` lists files. */
   "resumed-files": ({ step, cause }: Facts) => ({
     message: `${step} kept files of a failed attempt: ${cause}`,

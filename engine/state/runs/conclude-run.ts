@@ -16,7 +16,7 @@ import { valueId, valueText } from "./carried-value.ts";
 import { canStoreResult, finishCarrying } from "./carry.ts";
 import { receivedRemarks, storedRemarks } from "./cursor-remarks.ts";
 import { pollsOf } from "./empty-flow.ts";
-import { fileRemarks } from "./file-remarks.ts";
+import { fileRemarks, withPassedFiles } from "./file-remarks.ts";
 import {
   emptyAfterWork,
   firstOutOfDate,
@@ -104,7 +104,7 @@ function concludeWork(applying: Applying, run: ScheduledRun, result: RunResult):
       steps.filter(({ status }) => status === "completed"),
     ),
     ...storedRemarks(state, carried, { carrier, steps }),
-    ...files,
+    ...withPassedFiles(state, carried, files),
     ...received,
   ]);
 }

@@ -1,9 +1,16 @@
+import { utcTime } from "../../lib/local-time.ts";
 import { type HereNoteKind, namesInNote } from "../../model/notes/here-notes.ts";
 import { type Remark, remark } from "../../model/notes/run-remarks.ts";
-import type { ClusterView, Job } from "../cluster-state.ts";
+import type { ClusterView } from "../cluster-state.ts";
+import { retriesOf } from "../jobs/run-times.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { lineageOf } from "../lineage/find-lineage.ts";
+import { runsBefore } from "./read-runs.ts";
+import { tasksOf } from "./run-attempts.ts";
+import { historyKey } from "./run-history.ts";
 import type { RunResult } from "./run-result.ts";
+import { hasStarted } from "./run-state.ts";
+import type { ScheduledRun } from "./scheduled-run.ts";
 
 /**
  * The matches that the `here` steps of a run did not keep, or kept from a failed attempt. Older files
@@ -19,7 +26,8 @@ export function fileRemarks(view: ClusterView, { jobs }: RunResult): readonly Re
   const followed = new Set([...new Set(after)].map(firstId));
   return collecting.flatMap((job) => {
     const { name, array } = specOf(job.spec);
-    const details = detailsOf(view, job);
+    const tasks = tasksOf(view, job);
+    const details = tasks.flatMap(({ id }) => view.attemptsOf(id).at(-1)?.detail || []);
     const namesOf = (kind: HereNoteKind): string | undefined =>
       details
         .values()
@@ -27,20 +35,46 @@ export function fileRemarks(view: ClusterView, { jobs }: RunResult): readonly Re
         .find(Boolean);
     const older = array === null && followed.has(firstId(job.id)) && namesOf("older");
     const files = [namesOf("touched"), older].filter(Boolean).join(", ") || namesOf("unwritten");
+    // A file that a failed attempt has moved in looks like an old one whose mode was changed.
+    const isRepeated = firstId(job.id) !== job.id || tasks.some((one) => retriesOf(view, one) > 0);
+    const moved = isRepeated && (namesOf("touched") ?? (!namesOf("older") && namesOf("unwritten")));
     const links = namesOf("link");
     const resumed = namesOf("resumed");
     return [
       ...(resumed ? [remark("resumed-files", name, resumed)] : []),
-      ...(files ? [remark("unchanged-files", name, files)] : []),
+      ...(files ? [remark(moved ? "moved-files" : "unchanged-files", name, files)] : []),
       ...(links ? [remark("unfollowed-link", name, links)] : []),
     ];
   });
 }
 
-function detailsOf(view: ClusterView, job: Job): readonly string[] {
-  const { array } = specOf(job.spec);
-  const tasks = array
-    ? Array.from({ length: array.count }, (_, i) => view.element(job.id, i))
-    : [job];
-  return tasks.flatMap((task) => (task && view.attemptsOf(task.id).at(-1)?.detail) || []);
+/**
+ * Names the unchanged files of a run that has moved the cursor past the range of earlier runs. Those
+ * runs may have written the files. Only the owner knows whether new files have replaced them.
+ */
+export function withPassedFiles(
+  view: ClusterView,
+  run: ScheduledRun,
+  files: readonly Remark[],
+): readonly Remark[] {
+  const isUnchanged = ({ kind }: Remark): boolean =>
+    kind === "unchanged-files" || kind === "moved-files";
+  if (run.storedId === undefined || !files.some(isUnchanged)) return files;
+  const since = firstUndelivered(view, run);
+  if (since === undefined) return files;
+  return files.map((one) =>
+    isUnchanged(one) ? { ...one, kind: "passed-files", others: [utcTime(since)] } : one,
+  );
+}
+
+/** The time of the earliest run since the previous cursor whose files may have missed a step. */
+function firstUndelivered(view: ClusterView, run: ScheduledRun): number | undefined {
+  let first: number | undefined;
+  for (const earlier of runsBefore(view, historyKey(run), run.at).filter(hasStarted)) {
+    if (earlier.storedId !== undefined || earlier.carry === undefined) break;
+    // A run that is held only for the files of a failed attempt has run all its steps.
+    const isHeld = earlier.isCursorHeld && earlier.remarks?.[0]?.kind !== "resumed-files";
+    if (isHeld || earlier.state !== "completed") first = earlier.at;
+  }
+  return first;
 }

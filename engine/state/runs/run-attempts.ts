@@ -27,7 +27,7 @@ export function attemptFacts(view: ClusterView, { state, jobs }: RunResult): Att
 }
 
 /** The job itself, or the stored elements of an array and of its partial reruns. */
-function tasksOf(view: ClusterView, job: Job): readonly Job[] {
+export function tasksOf(view: ClusterView, job: Job): readonly Job[] {
   if (specOf(job.spec).array === null) return [job];
   return ownRuns(view, job).jobs.flatMap(({ id, spec }) => {
     const { array } = specOf(spec);

@@ -134,3 +134,54 @@ test("each run that keeps a file of a failed attempt sends an alert, which only 
   load.passHours(1);
   expect(load.alerts()).toBe("");
 });
+
+const unchanged = (kind: "older" | "touched") => ({
+  exitCode: 0,
+  detail: hereNote(kind, ["1.csv"], 1),
+});
+const GATED = {
+  jobs: {
+    fetch: { ...DOWNLOAD, empty_on_exit: EMPTY },
+    gate: { ...STEP, allow_failure: true },
+    write: { ...CARRY, after: ["fetch", "gate"] },
+  },
+};
+
+test.each([
+  ["failed to fetch", { fetch: FAILED }],
+  ["failed to write", { write: FAILED }],
+  ["was held", { gate: FAILED }],
+])("the cursor does not silently pass the files of a run that %s", async (_, script) => {
+  const load = await ScriptedLoad.create(GATED);
+  load.passHours(1, { fetch: unchanged("older"), write: "1" });
+  load.passHours(2, { fetch: unchanged("older"), ...script });
+  load.passHours(1, { fetch: EMPTY });
+  expect([...load.alerted]).toEqual([]);
+
+  load.passHours(1, { fetch: unchanged("older"), write: "2" });
+  expect(load.alerts()).toMatch(/^leftovers: .* fetch .* 1.csv; .* since \S+T02:00/);
+
+  load.passHours(1, { fetch: unchanged("older"), write: "3" });
+  expect([load.cursor, load.alerts()]).toEqual(["3", ""]);
+});
+
+test("files that a held run has passed on raise no second alert", async () => {
+  const load = await ScriptedLoad.create(GATED);
+  load.passHours(1, { fetch: [FAILED, RESUMED], write: "1" });
+
+  load.passHours(1, { fetch: unchanged("older"), write: "1" });
+
+  expect([load.cursor, load.alerts()]).toEqual(["1", ""]);
+});
+
+test("a retry raises an alert for a file that the failed attempt may have moved in", async () => {
+  const jobs = { fetch: DOWNLOAD, write: { ...STEP, after: "fetch" } };
+  const load = await ScriptedLoad.create({ jobs });
+  load.passHours(1, { fetch: unchanged("touched") });
+  load.passHours(1, { fetch: [FAILED, unchanged("older")] });
+  expect([...load.alerted]).toEqual([]);
+
+  load.passHours(1, { fetch: [FAILED, unchanged("touched")] });
+
+  expect(load.alerts()).toMatch(/^leftovers: .* fetch .* 1.csv/);
+});
