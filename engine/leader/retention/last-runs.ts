@@ -3,6 +3,7 @@ import type { UnixMillis } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { hasFailed } from "../../state/runs/polling.ts";
 import { hasEmptyRuns, lastSuccess, runAt } from "../../state/runs/read-runs.ts";
+import { hasLeftOutStep } from "../../state/runs/run-state.ts";
 import { EARLIER_SUCCESS, SCHEDULED_RUN } from "../../state/runs/scheduled-run.ts";
 import type { JobSource } from "../../state/schedules/job-source.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
@@ -67,7 +68,10 @@ export function startOfLastRuns(
   return (at) => (isEmpty(at) ? empty() : isOwn(at) ? own : regular);
 }
 
-/** Like `startOfLastRuns`, but only successes displace a success. */
+/**
+ * Like `startOfLastRuns`, but only successes displace a success. One that has left out a step, and
+ * has no files, displaces none with files.
+ */
 export function startOfKeptRuns(
   view: ClusterView,
   schedule: Schedule,
@@ -78,8 +82,17 @@ export function startOfKeptRuns(
   const reopened = view.index(EARLIER_SUCCESS).of(schedule).succeeded;
   const before = (at: number): UnixMillis | undefined =>
     (Math.max(succeeded.before(at) ?? 0, reopened.before(at) ?? 0) as UnixMillis) || undefined;
-  const start = startFinder(view, schedule, count)({ before }, () => true);
-  return (at) => (before(at + 1) === at && start < startFor(at) ? start : startFor(at));
+  const { times, withFiles } = view.scheduledJobs(schedule);
+  const hasFiles = (at: UnixMillis): boolean => withFiles.before(at + 1) === at;
+  const displacesFiles = (at: UnixMillis): boolean =>
+    before(at + 1) === at && (hasFiles(at) || !hasLeftOutStep(runAt(view, schedule, at)));
+  const startAmong = startFinder(view, schedule, count);
+  const ofAll = startAmong({ before }, () => true);
+  const ofFiles = withFiles.before(ofAll) === undefined ? ofAll : startAmong(times, displacesFiles);
+  return (at) => {
+    const start = hasFiles(at) ? ofFiles : ofAll;
+    return before(at + 1) === at && start < startFor(at) ? start : startFor(at);
+  };
 }
 
 type Times = Pick<JobsOfSchedule["times"], "before">;

@@ -32,6 +32,16 @@ export const isFlowRun = ({ flowId, jobCount }: ScheduledRun): boolean =>
 export const hasRemark = ({ remarks }: ScheduledRun, kind: RemarkKind): boolean =>
   remarks?.some((one) => one.kind === kind) === true;
 
+const LEFT_OUT: readonly RemarkKind[] = [
+  "empty-array",
+  "false-condition",
+  "empty-poll",
+  "still-skipped",
+];
+
+export const hasLeftOutStep = (run: ScheduledRun | undefined): boolean =>
+  run?.remarks?.some(({ kind }) => LEFT_OUT.includes(kind)) === true;
+
 /** The carried values that a record refers to. */
 export const valueIdsOf = (
   run: ScheduledRun | null | undefined,

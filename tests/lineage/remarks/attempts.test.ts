@@ -185,3 +185,17 @@ test("a retry raises an alert for a file that the failed attempt may have moved 
 
   expect(load.alerts()).toMatch(/^leftovers: .* fetch .* 1.csv/);
 });
+
+test("runs that have left out their dump displace no dump from keep", async () => {
+  const jobs = { gate: GATED.jobs.gate, dump: { ...DOWNLOAD, after: "gate" } };
+  const load = await ScriptedLoad.create({ jobs, keep: 2 });
+  const stored = () =>
+    [1, 2, 3, 4, 5, 6, 7].filter((hour) => !runNotes(load.run(hour)).includes("jobs deleted"));
+  load.passHours(3);
+
+  load.passHours(9, { gate: FAILED });
+  expect(stored()).toEqual([2, 3]);
+
+  load.passHours(4);
+  expect(stored()).toEqual([]);
+});

@@ -1,10 +1,12 @@
 import { expect, test } from "bun:test";
 import { scheduleSummaries } from "../../../engine/api/history/schedule-summaries.ts";
 import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
+import { backfillSchedule } from "../../../engine/api/schedules/backfill-schedule.ts";
 import { removeSchedule } from "../../../engine/api/schedules/change-schedule.ts";
 import { overrideLimits } from "../../../engine/model/limits.ts";
 import { backfillText } from "../../../engine/ui/view/schedule-text.ts";
 import { RerunJobRequest } from "../../../proto/gen/nl/v1/jobs.ts";
+import { BackfillScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";
 import { ALICE } from "../api-cluster.ts";
 import { successOf } from "../loads/load-cluster.ts";
 import {
@@ -314,4 +316,17 @@ test("a schedule that returns names the times that passed during its removal", a
     const [effect] = await load.cluster.apply(name, fields);
     expect(effect?.message).toContain(`${timeOfHour(2)} and 2 more will not be caught up`);
   }
+});
+
+test("a backfill names the times that it skips although they have left out a step", async () => {
+  const jobs = { gate: { ...STEP, allow_failure: true }, dump: { ...STEP, after: "gate" } };
+  const load = await ScriptedLoad.create({ jobs });
+  load.passHours(1);
+  load.passHours(1, { gate: FAILED });
+  const range = { name: "load", from: timeOfHour(1), to: timeOfHour(2), dryRun: true };
+
+  const request = BackfillScheduleRequest.fromPartial(range);
+  const { effects } = successOf(await backfillSchedule(load.cluster.context, ALICE, request));
+
+  expect(effects).toMatchObject([{ kind: "skipped", instants: [load.run(2).instant] }]);
 });

@@ -2,7 +2,9 @@ import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
 import { SUCCESS_LEVEL } from "../../../model/feature-level.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
-import { hasSucceeded } from "../../../state/runs/read-runs.ts";
+import { hasSucceeded, runAt } from "../../../state/runs/read-runs.ts";
+import { hasLeftOutStep } from "../../../state/runs/run-state.ts";
+import type { ScheduledRun } from "../../../state/runs/scheduled-run.ts";
 import type { BackfillExceptions } from "../../../state/schedules/backfill.ts";
 import type { Schedule } from "../../../state/schedules/schedule.ts";
 import { mapInSlices, type Sliced } from "../../history/slices.ts";
@@ -57,7 +59,8 @@ export function* planTimes(
     const isSuccess = hasSucceeded(view, schedule, at);
     const facts = { ...dates.get(at), ...needVerdicts(view, schedule, at), isSuccess, rerun };
     const runs = rerun || !(view.featureLevel < SUCCESS_LEVEL ? isSuccess : isDone(facts));
-    return { at, isSuccess, runs, reasons: runs ? notesOnRun(facts) : notesOnSkip(facts) };
+    const reasons = runs ? notesOnRun(facts) : notesOnSkip(facts, runAt(view, schedule, at));
+    return { at, isSuccess, runs, reasons };
   });
   const timesOf = (some: readonly { readonly at: UnixMillis }[]) => some.map(({ at }) => at);
   const skipped = timesOf(decided.filter(({ runs, isSuccess }) => !runs && !isSuccess));
@@ -95,7 +98,7 @@ function notesOnRun(facts: Facts): readonly Reason[] {
   return reasons;
 }
 
-function notesOnSkip(facts: Facts): readonly Reason[] {
+function notesOnSkip(facts: Facts, run: ScheduledRun | undefined): readonly Reason[] {
   const { isCovered, holdsOtherDate, repaired = [], redone = [] } = facts;
   const skipped = (why: string): readonly Reason[] => [
     ["skipped", `will be skipped, ${why}; to run it all the same, add --rerun`],
@@ -103,5 +106,7 @@ function notesOnSkip(facts: Facts): readonly Reason[] {
   if (isCovered) return skipped("because that date has succeeded at another time");
   if (holdsOtherDate) return skipped("because the same instant has succeeded for another date");
   const newer = [...repaired, ...redone];
-  return newer.length > 0 ? skipped(`although ${newer.join(", ")} succeeded later`) : [];
+  if (newer.length > 0) return skipped(`although ${newer.join(", ")} succeeded later`);
+  // The next run repeats the range of a held one.
+  return hasLeftOutStep(run) && !run?.isCursorHeld ? skipped("although a step was left out") : [];
 }

@@ -2,7 +2,7 @@ import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import { runAt } from "../../../state/runs/read-runs.ts";
-import { isSuccess } from "../../../state/runs/run-state.ts";
+import { hasLeftOutStep, isSuccess } from "../../../state/runs/run-state.ts";
 import type { Schedule } from "../../../state/schedules/schedule.ts";
 import { effectOn } from "./run-effect.ts";
 
@@ -27,11 +27,13 @@ export function keepEffects(
         state !== "running" && (!isEmpty || withFiles.before(at + 1) === at),
     );
   // As in retention, only successes displace a success, and empty runs displace only each other.
-  const seen = { empty: 0, succeeded: 0, notEmpty: 0 };
+  const seen = { empty: 0, succeeded: 0, notEmpty: 0, leftOut: 0 };
   const exposed = finished.filter((run) => {
     const { at, finishedAt, isEmpty } = run;
     const ofKind = isEmpty ? seen.empty++ : seen.notEmpty++;
-    const newer = isSuccess(run) ? seen.succeeded++ : ofKind;
+    const hasFiles = withFiles.before(at + 1) === at;
+    const newer = isSuccess(run) ? seen.succeeded++ - (hasFiles ? seen.leftOut : 0) : ofKind;
+    if (isSuccess(run) && !hasFiles && hasLeftOutStep(run)) seen.leftOut += 1;
     const isWithin = ({ keepRuns = 0, keepMillis }: Keep): boolean =>
       keepMillis === undefined ? newer < keepRuns : now - (finishedAt ?? at) < keepMillis;
     return (!isSet(of) || isWithin(of)) && !isWithin(keep);
