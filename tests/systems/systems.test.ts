@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Finding } from "../../cmd/doctor/finding.ts";
 import { allowedBy } from "../../engine/task-host/drivers/driver-ladder.ts";
-import { stepsOf } from "../cluster/harness/manual-page.ts";
+import { type Step, stepsOf } from "../cluster/harness/manual-page.ts";
 import { installBinary } from "../cluster/harness/program.ts";
 import { OWN_PROGRAMS, RunningSystem } from "./running-system.ts";
 import { ACCOUNTS, type AccountName, SYSTEMS, type System, systemNamed } from "./systems.ts";
@@ -34,7 +34,8 @@ const OPTIONS = [
 /** What the README's examples expect to find. */
 const EXAMPLE_FILES = `mkdir scripts; ln -s ${OWN_PROGRAMS}/nl scripts/nl
   echo 1,2 >a.csv; echo 3,4 >b.csv
-  printf '#!/bin/sh\\necho tidied\\n' >tidy.sh; chmod +x tidy.sh`;
+  printf '#!/bin/sh\\necho tidied\\n' >tidy.sh; chmod +x tidy.sh
+  mkdir bea; printf '#!/bin/sh\\necho trained >model\\n' >bea/train.sh; chmod +x bea/train.sh`;
 
 beforeAll(() => installBinary(binary));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -87,11 +88,12 @@ function useSystem(system: System, account: AccountName, options: readonly strin
 }
 
 function runsExamples(sh: Shell): void {
-  for (const { command, expected } of stepsOf(join(root, "README.md"))) {
+  for (const step of stepsOf(join(root, "README.md"))) {
+    const { command, expected } = step;
     // It needs a package registry: see scripts/in-system.ts.
     if (command === "scripts/test") continue;
     test(`README: ${command.replace(/^printf .*>/s, "save ")}`, async () => {
-      const lines = (await sh(command)).split("\n");
+      const lines = (await sh(scriptOf(step))).split("\n");
 
       for (const line of expected) expect(lines).toContain(line);
     });
@@ -112,6 +114,25 @@ function runsExamples(sh: Shell): void {
   test("the README's schedule runs its script", async () => {
     expect(await sh("nl schedule run tidy --follow")).toContain("tidied");
   });
+
+  test("the colleague's job has run in her directory", async () => {
+    await sh(asUser("bea", "nl worker down"));
+
+    expect(await sh("cat bea/model")).toBe("trained\n");
+  });
+}
+
+/** Passes on the invitation's link, and gives the consent that a terminal would prompt for. */
+function scriptOf({ user = "", command }: Step): string {
+  const script = command
+    .replace(/^nl user invite .*/, "$& >link")
+    .replace("'LINK'", '"$(cat ../link)"')
+    .replace("nl worker up", "$& --yes");
+  return user === "" ? script : asUser(user, script);
+}
+
+function asUser(user: string, script: string): string {
+  return `cd ${user}; HOME=$PWD ${script}`;
 }
 
 function usesItsDrivers(sh: Shell, drivers: readonly string[]): void {
