@@ -84,7 +84,8 @@ export const logs = command({
     );
     if (parts.length === 0 && jobs.length > 0) world.err("no attempts match\n");
     const format = outputFormat(invocation);
-    const code = await readLogs(client, withLabels(parts), { options, format, world });
+    const reading = { options: { ...options, skipsDenied: schedule !== null }, format, world };
+    const code = await readLogs(client, withLabels(parts), reading);
     await noteKilled(client, jobs, { world, follow: options.follow });
     return code;
   }),

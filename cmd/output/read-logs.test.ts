@@ -130,6 +130,19 @@ test("a missing permission is reported once, however many jobs it concerns", asy
   expect(code).toBe(8);
 });
 
+test("the runs of a schedule that cannot be read are counted, unless all are denied", async () => {
+  const jobs = { a: [{ text: "one\n" }] };
+  const requested = ["private/0", "private/1", "a"].map((id) => ({ id, label: "" }));
+
+  const some = await printed(jobs, { skipsDenied: true }, requested);
+  const all = await printed(jobs, { skipsDenied: true }, requested.slice(0, 2));
+
+  expect(some).toMatchObject({ out: "one\n", code: 0 });
+  expect(some.err).toStartWith("warning: left out 2 jobs");
+  expect(all.code).toBe(6);
+  expect(all.err).toStartWith("error: permission denied");
+});
+
 test("the start of another attempt is reported", async () => {
   const jobs = { a: [{ text: "same\n" }, { text: "same\n", attempt: 2 }] };
 

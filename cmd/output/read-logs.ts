@@ -1,7 +1,7 @@
 import type { Client, OutputChunk } from "../../engine/client/client.ts";
 import { ok, type Result } from "../../engine/lib/result.ts";
 import { ERROR_CODES, type NlError } from "../../engine/model/error-code.ts";
-import { formatCount } from "../../engine/ui/view/format.ts";
+import { counted, formatCount } from "../../engine/ui/view/format.ts";
 import { EXIT_PARTLY_FAILED, reportError } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
 import type { OutputTarget } from "../print/output-target.ts";
@@ -20,6 +20,8 @@ export type LogOptions = {
   readonly showsTimes: boolean;
   /** Unix milliseconds; 0: from the beginning. */
   readonly since: number;
+  /** A job that the user may not read is an error only if all are. */
+  readonly skipsDenied?: boolean;
 };
 
 export const WHOLE_LOG: LogOptions = {
@@ -60,22 +62,33 @@ export async function readLogs(
   const codes = new Set<number>();
   // The message of a denial names no job, and an array would repeat it for each element.
   const denials = new Set<string>();
+  const skipped = new Map<string, NlError>();
+  const report = (error: NlError | null): void => {
+    if (error !== null && !denials.has(error.message)) reportError(error, world, format);
+    if (error?.code === "forbidden") denials.add(error.message);
+    codes.add(error === null ? 0 : ERROR_CODES[error.code].exit);
+  };
   const print = async ({ id, label, attempt }: LoggedJob, chunks: Chunks): Promise<void> => {
     const isChosen = (attempt ?? options.attempt) !== null;
     const printing = { ...options, client, jobId: id, label, isChosen };
     const printer = new LogPrinter(printing, world, targets);
     const error = await printAll(chunks, printer);
-    if (error !== null && !denials.has(error.message)) reportError(error, world, format);
-    if (error?.code === "forbidden") denials.add(error.message);
-    codes.add(error === null ? 0 : ERROR_CODES[error.code].exit);
+    if (options.skipsDenied && error?.code === "forbidden") skipped.set(id, error);
+    else report(error);
   };
   const open = ({ id, attempt }: LoggedJob): Chunks =>
     prefetched(readChunks(client, id, { ...options, attempt: attempt ?? options.attempt }));
   if (options.follow) await followed(jobs, (job) => print(job, open(job)), world);
   else await inOrder(jobs, open, print);
+  if (codes.size === 0) skipped.forEach(report);
+  else if (skipped.size > 0) world.err(skippedWarning(skipped.size));
   const [only = 0] = codes;
   return codes.size <= 1 ? only : EXIT_PARTLY_FAILED;
 }
+
+const skippedWarning = (count: number): string =>
+  `warning: left out ${counted(count, "job")} that you may not read, as after a take-over or a ` +
+  "removal of the schedule; an operator can read all (nl help teams)\n";
 
 async function followed(
   jobs: readonly LoggedJob[],
