@@ -1,5 +1,6 @@
 import type { PutScheduleResponse } from "../../../proto/gen/nl/v1/schedules.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
+import { isMapping } from "../../lib/is-mapping.ts";
 import { joinCron } from "../../model/cron-list.ts";
 import { FROM_CALLER_LABEL } from "../../model/here.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
@@ -55,11 +56,17 @@ function isSameSource(known = "", wanted = ""): boolean {
 /** An export writes 3.10 as a string, which means the same. */
 function exportedSource(text: string): string {
   // Every source has been validated.
-  const source = JSON.parse(text) as SourceRecord;
+  const source = JSON.parse(text, withSortedVariables) as SourceRecord;
   return JSON.stringify([sourceFields(source), source.templates]);
 }
 
-/** The same for the spec of a job. */
+/** A job with `here` gets its variables in the order of the shell that applies it. */
+const withSortedVariables = (key: string, value: unknown): unknown =>
+  key === "env" && isMapping(value)
+    ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
+    : value;
+
+/** The absence of the caller's label is no change to the spec of a job either. */
 function comparable(wanted: SpecMessage, known: SpecMessage): SpecMessage {
   const { [FROM_CALLER_LABEL]: _, ...labels } = wanted.labels;
   return FROM_CALLER_LABEL in known.labels ? wanted : { ...wanted, labels };

@@ -44,6 +44,22 @@ test("a client reads the cluster's status once for many schedules with needs", a
   expect(calls.mock.calls.filter(([rpc]) => rpc === ClusterService.getStatus)).toHaveLength(1);
 });
 
+test("the order of variables is no change, also with parameters", async () => {
+  cluster = await LiveCluster.start(1);
+  await cluster.leader();
+  const client = await cluster.client();
+  const reading = { written: () => null, find: () => Promise.reject() };
+  const put = async (env: object) => {
+    const parameters = [{ name: "day", default: "1" }];
+    const file = { cron: "@yearly", parameters, jobs: { load: { run: "true", env } } };
+    return value(await client.putSchedule(value(await readSchedule("a", file, reading)), false));
+  };
+  await put({ PATH: "/bin", HOME: "/" });
+
+  expect((await put({ HOME: "/", PATH: "/bin" })).change).toBe("same");
+  expect((await put({ HOME: "/bin", PATH: "/" })).change).toBe("changed");
+});
+
 test("only a client that knows keep can remove it", async () => {
   cluster = await LiveCluster.start(1);
   await cluster.leader();
