@@ -14,7 +14,8 @@ export const limitTable = (): string =>
   ]);
 
 function formatLimit(name: string, value: number): string {
-  if (name.endsWith("Bytes")) return `${value / 1024 ** 3} GiB`;
+  if (name.endsWith("Bytes"))
+    return value < 1024 ** 3 ? `${value / 1024 ** 2} MiB` : `${value / 1024 ** 3} GiB`;
   if (!name.endsWith("Millis")) return value.toLocaleString("en");
   return value < HOUR_MILLIS ? `${value / 60_000} min` : period(value / HOUR_MILLIS);
 }
