@@ -1,12 +1,14 @@
 import { describe, expect, test } from "bun:test";
 import { AccessService } from "../../../proto/gen/nl/v1/access.ts";
 import { FlowsService, RerunOptions } from "../../../proto/gen/nl/v1/flows.ts";
+import { HistoryService } from "../../../proto/gen/nl/v1/history.ts";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
 import { assert } from "../../lib/assert.ts";
 import type { Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { FEATURE_LEVEL, SHARING_LEVEL } from "../../model/feature-level.ts";
+import { hereNote } from "../../model/notes/here-notes.ts";
 import { isRestricted } from "../../model/restricted.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
 import type { Role } from "../../security/identity.ts";
@@ -75,6 +77,38 @@ async function finishedRun(
       }),
   };
 }
+
+test.each([[["load"]], [["load", "report"]]])(
+  "only readers of %j learn its file names",
+  async (steps) => {
+    const world = new SharingWorld(1);
+    const { cluster } = world;
+    await world.setMembers(["bea"]);
+    await world.define({ ...SHARED, isHere: true, steps });
+    const backfill = { ...DAY, backfillId: world.newId() };
+    value(await cluster.call(world.as("ann"), SchedulesService.backfillSchedule, backfill));
+    world.advanceBackfill();
+    const kinds = ["touched", "older", "link", "resumed"] as const;
+    world.work(() => {}, 0, kinds.map((kind) => hereNote(kind, ["salary: a.pdf"], 1)).join("; "));
+    const showsNames = async (name: string) => {
+      const caller = world.as(name, "submitter");
+      const run = value(await cluster.call(caller, SchedulesService.getRun, { name: NAME }));
+      const answers = [
+        run.flow,
+        run.steps,
+        value(await cluster.call(caller, SchedulesService.getSchedule, { name: NAME })),
+        value(await cluster.call(caller, HistoryService.listScheduleRuns, { name: NAME })),
+        value(await cluster.call(caller, SchedulesService.listSchedules, {})),
+        value(await cluster.call(caller, FlowsService.listFlows, {})),
+      ];
+      return answers.map((answer) => JSON.stringify(answer).includes("salary"));
+    };
+
+    expect(await showsNames("eve")).not.toContain(true);
+    for (const reader of ["ann", "bea"])
+      expect(await showsNames(reader)).toEqual([true, true, true, true, false, false]);
+  },
+);
 
 test("an administrator who may not start a shared here job is told to join its team", async () => {
   const { world, backfill, rerunJob } = await finishedRun({ isHere: true, steps: ["load"] });

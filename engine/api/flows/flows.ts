@@ -26,7 +26,7 @@ import { hasEmptyRuns, isOfEmptyRun, lastStoredWork } from "../../state/runs/rea
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { isOwner } from "../access/as-owner.ts";
 import { jobMessage } from "../jobs/job-message.ts";
-import { redactJob } from "../jobs/redact-job.ts";
+import { maySeeValues, redactJob } from "../jobs/redact-job.ts";
 import { whyWaiting } from "../jobs/why-waiting.ts";
 import type { Handler } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
@@ -47,7 +47,8 @@ export const getFlow: Handler<"getFlow"> = async (context, caller, request) => {
   if (isDeleted(flow)) return ok({ ...deletedFlowMessages(view, flow), index: view.appliedIndex });
   const steps = stepMessages(context, caller, flow);
   const runChanges = changesOfFlow(view, flow);
-  return ok({ flow: { ...infoOf(view, flow), runChanges }, steps, index: view.appliedIndex });
+  const info = infoOf(view, flow, maySeeValues(caller, flow));
+  return ok({ flow: { ...info, runChanges }, steps, index: view.appliedIndex });
 };
 
 function stepMessages(context: ApiContext, caller: Caller, flow: Flow): FlowStep[] {
@@ -92,7 +93,7 @@ function stepMessages(context: ApiContext, caller: Caller, flow: Flow): FlowStep
   });
 }
 
-export function infoOf(view: ClusterView, flow: Flow): FlowInfo {
+export function infoOf(view: ClusterView, flow: Flow, namesFiles = false): FlowInfo {
   const counts: Record<string, number> = {};
   const { state: outcome, steps } = flowOutcome(view, flow);
   const last = lastFlow(view, flow);
@@ -107,7 +108,7 @@ export function infoOf(view: ClusterView, flow: Flow): FlowInfo {
     newerRun: last.id === flow.id ? undefined : last.id,
     counts,
     isEmpty: (outcome === "completed" && isEmptyFlow(view, flow, steps)) || undefined,
-    ...remarksOfFlow(view, flow),
+    ...remarksOfFlow(view, flow, namesFiles),
     failedStep: steps.find((step) => failsFlow(step) && !step.rerun)?.name ?? "",
     outOfDateSteps: steps.filter((step) => outOfDateOf(step, steps)).length || undefined,
   };

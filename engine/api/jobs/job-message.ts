@@ -4,6 +4,7 @@ import type {
   Job as JobMessage,
 } from "../../../proto/gen/nl/v1/jobs.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
+import { withoutFileNames } from "../../model/notes/without-file-names.ts";
 import { parseReceiver, TO_NONE } from "../../model/notifications/receiver.ts";
 import { REDACTED, redactDetail } from "../../model/redacted.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
@@ -60,7 +61,7 @@ export function withoutSecrets(message: JobMessage): JobMessage {
 
 /** A detail may quote the job's output and files. */
 export function withoutQuotes<Message extends { detail: string }>(message: Message): Message {
-  const detail = redactDetail(message.detail);
+  const detail = withoutFileNames(redactDetail(message.detail));
   return detail === message.detail ? message : { ...message, detail };
 }
 

@@ -2,6 +2,7 @@ import type {
   ScheduleAlert,
   Schedule as ScheduleMessage,
 } from "../../../proto/gen/nl/v1/schedules.ts";
+import { withoutFileNames } from "../../model/notes/without-file-names.ts";
 import { detailWithWorker } from "../../scheduler/awaited-worker.ts";
 import {
   healthOf,
@@ -21,19 +22,20 @@ const STATUS_ALERTS_MAX = 100;
 export function healthMessage(
   view: ClusterView,
   name: string,
+  namesFiles = false,
 ): Pick<ScheduleMessage, "lastSuccessAt" | "missedRuns" | "alerts"> {
   const health = healthOf(view, name, view.appliedAt);
   const { missed, refused, stuck } = health.misses;
   return {
     lastSuccessAt: health.lastSuccessAt ?? 0,
     missedRuns: missed + refused + stuck,
-    alerts: alertMessages(health).map((alert) => withPresentDetail(view, alert)),
+    alerts: alertMessages(health, namesFiles).map((alert) => withPresentDetail(view, alert)),
   };
 }
 
 export const activeAlerts = (view: ClusterView): ScheduleAlert[] =>
   [...view.records(SCHEDULE_HEALTH).values()]
-    .flatMap(alertMessages)
+    .flatMap((health) => alertMessages(health, false))
     .sort((a, b) => a.since - b.since)
     .slice(0, STATUS_ALERTS_MAX)
     .map((alert) => withPresentDetail(view, alert));
@@ -60,5 +62,9 @@ function lastFailure(view: ClusterView, schedule: Schedule): string {
   return `; last failure: ${what} of ${date}; to see it: nl flow show ${schedule.id} --date ${date}`;
 }
 
-const alertMessages = ({ id, alerts }: ScheduleHealth): ScheduleAlert[] =>
-  alerts.map((alert) => ({ schedule: id, ...alert }));
+const alertMessages = ({ id, alerts }: ScheduleHealth, namesFiles: boolean): ScheduleAlert[] =>
+  alerts.map((alert) => ({
+    schedule: id,
+    ...alert,
+    detail: namesFiles ? alert.detail : withoutFileNames(alert.detail),
+  }));

@@ -20,7 +20,7 @@ import { needsLevel } from "../access/errors.ts";
 import { getFlow } from "../flows/flows.ts";
 import { displayState } from "../history/job-times.ts";
 import { jobMessage } from "../jobs/job-message.ts";
-import { redactJob } from "../jobs/redact-job.ts";
+import { maySeeValues, redactJob } from "../jobs/redact-job.ts";
 import type { Handler } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import { proposeOne } from "../pipeline/propose.ts";
@@ -68,6 +68,7 @@ export const getRun: Handler<"getRun"> = async (context, caller, { name, date })
     return ok({ ...described.value, ...about, flow: info, hasFlow: true, wholeJobId: "" });
   }
   const jobs = jobsOfRun(view, run);
+  const owned = jobs[0] ?? schedule;
   const info = FlowInfo.fromPartial({
     name,
     schedule: name,
@@ -75,7 +76,7 @@ export const getRun: Handler<"getRun"> = async (context, caller, { name, date })
     timezone: zoneOfRun(run) || source.timezone,
     principal: schedule?.principal ?? "",
     ...runInfo(view, run, jobs),
-    ...remarksOfRun(run),
+    ...remarksOfRun(run, owned !== undefined && maySeeValues(caller, owned)),
     runChanges: jobs[0] && changesOfJob(view, jobs[0]),
   });
   const steps = jobs.map((job) => stepMessage(view, caller, job));

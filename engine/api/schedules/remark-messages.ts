@@ -1,5 +1,6 @@
 import type { FlowInfo } from "../../../proto/gen/nl/v1/flows.ts";
 import { type Remark, remarkText } from "../../model/notes/run-remarks.ts";
+import { withoutFileNames } from "../../model/notes/without-file-names.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { Flow } from "../../state/flows/flow.ts";
 import { runForJob } from "../../state/runs/read-runs.ts";
@@ -8,21 +9,31 @@ import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
 
 type Remarked = Pick<FlowInfo, "isCursorHeld" | "remarks">;
 
-export function remarksOfRun({ schedule, remarks, isCursorHeld }: ScheduledRun): Remarked {
-  const message = (one: Remark) => remarkText(schedule, one);
+export function remarksOfRun(
+  { schedule, remarks, isCursorHeld }: ScheduledRun,
+  namesFiles: boolean,
+): Remarked {
+  const message = (one: Remark) => {
+    const text = remarkText(schedule, one);
+    return namesFiles ? text : { ...text, message: withoutFileNames(text.message) };
+  };
   return remarks === undefined ? {} : { isCursorHeld, remarks: { items: remarks.map(message) } };
 }
 
 /** What the record of its run adds to a flow. A run keeps the result of the level at which it finished. */
-export function remarksOfFlow(view: ClusterView, flow: Flow): Remarked & Pick<FlowInfo, "isEmpty"> {
+export function remarksOfFlow(
+  view: ClusterView,
+  flow: Flow,
+  namesFiles: boolean,
+): Remarked & Pick<FlowInfo, "isEmpty"> {
   const job = flow.jobs
     .values()
     .map(({ jobId }) => view.jobs.get(jobId))
     .find(Boolean);
   const run = job && runForJob(view, job);
   if (run === undefined) return {};
-  if (run.flowId === flow.id) return { ...remarksOfRun(run), isEmpty: run.isEmpty };
+  if (run.flowId === flow.id) return { ...remarksOfRun(run, namesFiles), isEmpty: run.isEmpty };
   if (!isEmptyRerun(run, flow.id)) return {};
   const remarks = run.remarks?.filter(({ kind }) => kind === "empty-rerun");
-  return remarksOfRun({ ...run, remarks, isCursorHeld: undefined });
+  return remarksOfRun({ ...run, remarks, isCursorHeld: undefined }, namesFiles);
 }

@@ -23,7 +23,7 @@ import { remarksOfRun } from "./remark-messages.ts";
 export type HistoryPage = {
   readonly limit: number;
   readonly before: number;
-  /** Includes the carried results of the runs that started after this log index. */
+  /** Includes the carried results of the runs that started after this log index, and file names. */
   readonly valuesSince?: number | undefined;
   /** Consecutive empty runs share the entry of the last one, and count as one towards `limit`. */
   readonly foldsEmpty?: boolean | undefined;
@@ -44,7 +44,8 @@ export function scheduleHistory(
     if (run === undefined) break;
     const folded = foldsEmpty && run.isEmpty ? emptyRunsUpTo(view, run) : {};
     const values = (run.carry?.startedIndex ?? 0) > valuesSince && carriedFields(view, run);
-    entries.push({ ...firingMessage(view, schedule, run), ...folded, ...values });
+    const remarks = remarksOfRun(run, Number.isFinite(valuesSince));
+    entries.push({ ...firingMessage(view, schedule, run), ...remarks, ...folded, ...values });
     until = folded.emptySince ?? run.at;
   }
   return entries.reverse();
@@ -75,7 +76,6 @@ function firingMessage(view: ClusterView, schedule: Schedule, run: ScheduledRun)
     outcome: firingOutcome(run),
     timezone: zoneOfRun(run) || undefined,
     empty: run.isEmpty,
-    ...remarksOfRun(run),
     missedAfter: missedAfter(view, schedule, run) || undefined,
   };
   if (hasStarted(run)) return { ...time, ...resultFields(view, run), detail: "" };

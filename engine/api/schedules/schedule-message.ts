@@ -37,7 +37,7 @@ export const scheduleMessage = (
   updatedAt: schedule.updatedAt,
   nextAt: undecidedInstant(schedule) ?? 0,
   lastAt: schedule.lastAt,
-  ...healthMessage(view, schedule.id),
+  ...healthMessage(view, schedule.id, detail === "all"),
   history: scheduleHistory(view, schedule, { limit: LISTED_MAX, before: Number.POSITIVE_INFINITY }),
   waiting: [...schedule.waiting],
   blockedRuns: schedule.blocked?.length,

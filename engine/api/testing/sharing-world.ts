@@ -94,7 +94,7 @@ export class SharingWorld {
         ...(i > 0 && { after: steps[i - 1] }),
         ...(step === "gate" && { approve: "Go?" }),
         ...(step === "load" && hasElements && { array: 2 }),
-        ...(isHere && { here: "/home/ann", machine: "desk" }),
+        ...(isHere && { here: "/home/ann", machine: "desk", artifacts: ["*.pdf"] }),
       },
     ]);
     const parameters = [{ name: "region", default: "eu" }];
@@ -134,7 +134,7 @@ export class SharingWorld {
   }
 
   /** Runs jobs until none is queued, and ends the backfill. `onStart` sees each job first. */
-  work(onStart: (one: Job) => void, failingPercent = 25): void {
+  work(onStart: (one: Job) => void, failingPercent = 25, detail = ""): void {
     const { machine } = this.cluster;
     const next = () => this.jobs.find((one) => one.reason === "queued" && !isArray(one));
     for (let one = next(); one !== undefined; one = next()) {
@@ -146,7 +146,11 @@ export class SharingWorld {
         cause: "first",
       } as const;
       machine.run({ kind: "assign-attempts", assignments: [assignment] });
-      const end = { end: "exited", exitCode: Number(this.draw(100) < failingPercent) } as const;
+      const end = {
+        end: "exited",
+        exitCode: Number(this.draw(100) < failingPercent),
+        detail,
+      } as const;
       const reports = machine.state.attemptsOf(one.id).map((attempt) => reportOf(attempt, end));
       machine.run({ kind: "report-attempts", reports });
     }

@@ -121,14 +121,14 @@ export class LoadCluster {
       paused: schedule.paused,
       lastAt: schedule.lastAt,
       nextAt: undecidedInstant(schedule) ?? 0,
-      alerts: healthMessage(state, name).alerts,
+      alerts: healthMessage(state, name, true).alerts,
       carried: carriedMessage(state, schedule),
     };
   }
 
   /** The entry of `nl schedule history` for a time. */
   runAt(name: string, at: number): ScheduleFiring | undefined {
-    const page = { limit: 1, before: at + 1 };
+    const page = { limit: 1, before: at + 1, valuesSince: 0 };
     const history = scheduleHistory(this.nl.state, this.#schedule(name), page);
     return history.find(({ instant }) => instant === at);
   }
