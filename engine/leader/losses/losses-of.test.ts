@@ -142,6 +142,18 @@ describe("a schedule", () => {
     ]);
   });
 
+  test("stops when the secret of its webhook is removed", () => {
+    const fleet = new Fleet();
+    const secret = { name: "hook", mayChangeAny: true };
+    fleet.run({ kind: "set-secret", ...secret, sealed: "x", sealedBy: "ca", users: [] });
+    fleet.schedule("refund", {}, { webhook: { verify: "bearer", secret: "hook" } });
+    expect(fleet.losses().stopped).toEqual([]);
+
+    fleet.run({ kind: "remove-secret", ...secret });
+
+    expect(fleet.losses().stopped[0]?.reason).toStartWith("the secret hook is missing");
+  });
+
   test("cannot move to a drained or lost node", () => {
     const fleet = new Fleet();
     fleet.schedule("anywhere", {});

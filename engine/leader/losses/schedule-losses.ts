@@ -5,6 +5,7 @@ import { type IdleNodes, idleNodes } from "../../scheduler/unmet-demands.ts";
 import { ownerRights } from "../../state/access/owner-rights.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
+import { rejectSecrets } from "../../state/jobs/submit-jobs.ts";
 import { summarize } from "../../state/log-command.ts";
 import { workersOf } from "../../state/nodes/personal-workers.ts";
 import { needObstacle } from "../../state/schedules/may-need.ts";
@@ -48,6 +49,7 @@ export function scheduleLosses(view: ClusterView, machines: Machines): ScheduleL
     const { id, principal } = schedule;
     if (!ownerRights(view, principal).maySubmit) reasons.set(id, ownerReason(principal));
     for (const reason of invalidNeeds(view, schedule)) reasons.getOrInsert(id, reason);
+    for (const reason of unusableSecrets(view, schedule)) reasons.getOrInsert(id, reason);
     for (const dependency of stepsOf(schedule).flatMap(dependenciesOf)) {
       if (dependency.reason !== "") reasons.getOrInsert(schedule.id, dependency.reason);
       for (const machine of dependency.machines) addName(byMachine, machine, schedule.id);
@@ -65,6 +67,15 @@ function invalidNeeds(view: ClusterView, schedule: Schedule): readonly string[] 
     const cause = needed ? needObstacle(view, schedule, needed)?.cause : "that was removed";
     return cause === undefined ? [] : `it needs the schedule ${name}, but ${cause}`;
   });
+}
+
+/** A webhook without its secret rejects every call, and so leaves no run that could raise an alert. */
+function unusableSecrets(view: ClusterView, schedule: Schedule): readonly string[] {
+  const { principal, jobs, webhook } = schedule;
+  const mayUseAll = schedule.mayUseAll && ownerRights(view, principal).mayBeAdmin;
+  return [...jobs.flatMap(({ secrets }) => secrets), ...(webhook ? [webhook.secret] : [])]
+    .filter((name) => rejectSecrets({ state: view, principal }, { secrets: [name] }, mayUseAll))
+    .map((name) => `the secret ${name} is missing, or not shared with its owner (nl help secrets)`);
 }
 
 /** A schedule stops with each schedule that it needs. Changes both maps. */
