@@ -1,8 +1,11 @@
 import type { Client, Member } from "../../../engine/client/client.ts";
 import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import { MACHINES_LEVEL } from "../../../engine/model/feature-level.ts";
-import { groupByMachine, type PlacedNode } from "../../../engine/model/node/group-by-machine.ts";
-import { SPREAD_MACHINES_MIN } from "../../../engine/state/cluster/choose-voters.ts";
+import {
+  groupByMachine,
+  type PlacedNode,
+  SPREAD_MACHINES_MIN,
+} from "../../../engine/model/node/group-by-machine.ts";
 import { affectedSchedules } from "./affected-schedules.ts";
 
 /** Lines about the schedules and votes that change once `level` has risen. */

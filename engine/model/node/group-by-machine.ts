@@ -9,6 +9,9 @@ export type PlacedNode = {
   readonly rpcAddress: string;
 };
 
+/** With fewer machines, no choice of voters survives the loss of each. */
+export const SPREAD_MACHINES_MIN = 3;
+
 /**
  * Groups the nodes that are lost together (ADR-0123). Two nodes share a machine if their machine ids
  * are equal, or if both are servers with the same host in their address.

@@ -1,5 +1,5 @@
 import type { PeerId } from "../../model/ids.ts";
-import { groupByMachine } from "../../model/node/group-by-machine.ts";
+import { groupByMachine, SPREAD_MACHINES_MIN } from "../../model/node/group-by-machine.ts";
 import type { NodeRecord } from "../cluster-state.ts";
 
 export type VoterChoice = {
@@ -18,9 +18,6 @@ type Machine = {
   /** Includes those that are leaving. */
   readonly voters: readonly NodeRecord[];
 };
-
-/** With fewer machines, no choice of voters survives the loss of each. */
-export const SPREAD_MACHINES_MIN = 3;
 
 /**
  * The servers that should vote (ADR-0123). Any other server that may vote is a standby. With three
