@@ -178,9 +178,13 @@ ${existsSync(session) ? `SshdSessionPath ${session}` : ""}\n`,
   }
 }
 
-/** The shell stays, as the process that reaps orphans. */
+/**
+ * The shell stays, as the process that reaps orphans. Without the overlay, `useradd` on the real
+ * machine would detach the mount on /etc/passwd.
+ */
 const bootScript = ({ name, manager }: HostOptions): string => `
   hostname ${name}
+  mkdir -p etc; cp /etc/hosts etc; mount -t overlay -o "lowerdir=$PWD/etc:/etc" overlay /etc
   mount --bind passwd /etc/passwd
   [ ! -e /etc/machine-id ] || mount --bind machine-id /etc/machine-id
   mount --bind lib /usr/local/lib
