@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { parseJobSpec } from "../../documents/jobs/parse-job-spec.ts";
-import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { PERSONAL_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { type AlertRules, NO_ALERT_RULES, OVERLAPS } from "../../model/schedule.ts";
@@ -295,6 +295,24 @@ describe("without any rule", () => {
     cluster.fireAt(3);
     cluster.reviewAt(3);
     expect(cluster.messages).toEqual(["stuck firing"]);
+  });
+
+  describe.each([...OVERLAPS])("with overlap %s, a lost node raises the alert", (overlap) => {
+    const kinds = [{}, { on_lost: "wait" }, { array: 3 }, { array: 3, on_lost: "wait" }];
+
+    test.each(kinds)("during a run of %j", (fields) => {
+      const watch = (liveness: "alive" | "lost") => {
+        const cluster = new Watched({}, { overlap, jobs: [step(fields)] }, PERSONAL_LEVEL);
+        cluster.fireAt(1);
+        cluster.begin("array" in fields ? elementId(job(1), 0) : job(1));
+        cluster.mark(1, liveness);
+        for (const number of [2, 3, 4]) cluster.fireAt(number);
+        return cluster.messages;
+      };
+
+      expect(watch("alive")).toEqual([]);
+      expect(watch("lost")).toEqual(["stuck firing"]);
+    });
   });
 
   test("a run that its node does not pick up raises the alert", () => {

@@ -1,5 +1,6 @@
 import { utcTime } from "../../lib/local-time.ts";
-import { PIPELINES_LEVEL, RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
+import { PERSONAL_LEVEL, PIPELINES_LEVEL, RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
+import type { NodeId } from "../../model/ids.ts";
 import type { MissKind } from "../../model/schedule.ts";
 import type { Applying } from "../applying.ts";
 import { pausedMillis } from "../cluster/pause.ts";
@@ -98,7 +99,9 @@ export function noteFiring(applying: Applying, before: Schedule, command: FireSc
   const misses = [
     missedTimes(applying, before, command),
     firing?.outcome === "refused" ? rejectedRun(firing) : null,
-    firing !== undefined && command.cause === "due" ? stuckRun(applying, before, firing) : null,
+    firing !== undefined && command.cause === "due"
+      ? (stuckRun(applying, before, firing) ?? interruptedRun(applying, before, firing))
+      : null,
     command.cause === "needs" ? unmetNeed(schedule, command) : null,
   ];
   for (const miss of misses) if (miss !== null) noteMiss(applying, schedule, miss);
@@ -166,6 +169,35 @@ function stuckRun(applying: Applying, before: Schedule, firing: Decided): Miss |
   if (outcome === "started" && jobs.some((one) => lastStartOf(state, one) !== null)) return null;
   const detail = `the run of ${utcTime(instant)} was due, but ${waits} had not started`;
   return { kind: "stuck", count: 0, detail };
+}
+
+/**
+ * A run is due while the previous one has made no progress since its node was lost. An array or a job
+ * with `on_lost: wait` is still `running` then, and a personal worker raises no node alert.
+ */
+function interruptedRun(applying: Applying, before: Schedule, firing: Decided): Miss | null {
+  const { state, index, at } = applying;
+  const { instant, outcome } = firing;
+  if (state.featureLevel < PERSONAL_LEVEL || outcome === "missed") return null;
+  if (pausedMillis(state, before.lastAt, at) > 0) return null;
+  const jobs = scheduleJobs(state, before)
+    .filter((job) => job.submittedIndex < index && !isJobFinished(job))
+    .flatMap((job) => (job.links?.elements ? [...state.relations.liveElements(job.id)] : job.id))
+    .flatMap((jobId) => state.jobs.get(jobId) ?? []);
+  // The order of `liveElements` can differ between servers.
+  const [nodeId] = jobs.flatMap((job) => lostNodeOf(state, job) ?? []).sort();
+  const isHalted = (job: Job) => isWaiting(applying, job) || lostNodeOf(state, job) !== null;
+  if (nodeId === undefined || !jobs.every(isHalted)) return null;
+  const cause = `the previous run has lost its node ${nodeId}`;
+  return outcome === "skipped"
+    ? { kind: "stuck", count: 1, detail: `skipped the run of ${utcTime(instant)}: ${cause}` }
+    : { kind: "stuck", count: 0, detail: `the run of ${utcTime(instant)} was due, but ${cause}` };
+}
+
+/** The node of the job's last attempt, if that node is lost. */
+function lostNodeOf(view: ClusterView, job: Job): NodeId | null {
+  const attempt = view.attemptsOf(job.id).at(-1);
+  return attempt && view.nodes.get(attempt.nodeId)?.liveness === "lost" ? attempt.nodeId : null;
 }
 
 /** A working node acknowledges an assignment much sooner, even if it then has to pull an image. */
