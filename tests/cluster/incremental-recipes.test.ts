@@ -103,6 +103,21 @@ test("inbox fails with its loader, and the next run loads the remaining files", 
   expect(await load([])).toEqual({ code: 0, loaded: ["41", "42", "43"] });
 });
 
+test("inbox is not empty until a success has followed the files of a failed run", async () => {
+  wrap("cp", 'case "$1" in */bad) exit 1 ;; esac');
+  const load = await createInbox("deleted");
+  const isNextEmpty = async (): Promise<boolean> => {
+    expect(await load([])).toEqual({ code: 0, loaded: ["44"] });
+    const { stdout } = await cluster.nl(["schedule", "history", "inbox", "--limit", "1"]);
+    return stdout.includes("empty");
+  };
+
+  await load(["44", "bad"]);
+  rmSync(lab.path("deleted", "loading", "bad"));
+
+  expect([await isNextEmpty(), await isNextEmpty()]).toEqual([false, true]);
+});
+
 test.each([
   ["succeeds", "true", "first\nsecond\n"],
   ["fails", "exit 1", "first\nfirst\nsecond\n"],
