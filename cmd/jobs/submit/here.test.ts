@@ -137,3 +137,14 @@ test("names the variables of a conda environment that the job does not get", asy
   expect([byFile.printed, sandboxed.printed]).toEqual([byFlag.printed, []]);
   expect(spec.env).not.toHaveProperty("GDAL_DATA");
 });
+
+test("names the search paths for libraries that the job does not get", () => {
+  const env = { R_LIBS_USER: "/r", PYTHONPATH: "/py", LD_LIBRARY_PATH: "/lib", R_LIBS: "" };
+  const [here, sandboxed] = [callerWith(env), callerWith(env)];
+
+  specFlags(given({ here: true, env: ["LD_LIBRARY_PATH"] }), here)(JOB);
+  specFlags(given({}), sandboxed)(JOB);
+
+  expect(here.printed.join()).toContain("add -e PYTHONPATH -e R_LIBS_USER, or");
+  expect(sandboxed.printed).toEqual([]);
+});

@@ -20,7 +20,7 @@ import { inheritedValue } from "../../cli/input/invalid-utf8.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import type { World } from "../../cli/world.ts";
 import { type CallerContext, callerProxies, writtenVariables } from "./caller-proxies.ts";
-import { warnOfCondaVariables } from "./conda-variables.ts";
+import { warnOfOmittedVariables } from "./omitted-variables.ts";
 import { rejection, type SpecChange } from "./spec-values.ts";
 
 /** What the client adds to a job with `here`: its directory, machine, umask and some variables. */
@@ -38,7 +38,7 @@ function callerVariables(
   context: CallerContext,
   written: readonly string[],
 ): Readonly<Record<string, string>> {
-  warnOfCondaVariables(context, written);
+  warnOfOmittedVariables(context, written);
   return { ...inheritedVariables(context.world.env), ...callerProxies(context, written) };
 }
 
