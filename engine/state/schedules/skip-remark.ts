@@ -6,6 +6,9 @@ import { lastSuccess, runAt, runsBefore } from "../runs/read-runs.ts";
 import type { NeedsStatus } from "./needs-status.ts";
 import { SCHEDULE, type Schedule } from "./schedule.ts";
 
+/** After an excepted date, work may wait for a long weekend, but not for the next weekly run. */
+const HOLIDAY_WAIT_MILLIS = 6 * 24 * 3_600_000;
+
 /** The work that waits because a run is skipped for one of its needs. Quiet polls alone leave none. */
 export function skipRemark(
   view: ClusterView,
@@ -14,9 +17,14 @@ export function skipRemark(
 ): Remark | undefined {
   const needs = (dependent.needs ?? []).flatMap((name) => view.records(SCHEDULE).get(name) ?? []);
   const cause = needs.find(({ id }) => id === needed?.schedule);
-  if (cause === undefined || excuse?.isExcepted) return undefined;
-  if (!isPolling(view, cause)) return remark("absent-need", cause.id);
+  if (cause === undefined) return undefined;
   const doneAt = lastSuccess(view, dependent)?.at ?? 0;
+  if (excuse?.isExcepted) {
+    const isRare = (dependent.nextAt ?? Infinity) - dependent.lastAt > HOLIDAY_WAIT_MILLIS;
+    const losesOtherDays = isRare && (lastSuccess(view, cause)?.at ?? 0) > doneAt;
+    return losesOtherDays ? remark("absent-need", cause.id) : undefined;
+  }
+  if (!isPolling(view, cause)) return remark("absent-need", cause.id);
   const hasNewWork = (one: Schedule): boolean => {
     // The skip does not wait for the other needs, but only a poll can still turn out empty.
     const [latest] = isPolling(view, one) ? [] : runsBefore(view, one);

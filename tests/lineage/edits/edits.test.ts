@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { stuckDetail } from "../../../engine/api/schedules/waiting-run.ts";
 import { EDITS_LEVEL } from "../../../engine/model/feature-level.ts";
+import { SCHEDULE_HEALTH } from "../../../engine/state/alerts/schedule-health.ts";
 import { SCHEDULE, type Schedule } from "../../../engine/state/schedules/schedule.ts";
 import { EditedCluster } from "./edited-cluster.ts";
 
@@ -291,4 +292,53 @@ describe("with overlap: skip, a run", () => {
 
     expect(finish(nl, "load")).toEqual(["completed", "completed", "skipped"]);
   });
+});
+
+describe("a weekly schedule that needs a daily one", () => {
+  const weekdays = { cron: "0 7 * * 1-5" };
+  const weekly = { cron: "0 6 * * 1", needs: ["load"] };
+
+  test("is warned once that it follows only the last day", async () => {
+    const nl = await pipeline(weekdays);
+
+    const effects = [await nl.put("weekly", weekly), await nl.put("weekly", weekly)];
+
+    expect(effects).toEqual([["outcome weekly"], []]);
+  });
+
+  test.each([
+    { cron: "0 7 * * 5" },
+    { ...weekdays, carry: true, result: "n.json" },
+    { every: "10m" },
+  ])("is not warned if the last run of %j stands for all", async (load) => {
+    const nl = await pipeline(load);
+
+    expect(await nl.put("weekly", weekly)).toEqual([]);
+  });
+
+  test("alerts if a holiday costs it the week, unlike daily dependents", async () => {
+    const nl = await pipeline({ ...weekdays, except: ["2027-03-05", "2027-03-08", "2027-03-09"] });
+    nl.until("01T08");
+    await nl.put("weekly", weekly);
+
+    nl.until("09T08");
+
+    const health = [...nl.state.records(SCHEDULE_HEALTH).values()];
+    const alerts = health.flatMap(({ id, alerts }) => alerts.map(({ kind }) => `${id} ${kind}`));
+    expect(nl.runs("weekly")).toEqual(["08T06 skipped"]);
+    expect(alerts).toEqual(["weekly stuck"]);
+  });
+});
+
+test.each([
+  [{ cron: "*/10 * * * 1-5", empty_on_exit: 99 }, ["outcome load"]],
+  [{ every: "10m", empty_on_exit: 99 }, ["outcome load"]],
+  [{ cron: "0 22 * * *", empty_on_exit: 99 }, []],
+  [{ cron: "*/10 * * * *" }, []],
+])("done_by of %j warns once if yesterday's work can meet it", async (fields, expected) => {
+  const nl = new EditedCluster();
+  nl.until("01T15");
+  const put = () => nl.put("load", { ...fields, alert: { done_by: "09:00" } });
+
+  expect([await put(), await put()]).toEqual([expected, []]);
 });
