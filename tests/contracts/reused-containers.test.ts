@@ -17,7 +17,7 @@ import { nodeKeyOf } from "../../engine/task-host/server/host-key.ts";
 import { until } from "../cluster/harness/until.ts";
 import { isMissing } from "../support/requirements.ts";
 import { runsTier } from "../support/tier.ts";
-import { DriverLab } from "./driver-lab.ts";
+import { DriverLab, firstOutput } from "./driver-lab.ts";
 import { ELEMENT_VIEW, HARMLESS, PERMANENT } from "./element-traces.ts";
 import { commandLines } from "./process-list.ts";
 import { ARRAY, OTHER_ARRAY, ReusingDriver } from "./reusing-driver.ts";
@@ -203,6 +203,20 @@ describe.skipIf(isMissing("docker"))("a reused container", () => {
     const { exit, stdout } = await lab.run(command, {}, { array });
 
     expect([exit.exitCode, stdout]).toEqual([0, "/tmp\n"]);
+  });
+
+  test.each([ARRAY, ""])("obeys TINI_KILL_PROCESS_GROUP (array: %j)", async (array) => {
+    const child = 'trap "echo child; exit" USR1; sh -c "echo ready; exec sleep 15"';
+    const wrapper = ["sh", "-c", `trap : USR1; (${child}); :`];
+    const image = await makeImage(["ENV TINI_KILL_PROCESS_GROUP=1"]);
+
+    for (const spec of [{ image }, { env: { TINI_KILL_PROCESS_GROUP: "1" } }]) {
+      const started = await lab.start(wrapper, spec, { array });
+      await firstOutput(started);
+      await started.task.signal("USR1");
+
+      expect((await lab.end(started)).stdout).toBe("ready\nchild\n");
+    }
   });
 
   test("reports a command that cannot run as a new one does", async () => {

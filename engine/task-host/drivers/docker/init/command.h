@@ -68,6 +68,22 @@ static void become_command(char **command, char **variables) {
   fail(name, search(command, variables));
 }
 
+/* With this variable, whatever its value, Docker's init signals the command's process group. */
+static int is_group_variable(const char *variable) {
+  const char *rest = after(variable, "TINI_KILL_PROCESS_GROUP");
+  return rest && (!*rest || *rest == '=');
+}
+
+static int has_group_variable(char **variables) {
+  while (*variables && !is_group_variable(*variables)) variables++;
+  return *variables != 0;
+}
+
+/* A command that has just started has no group yet. */
+static void signal_command(long pid, long number, int to_group) {
+  if (!to_group || CALL(KILL, -pid, number) < 0) CALL(KILL, pid, number);
+}
+
 /* The options of Docker's init that only concern reaping, signals and its log. */
 static int is_ignored_option(const char *word) {
   if (*word++ != '-') return 0;

@@ -12,7 +12,7 @@
 
 enum { P_ALL = 0, WEXITED = 4, WNOWAIT = 0x1000000, CLD_EXITED = 1, O_WRONLY = 1, O_CREAT = 0100 };
 
-static struct { long pid; int exit_code, has_exited, is_terminated, has_reported; } command;
+static struct { long pid; int exit_code, has_exited, is_terminated, has_reported, is_group; } command;
 
 /* A command that leaves nothing behind causes no report. */
 static void report_background(void) {
@@ -44,7 +44,8 @@ static void forward_signals(long signals) {
   struct signal signal;
   while (CALL(READ, signals, (long)&signal, sizeof signal) > 0) {
     command.is_terminated |= signal.number == SIGTERM;
-    if (signal.number != SIGCHLD && !command.has_exited) CALL(KILL, command.pid, signal.number);
+    if (signal.number != SIGCHLD && !command.has_exited)
+      signal_command(command.pid, signal.number, command.is_group);
   }
 }
 
@@ -69,6 +70,7 @@ __attribute__((used)) static void start(long *stack) {
   if (CALL(GETPID, 0) != 1) run_as_docker_init(arguments, arguments + stack[0] + 1);
   if (stack[0] < 4) CALL(EXIT, 1);
   background.key = arguments[1], background.wait_millis = parse_number(arguments[2]);
+  command.is_group = has_group_variable(arguments + stack[0] + 1);
   long signals = or_exit(open_signals());
   if ((command.pid = CALL(CLONE, SIGCHLD)) < 0) fail(arguments[3], -command.pid);
   if (command.pid == 0) become_command(arguments + 3, arguments + stack[0] + 1);

@@ -30,7 +30,10 @@ static long message_bytes, sent_bytes;
 static long host, signals;
 
 /* The running element. After TERM to all, the others may outlive the main process. */
-static struct { long pid, micros, peak; int status, has_exited, is_terminated, waits_for_all, is_waiting; } element;
+static struct {
+  long pid, micros, peak;
+  int status, has_exited, is_terminated, waits_for_all, is_waiting, is_group;
+} element;
 
 /* The end of the input means that the host has gone. The container ends with this process. */
 static void receive(void *to, long size) {
@@ -208,7 +211,8 @@ static void take_signals(void) {
   struct signal signal;
   while (CALL(READ, signals, (long)&signal, sizeof signal) > 0) {
     if (signal.code == SI_USER && signal.pid == 0) CALL(EXIT, 1);
-    if (signal.number != SIGCHLD && !element.has_exited) CALL(KILL, element.pid, signal.number);
+    if (signal.number != SIGCHLD && !element.has_exited)
+      signal_command(element.pid, signal.number, element.is_group);
   }
 }
 
@@ -217,7 +221,7 @@ static void take_signal_request(void) {
   receive(&word, sizeof word);
   long number = word & 0xff;
   if (word & TO_ALL) CALL(KILL, -1, number);
-  else if (!element.has_exited) CALL(KILL, element.pid, number);
+  else if (!element.has_exited) signal_command(element.pid, number, element.is_group);
   element.is_terminated |= number == SIGTERM;
   if (number != SIGTERM || !(word & TO_ALL)) return;
   element.waits_for_all = 1;
@@ -292,6 +296,9 @@ static unsigned run(long word_count, unsigned long fresh) {
   if (CALL(CHDIR, (long)words[0]) || (element.pid = CALL(CLONE, SIGCHLD)) < 0) return 0;
   if (element.pid == 0) become_element(word_count);
   element.has_exited = 0;
+  element.is_group = has_group_variable(own_variables);
+  for (long n = 0; n < parse_number(words[1]); n += 2)
+    element.is_group |= is_group_variable(words[2 + n]);
   CALL(CHDIR, (long)"/");
   report(STARTED, element.pid, 0);
   supervise(out, err);
