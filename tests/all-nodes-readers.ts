@@ -25,6 +25,7 @@ export const ALL_NODES_READERS: Readonly<Record<string, readonly string[]>> = {
     "scheduler/failures/node-failures",
     "state/cluster/pause-cluster",
     "state/snapshot/restore-state",
+    "telemetry/gauges",
   ],
   "A personal worker also joins, is lost, drains and leaves": [
     "api/cluster/joining",

@@ -163,10 +163,11 @@ export function workerGauges(
     labelNames: ["node", "state"],
     collect() {
       this.reset();
-      for (const { id: node, slots } of view().commonNodes.values()) {
+      for (const { id: node, slots, owner } of view().nodes.values()) {
         const used = view().heldOn(node).slots;
         this.set({ node, state: "used" }, used);
-        this.set({ node, state: "free" }, Math.max(0, slots - used));
+        // A personal worker can claim any number of slots, and other users cannot use them.
+        if (owner === undefined) this.set({ node, state: "free" }, Math.max(0, slots - used));
       }
     },
   });

@@ -1,7 +1,9 @@
 import { beforeEach, describe, expect, test } from "bun:test";
+import { PERSONAL_LEVEL } from "../model/feature-level.ts";
 import { NOBODY, type PeerId, type UnixMillis } from "../model/ids.ts";
 import type { Command } from "../state/command.ts";
 import { encodeSpec } from "../state/jobs/spec-codec.ts";
+import { addPersonalWorker } from "../state/testing/personal-worker.ts";
 import { job, specWith, TestCluster } from "../state/testing/test-cluster.ts";
 import { minute, TestSchedule } from "../state/testing/test-schedule.ts";
 import type { Figures } from "./gauges.ts";
@@ -222,6 +224,16 @@ describe("metrics", () => {
     expect(text).not.toContain('of="commit"');
     expect(text).toMatch(/nl_process_resident_bytes [1-9]/);
     expect(text).toMatch(/nl_process_cpu_seconds \d/);
+  });
+
+  test("report the used slots of a personal worker, but not the free ones that it claims", async () => {
+    cluster = new TestCluster({ nodes: 1, featureLevel: PERSONAL_LEVEL });
+    addPersonalWorker(cluster, "user/bea");
+
+    const text = await metrics.text();
+
+    expect(text).toContain('nl_worker_slots{node="w1",state="used"} 0\n');
+    expect(text).not.toContain('nl_worker_slots{node="w1",state="free"}');
   });
 
   test("count calls by method and outcome, and authentications", async () => {
