@@ -3,6 +3,7 @@ import { localDate } from "../lib/local-time.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import type { JobId } from "../model/ids.ts";
 import { remarkText } from "../model/notes/run-remarks.ts";
+import { withoutFileNames } from "../model/notes/without-file-names.ts";
 import type { EndedJob, Subject } from "../model/notifications/notification-subject.ts";
 import { TO_COMMAND, urlSecretOf } from "../model/notifications/receiver.ts";
 import type {
@@ -61,6 +62,7 @@ export function buildMessage(
     jobs: subjects.flatMap(({ job }) => (job === undefined ? [] : report(job))),
     alerts: subjects
       .flatMap((one) => (one.kind === "alert" ? dated(view, one) : []))
+      .map((alert) => ({ ...alert, detail: referToFiles(alert.schedule, alert.detail) }))
       .map((alert) =>
         alert.state === "firing" ? { ...alert, detail: detailWithWorker(view, alert) } : alert,
       ),
@@ -137,7 +139,19 @@ function reportedRun(view: ClusterView, job: Job): ReportedJob["run"] {
   const run = isRunReplaced(view, job) ? undefined : runForJob(view, job);
   if (!run?.isEmpty && !run?.remarks) return undefined;
   const { schedule, isEmpty: empty = false, isCursorHeld: cursorHeld = false, remarks = [] } = run;
-  return { empty, cursorHeld, remarks: remarks.map((one) => remarkText(schedule, one)) };
+  const texts = remarks
+    .map((one) => remarkText(schedule, one))
+    .map((text) => ({ ...text, message: referToFiles(schedule, text.message) }));
+  return { empty, cursorHeld, remarks: texts };
+}
+
+/**
+ * A file's name can contain a secret, as after `wget URL?key=…`. A remark or alert cannot be masked,
+ * because it may be about any step, and outlives the job and its secrets.
+ */
+function referToFiles(schedule: string, text: string): string {
+  const rest = withoutFileNames(text);
+  return rest === text ? text : `${rest}; to list the files: nl schedule history ${schedule}`;
 }
 
 /** The cluster keeps only the current value of a secret, so an earlier one cannot be masked. */

@@ -2,7 +2,9 @@ import { expect, test } from "bun:test";
 import { overview } from "../../../engine/api/history/overview.ts";
 import { scheduleSummaries } from "../../../engine/api/history/schedule-summaries.ts";
 import type { Sliced } from "../../../engine/api/history/slices.ts";
+import { buildMessage } from "../../../engine/leader/notification-message.ts";
 import { hereNote } from "../../../engine/model/notes/here-notes.ts";
+import type { NotificationContent } from "../../../engine/state/notifications/notification.ts";
 import { runNotes } from "../../../engine/ui/view/schedule-text.ts";
 import { DAY } from "../weeks/definition.ts";
 import { CARRY, EMPTY, FAILED, POLL, ScriptedLoad, STEP } from "./scripted-load.ts";
@@ -117,6 +119,23 @@ test("a file of a failed attempt holds the cursor until a run has written all it
 
   load.passHours(1, { fetch: [FAILED, 0], write: "3" });
   expect([load.cursor, load.alerts()]).toEqual(["3", ""]);
+});
+
+test("no message has a file name of a remark, which may contain another step's secret", async () => {
+  const write = { ...CARRY, after: "fetch", notify: { to: "command", when: "any" } };
+  const load = await ScriptedLoad.create({ jobs: { fetch: DOWNLOAD, write } });
+  const target = { to: "command", secret: "" };
+
+  load.passHours(26, { fetch: RESUMED, write: "1" });
+
+  expect([...load.alerted]).toEqual(["leftovers", "stuck"]);
+  expect(load.subjects.map(({ kind }) => kind)).toContain("job");
+  for (const subject of load.subjects) {
+    const content = { target, subject } as NotificationContent;
+    const text = JSON.stringify(buildMessage(load.cluster.nl.state, [content]));
+    expect(text).not.toContain("1.csv");
+    expect(text).toContain("nl schedule history load");
+  }
 });
 
 test("each run that keeps a file of a failed attempt sends an alert, which only a success ends", async () => {

@@ -3,6 +3,7 @@ import { runSchedule } from "../../../engine/api/schedules/change-schedule.ts";
 import { getRun } from "../../../engine/api/schedules/get-run.ts";
 import { assert } from "../../../engine/lib/assert.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
+import type { Subject } from "../../../engine/model/notifications/notification-subject.ts";
 import { firingText } from "../../../engine/ui/view/schedule-text.ts";
 import {
   BackfillScheduleRequest,
@@ -36,6 +37,8 @@ export class ScriptedLoad {
   tasks: Task[] = [];
   /** The kinds of the alerts that were sent, also of those that ended at once. */
   readonly alerted = new Set<string>();
+  /** Of every notification that was sent. */
+  readonly subjects: Subject[] = [];
   #script: Script = {};
   #hour = 0;
   readonly cluster = new LoadCluster({
@@ -45,7 +48,10 @@ export class ScriptedLoad {
     settings: {},
     run: (task) => this.#exit(task),
     listItems: () => [],
-    onMessage: (subject) => subject.kind === "alert" && this.alerted.add(subject.alert.kind),
+    onMessage: (subject) => {
+      this.subjects.push(subject);
+      if (subject.kind === "alert") this.alerted.add(subject.alert.kind);
+    },
   });
 
   static async create(fields: object): Promise<ScriptedLoad> {
