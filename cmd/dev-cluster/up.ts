@@ -35,7 +35,13 @@ import { checkHost, splitListenFlag } from "./listen-host.ts";
 import { moveAside } from "./move-aside.ts";
 import { moveCluster, nodesOnPorts } from "./move-cluster.ts";
 import { COLUMNS_MAX, printEndpoints, warnOfOtherCluster } from "./print-endpoints.ts";
-import { editedFile, requireFile, SETTING_HINTS, savedSettings } from "./saved-settings.ts";
+import {
+  editedFile,
+  isSetting,
+  requireFile,
+  SETTING_HINTS,
+  savedSettings,
+} from "./saved-settings.ts";
 import {
   adoptBootVariables,
   mergeVariables,
@@ -101,10 +107,25 @@ async function runUp(typed: Invocation, world: World): Promise<number> {
       disableAtBoot(new NodeUnits(root, world.env), starting);
     if (isFresh) await moveAside(root, starting);
     const known = orFail(readClusterFile(root));
-    if (known?.nodes.length === 0) return starting.err(asTyped(MOVED_AWAY, world.env));
+    if (known?.nodes.length === 0) return reportMovedAway(invocation, starting);
     return start({ invocation, world: starting, root, known, isAtBoot });
   });
   return invocation.command.length === 0 ? 0 : runFirst(invocation, world);
+}
+
+function reportMovedAway(invocation: Invocation, world: World): void {
+  world.err(asTyped(MOVED_AWAY, world.env));
+  const ignored = [
+    ...Object.keys(world.env).filter(isSetting),
+    ...["listen", "port-base", "driver", "allow", "gpu"]
+      .filter((name) => invocation.isGiven(name))
+      .map((name) => `--${name}`),
+  ];
+  if (ignored.length === 0) return;
+  const remedy = asTyped("nl cluster add --SETTING VALUE HOST", world.env);
+  world.err(
+    `warning: ignored ${ignored.join(", ")}; to change a setting, run for every server: ${remedy}\n`,
+  );
 }
 
 function checkFlags(invocation: Invocation): void {

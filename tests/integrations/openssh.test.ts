@@ -369,6 +369,7 @@ Host *-dropping\nProxyCommand ${SHORT_PROXY}\n`,
       expect(await members()).toEqual([...servers, worker].sort());
       expect((await nl("cluster", "members")).stderr).toContain("3 voters: 1 may fail");
       expect((await nl("up")).stderr).toContain("run on other machines");
+      expect((await nl("up", "--allow", "plain")).stderr).toMatch(/ignored .*--allow/);
       expect((await nl("logs", first)).stdout).toBe("from the start\n");
       expect((await nl("schedule", "ls", "-q")).stdout).toBe("yearly\n");
       expect((await nl("certs", "ls")).stdout).toContain("bob");
