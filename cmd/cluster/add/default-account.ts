@@ -50,6 +50,6 @@ export function defaultAccount({ user, nodes }: AddingUser, host: Host): Default
   const namesakes = nodes.filter((node) => node.machine === machine);
   if (namesakes.every((node) => canStopEachOther(node, host))) return { account };
   return {
-    warning: `it runs no jobs with here, because another node has the host name ${machine}; rename the host, and repeat this command with --account ${account}`,
+    warning: `it runs no jobs with here, because another node has the host name ${machine}; remove that node if this host replaces it, or rename the host; then repeat this command with --account ${account}`,
   };
 }
