@@ -2,7 +2,7 @@ import { err, ok } from "../lib/result.ts";
 import type { BlobOrders, BlobReport } from "../model/blobs/blob-sync.ts";
 import type { NlError } from "../model/error-code.ts";
 import type { Index, NodeId, Term } from "../model/ids.ts";
-import type { Losses } from "../model/node/losses.ts";
+import type { Impairments, Losses } from "../model/node/losses.ts";
 import type { Done } from "../platform/completion.ts";
 import type { Heartbeat, HeartbeatAnswer } from "../platform/control-link.ts";
 import type { HostBeat } from "../platform/host-link.ts";
@@ -187,10 +187,10 @@ class RunningDuties implements LeaderDuties {
     return contacts;
   }
 
-  losses(down: ReadonlySet<NodeId>): Losses {
+  losses(impairments: Impairments): Losses {
     const { replica, settings } = this.#options;
     const input = { view: replica.view, now: replica.time(), settings };
-    return lossesOf(input, { ...replica.status().raft.conf, down });
+    return lossesOf(input, { ...replica.status().raft.conf, ...impairments });
   }
 
   hearDisk(nodeId: NodeId, isLow: boolean, cause?: string): void {

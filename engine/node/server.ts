@@ -346,6 +346,7 @@ function serve(serving: Serving, transport: TlsTransport) {
     platform: { ...platform, logger },
     diskShortage: () => parts.disk.shortage(),
     lowDiskCause: () => parts.disk.cause(),
+    unreachablePeers: () => transport.unreachable(),
     certificates: parts.tls,
     access: listeners.access,
     vault: listeners.vault,

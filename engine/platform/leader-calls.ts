@@ -1,7 +1,7 @@
 import type { BlobOrders, BlobReport } from "../model/blobs/blob-sync.ts";
 import type { NlError } from "../model/error-code.ts";
 import type { Index, NodeId } from "../model/ids.ts";
-import type { Losses } from "../model/node/losses.ts";
+import type { Impairments, Losses } from "../model/node/losses.ts";
 import type { FailureReport } from "../model/node/node-status.ts";
 import type { AttemptReport, RegisterNode } from "../state/command.ts";
 import type { Done } from "./completion.ts";
@@ -41,8 +41,8 @@ export interface LeaderCalls {
   syncBlobs(report: BlobReport, done: Done<BlobOrders, NlError>): void;
   /** Empty while this node does not lead. */
   contacts(): ReadonlyMap<NodeId, NodeContact>;
-  /** Unlike the other queries, it also works on a follower. `down`: the unresponsive nodes. */
-  losses(down: ReadonlySet<NodeId>): Losses;
+  /** Unlike the other queries, it also works on a follower. */
+  losses(impairments: Impairments): Losses;
   /** Records whether a node is low on disk space. */
   hearDisk(nodeId: NodeId, isLow: boolean, cause?: string): void;
 }

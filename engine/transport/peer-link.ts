@@ -76,6 +76,10 @@ export class PeerLink {
     return this.#address;
   }
 
+  get canSend(): boolean {
+    return this.#canSend;
+  }
+
   /** Some stream, to or from the peer, is open. */
   get isOpen(): boolean {
     return this.#canSend || this.#accepted !== null;

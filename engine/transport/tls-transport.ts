@@ -83,6 +83,11 @@ export class TlsTransport implements Transport, Handshake {
     return this.#world.diverged.warnings();
   }
 
+  /** The names of the peers to which no stream is open. */
+  unreachable(): string[] {
+    return [...this.#links.values()].filter((link) => !link.canSend).map(({ peer }) => peer.nodeId);
+  }
+
   start(onEvent: (event: TransportEvent) => void): void {
     this.#onEvent = onEvent;
     for (const peer of this.#peers.values()) this.#link(peer);

@@ -14,6 +14,7 @@ import { formatPrincipal } from "../../security/identity.ts";
 import { RecentEvents } from "../legacy/recent-events.ts";
 import type { ApiDeps } from "../pipeline/context.ts";
 import type { Leadership } from "../pipeline/leadership.ts";
+import { BrokenLinks } from "./broken-links.ts";
 import { latencyMessage } from "./latency.ts";
 
 const POLL_MILLIS = 1_000;
@@ -44,6 +45,7 @@ export class DigestCache {
   #received: Received | null = null;
   /** Reports by the server that requested a digest while this node was the leader. */
   readonly #reports = new Map<NodeId, LatencyReport>();
+  readonly #brokenLinks = new BrokenLinks();
   readonly #zoneRules = new Map<string, string | undefined>();
   /** Null if this node's state has not been confirmed since it started. */
   #freshAtMillis: number | null = null;
@@ -118,9 +120,24 @@ export class DigestCache {
   }
 
   /** Records what another server reports with its digest request. */
-  hear(nodeId: NodeId, { logWrite, zoneRules: version }: GetDigestRequest): void {
-    this.#reports.set(nodeId, { logWrite, atMillis: this.#deps.platform.clock.monotonicMillis() });
+  hear(nodeId: NodeId, { logWrite, zoneRules: version, unreachable }: GetDigestRequest): void {
+    const { platform, replica } = this.#deps;
+    const atMillis = platform.clock.monotonicMillis();
+    this.#reports.set(nodeId, { logWrite, atMillis });
     this.#zoneRules.set(nodeId, version);
+    const responding = (unreachable as NodeId[]).filter((to) => {
+      const peerId = replica.view.nodes.get(to)?.peerId;
+      return replica.status().raft.progress.some(({ id, active }) => id === peerId && active);
+    });
+    this.#brokenLinks.hear(nodeId, responding, atMillis);
+  }
+
+  /** By server: those that respond to the leader, but to which it cannot connect. */
+  unreachable(): ReadonlyMap<NodeId, readonly NodeId[]> {
+    if (this.#leadership.leads)
+      return this.#brokenLinks.confirmed(this.#deps.platform.clock.monotonicMillis());
+    const nodes = this.#current()?.digest.nodes.filter((node) => node.unreachable.length > 0);
+    return new Map(nodes?.map((node) => [node.nodeId as NodeId, node.unreachable as NodeId[]]));
   }
 
   /** The version of the time zone rules that the server last reported. */
@@ -189,6 +206,7 @@ export class DigestCache {
           lowDiskCause: this.#deps.lowDiskCause?.(),
           logWrite: latencyMessage(this.#deps.replica.latencies().logWrite),
           zoneRules: zoneRules().version,
+          unreachable: this.#deps.unreachablePeers?.() ?? [],
         }),
         timeoutMillis: POLL_MILLIS,
       },

@@ -1,4 +1,5 @@
 import { ok } from "../../lib/result.ts";
+import type { NodeContact } from "../../platform/leader-calls.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { maySeeValues } from "../jobs/redact-job.ts";
 import type { Handler } from "../operations/handler.ts";
@@ -8,10 +9,14 @@ import { readView } from "../pipeline/read.ts";
 export const getLosses: Handler<"getLosses"> = async (context, caller, { stale }) => {
   const reading = await readView(context, caller, stale);
   if (!reading.ok) return reading;
-  const down = [...context.digests.contacts()]
-    .filter(([, { suspect, isPeerDown }]) => suspect || isPeerDown)
-    .map(([nodeId]) => nodeId);
-  const losses = context.duties.losses(new Set(down));
+  const contacts = [...context.digests.contacts()];
+  const nodesThat = (matches: (contact: NodeContact) => boolean) =>
+    new Set(contacts.filter(([, contact]) => matches(contact)).map(([nodeId]) => nodeId));
+  const losses = context.duties.losses({
+    down: nodesThat(({ suspect, isPeerDown }) => suspect || isPeerDown),
+    lowOnDisk: nodesThat(({ lowOnDisk }) => lowOnDisk),
+    unreachable: context.digests.unreachable(),
+  });
   const stopped = losses.stopped.map(({ name, reason }) => {
     const schedule = reading.value.view.records(SCHEDULE).get(name);
     return { name, reason: schedule && maySeeValues(caller, schedule) ? reason : "" };

@@ -4,6 +4,7 @@ import type { NodeId, PeerId } from "../../model/ids.ts";
 import type { Replica } from "../../replica/replica.ts";
 import { Leadership } from "../pipeline/leadership.ts";
 import { FakeNode } from "../testing/fake-node.ts";
+import { failoverWarnings } from "./failover-warnings.ts";
 import { getDigest, statusMessage } from "./status.ts";
 
 /** A leader of three that has committed something, after some heartbeats. */
@@ -195,11 +196,47 @@ test("reports each member's disk latency while the reports are recent", async ()
       statusMessage(context).peers.map((peer) => [peer.nodeId, peer.logWrite?.p50Micros]),
     );
 
-  await node.settle(getDigest(context, caller, { lowDisk: false, logWrite }));
+  await node.settle(getDigest(context, caller, { lowDisk: false, logWrite, unreachable: [] }));
 
   expect(seen()).toMatchObject({ [context.nodeId]: 1_000, [other.nodeId]: 5_000 });
   node.cluster.world.advance(11_000);
   expect(seen()[other.nodeId]).toBeUndefined();
+});
+
+test("warns while a follower cannot connect to another, but not of a brief gap", async () => {
+  const node = leader();
+  const [from, to] = followersOf(node);
+  const caller = { ...node.caller, principal: { kind: "node", nodeId: from.nodeId } } as const;
+  const warningsAfter = async (unreachable: string[]): Promise<string> => {
+    node.cluster.world.advance(5_000);
+    await node.settle(
+      getDigest(node.context, caller, { lowDisk: false, logWrite: undefined, unreachable }),
+    );
+    return statusMessage(node.context).warnings.join();
+  };
+
+  expect(await warningsAfter([to.nodeId])).not.toContain("cannot connect");
+  expect(await warningsAfter([to.nodeId])).not.toContain("cannot connect");
+  expect(await warningsAfter([to.nodeId])).toContain(
+    `${from.nodeId} cannot connect to ${to.nodeId}`,
+  );
+  expect(await warningsAfter([])).not.toContain("cannot connect");
+});
+
+test.each([true, false])("warns of a full disk if the quorum needs it: %p", (isNeeded) => {
+  const node = leader();
+  const [full, other] = followersOf(node);
+  const contact = { lastHeardMillis: 0, suspect: false, isPeerDown: false, failures: undefined };
+  const contacts = () => new Map([[full.nodeId, { ...contact, lowOnDisk: true }]]);
+  const digests = Object.assign(node.context.digests, { contacts });
+  const peers = statusMessage(node.context).peers.map((peer) => ({
+    ...peer,
+    active: !isNeeded || peer.nodeId !== other.nodeId,
+  }));
+
+  const warnings = failoverWarnings(digests, peers).join();
+
+  expect(warnings.includes(`the quorum needs ${full.nodeId}`)).toBe(isNeeded);
 });
 
 test("a follower learns its own heartbeat latency from the leader", () => {
@@ -209,7 +246,12 @@ test("a follower learns its own heartbeat latency from the leader", () => {
   if (other === undefined) throw new Error("a follower");
   const leadership = new Leadership(other.replica, node.cluster.world.timers);
   leadership.start();
-  const digests = { events: node.context.digests.events, peers: () => ({ peers, ageMillis: 5 }) };
+  const digests = {
+    events: node.context.digests.events,
+    unreachable: () => new Map(),
+    contacts: () => new Map(),
+    peers: () => ({ peers, ageMillis: 5 }),
+  };
   Object.assign(node.context, { ...other, leadership, digests });
 
   const own = statusMessage(node.context).peers.find(({ nodeId }) => nodeId === other.nodeId);
@@ -230,7 +272,12 @@ test.each([
   const { peers } = statusMessage(node.context);
   const leadership = new Leadership(other.replica, node.cluster.world.timers);
   leadership.start();
-  const digests = { events: node.context.digests.events, peers: () => ({ peers, ageMillis: 5 }) };
+  const digests = {
+    events: node.context.digests.events,
+    unreachable: () => new Map(),
+    contacts: () => new Map(),
+    peers: () => ({ peers, ageMillis: 5 }),
+  };
   Object.assign(node.context, { ...other, leadership, digests });
 
   expect(statusMessage(node.context).warnings).toEqual([
@@ -248,7 +295,12 @@ test("a follower without a digest from the leader reports other members as unkno
   Object.assign(node.context, {
     ...other,
     leadership,
-    digests: { events: node.context.digests.events, peers: () => null },
+    digests: {
+      events: node.context.digests.events,
+      unreachable: () => new Map(),
+      contacts: () => new Map(),
+      peers: () => null,
+    },
   });
 
   const roles = statusMessage(node.context).peers.map(({ role }) => role);

@@ -21,6 +21,7 @@ import { noLeader } from "../pipeline/errors.ts";
 import { activeAlerts } from "../schedules/alerts.ts";
 import { nextRuns } from "../schedules/next-runs.ts";
 import { mayStandBy } from "./expected-voters.ts";
+import { failoverWarnings } from "./failover-warnings.ts";
 import { latencyMessage } from "./latency.ts";
 import { pauseMessage } from "./pause.ts";
 
@@ -45,6 +46,7 @@ export const getDigest: Handler<"getDigest"> = async (context, caller, request) 
     context.digests.hear(principal.nodeId, request);
   }
   if (!(await isStillLeader(context))) return err(noLeader());
+  const unreachable = context.digests.unreachable();
   const nodes = [...context.duties.contacts()].map(([nodeId, contact]) => ({
     nodeId,
     lastHeardMillis: Math.max(0, Math.round(contact.lastHeardMillis)),
@@ -52,6 +54,7 @@ export const getDigest: Handler<"getDigest"> = async (context, caller, request) 
     lowDisk: contact.lowOnDisk,
     lowDiskCause: contact.lowDiskCause,
     peerDown: contact.isPeerDown,
+    unreachable: [...(unreachable.get(nodeId) ?? [])],
     failures: contact.failures && { ...contact.failures, scopes: [...contact.failures.scopes] },
   }));
   return ok({ status: statusMessage(context, isAdmin(caller)), nodes });
@@ -149,6 +152,7 @@ function warnings(
   found.push(...shortageWarnings(context.replica.view, context.platform.clock.now()));
   found.push(...deliveryWarnings(context.replica.view, context.platform.clock.now(), isForAdmin));
   found.push(...nodeReceiverWarnings(context.replica.view));
+  found.push(...failoverWarnings(context.digests, peers));
   found.push(...clockWarnings(context, status, peers));
   const aheadMillis = context.replica.timeAheadMillis();
   if (aheadMillis > 0) {

@@ -62,6 +62,8 @@ export type ApiDeps = {
    */
   readonly diskShortage: () => string | null;
   readonly lowDiskCause?: () => string | undefined;
+  /** The servers to which this one has no Raft stream. */
+  readonly unreachablePeers?: () => string[];
   /** This node's certificate and the cluster's CAs. */
   readonly certificates: HeldCertificates;
   readonly access: Access;

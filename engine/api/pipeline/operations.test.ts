@@ -437,12 +437,12 @@ describe("the leader's digest", () => {
     const { cluster, context, caller } = node;
     cluster.world.advance(500);
     const before = await node.settle(
-      getDigest(context, caller, { lowDisk: false, logWrite: undefined }),
+      getDigest(context, caller, { lowDisk: false, logWrite: undefined, unreachable: [] }),
     );
 
     cluster.network.cut(cluster.leader().peerId);
     const after = await node.settle(
-      getDigest(context, caller, { lowDisk: false, logWrite: undefined }),
+      getDigest(context, caller, { lowDisk: false, logWrite: undefined, unreachable: [] }),
     );
 
     expect(before.ok).toBe(true);

@@ -19,7 +19,10 @@ import { lossWarnings } from "../../ui/view/loss-text.ts";
 import { LEADER_DEFAULTS } from "../settings.ts";
 import { lossesOf } from "./losses-of.ts";
 
-type Raft = Partial<Record<"voters" | "outgoing" | "down", readonly number[]>>;
+type Raft = Partial<Record<"voters" | "outgoing" | "down" | "full", readonly number[]>> & {
+  /** The first server cannot connect to the others. */
+  readonly cut?: readonly [number, ...number[]];
+};
 
 const DEFAULTS = defaultNodeConfig({ cores: 1, profile: "development" });
 const HASH = "a".repeat(64);
@@ -55,13 +58,15 @@ class Fleet extends TestCluster {
     this.run({ kind: "record-blobs", ...noChanges(holder), uploads, added: [id] });
   }
 
-  losses({ voters = [1, 4, 5], outgoing = [], down = [] }: Raft = {}): Losses {
+  losses({ voters = [1, 4, 5], outgoing = [], down = [], full = [], cut }: Raft = {}): Losses {
     return lossesOf(
       { view: this.state, now: this.now, settings: LEADER_DEFAULTS },
       {
         voters: voters as PeerId[],
         votersOutgoing: outgoing as PeerId[],
         down: new Set(down.map(node)),
+        lowOnDisk: new Set(full.map(node)),
+        unreachable: new Map(cut && [[node(cut[0]), cut.slice(1).map(node)]]),
       },
     );
   }
@@ -77,6 +82,10 @@ test.each<[string, Raft, boolean[]]>([
   ["two voters", { voters: [1, 4] }, [true, true, false]],
   ["a voter that is down", { down: [5] }, [true, true, false]],
   ["a standby that is down", { down: [2] }, [false, false, false]],
+  ["a voter whose disk is full", { full: [5] }, [true, true, false]],
+  ["a full disk of the only voter", { voters: [1], full: [1] }, [true, false, false]],
+  ["a voter that cannot connect to another", { cut: [4, 5] }, [true, false, false]],
+  ["a voter that cannot connect to standbys", { cut: [4, 2, 3] }, [false, false, false]],
   ["an unfinished change", { outgoing: [1, 2, 3] }, [true, false, false]],
 ])("the quorum is counted by machine, with %s", (_, raft, expected) => {
   expect(new Fleet().column("quorumLost", raft)).toEqual(expected);
@@ -91,6 +100,7 @@ test("a list of machines survives a loss while two of them are up and offer the 
 
   expect(fleet.column("schedules")).toEqual([["one"], [], []]);
   expect(fleet.column("schedules", { down: [1] })).toEqual([[], ["both"], []]);
+  expect(fleet.column("schedules", { full: [4] })).toEqual([["both", "one"], [], []]);
 });
 
 test("a listed workstation counts while its personal worker is up", () => {

@@ -1,5 +1,5 @@
 import type { NodeId, PeerId } from "../../model/ids.ts";
-import type { Losses, MachineLoss } from "../../model/node/losses.ts";
+import type { Impairments, Losses, MachineLoss } from "../../model/node/losses.ts";
 import { BOOT_LABEL } from "../../model/node/machine-id.ts";
 import {
   hasMoreThan,
@@ -15,12 +15,10 @@ import { type Machine, Machines } from "./machines.ts";
 import { keptFilesWithOneCopy, type NamesByMachine, templatesWithOneCopy } from "./only-copies.ts";
 import { scheduleLosses } from "./schedule-losses.ts";
 
-type Members = {
+type Members = Impairments & {
   readonly voters: readonly PeerId[];
   /** The previous voters, during a joint change. */
   readonly votersOutgoing: readonly PeerId[];
-  /** Nodes that do not respond, in addition to those that the state has marked as lost. */
-  readonly down: ReadonlySet<NodeId>;
 };
 
 type Findings = {
@@ -47,7 +45,7 @@ type Findings = {
  */
 export function lossesOf(input: RetentionInput, members: Members): Losses {
   const { view } = input;
-  const machines = new Machines(view, members.down);
+  const machines = new Machines(view, members);
   const { stopped, byMachine: schedules } = scheduleLosses(view, machines);
   const present = { stopped, ...adoptedRetention([...view.commonNodes.values()].filter(isServer)) };
   if (machines.all.length <= 1) {
@@ -77,9 +75,14 @@ function lossOf(machine: Machine, findings: Findings): MachineLoss {
   const { members, machines, servers, serving } = findings;
   const own = machine.nodes.filter(isServer);
   const survivors = servers.filter((one) => machines.isUp(one.id) && !own.includes(one));
-  const keepsMajority = (voters: readonly PeerId[]): boolean =>
-    voters.length === 0 ||
-    2 * survivors.filter(({ peerId }) => voters.includes(peerId)).length > voters.length;
+  const keepsMajority = (voters: readonly PeerId[]): boolean => {
+    const votes = ({ id, peerId }: NodeRecord): boolean =>
+      voters.includes(peerId) && machines.isUp(id);
+    const left = survivors.filter(votes);
+    // A machine without a vote is not to blame for the problems of the voters.
+    const count = own.some(votes) ? mostVotes(left, findings) : left.length;
+    return voters.length === 0 || 2 * count > voters.length;
+  };
   // Any of the survivors may lead next, or be the one that a client calls.
   const mayStop = (service: Service): boolean =>
     own.some((server) => survivors.some((other) => hasMoreThan(server, other, service)));
@@ -98,6 +101,16 @@ function lossOf(machine: Machine, findings: Findings): MachineLoss {
     signOn: mayStop("sign-on"),
     sharesHostWith: serving.filter((other) => sharesHost(machine, other)).map(({ name }) => name),
   };
+}
+
+/** The most votes that one of these voters can rely on. A full disk confirms no write. */
+function mostVotes(voters: readonly NodeRecord[], { members, machines }: Findings): number {
+  const able = voters.map(({ id }) => id).filter((id) => machines.hasSpace(id));
+  const reaches = (from: NodeId, to: NodeId): boolean =>
+    !members.unreachable?.get(from)?.includes(to);
+  const votesFor = (id: NodeId): number =>
+    able.filter((other) => reaches(id, other) && reaches(other, id)).length;
+  return Math.max(0, ...able.map(votesFor));
 }
 
 /** Containers count as machines, but those of one host have the same boot id. */

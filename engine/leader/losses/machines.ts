@@ -2,6 +2,7 @@ import { hostOf } from "../../lib/host-of.ts";
 import { OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { groupByMachine } from "../../model/node/group-by-machine.ts";
+import type { Impairments } from "../../model/node/losses.ts";
 import { machineId } from "../../model/node/machine-id.ts";
 import { hostNameOf } from "../../model/node/node-labels.ts";
 import { isReachable } from "../../scheduler/inputs/blob-holders.ts";
@@ -19,11 +20,11 @@ export class Machines {
   /** The servers that can read object storage. An added server does not inherit that setting. */
   readonly storeReaders: readonly NodeId[];
   readonly #view: ClusterView;
-  readonly #down: ReadonlySet<NodeId>;
+  readonly #impairments: Impairments;
 
-  constructor(view: ClusterView, down: ReadonlySet<NodeId>) {
+  constructor(view: ClusterView, impairments: Impairments) {
     this.#view = view;
-    this.#down = down;
+    this.#impairments = impairments;
     const readers = publishedSettings(view).filter(({ store }) => store !== "" && store !== "off");
     this.storeReaders = isReachable(view, OBJECT_STORE) ? readers.map(({ node }) => node.id) : [];
     const groups = groupByMachine(
@@ -44,7 +45,11 @@ export class Machines {
   }
 
   isUp(id: NodeId): boolean {
-    return this.#view.nodes.get(id)?.liveness === "alive" && !this.#down.has(id);
+    return this.#view.nodes.get(id)?.liveness === "alive" && !this.#impairments.down.has(id);
+  }
+
+  hasSpace(id: NodeId): boolean {
+    return !this.#impairments.lowOnDisk?.has(id);
   }
 
   /** The machine of a permanent node that is up. A personal worker has one only if it shares it. */

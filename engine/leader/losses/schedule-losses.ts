@@ -160,11 +160,14 @@ function nodeDependency(step: Step, idle: IdleNodes, machines: Machines): Depend
   if (step.isOnAllNodes) {
     return { reason: "", machines: open.flatMap(({ id }) => machines.of(id) ?? []) };
   }
+  // A node that is low on disk space takes no jobs, so it replaces no other.
+  const spacious = open.filter(({ id }) => machines.isUp(id) && machines.hasSpace(id));
+  const usable = spacious.length > 0 ? spacious : open;
   // A user's workstation is no machine of the report, but it counts if her job lists it.
   const isWorkstation = ({ id, owner }: NodeRecord): boolean =>
     owner !== undefined && machines.isUp(id) && machines.of(id) === undefined;
-  if (step.demand.requirements.machines && open.some(isWorkstation)) return dependsOn(undefined);
-  return dependsOn(machines.onlyOneWith(open.map(({ id }) => id)));
+  if (step.demand.requirements.machines && usable.some(isWorkstation)) return dependsOn(undefined);
+  return dependsOn(machines.onlyOneWith(usable.map(({ id }) => id)));
 }
 
 const subject = (nodes: readonly NodeRecord[]): string =>

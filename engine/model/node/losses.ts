@@ -1,3 +1,14 @@
+import type { NodeId } from "../ids.ts";
+
+/** What the leader observes of the nodes, and the state does not record. */
+export type Impairments = {
+  /** Nodes that do not respond, in addition to those that the state has marked as lost. */
+  readonly down: ReadonlySet<NodeId>;
+  readonly lowOnDisk?: ReadonlySet<NodeId>;
+  /** By server: the others to which it cannot connect. */
+  readonly unreachable?: ReadonlyMap<NodeId, readonly NodeId[]>;
+};
+
 /** What stops if a machine is lost. `Losses` in cluster.proto describes the fields. */
 export type Losses = {
   readonly machines: MachineLoss[];

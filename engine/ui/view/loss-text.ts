@@ -96,7 +96,8 @@ function quorumWarnings(serving: readonly MachineLoss[]): readonly LossWarning[]
   if (critical.length === 0) return [];
   const text = `the cluster stops if ${critical.map(({ name }) => name).join(" or ")} is lost`;
   if (serving.length > 2) {
-    const remedy = "nl cluster members shows which servers vote and respond";
+    const remedy =
+      "a voter that is down, low on disk space or cut off from another does not count (nl status, nl cluster members)";
     return [{ check: "machines", text, remedy }];
   }
   return [

@@ -50,7 +50,7 @@ const isSurvivalPromised = ({ fleet, client, promoted }: Scene): boolean =>
   fleet.nodes.every(({ nodeId, site }) => !site.isLost && !promoted.has(nodeId));
 
 function predictedLoss({ fleet, client }: Scene, site: Site): Loss {
-  const { machines, stopped } = client.leader().duties.losses(new Set());
+  const { machines, stopped } = client.leader().duties.losses({ down: new Set() });
   const names = fleet
     .nodesOn(site)
     .map(({ nodeId }) => nodeId)

@@ -123,7 +123,7 @@ function loseEachMachine(scene: Scene): void {
   const { fleet, client, probes, random } = scene;
   const sites = sitesOf(fleet.nodes);
   if (sites.length === 1) {
-    const { machines, stopped } = client.leader().duties.losses(new Set());
+    const { machines, stopped } = client.leader().duties.losses({ down: new Set() });
     must(
       machines.length + stopped.length === 0,
       "the prediction is true",

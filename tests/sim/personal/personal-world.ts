@@ -87,7 +87,10 @@ function mustBeUnaffected({ fleet, client }: Scene, workers: readonly Personal[]
     fleet.servers.every(({ nodeId }) => mayBeExempt(view, nodeId)),
     "a server is not exempt",
   );
-  check(client.leader().duties.losses(new Set()).machines.length === 0, "it counts as a machine");
+  check(
+    client.leader().duties.losses({ down: new Set() }).machines.length === 0,
+    "it counts as a machine",
+  );
   for (const { nodeId } of workers) {
     const node = view.nodes.get(nodeId);
     check(node?.roles.join() === "worker", `${nodeId} has the roles ${node?.roles}`);

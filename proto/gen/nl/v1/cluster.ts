@@ -483,7 +483,11 @@ export interface GetDigestRequest {
     | string
     | undefined;
   /** Why the disk is low: bytes, quota, inodes, ENOSPC or EDQUOT. */
-  lowDiskCause?: string | undefined;
+  lowDiskCause?:
+    | string
+    | undefined;
+  /** The servers to which the caller has no Raft stream. */
+  unreachable: string[];
 }
 
 export interface Digest {
@@ -505,7 +509,11 @@ export interface NodeDigest {
     | FailureReport
     | undefined;
   /** Why the disk is low: bytes, quota, inodes, ENOSPC or EDQUOT. */
-  lowDiskCause?: string | undefined;
+  lowDiskCause?:
+    | string
+    | undefined;
+  /** The servers that respond to the leader, but to which this server cannot connect. */
+  unreachable: string[];
 }
 
 export interface FailureReport {
@@ -4760,7 +4768,7 @@ export const JobCounts: MessageFns<JobCounts> = {
 };
 
 function createBaseGetDigestRequest(): GetDigestRequest {
-  return { lowDisk: false, logWrite: undefined, zoneRules: undefined, lowDiskCause: undefined };
+  return { lowDisk: false, logWrite: undefined, zoneRules: undefined, lowDiskCause: undefined, unreachable: [] };
 }
 
 export const GetDigestRequest: MessageFns<GetDigestRequest> = {
@@ -4776,6 +4784,9 @@ export const GetDigestRequest: MessageFns<GetDigestRequest> = {
     }
     if (message.lowDiskCause !== undefined) {
       writer.uint32(482).string(message.lowDiskCause);
+    }
+    for (const v of message.unreachable) {
+      writer.uint32(490).string(v!);
     }
     return writer;
   },
@@ -4825,6 +4836,14 @@ export const GetDigestRequest: MessageFns<GetDigestRequest> = {
             message.lowDiskCause = reader.string();
             continue;
           }
+          case 61: {
+            if (tag !== 490) {
+              break;
+            }
+
+            message.unreachable.push(reader.string());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4848,6 +4867,7 @@ export const GetDigestRequest: MessageFns<GetDigestRequest> = {
       : undefined;
     message.zoneRules = object.zoneRules ?? undefined;
     message.lowDiskCause = object.lowDiskCause ?? undefined;
+    message.unreachable = object.unreachable?.map((e) => e) || [];
     return message;
   },
 };
@@ -4930,6 +4950,7 @@ function createBaseNodeDigest(): NodeDigest {
     peerDown: false,
     failures: undefined,
     lowDiskCause: undefined,
+    unreachable: [],
   };
 }
 
@@ -4955,6 +4976,9 @@ export const NodeDigest: MessageFns<NodeDigest> = {
     }
     if (message.lowDiskCause !== undefined) {
       writer.uint32(482).string(message.lowDiskCause);
+    }
+    for (const v of message.unreachable) {
+      writer.uint32(490).string(v!);
     }
     return writer;
   },
@@ -5028,6 +5052,14 @@ export const NodeDigest: MessageFns<NodeDigest> = {
             message.lowDiskCause = reader.string();
             continue;
           }
+          case 61: {
+            if (tag !== 490) {
+              break;
+            }
+
+            message.unreachable.push(reader.string());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5054,6 +5086,7 @@ export const NodeDigest: MessageFns<NodeDigest> = {
       ? FailureReport.fromPartial(object.failures)
       : undefined;
     message.lowDiskCause = object.lowDiskCause ?? undefined;
+    message.unreachable = object.unreachable?.map((e) => e) || [];
     return message;
   },
 };
