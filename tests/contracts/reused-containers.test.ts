@@ -205,6 +205,22 @@ describe.skipIf(isMissing("docker"))("a reused container", () => {
     expect([exit.exitCode, stdout]).toEqual([0, "/tmp\n"]);
   });
 
+  test.each([ARRAY, ""])("obeys the options of Docker's init (array: %j)", async (array) => {
+    const script = `
+      init=/sbin/docker-init
+      $init -e 143 -- sh -c 'kill $PPID; exec sleep 15'; echo $?
+      $init -se3 -e 4 -- sh -c 'exit 3'; echo $?
+      $init -p SIGKILL -e 143 -- sh -c 'exit 5'; echo $?
+      $init -p NONE -- true; echo $?
+      $init -g -- sh -c 'trap : TERM; sh -c "kill $PPID; exec sleep 15"; echo $?'
+      export child='trap "echo orphan; exit" TERM; kill -9 $0; sleep 15 & wait'
+      sh -c '$0 -g -p SIGTERM -- sh -c "$child" $$; :' $init | head -n 1`;
+
+    const { stdout } = await lab.run(["sh", "-c", script], { killGraceMillis: 0 }, { array });
+
+    expect(stdout).toBe("0\n0\n5\n1\n143\norphan\n");
+  });
+
   test.each([ARRAY, ""])("obeys TINI_KILL_PROCESS_GROUP (array: %j)", async (array) => {
     const child = 'trap "echo child; exit" USR1; sh -c "echo ready; exec sleep 15"';
     const wrapper = ["sh", "-c", `trap : USR1; (${child}); :`];

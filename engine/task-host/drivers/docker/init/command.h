@@ -84,17 +84,56 @@ static void signal_command(long pid, long number, int to_group) {
   if (!to_group || CALL(KILL, -pid, number) < 0) CALL(KILL, pid, number);
 }
 
-/* The options of Docker's init that only concern reaping, signals and its log. */
-static int is_ignored_option(const char *word) {
-  if (*word++ != '-') return 0;
-  while (*word == 's' || *word == 'g' || *word == 'v' || *word == 'w' || *word == '-') word++;
-  return !*word;
+/* The options of a call of Docker's init. `-s`, `-v` and `-w` only concern reaping and its log. */
+static struct { char is_success[256]; int has_codes, is_group; } init_options;
+
+static void reject_options(void) {
+  print("usage: docker-init [-gsvw] [-e EXIT_CODE] [-p SIGNAL] -- COMMAND...\n");
+  CALL(EXIT, 1);
 }
 
-/* An entrypoint may be `/sbin/docker-init -- COMMAND`. Process 1 already does that init's work. */
+static void set_parent_death_signal(const char *name) {
+  enum { SET_PDEATHSIG = 1, SIGNALS = 31 };
+  static const char names[SIGNALS][7] = {
+    "HUP", "INT", "QUIT", "ILL", "TRAP", "ABRT", "BUS", "FPE", "KILL", "USR1", "SEGV", "USR2",
+    "PIPE", "ALRM", "TERM", "STKFLT", "CHLD", "CONT", "STOP", "TSTP", "TTIN", "TTOU", "URG",
+    "XCPU", "XFSZ", "VTALRM", "PROF", "WINCH", "IO", "PWR", "SYS"};
+  name = after(name, "SIG");
+  for (int n = 0; name && n < SIGNALS; n++) {
+    const char *rest = after(name, names[n]);
+    if (rest && !*rest && CALL(PRCTL, SET_PDEATHSIG, n + 1) == 0) return;
+  }
+  reject_options();
+}
+
+/* Reads one word of options, and the value of its last one. Returns the next word. */
+static char **read_options(char **words) {
+  const char *at = *words++ + 1;
+  for (; *at == 'g' || *at == 's' || *at == 'v' || *at == 'w' || *at == '-'; at++)
+    init_options.is_group |= *at == 'g';
+  if (!*at) return words;
+  const char *value = at[1] ? at + 1 : *words++;
+  unsigned long code = value ? parse_number(value) : 0;
+  if (value && *at == 'p') set_parent_death_signal(value);
+  else if (value && *at == 'e' && code < 256) init_options.has_codes = init_options.is_success[code] = 1;
+  else reject_options();
+  return words;
+}
+
+/* An entrypoint may be `/sbin/docker-init -- COMMAND`. Process 1 does its work, except `-e` and `-g`. */
 static void run_as_docker_init(char **arguments, char **variables) {
-  do arguments++;
-  while (*arguments && is_ignored_option(*arguments));
-  if (!*arguments) CALL(EXIT, 1);
-  become_command(arguments, variables);
+  for (arguments++; *arguments && **arguments == '-';) arguments = read_options(arguments);
+  if (!*arguments) reject_options();
+  if (!init_options.has_codes && !init_options.is_group) become_command(arguments, variables);
+  long signals = open_signals(), pid = signals < 0 ? signals : CALL(CLONE, SIGCHLD);
+  if (pid < 0) fail(*arguments, -pid);
+  if (pid == 0) become_command(arguments, variables);
+  int status = 1 << 8, to_group = init_options.is_group || has_group_variable(variables);
+  while (CALL(WAIT4, pid, (long)&status, WNOHANG) == 0) {
+    struct signal signal;
+    await_events(&(struct poll){signals, POLLIN, 0}, 1, 0);
+    while (CALL(READ, signals, (long)&signal, sizeof signal) > 0)
+      if (signal.number != SIGCHLD) signal_command(pid, signal.number, to_group);
+  }
+  CALL(EXIT, init_options.is_success[exit_code_of(status)] ? 0 : exit_code_of(status));
 }
