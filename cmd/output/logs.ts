@@ -55,7 +55,7 @@ export const logs = command({
     attempt: valueFlag("N|all", "Attempt number, or all attempts (default: the latest)"),
     tail: valueFlag("BYTES", "Show only the last BYTES bytes (approximate)"),
     ...WHICH_ARGS,
-    all: switchFlag("Select all jobs; with the name of a schedule, all its runs"),
+    all: switchFlag("Select all jobs; with a schedule and --attempt all, all its runs"),
     ...DATE_ARGS,
   },
   repeat: SELECT_REPEAT,
@@ -75,13 +75,7 @@ export const logs = command({
     const jobs = await (schedule === null
       ? selectJobs(client, given)
       : selectAllRuns(client, given, { schedule, since: options.since }));
-    // Most runs of a schedule have no second attempt, and that is no error.
-    const isByAttempt =
-      hasAllAttempts(invocation) || (schedule !== null && options.attempt !== null);
-    const parts = (isByAttempt ? await eachAttempt(client, jobs) : jobs).filter(
-      ({ attempt }) =>
-        attempt === undefined || options.attempt === null || attempt === options.attempt,
-    );
+    const parts = hasAllAttempts(invocation) ? await eachAttempt(client, jobs) : jobs;
     if (parts.length === 0 && jobs.length > 0) world.err("no attempts match\n");
     const format = outputFormat(invocation);
     const reading = { options: { ...options, skipsDenied: schedule !== null }, format, world };

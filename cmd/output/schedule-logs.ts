@@ -11,7 +11,7 @@ import { readHistory } from "../schedules/read-history.ts";
 import { expandArrays } from "./expand-arrays.ts";
 import type { NamedJob } from "./log-labels.ts";
 
-/** The selection of `nl logs SCHEDULE --all`. */
+/** The selection of `nl logs SCHEDULE --all --attempt all`. Scripts rely on `--all` alone for one run. */
 
 type Finder = Pick<Client, "listJobs" | "getFlow" | "getJob">;
 type Selection = JobSelection & { readonly schedule: string };
@@ -34,8 +34,10 @@ export async function wholeSchedule(
     const hint = "list schedules with nl schedule ls; for a job, omit --all";
     throw new UsageError(`--all reads the runs of a schedule, and none is named ${name}`, hint);
   }
-  if (isAll && !follows) return name;
-  const remedy = follows ? "omit --follow" : "add --all";
+  const hasAllAttempts = invocation.text("attempt") === "all";
+  if (isAll && hasAllAttempts) return name;
+  const flags = [!isAll && "--all", !hasAllAttempts && "--attempt all"].filter(Boolean).join(" ");
+  const remedy = follows ? `replace --follow with ${flags}` : `add ${flags}`;
   world.err(`nl: this is one run of ${name}; for all its runs, ${remedy}\n`);
   return null;
 }

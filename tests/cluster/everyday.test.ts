@@ -36,12 +36,17 @@ test("the logs of a schedule have every run and attempt, oldest first", async ()
     "2025-01-01 00:00 #2 | fine",
   ]);
   expect(last).toMatchObject({ stdout: "fine\n", stderr: expect.stringContaining("add --all") });
-  expect(await nl("logs scraper --all --attempt 2")).toMatchObject({ code: 0 });
+  expect(await nl("logs scraper --all")).toMatchObject({
+    stdout: "fine\n",
+    stderr: expect.stringContaining("add --attempt all"),
+  });
   expect(await nl("logs scraper -f --attempt all")).toMatchObject({ code: 2 });
   expect((await nl("schedule history scraper")).stdout).toContain("completed; 1 retry");
 
   await nl("rm", (await nl("ps -q scraper --date 2025-01-01")).stdout.trim());
-  expect((await nl("logs scraper --all")).stderr).toContain("the jobs of 1 run have been deleted");
+  expect((await nl("logs scraper --all --attempt all")).stderr).toContain(
+    "the jobs of 1 run have been deleted",
+  );
 });
 
 test("the filters of a schedule's logs select the elements of an array", async () => {
@@ -49,7 +54,7 @@ test("the filters of a schedule's logs select the elements of an array", async (
   await apply("parts", { here: ".", run, array: { count: 2 } });
   await nl("schedule run parts --wait");
   const items = async (filter: string): Promise<readonly string[]> =>
-    (await nl(`logs parts --all ${filter}`)).stdout.match(/item \d/g) ?? [];
+    (await nl(`logs parts --all --attempt all ${filter}`)).stdout.match(/item \d/g) ?? [];
 
   expect(await items("--state completed")).toEqual(["item 0"]);
   expect(await items("--node n1")).toEqual(["item 0", "item 1"]);

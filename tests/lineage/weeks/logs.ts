@@ -5,7 +5,7 @@ import { ALICE } from "../api-cluster.ts";
 import { type Ledger, latestJobs } from "./ledger.ts";
 import type { World } from "./world.ts";
 
-/** `nl logs NAME --all` selects the stored jobs of the ledger, oldest first, under their dates. */
+/** `nl logs NAME --all --attempt all` selects the ledger's stored jobs, oldest first, under their dates. */
 export async function compareLogs(world: World): Promise<void> {
   if (!world.hasRecords) return;
   for (const ledger of world.live) {
