@@ -26,18 +26,20 @@ export function fileRemarks(view: ClusterView, { jobs }: RunResult): readonly Re
   const followed = new Set([...new Set(after)].map(firstId));
   return collecting.flatMap((job) => {
     const { name, array } = specOf(job.spec);
-    const tasks = tasksOf(view, job);
-    const details = tasks.flatMap(({ id }) => view.attemptsOf(id).at(-1)?.detail || []);
-    const namesOf = (kind: HereNoteKind): string | undefined =>
-      details
+    const tasks = tasksOf(view, job).filter(({ id }) => view.attemptsOf(id).at(-1)?.detail);
+    const namesOf = (kind: HereNoteKind, among = tasks): string | undefined =>
+      among
         .values()
-        .map((detail) => namesInNote(detail, kind))
+        .map(({ id }) => namesInNote(view.attemptsOf(id).at(-1)?.detail ?? "", kind))
         .find(Boolean);
     const older = array === null && followed.has(firstId(job.id)) && namesOf("older");
     const files = [namesOf("touched"), older].filter(Boolean).join(", ") || namesOf("unwritten");
     // A file that a failed attempt has moved in looks like an old one whose mode was changed.
-    const isRepeated = firstId(job.id) !== job.id || tasks.some((one) => retriesOf(view, one) > 0);
-    const moved = isRepeated && (namesOf("touched") ?? (!namesOf("older") && namesOf("unwritten")));
+    const isRerun = firstId(job.id) !== job.id;
+    const repeated = tasks.filter((one) => isRerun || retriesOf(view, one) > 0);
+    const moved =
+      namesOf("touched", repeated) ??
+      (!namesOf("older", repeated) && namesOf("unwritten", repeated));
     const links = namesOf("link");
     const resumed = namesOf("resumed");
     return [
