@@ -3,9 +3,9 @@ import type { UnixMillis } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { hasFailed } from "../../state/runs/polling.ts";
 import { hasEmptyRuns, lastSuccess, runAt } from "../../state/runs/read-runs.ts";
-import { hasLeftOutStep } from "../../state/runs/run-state.ts";
 import { EARLIER_SUCCESS, SCHEDULED_RUN } from "../../state/runs/scheduled-run.ts";
 import type { JobSource } from "../../state/schedules/job-source.ts";
+import { timesOfLastArtifacts } from "../../state/schedules/last-artifacts.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import type { JobsOfSchedule } from "../../state/schedules/scheduled-jobs.ts";
 
@@ -68,10 +68,7 @@ export function startOfLastRuns(
   return (at) => (isEmpty(at) ? empty() : isOwn(at) ? own : regular);
 }
 
-/**
- * Like `startOfLastRuns`, but only successes displace a success. One that has left out a step, and
- * has no files, displaces none with files.
- */
+/** Like `startOfLastRuns`, but only successes displace a success, and each step keeps its artifacts. */
 export function startOfKeptRuns(
   view: ClusterView,
   schedule: Schedule,
@@ -82,16 +79,13 @@ export function startOfKeptRuns(
   const reopened = view.index(EARLIER_SUCCESS).of(schedule).succeeded;
   const before = (at: number): UnixMillis | undefined =>
     (Math.max(succeeded.before(at) ?? 0, reopened.before(at) ?? 0) as UnixMillis) || undefined;
-  const { times, withFiles } = view.scheduledJobs(schedule);
-  const hasFiles = (at: UnixMillis): boolean => withFiles.before(at + 1) === at;
-  const displacesFiles = (at: UnixMillis): boolean =>
-    before(at + 1) === at && (hasFiles(at) || !hasLeftOutStep(runAt(view, schedule, at)));
-  const startAmong = startFinder(view, schedule, count);
-  const ofAll = startAmong({ before }, () => true);
-  const ofFiles = withFiles.before(ofAll) === undefined ? ofAll : startAmong(times, displacesFiles);
+  const start = startFinder(view, schedule, count)({ before }, () => true);
+  let withArtifacts: ReadonlySet<UnixMillis> | undefined;
   return (at) => {
-    const start = hasFiles(at) ? ofFiles : ofAll;
-    return before(at + 1) === at && start < startFor(at) ? start : startFor(at);
+    const first = before(at + 1) === at && start < startFor(at) ? start : startFor(at);
+    if (at >= first) return first;
+    withArtifacts ??= timesOfLastArtifacts(view, schedule, count);
+    return withArtifacts.has(at) ? at : first;
   };
 }
 

@@ -205,8 +205,22 @@ test("a retry raises an alert for a file that the failed attempt may have moved 
   expect(load.alerts()).toMatch(/^leftovers: .* fetch .* 1.csv/);
 });
 
-test("runs that have left out their dump displace no dump from keep", async () => {
-  const jobs = { gate: GATED.jobs.gate, dump: { ...DOWNLOAD, after: "gate" } };
+test("the retry of one element casts no doubt on the files of the others", async () => {
+  const load = await ScriptedLoad.create({ ...DOWNLOAD, array: 2 });
+
+  load.passHours(1, { load: [unchanged("touched"), FAILED, 0] });
+
+  expect([load.tasks.length, load.alerts()]).toEqual([3, ""]);
+});
+
+const OPTIONAL_DUMP = { job: "dump", when: "not_failed" };
+
+test.each([
+  ["no other step", {}],
+  ["another step with artifacts", { report: DOWNLOAD }],
+  ["a step that follows", { report: { ...DOWNLOAD, after: ["list", OPTIONAL_DUMP] }, list: STEP }],
+])("runs that have left out their dump displace no dump from keep, with %s", async (_, others) => {
+  const jobs = { gate: GATED.jobs.gate, dump: { ...DOWNLOAD, after: "gate" }, ...others };
   const load = await ScriptedLoad.create({ jobs, keep: 2 });
   const stored = () =>
     [1, 2, 3, 4, 5, 6, 7].filter((hour) => !runNotes(load.run(hour)).includes("jobs deleted"));

@@ -2,7 +2,9 @@ import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import { runAt } from "../../../state/runs/read-runs.ts";
-import { hasLeftOutStep, isSuccess } from "../../../state/runs/run-state.ts";
+import { isSuccess } from "../../../state/runs/run-state.ts";
+import type { ScheduledRun } from "../../../state/runs/scheduled-run.ts";
+import { timesOfLastArtifacts } from "../../../state/schedules/last-artifacts.ts";
 import type { Schedule } from "../../../state/schedules/schedule.ts";
 import { effectOn } from "./run-effect.ts";
 
@@ -26,17 +28,20 @@ export function keepEffects(
       ({ at, state, isEmpty }) =>
         state !== "running" && (!isEmpty || withFiles.before(at + 1) === at),
     );
+  const keepTest = ({ keepRuns = 0, keepMillis }: Keep) => {
+    const withArtifacts = timesOfLastArtifacts(view, of, keepRuns);
+    return ({ at, finishedAt }: ScheduledRun, newer: number): boolean =>
+      keepMillis === undefined
+        ? newer < keepRuns || withArtifacts.has(at)
+        : now - (finishedAt ?? at) < keepMillis;
+  };
   // As in retention, only successes displace a success, and empty runs displace only each other.
-  const seen = { empty: 0, succeeded: 0, notEmpty: 0, leftOut: 0 };
+  const seen = { empty: 0, succeeded: 0, notEmpty: 0 };
+  const [wasWithin, isWithin] = [keepTest(of), keepTest(keep)];
   const exposed = finished.filter((run) => {
-    const { at, finishedAt, isEmpty } = run;
-    const ofKind = isEmpty ? seen.empty++ : seen.notEmpty++;
-    const hasFiles = withFiles.before(at + 1) === at;
-    const newer = isSuccess(run) ? seen.succeeded++ - (hasFiles ? seen.leftOut : 0) : ofKind;
-    if (isSuccess(run) && !hasFiles && hasLeftOutStep(run)) seen.leftOut += 1;
-    const isWithin = ({ keepRuns = 0, keepMillis }: Keep): boolean =>
-      keepMillis === undefined ? newer < keepRuns : now - (finishedAt ?? at) < keepMillis;
-    return (!isSet(of) || isWithin(of)) && !isWithin(keep);
+    const ofKind = run.isEmpty ? seen.empty++ : seen.notEmpty++;
+    const newer = isSuccess(run) ? seen.succeeded++ : ofKind;
+    return (!isSet(of) || wasWithin(run, newer)) && !isWithin(run, newer);
   });
   const delay = wanted === null ? "a day, unless the schedule is applied again" : "minutes";
   return effectOn(
