@@ -313,6 +313,20 @@ describe("without any rule", () => {
       expect(watch("alive")).toEqual([]);
       expect(watch("lost")).toEqual(["stuck firing"]);
     });
+
+    test.each(["alive", "drained", "lost"])("between two elements, unless alive: %s", (status) => {
+      const cluster = new Watched({}, { overlap, jobs: [step({ array: 3 })] }, PERSONAL_LEVEL);
+      cluster.fireAt(1);
+      cluster.end(elementId(job(1), 0));
+      if (status === "lost") cluster.mark(1, status);
+      if (status === "drained")
+        cluster.run({ kind: "drain-node", nodeId: node(1), deadlineMillis: 0, message: "" });
+
+      cluster.fireAt(2);
+      if (status !== "alive") cluster.fireAt(3);
+
+      expect(cluster.messages).toEqual(status === "alive" ? [] : ["stuck firing"]);
+    });
   });
 
   test("a run that its node does not pick up raises the alert", () => {

@@ -10,6 +10,7 @@ import { noteJobEndBefore9 } from "../legacy/alert-at-job-end.ts";
 import { countsForRun, currentFlow } from "../lineage/latest-runs.ts";
 import { runForJob, runsBefore } from "../runs/read-runs.ts";
 import { firingAt } from "../runs/record-firing.ts";
+import { tasksOf } from "../runs/run-attempts.ts";
 import { historyKey, presentSchedule } from "../runs/run-history.ts";
 import { hasRemark, hasStarted } from "../runs/run-state.ts";
 import type { ScheduledRun } from "../runs/scheduled-run.ts";
@@ -172,7 +173,7 @@ function stuckRun(applying: Applying, before: Schedule, firing: Decided): Miss |
 }
 
 /**
- * A run is due while the previous one has made no progress since its node was lost. An array or a job
+ * A run is due while the previous one has made no progress since its node stopped. An array or a job
  * with `on_lost: wait` is still `running` then, and a personal worker raises no node alert.
  */
 function interruptedRun(applying: Applying, before: Schedule, firing: Decided): Miss | null {
@@ -180,14 +181,20 @@ function interruptedRun(applying: Applying, before: Schedule, firing: Decided): 
   const { instant, outcome } = firing;
   if (state.featureLevel < PERSONAL_LEVEL || outcome === "missed") return null;
   if (pausedMillis(state, before.lastAt, at) > 0) return null;
-  const jobs = scheduleJobs(state, before)
-    .filter((job) => job.submittedIndex < index && !isJobFinished(job))
+  const steps = scheduleJobs(state, before).filter(
+    (job) => job.submittedIndex < index && !isJobFinished(job),
+  );
+  const jobs = steps
     .flatMap((job) => (job.links?.elements ? [...state.relations.liveElements(job.id)] : job.id))
     .flatMap((jobId) => state.jobs.get(jobId) ?? []);
-  // The order of `liveElements` can differ between servers.
-  const [nodeId] = jobs.flatMap((job) => lostNodeOf(state, job) ?? []).sort();
   const isHalted = (job: Job) => isWaiting(applying, job) || lostNodeOf(state, job) !== null;
-  if (nodeId === undefined || !jobs.every(isHalted)) return null;
+  if (!jobs.every(isHalted)) return null;
+  // The order of `liveElements` can differ between servers.
+  const [nodeId] = [
+    ...jobs.flatMap((job) => lostNodeOf(state, job) ?? []).sort(),
+    ...steps.flatMap((step) => stoppedNodeOf(state, step) ?? []).sort(),
+  ];
+  if (nodeId === undefined) return null;
   const cause = `the previous run has lost its node ${nodeId}`;
   return outcome === "skipped"
     ? { kind: "stuck", count: 1, detail: `skipped the run of ${utcTime(instant)}: ${cause}` }
@@ -198,6 +205,16 @@ function interruptedRun(applying: Applying, before: Schedule, firing: Decided): 
 function lostNodeOf(view: ClusterView, job: Job): NodeId | null {
   const attempt = view.attemptsOf(job.id).at(-1);
   return attempt && view.nodes.get(attempt.nodeId)?.liveness === "lost" ? attempt.nodeId : null;
+}
+
+/** The node of the last assigned element of an array, if that node takes no more jobs. */
+function stoppedNodeOf(view: ClusterView, job: Job): NodeId | null {
+  if (!job.links?.elements) return null;
+  const last = tasksOf(view, job).findLast(({ id }) => view.attemptsOf(id).length > 0);
+  const nodeId = last && view.attemptsOf(last.id).at(-1)?.nodeId;
+  if (nodeId === undefined) return null;
+  const node = view.nodes.get(nodeId);
+  return node?.liveness === "alive" && node.drain === null ? null : nodeId;
 }
 
 /** A working node acknowledges an assignment much sooner, even if it then has to pull an image. */
