@@ -9,6 +9,7 @@ import { lastSuccess, runAt, runsBefore } from "../runs/read-runs.ts";
 import { isSuccess } from "../runs/run-state.ts";
 import { SCHEDULED_RUN, type ScheduledRun } from "../runs/scheduled-run.ts";
 import type { Schedule } from "../schedules/schedule.ts";
+import { isLateSuccess } from "./late-success.ts";
 import { healthOf, SCHEDULE_HEALTH, type ScheduleHealth } from "./schedule-health.ts";
 
 /**
@@ -16,7 +17,7 @@ import { healthOf, SCHEDULE_HEALTH, type ScheduleHealth } from "./schedule-healt
  * deadline is examined once, and only if a run was due since the one before.
  *
  * A poll cannot tell which day's file it has found. So if the previous deadline had no success, the
- * first one in the 12 hours after it counts for that deadline, unless it has the latest due run's date.
+ * first one after it can count for it (`late-success.ts`), unless it has the latest due run's date.
  *
  * Example: a poll has `done_by: "07:00"`, and Monday's file is loaded at 10:00. That ends Monday's
  * alert, and Tuesday needs another success. If Tuesday's file is loaded at 03:00, the poll of 04:00
@@ -122,7 +123,10 @@ function startOfDay(
   const { succeeded } = view.index(SCHEDULED_RUN).of(schedule);
   const wasMet = (succeeded.before(previous) ?? 0) >= (examinedFrom ?? previous - DAY_MILLIS);
   const first = succeeded.after(previous - 1) ?? Infinity;
-  const isLateWork = !wasMet && first < Math.min(previous + DAY_MILLIS / 2, dueDateFrom);
+  const isLateWork =
+    !wasMet &&
+    first < dueDateFrom &&
+    isLateSuccess(view, schedule, { at: first, missedAt: previous });
   return isLateWork ? Math.max(workFrom, first + 1) : workFrom;
 }
 

@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { rerunFlow } from "../../../engine/api/flows/rerun-flow.ts";
 import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
+import { overrideLimits } from "../../../engine/model/limits.ts";
 import { backfillText } from "../../../engine/ui/view/schedule-text.ts";
 import { RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";
 import { RerunJobRequest } from "../../../proto/gen/nl/v1/jobs.ts";
@@ -166,6 +167,40 @@ test("yesterday's late file does not meet today's deadline", async () => {
   load.passHours(23, { load: EMPTY });
 
   expect(load.alerts()).toMatch(/^done_by: .* counts for the previous deadline/);
+});
+
+// For each day, the hours at which a file arrives, and whether its deadline is reported.
+test.each([
+  ["the evening before, from the first day", "7,10,17", "17 17 17 17 - -", "xx...x"],
+  ["the evening before, but once not at all", "7,10,17", "7,17 17 17 - 17 17 17", "....x.."],
+  ["the evening before, but once late", "7,10,17", "17 17 17 - 10 17 17", "xx..xx."],
+  ["late on several afternoons", "7,10,17", "7 7 17 17 17 -", "..xxxx"],
+  ["an hour late every day", "7,10,17", "10 10 10 10", "xxxx"],
+  ["between two rare polls", "7,17", "17 17 17 17 17 17 17 17", "xxxxxxx."],
+])("done_by follows a file that arrives %s", async (_, hours, days, expected) => {
+  const cron = `0 ${hours} * * *`;
+  const load = await ScriptedLoad.create({ ...POLL, cron, alert: { done_by: "09:00" } });
+  let reported = "";
+
+  for (const [index, day] of days.split(" ").entries()) {
+    for (const hour of [7, 9, 10, 17]) {
+      load.skipToHour(24 * index + hour, { load: day.split(",").includes(`${hour}`) ? 0 : EMPTY });
+      if (hour === 9) reported += load.alerts() === "" ? "." : "x";
+    }
+  }
+
+  expect(reported).toBe(expected);
+});
+
+test("done_by accepts the evening's file of a poll whose records soon expire", async () => {
+  using _ = overrideLimits({ runRecords: 2 });
+  const poll = { ...POLL, cron: "0 */3 * * *", keep: 1 };
+  const load = await ScriptedLoad.create({ ...poll, alert: { done_by: "08:00" } });
+
+  for (let hour = 3; hour <= 57; hour += 3)
+    load.skipToHour(hour, { load: hour % 24 === 15 ? 0 : EMPTY });
+
+  expect(load.alerts()).toBe("");
 });
 
 test.each([

@@ -73,11 +73,14 @@ export class ScriptedLoad {
   }
 
   passHours(count: number, script: Script = {}): void {
+    for (let left = count; left > 0; left--) this.skipToHour(this.#hour + 1, script);
+  }
+
+  skipToHour(hour: number, script: Script): void {
     const { nl } = this.cluster;
-    for (let left = count; left > 0; left--) {
-      nl.wait(MIDNIGHT + ++this.#hour * HOUR + 1_000 - nl.now);
-      this.settle(script);
-    }
+    this.#hour = hour;
+    nl.wait(MIDNIGHT + hour * HOUR + 1_000 - nl.now);
+    this.settle(script);
   }
 
   settle(script: Script): void {
