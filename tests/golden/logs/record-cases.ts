@@ -34,9 +34,11 @@ export const RECORD_CASES: Readonly<Record<string, Describe>> = Object.fromEntri
     "trimmed blob": isTrimmed,
     "blob in object storage": holders.includes(OBJECT_STORE),
   })),
-  casesOf(SCHEDULED_RUN, ({ state, isEmpty, cause, receivedId, remarks = [] }) => ({
+  casesOf(SCHEDULED_RUN, ({ state, isEmpty, isExcepted, cause, receivedId, remarks = [] }) => ({
     ...Object.fromEntries(remarks.map(({ kind }) => [`remark ${kind}`, true])),
     "run skipped after an empty run": state === "skipped" && isEmpty === true,
+    "work held by an excepted need":
+      isExcepted === true && remarks.some(({ kind }) => kind === "absent-need"),
     "backfill with a carried result": cause === "backfill" && receivedId !== undefined,
   })),
   casesOf(RUN_HISTORY, ({ carried }, view) => ({
@@ -48,6 +50,9 @@ export const RECORD_CASES: Readonly<Record<string, Describe>> = Object.fromEntri
   })),
   casesOf(SCHEDULE_HEALTH, ({ alerts, failedRuns = [] }) => ({
     ...Object.fromEntries(alerts.map(({ kind }) => [`alert ${kind}`, true])),
+    "alert for a run that has lost its node": alerts.some(({ detail }) =>
+      detail.includes("has lost its node"),
+    ),
     "alert failing after several runs":
       failedRuns.length > 1 && alerts.some(({ kind }) => kind === "failing"),
   })),

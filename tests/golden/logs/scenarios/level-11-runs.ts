@@ -1,7 +1,7 @@
 import { assert } from "../../../../engine/lib/assert.ts";
 import { backgroundNote } from "../../../../engine/model/notes/background-note.ts";
 import { hereNote } from "../../../../engine/model/notes/here-notes.ts";
-import { specWith } from "../../../../engine/state/testing/test-cluster.ts";
+import { node, specWith } from "../../../../engine/state/testing/test-cluster.ts";
 import {
   after,
   CARRY,
@@ -12,7 +12,7 @@ import {
   RecordedSchedule,
   step,
 } from "./recorded-schedule.ts";
-import { DAY, HOUR, type Scenario } from "./scenario.ts";
+import { DAY, HOUR, resetNodes, runAttempt, type Scenario } from "./scenario.ts";
 
 const leaveOutSteps: Scenario = (log) => {
   const array = { count: 0, maxParallel: 0, items: [], only: [], itemsFrom: "list" };
@@ -94,10 +94,12 @@ const moveCursor: Scenario = (log) => {
     schedule.backfill(at, { extract: [EMPTY] }, { exceptions });
 };
 
+const HERE = { here: "/srv", machine: "a,b", driver: "plain", artifacts: ["*.csv"] } as const;
+const PAIR = { array: { count: 2, maxParallel: 0, items: [], only: [], itemsFrom: "" } };
+
 const noteFilesAndProcesses: Scenario = (log) => {
-  const here = { here: "/srv", machine: "a,b", driver: "plain", artifacts: ["*.csv"] } as const;
   const schedule = new RecordedSchedule(log, "noted", {
-    jobs: [step("dump", { ...here, ...CARRY })],
+    jobs: [step("dump", { ...HERE, ...CARRY })],
   });
   const files = (["touched", "link", "resumed"] as const).map((kind) =>
     hereNote(kind, ["a.csv"], 1),
@@ -107,6 +109,48 @@ const noteFilesAndProcesses: Scenario = (log) => {
   schedule.run();
 };
 
+const missFiles: Scenario = (log) => {
+  const touched = { detail: hereNote("touched", ["a.csv"], 1) };
+  const jobs = [
+    step("fetch", { ...HERE, ...RETRY }),
+    step("load", { ...after("fetch"), ...CARRY }),
+  ];
+  const schedule = new RecordedSchedule(log, "unchanged", { jobs });
+  schedule.run({ fetch: [FAILED, touched] });
+  schedule.run({ load: [FAILED] });
+  schedule.run({ fetch: [touched] });
+  assert(schedule.hasAlert("leftovers"), "a cursor that passes unchanged files raises an alert");
+
+  schedule.put({ jobs: [step("fetch", { ...HERE, ...RETRY, ...PAIR })] });
+  schedule.fire();
+  for (const exit of [touched, FAILED, {}]) runAttempt(log, schedule.readyJob, exit);
+  assert(!schedule.hasAlert("leftovers"), "a retry casts no doubt on another element's files");
+};
+
+const interruptRuns: Scenario = (log) => {
+  const nodeId = node(1);
+  const lose = { kind: "mark-node", nodeId, liveness: "lost" } as const;
+  const drain = { kind: "drain-node", nodeId, deadlineMillis: HOUR, message: "" } as const;
+  const running = { phase: "running", end: null, exitCode: null, finishedAt: null } as const;
+  for (const [name, spec, report, stop, overlap] of [
+    ["asleep", { onLost: "wait" }, running, lose, "skip"],
+    ["interrupted", PAIR, running, lose, "queue"],
+    ["stopped", PAIR, {}, lose, "skip"],
+    ["drained", PAIR, {}, drain, "skip"],
+  ] as const) {
+    const schedule = new RecordedSchedule(log, name, { jobs: [step("build", spec)], overlap });
+    schedule.fire();
+    runAttempt(log, schedule.readyJob, report);
+    schedule.fire();
+    assert(!schedule.hasAlert("stuck"), "a run on a working node is not stuck");
+    log.send(stop);
+    schedule.fire();
+    assert(schedule.hasAlert("stuck"), `the run of ${name} is stuck`);
+    resetNodes(log);
+    schedule.remove();
+  }
+};
+
 /** Held cursors, empty runs, remarks, reminders and the cursors of backfills. */
 export const LEVEL_11_RUNS: readonly Scenario[] = [
   leaveOutSteps,
@@ -114,4 +158,6 @@ export const LEVEL_11_RUNS: readonly Scenario[] = [
   repeatRuns,
   moveCursor,
   noteFilesAndProcesses,
+  missFiles,
+  interruptRuns,
 ];

@@ -4,6 +4,7 @@ import type { UnixMillis } from "../../../../engine/model/ids.ts";
 import { SPEC_DEFAULTS } from "../../../../engine/model/job-fields/spec-defaults.ts";
 import { type JobSpec, STDOUT_RESULT } from "../../../../engine/model/job-spec.ts";
 import { healthOf } from "../../../../engine/state/alerts/schedule-health.ts";
+import type { Job } from "../../../../engine/state/cluster-state.ts";
 import type { AttemptReport } from "../../../../engine/state/command.ts";
 import { FLOW } from "../../../../engine/state/flows/flow.ts";
 import { specOf } from "../../../../engine/state/jobs/spec-of.ts";
@@ -57,6 +58,14 @@ export class RecordedSchedule {
   /** The record of the time that was last due. */
   get lastRun(): ScheduledRun | undefined {
     return runAt(this.#log.cluster.state, this.stored, this.stored.lastAt);
+  }
+
+  /** Its next job or array element. */
+  get readyJob(): Job {
+    const { state, now } = this.#log.cluster;
+    const job = [...state.ready(now)].find(({ scheduled }) => scheduled?.schedule === this.#name);
+    assert(job !== undefined, `a job of ${this.#name} is ready`);
+    return job;
   }
 
   hasAlert(kind: string): boolean {
