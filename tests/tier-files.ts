@@ -134,6 +134,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "tests/lineage/remarks/attempts.test.ts",
     "tests/lineage/remarks/empty-runs.test.ts",
     "tests/lineage/remarks/held-work.test.ts",
+    "tests/lineage/remarks/repeated-files.test.ts",
     "tests/lineage/weeks/undo.test.ts",
     "tests/mail/random-failures.test.ts",
     "tests/sim/batches.test.ts",

@@ -108,7 +108,7 @@ const TEXTS = {
     remedy: "touch the files that belong to the run, and move the others away from its patterns",
   }),
   "moved-files": ({ step, cause }: Facts) => ({
-    message: `${step} did not keep unchanged files, which an earlier attempt may have moved in: ${cause}`,
+    message: `${step} did not keep unchanged files, which an earlier attempt or run may have left: ${cause}`,
     remedy: `if they belong to the run, let ${step} touch them, and run it again`,
   }),
   /** `others` is the time of the first run that did not deliver its range. */

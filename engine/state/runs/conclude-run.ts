@@ -28,6 +28,7 @@ import {
   partialInput,
 } from "./flow-work.ts";
 import { changedStep } from "./own-definition.ts";
+import { withRepeatedFiles } from "./repeated-files.ts";
 import { attemptFacts } from "./run-attempts.ts";
 import { historyKey, historyOf } from "./run-history.ts";
 import { isCarrier, type RunResult } from "./run-result.ts";
@@ -87,7 +88,7 @@ function concludeWork(applying: Applying, run: ScheduledRun, result: RunResult):
     return restored(success, run, [...partly, ...retriedReruns(state, steps)]);
   }
   const afterWork = emptyAfterWork(steps, run.isEmpty === true);
-  const files = fileRemarks(state, result);
+  const files = withRepeatedFiles(state, { run, jobs: result.jobs }, fileRemarks(state, result));
   const resumed = run.carry === undefined ? [] : files.filter(isAboutResumed);
   const obstacles = run.isEmpty
     ? listOf(partial ?? afterWork)

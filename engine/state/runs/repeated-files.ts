@@ -1,0 +1,55 @@
+import { namesInNote } from "../../model/notes/here-notes.ts";
+import type { Remark } from "../../model/notes/run-remarks.ts";
+import type { ClusterView, Job } from "../cluster-state.ts";
+import { hasExitedEmpty } from "../flows/skip-step.ts";
+import { specOf } from "../jobs/spec-of.ts";
+import { historyKey } from "./run-history.ts";
+import type { RunResult } from "./run-result.ts";
+import { hasLeftOutStep, hasRemark } from "./run-state.ts";
+import { EARLIER_SUCCESS, type ScheduledRun } from "./scheduled-run.ts";
+
+type Repetition = Pick<RunResult, "jobs"> & { readonly run: ScheduledRun };
+
+/**
+ * Marks the unchanged files that a step may have written when it did the same work before: for a time
+ * that was not delivered, or for a range to which a user has set the cursor.
+ *
+ * Example: `fetch` writes 1.csv, and `load` fails. In a full rerun, `fetch` leaves 1.csv as it is, and
+ * adds 2.csv. `load` then completes with only 2.csv.
+ */
+export function withRepeatedFiles(
+  view: ClusterView,
+  repetition: Repetition,
+  files: readonly Remark[],
+): readonly Remark[] {
+  const { run } = repetition;
+  const isCursorSet = run.carry !== undefined && run.receivedId === `${run.carry.startedIndex}`;
+  const mayLack = (one: Remark): boolean =>
+    isCursorSet || (!wasDelivered(view, run) && mayHaveWritten(view, repetition, one));
+  return files.map((one) =>
+    one.kind === "unchanged-files" && mayLack(one) ? { ...one, kind: "moved-files" } : one,
+  );
+}
+
+function wasDelivered(view: ClusterView, { id }: ScheduledRun): boolean {
+  const success = view.records(EARLIER_SUCCESS).get(id);
+  if (success === undefined || success.isCursorHeld || hasLeftOutStep(success)) return false;
+  return !hasRemark(success, "moved-files") && !hasRemark(success, "passed-files");
+}
+
+function mayHaveWritten(view: ClusterView, { run, jobs }: Repetition, files: Remark): boolean {
+  const isOfStep = (job: Job | undefined): job is Job =>
+    job !== undefined && specOf(job.spec).name === files.step;
+  const foundThemOld = ({ id }: Job): boolean =>
+    namesInNote(view.attemptsOf(id).at(-1)?.detail ?? "", "older") === files.cause;
+  const present = jobs.find(isOfStep);
+  if (present === undefined) return false;
+  // Unlike a backfill, a rerun does not take the files of an unsuccessful job for old ones.
+  const isResumed = ({ state, scheduled }: Job): boolean =>
+    state !== "completed" && scheduled?.runId === run.runId && foundThemOld(present);
+  return [...(view.scheduledJobs(historyKey(run)).byTime.get(run.at) ?? [])]
+    .map((id) => view.jobs.get(id))
+    .filter(isOfStep)
+    .filter((job) => job.submittedIndex < present.submittedIndex && job.run?.startedAt != null)
+    .some((job) => !hasExitedEmpty(view, job.id) && !foundThemOld(job) && !isResumed(job));
+}

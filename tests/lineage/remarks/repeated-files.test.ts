@@ -1,0 +1,81 @@
+import { expect, test } from "bun:test";
+import { rerunFlow } from "../../../engine/api/flows/rerun-flow.ts";
+import { type HereNoteKind, hereNote } from "../../../engine/model/notes/here-notes.ts";
+import { RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";
+import { ALICE } from "../api-cluster.ts";
+import { successOf } from "../loads/load-cluster.ts";
+import { CARRY, FAILED, ScriptedLoad, STEP } from "./scripted-load.ts";
+
+type Script = Parameters<ScriptedLoad["settle"]>[0];
+
+const fetch = { ...STEP, here: "/data", artifacts: ["*.csv"], notify: "command" };
+const createLoad = (write: object = CARRY) =>
+  ScriptedLoad.create({ jobs: { fetch, write: { ...write, after: "fetch" } } });
+
+const leavingOut = (kind: HereNoteKind, ...names: string[]): Script => ({
+  fetch: { exitCode: 0, detail: hereNote(kind, names, names.length) },
+  write: "1",
+});
+const [FIRST, SECOND] = [leavingOut("older", "0.csv"), leavingOut("older", "0.csv", "1.csv")];
+
+const rerunFrom = (fromSteps: string[]) => async (load: ScriptedLoad, script: Script) => {
+  const ids = { flow: load.run().flowId ?? "", newFlowId: load.cluster.newId() };
+  const request = RerunFlowRequest.fromPartial({ ...ids, options: { fromSteps } });
+  successOf(await rerunFlow(load.cluster.context, ALICE, request));
+  load.settle(script);
+};
+const backfill = (load: ScriptedLoad, script: Script) => load.backfill(1, 1, script);
+
+test.each([
+  ["a full rerun", rerunFrom([]), { write: FAILED }, SECOND],
+  ["a rerun from the step", rerunFrom(["fetch"]), { write: FAILED }, SECOND],
+  ["a backfill", backfill, { write: FAILED }, SECOND],
+  ["a backfill of a failed step", backfill, { fetch: FAILED }, SECOND],
+  ["a full rerun after a move", rerunFrom([]), { fetch: FAILED }, leavingOut("touched", "1.csv")],
+])("%s raises an alert for the files of the failed run", async (_, repeat, failure, script) => {
+  for (const write of [CARRY, STEP]) {
+    const load = await createLoad(write);
+    load.passHours(1, { ...FIRST, ...failure });
+
+    await repeat(load, script);
+
+    expect(load.alerts()).toMatch(/^leftovers: .* missing files: fetch .* 1.csv/);
+  }
+});
+
+test.each([
+  ["does not repeat the step", ["write"], { write: FAILED }, SECOND],
+  ["writes all its files again", [], { write: FAILED }, FIRST],
+  ["resumes the failed step", ["fetch"], { fetch: FAILED }, FIRST],
+  ["follows a success", [], {}, SECOND],
+])("old files raise no alert in a rerun that %s", async (_, steps, failure, script) => {
+  const load = await createLoad();
+  load.passHours(1, { ...FIRST, ...failure });
+
+  await rerunFrom(steps)(load, script);
+
+  expect([load.cursor, ...load.alerted]).toEqual(["1"]);
+});
+
+test("a further rerun ends the alert only if it keeps the files", async () => {
+  const load = await createLoad();
+  load.passHours(1, { write: FAILED });
+  await rerunFrom([])(load, FIRST);
+
+  await rerunFrom([])(load, FIRST);
+  expect(load.alerts()).toStartWith("leftovers");
+
+  await rerunFrom([])(load, { write: "1" });
+  expect(load.alerts()).toBe("");
+});
+
+test("a run from a cursor that a user has set raises an alert for unchanged files", async () => {
+  const load = await createLoad();
+  load.passHours(1, FIRST);
+
+  successOf(await load.start({ previousResult: "0" }, SECOND));
+  expect(load.alerts()).toStartWith("leftovers");
+
+  load.passHours(1, SECOND);
+  expect(load.alerts()).toBe("");
+});
