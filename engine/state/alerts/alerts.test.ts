@@ -1,103 +1,17 @@
 import { describe, expect, test } from "bun:test";
-import { parseJobSpec } from "../../documents/jobs/parse-job-spec.ts";
-import { PERSONAL_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
-import type { JobId, UnixMillis } from "../../model/ids.ts";
-import type { JobSpec } from "../../model/job-spec.ts";
-import { type AlertRules, NO_ALERT_RULES, OVERLAPS } from "../../model/schedule.ts";
+import { PERSONAL_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import { OVERLAPS } from "../../model/schedule.ts";
 import { elementId } from "../arrays/element-id.ts";
 import { NOTIFICATION, storedContent } from "../notifications/notification.ts";
 import type { ScheduleSpec } from "../schedules/schedule.ts";
 import { restoreState } from "../snapshot/restore-state.ts";
 import { job, node, nodeInfo } from "../testing/test-cluster.ts";
-import { minute, putNightly, scheduledJob, TestSchedule } from "../testing/test-schedule.ts";
-import { healthOf, SCHEDULE_HEALTH } from "./schedule-health.ts";
+import { minute, scheduledJob, TestSchedule } from "../testing/test-schedule.ts";
+import { specOfFile, step, Watched } from "../testing/watched.ts";
+import { SCHEDULE_HEALTH } from "./schedule-health.ts";
 
 const MINUTE = 60_000;
-
-function specOfFile(fields: object): JobSpec {
-  const spec = parseJobSpec({ name: "build", run: "true", notify: "command", ...fields });
-  if (!spec.ok) throw new Error(spec.error.message);
-  return spec.value;
-}
-
-const step = (fields: object = {}) => scheduledJob(specOfFile(fields));
-
-class Watched extends TestSchedule {
-  readonly #order: Partial<ScheduleSpec>;
-
-  constructor(
-    rules: Partial<AlertRules> = {},
-    order: Partial<ScheduleSpec> = {},
-    level = PIPELINES_LEVEL,
-  ) {
-    super({}, level);
-    this.#order = { jobs: [step()], ...order };
-    this.put(rules);
-  }
-
-  put(rules: Partial<AlertRules>): void {
-    this.run({ ...putNightly(this.#order), alert: { ...NO_ALERT_RULES, ...rules } });
-  }
-
-  get health() {
-    return healthOf(this.state, "nightly", this.now);
-  }
-
-  /** Every alert notification so far. */
-  get messages(): readonly string[] {
-    return [...this.state.records(NOTIFICATION).values()].flatMap((notification) => {
-      const subject = storedContent(notification)?.subject;
-      return subject?.kind === "alert" ? [`${subject.alert.kind} ${subject.alert.state}`] : [];
-    });
-  }
-
-  reviewAt(number: number): void {
-    this.now = minute(number);
-    this.run({ kind: "review-alerts", names: ["nightly"] });
-  }
-
-  fireAt(number: number): void {
-    this.now = minute(number);
-    this.fire(number);
-  }
-
-  /** Starts minute `number` after missing all times from minute `first` on. */
-  catchUp(first: number, number: number): void {
-    this.now = minute(number);
-    this.run({
-      kind: "fire-schedule",
-      name: "nightly",
-      revision: this.schedule.revision,
-      cause: "due",
-      instant: minute(number),
-      nextAt: minute(number + 1),
-      missedAt: minute(first),
-      missedCount: number - first,
-      jobIds: [job(number)],
-      flowId: job(number),
-      mayChangeAny: false,
-    });
-  }
-
-  begin(jobId: JobId): void {
-    const assignment = { jobId, number: 1, nodeId: node(1), cause: "first" } as const;
-    this.run({ kind: "assign-attempts", assignments: [assignment] });
-    for (const attempt of this.state.attemptsOf(jobId)) {
-      this.reportAttempt(attempt, { phase: "running", startedAt: this.now });
-    }
-  }
-
-  end(jobId: JobId, exitCode = 0): void {
-    if (this.state.attemptsOf(jobId).length === 0) this.begin(jobId);
-    for (const attempt of this.state.attemptsOf(jobId)) {
-      this.reportAttempt(attempt, { end: "exited", exitCode });
-    }
-  }
-
-  pause(paused: boolean): void {
-    this.run({ kind: "pause-schedule", name: "nightly", paused, mayChangeAny: false });
-  }
-}
 
 describe("no_success_for", () => {
   const RULES = { noSuccessForMillis: 5 * MINUTE };
