@@ -1,9 +1,9 @@
 import { basename, dirname } from "node:path";
 import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
 import { ownUser } from "../agent/settings/account-flags.ts";
+import { runTool } from "../cli/process/run-tool.ts";
 import { shellWord } from "../cli/program-name.ts";
 import { agentPid, currentTaskHost, taskHosts } from "../data-root/node-process.ts";
-import { runTool } from "../dev-cluster/at-boot/run-tool.ts";
 import { type Finding, warning } from "./finding.ts";
 
 /**

@@ -9,8 +9,8 @@ import {
   workerUnitName,
 } from "../agent/service-unit.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
+import { runTool } from "../cli/process/run-tool.ts";
 import type { World } from "../cli/world.ts";
-import { runTool } from "../dev-cluster/at-boot/run-tool.ts";
 
 /** The unit of `nl service install`, `nl cluster add`, `nl worker up` or the Debian package. */
 export type InstalledUnit = { readonly manager: Manager; readonly name: string };

@@ -6,7 +6,7 @@ import { tryReadFile } from "../../../engine/storage/small-files/try-read-file.t
 import { type AgentStart, findAgentPid, readAgentStart } from "../../agent/agent-process.ts";
 import { envVariableName, SETTINGS } from "../../agent/settings/settings.ts";
 import type { FlagValue } from "../../cli/invocation.ts";
-import { runTool } from "../../dev-cluster/at-boot/run-tool.ts";
+import { runTool } from "../../cli/process/run-tool.ts";
 import { isJoined } from "../../nodes/machine-nodes.ts";
 import type { HostObstacle, NodeFlags } from "./messages.ts";
 import type { NodeService } from "./node-service.ts";

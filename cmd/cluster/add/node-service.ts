@@ -23,6 +23,7 @@ import {
 } from "../../agent/service-unit.ts";
 import { withoutSettings } from "../../agent/settings/settings.ts";
 import { nlFailure } from "../../cli/nl-failure.ts";
+import { runTool } from "../../cli/process/run-tool.ts";
 import { nodeLog } from "../../data-root/cluster-file.ts";
 import { joinedDirectory, withoutLinks } from "../../data-root/data-root.ts";
 import { agentPid, logBytes, logSince, stopAgent } from "../../data-root/node-process.ts";
@@ -34,7 +35,6 @@ import {
   WORKER_CRON_MARK,
 } from "../../dev-cluster/at-boot/cron-line.ts";
 import { enableLingering, isLingering } from "../../dev-cluster/at-boot/lingering.ts";
-import { runTool } from "../../dev-cluster/at-boot/run-tool.ts";
 import { exitReason } from "../../dev-cluster/start-report.ts";
 import { type Stopping, stopCluster } from "../../dev-cluster/stop-cluster.ts";
 import type { NodeFlags, Replies } from "./messages.ts";

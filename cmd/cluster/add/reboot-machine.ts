@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { err, type Result } from "../../../engine/lib/result.ts";
 import { nlFailure } from "../../cli/nl-failure.ts";
+import { runTool } from "../../cli/process/run-tool.ts";
 import type { World } from "../../cli/world.ts";
-import { runTool } from "../../dev-cluster/at-boot/run-tool.ts";
 import type { Requests } from "./messages.ts";
 
 export function rebootMachine({ isCheck }: Requests["reboot"]): void {

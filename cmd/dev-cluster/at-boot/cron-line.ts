@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import { err, ok, type Result } from "../../../engine/lib/result.ts";
+import { runTool } from "../../cli/process/run-tool.ts";
 import { selfCommand } from "../../cli/process/self-command.ts";
 import { shellWord } from "../../cli/program-name.ts";
 import type { World } from "../../cli/world.ts";
-import { runTool } from "./run-tool.ts";
 
 /** Ends the crontab line that starts a local cluster. */
 export const CRON_MARK = "# added by nl up --at-boot";

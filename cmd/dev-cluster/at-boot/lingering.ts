@@ -1,8 +1,8 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import type { Result } from "../../../engine/lib/result.ts";
+import { runTool } from "../../cli/process/run-tool.ts";
 import type { World } from "../../cli/world.ts";
-import { runTool } from "./run-tool.ts";
 
 /** With lingering, systemd starts a user's manager at boot, and keeps it after a logout. */
 

@@ -3,11 +3,11 @@ import { basename, join } from "node:path";
 import type { Result } from "../../../engine/lib/result.ts";
 import { tryReadFile } from "../../../engine/storage/small-files/try-read-file.ts";
 import { type Manager, serviceUnit, unitDirectory } from "../../agent/service-unit.ts";
+import { runTool } from "../../cli/process/run-tool.ts";
 import { selfCommand } from "../../cli/process/self-command.ts";
 import type { World } from "../../cli/world.ts";
 import { nodeDirectory, nodeLog } from "../../data-root/cluster-file.ts";
 import { bootFilePath } from "./boot-file.ts";
-import { runTool } from "./run-tool.ts";
 
 const ownManager = (): Manager => (process.getuid?.() === 0 ? "system" : "user");
 

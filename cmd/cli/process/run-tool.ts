@@ -1,5 +1,5 @@
 import { err, ok, type Result } from "../../../engine/lib/result.ts";
-import type { World } from "../../cli/world.ts";
+import type { World } from "../world.ts";
 
 /** Longer than systemd waits for an agent to stop. */
 const TIMEOUT_MILLIS = 120_000;
