@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { homedir, hostname } from "node:os";
 import { join } from "node:path";
 import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
+import { runTool } from "../cli/process/run-tool.ts";
 import { shellWord } from "../cli/program-name.ts";
 import { EXIT_REJECTED } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
@@ -40,9 +41,15 @@ export const machineName = (): string => tryReadFile("/etc/machine-id")?.trim() 
 export const workerUnitName = (directory: string): string =>
   `nl-worker-${Bun.hash.crc32(machineName() + directory).toString(16)}.service`;
 
+/** A user's manager does not see an XDG_CONFIG_HOME that only a shell's profile sets. */
 export function unitDirectory(manager: Manager, env: World["env"]): string {
   if (manager === "system") return "/etc/systemd/system";
-  return join(env["XDG_CONFIG_HOME"] || join(env["HOME"] || homedir(), ".config"), "systemd/user");
+  const standard = join(env["HOME"] || homedir(), ".config/systemd/user");
+  const named = env["XDG_CONFIG_HOME"] ? join(env["XDG_CONFIG_HOME"], "systemd/user") : standard;
+  if (named === standard) return standard;
+  const paths = runTool(["systemctl", "--user", "show", "--property=UnitPath"], env);
+  const searched = paths.ok ? Buffer.from(paths.value, "latin1") : Buffer.alloc(0);
+  return searched.includes(standard) && !searched.includes(named) ? standard : named;
 }
 
 /**

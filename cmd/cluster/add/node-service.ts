@@ -66,7 +66,6 @@ export class NodeService {
   readonly #isPersonal: boolean;
   readonly #manager: Manager;
   readonly #name: string;
-  readonly #unit: string;
 
   constructor(program: string, directory: string, { isPersonal = false } = {}) {
     this.#isPersonal = isPersonal;
@@ -77,7 +76,11 @@ export class NodeService {
       this.#manager === "user" && directory !== withoutLinks(joinedDirectory(process.env));
     const common = this.mayShareHome ? `nl-${machineName()}.service` : UNIT;
     this.#name = isPersonal ? workerUnitName(directory) : common;
-    this.#unit = join(unitDirectory(this.#manager, process.env), this.#name);
+  }
+
+  /** Not cached, because it depends on a manager that may start later. */
+  get #unit(): string {
+    return join(unitDirectory(this.#manager, process.env), this.#name);
   }
 
   get #agentPid(): number | null {

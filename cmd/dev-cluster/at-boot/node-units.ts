@@ -16,16 +16,19 @@ export class NodeUnits {
   readonly root: string;
   readonly env: World["env"];
   readonly manager: Manager;
-  readonly directory: string;
   readonly #prefix: string;
 
   constructor(root: string, env: World["env"], manager = ownManager()) {
     this.root = root;
     this.env = env;
     this.manager = manager;
-    this.directory = unitDirectory(manager, env);
     const name = basename(root).replace(/\W/g, "").slice(0, 40);
     this.#prefix = `nl-${name}-${Bun.hash.crc32(root).toString(16).padStart(8, "0")}-`;
+  }
+
+  /** Not cached, because it depends on a manager that may start later. */
+  get directory(): string {
+    return unitDirectory(this.manager, this.env);
   }
 
   /** A command that shows all units. */

@@ -73,6 +73,19 @@ describe("with systemd", () => {
     expect([units.ids, read("linger"), bootState(units, IDS).ok]).toEqual([[], "no\n", false]);
   });
 
+  test.each([".config", "dotfiles"])("units go to %s if the manager looks there", async (name) => {
+    const directory = join(home, name, "systemd/user");
+    const paths = `${directory}.control ${directory} /etc/systemd/user`;
+    // The manager runs only once lingering is enabled.
+    const query = `[ "$3" != --property=UnitPath ] || { [ -e linger ] && echo ${paths}; exit; }`;
+    const { root, env } = machine({ ...TOOLS, systemctl: `${query}\n${SYSTEMCTL}` });
+    const units = new NodeUnits(root, { ...env, XDG_CONFIG_HOME: join(home, "dotfiles") }, "user");
+
+    await enableAtBoot(units, CLUSTER, steps);
+
+    expect([units.directory, units.ids.toSorted()]).toEqual([directory, IDS]);
+  });
+
   test("lingering that was on before stays on", async () => {
     const units = machine(TOOLS);
     write("linger", "yes\n");
