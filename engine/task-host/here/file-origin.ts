@@ -27,8 +27,10 @@ export function originOf(
   earlierAttempts: readonly AttemptPeriod[],
 ): Origin {
   if (listed?.version !== versionOf(stats)) return "written";
+  // Some file systems round their times down to whole seconds.
+  const lagMillis = listed.changedAt % 1_000 === 0 ? 999 : 0;
   const isInAttempt = (millis: number): boolean =>
-    earlierAttempts.some(({ from, to }) => from <= millis && Math.floor(millis) <= to);
+    earlierAttempts.some(({ from, to }) => from <= millis + lagMillis && Math.floor(millis) <= to);
   const wasChanged = isInAttempt(listed.changedAt);
   // A download can have the modification time of its source.
   if (wasChanged && [stats.mtimeMs, stats.birthtimeMs].some(isInAttempt)) return "resumed";
