@@ -1,5 +1,6 @@
-import { posix } from "node:path";
+import { join, posix } from "node:path";
 import { artifactPattern, WORK_DIRECTORY } from "../../engine/model/artifact-paths.ts";
+import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
 import type { UploadedDirectory } from "./ignored-hint.ts";
 
 /** A spec, or the fields of a job file. */
@@ -10,6 +11,11 @@ const DATA_FILE = /\.(?:[ct]sv|jsonl|ndjson|parquet|xlsx?|sqlite3?|np[yz]|h5)(?:
 /** A word of a command, after the `>` or `-o` that makes it an output. */
 const WORD = /(>\s*|\s(?:-o|--out(?:put)?)[\s=]+)?["']?([^\s"'`;&|()<>=:]+)/g;
 const BY_PRODUCT = /(?:^|\/)(?:\.|__pycache__|node_modules)|\.(?:pyc|o)$/;
+/** Programs that compare modification times, and the flags with which they do not. */
+const BUILD_TOOLS = [
+  { program: "make", file: /makefile$|\.mk$/i, flag: "-B", forces: /^(?:-[a-z]*B|--always-make)/ },
+  { program: "snakemake", file: /snakefile$|\.smk$/i, flag: "-F", forces: /^(?:-F|--forceall)/ },
+];
 
 /**
  * A program that reads `data/*.csv` succeeds with the files that it finds, so the ignored ones are
@@ -42,6 +48,25 @@ export function staleArtifactHint({ names }: UploadedDirectory, job: Job): strin
   const stale = names.filter((name) => isKept(name) && isFile(name));
   if (stale.length === 0) return null;
   return `the upload already contains ${firstOf(stale)}, which nl keeps even if the job does not write it: list old results in .gitignore`;
+}
+
+/** For an upload without file times. It reads the command, and the shell scripts that this names. */
+export function buildToolHint({ path, names }: UploadedDirectory, job: Job): string | null {
+  const own = textsOf(job["run"] ?? job["command"]).join(" ");
+  const scripts = names
+    .filter((name) => name.endsWith(".sh") && own.includes(posix.basename(name)))
+    .map((name) => tryReadFile(join(path, name)) ?? "");
+  const commands = [own, ...scripts]
+    .flatMap((text) => text.replace(/^\s*#.*/gm, "").split(/[\n;|&]/))
+    .map((command) => command.split(/[\s"'()]+/).map((word) => posix.basename(word)));
+  const tool = BUILD_TOOLS.find(
+    ({ program, file, forces }) =>
+      commands.some((words) => words.includes(program) && !words.some((one) => forces.test(one))) &&
+      names.some((name) => file.test(name)),
+  );
+  if (tool === undefined) return null;
+  const { program, flag } = tool;
+  return `the uploaded files of a schedule or template all have the same modification time, so ${program} does not rebuild an old result among them: use ${program} ${flag}`;
 }
 
 /** Those above a wildcard, which can match nothing without an error. */

@@ -403,3 +403,26 @@ describe("the hint for an ignored path", () => {
     expect(text).toMatch(/^hint: .*\n$/);
   });
 });
+
+test.each([
+  ["fixed-times", "make report", true],
+  ["fixed-times", "cd src && /usr/bin/make -j2; ls -B", true],
+  ["fixed-times", "sh ./build.sh", true],
+  ["fixed-times", "snakemake -c1", true],
+  ["fixed-times", "snakemake -c1 --forceall", false],
+  ["fixed-times", "make -sB report", false],
+  ["fixed-times", "python3 make.py", false],
+  ["own-times", "make report", false],
+] as const)("with %s, the hint about file times for %s is %p", async (mode, run, isPrinted) => {
+  for (const name of ["src/Makefile", "Snakefile"]) write(name, "");
+  write("build.sh", "cd src\nmake\n");
+  const invocation = new Invocation({ flags: new Map(), positionals: [], command: [] });
+  const env = { PATH: process.env["PATH"], HOME: root, NL_DATA_DIR: at("data") };
+  const lines: unknown[] = [];
+  const world = { ...realWorld(), env, err: (text: unknown) => void lines.push(text) };
+  const uploads = new Uploads({ invocation, world }, mode);
+
+  uploads.noteContents({ upload: await uploads.pack(at("source")), run });
+
+  expect(lines.join().includes("same modification time")).toBe(isPrinted);
+});

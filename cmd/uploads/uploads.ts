@@ -19,7 +19,7 @@ import { dataRoot } from "../data-root/data-root.ts";
 import { withHere } from "../jobs/submit/here.ts";
 import { failureAt, inputName, locationOf } from "../jobs/submit/locate-error.ts";
 import { isIdGiven } from "../jobs/submit/spec-values.ts";
-import { ignoredInputHint, staleArtifactHint } from "./data-hints.ts";
+import { buildToolHint, ignoredInputHint, staleArtifactHint } from "./data-hints.ts";
 import { ignoredHint, type UploadedDirectory } from "./ignored-hint.ts";
 import type { ItemList } from "./item-list.ts";
 import { withItemLists } from "./items-file.ts";
@@ -99,7 +99,8 @@ export class Uploads {
     const directory = this.#directories.get(String(job["upload"]));
     if (directory === undefined) return;
     const missing = ignoredHint(directory, job) ?? ignoredInputHint(directory, job);
-    for (const hint of [missing, staleArtifactHint(directory, job)]) {
+    const undated = this.#mode === "fixed-times" ? buildToolHint(directory, job) : null;
+    for (const hint of [missing, staleArtifactHint(directory, job), undated]) {
       if (hint !== null) this.#printOnce(`hint: ${hint}`);
     }
   }
