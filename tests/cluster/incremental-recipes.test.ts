@@ -14,6 +14,7 @@ const BACKLOG = runsTier("release") ? 5_000 : 300;
 const NAME_LENGTH = runsTier("release") ? 30 : 240;
 
 const STEPS = stepsOf(`${MANUAL}/incremental.md`);
+const LOADER = 'cp "$file" out/';
 /** As psql does after `\copy`. */
 const PRINTS = "echo COPY 1";
 /** As ssh, ffmpeg and `docker exec -i` do. */
@@ -33,12 +34,13 @@ function wrap(program: string, script: string): void {
 }
 
 /** Applies the recipe `inbox` in a new directory. Returns the function that delivers files and runs it. */
-async function createInbox(name: string) {
+async function createInbox(name: string, loader = LOADER) {
   const cwd = lab.path(name);
   for (const part of ["schedules", "inbox", "out"])
     mkdirSync(`${cwd}/${part}`, { recursive: true });
   const steps = STEPS.filter(({ command }) => command.endsWith("schedules/inbox.yaml"));
-  await runSteps(steps, { cwd, env });
+  const edited = steps.map((step) => ({ ...step, command: step.command.replace(LOADER, loader) }));
+  await runSteps(edited, { cwd, env });
   return async (files: readonly string[]) => {
     for (const file of files) writeFileSync(`${cwd}/inbox/${file}`, "");
     const { code } = await cluster.nl(["schedule", "run", "inbox", "--wait"], {
@@ -101,6 +103,13 @@ test("inbox fails with its loader, and the next run loads the remaining files", 
 
   expect(failed).toEqual({ code: 1, loaded: ["41"] });
   expect(await load([])).toEqual({ code: 0, loaded: ["41", "42", "43"] });
+});
+
+test("inbox fails with the first command of a loader's pipe", async () => {
+  const load = await createInbox("pipe", 'gunzip -c "$file" | cat');
+
+  expect(await load(["truncated.gz"])).toMatchObject({ code: 1 });
+  expect(readdirSync(lab.path("pipe", "loaded"))).toEqual([]);
 });
 
 test("inbox is not empty until a success has followed the files of a failed run", async () => {
