@@ -1,12 +1,13 @@
 import type { Client, Node } from "../../engine/client/client.ts";
 import { plainSpec } from "../../engine/documents/jobs/plain-spec.ts";
-import { MACHINE_LABEL, machineName, offersAccount } from "../../engine/model/here.ts";
+import { isShared, MACHINE_LABEL, machineName, offersAccount } from "../../engine/model/here.ts";
 import { mintJobId } from "../../engine/model/ids.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
 import { listedMachines } from "../../engine/model/machine-list.ts";
 import type { MachineLoss } from "../../engine/model/node/losses.ts";
 import { bunRandom } from "../../engine/node/bun-platform.ts";
 import { orFail } from "../cli/nl-failure.ts";
+import type { Failover } from "./failovers-of.ts";
 import type { Step } from "./plan.ts";
 
 type Location = Pick<JobSpec, "here" | "machine">;
@@ -59,7 +60,10 @@ async function withWarnings(step: Step, checking: Checking): Promise<Step> {
       ...listedMachines(list).map((machine) => directoryWarning({ here, machine }, checking)),
     ]),
   );
-  const warnings = [...new Set(findings)].filter(Boolean).map((text) => ({
+  // The jobs may keep nothing in the directory, so an unchanged schedule is not reported again.
+  const copies =
+    step.change === "same" ? [] : failovers.flatMap((one) => copyWarnings(one, checking));
+  const warnings = [...new Set([...findings, ...copies])].filter(Boolean).map((text) => ({
     kind: "machine",
     schedule,
     instants: [],
@@ -84,6 +88,19 @@ function quorumWarning(list: string, checking: Checking): string {
   return isFatal
     ? `cannot fail over if ${first} is lost, because the cluster then has no quorum; that needs servers on three machines: nl help machines`
     : "";
+}
+
+function copyWarnings(
+  { here, machine, risks = [] }: Failover,
+  checking: Checking,
+): readonly string[] {
+  const sharesIt = (name: string): boolean =>
+    nodesOn(name, checking).some(({ labels }) => isShared(here, labels));
+  if (listedMachines(machine).every(sharesIt)) return [];
+  return risks.map(
+    (risk) =>
+      `can switch to another machine's copy of ${here}, so ${risk}, or use shared storage (nl help machines)`,
+  );
 }
 
 async function directoryWarning(location: Location, checking: Checking): Promise<string> {

@@ -7,9 +7,9 @@ import type {
 } from "../../engine/documents/templates/typed-jobs.ts";
 import type { Result } from "../../engine/lib/result.ts";
 import type { Values } from "../../engine/model/job-fields/field.ts";
-import type { JobSpec } from "../../engine/model/job-spec.ts";
 import type { When } from "../../engine/model/schedule.ts";
 import type { RunEffect } from "../../engine/records/schedule-record.ts";
+import type { Failover } from "./failovers-of.ts";
 
 export type Change = {
   readonly change: "created" | "changed" | "same" | "removed";
@@ -23,7 +23,7 @@ export type Change = {
   /** Of a schedule: its file has times, but names no time zone. */
   readonly hasDefaultZone?: boolean;
   /** Of a schedule: its jobs that list several machines. */
-  readonly failovers?: readonly JobSpec[];
+  readonly failovers?: readonly Failover[];
   /** Of a named resource: the most that one job can reserve afterwards. */
   readonly amountMax?: number;
 };

@@ -4,7 +4,6 @@ import { isMapping } from "../../engine/lib/is-mapping.ts";
 import { ok } from "../../engine/lib/result.ts";
 import type { Values } from "../../engine/model/job-fields/field.ts";
 import { LIMITS } from "../../engine/model/limits.ts";
-import { hasSeveralMachines } from "../../engine/model/machine-list.ts";
 import type { ScheduleDefinition } from "../../engine/model/schedule.ts";
 import { USER_LIMITS } from "../../engine/model/users/user-limits.ts";
 import { whenFromWire } from "../../engine/model/wire/schedule-message.ts";
@@ -17,6 +16,7 @@ import { orFail } from "../cli/nl-failure.ts";
 import { rejectDependencies } from "../flows/reject-dependencies.ts";
 import { zonedTime } from "../print/zoned-time.ts";
 import type { Change, DesiredResource, Section } from "./desired-resource.ts";
+import { failoversOf } from "./failovers-of.ts";
 
 export const schedules: Section = {
   noun: "schedule",
@@ -72,9 +72,7 @@ const desiredFor = (schedule: ScheduleDefinition, hasDefaultZone: boolean): Desi
       fields,
       effects,
       hasDefaultZone,
-      failovers: schedule.jobs.flatMap(({ spec }) =>
-        hasSeveralMachines(spec.machine) ? spec : [],
-      ),
+      failovers: failoversOf(schedule),
       after: preview && fieldsOf(preview),
     };
     const time = nextAt === 0 ? "no future runs" : `next ${zonedTime(nextAt, schedule.timezone)}`;

@@ -76,7 +76,7 @@ export function hereNeeds(spec: JobSpec, principal: string): readonly Need[] {
 export const machineName = (labels: NodeLabels): string =>
   labels[MACHINE_LABEL] ?? labels[HOST_LABEL] ?? "";
 
-function isShared(directory: string, labels: NodeLabels): boolean {
+export function isShared(directory: string, labels: NodeLabels): boolean {
   const label = `${SHARED}${plainPath(directory)}/`;
   return Object.keys(labels).some(
     (one) => one.startsWith(SHARED) && label.startsWith(one.endsWith("/") ? one : `${one}/`),
