@@ -1,5 +1,6 @@
 import type { Client, Node } from "../../engine/client/client.ts";
-import { accountNeedsAdmin, REJOIN_WORKER } from "../../engine/model/here.ts";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { accountNeedsAdmin, machineName, REJOIN_WORKER } from "../../engine/model/here.ts";
 import { asTyped } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
 import { stoppedSchedules } from "../cluster/report-losses.ts";
@@ -17,6 +18,25 @@ export function reportRemovedWorkers(workers: readonly Node[], world: World): vo
       `warning: this removes the personal worker ${id}; it returns only if its owner repeats ${up}\n`,
     );
   }
+}
+
+/** A worker has its own certificate, so it outlives its owner's. `user` is empty if it is unknown. */
+export async function remainingWorkers(
+  client: Pick<Client, "listNodes">,
+  user: string,
+): Promise<readonly string[]> {
+  const listed = await client.listNodes();
+  const workers = listed.ok ? listed.value.nodes.filter(({ owner }) => owner !== undefined) : [];
+  const effect = (id: string) =>
+    `still gets its owner's jobs and their secrets; if its machine is lost or untrusted: nl cluster leave ${id} --deadline 1s`;
+  if (user === "" && workers.length > 0)
+    return [`a personal worker (nl node ls) ${effect("NODE")}`];
+  return workers
+    .filter(({ owner }) => owner === `user/${user}`)
+    .map(
+      ({ id, labels }) =>
+        `the personal worker ${id} on ${cleanLine(machineName(labels))} ${effect(id)}`,
+    );
 }
 
 /** A worker records whether its owner is an administrator, and only its owner can update that. */
