@@ -1,4 +1,4 @@
-import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
+import { PIPELINES_LEVEL, SUCCESS_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId } from "../../model/ids.ts";
 import type { Notify } from "../../model/job-spec.ts";
 import { isFull } from "../../model/limits.ts";
@@ -115,9 +115,17 @@ export function addApprovalNotifications(applying: Applying, job: Job): void {
   const { state, at: endedAt } = applying;
   const { notify, approve: question } = specOf(job.spec);
   const subject = { kind: "approval", job: { ...endedJob(state, job), question } } as const;
-  for (const [i, route] of distinctReceivers(notify.map((target) => ({ target }))).entries()) {
+  const own = notify.map((target) => ({ submittedIndex: job.submittedIndex, target }));
+  const usesDefaults = job.scheduled !== null && state.featureLevel >= SUCCESS_LEVEL;
+  const defaults = usesDefaults ? defaultRoutes(state, job.principal, notify) : [];
+  for (const [i, route] of distinctReceivers([...own, ...defaults]).entries()) {
+    const { submittedIndex } = route;
     const target = { ...route.target, stderr: undefined, output: undefined };
-    const content = JSON.stringify({ ...contentOfJob(state, job, target), subject });
+    const content = JSON.stringify({
+      ...contentOfJob(state, job, target),
+      submittedIndex,
+      subject,
+    });
     add(applying, { id: `${job.id}/approval/${i}`, jobId: job.id, endedAt, content });
   }
 }

@@ -109,3 +109,20 @@ test("notify: none silences the failures, alerts and approvals of a schedule", (
   expect(cluster.state.records(SCHEDULE_HEALTH).get("nightly")?.alerts).toHaveLength(1);
   expect(cluster.state.records(NOTIFICATION).size).toBe(0);
 });
+
+test.each([
+  ["no receiver", {}, FEATURE_LEVEL, [MAIL]],
+  ["a receiver of successes", own("success"), FEATURE_LEVEL, [MAIL]],
+  ["a receiver of failures", own("failure"), FEATURE_LEVEL, ["command"]],
+  ["no receiver at level 10", {}, 10, []],
+])("a scheduled approval with %s reaches the right receivers", (_, spec, level, expected) => {
+  const jobs = [scheduledJob({ ...spec, approve: "Send?" })];
+  const cluster = new TestSchedule({ jobs }, level);
+  cluster.run(setDefaults(MAIL));
+
+  cluster.fire(1);
+
+  const sent = [...cluster.state.records(NOTIFICATION).values()].map(storedContent);
+  expect(sent.map((one) => one?.target.to)).toEqual(expected);
+  for (const one of sent) expect(one?.subject.kind).toBe("approval");
+});
