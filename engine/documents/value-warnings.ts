@@ -8,6 +8,12 @@ export type FieldWarning = { readonly field: readonly string[]; readonly sentenc
 const HOME = /(?<=^|[:=])~(?=[/:]|$)/;
 /** Not `pa$word`. */
 const VARIABLE = /\$\{(\w+)\}|\$([A-Z_][A-Z0-9_]*)\b|(?<!\w)\$([a-z]\w*)/g;
+/** Pipes that write or read a backup. In many other pipes, a failure on the left is expected. */
+const BACKUP_PIPES = [
+  /(?<!\|)\|\s*(?:[\w/]*\/)?(?:gzip|pigz|bzip2|xz|zstd|lz4|gpg|age)(?:[\s>]|$)/,
+  /\b(?:pg_dump|pg_dumpall|mysqldump|mariadb-dump|mongodump)\s[^\n;|&]*\|(?!\|)/,
+  /\b(?:cat|zcat|gunzip|gzip|xzcat|zstdcat)\s[^\n;|&]*\|\s*(?:psql|mysql|mariadb|sqlite3)\b/,
+];
 
 /** The warnings about one job or schedule of a file. `parameters` are the names that it may use. */
 export function valueWarnings(job: Fields, parameters: ReadonlySet<string>): FieldWarning[] {
@@ -17,6 +23,12 @@ export function valueWarnings(job: Fields, parameters: ReadonlySet<string>): Fie
   const inQuestion = variableIn(String(approve), parameters);
   if (inQuestion !== undefined)
     warn(`${inQuestion} stays text; only parameters are filled in`, "approve");
+  const inPattern = variableIn(String(artifacts), parameters);
+  if (inPattern !== undefined)
+    warn(
+      `${inPattern} stays text, because no shell reads this field; write * instead`,
+      "artifacts",
+    );
   for (const [field, paths] of Object.entries({ result, artifacts, command })) {
     if (![paths].flat().some((path) => /^~(?:\/|$)/.test(String(path)))) continue;
     warn("~ stays text, because no shell reads this field; write the whole path", field);
@@ -49,7 +61,7 @@ export function sharedFileWarnings(job: Fields, outer: Fields): FieldWarning[] {
   return [{ field: [field], sentence }];
 }
 
-/** Commands whose work can outlast them. `job` and `outer` are as for `sharedFileWarnings`. */
+/** Commands that can hide work or a failure. `job` and `outer` are as for `sharedFileWarnings`. */
 export function commandWarnings(job: Fields, outer: Fields): FieldWarning[] {
   const field = job["run"] === undefined ? "command" : "run";
   const script = [job[field] ?? []].flat().join(" ").replaceAll("\\\n", " ").trim();
@@ -64,7 +76,19 @@ export function commandWarnings(job: Fields, outer: Fields): FieldWarning[] {
   }
   if (isSetsidWithoutWait(commands.at(-1) ?? ""))
     sentences.push("setsid can exit with 0 although its command fails; use setsid --wait");
+  if (hasUncheckedPipe(script)) {
+    sentences.push(
+      "a pipe fails only if its last command does, so a failed dump or restore can count as a " +
+        "success; use bash (in run: #!/bin/bash), and start with set -o pipefail",
+    );
+  }
   return sentences.map((sentence) => ({ field: [field], sentence }));
+}
+
+function hasUncheckedPipe(script: string): boolean {
+  if (/pipefail|PIPESTATUS/.test(script)) return false;
+  const code = script.replace(/^[ \t]*#.*$/gm, "");
+  return BACKUP_PIPES.some((pipe) => pipe.test(code));
 }
 
 /** setsid(1) forks if it leads a process group, as the last command of a job can. */
