@@ -18,6 +18,7 @@ import type { FireSchedule } from "../schedules/fire-schedule.ts";
 import { type Firing, SCHEDULE, type Schedule } from "../schedules/schedule.ts";
 import { lastStartOf, scheduleJobs } from "./alert-changes.ts";
 import { noteFailure, noteRecovery } from "./failing-alert.ts";
+import { hungRun } from "./hung-run.ts";
 import { changeAlert, reviewAlerts } from "./review-alerts.ts";
 import { healthOf, SCHEDULE_HEALTH } from "./schedule-health.ts";
 
@@ -106,6 +107,8 @@ export function noteFiring(applying: Applying, before: Schedule, command: FireSc
     command.cause === "needs" ? unmetNeed(schedule, command) : null,
   ];
   for (const miss of misses) if (miss !== null) noteMiss(applying, schedule, miss);
+  const detail = hungRun(applying, schedule);
+  if (detail !== null) noteMiss(applying, schedule, { kind: "stuck", count: 0, detail });
 }
 
 /** Counts the runs that did not start, and begins their alert. */
