@@ -7,6 +7,8 @@ const STARTS = {
   older: "not kept, because older than the job: ",
   link: "not followed, because no pattern names the link: ",
   resumed: "kept from an earlier attempt: ",
+  /** Any job can have this note, which lists patterns. */
+  unmatched: "no files match ",
 } as const;
 
 export type HereNoteKind = keyof typeof STARTS;

@@ -126,6 +126,12 @@ const TEXTS = {
     message: `${step} did not keep the files behind a link: ${cause}`,
     remedy: "to follow a link, write its name in a pattern of artifacts",
   }),
+  /** `cause` lists patterns. */
+  "unmatched-artifacts": ({ step, cause }: Facts) => ({
+    message: `${step} kept no files for ${cause}`,
+    remedy:
+      "unless they are optional, correct its artifacts; a pattern can have *, but no variable",
+  }),
   /** `cause` counts and names those of `step`. `others` are further steps that left some. */
   "killed-processes": ({ step, cause, others }: Facts) => ({
     message: `nl killed ${cause} of ${step}${others.length === 0 ? "" : `, and more of ${others.join(", ")}`}`,

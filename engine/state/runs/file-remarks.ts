@@ -12,12 +12,30 @@ import type { RunResult } from "./run-result.ts";
 import { hasStarted } from "./run-state.ts";
 import type { ScheduledRun } from "./scheduled-run.ts";
 
+export const fileRemarks = (view: ClusterView, result: RunResult): readonly Remark[] => [
+  ...hereRemarks(view, result),
+  ...unmatchedRemarks(view, result),
+];
+
+/** The patterns without a match. In an array, they count only if every element lacks the same ones. */
+function unmatchedRemarks(view: ClusterView, { jobs, isEmpty }: RunResult): readonly Remark[] {
+  if (isEmpty) return [];
+  return jobs.flatMap((job) => {
+    if (job?.state !== "completed" || specOf(job.spec).artifacts.length === 0) return [];
+    const [first, ...others] = tasksOf(view, job)
+      .filter(({ state }) => state === "completed")
+      .map(({ run }) => namesInNote(run?.detail ?? "", "unmatched"));
+    if (!first || others.some((patterns) => patterns !== first)) return [];
+    return remark("unmatched-artifacts", specOf(job.spec).name, first);
+  });
+}
+
 /**
  * The matches that the `here` steps of a run did not keep, or kept from a failed attempt. Older files
  * count only if a step follows, because a directory of dated dumps always has some, and so does that
  * of an array.
  */
-export function fileRemarks(view: ClusterView, { jobs }: RunResult): readonly Remark[] {
+function hereRemarks(view: ClusterView, { jobs }: RunResult): readonly Remark[] {
   const stored = jobs.filter((job) => job !== undefined);
   const collecting = stored.filter(({ spec }) => specOf(spec).here && specOf(spec).artifacts[0]);
   if (collecting.length === 0) return [];

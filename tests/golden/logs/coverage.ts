@@ -99,7 +99,7 @@ const CASES: Readonly<Record<number, readonly string[]>> = {
     ...remarks(["changed-step", "out-of-date", "still-skipped", "allowed-failure"]),
     ...remarks(["multi-line-cursor", "blank-cursor", "shared-cursor", "no-cursor"]),
     ...remarks(["unchanged-files", "resumed-files", "unfollowed-link", "killed-processes"]),
-    ...remarks(["moved-files", "passed-files"]),
+    ...remarks(["unmatched-artifacts", "moved-files", "passed-files"]),
     ...remarks(["quiet-need", "earlier-need", "failed-need", "absent-need"]),
     ...["changed", "removed", "added"].map((kind) => `${kind} definition`),
     ...["earlier-success", "schedule-change", "upload list"].map((kind) => `deleted ${kind}`),

@@ -236,3 +236,20 @@ test("a step that stays skipped after the rerun of its source is named until it 
 
   expect(load.text()).toBe("completed");
 });
+
+const DUMP = { ...STEP, artifacts: ["*.sql"] };
+const UNMATCHED = { exitCode: 0, detail: "artifacts: no files match *.sql" };
+
+test.each([
+  ["a job", DUMP, [UNMATCHED], true],
+  ["a step", { jobs: { load: DUMP, next: { ...STEP, after: "load" } } }, [UNMATCHED], true],
+  ["every element", { ...DUMP, array: 2 }, [UNMATCHED], true],
+  ["only one element", { ...DUMP, array: 2 }, [UNMATCHED, 0], false],
+  ["an empty poll", { ...DUMP, ...POLL }, [{ ...UNMATCHED, exitCode: EMPTY }], false],
+])("whether the history names the missing artifacts of %s", async (_, fields, ends, isNamed) => {
+  const load = await ScriptedLoad.create(fields);
+
+  load.passHours(1, { load: ends });
+
+  expect(load.text().includes("load kept no files for *.sql")).toBe(isNamed);
+});

@@ -101,7 +101,7 @@ const noteFilesAndProcesses: Scenario = (log) => {
   const schedule = new RecordedSchedule(log, "noted", {
     jobs: [step("dump", { ...HERE, ...CARRY })],
   });
-  const files = (["touched", "link", "resumed"] as const).map((kind) =>
+  const files = (["touched", "link", "resumed", "unmatched"] as const).map((kind) =>
     hereNote(kind, ["a.csv"], 1),
   );
   const detail = [...files, backgroundNote(["gzip"])].join("; ");
