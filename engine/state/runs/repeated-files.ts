@@ -38,7 +38,7 @@ function wasDelivered(view: ClusterView, { id }: ScheduledRun): boolean {
 }
 
 function mayHaveWritten(view: ClusterView, { run, jobs }: Repetition, files: Remark): boolean {
-  const isOfStep = (job: Job | undefined): job is Job =>
+  const isOfStep = (job: Job | undefined): boolean =>
     job !== undefined && specOf(job.spec).name === files.step;
   const foundThemOld = ({ id }: Job): boolean =>
     namesInNote(view.attemptsOf(id).at(-1)?.detail ?? "", "older") === files.cause;
@@ -48,7 +48,7 @@ function mayHaveWritten(view: ClusterView, { run, jobs }: Repetition, files: Rem
   const isResumed = ({ state, scheduled }: Job): boolean =>
     state !== "completed" && scheduled?.runId === run.runId && foundThemOld(present);
   return [...(view.scheduledJobs(historyKey(run)).byTime.get(run.at) ?? [])]
-    .map((id) => view.jobs.get(id))
+    .flatMap((id) => view.jobs.get(id) ?? [])
     .filter(isOfStep)
     .filter((job) => job.submittedIndex < present.submittedIndex && job.run?.startedAt != null)
     .some((job) => !hasExitedEmpty(view, job.id) && !foundThemOld(job) && !isResumed(job));
