@@ -49,6 +49,22 @@ test("a resource counts with the amount that the same files give it", async () =
   expect(await warnings(`${file("reserve: {db: 9}")}\nresources: {db: 3}`)).toHaveLength(1);
 });
 
+test("a run that still waits for the previous node is named until it is cancelled", async () => {
+  await warnings(file("require: {zone: moon}"));
+  await repository.nl(["schedule", "run", "a"]);
+  expect((await warnings(file("require: {zone: moon}, retries: 1"))).join()).not.toContain(
+    "cancel",
+  );
+
+  const warned = (await warnings(file(""))).join();
+
+  expect(warned).toMatch(/later runs cannot start.*nl cancel/);
+  const remedy = warned.match(/(?<=nl )cancel \w+/)?.[0] ?? "";
+  expect((await repository.nl(["status"])).err).toContain(remedy);
+  await repository.nl(remedy.split(" "));
+  expect((await repository.nl(["status"])).err).not.toContain("cannot run now");
+});
+
 test("a removal names the run that continues", async () => {
   await warnings(file("require: {zone: moon}"));
   await repository.nl(["schedule", "run", "a"]);
@@ -56,6 +72,8 @@ test("a removal names the run that continues", async () => {
   expect(await warnings("schedules: {}")).toEqual([
     expect.stringMatching(/^the run of a for \S+ will keep running/),
   ]);
+  expect(await warnings(file(""))).toEqual([expect.stringContaining("later runs cannot start")]);
+  await repository.nl(["cancel", "--all", "--yes"]);
 });
 
 test("schedules that move together stay in step", async () => {

@@ -52,6 +52,22 @@ class Fleet extends TestCluster {
     this.run({ ...putNightly({ jobs: [scheduledJob(spec)], ...order }), name });
   }
 
+  /** Starts a run of the schedule that the last command has put. */
+  fire(name: string): void {
+    this.run({
+      kind: "fire-schedule",
+      name,
+      revision: this.state.appliedIndex,
+      cause: "due",
+      instant: minute(1),
+      nextAt: minute(2),
+      missedAt: null,
+      jobIds: [job(1)],
+      flowId: job(1),
+      mayChangeAny: false,
+    });
+  }
+
   holdUpload(holder: Holder): void {
     const id = uploadBlob(HASH);
     const uploads = [{ id, sizeBytes: 10 }];
@@ -164,6 +180,23 @@ describe("a schedule", () => {
     expect(fleet.losses().stopped[0]?.reason).toStartWith("the secret hook is missing");
   });
 
+  test.each([
+    ["skip", 1],
+    ["queue", 1],
+    ["replace", 0],
+    ["allow", 0],
+  ] as const)("with overlap %s is moved while its run waits for a lost node", (overlap, count) => {
+    const fleet = new Fleet();
+    fleet.schedule("nightly", { require: ["node=n4"] }, { overlap });
+    fleet.fire("nightly");
+    fleet.schedule("nightly", ON_DESK, { overlap });
+    expect(fleet.losses().stopped).toEqual([]);
+
+    fleet.mark(4, "lost");
+
+    expect(fleet.losses().stopped).toHaveLength(count);
+  });
+
   test("cannot move to a drained or lost node", () => {
     const fleet = new Fleet();
     fleet.schedule("anywhere", {});
@@ -254,18 +287,7 @@ describe("a schedule", () => {
   test("is named while the files of a kept run are on one machine", () => {
     const fleet = new Fleet();
     fleet.schedule("load", { artifacts: ["*"] });
-    fleet.run({
-      kind: "fire-schedule",
-      name: "load",
-      revision: fleet.state.appliedIndex,
-      cause: "due",
-      instant: minute(1),
-      nextAt: minute(2),
-      missedAt: null,
-      jobIds: [job(1)],
-      flowId: job(1),
-      mayChangeAny: false,
-    });
+    fleet.fire("load");
     fleet.assign(1, 4);
     fleet.finish(1, 0);
     const blobs = [{ id: blobId(1), sizeBytes: 10, content: "files" } as const];

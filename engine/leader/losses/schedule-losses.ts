@@ -1,6 +1,7 @@
 import { offersAccount } from "../../model/here.ts";
 import type { StoppedSchedule } from "../../model/node/losses.ts";
 import { missingWorker } from "../../scheduler/missing-worker.ts";
+import { strandedJobs, strandedText } from "../../scheduler/stranded-jobs.ts";
 import { type IdleNodes, idleNodes } from "../../scheduler/unmet-demands.ts";
 import { ownerRights } from "../../state/access/owner-rights.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
@@ -42,7 +43,8 @@ const knownSteps = new WeakMap<Schedule, readonly Step[]>();
 /** The schedules that cannot run now, and those that cannot run without some machine. */
 export function scheduleLosses(view: ClusterView, machines: Machines): ScheduleLosses {
   const active = [...view.records(SCHEDULE).values()].filter(isActive);
-  const dependenciesOf = dependencyFinder(view, machines);
+  const idle = idleNodes(view);
+  const dependenciesOf = dependencyFinder(view, idle, machines);
   const reasons = new Map<string, string>();
   const byMachine: NamesByMachine = new Map();
   for (const schedule of active) {
@@ -54,6 +56,8 @@ export function scheduleLosses(view: ClusterView, machines: Machines): ScheduleL
       if (dependency.reason !== "") reasons.getOrInsert(schedule.id, dependency.reason);
       for (const machine of dependency.machines) addName(byMachine, machine, schedule.id);
     }
+    for (const job of strandedJobs(view, schedule, idle))
+      reasons.getOrInsert(id, strandedText(job));
   }
   return withDependents(active, reasons, byMachine);
 }
@@ -119,8 +123,11 @@ function dependentsAmong(schedules: readonly Schedule[]): (name: string) => read
   return (name) => byNeed.get(name)?.map(({ id }) => id) ?? [];
 }
 
-function dependencyFinder(view: ClusterView, machines: Machines): (step: Step) => Dependency[] {
-  const idle = idleNodes(view);
+function dependencyFinder(
+  view: ClusterView,
+  idle: IdleNodes,
+  machines: Machines,
+): (step: Step) => Dependency[] {
   const known = new Map<string, Dependency>();
   return (step) => [
     known.getOrInsertComputed(`${step.isOnAllNodes} ${step.demand.key}`, () =>

@@ -16,7 +16,7 @@ import { outcomeEffects } from "./outcome-effects.ts";
 import { ownerEffects } from "./owner-effects.ts";
 import { type Edit, effectOn } from "./run-effect.ts";
 import { type Effects, timeEffects, timesOfRemoval } from "./time-effects.ts";
-import { unplaceableJobs } from "./unplaceable-jobs.ts";
+import { strandedRun, strandedRunOfRemoved, unplaceableJobs } from "./unplaceable-jobs.ts";
 import { unusableMachines } from "./unusable-machines.ts";
 import { waitingEffects } from "./waiting-effects.ts";
 
@@ -47,6 +47,7 @@ export function editEffects(view: ClusterView, request: Request): Required<Effec
     const passed = timesOfRemoval(view, { ...created.after, principal }, now);
     const warnings = [
       ...passed,
+      ...strandedRunOfRemoved(view, body, principal),
       ...exceptedMonths(created, []),
       ...shortKeep(created),
       ...outcomes,
@@ -66,6 +67,7 @@ export function editEffects(view: ClusterView, request: Request): Required<Effec
       ...waitingEffects(edit),
       ...dependentEffects(edit),
       ...leftRunning(edit),
+      ...strandedRun(edit),
       ...keepEffects(view, before, { keep: body.order, now }),
       ...(before.paused && body.paused === null ? [staysPaused(before)] : []),
       ...outcomes,

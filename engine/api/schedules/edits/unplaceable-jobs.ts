@@ -1,11 +1,15 @@
 import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
 import { missingWorker } from "../../../scheduler/missing-worker.ts";
-import { unmetDemands } from "../../../scheduler/unmet-demands.ts";
+import { strandedJobs, strandedText } from "../../../scheduler/stranded-jobs.ts";
+import { idleNodes, unmetDemands } from "../../../scheduler/unmet-demands.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import { workersOf } from "../../../state/nodes/personal-workers.ts";
 import { type Claim, GPU } from "../../../state/resources/claims.ts";
+import { removedHistory } from "../../../state/runs/run-history.ts";
+import { SCHEDULE_CHANGE } from "../../../state/schedules/changes/schedule-change.ts";
 import type { PutSchedule } from "../../../state/schedules/put-schedule.ts";
 import { type Demand, readDemand } from "../../../state/store/demand.ts";
+import type { Edit } from "./run-effect.ts";
 
 /** The jobs that no present node could run even if it were idle, grouped by the reason. */
 export function unplaceableJobs(
@@ -28,6 +32,34 @@ export function unplaceableJobs(
     const [claim] = jobs.flatMap((job) => job.claim ?? []).sort((a, b) => b.amount - a.amount);
     return { kind: "unplaceable", schedule, instants: [], message, claim };
   });
+}
+
+export function strandedRun({ view, after }: Pick<Edit, "view" | "after">): readonly RunEffect[] {
+  const [job] = strandedJobs(view, after, idleNodes(view));
+  if (job === undefined) return [];
+  const message = `schedule ${after.id}: later runs cannot start, because ${strandedText(job)}`;
+  return [{ kind: "unplaceable", schedule: after.id, instants: [], message }];
+}
+
+/** A new schedule continues the runs of a removed one with its name. */
+export function strandedRunOfRemoved(
+  view: ClusterView,
+  { name, order }: PutSchedule,
+  principal: string,
+): readonly RunEffect[] {
+  const history = removedHistory(view, name, principal);
+  const removed = history && view.index(SCHEDULE_CHANGE).of(history.id).at(-1)?.before;
+  if (!history || !removed) return [];
+  const { overlap, jobs } = order;
+  const after = {
+    ...removed,
+    overlap,
+    jobs,
+    principal,
+    createdIndex: history.createdIndex,
+    running: [],
+  };
+  return strandedRun({ view, after });
 }
 
 /** Each named resource is checked separately, because the caller may be about to set it. */
