@@ -60,7 +60,7 @@ export const MACHINE_MUTANTS: readonly Mutant[] = [
   }),
   mutant("MA10", "the prediction counts standbys as lost voters", {
     file: LOSSES,
-    find: ".length > voters.length",
-    replace: ".length > servers.length",
+    find: "count > voters.length",
+    replace: "count > servers.length",
   }),
 ];
