@@ -1,6 +1,7 @@
 import { assert } from "../../../../engine/lib/assert.ts";
 import { backgroundNote } from "../../../../engine/model/notes/background-note.ts";
 import { hereNote } from "../../../../engine/model/notes/here-notes.ts";
+import { NOTIFICATION } from "../../../../engine/state/notifications/notification.ts";
 import { node, specWith } from "../../../../engine/state/testing/test-cluster.ts";
 import {
   after,
@@ -95,6 +96,7 @@ const moveCursor: Scenario = (log) => {
 };
 
 const HERE = { here: "/srv", machine: "a,b", driver: "plain", artifacts: ["*.csv"] } as const;
+const RUNNING = { phase: "running", end: null, exitCode: null, finishedAt: null } as const;
 const PAIR = { array: { count: 2, maxParallel: 0, items: [], only: [], itemsFrom: "" } };
 
 const noteFilesAndProcesses: Scenario = (log) => {
@@ -121,6 +123,16 @@ const missFiles: Scenario = (log) => {
   schedule.run({ fetch: [touched] });
   assert(schedule.hasAlert("leftovers"), "a cursor that passes unchanged files raises an alert");
 
+  const older = { fetch: [{ detail: hereNote("older", ["a.csv"], 1) }] };
+  schedule.run();
+  schedule.rerun(older);
+  assert(!schedule.hasAlert("leftovers"), "the rerun of a success lacks no files");
+  schedule.run({ load: [FAILED] });
+  schedule.rerun(older);
+  assert(schedule.hasAlert("leftovers"), "the rerun of a failure may lack files");
+  schedule.run(older, { cause: "asked", previousResult: "1" });
+  assert(schedule.hasAlert("leftovers"), "a run from an earlier cursor may lack files");
+
   schedule.put({ jobs: [step("fetch", { ...HERE, ...RETRY, ...PAIR })] });
   schedule.fire();
   for (const exit of [touched, FAILED, {}]) runAttempt(log, schedule.readyJob, exit);
@@ -131,10 +143,9 @@ const interruptRuns: Scenario = (log) => {
   const nodeId = node(1);
   const lose = { kind: "mark-node", nodeId, liveness: "lost" } as const;
   const drain = { kind: "drain-node", nodeId, deadlineMillis: HOUR, message: "" } as const;
-  const running = { phase: "running", end: null, exitCode: null, finishedAt: null } as const;
   for (const [name, spec, report, stop, overlap] of [
-    ["asleep", { onLost: "wait" }, running, lose, "skip"],
-    ["interrupted", PAIR, running, lose, "queue"],
+    ["asleep", { onLost: "wait" }, RUNNING, lose, "skip"],
+    ["interrupted", PAIR, RUNNING, lose, "queue"],
     ["stopped", PAIR, {}, lose, "skip"],
     ["drained", PAIR, {}, drain, "skip"],
   ] as const) {
@@ -151,6 +162,29 @@ const interruptRuns: Scenario = (log) => {
   }
 };
 
+const hang: Scenario = (log) => {
+  const schedule = new RecordedSchedule(log, "hung", { jobs: [step("dump", HERE)] });
+  schedule.fire();
+  runAttempt(log, schedule.readyJob, RUNNING);
+  for (const isStuck of [false, true]) {
+    log.cluster.wait(DAY / 2);
+    schedule.fire();
+    assert(schedule.hasAlert("stuck") === isStuck, "a here job is stuck after a day");
+  }
+};
+
+const requestApproval: Scenario = (log) => {
+  const receivers = [{ to: "mailto:data@example.com", format: "", secret: "", output: 5 }] as const;
+  log.send({ kind: "set-default-receivers", receivers, mayUseAll: false });
+  const schedule = new RecordedSchedule(log, "approved", {
+    jobs: [step("send", { approve: "Send?" })],
+  });
+  schedule.fire();
+  const id = `${schedule.stored.running[0]}/approval/0`;
+  assert(log.cluster.state.records(NOTIFICATION).has(id), "a default receiver gets the request");
+  log.send({ kind: "set-default-receivers", receivers: [], mayUseAll: false });
+};
+
 /** Held cursors, empty runs, remarks, reminders and the cursors of backfills. */
 export const LEVEL_11_RUNS: readonly Scenario[] = [
   leaveOutSteps,
@@ -160,4 +194,6 @@ export const LEVEL_11_RUNS: readonly Scenario[] = [
   noteFilesAndProcesses,
   missFiles,
   interruptRuns,
+  hang,
+  requestApproval,
 ];
