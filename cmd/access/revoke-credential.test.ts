@@ -51,7 +51,7 @@ test.each([
 ])("revoking %s names the commands that end the remaining access", async (id, expected) => {
   const lines: string[] = [];
 
-  await revokeCredential(cluster, id, { env: {}, err: (text) => lines.push(text) });
+  await revokeCredential(cluster, id, { env: {}, err: (text) => lines.push(`${text}`) });
 
   const commands = lines.join("").match(/(?:certs|token|cluster) (?:revoke|leave) \w+/g) ?? [];
   expect(commands.join(", ")).toBe(expected);
