@@ -16,26 +16,31 @@ export function findMissingGroups(
 ): readonly Finding[] {
   if (user.uid === 0) return [];
   for (const directory of directories) {
-    const [root, id] = [dirname(directory), basename(directory)];
-    const current = currentTaskHost(root, id);
-    const host = readProcess(taskHosts(root, id).find((one) => one.directory === current)?.pid);
-    if (host.uid !== user.uid) continue;
-    const listed = runTool(["id", "-G", "--", user.name], process.env);
-    const groups = new Set([user.gid, ...(listed.ok ? listed.value.split(" ").map(Number) : [])]);
-    const missing = [...groups.difference(new Set(host.groups))];
-    if (missing.length === 0) continue;
-    const parent = readProcess(readProcess(agentPid(root, id) ?? undefined).parentPid);
-    const isManager = parent.isSystemd && parent.uid === user.uid;
-    const detail = `jobs with --here lack these groups of ${user.name}: ${missing.map(groupName).join(", ")}`;
-    if (isManager && missing.some((gid) => !parent.groups.includes(gid))) {
-      const fix = `reboot, or restart that manager and all its services: sudo systemctl restart user@${user.uid}`;
-      return [warning("groups", `${detail}; your systemd manager started without them`, fix)];
-    }
-    const dir = `--dir ${shellWord(directory)}`;
-    const fix = `log in again, and when no job is running: nl node stop ${dir} && nl node start ${dir}`;
-    return [warning("groups", `${detail}; the node started without them`, fix)];
+    const finding = checkNode(directory, user);
+    if (finding !== null) return [finding];
   }
   return [];
+}
+
+function checkNode(directory: string, user: ReturnType<typeof ownUser>): Finding | null {
+  const [root, id] = [dirname(directory), basename(directory)];
+  const current = currentTaskHost(root, id);
+  const host = readProcess(taskHosts(root, id).find((one) => one.directory === current)?.pid);
+  if (host.uid !== user.uid) return null;
+  const listed = runTool(["id", "-G", "--", user.name], process.env);
+  const groups = new Set([user.gid, ...(listed.ok ? listed.value.split(" ").map(Number) : [])]);
+  const missing = [...groups.difference(new Set(host.groups))];
+  if (missing.length === 0) return null;
+  const parent = readProcess(readProcess(agentPid(root, id) ?? undefined).parentPid);
+  const isManager = parent.isSystemd && parent.uid === user.uid;
+  const detail = `jobs with --here lack these groups of ${user.name}: ${missing.map(groupName).join(", ")}`;
+  if (isManager && missing.some((gid) => !parent.groups.includes(gid))) {
+    const fix = `reboot, or restart that manager and all its services: sudo systemctl restart user@${user.uid}`;
+    return warning("groups", `${detail}; your systemd manager started without them`, fix);
+  }
+  const dir = `--dir ${shellWord(directory)}`;
+  const fix = `log in again, and when no job is running: nl node stop ${dir} && nl node start ${dir}`;
+  return warning("groups", `${detail}; the node started without them`, fix);
 }
 
 /** A process that does not exist has no ids. */

@@ -18,9 +18,11 @@ export async function followNodes(
   const spec = job?.spec;
   if (!listed.ok || !spec?.array?.items.length) return code;
   const chosen = new Set(spec.array.items);
-  for (const { id, drain, owner } of listed.value.nodes.filter(({ id }) => !chosen.has(id))) {
-    // A personal worker is meant only for its owner's jobs with `here`.
-    if (owner && (owner !== job?.principal || !spec.here)) continue;
+  // A personal worker is meant only for its owner's jobs with `here`.
+  const meant = listed.value.nodes.filter(
+    ({ owner }) => !owner || (owner === job?.principal && spec.here),
+  );
+  for (const { id, drain } of meant.filter(({ id }) => !chosen.has(id))) {
     if (drain === undefined && spec.require.length > 0) continue;
     const why = drain === undefined ? "it cannot run this job" : "it is draining";
     world.err(`nl: ${cleanLine(id)} was left out: ${why}\n`);

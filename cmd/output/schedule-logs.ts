@@ -34,13 +34,17 @@ export async function wholeSchedule(
     const hint = "list schedules with nl schedule ls; for a job, omit --all";
     throw new UsageError(`--all reads the runs of a schedule, and none is named ${name}`, hint);
   }
-  const hasAllAttempts = invocation.text("attempt") === "all";
-  if (isAll && hasAllAttempts) return name;
-  const flags = [!isAll && "--all", !hasAllAttempts && "--attempt all"].filter(Boolean).join(" ");
-  const remedy = follows ? `replace --follow with ${flags}` : `add ${flags}`;
+  const missing = missingFlags(invocation);
+  if (missing === "") return name;
+  const remedy = follows ? `replace --follow with ${missing}` : `add ${missing}`;
   world.err(`nl: this is one run of ${name}; for all its runs, ${remedy}\n`);
   return null;
 }
+
+const missingFlags = (invocation: CommandContext["invocation"]): string =>
+  [!invocation.isSet("all") && "--all", invocation.text("attempt") !== "all" && "--attempt all"]
+    .filter(Boolean)
+    .join(" ");
 
 /** The runs of a removed schedule can still be read. */
 async function isKnown(client: Client, name: string): Promise<boolean> {

@@ -17,9 +17,28 @@ const BACKUP_PIPES = [
 
 /** The warnings about one job or schedule of a file. `parameters` are the names that it may use. */
 export function valueWarnings(job: Fields, parameters: ReadonlySet<string>): FieldWarning[] {
-  const { env, approve, result, artifacts, command, notify } = job;
-  const warnings = variableWarnings(mapping(env), parameters);
+  const { approve, result, notify } = job;
+  const warnings = unexpandedWarnings(job, parameters);
   const warn = (sentence: string, ...field: string[]) => warnings.push({ field, sentence });
+  if (notify === null || (Array.isArray(notify) && notify.length === 0)) {
+    warn("an empty list does not turn off default receivers; for that, write none", "notify");
+  }
+  const has = (...fields: readonly string[]): boolean => fields.some((field) => field in job);
+  if (approve && result && !has("run", "command", "type")) {
+    warn("an approval without a command has no result, so the step will fail", "result");
+  }
+  const isDeliveredOnly = has("webhook") && !has("cron", "every", "at", "needs");
+  if (isDeliveredOnly && /queue|skip|replace/.test(String(job["overlap"]))) {
+    warn("deliveries ignore it; to run them in turn, use one job with concurrency", "overlap");
+  }
+  return warnings;
+}
+
+/** Text that a shell would expand, in fields that no shell reads. */
+function unexpandedWarnings(job: Fields, parameters: ReadonlySet<string>): FieldWarning[] {
+  const { env, approve, result, artifacts, command } = job;
+  const warnings = variableWarnings(mapping(env), parameters);
+  const warn = (sentence: string, field: string) => warnings.push({ field: [field], sentence });
   const inQuestion = variableIn(String(approve), parameters);
   if (inQuestion !== undefined)
     warn(`${inQuestion} stays text; only parameters are filled in`, "approve");
@@ -32,17 +51,6 @@ export function valueWarnings(job: Fields, parameters: ReadonlySet<string>): Fie
   for (const [field, paths] of Object.entries({ result, artifacts, command })) {
     if (![paths].flat().some((path) => /^~(?:\/|$)/.test(String(path)))) continue;
     warn("~ stays text, because no shell reads this field; write the whole path", field);
-  }
-  if (notify === null || (Array.isArray(notify) && notify.length === 0)) {
-    warn("an empty list does not turn off default receivers; for that, write none", "notify");
-  }
-  const has = (...fields: readonly string[]): boolean => fields.some((field) => field in job);
-  if (approve && result && !has("run", "command", "type")) {
-    warn("an approval without a command has no result, so the step will fail", "result");
-  }
-  const isDeliveredOnly = has("webhook") && !has("cron", "every", "at", "needs");
-  if (isDeliveredOnly && /queue|skip|replace/.test(String(job["overlap"]))) {
-    warn("deliveries ignore it; to run them in turn, use one job with concurrency", "overlap");
   }
   return warnings;
 }

@@ -3,6 +3,7 @@ import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
 import { assert } from "../../lib/assert.ts";
 import { err, ok } from "../../lib/result.ts";
 import { NEEDS_LEVEL } from "../../model/feature-level.ts";
+import type { UnixMillis } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
 import { runTimes } from "../../state/jobs/run-times.ts";
@@ -15,7 +16,7 @@ import { historyKey, RUN_HISTORY } from "../../state/runs/run-history.ts";
 import { jobsOfRun } from "../../state/runs/run-jobs.ts";
 import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
 import { unknownSchedule } from "../../state/schedules/rejection.ts";
-import { SCHEDULE } from "../../state/schedules/schedule.ts";
+import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { needsLevel } from "../access/errors.ts";
 import { getFlow } from "../flows/flows.ts";
 import { displayState } from "../history/job-times.ts";
@@ -50,9 +51,8 @@ export const getRun: Handler<"getRun"> = async (context, caller, { name, date })
   const found = findRun(view, source, wanted);
   if (!found.ok) return found;
   const at = found.value;
-  const isWaiting = schedule !== undefined && waitingTimes(schedule).includes(at);
   const about = {
-    waiting: isWaiting ? waitingRun(view, schedule, at) : undefined,
+    waiting: runIfWaiting(view, schedule, at),
     date: dateOfRun(view, source, at),
     mayBeAmbiguous: mayBeAmbiguous(view, source, wanted),
     newerFilesDate: newerFilesDate(view, source, wanted.date),
@@ -93,6 +93,15 @@ export const cancelWaitingRun: Handler<"cancelWaitingRun"> = async (context, cal
   const body = { kind: "cancel-waiting-run", ...request, mayChangeAny } as const;
   return proposeOne(context, caller, { body, subject });
 };
+
+function runIfWaiting(
+  view: ClusterView,
+  schedule: Schedule | undefined,
+  at: UnixMillis,
+): ReturnType<typeof waitingRun> | undefined {
+  const isWaiting = schedule !== undefined && waitingTimes(schedule).includes(at);
+  return isWaiting ? waitingRun(view, schedule, at) : undefined;
+}
 
 function withRecordedState(
   view: ClusterView,

@@ -49,15 +49,17 @@ export function scheduleLosses(view: ClusterView, machines: Machines): ScheduleL
   const byMachine: NamesByMachine = new Map();
   for (const schedule of active) {
     const { id, principal } = schedule;
-    if (!ownerRights(view, principal).maySubmit) reasons.set(id, ownerReason(principal));
-    for (const reason of invalidNeeds(view, schedule)) reasons.getOrInsert(id, reason);
-    for (const reason of unusableSecrets(view, schedule)) reasons.getOrInsert(id, reason);
-    for (const dependency of stepsOf(schedule).flatMap(dependenciesOf)) {
-      if (dependency.reason !== "") reasons.getOrInsert(schedule.id, dependency.reason);
-      for (const machine of dependency.machines) addName(byMachine, machine, schedule.id);
-    }
-    for (const job of strandedJobs(view, schedule, idle))
-      reasons.getOrInsert(id, strandedText(job));
+    const dependencies = stepsOf(schedule).flatMap(dependenciesOf);
+    const reason = [
+      ...(ownerRights(view, principal).maySubmit ? [] : [ownerReason(principal)]),
+      ...invalidNeeds(view, schedule),
+      ...unusableSecrets(view, schedule),
+      ...dependencies.map((one) => one.reason),
+      ...strandedJobs(view, schedule, idle).map(strandedText),
+    ].find((text) => text !== "");
+    if (reason !== undefined) reasons.set(id, reason);
+    for (const machine of dependencies.flatMap((one) => one.machines))
+      addName(byMachine, machine, id);
   }
   return withDependents(active, reasons, byMachine);
 }

@@ -89,7 +89,7 @@ function concludeWork(applying: Applying, run: ScheduledRun, result: RunResult):
   }
   const afterWork = emptyAfterWork(steps, run.isEmpty === true);
   const files = withRepeatedFiles(state, { run, jobs: result.jobs }, fileRemarks(state, result));
-  const resumed = run.carry === undefined ? [] : files.filter(isAboutResumed);
+  const resumed = files.filter((one) => run.carry !== undefined && isAboutResumed(one));
   const obstacles = run.isEmpty
     ? listOf(partial ?? afterWork)
     : [...obstaclesOf(state, run, steps), ...resumed];

@@ -1,7 +1,7 @@
 import { utcTime } from "../../lib/local-time.ts";
 import { type HereNoteKind, namesInNote } from "../../model/notes/here-notes.ts";
 import { type Remark, remark } from "../../model/notes/run-remarks.ts";
-import type { ClusterView } from "../cluster-state.ts";
+import type { ClusterView, Job } from "../cluster-state.ts";
 import { retriesOf } from "../jobs/run-times.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { lineageOf } from "../lineage/find-lineage.ts";
@@ -42,30 +42,31 @@ function hereRemarks(view: ClusterView, { jobs }: RunResult): readonly Remark[] 
   const firstId = (id: string): string => lineageOf(view, id).first.id;
   const after = stored.flatMap(({ spec }) => specOf(spec).after.map(({ job }) => job));
   const followed = new Set([...new Set(after)].map(firstId));
-  return collecting.flatMap((job) => {
-    const { name, array } = specOf(job.spec);
-    const tasks = tasksOf(view, job).filter(({ id }) => view.attemptsOf(id).at(-1)?.detail);
-    const namesOf = (kind: HereNoteKind, among = tasks): string | undefined =>
-      among
-        .values()
-        .map(({ id }) => namesInNote(view.attemptsOf(id).at(-1)?.detail ?? "", kind))
-        .find(Boolean);
-    const older = array === null && followed.has(firstId(job.id)) && namesOf("older");
-    const files = [namesOf("touched"), older].filter(Boolean).join(", ") || namesOf("unwritten");
-    // A file that a failed attempt has moved in looks like an old one whose mode was changed.
-    const isRerun = firstId(job.id) !== job.id;
-    const repeated = tasks.filter((one) => isRerun || retriesOf(view, one) > 0);
-    const moved =
-      namesOf("touched", repeated) ??
-      (!namesOf("older", repeated) && namesOf("unwritten", repeated));
-    const links = namesOf("link");
-    const resumed = namesOf("resumed");
-    return [
-      ...(resumed ? [remark("resumed-files", name, resumed)] : []),
-      ...(files ? [remark(moved ? "moved-files" : "unchanged-files", name, files)] : []),
-      ...(links ? [remark("unfollowed-link", name, links)] : []),
-    ];
-  });
+  return collecting.flatMap((job) => stepRemarks(view, job, followed.has(firstId(job.id))));
+}
+
+function stepRemarks(view: ClusterView, job: Job, isFollowed: boolean): readonly Remark[] {
+  const { name, array } = specOf(job.spec);
+  const tasks = tasksOf(view, job).filter(({ id }) => view.attemptsOf(id).at(-1)?.detail);
+  const namesOf = (kind: HereNoteKind, among = tasks): string | undefined =>
+    among
+      .values()
+      .map(({ id }) => namesInNote(view.attemptsOf(id).at(-1)?.detail ?? "", kind))
+      .find(Boolean);
+  const older = array === null && isFollowed && namesOf("older");
+  const files = [namesOf("touched"), older].filter(Boolean).join(", ") || namesOf("unwritten");
+  // A file that a failed attempt has moved in looks like an old one whose mode was changed.
+  const isRerun = lineageOf(view, job.id).first.id !== job.id;
+  const repeated = tasks.filter((one) => isRerun || retriesOf(view, one) > 0);
+  const moved =
+    namesOf("touched", repeated) ?? (!namesOf("older", repeated) && namesOf("unwritten", repeated));
+  const links = namesOf("link");
+  const resumed = namesOf("resumed");
+  return [
+    ...(resumed ? [remark("resumed-files", name, resumed)] : []),
+    ...(files ? [remark(moved ? "moved-files" : "unchanged-files", name, files)] : []),
+    ...(links ? [remark("unfollowed-link", name, links)] : []),
+  ];
 }
 
 /**

@@ -20,16 +20,16 @@ export function timesOfLastArtifacts(
     view.index(EARLIER_SUCCESS).of(schedule),
   ];
   const steps = scheduledSpecs(schedule.jobs).filter(({ spec }) => spec.artifacts.length > 0);
-  const wanted = new Map(steps.map(({ spec }) => [spec.name, count]));
+  const wanted = new Map(count > 0 ? steps.map(({ spec }) => [spec.name, count]) : []);
   const times = new Set<UnixMillis>();
   for (let at = withFiles.before(Infinity); at && wanted.size > 0; at = withFiles.before(at)) {
     const time = at;
     if (!indexes.some(({ succeeded }) => succeeded.before(time + 1) === time)) continue;
     const jobs = [...(byTime.get(time) ?? [])].flatMap((id) => view.jobs.get(id) ?? []);
     const completed = jobs.filter(({ state }) => state === "completed");
-    for (const name of new Set(completed.map(({ spec }) => specOf(spec).name))) {
-      const left = wanted.get(name) ?? 0;
-      if (left > 0) times.add(time);
+    const names = new Set(completed.map(({ spec }) => specOf(spec).name));
+    for (const [name, left] of [...wanted].filter(([step]) => names.has(step))) {
+      times.add(time);
       if (left > 1) wanted.set(name, left - 1);
       else wanted.delete(name);
     }

@@ -18,13 +18,9 @@ export function skipRemark(
   const needs = (dependent.needs ?? []).flatMap((name) => view.records(SCHEDULE).get(name) ?? []);
   const cause = needs.find(({ id }) => id === needed?.schedule);
   if (cause === undefined) return undefined;
+  if (excuse?.isExcepted && !losesOtherDays(view, dependent, cause)) return undefined;
+  if (excuse?.isExcepted || !isPolling(view, cause)) return remark("absent-need", cause.id);
   const doneAt = lastSuccess(view, dependent)?.at ?? 0;
-  if (excuse?.isExcepted) {
-    const isRare = (dependent.nextAt ?? Infinity) - dependent.lastAt > HOLIDAY_WAIT_MILLIS;
-    const losesOtherDays = isRare && (lastSuccess(view, cause)?.at ?? 0) > doneAt;
-    return losesOtherDays ? remark("absent-need", cause.id) : undefined;
-  }
-  if (!isPolling(view, cause)) return remark("absent-need", cause.id);
   const hasNewWork = (one: Schedule): boolean => {
     // The skip does not wait for the other needs, but only a poll can still turn out empty.
     const [latest] = isPolling(view, one) ? [] : runsBefore(view, one);
@@ -36,4 +32,10 @@ export function skipRemark(
   const run = needed?.at ? runAt(view, cause, needed.at) : undefined;
   const mayLackWork = run !== undefined && hasFailed(run) && run.carry === undefined;
   return mayLackWork ? remark("failed-need", cause.id, utcTime(run.at)) : undefined;
+}
+
+/** Whether the need has work that the dependent will not follow within a few days. */
+function losesOtherDays(view: ClusterView, dependent: Schedule, need: Schedule): boolean {
+  const isRare = (dependent.nextAt ?? Infinity) - dependent.lastAt > HOLIDAY_WAIT_MILLIS;
+  return isRare && (lastSuccess(view, need)?.at ?? 0) > (lastSuccess(view, dependent)?.at ?? 0);
 }

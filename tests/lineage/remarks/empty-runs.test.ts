@@ -183,10 +183,11 @@ test.each([
   let reported = "";
 
   for (const [index, day] of days.split(" ").entries()) {
-    for (const hour of [7, 9, 10, 17]) {
+    const skipTo = (hour: number) =>
       load.skipToHour(24 * index + hour, { load: day.split(",").includes(`${hour}`) ? 0 : EMPTY });
-      if (hour === 9) reported += load.alerts() === "" ? "." : "x";
-    }
+    [7, 9].forEach(skipTo);
+    reported += load.alerts() === "" ? "." : "x";
+    [10, 17].forEach(skipTo);
   }
 
   expect(reported).toBe(expected);
