@@ -17,6 +17,7 @@ const DETECTORS: Readonly<Record<string, string>> = {
   C11: "stored-values",
   C17: "rare-histories",
   C18: "rare-histories",
+  C32: "polls",
 };
 
 const mutant = (id: string, what: string, ...edits: readonly Edit[]): Mutant => ({

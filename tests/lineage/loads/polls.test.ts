@@ -135,6 +135,15 @@ test("empty runs displace no run from keep, and go after the cluster's period", 
   expect(jobs.length).toBeLessThan(2 + 10);
 });
 
+test("failed runs displace no success from keep, even one without artifacts", async () => {
+  const poll = await Poll.create({ every: "1d", keep: 2 });
+
+  poll.run(["1", "2", "3", ...Array(20).fill(FAILED)], DAY);
+
+  const jobs = [...poll.nl.state.jobs.values()];
+  expect(jobs.filter(({ state }) => state === "completed")).toHaveLength(2);
+});
+
 test("an empty run ends failing, but not no_success_for", async () => {
   const poll = await Poll.create({ alert: { no_success_for: "2m", failing: true } });
   const alerts = async () => (await poll.get()).alerts.map(({ kind }) => kind).sort();
