@@ -16,7 +16,7 @@ import { valueId, valueText } from "./carried-value.ts";
 import { canStoreResult, finishCarrying } from "./carry.ts";
 import { receivedRemarks, storedRemarks } from "./cursor-remarks.ts";
 import { pollsOf } from "./empty-flow.ts";
-import { fileRemarks, withPassedFiles } from "./file-remarks.ts";
+import { fileRemarks, possibleOmissions, withPassedFiles } from "./file-remarks.ts";
 import {
   emptyAfterWork,
   firstOutOfDate,
@@ -88,7 +88,9 @@ function concludeWork(applying: Applying, run: ScheduledRun, result: RunResult):
     return restored(success, run, [...partly, ...retriedReruns(state, steps)]);
   }
   const afterWork = emptyAfterWork(steps, run.isEmpty === true);
-  const files = withRepeatedFiles(state, { run, jobs: result.jobs }, fileRemarks(state, result));
+  const possible = possibleOmissions(state, result);
+  const found = [...fileRemarks(state, result), ...possible];
+  const files = withRepeatedFiles(state, { run, jobs: result.jobs }, found);
   const resumed = files.filter((one) => run.carry !== undefined && isAboutResumed(one));
   const obstacles = run.isEmpty
     ? listOf(partial ?? afterWork)
@@ -105,7 +107,8 @@ function concludeWork(applying: Applying, run: ScheduledRun, result: RunResult):
       steps.filter(({ status }) => status === "completed"),
     ),
     ...storedRemarks(state, carried, { carrier, steps }),
-    ...withPassedFiles(state, carried, files),
+    // A possible omission stays only if one of the two checks has replaced it.
+    ...withPassedFiles(state, carried, files).filter((one) => !possible.includes(one)),
     ...received,
   ]);
 }

@@ -13,7 +13,7 @@ import { hasStarted } from "./run-state.ts";
 import type { ScheduledRun } from "./scheduled-run.ts";
 
 export const fileRemarks = (view: ClusterView, result: RunResult): readonly Remark[] => [
-  ...hereRemarks(view, result),
+  ...hereSteps(view, result).flatMap((step) => stepRemarks(view, step)),
   ...unmatchedRemarks(view, result),
 ];
 
@@ -31,21 +31,43 @@ function unmatchedRemarks(view: ClusterView, { jobs, isEmpty }: RunResult): read
 }
 
 /**
- * The matches that the `here` steps of a run did not keep, or kept from a failed attempt. Older files
- * count only if a step follows, because a directory of dated dumps always has some, and so does that
- * of an array.
+ * The files that a `here` array found at its start. Its later elements may have written them again, so
+ * they are reported only if earlier work went wrong.
  */
-function hereRemarks(view: ClusterView, { jobs }: RunResult): readonly Remark[] {
+export const possibleOmissions = (view: ClusterView, result: RunResult): readonly Remark[] =>
+  hereSteps(view, result).flatMap(({ job, isFollowed }) => {
+    const { name, array } = specOf(job.spec);
+    const older = array !== null && isFollowed && olderFiles(view, job);
+    return older ? remark("unchanged-files", name, older) : [];
+  });
+
+/** In an array, only the first element can tell old files from those of the other elements. */
+export function olderFiles(view: ClusterView, job: Job): string | undefined {
+  const [first = job] = tasksOf(view, job)
+    .filter(({ state }) => state === "completed")
+    .sort((a, b) => (a.run?.startedAt ?? 0) - (b.run?.startedAt ?? 0));
+  const names = namesInNote(view.attemptsOf(first.id).at(-1)?.detail ?? "", "older");
+  return names && first !== job ? `${names}, unless a later element wrote them` : names;
+}
+
+type HereStep = { readonly job: Job; readonly isFollowed: boolean };
+
+/** The steps that collect artifacts from a directory of the host. */
+function hereSteps(view: ClusterView, { jobs }: RunResult): readonly HereStep[] {
   const stored = jobs.filter((job) => job !== undefined);
   const collecting = stored.filter(({ spec }) => specOf(spec).here && specOf(spec).artifacts[0]);
   if (collecting.length === 0) return [];
   const firstId = (id: string): string => lineageOf(view, id).first.id;
   const after = stored.flatMap(({ spec }) => specOf(spec).after.map(({ job }) => job));
   const followed = new Set([...new Set(after)].map(firstId));
-  return collecting.flatMap((job) => stepRemarks(view, job, followed.has(firstId(job.id))));
+  return collecting.map((job) => ({ job, isFollowed: followed.has(firstId(job.id)) }));
 }
 
-function stepRemarks(view: ClusterView, job: Job, isFollowed: boolean): readonly Remark[] {
+/**
+ * The matches that a step did not keep, or kept from a failed attempt. Older files count only if a step
+ * follows, because a directory of dated dumps always has some.
+ */
+function stepRemarks(view: ClusterView, { job, isFollowed }: HereStep): readonly Remark[] {
   const { name, array } = specOf(job.spec);
   const tasks = tasksOf(view, job).filter(({ id }) => view.attemptsOf(id).at(-1)?.detail);
   const namesOf = (kind: HereNoteKind, among = tasks): string | undefined =>

@@ -1,8 +1,9 @@
-import { namesInNote } from "../../model/notes/here-notes.ts";
 import type { Remark } from "../../model/notes/run-remarks.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { hasExitedEmpty } from "../flows/skip-step.ts";
 import { specOf } from "../jobs/spec-of.ts";
+import { olderFiles } from "./file-remarks.ts";
+import { tasksOf } from "./run-attempts.ts";
 import { historyKey } from "./run-history.ts";
 import type { RunResult } from "./run-result.ts";
 import { hasLeftOutStep, hasRemark } from "./run-state.ts";
@@ -40,13 +41,14 @@ function wasDelivered(view: ClusterView, { id }: ScheduledRun): boolean {
 function mayHaveWritten(view: ClusterView, { run, jobs }: Repetition, files: Remark): boolean {
   const isOfStep = (job: Job | undefined): boolean =>
     job !== undefined && specOf(job.spec).name === files.step;
-  const foundThemOld = ({ id }: Job): boolean =>
-    namesInNote(view.attemptsOf(id).at(-1)?.detail ?? "", "older") === files.cause;
+  const foundThemOld = (job: Job): boolean => olderFiles(view, job) === files.cause;
   const present = jobs.find(isOfStep);
   if (present === undefined) return false;
   // Unlike a backfill, a rerun does not take the files of an unsuccessful job for old ones.
-  const isResumed = ({ state, scheduled }: Job): boolean =>
-    state !== "completed" && scheduled?.runId === run.runId && foundThemOld(present);
+  const isResumed = (job: Job): boolean =>
+    tasksOf(view, job).every(({ state }) => state !== "completed") &&
+    job.scheduled?.runId === run.runId &&
+    foundThemOld(present);
   return [...(view.scheduledJobs(historyKey(run)).byTime.get(run.at) ?? [])]
     .flatMap((id) => view.jobs.get(id) ?? [])
     .filter(isOfStep)

@@ -1,4 +1,4 @@
-import { expect, test } from "bun:test";
+import { describe, expect, test } from "bun:test";
 import { rerunFlow } from "../../../engine/api/flows/rerun-flow.ts";
 import { type HereNoteKind, hereNote } from "../../../engine/model/notes/here-notes.ts";
 import { RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";
@@ -18,12 +18,13 @@ const leavingOut = (kind: HereNoteKind, ...names: string[]): Script => ({
 });
 const [FIRST, SECOND] = [leavingOut("older", "0.csv"), leavingOut("older", "0.csv", "1.csv")];
 
-const rerunFrom = (fromSteps: string[]) => async (load: ScriptedLoad, script: Script) => {
+const rerun = (fields: object) => async (load: ScriptedLoad, script: Script) => {
   const ids = { flow: load.run().flowId ?? "", newFlowId: load.cluster.newId() };
-  const request = RerunFlowRequest.fromPartial({ ...ids, options: { fromSteps } });
+  const request = RerunFlowRequest.fromPartial({ ...ids, ...fields });
   successOf(await rerunFlow(load.cluster.context, ALICE, request));
   load.settle(script);
 };
+const rerunFrom = (fromSteps: string[]) => rerun({ options: { fromSteps } });
 const backfill = (load: ScriptedLoad, script: Script) => load.backfill(1, 1, script);
 
 test.each([
@@ -78,4 +79,68 @@ test("a run from a cursor that a user has set raises an alert for unchanged file
 
   load.passHours(1, SECOND);
   expect(load.alerts()).toBe("");
+});
+
+const createArrayLoad = () =>
+  ScriptedLoad.create({
+    jobs: { fetch: { ...fetch, array: 2 }, write: { ...CARRY, after: "fetch" } },
+  });
+const finding = (...names: string[]) => ({
+  exitCode: 0,
+  detail: hereNote("older", names, names.length),
+});
+/** The second element always finds the file of the first one. */
+const IN_EMPTY_DIRECTORY: Script = { fetch: [0, finding("a1.csv")], write: "1" };
+const AFTER_ONE_RUN: Script = {
+  fetch: [finding("a1.csv"), finding("a1.csv", "a2.csv")],
+  write: "2",
+};
+const nextRun = async (load: ScriptedLoad, script: Script) => load.passHours(1, script);
+
+describe.each([
+  ["the next run", nextRun],
+  ["a full rerun", rerunFrom([])],
+  ["a backfill", backfill],
+])("with an array, %s", (_, repeat) => {
+  test.each([
+    ["a failed load", { write: FAILED }],
+    ["a failed element", { fetch: [0, FAILED] }],
+  ])("raises an alert for the files of %s", async (_, failure) => {
+    const load = await createArrayLoad();
+    load.passHours(1, { ...IN_EMPTY_DIRECTORY, ...failure });
+
+    await repeat(load, AFTER_ONE_RUN);
+
+    expect(load.alerts()).toMatch(/^leftovers: .* missing files: .*fetch .* a1.csv/);
+  });
+
+  test("raises none for the files of its own elements", async () => {
+    const load = await createArrayLoad();
+    load.passHours(1, { ...IN_EMPTY_DIRECTORY, write: FAILED });
+
+    await repeat(load, IN_EMPTY_DIRECTORY);
+
+    expect([load.cursor, ...load.alerted]).toEqual(["1"]);
+  });
+});
+
+test("the old files of an array cause no remark after a success", async () => {
+  const load = await createArrayLoad();
+  load.passHours(1, IN_EMPTY_DIRECTORY);
+
+  load.passHours(1, AFTER_ONE_RUN);
+
+  expect([load.text(), ...load.alerted]).toEqual(["completed"]);
+});
+
+test.each([
+  ["first", [FAILED, finding("0.csv")]],
+  ["last", [finding("0.csv"), FAILED]],
+])("a rerun of only the %s element raises no alert for old files", async (_, ends) => {
+  const load = await createArrayLoad();
+  load.passHours(1, { fetch: ends });
+
+  await rerun({ onlyFailed: true })(load, { fetch: finding("0.csv", "a1.csv"), write: "1" });
+
+  expect([load.tasks.length, load.cursor, ...load.alerted]).toEqual([2, "1"]);
 });
