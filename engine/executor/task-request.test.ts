@@ -49,12 +49,11 @@ test.each<[string, Situation]>([
   expect(backlogOf({ ...situation, attempt: { ahead: "queued" } })).toBeUndefined();
 });
 
+// The other element collects nothing while it starts or ends, and a rerun can replace its artifacts.
 test.each([
-  ["completed meanwhile", { startedAt: 3_000, finishedAt: 5_000 }, [2_000, 6_000, 8_000]],
-  ["is still running", { startedAt: 3_000 }, [2_000]],
-  ["failed", { startedAt: 3_000, finishedAt: 5_000, exitCode: 1 }, [2_000, 4_000, 6_000, 8_000]],
-  ["started afterwards", { startedAt: 8_001 }, [2_000, 4_000, 6_000, 8_000]],
-])("a retry resumes the files that no other element collects, if one %s", (_, other, resumed) => {
+  ["completed meanwhile", { startedAt: 3_000, finishedAt: 5_000 }],
+  ["is still running", { startedAt: 3_000 }],
+])("a retry resumes all files of its failed attempt, although another element %s", (_, other) => {
   const cluster = new TestCluster({ nodes: 1, featureLevel: FEATURE_LEVEL });
   const array = { count: 2, maxParallel: 0, items: [], only: [], itemsFrom: "" };
   cluster.submit(1, { array, here: "/data", machine: "a", driver: "plain", artifacts: ["*.csv"] });
@@ -83,5 +82,5 @@ test.each([
 
   const isResumed = (at: number) =>
     periods?.some(({ from, to }) => from <= START + at && START + at <= to);
-  expect([2_000, 4_000, 6_000, 8_000].filter(isResumed)).toEqual([...resumed]);
+  expect([500, 2_990, 4_000, 4_990, 9_000].filter(isResumed)).toEqual([2_990, 4_000, 4_990]);
 });
