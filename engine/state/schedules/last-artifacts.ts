@@ -1,18 +1,51 @@
 import type { UnixMillis } from "../../model/ids.ts";
-import type { ClusterView } from "../cluster-state.ts";
+import { type HereNoteKind, namesInNote } from "../../model/notes/here-notes.ts";
+import type { ClusterView, Job } from "../cluster-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
-import { EARLIER_SUCCESS, SCHEDULED_RUN } from "../runs/scheduled-run.ts";
+import { runAt } from "../runs/read-runs.ts";
+import { EARLIER_SUCCESS, SCHEDULED_RUN, type ScheduledRun } from "../runs/scheduled-run.ts";
 import type { Schedule } from "./schedule.ts";
 import { scheduledSpecs } from "./start-run.ts";
 
+const MISSING: readonly HereNoteKind[] = ["unmatched", "unwritten"];
+
 /**
- * For each step with artifacts, the times of the last `count` successes in which it has completed.
- * `keep` retains them, so that runs which leave out a dump displace no dump. Apply must not call it.
+ * For each step with artifacts, the times of the last `count` successes in which it has completed, and
+ * of the last `count` in which every pattern had a file. Apply must not call it.
+ *
+ * `keep` retains both, because a pattern can be optional. For example, with `keep: 1`, a step writes its
+ * dump on Monday, exits with 0 but writes none on Tuesday, and is left out on Wednesday. All three stay.
  */
 export function timesOfLastArtifacts(
   view: ClusterView,
   schedule: Schedule,
   count: number,
+): ReadonlySet<UnixMillis> {
+  const hasAllFiles = (job: Job, at: UnixMillis): boolean =>
+    !lacksFiles(job, runAt(view, schedule, at));
+  return new Set(
+    [() => true, hasAllFiles].flatMap((accepts) => [
+      ...lastTimes(view, schedule, { count, accepts }),
+    ]),
+  );
+}
+
+/** Only the remark covers the elements of an array. */
+const lacksFiles = (job: Job, run: ScheduledRun | undefined): boolean =>
+  MISSING.some((kind) => namesInNote(job.run?.detail ?? "", kind)) ||
+  (run?.remarks ?? []).some(
+    ({ kind, step }) => kind === "unmatched-artifacts" && step === specOf(job.spec).name,
+  );
+
+type Selection = {
+  readonly count: number;
+  readonly accepts: (job: Job, at: UnixMillis) => boolean;
+};
+
+function lastTimes(
+  view: ClusterView,
+  schedule: Schedule,
+  { count, accepts }: Selection,
 ): ReadonlySet<UnixMillis> {
   const { byTime, withFiles } = view.scheduledJobs(schedule);
   const indexes = [
@@ -26,7 +59,7 @@ export function timesOfLastArtifacts(
     const time = at;
     if (!indexes.some(({ succeeded }) => succeeded.before(time + 1) === time)) continue;
     const jobs = [...(byTime.get(time) ?? [])].flatMap((id) => view.jobs.get(id) ?? []);
-    const completed = jobs.filter(({ state }) => state === "completed");
+    const completed = jobs.filter((job) => job.state === "completed" && accepts(job, time));
     const names = new Set(completed.map(({ spec }) => specOf(spec).name));
     for (const [name, left] of [...wanted].filter(([step]) => names.has(step))) {
       times.add(time);

@@ -232,3 +232,20 @@ test.each([
   load.passHours(4);
   expect(stored()).toEqual([]);
 });
+
+test.each([
+  ["a job that matches nothing", {}, "unmatched"],
+  ["a job that finds only old files", {}, "unwritten"],
+  ["an array that matches nothing", { array: 2 }, "unmatched"],
+] as const)("%s displaces no dump from keep", async (_, fields, kind) => {
+  const load = await ScriptedLoad.create({ ...DOWNLOAD, ...fields, keep: 2 });
+  const stored = () =>
+    [1, 2, 3, 4, 5, 6, 7].filter((hour) => !runNotes(load.run(hour)).includes("jobs deleted"));
+  load.passHours(3);
+
+  load.passHours(9, { load: { exitCode: 0, detail: hereNote(kind, ["*.csv"], 1) } });
+  expect(stored()).toEqual([2, 3]);
+
+  load.passHours(4);
+  expect(stored()).toEqual([]);
+});
