@@ -10,7 +10,7 @@ import { ROLES, type Role } from "../../security/identity.ts";
 import { mayCall } from "../../security/roles.ts";
 import { LiveCluster, value } from "../testing/live-cluster.ts";
 import { ROWS, type Row, type Rpc } from "../testing/object-rows.ts";
-import { call, openChannel, type Reply } from "../testing/raw-calls.ts";
+import { decisionOn, openChannel, type Reply } from "../testing/raw-calls.ts";
 import { requestFields } from "../testing/request-fields.ts";
 import { Objects, PASSWORD } from "../testing/user-objects.ts";
 
@@ -132,7 +132,10 @@ describe.each(LEVELS)("at feature level %d", (holdLevel) => {
     const change = standing === "disabled" ? { role: "", disabled: true } : { role: standing };
     value(await root.setUser({ name: user, ...change }));
     const answers = await Promise.all(
-      rows.map(async (row, i) => ({ row, ...(await call(channel, row.rpc, requests[i] ?? {})) })),
+      rows.map(async (row, i) => ({
+        row,
+        ...(await decisionOn(channel, row.rpc, requests[i] ?? {})),
+      })),
     );
     channel.close();
     // A debug job idles until it is cancelled, and would keep a slot from later tests.

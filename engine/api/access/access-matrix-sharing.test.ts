@@ -17,7 +17,7 @@ import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
 import type { Role } from "../../security/identity.ts";
 import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
 import { ROWS, type Row, type Rpc } from "../testing/object-rows.ts";
-import { call, openChannel } from "../testing/raw-calls.ts";
+import { call, decisionOn, openChannel } from "../testing/raw-calls.ts";
 import { type Field, requestMessages } from "../testing/request-fields.ts";
 import { Objects, PASSWORD, PRIVATE_SPEC, scheduleOf } from "../testing/user-objects.ts";
 
@@ -122,6 +122,10 @@ const operationOf = ({ path }: Rpc): string => path.replace("/nl.v1.", "").repla
 /** The rows that name a job, flow or schedule as the object of their call. */
 const NAMING_ROWS = ROWS.filter(({ field }) => !/spec\.(upload|secrets|notify|array)/.test(field));
 
+const DENIED = ["forbidden", "job_conflict"];
+/** Any other error, such as an invalid request, says nothing about access. */
+const DECISIONS = [...DENIED, "", "wrong_state", "already_over"];
+
 async function answersTo(user: string, role: Role, team: string | undefined) {
   // One owner would reach the limit of schedules.
   const owner = `owner-${newJobId()}`;
@@ -132,12 +136,13 @@ async function answersTo(user: string, role: Role, team: string | undefined) {
   value(await root.setUser({ name: user, role }));
   const channel = await openChannel(cluster, user);
   const answers = await Promise.all(
-    NAMING_ROWS.map((row, i) => call(channel, row.rpc, requests[i] ?? {})),
+    NAMING_ROWS.map((row, i) => decisionOn(channel, row.rpc, requests[i] ?? {})),
   );
   channel.close();
+  expect(answers.filter(({ code }) => !DECISIONS.includes(code))).toEqual([]);
   return answers.map(({ code, body }, i) => ({
     row: NAMING_ROWS[i] as Row,
-    isDenied: code === "forbidden" || code === "job_conflict",
+    isDenied: DENIED.includes(code),
     hasValues: body.includes(PASSWORD),
   }));
 }

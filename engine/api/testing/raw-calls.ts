@@ -1,5 +1,6 @@
 import { Client, credentials, type ServiceError } from "@grpc/grpc-js";
 import { Failure } from "../../../proto/gen/nl/v1/jobs.ts";
+import { until } from "../../../tests/cluster/harness/until.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { issueClientCertificate } from "../../security/certificates/certificates.ts";
 import { type LiveCluster, value } from "./live-cluster.ts";
@@ -38,5 +39,21 @@ export function call(channel: Client, rpc: Rpc, fields: object): Promise<Reply> 
       stream.cancel();
     });
     stream.on("status", ({ code }) => code === 0 && setImmediate(resolve, { code: "", body: "" }));
+  });
+}
+
+const UNDECIDED = ["no_leader", "unreachable", "indefinite"];
+
+/**
+ * Like a client, repeats a call until the cluster has allowed or denied it. A busy machine can cause an
+ * election. If the object is gone after an unconfirmed call, that call was allowed.
+ */
+export function decisionOn(channel: Client, rpc: Rpc, fields: object): Promise<Reply> {
+  let mayHaveApplied = false;
+  return until(`${rpc.path} is allowed or denied`, async () => {
+    const reply = await call(channel, rpc, fields);
+    mayHaveApplied ||= reply.code === "indefinite";
+    if (UNDECIDED.includes(reply.code)) return null;
+    return mayHaveApplied && reply.code === "not_found" ? { ...reply, code: "" } : reply;
   });
 }
