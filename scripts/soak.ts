@@ -18,6 +18,12 @@ const SOAK_LIMITS = {
   clusterEvents: 3,
 } satisfies Partial<Limits>;
 
+/**
+ * The comparison assumes that caches fill in the first quarter of a run. The workload has about 120 new
+ * specs a minute, so these two would grow for over half an hour at their real sizes.
+ */
+const SPEC_CACHES = { decodedSpecs: 256, internedSpecs: 512 } satisfies Partial<Limits>;
+
 const { values } = parseWords({
   options: {
     minutes: { type: "string", default: "60" },
@@ -31,7 +37,7 @@ if (process.getuid?.() !== 0) reject("network namespaces and mounts need root");
 
 const lab = new Lab();
 const program = lab.path("nl");
-await installBinary(program, values["small-limits"] ? SOAK_LIMITS : undefined);
+await installBinary(program, values["small-limits"] ? SOAK_LIMITS : SPEC_CACHES);
 const run = { kind: "soak", seed, seconds, program } as const;
 const hasPassed = await launch(run, (text) => process.stdout.write(text));
 await lab.close();
