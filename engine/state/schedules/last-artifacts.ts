@@ -3,6 +3,7 @@ import { type HereNoteKind, namesInNote } from "../../model/notes/here-notes.ts"
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { runAt } from "../runs/read-runs.ts";
+import { tasksOf } from "../runs/run-attempts.ts";
 import { EARLIER_SUCCESS, SCHEDULED_RUN, type ScheduledRun } from "../runs/scheduled-run.ts";
 import type { Schedule } from "./schedule.ts";
 import { scheduledSpecs } from "./start-run.ts";
@@ -22,7 +23,7 @@ export function timesOfLastArtifacts(
   count: number,
 ): ReadonlySet<UnixMillis> {
   const hasAllFiles = (job: Job, at: UnixMillis): boolean =>
-    !lacksFiles(job, runAt(view, schedule, at));
+    !lacksFiles(view, job, runAt(view, schedule, at));
   return new Set(
     [() => true, hasAllFiles].flatMap((accepts) => [
       ...lastTimes(view, schedule, { count, accepts }),
@@ -30,12 +31,14 @@ export function timesOfLastArtifacts(
   );
 }
 
-/** Only the remark covers the elements of an array. */
-const lacksFiles = (job: Job, run: ScheduledRun | undefined): boolean =>
-  MISSING.some((kind) => namesInNote(job.run?.detail ?? "", kind)) ||
-  (run?.remarks ?? []).some(
-    ({ kind, step }) => kind === "unmatched-artifacts" && step === specOf(job.spec).name,
-  );
+/** An array can have 100,000 elements, so they are read only if the run has a remark on it. */
+function lacksFiles(view: ClusterView, job: Job, run: ScheduledRun | undefined): boolean {
+  const { name, array } = specOf(job.spec);
+  if (array !== null && !run?.remarks?.some(({ step }) => step === name)) return false;
+  return tasksOf(view, job)
+    .filter(({ state }) => state === "completed")
+    .every((task) => MISSING.some((kind) => namesInNote(task.run?.detail ?? "", kind)));
+}
 
 type Selection = {
   readonly count: number;

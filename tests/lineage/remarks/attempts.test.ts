@@ -237,6 +237,7 @@ test.each([
   ["a job that matches nothing", {}, "unmatched"],
   ["a job that finds only old files", {}, "unwritten"],
   ["an array that matches nothing", { array: 2 }, "unmatched"],
+  ["an array that finds only old files", { array: 2 }, "unwritten"],
 ] as const)("%s displaces no dump from keep", async (_, fields, kind) => {
   const load = await ScriptedLoad.create({ ...DOWNLOAD, ...fields, keep: 2 });
   const stored = () =>
