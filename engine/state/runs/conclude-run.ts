@@ -28,7 +28,7 @@ import {
   partialInput,
 } from "./flow-work.ts";
 import { changedStep } from "./own-definition.ts";
-import { withRepeatedFiles } from "./repeated-files.ts";
+import { mayHaveWritten, withRepeatedFiles } from "./repeated-files.ts";
 import { attemptFacts } from "./run-attempts.ts";
 import { historyKey, historyOf } from "./run-history.ts";
 import { isCarrier, type RunResult } from "./run-result.ts";
@@ -90,7 +90,9 @@ function concludeWork(applying: Applying, run: ScheduledRun, result: RunResult):
   const afterWork = emptyAfterWork(steps, run.isEmpty === true);
   const possible = possibleOmissions(state, result);
   const found = [...fileRemarks(state, result), ...possible];
-  const files = withRepeatedFiles(state, { run, jobs: result.jobs }, found);
+  const repetition = { run, jobs: result.jobs };
+  const files = withRepeatedFiles(state, repetition, found);
+  const ofOtherTimes = possible.filter((one) => !mayHaveWritten(state, repetition, one));
   const resumed = files.filter((one) => run.carry !== undefined && isAboutResumed(one));
   const obstacles = run.isEmpty
     ? listOf(partial ?? afterWork)
@@ -107,8 +109,8 @@ function concludeWork(applying: Applying, run: ScheduledRun, result: RunResult):
       steps.filter(({ status }) => status === "completed"),
     ),
     ...storedRemarks(state, carried, { carrier, steps }),
-    // A possible omission stays only if one of the two checks has replaced it.
-    ...withPassedFiles(state, carried, files).filter((one) => !possible.includes(one)),
+    // Files of other times are reported only if one of the two checks has replaced their remark.
+    ...withPassedFiles(state, carried, files).filter((one) => !ofOtherTimes.includes(one)),
     ...received,
   ]);
 }

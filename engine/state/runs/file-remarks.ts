@@ -32,7 +32,7 @@ function unmatchedRemarks(view: ClusterView, { jobs, isEmpty }: RunResult): read
 
 /**
  * The files that a `here` array found at its start. Its later elements may have written them again, so
- * they are reported only if earlier work went wrong.
+ * they are reported only if earlier work went wrong or is repeated.
  */
 export const possibleOmissions = (view: ClusterView, result: RunResult): readonly Remark[] =>
   hereSteps(view, result).flatMap(({ job, isFollowed }) => {

@@ -38,7 +38,12 @@ function wasDelivered(view: ClusterView, { id }: ScheduledRun): boolean {
   return !hasRemark(success, "moved-files") && !hasRemark(success, "passed-files");
 }
 
-function mayHaveWritten(view: ClusterView, { run, jobs }: Repetition, files: Remark): boolean {
+/** Whether an earlier job of the step, for the same time, may have written these files. */
+export function mayHaveWritten(
+  view: ClusterView,
+  { run, jobs }: Repetition,
+  files: Remark,
+): boolean {
   const isOfStep = (job: Job | undefined): boolean =>
     job !== undefined && specOf(job.spec).name === files.step;
   const foundThemOld = (job: Job): boolean => olderFiles(view, job) === files.cause;

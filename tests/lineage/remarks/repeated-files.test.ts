@@ -134,6 +134,19 @@ test("the old files of an array cause no remark after a success", async () => {
 });
 
 test.each([
+  ["a full rerun", rerunFrom([])],
+  ["a backfill", backfill],
+])("%s of a success names the files that its array did not keep", async (_, repeat) => {
+  const load = await createArrayLoad();
+  load.passHours(1, IN_EMPTY_DIRECTORY);
+
+  await repeat(load, AFTER_ONE_RUN);
+
+  expect(load.text()).toContain("fetch did not keep unchanged files: a1.csv");
+  expect([...load.alerted]).toEqual([]);
+});
+
+test.each([
   ["first", [FAILED, finding("0.csv")]],
   ["last", [finding("0.csv"), FAILED]],
 ])("a rerun of only the %s element raises no alert for old files", async (_, ends) => {
