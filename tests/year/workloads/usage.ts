@@ -10,6 +10,7 @@ import { BALLAST_BYTES, entriesOf, MIB, usedBytes } from "../year-disk.ts";
 import { lastKillDay } from "./kills.ts";
 
 type Sample = Partial<Usage> & { readonly jobDataMiB: number };
+type Memory = { readonly residentMiB: number; readonly heapMiB: number };
 
 const OF_PROCESSES: readonly Resource[] = ["memory MiB", "open files"];
 const OF_DIRECTORIES: readonly Resource[] = ["disk MiB", "inodes"];
@@ -17,6 +18,8 @@ const OF_DIRECTORIES: readonly Resource[] = ["disk MiB", "inodes"];
 const DAYS_MIN = 8 * CYCLE_DAYS;
 /** Compiled code and the records of runs still grow a little. */
 const HEAP_GROWTH_MAX = 1.2;
+/** A divisor of `CYCLE_DAYS`. A collection on every day would take minutes in all. */
+const COLLECTION_DAYS = 4;
 const COLUMN_WIDTH = 13;
 const TYPES_PRINTED = 8;
 
@@ -29,19 +32,22 @@ export function usage(year: Year): Workload {
   const startedAt = performance.now();
   const releasedBytes = cluster.setup.nodes * BALLAST_BYTES;
   let highestLimit = STORE_BYTES;
+  let memory: Memory | undefined;
   printRow(["day", "seconds", ...OF_PROCESSES, ...OF_DIRECTORIES, "job data MiB", "heap MiB"]);
 
   const takeSample = async (): Promise<void> => {
-    samples.push(measure(year));
+    // A collection would also close leaked files, so they are counted first.
+    const sample = measure(year);
+    if (!memory || (samples.length + 1) % COLLECTION_DAYS === 0) memory = await measureMemory(year);
+    const { residentMiB, heapMiB } = memory;
+    samples.push({ ...sample, "memory MiB": residentMiB });
     if (samples.length % CYCLE_DAYS === 0) {
-      const heaps = pidsOf(year).map((pid) => measureHeap(dirname(year.binary), pid, "size"));
-      const heapMiB = sum((await Promise.all(heaps)).map(({ bytes }) => bytes)) / MIB;
       if (year.today.number > lastKillDay(year)) heapsMiB.push(heapMiB);
       const seconds = (performance.now() - startedAt) / 1000;
       const recent = samples.slice(-CYCLE_DAYS);
       const median = medianUsage(recent);
       const cells = [...OF_PROCESSES, ...OF_DIRECTORIES].map((name) => median[name]);
-      const jobDataMiB = Math.max(...recent.map((sample) => sample.jobDataMiB));
+      const jobDataMiB = Math.max(...recent.map((one) => one.jobDataMiB));
       printRow([samples.length, seconds, ...cells, jobDataMiB, heapMiB]);
     }
     if (samples.length === year.days) await printHeaps(year);
@@ -84,11 +90,22 @@ function measure(year: Year): Sample {
   // A store creates its 256 directories as blobs arrive.
   const shards = inNodes("store").flatMap(entriesOf).length;
   return {
-    "memory MiB": sum(pids.map(anonymousBytes)) / MIB,
     "open files": sum(pids.map((pid) => entriesOf(`/proc/${pid}/fd`).length)),
     "disk MiB": usedBytes([local.root], seen) / MIB,
     inodes: files - ffree - shards,
     jobDataMiB: jobDataBytes / MIB,
+  };
+}
+
+/** Of all nodes, after a collection: the amount of garbage depends on the speed of the run. */
+async function measureMemory(year: Year): Promise<Memory> {
+  const pids = pidsOf(year);
+  const heaps = await Promise.all(
+    pids.map((pid) => measureHeap(dirname(year.binary), pid, "size")),
+  );
+  return {
+    residentMiB: sum(pids.map(anonymousBytes)) / MIB,
+    heapMiB: sum(heaps.map(({ bytes }) => bytes)) / MIB,
   };
 }
 
