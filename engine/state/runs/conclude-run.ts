@@ -28,7 +28,7 @@ import {
   partialInput,
 } from "./flow-work.ts";
 import { changedStep } from "./own-definition.ts";
-import { mayHaveWritten, withRepeatedFiles } from "./repeated-files.ts";
+import { mayBelongToRun, withRepeatedFiles } from "./repeated-files.ts";
 import { attemptFacts } from "./run-attempts.ts";
 import { historyKey, historyOf } from "./run-history.ts";
 import { isCarrier, type RunResult } from "./run-result.ts";
@@ -92,7 +92,7 @@ function concludeWork(applying: Applying, run: ScheduledRun, result: RunResult):
   const found = [...fileRemarks(state, result), ...possible];
   const repetition = { run, jobs: result.jobs };
   const files = withRepeatedFiles(state, repetition, found);
-  const ofOtherTimes = possible.filter((one) => !mayHaveWritten(state, repetition, one));
+  const ofOtherTimes = possible.filter((one) => !mayBelongToRun(state, repetition, one));
   const resumed = files.filter((one) => run.carry !== undefined && isAboutResumed(one));
   const obstacles = run.isEmpty
     ? listOf(partial ?? afterWork)

@@ -43,12 +43,16 @@ export const possibleOmissions = (view: ClusterView, result: RunResult): readonl
 
 /** In an array, only the first element can tell old files from those of the other elements. */
 export function olderFiles(view: ClusterView, job: Job): string | undefined {
-  const [first = job] = tasksOf(view, job)
-    .filter(({ state }) => state === "completed")
-    .sort((a, b) => (a.run?.startedAt ?? 0) - (b.run?.startedAt ?? 0));
+  const first = startedTasks(view, job).find(({ state }) => state === "completed") ?? job;
   const names = namesInNote(view.attemptsOf(first.id).at(-1)?.detail ?? "", "older");
   return names && first !== job ? `${names}, unless a later element wrote them` : names;
 }
+
+/** In the order of their starts. */
+export const startedTasks = (view: ClusterView, job: Job): readonly Job[] =>
+  tasksOf(view, job)
+    .filter(({ run }) => run?.startedAt != null)
+    .sort((a, b) => (a.run?.startedAt ?? 0) - (b.run?.startedAt ?? 0));
 
 type HereStep = { readonly job: Job; readonly isFollowed: boolean };
 

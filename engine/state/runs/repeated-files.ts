@@ -2,11 +2,12 @@ import type { Remark } from "../../model/notes/run-remarks.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { hasExitedEmpty } from "../flows/skip-step.ts";
 import { specOf } from "../jobs/spec-of.ts";
-import { olderFiles } from "./file-remarks.ts";
+import { olderFiles, startedTasks } from "./file-remarks.ts";
+import { notEmptyRunsBefore } from "./read-runs.ts";
 import { tasksOf } from "./run-attempts.ts";
 import { historyKey } from "./run-history.ts";
 import type { RunResult } from "./run-result.ts";
-import { hasLeftOutStep, hasRemark } from "./run-state.ts";
+import { hasLeftOutStep, hasRemark, hasStarted } from "./run-state.ts";
 import { EARLIER_SUCCESS, type ScheduledRun } from "./scheduled-run.ts";
 
 type Repetition = Pick<RunResult, "jobs"> & { readonly run: ScheduledRun };
@@ -32,6 +33,14 @@ export function withRepeatedFiles(
   );
 }
 
+/** Whether old files may be those of the same time, or of a failure just before it. */
+export function mayBelongToRun(view: ClusterView, repetition: Repetition, files: Remark): boolean {
+  const { run } = repetition;
+  const previous = notEmptyRunsBefore(view, historyKey(run), run.at).find(hasStarted);
+  const followsFailure = previous !== undefined && previous.state !== "completed";
+  return followsFailure || mayHaveWritten(view, repetition, files);
+}
+
 function wasDelivered(view: ClusterView, { id }: ScheduledRun): boolean {
   const success = view.records(EARLIER_SUCCESS).get(id);
   if (success === undefined || success.isCursorHeld || hasLeftOutStep(success)) return false;
@@ -39,14 +48,13 @@ function wasDelivered(view: ClusterView, { id }: ScheduledRun): boolean {
 }
 
 /** Whether an earlier job of the step, for the same time, may have written these files. */
-export function mayHaveWritten(
-  view: ClusterView,
-  { run, jobs }: Repetition,
-  files: Remark,
-): boolean {
+function mayHaveWritten(view: ClusterView, { run, jobs }: Repetition, files: Remark): boolean {
   const isOfStep = (job: Job | undefined): boolean =>
     job !== undefined && specOf(job.spec).name === files.step;
-  const foundThemOld = (job: Job): boolean => olderFiles(view, job) === files.cause;
+  // Later elements find the files of a failed one old, and only a rerun still keeps those.
+  const foundThemOld = (job: Job): boolean =>
+    olderFiles(view, job) === files.cause &&
+    (job.scheduled?.runId === run.runId || startedTasks(view, job)[0]?.state === "completed");
   const present = jobs.find(isOfStep);
   if (present === undefined) return false;
   // Unlike a backfill, a rerun does not take the files of an unsuccessful job for old ones.

@@ -81,9 +81,9 @@ test("a run from a cursor that a user has set raises an alert for unchanged file
   expect(load.alerts()).toBe("");
 });
 
-const createArrayLoad = () =>
+const createArrayLoad = (write: object = CARRY) =>
   ScriptedLoad.create({
-    jobs: { fetch: { ...fetch, array: 2 }, write: { ...CARRY, after: "fetch" } },
+    jobs: { fetch: { ...fetch, array: 2 }, write: { ...write, after: "fetch" } },
   });
 const finding = (...names: string[]) => ({
   exitCode: 0,
@@ -144,6 +144,25 @@ test.each([
 
   expect(load.text()).toContain("fetch did not keep unchanged files: a1.csv");
   expect([...load.alerted]).toEqual([]);
+});
+
+test("without a cursor, only the run after a failure names the old files of its array", async () => {
+  const load = await createArrayLoad(STEP);
+  load.passHours(1, { ...IN_EMPTY_DIRECTORY, write: FAILED });
+
+  load.passHours(2, AFTER_ONE_RUN);
+
+  expect(load.text(2)).toContain("fetch did not keep unchanged files: a1.csv");
+  expect(load.text(3)).toBe("completed");
+});
+
+test("a backfill raises an alert for the file of a first element that failed", async () => {
+  const load = await createArrayLoad(STEP);
+  load.passHours(1, { fetch: [FAILED, finding("a1.csv")] });
+
+  await backfill(load, AFTER_ONE_RUN);
+
+  expect(load.alerts()).toMatch(/^leftovers: .* a1.csv/);
 });
 
 test.each([
