@@ -27,11 +27,16 @@ export function attemptFacts(view: ClusterView, { state, jobs }: RunResult): Att
 }
 
 /** The job itself, or the stored elements of an array and of its partial reruns. */
-export function tasksOf(view: ClusterView, job: Job): readonly Job[] {
+export function tasksOf(view: ClusterView, job: Job, elementsMax = Infinity): readonly Job[] {
   if (specOf(job.spec).array === null) return [job];
   return ownRuns(view, job).jobs.flatMap(({ id, spec }) => {
     const { array } = specOf(spec);
-    return array ? indexesOf(array).flatMap((index) => view.element(id, index) ?? []) : [];
+    if (array === null) return [];
+    const first = {
+      only: array.only.slice(0, elementsMax),
+      count: Math.min(array.count, elementsMax),
+    };
+    return indexesOf(first).flatMap((index) => view.element(id, index) ?? []);
   });
 }
 

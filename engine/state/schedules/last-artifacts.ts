@@ -1,74 +1,62 @@
 import type { UnixMillis } from "../../model/ids.ts";
-import { type HereNoteKind, namesInNote } from "../../model/notes/here-notes.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
-import { runAt } from "../runs/read-runs.ts";
-import { tasksOf } from "../runs/run-attempts.ts";
-import { EARLIER_SUCCESS, SCHEDULED_RUN, type ScheduledRun } from "../runs/scheduled-run.ts";
+import { EARLIER_SUCCESS, SCHEDULED_RUN } from "../runs/scheduled-run.ts";
+import { type ArtifactGaps, artifactGaps, isAsComplete } from "./artifact-gaps.ts";
 import type { Schedule } from "./schedule.ts";
 import { scheduledSpecs } from "./start-run.ts";
 
-const MISSING: readonly HereNoteKind[] = ["unmatched", "unwritten"];
+/** Bounds the space of a step whose runs all lack different files, as a multiple of `keep`. */
+const KEPT_FACTOR_MAX = 3;
 
 /**
- * For each step with artifacts, the times of the last `count` successes in which it has completed, and
- * of the last `count` in which every pattern had a file. Apply must not call it.
+ * The times of the successes that `keep` retains for the artifacts of a step. Such a success stays
+ * until the step has completed in `count` newer ones, with artifacts that are at least as complete.
+ * Apply must not call it.
  *
- * `keep` retains both, because a pattern can be optional. For example, with `keep: 1`, a step writes its
- * dump on Monday, exits with 0 but writes none on Tuesday, and is left out on Wednesday. All three stay.
+ * For example, with `keep: 1`, a step writes its dump on Monday, exits with 0 but writes none on
+ * Tuesday, and is left out on Wednesday. All three stay, until it writes the next dump.
  */
 export function timesOfLastArtifacts(
   view: ClusterView,
   schedule: Schedule,
   count: number,
 ): ReadonlySet<UnixMillis> {
-  const hasAllFiles = (job: Job, at: UnixMillis): boolean =>
-    !lacksFiles(view, job, runAt(view, schedule, at));
-  return new Set(
-    [() => true, hasAllFiles].flatMap((accepts) => [
-      ...lastTimes(view, schedule, { count, accepts }),
-    ]),
-  );
+  const steps = scheduledSpecs(schedule.jobs).filter(({ spec }) => spec.artifacts.length > 0);
+  const keptByStep = new Map(steps.map(({ spec }): [string, ArtifactGaps[]] => [spec.name, []]));
+  const isDisplaced = (gaps: ArtifactGaps, newer: readonly ArtifactGaps[]): boolean =>
+    newer.length >= count && newer.filter((one) => isAsComplete(one, gaps)).length >= count;
+  const times = new Set<UnixMillis>();
+  if (count === 0) return times;
+  for (const { at, jobs } of successes(view, schedule)) {
+    if (keptByStep.size === 0) break;
+    for (const [step, own] of Map.groupBy(jobs, ({ spec }) => specOf(spec).name)) {
+      const kept = keptByStep.get(step);
+      const gaps = kept && artifactGaps(view, own);
+      if (kept === undefined || gaps === undefined || isDisplaced(gaps, kept)) continue;
+      times.add(at);
+      kept.push(gaps);
+      const isFull = kept.length >= KEPT_FACTOR_MAX * count || isDisplaced(new Map(), kept);
+      if (isFull) keptByStep.delete(step);
+    }
+  }
+  return times;
 }
 
-/** An array can have 100,000 elements, so they are read only if the run has a remark on it. */
-function lacksFiles(view: ClusterView, job: Job, run: ScheduledRun | undefined): boolean {
-  const { name, array } = specOf(job.spec);
-  if (array !== null && !run?.remarks?.some(({ step }) => step === name)) return false;
-  return tasksOf(view, job)
-    .filter(({ state }) => state === "completed")
-    .every((task) => MISSING.some((kind) => namesInNote(task.run?.detail ?? "", kind)));
-}
+type Success = { readonly at: UnixMillis; readonly jobs: readonly Job[] };
 
-type Selection = {
-  readonly count: number;
-  readonly accepts: (job: Job, at: UnixMillis) => boolean;
-};
-
-function lastTimes(
-  view: ClusterView,
-  schedule: Schedule,
-  { count, accepts }: Selection,
-): ReadonlySet<UnixMillis> {
+/** The successes that may have files, newest first, with their completed jobs. */
+function* successes(view: ClusterView, schedule: Schedule): Generator<Success> {
   const { byTime, withFiles } = view.scheduledJobs(schedule);
   const indexes = [
     view.index(SCHEDULED_RUN).of(schedule),
     view.index(EARLIER_SUCCESS).of(schedule),
   ];
-  const steps = scheduledSpecs(schedule.jobs).filter(({ spec }) => spec.artifacts.length > 0);
-  const wanted = new Map(count > 0 ? steps.map(({ spec }) => [spec.name, count]) : []);
-  const times = new Set<UnixMillis>();
-  for (let at = withFiles.before(Infinity); at && wanted.size > 0; at = withFiles.before(at)) {
-    const time = at;
-    if (!indexes.some(({ succeeded }) => succeeded.before(time + 1) === time)) continue;
-    const jobs = [...(byTime.get(time) ?? [])].flatMap((id) => view.jobs.get(id) ?? []);
-    const completed = jobs.filter((job) => job.state === "completed" && accepts(job, time));
-    const names = new Set(completed.map(({ spec }) => specOf(spec).name));
-    for (const [name, left] of [...wanted].filter(([step]) => names.has(step))) {
-      times.add(time);
-      if (left > 1) wanted.set(name, left - 1);
-      else wanted.delete(name);
-    }
+  const isSuccess = (at: UnixMillis): boolean =>
+    indexes.some(({ succeeded }) => succeeded.before(at + 1) === at);
+  for (let at = withFiles.before(Infinity); at; at = withFiles.before(at)) {
+    if (!isSuccess(at)) continue;
+    const jobs = [...(byTime.get(at) ?? [])].flatMap((id) => view.jobs.get(id) ?? []);
+    yield { at, jobs: jobs.filter(({ state }) => state === "completed") };
   }
-  return times;
 }
