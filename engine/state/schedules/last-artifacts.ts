@@ -26,18 +26,22 @@ export function timesOfLastArtifacts(
   const keptByStep = new Map(steps.map(({ spec }): [string, ArtifactGaps[]] => [spec.name, []]));
   const isDisplaced = (gaps: ArtifactGaps, newer: readonly ArtifactGaps[]): boolean =>
     newer.length >= count && newer.filter((one) => isAsComplete(one, gaps)).length >= count;
+  const isFull = (kept: readonly ArtifactGaps[]): boolean =>
+    kept.length >= KEPT_FACTOR_MAX * count || isDisplaced(new Map(), kept);
+  const tryKeep = (step: string, jobs: readonly Job[]): boolean => {
+    const kept = keptByStep.get(step);
+    if (kept === undefined) return false;
+    const gaps = artifactGaps(view, jobs);
+    if (gaps === undefined || isDisplaced(gaps, kept)) return false;
+    kept.push(gaps);
+    if (isFull(kept)) keptByStep.delete(step);
+    return true;
+  };
   const times = new Set<UnixMillis>();
-  if (count === 0) return times;
   for (const { at, jobs } of successes(view, schedule)) {
-    if (keptByStep.size === 0) break;
+    if (count === 0 || keptByStep.size === 0) break;
     for (const [step, own] of Map.groupBy(jobs, ({ spec }) => specOf(spec).name)) {
-      const kept = keptByStep.get(step);
-      const gaps = kept && artifactGaps(view, own);
-      if (kept === undefined || gaps === undefined || isDisplaced(gaps, kept)) continue;
-      times.add(at);
-      kept.push(gaps);
-      const isFull = kept.length >= KEPT_FACTOR_MAX * count || isDisplaced(new Map(), kept);
-      if (isFull) keptByStep.delete(step);
+      if (tryKeep(step, own)) times.add(at);
     }
   }
   return times;
