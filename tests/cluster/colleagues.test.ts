@@ -214,7 +214,8 @@ function firstMonth(): void {
     await terminal.type(`${bea.prefix.join(" ")} nl top\n`);
     await terminal.untilShows(/n1/);
     await terminal.type("3");
-    await terminal.untilShows(/deploy.*p pause/s);
+    // The header names the next run before the list has loaded.
+    await terminal.untilShows(/RECENT RUNS.*deploy.*p pause/s);
     await terminal.type("p");
     await until("nl top has paused the schedule", isPaused);
     await page.goto(signIn);
