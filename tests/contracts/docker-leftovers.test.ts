@@ -21,6 +21,8 @@ import { HostLab } from "./task-host-lab.ts";
 
 /** What the daemon reports while a new host probes it and runs one job. */
 const STEPS = ["create", "destroy", "create", "start", "die", "create", "start"];
+/** A daemon may hang, so a shutdown leaves the container of a slower probe to the next start. */
+const PROBE_WAIT_MILLIS = 3000;
 
 describe.skipIf(isMissing("docker"))("the containers of a node", () => {
   let lab: HostLab;
@@ -82,9 +84,15 @@ describe.skipIf(isMissing("docker"))("the containers of a node", () => {
   test.each(steps)("are removed by a shutdown at step %d", async (step) => {
     openLab();
     await runUntil(step);
+    const stoppedAt = performance.now();
 
     await lab.stopHost();
 
+    if (performance.now() - stoppedAt >= PROBE_WAIT_MILLIS) {
+      expect((await containers()).filter((name) => !/^nl-(probe|trial)-/.test(name))).toEqual([]);
+      await new Agent(lab).listed();
+      await until("the next start has removed it", async () => (await containers()).length === 0);
+    }
     expect(await containers()).toEqual([]);
   });
 
