@@ -2,12 +2,14 @@ import { afterEach, describe, expect, test } from "bun:test";
 import { mkdirSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { $ } from "bun";
+import Dockerode from "dockerode";
 import type { AttemptId } from "../../engine/model/ids.ts";
 import {
   attemptDirectory,
   hostDirectory,
   nextHostDirectory,
 } from "../../engine/model/node/host-directories.ts";
+import { createContainer } from "../../engine/task-host/drivers/docker/create.ts";
 import { DockerDriver } from "../../engine/task-host/drivers/docker/docker-driver.ts";
 import { PROBE_PREFIX } from "../../engine/task-host/server/abandoned-probes.ts";
 import { hostKeyOf, nodeKeyOf } from "../../engine/task-host/server/host-key.ts";
@@ -21,8 +23,6 @@ import { HostLab } from "./task-host-lab.ts";
 
 /** What the daemon reports while a new host probes it and runs one job. */
 const STEPS = ["create", "destroy", "create", "start", "die", "create", "start"];
-/** A daemon may hang, so a shutdown leaves the container of a slower probe to the next start. */
-const PROBE_WAIT_MILLIS = 3000;
 
 describe.skipIf(isMissing("docker"))("the containers of a node", () => {
   let lab: HostLab;
@@ -84,15 +84,9 @@ describe.skipIf(isMissing("docker"))("the containers of a node", () => {
   test.each(steps)("are removed by a shutdown at step %d", async (step) => {
     openLab();
     await runUntil(step);
-    const stoppedAt = performance.now();
 
     await lab.stopHost();
 
-    if (performance.now() - stoppedAt >= PROBE_WAIT_MILLIS) {
-      expect((await containers()).filter((name) => !/^nl-(probe|trial)-/.test(name))).toEqual([]);
-      await new Agent(lab).listed();
-      await until("the next start has removed it", async () => (await containers()).length === 0);
-    }
     expect(await containers()).toEqual([]);
   });
 
@@ -149,6 +143,31 @@ describe.skipIf(isMissing("docker"))("the containers of a node", () => {
     await new DockerDriver(host).sweep(() => false);
 
     expect((await containers()).sort()).toEqual([`nl-adopted-${earlier}`, `nl-trial-${foreign}`]);
+  });
+
+  test("include none that the daemon was still creating when the driver closed", async () => {
+    openLab();
+    const [hostKey = ""] = hostKeys;
+    const docker = new Dockerode();
+    const aborting = new AbortController();
+    const create = docker.createContainer.bind(docker);
+    let isRemoved = false;
+    const createAndAbort = async (options: Dockerode.ContainerCreateOptions) => {
+      const container = await create(options);
+      aborting.abort();
+      const remove = async (removal: Dockerode.ContainerRemoveOptions) => {
+        await container.remove(removal);
+        isRemoved = true;
+      };
+      return { remove };
+    };
+    Object.assign(docker, { createContainer: createAndAbort });
+    const options = { name: `nl-late-${hostKey}`, Image: "alpine", Cmd: ["true"] };
+    await expect(createContainer(docker, options, aborting.signal)).rejects.toThrow();
+
+    await new DockerDriver({ hostKey, directory: lab.directory }).close();
+
+    expect([isRemoved, await containers()]).toEqual([true, []]);
   });
 
   test("do not include one whose creation was aborted", async () => {

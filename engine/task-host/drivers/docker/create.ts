@@ -6,6 +6,19 @@ import { CONFLICT, httpStatus, isAlreadySo, isNotFound } from "./failure.ts";
 const CLEANUP_PAUSE_MILLIS = 1000;
 const DISCARD_MILLIS = 1000;
 
+/** The removals in progress, which the exit of the process would abandon. */
+const pendingRemovals = new Set<Promise<unknown>>();
+
+function tracked(removal: Promise<unknown>): Promise<unknown> {
+  pendingRemovals.add(removal);
+  return removal.finally(() => pendingRemovals.delete(removal));
+}
+
+/** Does not resolve while the daemon hangs. */
+export async function finishRemovals(): Promise<void> {
+  await Promise.allSettled(pendingRemovals);
+}
+
 /**
  * dockerode would also put every option into the URL, including passwords in the environment, and
  * daemons and proxies log URLs.
@@ -24,14 +37,14 @@ export async function createContainer(
   try {
     return await unlessAborted(signal, creating);
   } catch (error) {
-    void creating.then(discard).catch(() => undefined);
+    void tracked(creating.then(discard)).catch(() => undefined);
     throw error;
   }
 }
 
 export async function discard(container: Dockerode.Container): Promise<void> {
   try {
-    await container.remove({ force: true, v: true });
+    await tracked(container.remove({ force: true, v: true }));
   } catch (error) {
     if (!isAlreadySo(error)) throw error;
   }

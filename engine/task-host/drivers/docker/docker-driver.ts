@@ -24,7 +24,7 @@ import { dockerAddress } from "./address.ts";
 import { adoptContainer } from "./adoption.ts";
 import { type DaemonCapabilities, dockerCapabilities } from "./capabilities.ts";
 import { containerName, type ImageDefaults } from "./container.ts";
-import { discard, discardQuietly } from "./create.ts";
+import { discard, discardQuietly, finishRemovals } from "./create.ts";
 import { FailedPulls } from "./failed-pulls.ts";
 import { CONFLICT, httpStatus, missingImage, noAnswer, startFailure } from "./failure.ts";
 import { emptyImage, findImage, prepareImage } from "./image.ts";
@@ -42,6 +42,8 @@ import { type DaemonLife, DaemonWatch } from "./watch.ts";
 /** More concurrent starts do not make the daemon faster. */
 const CONCURRENT_STARTS_MAX = 4;
 const PROBE_MILLIS = 3000;
+/** A busy daemon needs seconds for a probe job. A call to shut down times out after ten. */
+const CLOSE_MILLIS = 8000;
 /** A busy machine takes seconds to start a container. */
 const TRIAL_MILLIS = 20_000;
 /** The cause of a failed probe job may pass, but every job would wait for a new one. */
@@ -96,7 +98,6 @@ export class DockerDriver implements TaskDriver {
   #jobTrial: JobTrial | null = null;
   /** The attempt of the latest probe job, which no journal knows. */
   #probeAttempt: AttemptId | null = null;
-  #probeRemoval: Promise<void> = Promise.resolve();
 
   constructor(host: DockerHost) {
     this.#host = host;
@@ -238,13 +239,13 @@ export class DockerDriver implements TaskDriver {
     await this.#warm.sweep();
   }
 
-  /** Lets a probe finish, so that it leaves no container, and removes the reused ones. */
+  /** Lets a probe and aborted starts finish, so that they leave no container, and removes the reused ones. */
   async close(): Promise<void> {
     const settled = async (): Promise<void> => {
       await Promise.allSettled([this.#trial, this.#jobTrial?.failure, this.#warm.close()]);
-      await this.#probeRemoval;
+      await finishRemovals();
     };
-    await unlessAborted(AbortSignal.timeout(PROBE_MILLIS), settled()).catch(() => undefined);
+    await unlessAborted(AbortSignal.timeout(CLOSE_MILLIS), settled()).catch(() => undefined);
   }
 
   async #prove(docker: Dockerode): Promise<Result<DaemonCapabilities, string>> {
@@ -343,7 +344,7 @@ export class DockerDriver implements TaskDriver {
     // The node's registration does not wait for the removal. If that fails, a sweep repeats it.
     const remove = async (id: AttemptId): Promise<void> => {
       if (this.#probeAttempt === id) this.#probeAttempt = null;
-      this.#probeRemoval = this.remove(id).catch(() => undefined);
+      void this.remove(id).catch(() => undefined);
     };
     return runProbeJob({ hasMounts: true, start, remove }, this.#host.directory, signal);
   }
