@@ -2,12 +2,9 @@ import type { UnixMillis } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { EARLIER_SUCCESS, SCHEDULED_RUN } from "../runs/scheduled-run.ts";
-import { type ArtifactGaps, artifactGaps, isAsComplete } from "./artifact-gaps.ts";
+import { type ArtifactGaps, artifactGaps, isDisplaced } from "./artifact-gaps.ts";
 import type { Schedule } from "./schedule.ts";
 import { scheduledSpecs } from "./start-run.ts";
-
-/** Bounds the space of a step whose runs all lack different files, as a multiple of `keep`. */
-const KEPT_FACTOR_MAX = 3;
 
 /**
  * The times of the successes that `keep` retains for the artifacts of a step. Such a success stays
@@ -24,17 +21,13 @@ export function timesOfLastArtifacts(
 ): ReadonlySet<UnixMillis> {
   const steps = scheduledSpecs(schedule.jobs).filter(({ spec }) => spec.artifacts.length > 0);
   const keptByStep = new Map(steps.map(({ spec }): [string, ArtifactGaps[]] => [spec.name, []]));
-  const isDisplaced = (gaps: ArtifactGaps, newer: readonly ArtifactGaps[]): boolean =>
-    newer.length >= count && newer.filter((one) => isAsComplete(one, gaps)).length >= count;
-  const isFull = (kept: readonly ArtifactGaps[]): boolean =>
-    kept.length >= KEPT_FACTOR_MAX * count || isDisplaced(new Map(), kept);
   const tryKeep = (step: string, jobs: readonly Job[]): boolean => {
     const kept = keptByStep.get(step);
     if (kept === undefined) return false;
     const gaps = artifactGaps(view, jobs);
-    if (gaps === undefined || isDisplaced(gaps, kept)) return false;
+    if (gaps === undefined || isDisplaced(gaps, kept, count)) return false;
     kept.push(gaps);
-    if (isFull(kept)) keptByStep.delete(step);
+    if (isDisplaced(new Map(), kept, count)) keptByStep.delete(step);
     return true;
   };
   const times = new Set<UnixMillis>();

@@ -63,3 +63,22 @@ test.each(upTo(18))("keep retains the last real dumps, with seed %d", async (see
   for (let left = keep + 2; left > 0; left--) runBackup(load, ++hour, good, true);
   expect(stored()[0]).toBeGreaterThan(GOOD_HOURS + BAD_HOURS);
 });
+
+test.each(upTo(12))(
+  "mixed kinds of gap do not displace the last dump, with seed %d",
+  async (seed) => {
+    const random = new SimRandom(seed, "mixed dumps");
+    const count = random.pick([1, 3]);
+    const fields = { ...STEP, artifacts: ["dump", "*.log"], keep: 1 };
+    const load = await ScriptedLoad.create(count > 1 ? { ...fields, array: count } : fields);
+    runBackup(load, 1, Array<Dump>(count).fill("real"), random.chance(0.5));
+
+    for (let hour = 2; hour <= BAD_HOURS; hour++) {
+      const dumps = upTo(count).map((at) =>
+        at > 1 && random.chance(0.5) ? "real" : random.pick(WAYS),
+      );
+      runBackup(load, hour, dumps, random.chance(0.5));
+      expect(runNotes(load.run(1))).not.toContain("jobs deleted");
+    }
+  },
+);
