@@ -139,6 +139,16 @@ for (const [account, context] of Object.entries(as)) {
   });
 }
 
+test("a new directory without files is kept, and its pattern is reported", async () => {
+  const cwd = await project("mkdir -p dumps/monday; echo old >dumps/monday/a");
+
+  const job = await run({ cwd, keep: ["dumps", "out"], run: "mkdir out dumps/tuesday" });
+
+  expect(job).toMatchObject({ code: 0, kept: ["dumps d", "dumps/tuesday d", "out d"] });
+  expect(job.detail).toContain("no files match out");
+  expect(job.detail).toContain("did not write dumps");
+});
+
 test.skipIf(!isRoot)("a file that the job's account cannot read fails the job", async () => {
   const cwd = await project("echo private >roots; chmod 640 roots; mkdir -m 700 closed");
 

@@ -80,6 +80,16 @@ test("collects matching files and whole directories, and reports unmatched patte
   expect(Object.keys(await kept("out"))).toEqual(["out", "out/deep", "out/deep/é"]);
 });
 
+test("keeps and reports a directory without files", async () => {
+  const spec = specOf({ artifacts: ["dump", "*.log"] });
+  leave(spec, ["/work/a.log"]);
+  const work = makeArtifactDirectories(spec, directory)[0]?.source ?? "";
+  mkdirSync(join(work, "dump/monday"), { recursive: true });
+
+  expect(await collect(spec)).toBe("artifacts: no files match dump");
+  expect(await kept("dump")).toEqual({ dump: "", "dump/monday": "" });
+});
+
 test("names are relative to the workdir", async () => {
   const spec = specOf({ workdir: "/work/src", artifacts: ["out/*"] });
   leave(spec, ["/work/src/out/a", "/work/out/b"]);

@@ -193,7 +193,7 @@ export type Cause =
 
 /** What a collection lacks. */
 export type Gaps = {
-  /** The patterns without a match. */
+  /** The patterns that match no file or link. */
   readonly unused: Set<string>;
   readonly unreadable: string[];
   readonly foreign: string[];
@@ -215,6 +215,16 @@ export const noGaps = (patterns: readonly string[]): Gaps => ({
 
 type Match = { readonly entry: Extract<FoundEntry, { stats: unknown }>; readonly name: string };
 
+/** A directory does not count: a dump that went wrong leaves one, and `keep` must see that. */
+export function markUsed(
+  unused: Set<string>,
+  { kind }: FoundEntry,
+  patterns: readonly string[],
+): void {
+  if (kind === "directory") return;
+  for (const glob of patterns) unused.delete(glob);
+}
+
 /** The entries that match a pattern. Records in `gaps` what it cannot read or find. */
 async function* readableMatches(
   spec: JobSpec,
@@ -233,7 +243,11 @@ async function* readableMatches(
       noteUnsearched(gaps, { name, isMatch, mayContainMatches });
       continue;
     }
-    for (const { glob } of matching) gaps.unused.delete(glob);
+    markUsed(
+      gaps.unused,
+      entry,
+      matching.map(({ glob }) => glob),
+    );
     if ((isMatch || mayContainMatches) && !isReadable(entry)) gaps.unreadable.push(name);
     else if (isMatch) yield* unlessForeign({ entry, name }, ownerId, gaps);
   }

@@ -5,7 +5,13 @@ import { lackOfSpace } from "../../model/blobs/store-limits.ts";
 import { HERE_NAMES_MAX, type HereNoteKind, hereNote } from "../../model/notes/here-notes.ts";
 import type { AttemptPeriod } from "../../platform/task-host.ts";
 import { measureFreeBytes } from "../../storage/disk/free-space.ts";
-import { type Cause, FILES_MAX, type Gaps, noGaps } from "../artifacts/collect-artifacts.ts";
+import {
+  type Cause,
+  FILES_MAX,
+  type Gaps,
+  markUsed,
+  noGaps,
+} from "../artifacts/collect-artifacts.ts";
 import { type Creation, errorCode, JobDirectory } from "../files/job-directory.ts";
 import { syncInSteps } from "../files/sync-in-steps.ts";
 import { type Listed, originOf, versionOf } from "./file-origin.ts";
@@ -63,7 +69,7 @@ export async function copyChanges(copying: Copying): Promise<Gaps> {
   const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
   const copy: Copy = { ...copying, directory, total, chunk, named: new Map() };
   const gaps = noGaps(patterns);
-  let unwritten = patterns;
+  const unwritten = new Set(patterns);
   const directories: Entry[] = [];
   for await (const found of findMatches(copying, () => onProgress(total.bytes))) {
     if (found.kind !== "match") {
@@ -71,17 +77,17 @@ export async function copyChanges(copying: Copying): Promise<Gaps> {
       continue;
     }
     const { entry } = found;
-    for (const glob of found.patterns) gaps.unused.delete(glob);
+    markUsed(gaps.unused, entry, found.patterns);
     if (entry.kind === "directory") directories.push(entry);
     if (!isOwnWork(copy, entry)) continue;
-    unwritten = unwritten.filter((glob) => !found.patterns.includes(glob));
+    markUsed(unwritten, entry, found.patterns);
     noteOmission(`${entry.path}`, await copyEntry(copy, entry).catch(causeOfFullDisk), gaps);
   }
   // Last, because creating an entry needs a writable directory. Unchanged ones may have no copy.
   for (const { path, stats } of directories.toReversed()) {
     succeeds(() => directory.finishDirectory(path, stats.mode, stats.mtimeMs));
   }
-  const stale = unwritten.filter((glob) => !gaps.unused.has(glob));
+  const stale = [...unwritten.difference(gaps.unused)];
   gaps.notes.push(...notesOn(copy, stale));
   return gaps;
 }
