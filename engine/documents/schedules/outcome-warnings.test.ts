@@ -8,7 +8,9 @@ const ARRAY = { array: { items_from: "a" } };
 const HERE = { here: "/data", artifacts: ["out"] };
 const optional = (job: string): object => ({ job, when: "not_failed" });
 
-function warnings(schedules: Record<string, Record<string, object>>): readonly string[] {
+function warnings(
+  schedules: Record<string, Record<string, object | number | string>>,
+): readonly string[] {
   const parsed = Object.entries(schedules).map(([name, fields]) => {
     const steps = Object.entries(fields["jobs"] ?? { a: {} });
     const jobs = Object.fromEntries(steps.map(([key, step]) => [key, { run: "true", ...step }]));
@@ -112,4 +114,26 @@ test.each([{ done_by: "07:00" }, { no_success_for: "26h" }])("%j reports empty r
   const found = warnings({ a: {}, b: { jobs, alert }, c: { needs: ["a", "b"], alert } });
 
   expect(found).toEqual([]);
+});
+
+test.each<object>([
+  { artifacts: ["dump.sql", "dump.log"] },
+  { artifacts: ["*.sql"] },
+  { artifacts: ["{a,b}.sql"] },
+  { artifacts: ["./dump"] },
+  { artifacts: ["dump.sql"], array: 3 },
+])("warns that keep cannot see an empty file among %j", (a) => {
+  const found = warnings({ etl: { keep: 7, jobs: { a } } });
+
+  expect(found).toEqual([expect.stringContaining("keep: 7 deletes good runs")]);
+});
+
+test.each<[number | string, object]>([
+  [7, { array: 3 }],
+  [7, { artifacts: ["out/dump.sql.gz"] }],
+  [7, { artifacts: ["out"], run: "./dump.sh; test $(wc -c <out/a) -gt 1000" }],
+  [7, { artifacts: ["out"], run: "./dump.sh; [ -s out/a ]" }],
+  ["90d", { artifacts: ["out"] }],
+])("accepts keep: %p with %j", (keep, a) => {
+  expect(warnings({ etl: { keep, jobs: { a } } })).toEqual([]);
 });

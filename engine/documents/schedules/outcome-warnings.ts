@@ -18,6 +18,7 @@ export type ReviewedSchedule = {
   readonly name: string;
   readonly jobs: readonly NamedStep[];
   readonly needs?: readonly string[] | undefined;
+  readonly keepRuns?: number | undefined;
   readonly doneBy?: string | undefined;
   readonly noSuccessForMillis?: number | undefined;
 };
@@ -49,6 +50,7 @@ export function outcomeWarnings(
     ...joinedPolls(skips, graph),
     ...(carries ? skips.flatMap((skip) => heldCursor(skip, graph)) : polls.flatMap(emptyRetry)),
     ...(alertsWithoutSuccess ? [] : quietNeeds(schedule, find)),
+    ...uncheckedArtifacts(schedule),
   ].map((sentence) => `schedule ${name}: ${sentence}`);
 }
 
@@ -149,6 +151,28 @@ function emptyRetry({ name, spec }: NamedStep): readonly string[] {
       "empty; move or delete the input only in the last step, or remove retries",
   ];
 }
+
+const SINGLE_FILE = /^[^*?[{]*\w\.\w+$/;
+const SIZE_CHECK = /(?:\btest|\[) +-s |\bwc +-c\b/;
+
+/**
+ * Retention knows only the total size of a task's artifacts, so a log hides an empty dump. The size
+ * of each file would not be enough: only the author knows which files may be empty.
+ */
+function uncheckedArtifacts({ keepRuns, jobs }: ReviewedSchedule): readonly string[] {
+  const names = jobs
+    .filter((step) => mayKeepSeveralFiles(step) && !SIZE_CHECK.test(step.spec.command.join(" ")))
+    .map(({ name }) => name);
+  if (!keepRuns || names.length === 0) return [];
+  return [
+    `if ${names.join(" or ")} exits with 0 although one of its files is empty or incomplete, keep: ` +
+      `${keepRuns} deletes good runs in its favour; end its script with a check, such as ` +
+      "test $(wc -c <FILE) -gt 1000",
+  ];
+}
+
+const mayKeepSeveralFiles = ({ spec: { artifacts, array } }: NamedStep): boolean =>
+  artifacts.length > 1 || artifacts.some((glob) => Boolean(array) || !SINGLE_FILE.test(glob));
 
 function quietNeeds(
   { needs = [] }: ReviewedSchedule,
