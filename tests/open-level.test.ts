@@ -7,7 +7,7 @@ import * as hosts from "../engine/model/node/host-directories.ts";
 import { OPTION_ROWS } from "../engine/model/schedule-options.ts";
 import { COMMANDS } from "../engine/state/command-table.ts";
 import { RECORD_KINDS } from "../engine/state/store/record-kinds.ts";
-import { LAST_RELEASE } from "./cluster/harness/old-build.ts";
+import { LAST_RELEASE, RELEASES } from "./cluster/harness/old-build.ts";
 
 /** No cluster reaches a level above the open one, so whatever requires it could never be used. */
 
@@ -31,6 +31,7 @@ const DECLARES =
   /\b(?:level|belowLevel):|_LEVEL =|\b(?:later|omittable)(?:<.*>)?\(|\brequireLevel\(\w+,/;
 const COMPARES = /[lL]evel (?:[<>]=?|[!=]==)/;
 const NAMES_PROTOCOL = /_SINCE =|\b[pP]rotocol (?:[<>]=?|[!=]==)/;
+const VERSIONS = /(?<=[fF]eature )level (\d+) and task host protocol (\d+)/;
 
 const TABLES: Readonly<Record<string, readonly Declared[]>> = {
   "job field": ALL_FIELDS.map(({ path, field }) => ({ name: path, level: field.level ?? 1 })),
@@ -81,10 +82,58 @@ describe("the open task host protocol", () => {
 });
 
 test.each(["CHANGELOG.md", "cmd/help/upgrades.md"])("%s states what is open", (path) => {
-  const [first] = /(?<=[fF]eature )level \d+ and task host protocol \d+/.exec(read(path)) ?? [];
+  const [first] = VERSIONS.exec(read(path)) ?? [];
 
   expect(first).toBe(`level ${FEATURE_LEVEL} and task host protocol ${HOST_PROTOCOL}`);
 });
+
+/**
+ * A commit cannot name its own hash. The one that dates a release therefore names the tested commit
+ * before it, and already belongs to the next release. A candidate has neither a date nor a commit.
+ */
+describe("a release with a date in CHANGELOG.md", () => {
+  const sections = read("CHANGELOG.md").split(/^## /m).slice(1);
+  const dated = sections.filter(isDated).toReversed();
+
+  test("has a level and a protocol that are no longer open", () => {
+    const [, level, protocol] = VERSIONS.exec(dated.at(-1) ?? "") ?? [];
+
+    expect(FEATURE_LEVEL, "FEATURE_LEVEL").toBe(Number(level) + 1);
+    expect(HOST_PROTOCOL, "HOST_PROTOCOL").toBe(Number(protocol) + 1);
+  });
+
+  test("names its commit in RELEASES", () => {
+    const named = dated.map((text) => /(?:^|\nCommit )([0-9a-f]{7,})\b/.exec(text)?.[1]);
+
+    expect(named.map(abbreviate)).toEqual(RELEASES.map(({ commit }) => abbreviate(commit)));
+  });
+
+  test("has the same commit, level and protocol in engine/storage/README.md", () => {
+    const row = /^\| ([0-9a-f]{7,})\b[^|]*\|[^|]* (\d+) \| (\d+) \|/gm;
+
+    const listed = [...read("engine/storage/README.md").matchAll(row)].map(
+      ([, commit, level, protocol]) => [abbreviate(commit), Number(level), Number(protocol)],
+    );
+
+    expect(listed).toEqual(
+      RELEASES.map((one) => [abbreviate(one.commit), one.featureLevel, one.hostProtocol]),
+    );
+  });
+
+  test("is any section but the first", () => {
+    const undated = sections.slice(1).filter((text) => !isDated(text));
+
+    expect(undated.map((text) => text.split("\n", 1)[0])).toEqual([]);
+  });
+});
+
+function isDated(section: string): boolean {
+  return /^.*\d{4}-\d\d-\d\d/.test(section);
+}
+
+function abbreviate(commit = ""): string {
+  return commit.slice(0, 7);
+}
 
 function mentions(before: RegExp): readonly Mention[] {
   const pattern = new RegExp(`(?:${before.source})${EXPRESSION.source}`, "g");

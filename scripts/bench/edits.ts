@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { UPLOADS_DIRECTORY } from "../../engine/model/node/host-directories.ts";
+import { RELEASE_1_3 } from "../../tests/cluster/harness/old-build.ts";
 import { childrenCpuMillis, processCpuMillis } from "./lab/cpu-meter.ts";
 import type { Lab } from "./lab/lab.ts";
 import { median, rate, ratio, table } from "./lab/statistics.ts";
@@ -33,13 +34,16 @@ const AGE_MILLIS = 2_100;
 const STORED_BYTES_MAX = 10e6;
 const CPU_RATIO_MAX = 0.2;
 
-/** The first upload of a directory, and one after an edit, with this build and the last release. */
+/**
+ * The first upload of a directory, and one after an edit. The targets compare this build with
+ * release 1.3.0, which does not divide uploads.
+ */
 export async function benchEdits(lab: Lab, options: BenchOptions): Promise<void> {
   if (options.rounds < 2) throw new Error("noise cannot be measured with fewer than two rounds");
   if (Bun.which("rsync") === null) throw new Error("rsync is not installed");
   const shapes = SHAPES.filter(({ name }) => isSelected(options, name));
   if (shapes.length === 0) throw new Error("no row is selected");
-  const binaries = await buildBoth(lab, options);
+  const binaries = await buildBoth(lab, options, RELEASE_1_3);
   const start = async (name: keyof Pair<Nl>): Promise<Nl> => {
     const nl = await startCluster(lab, { name, binary: binaries[name], driver: "process" });
     await leadFromFirstNode(nl.cluster);

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { buildRelease, LAST_RELEASE } from "../../tests/cluster/harness/old-build.ts";
+import { buildRelease, LAST_RELEASE, type Release } from "../../tests/cluster/harness/old-build.ts";
 import { DATA_ROWS } from "./data.ts";
 import { processCpuMillis } from "./lab/cpu-meter.ts";
 import type { Lab } from "./lab/lab.ts";
@@ -89,12 +89,12 @@ export async function leadFromFirstNode(cluster: UpCluster): Promise<void> {
 export async function buildBoth(
   lab: Lab,
   { binary, baseline }: BenchOptions,
+  release: Release = LAST_RELEASE,
 ): Promise<Pair<string>> {
   const current = binary ?? join(lab.directory, "nl");
   const script = join(import.meta.dir, "..", "build.ts");
   if (binary === null) await timeScript(`'${process.execPath}' '${script}' '${current}'`);
-  const last = LAST_RELEASE;
-  const released = baseline ?? (await buildRelease(last, join(lab.directory, "released")));
+  const released = baseline ?? (await buildRelease(release, join(lab.directory, "released")));
   return { current, released };
 }
 

@@ -9,7 +9,7 @@ import { FILE_SYSTEMS } from "../uploads/file-systems.ts";
 import { buildProbe } from "../uploads/project.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
-import { LAST_RELEASE, oldBuild } from "./harness/old-build.ts";
+import { oldBuild, RELEASE_1_3 } from "./harness/old-build.ts";
 import { isAlive, send } from "./harness/processes.ts";
 import { installBinary } from "./harness/program.ts";
 import { runNl } from "./harness/run-nl.ts";
@@ -141,7 +141,8 @@ describe.skipIf(isUnable)("every job sees exactly its upload", () => {
   if (!runsTier("release")) return;
 
   test("from either client, before and after the upgrade of the node", async () => {
-    const [current, old] = [program, await oldBuild(lab, LAST_RELEASE)];
+    // The last release that neither divides an upload nor keeps its files.
+    const [current, old] = [program, await oldBuild(lab, RELEASE_1_3)];
     program = old;
     await start({ ...USUAL, seed: 6 });
     program = current;

@@ -63,9 +63,16 @@ export const RELEASES = [
     hostProtocol: 9,
     driverFlags: ["--allow", "plain"],
   },
+  {
+    commit: "5a1c3f384c61386de4f6f1cc3ce99dd90dbb9afa",
+    featureLevel: 11,
+    hostProtocol: 10,
+    driverFlags: ["--allow", "plain"],
+  },
 ] as const satisfies readonly Release[];
 
 export const RELEASE_1_1: Release = RELEASES[4];
+export const RELEASE_1_3: Release = RELEASES[6];
 export const LAST_RELEASE: Release = RELEASES.at(-1) ?? RELEASES[0];
 export const EARLIER_RELEASES: readonly Release[] = RELEASES.slice(0, -1);
 
