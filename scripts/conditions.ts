@@ -6,13 +6,15 @@ import { ROOT } from "./testing/repository.ts";
 
 /** Lists the changes to conditions that no test detects (scripts/conditions/README.md). */
 
-const USAGE = "scripts/bun run conditions [--tests PATH]… [--jobs N] PATH[:FIRST[-LAST]]…";
+const USAGE =
+  "scripts/bun run conditions [--since COMMIT] [--tests PATH]… [--jobs N] [PATH[:FIRST[-LAST]]…]";
 const START_MILLIS = 5_000;
 const CLEAR_LINE = "\r\x1b[K";
 
 const { values, positionals } = parseWords({
   allowPositionals: true,
   options: {
+    since: { type: "string" },
     tests: { type: "string", multiple: true, default: [] },
     jobs: { type: "string", default: "1" },
     help: { type: "boolean", default: false },
@@ -22,7 +24,8 @@ if (values.help) {
   console.log(`usage: ${USAGE}`);
   process.exit(0);
 }
-if (positionals.length === 0) reject(`name a source file or directory: ${USAGE}`);
+if (positionals.length === 0 && values.since === undefined)
+  reject(`name a source file, a directory or a commit: ${USAGE}`);
 const jobs = parseCount("jobs", values.jobs);
 
 // The handlers of "exit" stop the tests and remove the copy.
@@ -37,9 +40,11 @@ const timer = setInterval(showProgress, isTerminal ? 500 : 15_000);
 const report = await checkConditions({
   root: ROOT,
   targets: positionals,
+  since: values.since,
   tests: values.tests,
   jobs,
   startMillis: START_MILLIS,
+  onStart: (text) => console.error(`${isTerminal ? CLEAR_LINE : ""}${text}`),
   onProgress: (text) => {
     progress = text;
   },

@@ -38,7 +38,12 @@ afterAll(() => rmSync(root, { recursive: true }));
 
 async function check(target: string, options: Partial<CheckOptions> = {}): Promise<string> {
   const usual = { root, targets: [target], tests: [], jobs: 1, startMillis: TEST_MILLIS };
-  const report = await checkConditions({ ...usual, onProgress: () => {}, ...options });
+  const report = await checkConditions({
+    ...usual,
+    onStart: () => {},
+    onProgress: () => {},
+    ...options,
+  });
   return report.ok ? report.value.lines.join("\n") : `error: ${report.error}`;
 }
 
