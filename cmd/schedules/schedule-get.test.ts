@@ -1,0 +1,82 @@
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import { value } from "../../engine/api/testing/live-cluster.ts";
+import { SCHEDULE_FIELDS } from "../../engine/model/schedule-fields.ts";
+import { OPTION_ROWS } from "../../engine/model/schedule-options.ts";
+import { Repository } from "../apply/testing/repository.ts";
+
+const FILE = `schedules:
+  first: {every: 300d, jobs: {a: {run: "true"}}}
+  once: {at: "2099-01-01 18:00", paused: true, run: "true"}
+  full:
+    description: Loads the orders
+    cron: 0 0 2 1 *
+    timezone: Asia/Tokyo
+    needs: first
+    except: [2099-01-02]
+    webhook: {verify: github, secret: hook}
+    overlap: replace
+    keep: 12
+    team: data
+    alert: {no_success_for: 26h, running_for: 2h, failing: 3, done_by: "07:00", remind: 12h}
+    parameters: [{name: region, default: eu}]
+    jobs: {load: {run: "true"}}
+    finally: {tidy: {run: "true"}}
+`;
+
+/** How the output for the schedules of `FILE` shows each field. */
+const PRINTED: Readonly<Record<string, RegExp>> = {
+  description: /^description +Loads the orders$/m,
+  cron: /^when +0 0 2 1 \*/m,
+  every: /^when +every 300d/m,
+  at: /^when +at 2099-01-01 18:00/m,
+  timezone: /^when .*\(Asia\/Tokyo\)$/m,
+  needs: /^when .*first/m,
+  except: /^except +2099-01-02$/m,
+  webhook: /^webhook .*\/v1\/hooks\/full$/m,
+  overlap: /^overlap +replace$/m,
+  keep: /^keep +12 runs$/m,
+  team: /^shared with .*data/m,
+  alert: /^alert rules +\w/m,
+  "alert.no_success_for": /^alert rules .*no_success_for 26h/m,
+  "alert.running_for": /^alert rules .*running_for 2h/m,
+  "alert.failing": /^alert rules .*failing 3/m,
+  "alert.done_by": /^alert rules .*done_by 07:00/m,
+  "alert.remind": /^alert rules .*remind 12h/m,
+  paused: /^next +paused$/m,
+  parameters: /^parameter +region=eu$/m,
+  jobs: /^jobs +load/m,
+  finally: /^jobs .*tidy$/m,
+};
+
+/** `-o yaml` has the first two. `defaults` is stored as part of the jobs. */
+const OMITTED = ["catch_up", "jitter", "defaults"];
+
+let repository: Repository;
+beforeAll(async () => {
+  repository = await Repository.start();
+});
+afterAll(() => repository.stop());
+
+async function nl(line: string, stdin = ""): Promise<string> {
+  const { code, out, err } = await repository.nl(line.split(" "), { stdin });
+  expect([code, err]).toEqual([0, err]);
+  return out;
+}
+
+test("each schedule field is either printed or listed as omitted", () => {
+  const fields = new Set([...Object.keys(SCHEDULE_FIELDS), ...OPTION_ROWS.map(({ path }) => path)]);
+
+  expect([...Object.keys(PRINTED), ...OMITTED].sort()).toEqual([...fields].sort());
+});
+
+test("shows the value of each field", async () => {
+  await repository.call(async (client) => {
+    value(await client.setSecret({ name: "hook", value: Buffer.from("x"), users: [] }));
+  });
+  await nl("apply -f -", FILE);
+
+  const outputs = ["first", "once", "full"].map((name) => nl(`schedule get ${name}`));
+  const text = (await Promise.all(outputs)).join("");
+
+  for (const pattern of Object.values(PRINTED)) expect(text).toMatch(pattern);
+});
