@@ -4,6 +4,7 @@ import type { BlobId } from "../../model/blobs/blob-id.ts";
 import { noChanges } from "../../model/blobs/blob-sync.ts";
 import { KEEP_ALERT_LEVEL } from "../../model/feature-level.ts";
 import { NOTIFICATION, storedContent } from "../notifications/notification.ts";
+import { SCHEDULE } from "../schedules/schedule.ts";
 import { blobId } from "../testing/stored-data.ts";
 import { node } from "../testing/test-cluster.ts";
 import { minute, scheduledJob, TestSchedule } from "../testing/test-schedule.ts";
@@ -74,6 +75,17 @@ test("reports a deletion on a later day, although the alert has not ended", () =
   trim(cluster, "in the next night", [blobId(3)]);
 
   expect([early, messages(cluster)]).toEqual([["keep firing"], ["keep firing", "keep firing"]]);
+});
+
+test("continues while the schedule is paused", () => {
+  const cluster = withRuns();
+  trim(cluster, "risk");
+
+  cluster.run({ kind: "pause-schedule", name: "nightly", paused: true, mayChangeAny: false });
+  reviewAt(cluster, DAY);
+
+  expect(cluster.state.records(SCHEDULE).get("nightly")?.paused).toBe(true);
+  expect(messages(cluster)).toEqual(["keep firing"]);
 });
 
 test("ends after a week without risk or deletion, and the next one reports a deletion again", () => {
