@@ -143,6 +143,7 @@ test("paths narrow the change, and a move from outside them stays a move", () =>
   expect(within("a/new.ts:4")).toEqual({ "a/new.ts": ["job.second"] });
   expect(within("a/moved.ts")).toEqual({});
   expect(within("c")).toStartWith("c/invalid.ts has a syntax error");
+  expect(within(".")).toStartWith("c/invalid.ts has a syntax error");
   expect(within("d")).toStartWith("d is neither");
 });
 
