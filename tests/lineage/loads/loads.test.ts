@@ -1,7 +1,8 @@
 import { expect, test } from "bun:test";
+import { runsTier } from "../../support/tier.ts";
 import { runHistory } from "./history.ts";
 
-const HISTORIES = 200;
+const HISTORIES = runsTier("ci") ? 200 : 10;
 
 async function check(seed: number): Promise<void> {
   const failure = await runHistory(seed);

@@ -1,9 +1,10 @@
 import { expect, test } from "bun:test";
 import { TEST_MILLIS } from "../../support/test-settings.ts";
+import { runsTier } from "../../support/tier.ts";
 import { runSequence, WITH_UNDO } from "./sequence.ts";
 
 const FIRST_SEED = Number(process.env["NL_LINEAGE_FROM"] ?? 1);
-const SEQUENCES = Number(process.env["NL_LINEAGE_SEQUENCES"] ?? 80);
+const SEQUENCES = Number(process.env["NL_LINEAGE_SEQUENCES"] ?? (runsTier("ci") ? 80 : 15));
 
 test(
   "an undo equals applying the earlier definition, unless that had another owner",
