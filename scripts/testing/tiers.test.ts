@@ -6,7 +6,7 @@ import { TIER_FILES } from "../../tests/tier-files.ts";
 import { PARTS } from "./parts.ts";
 import { readRecordedTimes } from "./recorded-times.ts";
 import { ROOT, repositoryFiles } from "./repository.ts";
-import { testFiles, tierOf } from "./tiers.ts";
+import { testFiles, tierOf, tierOfDirectory } from "./tiers.ts";
 
 const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
 
@@ -27,7 +27,7 @@ const TOOLS = [
 const OWN_TIMEOUT =
   /^ *\},\s+(\d{1,3}(_\d{3})+|(LIMIT|TIMEOUT)_MILLIS),?\s*\);$|setDefaultTimeout\(/m;
 
-test("every test file runs in a part of its tier; list a new one in tests/tier-files.ts", () => {
+test("every test file runs in a part of its tier", () => {
   const isRun = (path: string): boolean =>
     PARTS.some(({ name, tier }) => tier === tierOf(path) && filesOfParts.get(name)?.includes(path));
 
@@ -45,6 +45,24 @@ test("each listed file exists, and is listed once", () => {
   const listed = TIERS.flatMap((tier) => TIER_FILES[tier]);
 
   expect(listed.toSorted()).toEqual(testFiles().filter((path) => listed.includes(path)));
+});
+
+test("a file runs later than its directory only if it needs root or earlier releases", () => {
+  const later = testFiles().filter(
+    (path) => TIERS.indexOf(tierOf(path)) > TIERS.indexOf(tierOfDirectory(path)),
+  );
+  const hasReason = (path: string): boolean =>
+    tierOfDirectory(path) !== "default" && /isMissing\("root"|EARLIER_RELEASES/.test(read(path));
+
+  expect(later.filter((path) => !hasReason(path))).toEqual([]);
+});
+
+test("the default tier has the tests that CONTRIBUTING.md names", () => {
+  const named = read("CONTRIBUTING.md").match(/(?<=`)[\w/-]+\.test\.ts(?=`)/g) ?? [];
+  const ofDefault = filesOfParts.get("default") ?? [];
+
+  expect(named.length).toBeGreaterThan(3);
+  expect(named.filter((name) => !ofDefault.some((path) => path.endsWith(name)))).toEqual([]);
 });
 
 test("every file of CI has a recorded time; add one with scripts/test measure PATH", () => {
