@@ -32,6 +32,8 @@ const WAIT_MILLIS = 60_000;
 
 /** Three servers of a release, and a worker node if it had them, which a test upgrades. */
 export class OldCluster {
+  readonly release: Release;
+  readonly oldProgram: readonly string[];
   readonly lab: Lab;
   /** The same cluster, with the program of the release and with that of this version. */
   readonly old: LocalCluster;
@@ -45,8 +47,10 @@ export class OldCluster {
 
   private constructor(
     release: Release,
-    parts: Pick<OldCluster, "lab" | "old" | "now" | "webhook">,
+    parts: Pick<OldCluster, "oldProgram" | "lab" | "old" | "now" | "webhook">,
   ) {
+    this.release = release;
+    this.oldProgram = parts.oldProgram;
     this.lab = parts.lab;
     this.old = parts.old;
     this.now = parts.now;
@@ -67,7 +71,7 @@ export class OldCluster {
     const up = await old.nl(words, { env: { ...SNAPSHOTS, ...allowed } });
     if (up.code !== 0) throw new Error(`nl up failed: ${up.stderr}`);
     const now = await LocalCluster.allocate(lab, "dev");
-    const cluster = new OldCluster(release, { lab, old, now, webhook });
+    const cluster = new OldCluster(release, { oldProgram, lab, old, now, webhook });
     if (cluster.hasWorker)
       await cluster.#joinWorker([...oldProgram, "agent", ...release.driverFlags]);
     return cluster;
@@ -139,18 +143,44 @@ export class OldCluster {
     if (this.#worker === null) return;
     this.#worker.process.kill("SIGTERM");
     await this.#worker.process.exited;
-    this.#startWorker("w1", program("agent", ...ALLOW_PLAIN, ...this.#worker.flags));
+    this.startNode("w1", program("agent", ...ALLOW_PLAIN, ...this.#worker.flags));
   }
 
-  /** Starts w2 with this version. It takes no jobs, because no disk has the space that it requires. */
-  async addWorkerWithLowDisk(): Promise<void> {
-    const flags = [...(await this.#joinFlags(WORKER_OFFSET + 1)), "--min-free", "500Ti"];
-    this.#startWorker("w2", program("agent", "--driver", "plain", ...flags));
+  /** Runs this version. It takes no jobs, because no disk has the space that it requires. */
+  async addWorkerWithLowDisk(id: string): Promise<void> {
+    const flags = [...(await this.joinFlags("worker", WORKER_OFFSET + 1)), "--min-free", "500Ti"];
+    this.startNode(id, program("agent", "--name", id, "--driver", "plain", ...flags));
+  }
+
+  /** The flags with which an agent joins through n1. */
+  async joinFlags(
+    role: "server" | "worker",
+    portOffset: number,
+    host = "127.0.0.1",
+  ): Promise<readonly string[]> {
+    const { old, client } = this;
+    const token = await until(`the cluster accepts a ${role}`, async () => {
+      const created = await client.createJoinToken({ lifetimeMillis: 0, uses: 0, role });
+      return created.ok && created.value.token;
+    });
+    return [
+      ...["--roles", role, "--join", token],
+      ...["--addr", `127.0.0.1:${old.portBase + HTTP_OFFSET}`],
+      ...["--listen", `${host}:${old.portBase + portOffset}`],
+    ];
+  }
+
+  /** Starts a node that `nl up` does not manage. */
+  startNode(id: string, agent: readonly string[]): Bun.Subprocess {
+    return Bun.spawn([...agent, "--dir", join(this.now.root, id)], {
+      env: this.lab.env,
+      stdio: ["ignore", "ignore", Bun.file(this.lab.path(`${id}.log`))],
+    });
   }
 
   /** This server's own status; null if it does not respond. */
-  async status(id: string): Promise<ClusterStatus | null> {
-    const client = this.now.client([this.now.addressOf(id)]);
+  async status(id: string, address = this.now.addressOf(id)): Promise<ClusterStatus | null> {
+    const client = this.now.client([address]);
     const status = await client.getStatus();
     client.close();
     return status.ok && status.value.nodeId === id ? status.value : null;
@@ -168,32 +198,12 @@ export class OldCluster {
   }
 
   async #joinWorker(agent: readonly string[]): Promise<void> {
-    const flags = await this.#joinFlags(WORKER_OFFSET);
-    this.#worker = { process: this.#startWorker("w1", [...agent, ...flags]), flags };
+    const flags = await this.joinFlags("worker", WORKER_OFFSET);
+    this.#worker = { process: this.startNode("w1", [...agent, ...flags]), flags };
     await until("the worker node has registered", async () => {
       const listed = await this.client.listNodes();
       const nodes = listed.ok ? listed.value.nodes : [];
       return nodes.some(({ id, drivers }) => id === "w1" && drivers.length > 0);
-    });
-  }
-
-  async #joinFlags(portOffset: number): Promise<readonly string[]> {
-    const { old, client } = this;
-    const token = await until("the cluster accepts worker nodes", async () => {
-      const created = await client.createJoinToken({ lifetimeMillis: 0, uses: 0, role: "worker" });
-      return created.ok && created.value.token;
-    });
-    return [
-      ...["--roles", "worker", "--join", token],
-      ...["--addr", `127.0.0.1:${old.portBase + HTTP_OFFSET}`],
-      ...["--listen", `127.0.0.1:${old.portBase + portOffset}`],
-    ];
-  }
-
-  #startWorker(id: string, agent: readonly string[]): Bun.Subprocess {
-    return Bun.spawn([...agent, "--dir", join(this.now.root, id)], {
-      env: this.lab.env,
-      stdio: ["ignore", "ignore", Bun.file(this.lab.path(`${id}.log`))],
     });
   }
 }

@@ -13,6 +13,7 @@ import { LOAD_TEAM } from "./old-shared-load.ts";
 const AS_TEAM = { NL_CONTEXT: "web" };
 const TEAM_PATH = "/team";
 const NODES_PATH = "/nodes";
+const FULL_NODE = "crowded";
 
 /** Only its record has the result of the first day. The last runs after the upgrade. */
 const DAYS = {
@@ -66,7 +67,7 @@ export class OldTeamWork {
     // The other servers follow, because a client skips one that is slow to accept its connection.
     const env = { NL_ADDR: [...new Set([now.addressOf(serverId), ...now.addresses])].join() };
     // An alert is sent after 15 s, which pass during the other steps.
-    if (this.#failedIds.length === 0) await this.#cluster.addWorkerWithLowDisk();
+    if (this.#failedIds.length === 0) await this.#cluster.addWorkerWithLowDisk(FULL_NODE);
     const { schedule = "", ...others } = await this.#read(now, env);
     const { schedule: stored = "", ...storedOthers } = this.#stored;
     expect(others).toEqual(storedOthers);
@@ -98,7 +99,7 @@ export class OldTeamWork {
     expect(await this.#keptAmong(ids)).toEqual(ids.slice(1));
     for (const id of this.#failedIds) await webhook.receive(TEAM_PATH, id);
     await this.#expectOutputSent(this.#failedIds.at(-1) ?? "");
-    expect(await webhook.receive(NODES_PATH, "low_disk")).toContain('"w2"');
+    expect(await webhook.receive(NODES_PATH, "low_disk")).toContain(`"${FULL_NODE}"`);
     await output(now, ["team", "set", "web", "--members", "dan"]);
     expect((await now.nl(["schedule", "run", "broken"], { env: AS_TEAM })).stderr).toContain(
       "revoked",

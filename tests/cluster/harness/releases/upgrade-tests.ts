@@ -6,8 +6,12 @@ import {
   DIVIDED_UPLOADS_LEVEL,
   FEATURE_LEVEL,
   LARGE_FILES_LEVEL,
+  MACHINES_LEVEL,
+  PERSONAL_LEVEL,
   SHARING_LEVEL,
+  SUCCESS_LEVEL,
   TEAMS_LEVEL,
+  UNDO_LEVEL,
   V1_LEVEL,
 } from "../../../../engine/model/feature-level.ts";
 import { hostDirectory } from "../../../../engine/model/node/host-directories.ts";
@@ -20,9 +24,13 @@ import { Terminal } from "../terminal.ts";
 import { until } from "../until.ts";
 import { ARTIFACT, OldCluster, WITH_ARTIFACT } from "./old-cluster.ts";
 import { OldDeadline } from "./old-deadline.ts";
+import { OldEditedUpload } from "./old-edited-upload.ts";
+import { OldHeldCursor } from "./old-held-cursor.ts";
 import { OldLargeArtifact } from "./old-large-artifact.ts";
+import { OldPersonalWorker } from "./old-personal-worker.ts";
 import { OldPipelines } from "./old-pipelines.ts";
 import { OldSharedLoad } from "./old-shared-load.ts";
+import { OldStandby } from "./old-standby.ts";
 import { OldTeamWork } from "./old-team-work.ts";
 import { OldUpload } from "./old-upload.ts";
 import { UpgradedSchedule } from "./upgraded-schedule.ts";
@@ -31,6 +39,8 @@ import { UpgradedSchedule } from "./upgraded-schedule.ts";
 type OldWork = {
   /** Runs after each step of the upgrade, with the server to read from. */
   expectUnchanged(serverId: string): Promise<void>;
+  /** Upgrades a node of its own that holds back the level. Runs after the other servers. */
+  upgrade?(): Promise<void>;
   /** Runs once, after the level has risen. */
   expectToContinue(): Promise<void>;
 };
@@ -51,6 +61,10 @@ const OLD_WORK: readonly OldWorkRow[] = [
   { level: SHARING_LEVEL, create: OldSharedLoad.create },
   { level: CARRY_LEVEL, create: OldDeadline.create },
   { level: CARRY_LEVEL, belowLevel: DIVIDED_UPLOADS_LEVEL, create: OldUpload.create },
+  { level: SUCCESS_LEVEL, create: OldHeldCursor.create },
+  { level: UNDO_LEVEL, create: OldEditedUpload.create },
+  { level: PERSONAL_LEVEL, create: OldPersonalWorker.create },
+  { level: MACHINES_LEVEL, create: OldStandby.create },
 ];
 
 /** A history and four restarts. Each wait has a shorter deadline of its own. */
@@ -145,7 +159,7 @@ async function upgradeUnderLoad(cluster: OldCluster, release: Release): Promise<
   const mixed = await readStored(cluster, before.ids);
   const stored = [...before.ids, ...(await storeOnEachNode(cluster))];
   const expected = await readStored(cluster, stored);
-  await cluster.upgradeWorker();
+  await Promise.all([cluster.upgradeWorker(), ...before.work.map((work) => work.upgrade?.())]);
   await until("the level rises", async () => {
     return (await cluster.status("n3"))?.featureLevel === FEATURE_LEVEL;
   });

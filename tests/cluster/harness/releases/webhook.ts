@@ -28,6 +28,11 @@ export class Webhook {
     });
   }
 
+  /** The messages so far, oldest first. */
+  messagesTo(path: string): readonly string[] {
+    return this.#received.filter((one) => one.path === path).map(({ body }) => body);
+  }
+
   close(): Promise<void> {
     return this.#server.stop(true);
   }

@@ -1,0 +1,134 @@
+import { expect } from "bun:test";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { z } from "zod";
+import { value } from "../../../../engine/api/testing/live-cluster.ts";
+import type { GrpcClient } from "../../../../engine/client/grpc-client.ts";
+import { mintJobId } from "../../../../engine/model/ids.ts";
+import { bunRandom } from "../../../../engine/node/bun-platform.ts";
+import type { OldCluster } from "./old-cluster.ts";
+import { output } from "./old-pipelines.ts";
+
+type Stored = Awaited<ReturnType<typeof readSchedule>>;
+
+const NAME = "prices";
+const FILE = "prices.json";
+const PATH = "/leftovers";
+
+/** A retry skips the file of the failed attempt. The file `interrupt` fails one attempt. */
+const DOWNLOAD = [
+  "day=$((NL_PREVIOUS_RESULT + 1))",
+  'test -e "$day.csv" || echo rows >"$day.csv"',
+  "if rm interrupt 2>/dev/null; then exit 1; fi",
+  'echo "$day"',
+].join("\n");
+
+const FIRST = { state: "completed", from: "", isHeld: false, remarks: [] };
+const HELD = { state: "completed", from: "1", isHeld: true, remarks: ["resumed-files"] };
+const REPEATED = { state: "completed", from: "1", isHeld: false, remarks: [] };
+
+const message = z.object({ alerts: z.array(z.object({ kind: z.string(), state: z.string() })) });
+
+/**
+ * A run of release 1.4.0 that has kept a file of a failed attempt. It has a remark, holds the
+ * cursor, and has raised the alert `leftovers`.
+ */
+export class OldHeldCursor {
+  readonly #cluster: OldCluster;
+  readonly #stored: Stored;
+
+  private constructor(cluster: OldCluster, stored: Stored) {
+    this.#cluster = cluster;
+    this.#stored = stored;
+  }
+
+  static async create(cluster: OldCluster): Promise<OldHeldCursor> {
+    const { lab, client, webhook } = cluster;
+    mkdirSync(lab.path(NAME));
+    await applyWithRelease(cluster);
+    await run(cluster);
+    writeFileSync(lab.path(NAME, "interrupt"), "");
+    await run(cluster);
+    await webhook.receive(PATH, "leftovers");
+
+    const stored = await readSchedule(client);
+    expect(stored).toEqual({
+      cursor: "1",
+      runs: [FIRST, HELD],
+      alerts: [{ kind: "leftovers", since: expect.any(Number) }],
+    });
+    expect(sentAlerts(cluster)).toEqual(["leftovers firing"]);
+    return new OldHeldCursor(cluster, stored);
+  }
+
+  async expectUnchanged(serverId: string): Promise<void> {
+    const { now } = this.#cluster;
+    const client = now.client([now.addressOf(serverId)]);
+    const read = await readSchedule(client);
+    client.close();
+    expect(read).toEqual(this.#stored);
+    expect(sentAlerts(this.#cluster)).toEqual(["leftovers firing"]);
+  }
+
+  /** The owner deletes the file that the remark names. The next run repeats the held range. */
+  async expectToContinue(): Promise<void> {
+    const { now, lab, client, webhook } = this.#cluster;
+    const history = await output(now, ["schedule", "history", NAME]);
+    rmSync(lab.path(NAME, "2.csv"));
+
+    await run(this.#cluster);
+
+    expect(history).toMatch(/kept\s+files\s+of\s+a\s+failed\s+attempt:\s+2\.csv/);
+    const runs = [FIRST, HELD, REPEATED];
+    expect(await readSchedule(client)).toEqual({ cursor: "2", runs, alerts: [] });
+    await webhook.receive(PATH, "resolved");
+    expect(sentAlerts(this.#cluster)).toEqual(["leftovers firing", "leftovers resolved"]);
+  }
+}
+
+async function applyWithRelease({ old, lab, webhook }: OldCluster): Promise<void> {
+  const schedule = {
+    cron: "@yearly",
+    here: NAME,
+    resources: { cpu: 0.1 },
+    run: DOWNLOAD,
+    retries: { count: 1, backoff: "1s" },
+    artifacts: ["*.csv"],
+    result: { from: "stdout" },
+    carry: true,
+    notify: { to: webhook.url(PATH), when: "failure" },
+  };
+  writeFileSync(lab.path(FILE), JSON.stringify({ schedules: { [NAME]: schedule } }));
+  await output(old, ["apply", "--yes", "-f", FILE]);
+}
+
+async function run(cluster: OldCluster): Promise<void> {
+  const jobId = mintJobId((n) => bunRandom().below(n));
+  value(await cluster.client.runSchedule(NAME, jobId));
+  const { state, detail } = await cluster.wait(jobId);
+  expect(state, detail).toBe("completed");
+}
+
+/** Without the texts, which a later release may reword. */
+async function readSchedule(client: GrpcClient) {
+  const {
+    carried,
+    history = [],
+    alerts = [],
+  } = value(await client.getSchedule(NAME)).schedule ?? {};
+  return {
+    cursor: carried?.value,
+    runs: history.map(({ state = "", previousResult = "", isCursorHeld = false, remarks }) => ({
+      state,
+      from: previousResult,
+      isHeld: isCursorHeld,
+      remarks: (remarks?.items ?? []).map(({ kind }) => kind),
+    })),
+    alerts: alerts.map(({ kind, since }) => ({ kind, since })),
+  };
+}
+
+const sentAlerts = ({ webhook }: OldCluster): readonly string[] =>
+  webhook
+    .messagesTo(PATH)
+    .flatMap((body) => message.parse(JSON.parse(body)).alerts)
+    .map(({ kind, state }) => `${kind} ${state}`);
