@@ -12,7 +12,7 @@ const NAME = "spare";
 const HOST = "127.0.0.2";
 const OWN_PROCESSES = ["unshare", "--map-current-user", "--pid", "--fork", "--mount-proc"];
 const PORT_OFFSET = 7;
-const SEATS = { n1: "voter", n2: "voter", n3: "voter", [NAME]: "standby" };
+const ROLES = { n1: "voter", n2: "voter", n3: "voter", [NAME]: "standby" };
 
 /** A server of release 1.4.0 on a second machine, where it gets no vote. */
 export class OldStandby {
@@ -30,13 +30,13 @@ export class OldStandby {
     const joining = await cluster.joinFlags("server", PORT_OFFSET, HOST);
     const standby = new OldStandby(cluster, [...joining, "--name", NAME]);
     await standby.#untilInSync(cluster.release.featureLevel);
-    await until(`${NAME} has joined`, async () => (await readSeats(cluster))[NAME] !== "joining");
+    await until(`${NAME} has joined`, async () => (await readRoles(cluster))[NAME] !== "joining");
     await standby.expectUnchanged();
     return standby;
   }
 
   async expectUnchanged(): Promise<void> {
-    expect(await readSeats(this.#cluster)).toEqual(SEATS);
+    expect(await readRoles(this.#cluster)).toEqual(ROLES);
   }
 
   async upgrade(): Promise<void> {
@@ -77,7 +77,7 @@ export class OldStandby {
 }
 
 /** Of each server, as the leader lists them. */
-async function readSeats({ client }: OldCluster): Promise<Readonly<Record<string, string>>> {
+async function readRoles({ client }: OldCluster): Promise<Readonly<Record<string, string>>> {
   const servers = value(await client.listMembers()).members.filter(({ seat }) => seat !== "none");
   return Object.fromEntries(
     servers.map(({ nodeId, role, standby }) => [
