@@ -5,7 +5,7 @@ on:
     branches: [main]
   pull_request:
   schedule:
-    - cron: "17 3 * * 0"
+    - cron: "17 3 * * *"
   workflow_dispatch:
 
 permissions:
@@ -25,7 +25,7 @@ jobs:
           persist-credentials: false
       - run: scripts/bun run check
 
-  # A change runs the CI tier. The weekly run, and one started by hand, has a job for each part of
+  # A change runs the CI tier. The nightly run, and one started by hand, has a job for each part of
   # the release tier.
   plan:
     runs-on: ubuntu-24.04
