@@ -5,10 +5,12 @@ import { TIERS } from "../tests/support/tier.ts";
 import { reject } from "./command-line.ts";
 import { omittedLines, omittedScriptLines, planChange } from "./testing/changed.ts";
 import { filesPart, PARTS, type Part, partsNamed, partsOf } from "./testing/parts.ts";
+import { readRecordedTimes } from "./testing/recorded-times.ts";
 import { RECORD_PATH } from "./testing/release-record.ts";
+import { partLine, remainingOf, totalLines } from "./testing/release-time.ts";
 import { ROOT, removeTemporaryPaths, resultPath, uncommittedPaths } from "./testing/repository.ts";
 import { formatResult, type PartResult, PartRunner } from "./testing/run-part.ts";
-import { openRecord, releaseRunner, untestedPaths } from "./testing/run-release.ts";
+import { openRecord, releaseRunner } from "./testing/run-release.ts";
 import { skipList, skipSummary } from "./testing/skips.ts";
 import { addTallies, EMPTY_TALLY, formatTally } from "./testing/tally.ts";
 import { testFiles } from "./testing/tiers.ts";
@@ -20,10 +22,10 @@ const USAGE = `usage: scripts/test                  run the default tier
                                      with ci or release, also in those tiers
        scripts/test PATH|PART…       run test files, directories or parts
        scripts/test ci               run the CI tier
-       scripts/test release [PART…]  run the parts that failed, or whose guarded paths have changed
+       scripts/test release [PART…]  run what is due for a release, and record the results
        scripts/test measure PATH|PART…
                                      run them, and record their times in tests/times.tsv
-       scripts/test parts            list the parts, with their results for a release
+       scripts/test parts            list the parts, what is due, and the minutes until a release
        scripts/test skipped          list the tests that the last run skipped`;
 
 const SKIP_LIST = resultPath("skipped.txt");
@@ -117,14 +119,11 @@ function finish(results: readonly PartResult[]): never {
 
 function listParts(): void {
   requireNoArguments();
-  const record = openRecord();
-  for (const part of PARTS) {
-    const { kind, summary } = record.standing(part);
-    const columns = [part.name.padEnd(18), part.tier.padEnd(8), kind.padEnd(7)];
-    console.log(`${columns.join(" ")} ${part.summary}; ${summary}`);
-  }
+  const [record, times] = [openRecord(), readRecordedTimes()];
+  const parts = PARTS.map((part) => remainingOf(part, record, times));
+  for (const part of parts) console.log(partLine(part));
   // On standard error, because scripts read the names from standard output.
-  if (untestedPaths()?.length !== 0) console.error("These results ignore uncommitted changes.");
+  process.stderr.write(`\n${totalLines(parts).join("\n")}\n`);
 }
 
 function listSkipped(): void {

@@ -31,7 +31,9 @@ test("each tier with omitted files has a line with their number and the command"
   ]);
 });
 
-test("the scripts of the release tier that guard a change are named", () => {
+test("the scripts of the release tier that guard a change, or use it as test code, are named", () => {
+  expect(omittedScriptLines(["engine/raft/log.ts"]).join()).toContain("fault-seeds");
+  expect(omittedScriptLines(["engine/state/apply.ts"])).toEqual([]);
   expect(omittedScriptLines(["tests/year/year.ts"]).join()).toContain("year-one-node, year-three");
   expect(omittedScriptLines(["STYLE.md"])).toEqual([]);
 });

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { TIERS, type Tier } from "../../tests/support/tier.ts";
 import { affectedTests } from "./affected-tests.ts";
-import { guardOf } from "./guards.ts";
+import { isTestCodeOf, repetitionOf } from "./guards.ts";
 import { moduleGraph } from "./import-graph.ts";
 import { filesPart, isSerialFile, PARTS, type Part, partsOf } from "./parts.ts";
 import { ROOT } from "./repository.ts";
@@ -54,10 +54,10 @@ export const omittedLines = (omitted: readonly string[]): readonly string[] =>
 
 /** A line about the parts that are scripts, because they are too long for any form of `changed`. */
 export function omittedScriptLines(changed: readonly string[]): readonly string[] {
-  const names = PARTS.filter(
-    (part) => part.kind === "script" && part.guards !== undefined && changed.some(guardOf(part)),
-  ).map(({ name }) => name);
-  const line = `- omitted these release parts, which guard the change: ${names.join(", ")}`;
+  const names = PARTS.filter((part) => part.kind === "script" && part.tier === "release")
+    .filter((part) => repetitionOf(part, changed) !== null || changed.some(isTestCodeOf(part)))
+    .map(({ name }) => name);
+  const line = `- omitted these release parts, which guard the change or use it as test code: ${names.join(", ")}`;
   return names.length === 0 ? [] : [`${line}; to run one: scripts/test PART`];
 }
 

@@ -1,83 +1,29 @@
-import { MUTANTS } from "../../tests/mutants/mutants.ts";
+/** The paths whose change repeats a whole release part. `guards.ts` has the syntax. */
 
-/** The paths that release parts guard, besides their own test code. `guards.ts` has the syntax. */
-
-const inEngine = (names: string): readonly string[] =>
-  names.split(" ").map((name) => `engine/${name}/`);
-
-export const PROGRAM: readonly string[] = ["cmd/", "engine/", "proto/", "tui/", "package.json"];
-
-export const MANUAL = "cmd/help/*.md";
-
-export const CONSENSUS: readonly string[] = inEngine("raft replica storage platform lib");
-
-/** What runs in the simulator. */
-export const SIMULATED: readonly string[] = [
-  ...CONSENSUS,
-  ...inEngine("state scheduler leader executor blobs calendar model"),
-  "proto/nl/",
+export const PROGRAM: readonly string[] = [
+  ...["cmd/", "engine/", "proto/", "tui/"],
+  ...["{bunfig.toml,package.json,tsconfig.json}", "scripts/build.ts"],
 ];
 
-/** What runs in a node while it executes jobs. */
-export const NODE: readonly string[] = [...SIMULATED, ...inEngine("node transport task-host")];
-
-export const MUTATED: readonly string[] = [
-  ...SIMULATED,
-  ...["tests/mutants/", "tests/sim/"],
-  ...new Set(
-    MUTANTS.flatMap(({ edits, detectedBy }) => [
-      ...edits.map(({ file }) => file),
-      ...(typeof detectedBy === "string" ? [] : [detectedBy.tests]),
-    ]),
-  ),
+/** Raft, storage and snapshots, as far as they run in the simulator. */
+export const SIMULATED_CORE: readonly string[] = [
+  ...["engine/raft/", "engine/replica/", "engine/storage/", "engine/state/snapshot/"],
+  "engine/lib/crc32c.ts",
+  "engine/model/wire/snapshot-head.ts",
+  "engine/platform/{log-store,snapshot-link,snapshot-store}.ts",
+  // They encode the records of a snapshot.
+  "engine/state/store/{later-fields,record-fields,record-kind}.ts",
 ];
 
-export const FAULTS: readonly string[] = [...NODE, ...inEngine("api client"), "tests/faults/"];
+export const LAUNCHER: readonly string[] = ["engine/task-host/drivers/launcher/"];
 
-export const SOAK: readonly string[] = [...FAULTS, ...inEngine("security telemetry")];
-
-export const YEAR: readonly string[] = [
-  ...NODE,
-  ...inEngine("api client notifications security/certificates"),
-  "cmd/cli/real-world.ts",
-  "cmd/doctor/",
-  "tests/year/",
+/** Raft, storage, snapshots and the launcher. A real node runs all of them. */
+export const CORE: readonly string[] = [
+  ...SIMULATED_CORE,
+  ...LAUNCHER,
+  "engine/transport/snapshots/",
+  "proto/nl/v1/raft.proto",
 ];
 
-/** The sandboxes, and the contracts that other systems and kernels must meet. */
-export const DRIVERS: readonly string[] = [
-  "engine/task-host/",
-  "tests/contracts/",
-  "tests/contracts/{bridge,launcher,reused-containers,sandbox-*,task-driver,warm-sandbox}.test.ts",
-];
-
-export const PACKAGE: readonly string[] = [
-  ...["scripts/debian/", "scripts/man/", "scripts/man.ts", "scripts/nl.service"],
-  "package.json",
-];
-
-export const INSTALLATION: readonly string[] = [
-  ...["scripts/{base-image.ts,fetch-bun,install.sh,nl,release.ts}", "scripts/release/"],
-  ...["Dockerfile", "compose.yaml"],
-  ...PACKAGE,
-];
-
-/** Units, the start at boot, cgroups, shutdown and the package. */
-export const SERVICE: readonly string[] = [
-  ...["cmd/agent/", "cmd/data-root/", "cmd/dev-cluster/", "cmd/cluster/add/"],
-  ...inEngine("node task-host"),
-  ...PACKAGE,
-];
-
-/** The README's examples, and the diagnosis of a machine on which they cannot run. */
-export const FIRST_USE: readonly string[] = ["README.md", "cmd/dev-cluster/", "cmd/doctor/"];
-
-/** By the name of the part. A new guest without a row guards the whole program. */
-export const GUESTS: Readonly<Record<string, readonly string[]>> = {
-  "vm-added-nodes": [...SERVICE, "cmd/cluster/", "cmd/nodes/"],
-  "vm-apparmor": [...DRIVERS, ...FIRST_USE],
-  "vm-docker": DRIVERS,
-  "vm-kernels": DRIVERS,
-  "vm-one-machine": [...SERVICE, "cmd/doctor/"],
-  "vm-rolling-reboot": [...SERVICE, "cmd/cluster/rolling/"],
-};
+/** These guests run the contracts of drivers, and no node. */
+export const GUESTS_WITHOUT_NODES: readonly string[] = ["vm-docker", "vm-kernels"];

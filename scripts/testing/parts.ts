@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { CURRENT_TIER, TIERS, type Tier } from "../../tests/support/tier.ts";
-import * as guarded from "./guarded-paths.ts";
+import { CLUSTER_AREAS, type FileAreas, INTEGRATION_AREAS } from "./file-areas.ts";
+import { CORE, GUESTS_WITHOUT_NODES, LAUNCHER, PROGRAM, SIMULATED_CORE } from "./guarded-paths.ts";
 import { filesOfTier, testFiles } from "./tiers.ts";
 
 /** A unit of work with one result. The release tier repeats it only if that result is out of date. */
@@ -10,10 +11,18 @@ export type Part = {
   readonly summary: string;
   /** Programs without which it does not start, each with its Debian package. */
   readonly programs?: Readonly<Record<string, string>>;
-  /** The paths whose change repeats a release part, besides its own test code. Absent = all. */
+  /** The paths whose change repeats a release part, besides the files that it starts. Absent = all. */
   readonly guards?: readonly string[];
 } & (
-  | { readonly kind: "files"; readonly paths: () => readonly string[]; readonly isSerial: boolean }
+  | {
+      readonly kind: "files";
+      readonly paths: () => readonly string[];
+      readonly isSerial: boolean;
+      /** With these, a change repeats only the files that it edits or in whose area it lies. */
+      readonly areas?: FileAreas;
+      /** It has only those files, so its pass renews an earlier pass of the whole part. */
+      readonly isPartial?: boolean;
+    }
   /** Its last line is `N passed, N failed`. */
   | { readonly kind: "script"; readonly words: readonly string[]; readonly skipReason?: string }
 );
@@ -87,67 +96,65 @@ export const PARTS: readonly Part[] = [
     name: "long",
     tier: "release",
     summary: "Long forms of unit tests, models and contracts",
-    guards: [...guarded.PROGRAM, "tests/contracts/", "tests/sim/", "tests/surface/"],
+    guards: [...PROGRAM, "tests/", "{cmd,engine,tui}/**/testing/**"],
     ...files("release", (path) => !CLUSTER.test(path) && !INTEGRATION.test(path)),
   },
   {
     name: "long-cluster",
     tier: "release",
     summary: "Rare operations on real nodes, and all earlier releases",
-    guards: [
-      ...guarded.PROGRAM,
-      ...guarded.INSTALLATION,
-      ...[guarded.MANUAL, "README.md", "scripts/monitoring/", "tests/cluster/"],
-    ],
+    guards: [],
+    areas: CLUSTER_AREAS,
     ...files("release", (path) => CLUSTER.test(path)),
   },
   {
     name: "integrations",
     tier: "release",
     summary: "The remaining real programs",
-    guards: [...guarded.PROGRAM, ...guarded.PACKAGE, guarded.MANUAL, "tests/integrations/"],
+    guards: [],
+    areas: INTEGRATION_AREAS,
     ...files("release", (path) => INTEGRATION.test(path)),
   },
   {
     name: "simulator-long",
     tier: "release",
     summary: "Thousands of simulator seeds",
-    guards: [...guarded.SIMULATED, "engine/api/", "tests/sim/"],
+    guards: SIMULATED_CORE,
     ...script("sim.ts --layer all --seeds 3000 --from 10000 --shrink"),
   },
   {
     name: "simulator-sqlite",
     tier: "release",
     summary: "Simulator seeds on the real log store",
-    guards: [...guarded.CONSENSUS, "tests/sim/"],
+    guards: SIMULATED_CORE,
     ...script("sim.ts --layer sqlite --seeds 40 --from 10000 --shrink"),
   },
   {
     name: "mutants",
     tier: "release",
     summary: "Every deliberate bug is detected",
-    guards: guarded.MUTATED,
+    guards: SIMULATED_CORE,
     ...script("mutants.ts --starts 1 --seeds 5000 --known"),
   },
   {
     name: "fault-seeds",
     tier: "release",
     summary: "Two seeds of random faults without an upgrade",
-    guards: guarded.FAULTS,
+    guards: CORE,
     ...script("faults.ts --seed 2 --count 2 --step 2"),
   },
   {
     name: "fault-upgrades",
     tier: "release",
     summary: "Nine more seeds with an upgrade from the newest release",
-    guards: guarded.FAULTS,
+    guards: CORE,
     ...script("faults.ts --seed 3 --count 9 --step 2"),
   },
   {
     name: "systems",
     tier: "release",
     summary: "Other Linux systems",
-    guards: [...guarded.DRIVERS, ...guarded.FIRST_USE, "tests/systems/"],
+    guards: CORE,
     programs: { mmdebstrap: "mmdebstrap", docker: "docker.io" },
     ...serial("tests/systems/systems.test.ts"),
   },
@@ -158,28 +165,28 @@ export const PARTS: readonly Part[] = [
     name: "soak",
     tier: "release",
     summary: "Usage levels off during 50 minutes of jobs",
-    guards: guarded.SOAK,
+    guards: CORE,
     ...script("soak.ts --minutes 50"),
   },
   {
     name: "soak-small",
     tier: "release",
     summary: "The same for 8 minutes, with small tables",
-    guards: guarded.SOAK,
+    guards: CORE,
     ...script("soak.ts --minutes 8 --small-limits"),
   },
   {
     name: "year-one-node",
     tier: "release",
     summary: "A year on a small disk, without root",
-    guards: guarded.YEAR,
+    guards: CORE,
     ...script("year.ts --variant one-node"),
   },
   {
     name: "year-three-nodes",
     tier: "release",
     summary: "The same with root, Docker and an upgrade",
-    guards: [...guarded.YEAR, "cmd/cluster/rolling/"],
+    guards: CORE,
     programs: { docker: "docker.io" },
     ...script("year.ts --variant three-nodes"),
   },
@@ -210,7 +217,7 @@ function guestPart(path: string): Part {
     tier: "release",
     summary: "In a virtual machine",
     programs: VM_PROGRAMS,
-    guards: [...(guarded.GUESTS[name] ?? guarded.PROGRAM), "tests/vm/"],
+    guards: GUESTS_WITHOUT_NODES.includes(name) ? LAUNCHER : CORE,
     ...serial(path),
   };
 }

@@ -3,7 +3,7 @@ import { appendFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Part } from "./parts.ts";
-import { RECORD_PATH, ReleaseRecord } from "./release-record.ts";
+import { type History, RECORD_PATH, ReleaseRecord } from "./release-record.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "nl-record-"));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -23,15 +23,15 @@ const resultWith = (passed: number, failed: number, skipped = 0) => ({
 const [PASSED, FAILED, SKIPPED] = [resultWith(5, 0), resultWith(5, 1), resultWith(0, 0, 1)];
 
 /** A record with one result of an earlier commit. Each call of `open` reads its file again. */
-function recordOf(result: typeof PASSED, changed: readonly string[] | null) {
+function recordOf(result: typeof PASSED, changed: readonly string[] | null, part = SOAK) {
   const file = join(directory, crypto.randomUUID());
-  const tryOpen = () => ReleaseRecord.open(file, (commit) => (commit === LAST ? [] : changed));
-  const open = (): ReleaseRecord => {
-    const record = tryOpen();
+  const open = (versionAt: History["versionAt"] = () => "1.4.0"): ReleaseRecord => {
+    const changedSince = (commit: string) => (commit === LAST ? [] : changed);
+    const record = ReleaseRecord.open(file, { changedSince, versionAt });
     if (!record.ok) throw new Error(record.error);
     return record.value;
   };
-  open().add(EARLIER, SOAK, result);
+  open().add(EARLIER, part, result);
   return { file, open };
 }
 
@@ -49,7 +49,20 @@ describe("a pass", () => {
   ])("is out of date if %s", (_, changed, reason) => {
     const standing = recordOf(PASSED, changed).open().standing(SOAK);
 
-    expect(standing).toEqual({ kind: "due", summary: `passed on aaaaaaaa, ${reason}` });
+    expect(standing).toEqual({ kind: "due", summary: `passed on aaaaaaaa, ${reason}`, part: SOAK });
+  });
+
+  test.each([
+    ["1.4.0", "1.5.0", "but for 1.4.0"],
+    [null, null, "which is not in this clone"],
+  ])("of version %p does not count for %p", (earlier, current, reason) => {
+    const record = recordOf(PASSED, []).open((commit) => (commit === null ? current : earlier));
+
+    expect(record.standing(SOAK)).toEqual({
+      kind: "due",
+      summary: `passed on aaaaaaaa, ${reason}`,
+      part: SOAK,
+    });
   });
 
   test("is out of date if the part's command changed", () => {
@@ -65,12 +78,88 @@ describe("a pass", () => {
     expect([RECORD_PATH, "notes.md"].map(kindAfter)).toEqual(["passed", "due"]);
   });
 
-  test("is replaced by a later failure", () => {
+  test("of a part that guards everything counts whatever the environment adds to its command", () => {
+    const { guards: _, ...ofCi } = SOAK;
+    const other: Part = { ...ofCi, kind: "script", words: ["scripts/soak.ts", "/data.json"] };
+
+    expect(recordOf(PASSED, [], ofCi).open().standing(other).kind).toBe("passed");
+  });
+
+  test("is replaced by a later pass, with its time", () => {
     const { open } = recordOf(PASSED, []);
 
-    open().add(LAST, SOAK, FAILED);
+    open().add(LAST, SOAK, { ...PASSED, seconds: 9 });
 
-    expect(open().standing(SOAK)).toEqual({ kind: "due", summary: "failed on bbbbbbbb" });
+    expect(open().standing(SOAK)).toMatchObject({ kind: "passed", result: { seconds: 9 } });
+  });
+
+  test("is replaced by a later failure, but keeps its time", () => {
+    const { open } = recordOf(PASSED, []);
+
+    open().add(LAST, SOAK, { ...FAILED, seconds: 1 });
+
+    expect(open().standing(SOAK)).toMatchObject({ kind: "due", summary: "failed on bbbbbbbb" });
+    expect(open().secondsOf(SOAK)).toBe(PASSED.seconds);
+  });
+});
+
+describe("a part whose files have areas", () => {
+  const NODES = {
+    ...{ name: "nodes", tier: "release", summary: "", guards: [], kind: "files", isSerial: false },
+    paths: () => ["a.test.ts", "b.test.ts", "c.test.ts"],
+    areas: { "a.test.ts": ["engine/state/"], "b.test.ts": ["cmd/"] },
+  } as const satisfies Part;
+  const SOME: Part = { ...NODES, paths: () => ["a.test.ts"], isPartial: true };
+
+  test("repeats only the files that have changed, or whose area has", () => {
+    const standing = recordOf(PASSED, ["c.test.ts", "engine/state/d.ts"], NODES)
+      .open()
+      .standing(NODES);
+
+    expect(standing.summary).toEndWith(
+      "engine/state/d.ts has changed; only these files are due: a, c",
+    );
+    expect(standing).toMatchObject({ kind: "due", part: { isPartial: true } });
+  });
+
+  test("keeps its pass if the list of files changes", () => {
+    const record = recordOf(PASSED, [], NODES).open();
+
+    expect(record.standing({ ...NODES, paths: () => ["a.test.ts"] }).kind).toBe("passed");
+  });
+
+  test("has passed on the commit of those files, with the time and the tally of all", () => {
+    const { open } = recordOf(PASSED, ["engine/state/d.ts"], NODES);
+
+    open().add(LAST, SOME, { ...resultWith(1, 0), seconds: 1, skipped: ["c"] });
+
+    expect(open().standing(NODES)).toMatchObject({
+      summary: "passed on bbbbbbbb",
+      result: { tally: PASSED.tally, seconds: PASSED.seconds, skipped: [...PASSED.skipped, "c"] },
+    });
+  });
+
+  test("is due as a whole after one of those files has failed", () => {
+    const { open } = recordOf(PASSED, ["engine/state/d.ts"], NODES);
+
+    open().add(LAST, SOME, FAILED);
+
+    expect(open().standing(NODES)).toEqual({
+      kind: "due",
+      summary: "failed on bbbbbbbb",
+      part: NODES,
+    });
+  });
+
+  test.each([
+    [FAILED, "failed on aaaaaaaa"],
+    [SKIPPED, "has no result"],
+  ])("does not pass with some files if all of them never have", (earlier, summary) => {
+    const { open } = recordOf(earlier, ["engine/state/d.ts"], NODES);
+
+    open().add(LAST, SOME, PASSED);
+
+    expect(open().standing(NODES).summary).toBe(summary);
   });
 });
 
@@ -87,25 +176,31 @@ test.each([
 });
 
 describe("a failure", () => {
-  test("ends with a pass after guarded code has changed", () => {
-    const { open } = recordOf(FAILED, ["engine/raft/b.ts"]);
+  test.each(["engine/raft/b.ts", "engine/leader/b.ts", "tests/faults/launch.ts"])(
+    "ends with a pass after %s has changed",
+    (path) => {
+      const { open } = recordOf(FAILED, [path]);
 
-    open().add(LAST, SOAK, PASSED);
+      open().add(LAST, SOAK, PASSED);
 
-    expect(open().standing(SOAK).summary).toBe("passed on bbbbbbbb");
-  });
+      expect(open().standing(SOAK).summary).toBe("passed on bbbbbbbb");
+    },
+  );
 
   test.each<[string, readonly string[] | null]>([
     ["without a change", []],
     ["after a change of documents", [RECORD_PATH, "cmd/help/read.md"]],
-    ["after a change that the part does not guard", ["cmd/jobs/run.ts"]],
+    ["after a change of other tests", ["cmd/jobs/run.test.ts", "tests/vm/guest.ts"]],
     ["if git does not know what changed", null],
   ])("blocks the release after a pass %s", (_, changed) => {
     const { open } = recordOf(FAILED, changed);
 
     open().add(LAST, SOAK, PASSED);
 
-    expect(open().standing(SOAK)).toMatchObject({ kind: "blocked", result: FAILED });
+    expect(open().standing(SOAK)).toMatchObject({
+      kind: "blocked",
+      result: { tally: FAILED.tally },
+    });
   });
 
   test("that was unreliable is not ended by a later change", () => {
@@ -125,6 +220,6 @@ test("a line that is not a result, or a second result of a part, is rejected wit
   appendFileSync(conflict.file, "=======\n");
   appendFileSync(merged.file, readFileSync(merged.file));
 
-  expect(conflict.open).toThrow(`${RECORD_PATH}:2 is not a result`);
-  expect(merged.open).toThrow(`${RECORD_PATH}:2 is a second result of soak`);
+  expect(() => conflict.open()).toThrow(`${RECORD_PATH}:2 is not a result`);
+  expect(() => merged.open()).toThrow(`${RECORD_PATH}:2 is a second result of soak`);
 });

@@ -1,6 +1,9 @@
-import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { isMapping } from "../../engine/lib/is-mapping.ts";
+import { orNull } from "../../engine/lib/result.ts";
+import { tryParseJson } from "../../engine/lib/try-parse-json.ts";
 
 export const ROOT = join(import.meta.dir, "../..");
 
@@ -46,28 +49,37 @@ export function repositoryFiles(root: string = ROOT): readonly string[] {
     .sort();
 }
 
-/** The paths that differ from the last commit, including new and deleted ones. Null without git. */
-export function uncommittedPaths(): readonly string[] | null {
-  const status = git("status", "--porcelain", "-z", "--no-renames", "--untracked-files=all");
-  return status === null
-    ? null
-    : status
-        .split("\0")
-        .slice(0, -1)
-        .map((entry) => entry.slice(3));
-}
+/** The paths that differ from the last commit. Null without git. */
+export const uncommittedPaths = (): readonly string[] | null => changedSince("HEAD");
 
 /** Null without git. */
-export const lastCommit = (): string | null => git("rev-parse", "HEAD")?.trim() ?? null;
+export const lastCommit = (): string | null => git(ROOT, "rev-parse", "HEAD")?.trim() ?? null;
 
-/** The paths in which the last commit differs from this one. Null if git does not know it. */
-export function changedSince(commit: string): readonly string[] | null {
-  const names = git("diff", "--name-only", "-z", "--no-renames", commit, "HEAD", "--");
-  return names?.split("\0").slice(0, -1) ?? null;
+/**
+ * The paths in which the working tree differs from a commit, including new and deleted ones. Null
+ * if git does not know the commit.
+ */
+export function changedSince(commit: string, root: string = ROOT): readonly string[] | null {
+  const tracked = git(root, "diff", "--name-only", "-z", "--no-renames", commit, "--");
+  const untracked = git(root, "ls-files", "-z", "--others", "--exclude-standard");
+  if (tracked === null || untracked === null) return null;
+  return `${tracked}${untracked}`.split("\0").slice(0, -1);
 }
 
-function git(...words: readonly string[]): string | null {
+/** The version in package.json: of a commit, or with null of the working tree. Null if unknown. */
+export function versionAt(commit: string | null, root: string = ROOT): string | null {
+  const text =
+    commit === null
+      ? orNull(() => readFileSync(join(root, "package.json"), "utf8"))
+      : git(root, "show", `${commit}:package.json`);
+  const manifest = tryParseJson(text ?? "");
+  return isMapping(manifest) && typeof manifest["version"] === "string"
+    ? manifest["version"]
+    : null;
+}
+
+function git(root: string, ...words: readonly string[]): string | null {
   if (Bun.which("git") === null) return null;
-  const { success, stdout } = Bun.spawnSync(["git", ...words], { cwd: ROOT });
+  const { success, stdout } = Bun.spawnSync(["git", ...words], { cwd: root });
   return success ? stdout.toString() : null;
 }

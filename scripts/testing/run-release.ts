@@ -2,14 +2,14 @@ import { join } from "node:path";
 import { reject } from "../command-line.ts";
 import type { Part } from "./parts.ts";
 import { RECORD_PATH, ReleaseRecord } from "./release-record.ts";
-import { changedSince, lastCommit, ROOT, uncommittedPaths } from "./repository.ts";
+import { changedSince, lastCommit, ROOT, versionAt } from "./repository.ts";
 import type { PartResult, PartRunner } from "./run-part.ts";
 
 /** Tests read such variables to run less, or to rewrite their golden files. */
 const CHANGES_TESTS = /^(NL_(?!ETCD_SCENARIOS$).*|KILLS|SEED|UPDATE)$/;
 
 export function openRecord(): ReleaseRecord {
-  const record = ReleaseRecord.open(join(ROOT, RECORD_PATH), changedSince);
+  const record = ReleaseRecord.open(join(ROOT, RECORD_PATH), { changedSince, versionAt });
   return record.ok ? record.value : reject(record.error);
 }
 
@@ -20,13 +20,13 @@ export function releaseRunner(runner: PartRunner): (part: Part) => Promise<PartR
     const standing = openRecord().standing(part);
     console.log(`… ${part.name} ${standing.summary}`);
     if (standing.kind !== "due") return standing.result;
-    const result = await runner.run(part);
+    const result = await runner.run(standing.part);
     const isOfCommit = isAt(commit);
     // An edit during the run voids a pass, but need not be the cause of a failure.
     const counts = !result.lacksTools && (isOfCommit || result.tally.failed > 0);
     // Opened again, because another run may have recorded a part in the meantime.
     const record = openRecord();
-    if (counts) record.add(commit, part, result);
+    if (counts) record.add(commit, standing.part, result);
     if (!isOfCommit) {
       reject(`the files changed while ${part.name} ran: commit them, and run the command again`);
     }
@@ -36,10 +36,6 @@ export function releaseRunner(runner: PartRunner): (part: Part) => Promise<PartR
     return next.result;
   };
 }
-
-/** The uncommitted paths, except the record. Null without git. */
-export const untestedPaths = (): readonly string[] | null =>
-  uncommittedPaths()?.filter((path) => path !== RECORD_PATH) ?? null;
 
 function requireReleaseCommit(): string {
   const variable = Object.keys(process.env).find((name) => CHANGES_TESTS.test(name));
@@ -53,5 +49,4 @@ function requireReleaseCommit(): string {
 
 /** The record may be edited and committed while parts run. */
 const isAt = (commit: string): boolean =>
-  untestedPaths()?.length === 0 &&
-  (changedSince(commit)?.every((path) => path === RECORD_PATH) ?? false);
+  changedSince(commit)?.every((path) => path === RECORD_PATH) ?? false;

@@ -1,0 +1,77 @@
+/** By test file, the paths whose change repeats it. `guards.ts` has the syntax. */
+export type FileAreas = Readonly<Record<string, readonly string[]>>;
+
+const RAFT = "engine/raft/ engine/replica/";
+const BLOBS = "engine/blobs/ engine/api/blobs/ engine/leader/blobs/";
+const UPLOADS = "cmd/uploads/ engine/api/uploads/";
+const DISK = "engine/model/disk/ engine/storage/disk/ engine/task-host/disk/";
+const DOCKER = "engine/task-host/drivers/docker/";
+const PACKAGE = "scripts/debian/ scripts/man/ scripts/man.ts scripts/nl.service";
+const SLURM = "cmd/slurm/ engine/api/slurm/ engine/state/slurm/";
+const OPENAPI = "engine/api/http/ engine/records/ proto/openapi.yaml";
+const RUNBOOK = "cmd/help/runbook.md";
+
+/** A file needs no row if CI runs all of it, because CI runs after every change. */
+export const CLUSTER_AREAS = areasIn("tests/cluster", {
+  "changed-settings": "cmd/agent/settings/ cmd/dev-cluster/",
+  "corrupted-node": "engine/storage/ engine/offline/ engine/node/",
+  dashboard: "engine/ui/ engine/api/watch/",
+  "exact-uploads": `${UPLOADS} engine/task-host/kept-work/`,
+  "failing-disk": "engine/storage/ engine/replica/",
+  failover: `${RAFT} engine/client/ engine/transport/ engine/api/pipeline/`,
+  "full-disk": `${DISK} engine/storage/ engine/blobs/`,
+  "here-parity": "engine/task-host/here/ engine/task-host/artifacts/",
+  "home-quota": `${DISK} cmd/worker/`,
+  "incremental-load": "engine/state/ engine/leader/schedules/ engine/api/schedules/",
+  "incremental-recipes": "cmd/help/incremental.md",
+  install:
+    `${PACKAGE} scripts/release/ scripts/{base-image.ts,build.ts,fetch-bun,install.sh,nl,release.ts} ` +
+    "{Dockerfile,compose.yaml,package.json}",
+  "job-inputs": "cmd/jobs/ engine/api/jobs/ engine/task-host/",
+  "late-address": "cmd/agent/ engine/node/",
+  "leader-kills": `${RAFT} engine/executor/ engine/leader/ engine/scheduler/`,
+  limits: "engine/documents/ engine/model/limits.ts cmd/validate/",
+  manual: "cmd/help/*.md cmd/",
+  members: `${RAFT} engine/api/cluster/ engine/leader/{plan,reconcile}-members.ts`,
+  nat: "engine/transport/ engine/api/output/ engine/node/",
+  "own-accounts": "cmd/worker/ engine/leader/personal/ engine/security/ engine/api/access/",
+  pipeline: `cmd/flows/ engine/api/flows/ engine/api/reruns/ ${DOCKER}`,
+  "replaced-binary": "cmd/dev-cluster/ engine/task-host/executable.ts",
+  "slow-links": `${UPLOADS} ${BLOBS} cmd/output/ engine/client/ engine/transport/`,
+  snapshots: `${RAFT} engine/state/snapshot/ engine/storage/snapshots/ engine/transport/snapshots/`,
+  "upgrade-earlier":
+    "engine/state/ engine/storage/ engine/model/ engine/blobs/ engine/api/legacy/ proto/nl/ " +
+    "engine/task-host/ tests/cluster/harness/releases/ tests/cluster/harness/old-build.ts",
+  workers: "engine/executor/ engine/leader/leases/ engine/api/nodes/ engine/node/",
+});
+
+export const INTEGRATION_AREAS = areasIn("tests/integrations", {
+  "docker-users": DOCKER,
+  "first-machine": "cmd/nodes/ cmd/cluster/add/ engine/leader/blobs/",
+  "gnu-parallel": "cmd/map/ engine/leader/arrays/ engine/task-host/drivers/warm/",
+  lintian: PACKAGE,
+  "lost-machines":
+    "engine/leader/losses/ engine/leader/{plan,reconcile}-members.ts " +
+    "engine/model/node/group-by-machine.ts engine/api/cluster/get-losses.ts",
+  nginx: "engine/api/http/ engine/ui/web/ cmd/help/dashboard.md",
+  "object-storage": `${BLOBS} engine/node/object-store/ engine/storage/object-store/`,
+  openssh: "cmd/cluster/add/ cmd/cluster/rolling/",
+  postgres: "engine/state/runs/ engine/state/schedules/ engine/leader/schedules/",
+  "python-client": OPENAPI,
+  "real-programs": "engine/task-host/drivers/ engine/task-host/here/",
+  recipes: "cmd/jobs/ cmd/help/integrations.md",
+  "rolling-changes": `cmd/cluster/rolling/ ${RUNBOOK}`,
+  "rootless-reuse": `${DOCKER} tests/contracts/reused-containers.test.ts`,
+  "runbook-recovery": `engine/offline/ cmd/cluster/{cluster-recover,cluster-repair,snapshot-*}.ts ${RUNBOOK}`,
+  schemathesis: OPENAPI,
+  "slurm-comparison": `${SLURM} cmd/help/slurm.md tests/integrations/slurm/`,
+  "slurm-programs": SLURM,
+  "time-zones": "engine/calendar/ engine/lib/{local-time,zone-*}.ts engine/node/zones/",
+  "two-machines": `cmd/cluster/cluster-promote.ts engine/api/cluster/promote.ts ${RUNBOOK}`,
+});
+
+function areasIn(directory: string, rows: Readonly<Record<string, string>>): FileAreas {
+  return Object.fromEntries(
+    Object.entries(rows).map(([name, paths]) => [`${directory}/${name}.test.ts`, paths.split(" ")]),
+  );
+}
