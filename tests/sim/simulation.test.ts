@@ -29,73 +29,89 @@ async function checkLayer(
 }
 
 describe("whole nodes", () => {
-test("keep every property in bad worlds (S1, S3, S19)", () => checkLayer("node", 30, (reports) => {
-    expect(shortfalls("node", reports)).toEqual([]);
-}));
+  test("keep every property in bad worlds (S1, S3, S19)", () =>
+    checkLayer("node", 30, (reports) => {
+      expect(shortfalls("node", reports)).toEqual([]);
+    }));
 
-test("keep inputs and last copies while users fill small stores", () => checkLayer("store", 10, (reports) => {
-    expect(shortfalls("store", reports)).toEqual([]);
-}));
+  test("keep inputs and last copies while users fill small stores", () =>
+    checkLayer("store", 10, (reports) => {
+      expect(shortfalls("store", reports)).toEqual([]);
+    }));
 
-test("keep their objects through faults of the bucket and changes of settings", () => checkLayer("bucket", 3, (reports) => {
-    expect(shortfalls("bucket", reports)).toEqual([]);
-}));
+  test("keep their objects through faults of the bucket and changes of settings", () =>
+    checkLayer("bucket", 3, (reports) => {
+      expect(shortfalls("bucket", reports)).toEqual([]);
+    }));
 
-test("never overlap attempts that outlive the lease, and lose none in a pause", () => checkLayer("lease", 15, (reports) => {
-    expect(shortfalls("lease", reports)).toEqual([]);
-}));
+  test("never overlap attempts that outlive the lease, and lose none in a pause", () =>
+    checkLayer("lease", 15, (reports) => {
+      expect(shortfalls("lease", reports)).toEqual([]);
+    }));
 
-test("lose exactly what was predicted with each machine", () => checkLayer("machines", 8, (reports) => {
-    expect(reports.some(({ coverage }) => coverage.survivedLosses >= 3)).toBe(true);
-    expect(reports.some(({ coverage }) => coverage.fatalLosses > 0)).toBe(true);
-}));
+  test("lose exactly what was predicted with each machine", () =>
+    checkLayer("machines", 8, (reports) => {
+      expect(reports.some(({ coverage }) => coverage.survivedLosses >= 3)).toBe(true);
+      expect(reports.some(({ coverage }) => coverage.fatalLosses > 0)).toBe(true);
+    }));
 
-test("give a lying personal worker nothing of other users", () => checkLayer("personal", 6, (reports) => {
-    expect(reports.every(({ coverage }) => coverage.personalRuns > 0)).toBe(true);
-}));
+  test("give a lying personal worker nothing of other users", () =>
+    checkLayer("personal", 6, (reports) => {
+      expect(reports.every(({ coverage }) => coverage.personalRuns > 0)).toBe(true);
+    }));
 
-test("start one run for each trigger while leaders change", () => checkLayer("triggers", 6, (reports) => {
-    expect(total(reports, "fired")).toBeGreaterThan(60);
-}));
+  test("start one run for each trigger while leaders change", () =>
+    checkLayer("triggers", 6, (reports) => {
+      expect(total(reports, "fired")).toBeGreaterThan(60);
+    }));
 
-test("let runs and a long queue take turns", () => checkLayer("turns", 4, (reports) => {
-    expect(total(reports, "fired")).toBeGreaterThan(40);
-}));
+  test("let runs and a long queue take turns", () =>
+    checkLayer("turns", 4, (reports) => {
+      expect(total(reports, "fired")).toBeGreaterThan(40);
+    }));
 
-test("S16: run every due time once while a minority of the clocks is wrong", () => checkLayer("clocks", 6, (reports) => {
-    expect(total(reports, "fired")).toBeGreaterThan(60);
-}));
+  test("S16: run every due time once while a minority of the clocks is wrong", () =>
+    checkLayer("clocks", 6, (reports) => {
+      expect(total(reports, "fired")).toBeGreaterThan(60);
+    }));
 
-test("run every wall time once while servers have different time zone rules", () => checkLayer("zones", 8, (reports) => {
-    expect(total(reports, "fired")).toBeGreaterThan(16);
-}));
+  test("run every wall time once while servers have different time zone rules", () =>
+    checkLayer("zones", 8, (reports) => {
+      expect(total(reports, "fired")).toBeGreaterThan(16);
+    }));
 
-test("pass each successful run's result to the next, also after an upgrade", () => checkLayer("carry", 4, (reports) => {
-    const carrying = reports.filter(({ coverage }) => coverage.carriedResults > 0);
-    expect(carrying.some(({ coverage }) => coverage.levelRises > 0)).toBe(true);
-}));
+  test("pass each successful run's result to the next, also after an upgrade", () =>
+    checkLayer("carry", 4, (reports) => {
+      const carrying = reports.filter(({ coverage }) => coverage.carriedResults > 0);
+      expect(carrying.some(({ coverage }) => coverage.levelRises > 0)).toBe(true);
+    }));
 
-test("report the loss of kept runs through leader changes", () => checkLayer("keep", 6, (reports) => {
-    expect(total(reports, "keptLosses")).toBeGreaterThan(3);
-}));
+  test("report the loss of kept runs through leader changes", () =>
+    checkLayer("keep", 6, (reports) => {
+      expect(total(reports, "keptLosses")).toBeGreaterThan(3);
+    }));
 
-test("keep the outcome of each scheduled run through edits, upgrades and full tables", () => checkLayer("records", 4, (reports) => {
-    expect(reports.some(({ coverage }) => coverage.recordsWithoutJobs > 0)).toBe(true);
-}));
+  test("keep the outcome of each scheduled run through edits, upgrades and full tables", () =>
+    checkLayer("records", 4, (reports) => {
+      expect(reports.some(({ coverage }) => coverage.recordsWithoutJobs > 0)).toBe(true);
+    }));
 
-test("start no attempt once a pause has reached its node, and run every job afterwards", () => checkLayer("pauses", 6, (reports) => {
-expect(total(reports, "recalledByPause")).toBeGreaterThan(5);
-}));
+  test("start no attempt once a pause has reached its node, and run every job afterwards", () =>
+    checkLayer("pauses", 6, (reports) => {
+      expect(total(reports, "recalledByPause")).toBeGreaterThan(5);
+    }));
 
-test("report each change of a node once, and resolve every alert", () => checkLayer("events", 8, (reports) => {
-    expect(reports.some(({ coverage }) => coverage.nodeAlerts > 0)).toBe(true);
-}));
+  test("report each change of a node once, and resolve every alert", () =>
+    checkLayer("events", 8, (reports) => {
+      expect(reports.some(({ coverage }) => coverage.nodeAlerts > 0)).toBe(true);
+    }));
 
-test("keep most jobs off a broken node, and run every job that has a healthy one", () => checkLayer("broken", 6, (reports) => {
-expect(total(reports,"trials")).toBeGreaterThan(0);
-expect(total(reports,"retriedElsewhere")).toBeGreaterThan(20);
-expect(total(reports,"spared")).toBeGreaterThan(5 * total(reports,"retriedElsewhere"));
-}));
+  test("keep most jobs off a broken node, and run every job that has a healthy one", () =>
+    checkLayer("broken", 6, (reports) => {
+      expect(total(reports, "trials")).toBeGreaterThan(0);
+      expect(total(reports, "retriedElsewhere")).toBeGreaterThan(20);
+      expect(total(reports, "spared")).toBeGreaterThan(5 * total(reports, "retriedElsewhere"));
+    }));
 });
 
 test("every layer has a test", async () => {
