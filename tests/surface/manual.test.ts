@@ -3,6 +3,7 @@ import { dispatch } from "../../cmd/cli/dispatch.ts";
 import { roleTable } from "../../cmd/help/roles.ts";
 import { GUIDE, REFERENCE } from "../../cmd/help/topics.ts";
 import { tree } from "../../cmd/tree.ts";
+import { program } from "../cluster/harness/program.ts";
 import { listCommands } from "./command-tree.ts";
 
 test.each([
@@ -42,11 +43,7 @@ test("every released page name opens a page", async () => {
 });
 
 test("nl help lists the guide with its titles, and then the reference", () => {
-  const { stdout } = Bun.spawnSync([
-    process.execPath,
-    `${import.meta.dir}/../../cmd/nl.ts`,
-    "help",
-  ]);
+  const { stdout } = Bun.spawnSync([...program("help")]);
 
   const [, guide = "", reference = ""] = stdout.toString().split(/^(?:Reference|Guide, .*)\n/m);
 
@@ -79,8 +76,7 @@ describe("nl help roles", () => {
 
 describe("nl help --search", () => {
   const search = (...words: readonly string[]) => {
-    const nl = [process.execPath, `${import.meta.dir}/../../cmd/nl.ts`, "help"];
-    const { stdout, stderr, exitCode } = Bun.spawnSync([...nl, ...words]);
+    const { stdout, stderr, exitCode } = Bun.spawnSync([...program("help", ...words)]);
     return { stdout: stdout.toString(), stderr: stderr.toString(), exitCode };
   };
 

@@ -2,18 +2,20 @@ import { afterAll, expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { program } from "../../../tests/cluster/harness/program.ts";
 import { readBatchScript } from "../../jobs/submit/batch/batch-script.ts";
 import { decodeLossless } from "./decode-text.ts";
 
-const NL = fileURLToPath(import.meta.resolve("../../nl.ts"));
+const NL = program()
+  .map((word) => Bun.$.escape(word))
+  .join(" ");
 const directory = mkdtempSync(join(tmpdir(), "nl-utf8-"));
 afterAll(() => rmSync(directory, { recursive: true }));
 
 /** Only a shell can pass such bytes. No cluster runs, so accepted input ends as `no_cluster`. */
 async function stderrOf(script: string): Promise<string> {
-  const prelude = `nl() { "$BUN" "$NL" "$@"; }; bad=$(printf 'r\\351s'); `;
-  const env = { PATH: process.env["PATH"], BUN: process.execPath, NL, NL_DATA_DIR: directory };
+  const prelude = `nl() { ${NL} "$@"; }; bad=$(printf 'r\\351s'); `;
+  const env = { PATH: process.env["PATH"], NL_DATA_DIR: directory };
   const shell = Bun.spawn(["sh", "-c", prelude + script], { cwd: directory, env, stderr: "pipe" });
   return shell.stderr.text();
 }

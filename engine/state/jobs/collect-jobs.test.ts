@@ -152,9 +152,10 @@ function passThrough(jobCount: number, kept: number) {
     cluster.finishAll(numbers);
     if (first >= kept) cluster.collect(...numbers.map((number) => number - kept));
     cluster.entries.length = 0;
-    if ((first + BATCH) % (jobCount / 4) !== 0) continue;
+    if ((first + BATCH) % (jobCount / 2) !== 0) continue;
     Bun.gc(true);
-    heapBytes.push(heapStats().heapSize + heapStats().extraMemorySize);
+    const { heapSize, extraMemorySize } = heapStats();
+    heapBytes.push(heapSize + extraMemorySize);
   }
   return { cluster, heapBytes };
 }
@@ -170,6 +171,6 @@ test("memory stays constant while many times the job limit passes through", () =
   const loaded = decodeState(encodeState(cluster.state));
   expect(cluster.state.jobs.size).toBe(kept);
   expect(loaded.ok && loaded.value.contents()).toEqual(cluster.state.contents());
-  const [, second = 0, , last = 0] = heapBytes;
-  expect(last - second).toBeLessThan(2 * 1024 * 1024);
+  const [middle = 0, last = 0] = heapBytes;
+  expect(last - middle).toBeLessThan(2 * 1024 * 1024);
 });

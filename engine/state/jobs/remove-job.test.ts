@@ -1,4 +1,4 @@
-import { heapStats } from "bun:jsc";
+import { heapSize } from "bun:jsc";
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { runsTier } from "../../../tests/support/tier.ts";
@@ -195,7 +195,7 @@ function growth(jobCount: number): number {
 
 function heapBytes(): number {
   Bun.gc(true);
-  return heapStats().heapSize;
+  return heapSize();
 }
 
 test("memory stays constant while many jobs are submitted and removed", () => {

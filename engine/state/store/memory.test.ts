@@ -1,4 +1,4 @@
-import { heapStats } from "bun:jsc";
+import { heapSize } from "bun:jsc";
 import { expect, test } from "bun:test";
 import { mintJobId } from "../../model/ids.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
@@ -21,7 +21,7 @@ function sequence(): (below: number) => number {
 
 function heapBytes(): number {
   Bun.gc(true);
-  return heapStats().heapSize;
+  return heapSize();
 }
 
 function clusterWithJobs(count: number): TestCluster {

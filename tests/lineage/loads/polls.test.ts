@@ -256,15 +256,12 @@ test(
       );
       if (day % 5 !== 0) continue;
       const { state } = poll.nl;
-      Bun.gc(true);
-      const { heapSize, extraMemorySize } = heapStats();
       const values = [...state.records(CARRIED_VALUE).values()].length;
       sizes.push({
         day,
         jobs: state.jobs.size,
         values,
-        heapSize,
-        extraMemorySize,
+        ...(IS_MONTH && heapUsage()),
         snapshot: encodeState(state).length,
       });
     }
@@ -276,3 +273,9 @@ test(
   },
   TEST_MILLIS * (IS_MONTH ? 10 : 1),
 );
+
+function heapUsage() {
+  Bun.gc(true);
+  const { heapSize, extraMemorySize } = heapStats();
+  return { heapSize, extraMemorySize };
+}

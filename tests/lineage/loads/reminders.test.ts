@@ -10,12 +10,13 @@ import { REMINDERS_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { ScheduleAlert } from "../../../engine/model/notifications/notification-subject.ts";
 import { scheduleToMessage } from "../../../engine/model/wire/schedule-message.ts";
 import { SimRandom } from "../../sim/world/sim-random.ts";
+import { runsTier } from "../../support/tier.ts";
 import { ALICE } from "../api-cluster.ts";
 import { HOUR, MINUTE } from "../weeks/definition.ts";
 import { callerNamed } from "../weeks/world.ts";
 import { LoadCluster, successOf } from "./load-cluster.ts";
 
-const HISTORIES = 25;
+const HISTORIES = runsTier("ci") ? 25 : 6;
 const ACTION_COUNT = 14;
 /** The receiver reads its messages a little after they were sent. */
 const SLACK_MILLIS = 5 * MINUTE;

@@ -3,12 +3,13 @@ import { overrideLimits } from "../../../engine/model/limits.ts";
 import { CARRIED_VALUE } from "../../../engine/state/runs/carried-value.ts";
 import { RUN_HISTORY } from "../../../engine/state/runs/run-history.ts";
 import { SCHEDULED_RUN } from "../../../engine/state/runs/scheduled-run.ts";
+import { runsTier } from "../../support/tier.ts";
 import { runHistory } from "./history.ts";
 import { noLoss } from "./invariants/no-loss.ts";
 import { randomSetup } from "./setup.ts";
 import type { Invariant, World } from "./world.ts";
 
-const SEEDS = 60;
+const SEEDS = runsTier("ci") ? 60 : 8;
 
 /** No user can see a leak, so this check reads the state. */
 function storedValues({ cluster }: World): Invariant {

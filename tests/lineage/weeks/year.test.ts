@@ -1,4 +1,4 @@
-import { heapStats } from "bun:jsc";
+import { heapSize } from "bun:jsc";
 import { expect, test } from "bun:test";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { UnixMillis } from "../../../engine/model/ids.ts";
@@ -36,8 +36,8 @@ test(
       await passDay(world, random);
       if (day % (days / 6) !== 0) continue;
       await compareHistories(world);
-      sizes.push(sizeOf(world));
-      if (IS_YEAR) console.log(`day ${day}: ${JSON.stringify(sizes.at(-1))}`);
+      if (IS_YEAR) console.log(`day ${day}: ${JSON.stringify(sizeOf(world))}`);
+      if (day % (days / 2) === 0) sizes.push(sizeOf(world));
     }
 
     const runs = world.live.flatMap(({ sortedRuns }) => sortedRuns);
@@ -54,7 +54,7 @@ test(
     for (const ledger of world.live.filter(({ definition }) => definition.needs === null)) {
       expect([...ledger.runs.keys()]).toEqual([...ledger.due.keys()]);
     }
-    const [middle, end] = [sizes[2], sizes[5]];
+    const [middle, end] = sizes;
     expect(end?.snapshotBytes).toBeLessThan(1.1 * (middle?.snapshotBytes ?? 0));
     expect(end?.heapBytes).toBeLessThan(1.2 * (middle?.heapBytes ?? 0));
   },
@@ -101,7 +101,7 @@ async function passDay(world: World, random: SimRandom): Promise<void> {
 
 function sizeOf({ nl: { state } }: World) {
   Bun.gc(true);
-  const heapBytes = heapStats().heapSize;
+  const heapBytes = heapSize();
   return {
     entries: state.appliedIndex,
     jobs: state.jobs.size,

@@ -38,9 +38,13 @@ test("a daemon that keeps running retains no promise of a finished container", a
     return kept.filter((result) => result.deref()).length < CONTAINERS / 2;
   };
   // A timer keeps each for a second.
-  for (let tries = 0; tries < 40 && !isCollected(); tries++) await Bun.sleep(250);
+  let isFreed = false;
+  for (let tries = 0; !isFreed && tries < 10; tries++) {
+    await Bun.sleep(1_000);
+    isFreed = isCollected();
+  }
 
-  expect(isCollected()).toBe(true);
+  expect(isFreed).toBe(true);
   events.end();
 });
 
