@@ -13,6 +13,7 @@ export const BRIEF_RUN_SETTINGS = {
   BUN_JSC_useConcurrentJIT: "0",
   BUN_JSC_useConcurrentGC: "0",
   BUN_JSC_numberOfGCMarkers: "1",
+  BUN_JSC_useWarmUpMarkedBlocks: "0",
   BUN_JSC_largeHeapSize: String(64 * 1024 * 1024),
   BUN_GC_TIMER_DISABLE: "1",
   // Freed pages are soon needed again.

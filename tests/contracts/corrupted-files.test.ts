@@ -36,8 +36,8 @@ import { runsTier } from "../support/tier.ts";
  */
 
 const SEED = Number(process.env["NL_SEED"] ?? 20_261_128);
-const FLIPS = runsTier("release") ? 200 : 50;
-const OTHERS = runsTier("release") ? 25 : 8;
+const FLIPS = runsTier("release") ? 200 : runsTier("ci") ? 50 : 15;
+const OTHERS = runsTier("release") ? 25 : runsTier("ci") ? 8 : 3;
 /** A file system without a disk: nothing here depends on what an fsync does. */
 const MEMORY = "/dev/shm";
 

@@ -200,7 +200,7 @@ function randomHistory(seed: number): History {
   return history;
 }
 
-const SEEDS = Array.from({ length: runsTier("ci") ? 60 : 8 }, (_, i) => i + 1);
+const SEEDS = Array.from({ length: runsTier("ci") ? 60 : 3 }, (_, i) => i + 1);
 
 test.each(SEEDS)("seed %d: every failure and alert arrives under a true subject", (seed) => {
   const history = randomHistory(seed);

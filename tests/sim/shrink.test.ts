@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { runsTier } from "../support/tier.ts";
 import { createWorld } from "./layers.ts";
 import { type Limits, NO_LIMITS } from "./run.ts";
 import { type Failure, findFailure, replayCommand, shrink } from "./shrink.ts";
@@ -48,7 +49,7 @@ describe("shrinking", () => {
       world.run();
       return world.observer.strikes;
     };
-    for (const layer of ["core", "node"]) {
+    for (const layer of runsTier("ci") ? ["core", "node"] : ["core"]) {
       const [first, ...others] = strikes(layer, []);
 
       expect(others.length).toBeGreaterThan(1);

@@ -1,11 +1,17 @@
-import { afterEach, describe, expect, test } from "bun:test";
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import type { WatchEvent } from "../../client/client.ts";
 import type { GrpcClient } from "../../client/grpc-client.ts";
 import type { AttemptId } from "../../model/ids.ts";
 import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
 
 let cluster: LiveCluster;
-afterEach(() => cluster.stop());
+
+function shareCluster(): void {
+  beforeAll(async () => {
+    cluster = await LiveCluster.start(3);
+  });
+  afterAll(() => cluster.stop());
+}
 
 const soon = (): AbortSignal => AbortSignal.timeout(50_000);
 
@@ -25,8 +31,9 @@ async function startHold(client: GrpcClient): Promise<{ jobId: string; nodeId: s
 }
 
 describe("three nodes", () => {
+  shareCluster();
+
   test("any node answers any call, and every node reads what was acked elsewhere", async () => {
-    cluster = await LiveCluster.start(3);
     await cluster.leader();
     const clients = await Promise.all(
       cluster.nodes.map(({ address }) => cluster.client({ addresses: [address] })),
@@ -44,7 +51,6 @@ describe("three nodes", () => {
   });
 
   test("a submission through a follower is recorded in the name of its user", async () => {
-    cluster = await LiveCluster.start(3);
     const follower = await cluster.follower();
     const addresses = [follower.address];
     const bob = await cluster.client({ addresses, role: "submitter", user: "bob" });
@@ -58,24 +64,7 @@ describe("three nodes", () => {
     expect(rejected).toMatchObject({ ok: false, error: { code: "forbidden" } });
   });
 
-  test("a stream through a follower is answered in full", async () => {
-    cluster = await LiveCluster.start(3);
-    const follower = await cluster.follower();
-    const client = await cluster.client({ addresses: [follower.address] });
-    const stream = client.submitStream();
-
-    const answers = await Promise.all(
-      Array.from({ length: 500 }, () =>
-        stream.submit({ jobId: newJobId(), spec: specOf("exit", "0") }),
-      ),
-    );
-    stream.close();
-
-    expect(answers.every((answer) => answer.ok && answer.value.failure === undefined)).toBe(true);
-  });
-
   test("output is read through a node that did not run the job", async () => {
-    cluster = await LiveCluster.start(3);
     await cluster.leader();
     const client = await cluster.client();
     const { jobId, nodeId } = await startHold(client);
@@ -98,7 +87,6 @@ describe("three nodes", () => {
   });
 
   test("a follower knows the peers' progress with its age", async () => {
-    cluster = await LiveCluster.start(3);
     const follower = await cluster.follower();
     const client = await cluster.client({ addresses: [follower.address] });
 
@@ -131,7 +119,6 @@ describe("three nodes", () => {
   });
 
   test("leadership is transferred to the named node", async () => {
-    cluster = await LiveCluster.start(3);
     const follower = await cluster.follower();
     const client = await cluster.client();
 
@@ -143,8 +130,27 @@ describe("three nodes", () => {
     expect((await client.submitJob({ jobId, spec: specOf("exit", "0") })).ok).toBe(true);
   });
 
+  // Last, because its jobs would delay those of other tests.
+  test("a stream through a follower is answered in full", async () => {
+    const follower = await cluster.follower();
+    const client = await cluster.client({ addresses: [follower.address] });
+    const stream = client.submitStream();
+
+    const answers = await Promise.all(
+      Array.from({ length: 500 }, () =>
+        stream.submit({ jobId: newJobId(), spec: specOf("exit", "0") }),
+      ),
+    );
+    stream.close();
+
+    expect(answers.every((answer) => answer.ok && answer.value.failure === undefined)).toBe(true);
+  });
+});
+
+describe("a failover", () => {
+  shareCluster();
+
   test("a client survives the leader's stop: calls, waits, a watch and a stream", async () => {
-    cluster = await LiveCluster.start(3);
     const leader = await cluster.leader();
     const client = await cluster.client();
     const waited = newJobId();

@@ -4,7 +4,7 @@ import { runsTier } from "../../support/tier.ts";
 import { runSequence, WITH_UNDO } from "./sequence.ts";
 
 const FIRST_SEED = Number(process.env["NL_LINEAGE_FROM"] ?? 1);
-const SEQUENCES = Number(process.env["NL_LINEAGE_SEQUENCES"] ?? (runsTier("ci") ? 80 : 15));
+const SEQUENCES = Number(process.env["NL_LINEAGE_SEQUENCES"] ?? (runsTier("ci") ? 80 : 8));
 
 test(
   "an undo equals applying the earlier definition, unless that had another owner",
