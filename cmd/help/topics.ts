@@ -119,7 +119,6 @@ export const TOPIC_ALIASES: ReadonlyMap<string, string> = new Map([
   ["order", "flows"],
   ["output-and-files", "files"],
   ["scripts", "scripting"],
-  ["machines", "nodes"],
   ["web", "rest-api"],
   ["promises", "guarantees"],
   ["trouble", "troubleshooting"],

@@ -11,7 +11,6 @@ test.each([
   ["order", "flows"],
   ["output-and-files", "files"],
   ["scripts", "scripting"],
-  ["machines", "nodes"],
   ["web", "rest-api"],
   ["promises", "guarantees"],
   ["trouble", "troubleshooting"],
@@ -39,6 +38,12 @@ const RELEASED_PAGES = `alerts arrays audit-log authentication backups
 test("every released page name opens a page", async () => {
   for (const name of RELEASED_PAGES) {
     expect((await dispatch(tree, ["help", name])).kind, name).toBe("topic");
+  }
+});
+
+test("no earlier name hides a page", async () => {
+  for (const name of [...GUIDE.keys(), ...REFERENCE.keys()]) {
+    expect(await dispatch(tree, ["help", name]), name).toMatchObject({ name });
   }
 });
 
