@@ -32,12 +32,19 @@ export type Launch = {
   readonly paths: readonly string[];
 };
 
-/** Clusters mostly wait, so there are more lanes than cores. The harness has ports for four. */
-export const LANES = Math.min(4, availableParallelism() + 1);
+/** The harness has ports for so many clusters. */
+const LANES_MAX = 4;
+
+/** Tests also wait, so there are more lanes than cores. */
+export const LANES = Math.min(LANES_MAX, availableParallelism() + 1);
+
+/** The clusters of the CI tier wait for half of their time, so they get one more lane. */
+const lanesOf = ({ tier, isSerial }: FileRun): number =>
+  isSerial ? 1 : Math.min(LANES_MAX, LANES + Number(tier === "ci"));
 
 /** Runs the longest files first. The workers keep their modules, which halves the work. */
 export function runFiles(run: FileRun): Promise<FileResults> {
-  const flags = [`--parallel=${run.isSerial ? 1 : LANES}`, "--no-isolate", timingsFlag(run.tier)];
+  const flags = [`--parallel=${lanesOf(run)}`, "--no-isolate", timingsFlag(run.tier)];
   return runLanes(run, [[{ command: [...BUN, "test", ...flags], env: {}, paths: run.paths }]]);
 }
 
