@@ -9,7 +9,7 @@ import { EditLoop } from "./edit-loop.ts";
 import { FILE_SYSTEMS } from "./file-systems.ts";
 import { buildProbe } from "./project.ts";
 
-const SEEDS = runsTier("release") ? 24 : runsTier("ci") ? 2 : 1;
+const SEEDS = runsTier("release") ? 24 : 2;
 
 describe.skipIf(isMissing("root", "gcc", "mkfs", "btrfs"))(
   "every job sees exactly its upload",

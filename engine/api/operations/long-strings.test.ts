@@ -34,11 +34,7 @@ import { DECLARED_POLICIES, METHODS, ROUTES } from "./registry.ts";
 
 /** Fits into the smallest REST body. */
 const LENGTH = 14_400;
-const UNITS = [
-  " ",
-  ...(runsTier("ci") ? ["1"] : []),
-  ...(runsTier("release") ? ["/", ",", "-"] : []),
-];
+const UNITS = [" ", "1", ...(runsTier("release") ? ["/", ",", "-"] : [])];
 
 /** Many requests embed the fields of a job, and all read them with the same code. */
 const EMBEDDED = /^\..*\.spec\.|\.(?:jobs\.a|finally\.a|defaults)\./;

@@ -12,7 +12,7 @@ import { minute, putNightly } from "../../state/testing/test-schedule.ts";
 import { neededTimes } from "./needed-times.ts";
 import { WaitingRuns } from "./waiting-runs.ts";
 
-const SEEDS = Number(process.env["NL_MODEL_SEEDS"] ?? (runsTier("ci") ? 100 : 8));
+const SEEDS = Number(process.env["NL_MODEL_SEEDS"] ?? (runsTier("ci") ? 100 : 4));
 const STEPS = 60;
 const ETL_MINUTES = 3;
 

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
+import { runsTier } from "../../../tests/support/tier.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { PeerId, UnixMillis } from "../../model/ids.ts";
 import { apply } from "../apply.ts";
@@ -98,7 +99,7 @@ describe("a snapshot", () => {
         expect(seen(loaded)).toEqual(seen(cluster.state));
       }),
       // The count below must not depend on luck.
-      { numRuns: 120, seed: 1 },
+      { numRuns: runsTier("ci") ? 120 : 30, seed: 1 },
     );
     expect(sawKept).toBeGreaterThan(500);
   });

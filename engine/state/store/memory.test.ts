@@ -1,10 +1,11 @@
 import { heapSize } from "bun:jsc";
 import { expect, test } from "bun:test";
+import { runsTier } from "../../../tests/support/tier.ts";
 import { mintJobId } from "../../model/ids.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
 import { specWith, TestCluster } from "../testing/test-cluster.ts";
 
-const JOBS = 100_000;
+const JOBS = runsTier("ci") ? 100_000 : 25_000;
 const WARM_UP_JOBS = 5_000;
 const BATCH = 500;
 const BYTES_MAX = 500;

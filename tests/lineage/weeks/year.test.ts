@@ -7,6 +7,7 @@ import { encodeState } from "../../../engine/state/snapshot/state-walk.ts";
 import { putNightly, scheduledJob } from "../../../engine/state/testing/test-schedule.ts";
 import { SimRandom } from "../../sim/world/sim-random.ts";
 import { TEST_MILLIS } from "../../support/test-settings.ts";
+import { runsTier } from "../../support/tier.ts";
 import { rerunByDate } from "./actions.ts";
 import { DAILY, DAY, HOUR, MINUTE, ZONES, type Zone } from "./definition.ts";
 import { hasCompleted, outcomeOf } from "./ledger.ts";
@@ -16,7 +17,7 @@ import { World } from "./world.ts";
 // Memory is level once the tables are full. A million tombstones would take the whole year.
 const YEAR = { days: 366, schedules: 20, everyMillis: MINUTE, limits: { tombstones: 50_000 } };
 const SHORT = {
-  days: 48,
+  days: runsTier("ci") ? 48 : 24,
   schedules: 4,
   everyMillis: 2 * HOUR,
   limits: { tombstones: 100, deletedFlows: 10, runRecords: 10, usageDays: 10 },

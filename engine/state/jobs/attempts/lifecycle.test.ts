@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
+import { runsTier } from "../../../../tests/support/tier.ts";
 import type { Attempt, Job, JobState } from "../../cluster-state.ts";
 import { NODE } from "../../nodes/node.ts";
 import { byQueuePosition, ordinalOf } from "../../store/pending-queue.ts";
@@ -26,7 +27,7 @@ describe("the job lifecycle under any sequence of commands", () => {
         }
         expect(rebuiltHash(cluster)).toBe(cluster.state.stateHash());
       }),
-      { numRuns: 150 },
+      { numRuns: runsTier("ci") ? 150 : 50 },
     );
   });
 });
