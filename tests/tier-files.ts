@@ -2,7 +2,7 @@ import type { Tier } from "./support/tier.ts";
 
 /**
  * What a test needs decides its tier, and its time does not (tests/README.md). Its directory states
- * that need. A test in any other directory needs one process, and runs in the default tier.
+ * that need. A test in any other directory runs in the default tier.
  */
 export const DIRECTORY_TIERS: Readonly<Record<string, Tier>> = {
   // Real nodes, or a real task host.
@@ -31,8 +31,28 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "tests/contracts/task-driver.test.ts",
     "tests/contracts/task-host.test.ts",
   ],
-  // Their programs read what an everyday change edits: pages, metrics, messages and the client.
   ci: [
+    // They start whole nodes with real sockets, and are not judges.
+    "cmd/access/teams/team-use.test.ts",
+    "cmd/apply/effects.test.ts",
+    "cmd/apply/file-sets.test.ts",
+    "cmd/apply/prune.test.ts",
+    "cmd/schedules/changes/schedule-undo.test.ts",
+    "cmd/schedules/schedule-export.test.ts",
+    "cmd/schedules/schedule-parameters.test.ts",
+    "cmd/uploads/divided-uploads.test.ts",
+    "engine/api/access/ownership.test.ts",
+    "engine/api/access/rotate-authority.test.ts",
+    "engine/api/compat/nomad-lite/nomad-lite.test.ts",
+    "engine/api/hooks/webhooks.test.ts",
+    "engine/api/http/web.test.ts",
+    "engine/api/pipeline/live-failover.test.ts",
+    "engine/api/quotas/user-limits.test.ts",
+    "engine/api/reruns/operator-repair.test.ts",
+    "engine/api/schedules/returned-schedule.test.ts",
+    // It mounts file systems as root.
+    "tests/uploads/exact-work.test.ts",
+    // Their programs read what an everyday change edits: pages, metrics, messages and the client.
     "tests/integrations/actionlint.test.ts",
     "tests/integrations/dashboard-sign-on.test.ts",
     "tests/integrations/gnu-parallel.test.ts",
@@ -43,15 +63,17 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "tests/integrations/typescript-client.test.ts",
     "tests/integrations/uv.test.ts",
   ],
-  // They need root, or the programs of earlier releases.
+  // They need root, a browser, or the programs of earlier releases.
   release: [
     "tests/cluster/full-disk.test.ts",
     "tests/cluster/home-quota.test.ts",
     "tests/cluster/install.test.ts",
     "tests/cluster/late-address.test.ts",
     "tests/cluster/nat.test.ts",
+    "tests/cluster/node-status.test.ts",
     "tests/cluster/own-accounts.test.ts",
     "tests/cluster/slow-links.test.ts",
+    "tests/cluster/upgrade-aged.test.ts",
     "tests/cluster/upgrade-earlier.test.ts",
   ],
 };

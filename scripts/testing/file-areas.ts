@@ -34,11 +34,13 @@ export const CLUSTER_AREAS = areasIn("tests/cluster", {
   manual: "cmd/help/*.md cmd/",
   members: `${RAFT} engine/api/cluster/ engine/leader/{plan,reconcile}-members.ts`,
   nat: "engine/transport/ engine/api/output/ engine/node/",
+  "node-status": "cmd/nodes/ engine/api/nodes/ engine/model/node/ engine/ui/",
   "own-accounts": "cmd/worker/ engine/leader/personal/ engine/security/ engine/api/access/",
   pipeline: `cmd/flows/ engine/api/flows/ engine/api/reruns/ ${DOCKER}`,
   "replaced-binary": "cmd/dev-cluster/ engine/task-host/executable.ts",
   "slow-links": `${UPLOADS} ${BLOBS} cmd/output/ engine/client/ engine/transport/`,
   snapshots: `${RAFT} engine/state/snapshot/ engine/storage/snapshots/ engine/transport/snapshots/`,
+  "upgrade-aged": "engine/state/runs/ engine/state/flows/ engine/leader/retention/",
   "upgrade-earlier":
     "engine/state/ engine/storage/ engine/model/ engine/blobs/ engine/api/legacy/ proto/nl/ " +
     "engine/task-host/ tests/cluster/harness/releases/ tests/cluster/harness/old-build.ts",

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { TIERS } from "../../tests/support/tier.ts";
+import { TIERS, type Tier } from "../../tests/support/tier.ts";
 import { TIER_FILES } from "../../tests/tier-files.ts";
 import { PARTS } from "./parts.ts";
 import { readRecordedTimes } from "./recorded-times.ts";
@@ -27,6 +27,13 @@ const TOOLS = [
 const OWN_TIMEOUT =
   /^ *\},\s+(\d{1,3}(_\d{3})+|(LIMIT|TIMEOUT)_MILLIS),?\s*\);$|setDefaultTimeout\(/m;
 
+/** How the text of a test shows what it needs: one process; real nodes; root or other programs. */
+const NEEDS: Readonly<Record<Tier, RegExp>> = {
+  default: /^/,
+  ci: /\b(LiveCluster|Repository)\.start\(|isMissing\("/,
+  release: /isMissing\("|\/old-build\.ts"/,
+};
+
 test("every test file runs in a part of its tier", () => {
   const isRun = (path: string): boolean =>
     PARTS.some(({ name, tier }) => tier === tierOf(path) && filesOfParts.get(name)?.includes(path));
@@ -47,14 +54,12 @@ test("each listed file exists, and is listed once", () => {
   expect(listed.toSorted()).toEqual(testFiles().filter((path) => listed.includes(path)));
 });
 
-test("a file runs later than its directory only if it needs root or earlier releases", () => {
+test("a file runs later than its directory only if it has the need of that tier", () => {
   const later = testFiles().filter(
     (path) => TIERS.indexOf(tierOf(path)) > TIERS.indexOf(tierOfDirectory(path)),
   );
-  const hasReason = (path: string): boolean =>
-    tierOfDirectory(path) !== "default" && /isMissing\("root"|EARLIER_RELEASES/.test(read(path));
 
-  expect(later.filter((path) => !hasReason(path))).toEqual([]);
+  expect(later.filter((path) => !NEEDS[tierOf(path)].test(read(path)))).toEqual([]);
 });
 
 test("the default tier has the tests that CONTRIBUTING.md names", () => {
