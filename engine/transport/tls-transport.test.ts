@@ -1,3 +1,4 @@
+import { edenGC } from "bun:jsc";
 import { afterEach, describe, expect, test } from "bun:test";
 import { value } from "../../tests/contracts/loopback-lab.ts";
 import { NOBODY, type PeerId } from "../model/ids.ts";
@@ -234,6 +235,8 @@ describe("a Raft stream", () => {
     for (let i = 1; i <= 400; i++) {
       transport.send([large(i)]);
       await new Promise((resolve) => setImmediate(resolve));
+      // Dropped messages are garbage, of which the runtime's settings may allow any amount.
+      if (i % 10 === 0) edenGC();
     }
     const grown = process.memoryUsage.rss() - before;
     resume();

@@ -15,6 +15,7 @@ import { join } from "node:path";
 import { makeArtifactDirectories } from "../../engine/task-host/artifacts/artifact-directories.ts";
 import { collectArtifacts } from "../../engine/task-host/artifacts/collect-artifacts.ts";
 import { readArtifacts } from "../../engine/task-host/artifacts/read-artifacts.ts";
+import { runsTier } from "../support/tier.ts";
 import type { DriverLab } from "./driver-lab.ts";
 
 const sh = (script: string): readonly string[] => ["sh", "-c", script];
@@ -85,16 +86,19 @@ export function providesEnvironment(lab: DriverLab): void {
     expect(stdout).toEndWith("\nnobody\n/tmp\n");
   });
 
-  test("a job with a shared mount does not get the ID of an account of the node", async () => {
-    const allowedIds = { uids: [], gids: [65_534], account: undefined };
-    const hasRealIds = process.getuid?.() === 0 || lab.driver.name === "docker";
+  // As root, a chosen ID makes the driver search all system files of the machine.
+  if (runsTier("ci") || process.getuid?.() !== 0) {
+    test("a job with a shared mount does not get the ID of an account of the node", async () => {
+      const allowedIds = { uids: [], gids: [65_534], account: undefined };
+      const hasRealIds = process.getuid?.() === 0 || lab.driver.name === "docker";
 
-    const outcome = await lab
-      .run(["id", "-u"], { user: "1:65534" }, { uid: 1, allowedIds })
-      .then(({ stdout }) => stdout, String);
+      const outcome = await lab
+        .run(["id", "-u"], { user: "1:65534" }, { uid: 1, allowedIds })
+        .then(({ stdout }) => stdout, String);
 
-    expect(outcome).toContain(hasRealIds ? "nl agent --allow uid=1" : "1\n");
-  });
+      expect(outcome).toContain(hasRealIds ? "nl agent --allow uid=1" : "1\n");
+    });
+  }
 
   test("a program can raise its limit of open files", async () => {
     const { stdout } = await lab.run(sh("ulimit -n; ulimit -Sn 2000; ulimit -n"));

@@ -3,13 +3,15 @@ import { runsTier } from "../support/tier.ts";
 import { reportDifferences, SeedRunner } from "./batch.ts";
 import { noCoverage } from "./coverage.ts";
 import { createWorld, LAYER_NAMES } from "./layers.ts";
-import { type RunReport, runBatch, total } from "./run.ts";
+import { NO_LIMITS, type RunReport, runBatch, total } from "./run.ts";
 import { shortfalls } from "./shortfalls.ts";
 
-/** The short form runs the first seed of each layer. The long form runs enough to reach rare cases. */
+/** The short form runs the start of one seed in each layer. The long form runs enough to reach rare cases. */
 
 /** These layers have test files of their own. */
 const TESTED_ELSEWHERE = ["core", "lying", "sqlite", "temporary"];
+
+const SHORT = { ...NO_LIMITS, untilMillis: 4_000 };
 
 const runner = new SeedRunner();
 afterAll(() => runner.stop());
@@ -21,7 +23,7 @@ async function checkLayer(
 ): Promise<void> {
   const { reports, failures } = runsTier("ci")
     ? await runner.run({ layer, from: 0, count: longSeeds })
-    : runBatch((seed) => createWorld(layer, seed), [0]);
+    : runBatch((seed) => createWorld(layer, seed, { limits: SHORT }), [0]);
 
   expect(failures).toEqual([]);
   expect(total(reports, "finished")).toBeGreaterThan(0);

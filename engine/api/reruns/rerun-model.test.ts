@@ -7,7 +7,7 @@ import { specWith } from "../../state/testing/test-cluster.ts";
 import type { StepSelection } from "./choose-steps.ts";
 import { RerunCluster } from "./testing/rerun-cluster.ts";
 
-const SEEDS = runsTier("ci") ? 80 : 30;
+const SEEDS = runsTier("ci") ? 80 : 12;
 const RERUNS = 4;
 
 type File = readonly JobSpec[];

@@ -28,18 +28,14 @@ import {
 } from "../../security/certificates/certificate-files.ts";
 import {
   type Authority,
-  createAuthority,
   createKeyRequest,
-  issueClientCertificate,
-  issueNodeCertificate,
   type KeyedCertificate,
 } from "../../security/certificates/certificates.ts";
 import type { Role } from "../../security/identity.ts";
 import { AMPLE_DISK } from "../../storage/disk/disk-watch.ts";
 import { MemoryLogStore } from "../../storage/memory-log-store.ts";
 import { MemorySnapshots, snapshotMemory } from "../../storage/snapshots/memory-snapshots.ts";
-
-const CLUSTER_ID = "live-cluster";
+import { AUTHORITY, CLUSTER_ID, clientCertificate, nodeCertificate } from "./live-certificates.ts";
 
 /**
  * A busy machine must not change the leader. The first election, and the one after a leader has
@@ -57,13 +53,14 @@ type LiveNode = {
 /** Whole nodes in this process: real gRPC and mTLS on loopback, logs in memory, fake tasks. */
 export class LiveCluster {
   readonly nodes: LiveNode[] = [];
-  readonly authority: Authority;
+  readonly authority: Authority = AUTHORITY;
   /** Contains each node's directory, with the CA's key as on a real server. */
   readonly #directory: string;
   readonly #clients: GrpcClient[] = [];
+  /** By user. */
+  readonly #certificateCounts = new Map<string, number>();
 
-  private constructor(authority: Authority, directory: string) {
-    this.authority = authority;
+  private constructor(directory: string) {
     this.#directory = directory;
   }
 
@@ -83,9 +80,8 @@ export class LiveCluster {
   ): Promise<LiveCluster> {
     const { tickMillis } = config;
     const now = Date.now() as UnixMillis;
-    const authority = value(await createAuthority({ clusterId: CLUSTER_ID, now }));
     const directory = await mkdtemp(join(tmpdir(), "nl-live-"));
-    const cluster = new LiveCluster(authority, directory);
+    const cluster = new LiveCluster(directory);
     const ports = await freePorts(size * 2);
     const members = Array.from({ length: size }, (_, at) => ({
       nodeId: `n${at + 1}` as NodeId,
@@ -105,11 +101,11 @@ export class LiveCluster {
       const member = members[at];
       if (member === undefined) throw new Error("a member for each node");
       const { nodeId } = member;
-      const leaf = await issueNodeCertificate(cluster.authority, { nodeId, addresses: [], now });
+      const leaf = await nodeCertificate(nodeId);
       const timers = bunTimers();
       const snapshots = snapshotMemory([[fresh.snapshot.id, fresh.snapshotBytes]]);
       const own = cluster.directoryOf(nodeId);
-      value(await saveAuthority(certificateDirectory(own), authority));
+      value(await saveAuthority(certificateDirectory(own), AUTHORITY));
       const tasks = new FakeTaskHost({ timers, clock: bunClock() });
       tasks.runMillis = null;
       tasks.limits = [];
@@ -118,7 +114,7 @@ export class LiveCluster {
         rpcAddress: member.rpcAddress,
         httpAddress: member.httpAddress,
         directory: own,
-        tls: { ...value(leaf), caPem: cluster.authority.certificatePem },
+        tls: { ...leaf, caPem: cluster.authority.certificatePem },
         logStore: new MemoryLogStore({ timers, snapshot: fresh.snapshot }),
         snapshots: new MemorySnapshots(timers, snapshots),
         disk: AMPLE_DISK,
@@ -159,9 +155,9 @@ export class LiveCluster {
   ): Promise<GrpcClient> {
     const { addresses = this.addresses, role = "admin", user = "alice" } = options;
     const { requestTimeoutMillis = 50_000 } = options;
-    const now = Date.now() as UnixMillis;
-    const leaf =
-      options.leaf ?? value(await issueClientCertificate(this.authority, { user, role, now }));
+    const number = this.#certificateCounts.get(user) ?? 0;
+    this.#certificateCounts.set(user, number + 1);
+    const leaf = options.leaf ?? (await clientCertificate(user, role, number));
     const client = connect({
       addresses,
       credentials: {

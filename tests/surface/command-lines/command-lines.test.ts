@@ -9,7 +9,9 @@ import { type Reading, type Recording, readingOf } from "./reading.ts";
 const compressed = await Bun.file(join(import.meta.dir, "1.1.0.json.gz")).bytes();
 const recording: Recording = JSON.parse(new TextDecoder().decode(Bun.gunzipSync(compressed)));
 /** The lines that cover every flag come first. */
-const lines = runsTier("release") ? recording.lines : recording.lines.slice(0, 2000);
+const lines = runsTier("release")
+  ? recording.lines
+  : recording.lines.slice(0, runsTier("ci") ? 2000 : 500);
 
 /** A line with conflicting values can have a second mistake, and either may be reported. */
 const isConflict = (reading: Reading): boolean =>
