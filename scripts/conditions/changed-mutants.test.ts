@@ -47,6 +47,12 @@ function select(before: Files, after: Files, words: readonly string[] = []) {
 
 test.each([
   ["an edited condition", RULE, EDITED, ["job.edited"]],
+  [
+    "a negated block",
+    CHAIN,
+    CHAIN.replace("return (", "return !("),
+    ["first(job) && second(job) && third(job)", "first(job)", "second(job)", "third(job)"],
+  ],
   ["a condition on an edited line", RULE, RULE.replace("the first", "one"), ["job.first"]],
   ["an added line", RULE, RULE.replace("{\n", "{\nif (job.second) stop();\n"), ["job.second"]],
   ["a copy of a function", RULE, `${RULE}${RULE.replace("rule", "copy")}`, ALL_OF_RULE],

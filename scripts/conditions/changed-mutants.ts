@@ -30,11 +30,18 @@ export function findDeclarations(
     const span = inner ?? statement;
     const lineAt = (offset: number): number =>
       source.slice(span.start, offset).split("\n").length - 1;
+    const lines = source.slice(span.start, span.end).split("\n");
+    // A wrapped condition begins below the `!(` or `.every(` that gives it its meaning.
+    const firstLineAt = (offset: number): number =>
+      lineAt(offset) - Number(lines[lineAt(offset) - 1]?.endsWith("(") ?? false);
     const own = mutants.value.filter(({ edit }) => contains(span, edit));
     const conditions = [...Map.groupBy(own, (mutant) => outermost(mutant, own))].map(
-      ([{ start, end }, group]) => ({ first: lineAt(start), last: lineAt(end), mutants: group }),
+      ([{ start, end }, group]) => ({
+        first: firstLineAt(start),
+        last: lineAt(end),
+        mutants: group,
+      }),
     );
-    const lines = source.slice(span.start, span.end).split("\n");
     return { path, lines: lines.map((line) => line.trim()), conditions };
   });
   return ok(declarations.filter(({ conditions }) => conditions.length > 0));
