@@ -26,7 +26,7 @@ const RELEASED_PAGES = `alerts arrays audit-log authentication backups
   batch-scripts built-in-templates carry colleagues concepts conductor config
   dashboard diagnosis docker email environment exit-codes files flows
   getting-started git guarantees incremental inputs integrations job-settings jobs
-  large-files limits maintenance many-files map migration monitoring needs
+  large-files limits machines maintenance many-files map migration monitoring needs
   node-status nodes nomad-lite notifications object-storage operations output
   past-runs personal-workers pipelines placement projects python quotas repairs
   replace-cron requirements reruns resources rest-api retention retries roles
