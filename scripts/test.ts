@@ -10,7 +10,7 @@ import { RECORD_PATH } from "./testing/release-record.ts";
 import { partLine, remainingOf, totalLines } from "./testing/release-time.ts";
 import { ROOT, removeTemporaryPaths, resultPath, uncommittedPaths } from "./testing/repository.ts";
 import { formatResult, type PartResult, PartRunner } from "./testing/run-part.ts";
-import { openRecord, releaseRunner } from "./testing/run-release.ts";
+import { failureRecorder, openRecord, releaseRunner } from "./testing/run-release.ts";
 import { skipList, skipSummary } from "./testing/skips.ts";
 import { addTallies, EMPTY_TALLY, formatTally } from "./testing/tally.ts";
 import { testFiles } from "./testing/tiers.ts";
@@ -47,7 +47,7 @@ else if (action === "parts") listParts();
 else if (action === "skipped") listSkipped();
 else if (action === "release") finish(await runRelease());
 else if (action === "changed") finish(await runChanged());
-else finish(await runParts(selectParts(), (part) => runner.run(part)));
+else finish(await runParts(selectParts(), failureRecorder(runner)));
 
 function selectParts(): readonly Part[] {
   if (action === undefined) return partsOf("default");

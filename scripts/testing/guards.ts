@@ -1,5 +1,5 @@
 import { dirname } from "node:path";
-import { PROGRAM } from "./guarded-paths.ts";
+import { NODE_CODE, PRESENTATION } from "./guarded-paths.ts";
 import { moduleGraph } from "./import-graph.ts";
 import type { Part } from "./parts.ts";
 import { ROOT } from "./repository.ts";
@@ -42,7 +42,12 @@ export function repetitionOf(part: Part, changed: readonly string[]): Repetition
  */
 export function mayFix(part: Part, path: string): boolean {
   if (path.endsWith(".md")) return false;
-  return anyOf(PROGRAM)(path) || isTestCodeOf(part)(path) || repetitionOf(part, [path]) !== null;
+  if (anyOf(NODE_CODE)(path) && !anyOf(PRESENTATION)(path)) return true;
+  return (
+    anyOf(part.alsoRuns ?? [])(path) ||
+    isTestCodeOf(part)(path) ||
+    repetitionOf(part, [path]) !== null
+  );
 }
 
 /** What the part starts, the test code that this imports, and the programs and data next to that. */

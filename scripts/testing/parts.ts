@@ -1,7 +1,14 @@
 import { existsSync } from "node:fs";
 import { CURRENT_TIER, TIERS, type Tier } from "../../tests/support/tier.ts";
 import { CLUSTER_AREAS, type FileAreas, INTEGRATION_AREAS } from "./file-areas.ts";
-import { CORE, GUESTS_WITHOUT_NODES, LAUNCHER, PROGRAM, SIMULATED_CORE } from "./guarded-paths.ts";
+import {
+  CORE,
+  GUESTS_WITHOUT_NODES,
+  LAUNCHER,
+  PACKAGE,
+  PROGRAM,
+  SIMULATED_CORE,
+} from "./guarded-paths.ts";
 import { filesOfTier, testFiles } from "./tiers.ts";
 
 /** A unit of work with one result. The release tier repeats it only if that result is out of date. */
@@ -13,6 +20,8 @@ export type Part = {
   readonly programs?: Readonly<Record<string, string>>;
   /** The paths whose change repeats a release part, besides the files that it starts. Absent = all. */
   readonly guards?: readonly string[];
+  /** Paths that it runs without importing them, and in which a failure can therefore be fixed. */
+  readonly alsoRuns?: readonly string[];
 } & (
   | {
       readonly kind: "files";
@@ -105,6 +114,7 @@ export const PARTS: readonly Part[] = [
     summary: "Rare operations on real nodes, and all earlier releases",
     guards: [],
     areas: CLUSTER_AREAS,
+    alsoRuns: PROGRAM,
     ...files("release", (path) => CLUSTER.test(path)),
   },
   {
@@ -113,6 +123,7 @@ export const PARTS: readonly Part[] = [
     summary: "The remaining real programs",
     guards: [],
     areas: INTEGRATION_AREAS,
+    alsoRuns: PROGRAM,
     ...files("release", (path) => INTEGRATION.test(path)),
   },
   {
@@ -134,6 +145,7 @@ export const PARTS: readonly Part[] = [
     tier: "release",
     summary: "Every deliberate bug is detected",
     guards: SIMULATED_CORE,
+    alsoRuns: ["**/*.test.ts", "**/testing/**", "tests/"],
     ...script("mutants.ts --starts 1 --seeds 5000 --known"),
   },
   {
@@ -155,6 +167,7 @@ export const PARTS: readonly Part[] = [
     tier: "release",
     summary: "Other Linux systems",
     guards: CORE,
+    alsoRuns: PACKAGE,
     programs: { mmdebstrap: "mmdebstrap", docker: "docker.io" },
     ...serial("tests/systems/systems.test.ts"),
   },
@@ -217,6 +230,7 @@ function guestPart(path: string): Part {
     tier: "release",
     summary: "In a virtual machine",
     programs: VM_PROGRAMS,
+    alsoRuns: PACKAGE,
     guards: GUESTS_WITHOUT_NODES.includes(name) ? LAUNCHER : CORE,
     ...serial(path),
   };

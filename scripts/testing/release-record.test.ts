@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Part } from "./parts.ts";
 import { type History, RECORD_PATH, ReleaseRecord } from "./release-record.ts";
+import type { PartResult } from "./run-part.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "nl-record-"));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -222,4 +223,23 @@ test("a line that is not a result, or a second result of a part, is rejected wit
 
   expect(() => conflict.open()).toThrow(`${RECORD_PATH}:2 is not a result`);
   expect(() => merged.open()).toThrow(`${RECORD_PATH}:2 is a second result of soak`);
+});
+
+describe("a run outside a release", () => {
+  const kindAfter = (part: Part, result: PartResult): string => {
+    const { open } = recordOf(PASSED, [], part);
+    open().addFailure(LAST, part, result);
+    return open().standing(part).summary;
+  };
+
+  test("ends the pass of a release part by failing", () => {
+    expect(kindAfter(SOAK, FAILED)).toStartWith("failed");
+  });
+
+  test.each<[string, Part, PartResult]>([
+    ["a pass", SOAK, PASSED],
+    ["a missing tool", SOAK, { ...FAILED, lacksTools: true }],
+  ])("records nothing for %s", (_, part, result) => {
+    expect(kindAfter(part, result)).toBe("passed on aaaaaaaa");
+  });
 });

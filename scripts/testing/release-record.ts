@@ -113,6 +113,13 @@ export class ReleaseRecord {
     renameSync(`${this.#file}.new`, this.#file);
   }
 
+  /** For a run outside a release, whose pass proves less. Returns whether the result was stored. */
+  addFailure(commit: string, part: Part, result: PartResult): boolean {
+    const counts = result.tally.failed > 0 && !result.lacksTools;
+    if (counts) this.add(commit, part, result);
+    return counts;
+  }
+
   #entryAfter(commit: string, part: Part, { tally, seconds, skipped }: PartResult): Entry | null {
     if (tally.passed + tally.failed === 0) return null;
     const last = this.#entries.get(part.name);

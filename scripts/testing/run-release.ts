@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { reject } from "../command-line.ts";
-import type { Part } from "./parts.ts";
+import { PARTS, type Part } from "./parts.ts";
 import { RECORD_PATH, ReleaseRecord } from "./release-record.ts";
 import { changedSince, lastCommit, ROOT, versionAt } from "./repository.ts";
 import type { PartResult, PartRunner } from "./run-part.ts";
@@ -37,8 +37,28 @@ export function releaseRunner(runner: PartRunner): (part: Part) => Promise<PartR
   };
 }
 
+/**
+ * Returns a function that runs a part, and records the failure of a release part on a commit.
+ * Otherwise its earlier pass would still count, and `scripts/test release` would not repeat it.
+ */
+export function failureRecorder(runner: PartRunner): (part: Part) => Promise<PartResult> {
+  return async (part) => {
+    const isOfRelease = part.tier === "release" && PARTS.includes(part);
+    const commit = isOfRelease && changingVariable() === undefined ? lastCommit() : null;
+    const isOfCommit = commit !== null && isAt(commit);
+    const result = await runner.run(part);
+    if (isOfCommit && openRecord().addFailure(commit, part, result)) {
+      console.log(`This failure blocks the release. Commit ${RECORD_PATH}.`);
+    }
+    return result;
+  };
+}
+
+const changingVariable = (): string | undefined =>
+  Object.keys(process.env).find((name) => CHANGES_TESTS.test(name));
+
 function requireReleaseCommit(): string {
-  const variable = Object.keys(process.env).find((name) => CHANGES_TESTS.test(name));
+  const variable = changingVariable();
   if (variable !== undefined) reject(`${variable} can change what a release tests: unset it`);
   const commit = lastCommit() ?? reject("git cannot read this directory: use a clone of your own");
   if (!isAt(commit)) {
