@@ -38,9 +38,9 @@ const LANES_MAX = 4;
 /** Tests also wait, so there are more lanes than cores. */
 export const LANES = Math.min(LANES_MAX, availableParallelism() + 1);
 
-/** The clusters of the CI tier wait for half of their time, so they get one more lane. */
+/** One more lane fills the cores. The release tier omits it, because its nodes are under full load. */
 const lanesOf = ({ tier, isSerial }: FileRun): number =>
-  isSerial ? 1 : Math.min(LANES_MAX, LANES + Number(tier === "ci"));
+  isSerial ? 1 : Math.min(LANES_MAX, LANES + Number(tier !== "release"));
 
 /** Runs the longest files first. The workers keep their modules, which halves the work. */
 export function runFiles(run: FileRun): Promise<FileResults> {
