@@ -20,6 +20,7 @@ import { TEST_MILLIS } from "../../../support/test-settings.ts";
 import type { Release } from "../old-build.ts";
 import { isAlive } from "../processes.ts";
 import { readAllOutput } from "../read-all-output.ts";
+import type { Outcome } from "../run-nl.ts";
 import { Terminal } from "../terminal.ts";
 import { until } from "../until.ts";
 import { ARTIFACT, OldCluster, WITH_ARTIFACT } from "./old-cluster.ts";
@@ -164,7 +165,7 @@ async function upgradeUnderLoad(cluster: OldCluster, release: Release): Promise<
     return (await cluster.status("n3"))?.featureLevel === FEATURE_LEVEL;
   });
   const loadIds = await load.end();
-  const later = await now.nl(["run", ...PLAIN, "--workdir", "/tmp", "--", "echo", "new"]);
+  const later = await runOnNewHost(cluster);
   const liveHosts = long.hosts.filter(isAlive);
   await long.finish();
 
@@ -173,8 +174,6 @@ async function upgradeUnderLoad(cluster: OldCluster, release: Release): Promise<
     expect(early.code).toBe(125);
   }
   expect(later).toMatchObject({ code: 0, stdout: "new\n" });
-  // The old task hosts are still running, and may not know the field.
-  expect(requestsToHosts(cluster)).toContain('"workdir":"/tmp"');
   expect(liveHosts.length).toBeGreaterThan(0);
   for (const id of [...loadIds, ...long.ids]) {
     expect(await cluster.wait(id)).toMatchObject({ id, state: "completed" });
@@ -321,6 +320,21 @@ function underLoad(cluster: OldCluster) {
       return ids;
     },
   };
+}
+
+/**
+ * Runs a job with a field that the old task hosts, which are still running, may not know. The job
+ * waits until it was found, because a journal drops the request of a finished task.
+ */
+async function runOnNewHost(cluster: OldCluster): Promise<Outcome> {
+  const found = cluster.lab.path("found-on-new-host");
+  const script = `until [ -e ${found} ]; do sleep 0.1; done; echo new`;
+  const running = cluster.now.nl(["run", ...PLAIN, "--workdir", "/tmp", "--", "sh", "-c", script]);
+  await until("a new task host has the job", () =>
+    requestsToHosts(cluster).includes('"workdir":"/tmp"'),
+  );
+  writeFileSync(found, "");
+  return running;
 }
 
 /** The start requests that this version's task hosts received. */
