@@ -156,6 +156,9 @@ export const TEAM_NEEDS_LEVEL = 11;
 /** From this level on, a change or removal of a schedule stores the previous definition. */
 export const UNDO_LEVEL = 11;
 
+/** From this level on, a run records what has held it, and the leader decides the alerts of schedules. */
+export const OUTCOMES_LEVEL = 12;
+
 /** Clients up to this level do not send theirs. */
 export const DEFAULT_CLIENT_LEVEL = 8;
 

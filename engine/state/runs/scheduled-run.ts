@@ -1,12 +1,14 @@
 import {
   CARRY_LEVEL,
   KEEP_ALERT_LEVEL,
+  OUTCOMES_LEVEL,
   RUN_RECORDS_LEVEL,
   SUCCESS_LEVEL,
   ZONE_RULES_LEVEL,
 } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
 import type { Remark } from "../../model/notes/run-remarks.ts";
+import type { RunOutcome } from "../../model/run-outcome.ts";
 import type { Timing } from "../../model/schedule.ts";
 import type { RunCause } from "../../model/triggers/triggers.ts";
 import type { FlowState } from "../flows/flow-state.ts";
@@ -97,6 +99,10 @@ type RareFields = {
   readonly isCursorHeld: boolean | undefined;
   /** The `CarriedValue` at which its time ended, if a backfill or a replaced run returned it. */
   readonly resultId: string | undefined;
+  /** Why it completed without delivering its range. It is also the first remark. */
+  readonly heldBy: Remark | undefined;
+  /** While a rerun or backfill is under way: the outcome that its time had before. */
+  readonly standing: RunOutcome | undefined;
 };
 
 type Carry = { readonly startedIndex: Index; readonly mayStore: boolean };
@@ -167,6 +173,8 @@ const RARE_FIELDS: FieldsOf<RareFields> = {
   resultId: omittable(SUCCESS_LEVEL, text()),
   chosenParameters: omittable(SUCCESS_LEVEL, list(word())),
   retries: omittable(SUCCESS_LEVEL, number()),
+  heldBy: omittable(OUTCOMES_LEVEL, REMARK),
+  standing: omittable(OUTCOMES_LEVEL, word<RunOutcome>()),
 };
 const RARE_NAMES = Object.keys(RARE_FIELDS) as readonly (keyof RareFields)[];
 
