@@ -90,6 +90,8 @@ export type JobDocument = {
   readonly secrets?: ReadonlyArray<string>;
   /** Glob patterns of files to keep when the job finishes */
   readonly artifacts?: ReadonlyArray<string>;
+  /** With `here`: `true` passes on the artifacts that failed attempts and runs have left, and `false` leaves them out (`nl help inputs`) */
+  readonly resumes?: boolean;
   /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help flows`) */
   readonly result?: string | {
     readonly from: "stdout";
@@ -492,6 +494,8 @@ export type StepDocument = {
   readonly secrets?: ReadonlyArray<string>;
   /** Glob patterns of files to keep when the job finishes */
   readonly artifacts?: ReadonlyArray<string>;
+  /** With `here`: `true` passes on the artifacts that failed attempts and runs have left, and `false` leaves them out (`nl help inputs`) */
+  readonly resumes?: boolean | Placeholder;
   /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help flows`) */
   readonly result?: string | {
     readonly from: "stdout" | Placeholder;
@@ -638,6 +642,7 @@ export type JobSpec = {
     readonly variable: string;
   }>;
   readonly artifacts: ReadonlyArray<string>;
+  readonly resumes?: boolean;
   readonly result: string;
   readonly resultFormat: "" | "text" | "lines";
   readonly devices: ReadonlyArray<string>;
@@ -782,6 +787,8 @@ export type JobDefinition = {
   readonly secrets?: ReadonlyArray<string>;
   /** Glob patterns of files to keep when the job finishes */
   readonly artifacts?: ReadonlyArray<string>;
+  /** With `here`: `true` passes on the artifacts that failed attempts and runs have left, and `false` leaves them out (`nl help inputs`) */
+  readonly resumes?: boolean;
   /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help flows`) */
   readonly result?: string | {
     readonly from: "stdout";

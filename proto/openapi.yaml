@@ -3498,6 +3498,9 @@ components:
           type: array
           items:
             type: string
+        resumes:
+          description: "With `here`: `true` passes on the artifacts that failed attempts and runs have left, and `false` leaves them out (`nl help inputs`)"
+          type: boolean
         result:
           description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help flows`)"
           anyOf:
@@ -4254,6 +4257,8 @@ components:
           type: array
           items:
             type: string
+        resumes:
+          type: boolean
         result:
           type: string
         resultFormat:
@@ -4723,6 +4728,9 @@ components:
           type: array
           items:
             type: string
+        resumes:
+          description: "With `here`: `true` passes on the artifacts that failed attempts and runs have left, and `false` leaves them out (`nl help inputs`)"
+          type: boolean
         result:
           description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help flows`)"
           anyOf:
@@ -6234,6 +6242,11 @@ components:
           type: array
           items:
             type: string
+        resumes:
+          description: "With `here`: `true` passes on the artifacts that failed attempts and runs have left, and `false` leaves them out (`nl help inputs`)"
+          anyOf:
+            - type: boolean
+            - $ref: "#/components/schemas/Placeholder"
         result:
           description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help flows`)"
           anyOf:
@@ -8892,6 +8905,9 @@ components:
           type: array
           items:
             type: string
+        resumes:
+          description: "With `here`: `true` passes on the artifacts that failed attempts and runs have left, and `false` leaves them out (`nl help inputs`)"
+          type: boolean
         result:
           description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help flows`)"
           anyOf:
@@ -11240,6 +11256,11 @@ components:
           type: array
           items:
             type: string
+        resumes:
+          description: "With `here`: `true` passes on the artifacts that failed attempts and runs have left, and `false` leaves them out (`nl help inputs`)"
+          anyOf:
+            - type: boolean
+            - $ref: "#/components/schemas/Placeholder"
         result:
           description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help flows`)"
           anyOf:

@@ -1,4 +1,5 @@
 import { assert } from "../lib/assert.ts";
+import { boundedReport, fileReportBytes } from "../model/file-report.ts";
 import type { NodeId } from "../model/ids.ts";
 import { type AttemptEnd, NOTHING_RAN, type RunFacts } from "../model/run-facts.ts";
 import { measuredUseOf } from "../model/usage/measured-use.ts";
@@ -47,8 +48,10 @@ export function taskReport(nodeId: NodeId, attempt: Attempt, task: TaskStatus): 
 }
 
 /** An upper bound of the size of a report in the log. */
-export const reportBytes = ({ detail, carriedResult = "" }: AttemptReport): number =>
-  REPORT_BYTES + BYTES_PER_CHARACTER_MAX * (detail.length + carriedResult.length);
+export const reportBytes = ({ detail, carriedResult = "", fileReport }: AttemptReport): number =>
+  REPORT_BYTES +
+  BYTES_PER_CHARACTER_MAX * (detail.length + carriedResult.length) +
+  fileReportBytes(fileReport);
 
 /** Splits reports into calls of which each fits into one log entry. */
 export function* reportCalls(reports: readonly AttemptReport[]): Generator<AttemptReport[]> {
@@ -67,7 +70,7 @@ export function* reportCalls(reports: readonly AttemptReport[]): Generator<Attem
 
 function factsOf(task: TaskStatus): RunFacts {
   const { startedAt, finishedAt, end, exitCode, signal, stdoutBytes, stderrBytes } = task;
-  const { outputAtLeast, driver, imageDigest, receivedInput } = task;
+  const { outputAtLeast, driver, imageDigest, receivedInput, fileReport } = task;
   return {
     startedAt,
     finishedAt,
@@ -81,6 +84,7 @@ function factsOf(task: TaskStatus): RunFacts {
     driver,
     imageDigest,
     receivedInput,
+    ...(fileReport && { fileReport: boundedReport(fileReport) }),
     ...measuredUseOf(task),
   };
 }

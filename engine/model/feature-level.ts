@@ -159,6 +159,9 @@ export const UNDO_LEVEL = 11;
 /** From this level on, a run records what has held it, and the leader decides the alerts of schedules. */
 export const OUTCOMES_LEVEL = 12;
 
+/** From this level on, a job can have `resumes`, and an attempt records a report on its files. */
+export const FILE_REPORT_LEVEL = 12;
+
 /** Clients up to this level do not send theirs. */
 export const DEFAULT_CLIENT_LEVEL = 8;
 

@@ -57,6 +57,8 @@ export type JobSpec = {
   readonly secrets: readonly SpecSecret[];
   /** Globs of files that are kept when the task has ended. */
   readonly artifacts: readonly string[];
+  /** With `here`: whether files that unsuccessful work has left count as the job's; absent = undeclared. */
+  readonly resumes?: boolean | undefined;
   /** Devices of the node, such as /dev/fuse. */
   readonly devices: readonly string[];
   /** A number, or `all`; empty = none. */

@@ -1,3 +1,4 @@
+import type { FileReport } from "./file-report.ts";
 import type { UnixMillis } from "./ids.ts";
 import { type MeasuredUse, NOT_MEASURED } from "./usage/measured-use.ts";
 
@@ -50,6 +51,8 @@ export type RunFacts = MeasuredUse & {
   readonly imageDigest?: string | undefined;
   /** From `formatReceived`; absent = the input was not streamed, or is unknown. */
   readonly receivedInput?: string | undefined;
+  /** Absent if there is nothing to report, below feature level 12, and from older nodes. */
+  readonly fileReport?: FileReport | undefined;
 };
 
 export const NOTHING_RAN: RunFacts = {

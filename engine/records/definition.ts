@@ -94,6 +94,7 @@ const CUSTOM_PRINTERS: {
     volumes.map(({ source, target, readOnly }) => `${source}:${target}${readOnly ? ":ro" : ""}`),
   secrets: (secrets) =>
     secrets.map(({ name, variable }) => (variable === "" ? name : `${name}:${variable}`)),
+  resumes: (resumes) => resumes,
   result: (result, { resultFormat: format }) =>
     result === STDOUT_RESULT ? withoutEmpty({ from: "stdout", format }) : result,
   notify: (notify) =>

@@ -16,6 +16,7 @@ const CUSTOM_SCHEMAS: Readonly<Record<CustomKey, z.ZodType>> = {
   files: z.array(z.strictObject({ path: text, content: base64, executable: boolean })),
   volumes: z.array(z.strictObject({ source: text, target: text, readOnly: boolean })),
   secrets: z.array(z.strictObject({ name: text, variable: text })),
+  resumes: boolean.optional(),
   result: text,
   notify: z.array(
     z.strictObject({

@@ -9,6 +9,7 @@ import type {
 import type { TaskUsage as WireUsage } from "../../proto/gen/nl/v1/usage.ts";
 import { asBuffer } from "../lib/as-buffer.ts";
 import { isBlobId } from "../model/blobs/blob-id.ts";
+import { fileReportToWire } from "../model/file-report.ts";
 import { type AttemptId, type NodeId, parseAttemptId, type UnixMillis } from "../model/ids.ts";
 import type { TaskUsage } from "../model/usage/local-usage.ts";
 import { specFromMessage, specToMessage } from "../model/wire/spec-message.ts";
@@ -92,6 +93,7 @@ export function encodeStatus(status: TaskStatus): WireStatus {
     exitCode: exitCode ?? undefined,
     cpuTimeMillis: status.cpuTimeMillis ?? undefined,
     throttledMillis: status.throttledMillis ?? undefined,
+    fileReport: status.fileReport && fileReportToWire(status.fileReport),
     snapshotDone: false,
   };
 }

@@ -56,7 +56,7 @@ export function fieldChanges(before: JobSpec, after: JobSpec): readonly string[]
   });
 }
 
-function comparable(spec: JobSpec): Readonly<Record<keyof JobSpec, unknown>> {
+function comparable(spec: JobSpec): { readonly [Key in keyof JobSpec]: unknown } {
   const array = spec.array && {
     ...withoutItems(spec.array),
     only: undefined,

@@ -1,7 +1,13 @@
 import type { ScheduleDefinition } from "../../../proto/gen/nl/v1/schedules.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
-import { NEWER_FIELDS, valueIn, withValue } from "../../model/job-fields/field-list.ts";
+import type { Values } from "../../model/job-fields/field.ts";
+import {
+  type FieldEntry,
+  NEWER_FIELDS,
+  valueIn,
+  withValue,
+} from "../../model/job-fields/field-list.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { scheduledSpecs } from "../../state/schedules/start-run.ts";
 
@@ -11,15 +17,15 @@ import { scheduledSpecs } from "../../state/schedules/start-run.ts";
  */
 export function preserveJobFields(
   message: ScheduleDefinition,
-  known: Schedule | undefined,
+  known: Pick<Schedule, "jobs"> | undefined,
   clientLevel: number,
 ): Result<ScheduleDefinition, NlError> {
   const unknown = NEWER_FIELDS.filter(({ field }) => (field.level ?? 0) > clientLevel);
   const stored = unknown.length === 0 ? [] : scheduledSpecs(known?.jobs ?? []);
   let { jobs } = message;
   for (const entry of unknown) {
-    if (jobs.some(({ spec }) => spec && valueIn({ ...spec }, entry))) continue;
-    for (const { name, spec } of stored.filter((job) => valueIn(job.spec, entry))) {
+    if (jobs.some(({ spec }) => spec && isSet({ ...spec }, entry))) continue;
+    for (const { name, spec } of stored.filter((job) => isSet(job.spec, entry))) {
       const position = jobs.findIndex((job) => job.name === name);
       const sent = jobs[position]?.spec;
       // With parameters, the source defines the jobs.
@@ -34,4 +40,10 @@ export function preserveJobFields(
     }
   }
   return ok({ ...message, jobs });
+}
+
+/** False is a value of a field that has no default. */
+function isSet(spec: Values, entry: FieldEntry): boolean {
+  const value = valueIn(spec, entry);
+  return entry.field.default === undefined ? value !== undefined : Boolean(value);
 }

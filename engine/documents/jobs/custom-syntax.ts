@@ -67,6 +67,7 @@ export const CUSTOM_SYNTAX: { readonly [Key in CustomKey]: Syntax<JobSpec[Key]> 
   files: checked(z.record(text, file), (files = {}) => parseEach(Object.entries(files), parseFile)),
   volumes: checked(texts, (volumes = []) => parseEach(volumes, parseVolume)),
   secrets: checked(texts, (secrets = []) => parseEach(secrets, parseSecret)),
+  resumes: checked(z.boolean(), (resumes) => ok(resumes)),
   result: selfChecking(
     z.union([
       text,

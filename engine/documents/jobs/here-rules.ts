@@ -43,6 +43,9 @@ export function checkHere(spec: JobSpec): SpecError | null {
 
 function checkWithoutHere(spec: JobSpec): SpecError | null {
   if (spec.givenLimits.length > 0) return specError("givenLimits", "requires here");
+  if (spec.resumes !== undefined) {
+    return specError("resumes", "requires here", "remove it: each attempt has a new sandbox");
+  }
   if (spec.umask !== "") {
     return specError("umask", "requires here", "start the job's script with the umask command");
   }

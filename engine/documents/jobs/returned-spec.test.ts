@@ -20,6 +20,8 @@ const FILES: readonly Values[] = [
   { volumes: ["data:/data:ro"], secrets: ["a", "b:B"], devices: ["/dev/fuse"], gpus: "all" },
   { reserve: { licence: 2 }, require: { a: "b" }, prefer: ["c=d"], approve: "Go?" },
   { here: "/src", machine: "m", umask: "077", timeout: "1h", resources: { cpu: 0.5, pids: 128 } },
+  { here: "/src", artifacts: ["*"], resumes: true },
+  { here: "/src", artifacts: ["*"], resumes: false },
   { result: "r.json", retries: { count: 1, on_exit: [3] }, concurrency: "a" },
   { result: { from: "stdout" }, concurrency: { key: "a", overlap: "replace" } },
   {

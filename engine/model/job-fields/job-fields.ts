@@ -445,6 +445,14 @@ export const JOB_FIELDS = {
     description: "Glob patterns of files to keep when the job finishes",
     flag: { name: "artifact", value: "GLOB", description: "Files to keep after the job finishes" },
   },
+  resumes: {
+    type: "custom",
+    name: "resumes",
+    default: undefined,
+    level: 12,
+    description:
+      "With `here`: `true` passes on the artifacts that failed attempts and runs have left, and `false` leaves them out (`nl help inputs`)",
+  },
   result: {
     type: "custom",
     name: "result",

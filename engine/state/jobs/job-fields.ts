@@ -1,6 +1,7 @@
 import type { Approval } from "../../model/approval.ts";
 import {
   ANCHOR_LEVEL,
+  FILE_REPORT_LEVEL,
   LINEAGE_LEVEL,
   MAINTENANCE_LEVEL,
   NEEDS_LEVEL,
@@ -8,6 +9,7 @@ import {
   STORE_LEVEL,
   V1_LEVEL,
 } from "../../model/feature-level.ts";
+import type { FileGroup, FileReport, PatternFiles } from "../../model/file-report.ts";
 import type { Index, JobId } from "../../model/ids.ts";
 import type { RunCause } from "../../model/triggers/triggers.ts";
 import { APPROVAL_FIELD } from "../approvals/approval-field.ts";
@@ -22,6 +24,7 @@ import {
   flag,
   group,
   later,
+  list,
   number,
   omittable,
   optional,
@@ -113,7 +116,31 @@ export type AttemptFields = {
   readonly isRecalled: boolean;
   readonly imageDigest?: string | undefined;
   readonly receivedInput?: string | undefined;
+  readonly fileReport?: FileReport | undefined;
 };
+
+const fileReport = group<FileReport>({
+  patterns: list(
+    group<PatternFiles>({
+      storedCount: number(),
+      storedBytes: number(),
+      writtenCount: number(),
+      writtenBytes: number(),
+      leftoverCount: number(),
+      leftoverBytes: number(),
+      unchangedCount: number(),
+      unchangedBytes: number(),
+      skippedCount: number(),
+      skippedBytes: number(),
+      linkCount: number(),
+    }),
+  ),
+  groups: list(group<FileGroup>({ kind: word(), count: number(), names: list(text()) })),
+  detailNames: list(text()),
+  hadMatches: flag(),
+  movedIn: list(number()),
+  hasMoreMovedIn: flag(),
+});
 
 export const JOB_FIELDS = new LaterFields<JobFields>({
   links,
@@ -136,4 +163,5 @@ export const ATTEMPT_FIELDS = new LaterFields<AttemptFields>({
   isRecalled: later(STORE_LEVEL, false, flag()),
   imageDigest: omittable(V1_LEVEL, word()),
   receivedInput: omittable(RECEIVED_INPUT_LEVEL, text()),
+  fileReport: omittable(FILE_REPORT_LEVEL, fileReport),
 });

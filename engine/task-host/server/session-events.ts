@@ -3,6 +3,7 @@ import type {
   SessionEvents as WireEvents,
 } from "../../../proto/gen/nl/v1/task_host.ts";
 import type { Result } from "../../lib/result.ts";
+import { fileReportBytes } from "../../model/file-report.ts";
 import type { AttemptId } from "../../model/ids.ts";
 import type { TaskHostError, TaskStatus } from "../../platform/task-host.ts";
 import { BatchWriter } from "../batch-writer.ts";
@@ -68,6 +69,7 @@ export class SessionEvents {
       this.#statuses.delete(status.attemptId);
       statuses.push(encodeStatus(status));
       length += status.detail.length + (status.carriedResult?.length ?? 0);
+      length += fileReportBytes(status.fileReport);
     }
     if (this.#isListEndDue) statuses.push(SNAPSHOT_DONE);
     this.#isListEndDue = false;

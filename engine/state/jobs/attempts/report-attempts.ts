@@ -1,11 +1,13 @@
 import { assert, unreachable } from "../../../lib/assert.ts";
 import {
+  FILE_REPORT_LEVEL,
   PROGRESS_LEVEL,
   RECEIVED_INPUT_LEVEL,
   STORE_LEVEL,
   UNSTARTED_LEVEL,
   V1_LEVEL,
 } from "../../../model/feature-level.ts";
+import { fileReportToWire } from "../../../model/file-report.ts";
 import type { AttemptId, Index, NodeId, UnixMillis } from "../../../model/ids.ts";
 import { isFull } from "../../../model/limits.ts";
 import { ATTEMPT_ENDS, neverStarted } from "../../../model/run-facts.ts";
@@ -136,7 +138,7 @@ const recallDetail = ({ ahead }: Attempt): string =>
 
 function merged(before: Attempt, report: AttemptReport, level: number): Attempt {
   const times = level >= STORE_LEVEL ? report : NOT_MEASURED;
-  const { receivedInput } = report;
+  const { receivedInput, fileReport } = report;
   return {
     ...before,
     state: report.phase,
@@ -156,6 +158,7 @@ function merged(before: Attempt, report: AttemptReport, level: number): Attempt 
     throttledMillis: times.throttledMillis,
     ...(level >= V1_LEVEL && report.imageDigest && { imageDigest: interned(report.imageDigest) }),
     ...(level >= RECEIVED_INPUT_LEVEL && receivedInput && { receivedInput }),
+    ...(level >= FILE_REPORT_LEVEL && fileReport && { fileReport }),
   };
 }
 
@@ -225,6 +228,7 @@ export const reportToWire = (report: AttemptReport): WireReport => ({
   artifactBytes: report.artifactBytes,
   carriedResult: report.carriedResult,
   isOverruled: report.isOverruled,
+  fileReport: report.fileReport && fileReportToWire(report.fileReport),
 });
 
 export const reportFromWire = (report: WireReport): AttemptReport => ({
@@ -251,6 +255,7 @@ export const reportFromWire = (report: WireReport): AttemptReport => ({
   artifactBytes: report.artifactBytes,
   carriedResult: report.carriedResult,
   isOverruled: report.isOverruled,
+  fileReport: report.fileReport,
 });
 
 const PHASES = ["starting", "running", "exited", "declined"] as const;

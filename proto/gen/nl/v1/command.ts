@@ -16,6 +16,7 @@ import {
   SetObjectStore,
   TrimBlobs,
 } from "./blob_command.ts";
+import { FileReport } from "./file_report.ts";
 import { DefaultReceiver } from "./notifications.ts";
 import {
   AdvanceBackfill,
@@ -424,7 +425,11 @@ export interface AttemptReport {
     | string
     | undefined;
   /** The command exited with 0, and nl has failed it. */
-  isOverruled?: boolean | undefined;
+  isOverruled?:
+    | boolean
+    | undefined;
+  /** Recorded from feature level 12 on. */
+  fileReport?: FileReport | undefined;
 }
 
 export interface RegisterNode {
@@ -4663,6 +4668,7 @@ function createBaseAttemptReport(): AttemptReport {
     artifactBytes: undefined,
     carriedResult: undefined,
     isOverruled: undefined,
+    fileReport: undefined,
   };
 }
 
@@ -4736,6 +4742,9 @@ export const AttemptReport: MessageFns<AttemptReport> = {
     }
     if (message.isOverruled !== undefined) {
       writer.uint32(184).bool(message.isOverruled);
+    }
+    if (message.fileReport !== undefined) {
+      FileReport.encode(message.fileReport, writer.uint32(194).fork()).join();
     }
     return writer;
   },
@@ -4937,6 +4946,14 @@ export const AttemptReport: MessageFns<AttemptReport> = {
             message.isOverruled = reader.bool();
             continue;
           }
+          case 24: {
+            if (tag !== 194) {
+              break;
+            }
+
+            message.fileReport = FileReport.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4977,6 +4994,9 @@ export const AttemptReport: MessageFns<AttemptReport> = {
     message.artifactBytes = object.artifactBytes ?? undefined;
     message.carriedResult = object.carriedResult ?? undefined;
     message.isOverruled = object.isOverruled ?? undefined;
+    message.fileReport = (object.fileReport !== undefined && object.fileReport !== null)
+      ? FileReport.fromPartial(object.fileReport)
+      : undefined;
     return message;
   },
 };

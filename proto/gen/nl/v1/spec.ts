@@ -122,6 +122,8 @@ export interface JobSpec {
    */
   resultFormat: string;
   description: string;
+  /** With `here`: whether the files of unsuccessful work count as the job's. Requires feature level 12. */
+  resumes?: boolean | undefined;
 }
 
 export interface JobSpec_EnvEntry {
@@ -294,6 +296,7 @@ function createBaseJobSpec(): JobSpec {
     isOnLostExplicit: false,
     resultFormat: "",
     description: "",
+    resumes: undefined,
   };
 }
 
@@ -484,6 +487,9 @@ export const JobSpec: MessageFns<JobSpec> = {
     }
     if (message.description !== "") {
       writer.uint32(890).string(message.description);
+    }
+    if (message.resumes !== undefined) {
+      writer.uint32(896).bool(message.resumes);
     }
     return writer;
   },
@@ -1003,6 +1009,14 @@ export const JobSpec: MessageFns<JobSpec> = {
             message.description = reader.string();
             continue;
           }
+          case 112: {
+            if (tag !== 896) {
+              break;
+            }
+
+            message.resumes = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1104,6 +1118,7 @@ export const JobSpec: MessageFns<JobSpec> = {
     message.isOnLostExplicit = object.isOnLostExplicit ?? false;
     message.resultFormat = object.resultFormat ?? "";
     message.description = object.description ?? "";
+    message.resumes = object.resumes ?? undefined;
     return message;
   },
 };

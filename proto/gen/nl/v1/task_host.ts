@@ -22,6 +22,7 @@ import {
   type ServiceError,
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
+import { FileReport } from "./file_report.ts";
 import { OutputChunk, ReadOutputRequest, WriteInputResponse } from "./jobs.ts";
 import { ExchangeRequest, ExchangeResponse } from "./programs.ts";
 import { JobSpec } from "./spec.ts";
@@ -213,7 +214,11 @@ export interface TaskStatus {
     | undefined;
   /** As in AttemptReport. */
   carriedResult?: string | undefined;
-  isOverruled?: boolean | undefined;
+  isOverruled?:
+    | boolean
+    | undefined;
+  /** Since host protocol 11. */
+  fileReport?: FileReport | undefined;
 }
 
 export interface RenewLeaseRequest {
@@ -1933,6 +1938,7 @@ function createBaseTaskStatus(): TaskStatus {
     artifactBytes: undefined,
     carriedResult: undefined,
     isOverruled: undefined,
+    fileReport: undefined,
   };
 }
 
@@ -2009,6 +2015,9 @@ export const TaskStatus: MessageFns<TaskStatus> = {
     }
     if (message.isOverruled !== undefined) {
       writer.uint32(1128).bool(message.isOverruled);
+    }
+    if (message.fileReport !== undefined) {
+      FileReport.encode(message.fileReport, writer.uint32(1138).fork()).join();
     }
     return writer;
   },
@@ -2218,6 +2227,14 @@ export const TaskStatus: MessageFns<TaskStatus> = {
             message.isOverruled = reader.bool();
             continue;
           }
+          case 142: {
+            if (tag !== 1138) {
+              break;
+            }
+
+            message.fileReport = FileReport.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2259,6 +2276,9 @@ export const TaskStatus: MessageFns<TaskStatus> = {
     message.artifactBytes = object.artifactBytes ?? undefined;
     message.carriedResult = object.carriedResult ?? undefined;
     message.isOverruled = object.isOverruled ?? undefined;
+    message.fileReport = (object.fileReport !== undefined && object.fileReport !== null)
+      ? FileReport.fromPartial(object.fileReport)
+      : undefined;
     return message;
   },
 };

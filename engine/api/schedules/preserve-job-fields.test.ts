@@ -1,0 +1,23 @@
+import { expect, test } from "bun:test";
+import { ScheduleDefinition } from "../../../proto/gen/nl/v1/schedules.ts";
+import { plainSpec } from "../../documents/jobs/plain-spec.ts";
+import { specToMessage } from "../../model/wire/spec-message.ts";
+import { encodeSpec } from "../../state/jobs/spec-codec.ts";
+import type { Schedule } from "../../state/schedules/schedule.ts";
+import { preserveJobFields } from "./preserve-job-fields.ts";
+
+test.each([
+  [11, true, true],
+  [11, false, false],
+  [12, false, undefined],
+])("after an edit by a client of level %d, resumes: %p is %p", (clientLevel, resumes, expected) => {
+  const spec = { ...plainSpec(["true"]), here: "/data" };
+  const jobs: Schedule["jobs"] = [
+    { name: "a", spec: encodeSpec({ ...spec, resumes }), secrets: [] },
+  ];
+  const sent = ScheduleDefinition.fromPartial({ jobs: [{ name: "a", spec: specToMessage(spec) }] });
+
+  const edited = preserveJobFields(sent, { jobs }, clientLevel);
+
+  expect(edited.ok && edited.value.jobs[0]?.spec?.resumes).toBe(expected);
+});
