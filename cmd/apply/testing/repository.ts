@@ -12,11 +12,11 @@ import type { World } from "../../cli/world.ts";
 import { withClient } from "../../connection/with-client.ts";
 
 type Options = Partial<World> & {
-  readonly user?: "ci" | "ann" | "viewer";
+  readonly user?: "ci" | "ann" | "viewer" | "admin";
   readonly stdin?: string;
 };
 
-/** A directory of files, and a cluster in this process with the operators ci and ann, and a viewer. */
+/** A directory of files, and a cluster in this process with the operators ci and ann, a viewer and an admin. */
 export class Repository {
   readonly root = mkdtempSync(join(tmpdir(), "nl-repository-"));
   readonly #cluster: LiveCluster;
@@ -28,8 +28,8 @@ export class Repository {
   static async start(): Promise<Repository> {
     const cluster = await LiveCluster.start(1);
     const repository = new Repository(cluster);
-    for (const user of ["ci", "ann", "viewer"]) {
-      const role = user === "viewer" ? user : "operator";
+    for (const user of ["ci", "ann", "viewer", "admin"]) {
+      const role = user === "viewer" || user === "admin" ? user : "operator";
       const request = { user, role, now: Date.now() as UnixMillis } as const;
       const client = value(await issueClientCertificate(cluster.authority, request));
       const identity = { ...client, caPem: cluster.authority.certificatePem };

@@ -18,6 +18,13 @@ type ReadableChange = ScheduleChange & {
   readonly before: Schedule & { readonly definition: Definition };
 };
 
+export type Undo = {
+  readonly number: number;
+  readonly definition: Definition;
+  /** The selected change, and those after it. */
+  readonly reverted: readonly [ReadableChange, ...ScheduleChange[]];
+};
+
 export const changeNumber = (invocation: Invocation): number | null =>
   invocation.integer("before", 1, 1_000_000_000);
 
@@ -55,22 +62,32 @@ export function selectChange(
   return ok({ ...change, before: { ...before, definition: before.definition } });
 }
 
-/** What an undo sends. The pause and the project stay as they are, or as they were at the removal. */
-export function planUndo(
-  recorded: Recorded,
-  selection: Selection,
-): Result<{ readonly number: number; readonly definition: Definition }, NlError> {
+/**
+ * What an undo sends. The project stays as it is, or as it was at the removal. So does the pause,
+ * unless a reverted edit has changed it.
+ */
+export function planUndo(recorded: Recorded, selection: Selection): Result<Undo, NlError> {
   const change = selectChange(recorded, selection);
   if (!change.ok) return change;
-  const { number, obstacle, before } = change.value;
+  const { number, at, obstacle, before } = change.value;
   if (obstacle !== "") {
     const message = `cannot undo change ${number} of schedule ${selection.name}: ${obstacle}`;
     const hint = `review the definition, and apply it as a file: ${exportCommand(selection.name, change.value)}`;
     return failWith("wrong_state", message, hint);
   }
+  if (selection.number === null && (recorded.schedule?.updatedAt ?? 0) > at) {
+    const { name } = selection;
+    const message = `cannot undo the last edit of schedule ${name}: nl has not recorded it (nl help schedule-edits)`;
+    const hint = `to revert the change before it, which nl schedule changes ${name} shows: nl schedule undo ${name} --before ${number}`;
+    return failWith("wrong_state", message, hint);
+  }
   const removed = recorded.schedule ? undefined : recorded.changes?.items.at(-1)?.before;
-  const { paused, project } = removed?.definition ?? {};
-  return ok({ number, definition: { ...before.definition, paused, project } });
+  const later = recorded.changes?.items.filter((one) => one.number > number) ?? [];
+  const reverted = [change.value, ...later] as const;
+  const { paused } =
+    (reverted.some((one) => one.changesPause) ? before : removed)?.definition ?? {};
+  const project = removed?.definition?.project;
+  return ok({ number, reverted, definition: { ...before.definition, paused, project } });
 }
 
 const exportCommand = (name: string, { number }: ScheduleChange): string =>

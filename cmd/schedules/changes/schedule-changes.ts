@@ -30,7 +30,10 @@ export const scheduleChanges = command({
     ];
     const rows = items.map((change, at) => ({
       ...change,
-      values: change.kind === "changed" ? differences(versions[at], versions[at + 1]) : [],
+      values:
+        change.kind === "changed"
+          ? [...differences(versions[at], versions[at + 1]), ...pauseChange(change)]
+          : [],
     }));
     const timezone = versions.at(-1)?.schedule?.definition?.timezone ?? "UTC";
     printRows(rows.reverse(), printing(timezone), { invocation, world });
@@ -49,6 +52,11 @@ function differences(before?: Version, after?: Version): readonly FieldChange[] 
     ...(isReadable && schedule && { ...fieldsOf(schedule), paused: undefined }),
   });
   return fieldChanges(fields(before), fields(after));
+}
+
+function pauseChange({ changesPause, before }: ScheduleChange): readonly FieldChange[] {
+  const paused = before?.definition?.paused;
+  return changesPause && paused !== undefined ? fieldChanges({ paused }, { paused: !paused }) : [];
 }
 
 /** A longer value, such as a script, is only named. */

@@ -1,5 +1,10 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
+import { specWith } from "../../../engine/state/testing/test-cluster.ts";
+import { Schedule, ScheduleDefinition } from "../../../proto/gen/nl/v1/schedules.ts";
+import { JobSpec } from "../../../proto/gen/nl/v1/spec.ts";
 import { Repository } from "../../apply/testing/repository.ts";
+import { unrestoredWarning } from "./schedule-undo.ts";
 
 let repository: Repository;
 beforeAll(async () => {
@@ -58,9 +63,50 @@ schedules:
 
   expect(missing.err).toContain("nl schedule undo load");
   expect(early.err).toContain("needs load, which does not exist");
-  expect(undone.err).toContain("project shop; change its files too");
+  expect(undone.err).toContain("if its files differ, the next nl apply --prune reverts this");
   expect((await repository.nl(["apply", "-f", directory])).err).toEndWith("nothing to change\n");
   expect((await schedule("undo load")).err).toContain("did not exist before change 2");
+});
+
+test("restores jobs with the job defaults of their time, also with parameters", async () => {
+  const setDefault = (timeout: string) =>
+    repository.nl(["defaults", "set", `timeout=${timeout}`], { user: "admin" });
+  const read = async () => JSON.parse((await schedule("get timed -o json")).out).jobs;
+  expect((await setDefault("3h")).code).toBe(0);
+  await apply('timed: {cron: "@yearly", parameters: [{name: v, default: 1}], jobs: {a: {run: a}}}');
+  const before = await read();
+  await setDefault("2s");
+  await schedule("rm timed");
+
+  const undone = await schedule("undo timed");
+  await repository.nl(["defaults", "rm", "timeout"], { user: "admin" });
+
+  expect(await read()).toEqual(before);
+  expect(JSON.stringify(before)).toContain("10800000");
+  expect(undone.err).toBe("");
+});
+
+test("names the fields that an earlier server does not restore", () => {
+  const withTimeout = (timeoutMillis: number): Schedule => {
+    const spec = JobSpec.decode(encodeSpec(specWith({ timeoutMillis })));
+    const empty = ScheduleDefinition.fromPartial({ cron: "@yearly" });
+    return { ...Schedule.fromPartial({}), definition: { ...empty, jobs: [{ name: "a", spec }] } };
+  };
+
+  expect(unrestoredWarning(withTimeout(5_000), withTimeout(2_000))).toContain("jobs.a.timeout;");
+});
+
+test("reverts a pause that a file has set, and names the author and age of what it reverts", async () => {
+  for (const fields of ["run: a", "run: b", "run: b, paused: true"])
+    await apply(`held: {cron: "@yearly", ${fields}}`);
+
+  const listed = await schedule("changes held");
+  const undone = await schedule("undo held");
+  const several = await schedule("undo held --before 1 --dry-run");
+
+  expect(listed.out).toMatch(/^2 .* paused: false -> true$/m);
+  expect(undone.out).toMatch(/held +paused; as before change 2 \(by ci \d+s ago\); next /);
+  expect(several.out).toMatch(/as before change 1 \(.*\), and 2 later changes; next /);
 });
 
 test("an undo keeps an interval in step with the schedules that needs connects it to", async () => {

@@ -1,3 +1,5 @@
+import type { Schedule } from "../../../engine/client/client.ts";
+import { counted, formatAge } from "../../../engine/ui/view/format.ts";
 import type { Change } from "../../apply/desired-resource.ts";
 import { fieldChanges } from "../../apply/field-changes.ts";
 import { printSteps } from "../../apply/print-steps.ts";
@@ -7,7 +9,7 @@ import { orFail } from "../../cli/nl-failure.ts";
 import { usingScheduleClient } from "../../connection/with-schedule-client.ts";
 import { outputFormat } from "../../print/print.ts";
 import { zonedTime } from "../../print/zoned-time.ts";
-import { changeNumber, planUndo } from "./earlier-definition.ts";
+import { changeNumber, planUndo, type Undo, userOf } from "./earlier-definition.ts";
 
 export const scheduleUndo = command({
   name: "undo",
@@ -25,16 +27,17 @@ export const scheduleUndo = command({
     // An invalid format must fail before the change, because a second undo would revert it.
     outputFormat(invocation);
     const recorded = orFail(await client.getScheduleChanges(name));
-    const { number, definition } = orFail(planUndo(recorded, selection));
+    const { number, definition, reverted } = orFail(planUndo(recorded, selection));
+    const restored = { ...definition, restores: number };
     const dependents = orFail(await client.listSchedules()).schedules.flatMap((one) =>
       one.definition?.triggers?.needs.includes(name) ? one.definition.name : [],
     );
     // If their intervals were out of step, a dependent would follow the previous run.
     const related = [...(definition.triggers?.needs ?? []), ...dependents];
-    const planned = orFail(await client.restoreSchedule(definition, true, related));
+    const planned = orFail(await client.restoreSchedule(restored, true, related));
     const { change, fields, effects, nextAt } = invocation.isSet("dry-run")
       ? planned
-      : orFail(await client.restoreSchedule(definition, false, related));
+      : orFail(await client.restoreSchedule(restored, false, related));
     const { preview } = planned;
     const { paused, project } = (preview ?? recorded.schedule)?.definition ?? {};
     const next =
@@ -46,19 +49,36 @@ export const scheduleUndo = command({
       change: change as Change["change"],
       fields,
       effects,
-      note: `as before change ${number}; ${paused ? "paused" : next}`,
+      note: `${revertedText(reverted, world.now())}; ${paused ? "paused" : next}`,
       values: preview ? fieldChanges(present, fieldsOf(preview)) : [],
       loses: [],
       isStored: true,
     };
     printSteps([step], { invocation, world });
     if (invocation.isSet("dry-run")) world.err("dry run: nothing was changed\n");
-    if (project !== undefined && change !== "same") {
-      world.err(
-        `warning: schedule ${name} belongs to the project ${project}; ` +
-          "change its files too, or the next nl apply reverts this\n",
-      );
-    }
+    if (project !== undefined) world.err(projectWarning(name, project, step.change));
+    world.err(unrestoredWarning(reverted[0].before, preview ?? recorded.schedule));
     return 0;
   }),
 });
+
+function revertedText([first, ...later]: Undo["reverted"], now: number): string {
+  const made = `by ${userOf(first.by)} ${formatAge(now - first.at)} ago`;
+  const more = later.length === 0 ? "" : `, and ${counted(later.length, "later change")}`;
+  return `as before change ${first.number} (${made})${more}`;
+}
+
+function projectWarning(name: string, project: string, change: Change["change"]): string {
+  if (change === "same") return "";
+  const apply = change === "created" ? "nl apply --prune" : "nl apply";
+  return `warning: schedule ${name} belongs to the project ${project}; if its files differ, the next ${apply} reverts this\n`;
+}
+
+/** A server up to 1.4.0 adds the present job defaults to the restored jobs. */
+export function unrestoredWarning(earlier: Schedule, restored = earlier): string {
+  const fields = fieldChanges(fieldsOf(earlier), fieldsOf(restored))
+    .map(({ field }) => field)
+    .filter((field) => /^(?:jobs|finally)\./.test(field));
+  if (fields.length === 0) return "";
+  return `warning: the server does not restore ${fields.join(", ")}; to restore them, upgrade it and undo with --before\n`;
+}

@@ -33,6 +33,7 @@ import { mayAccess } from "../../security/ownership.ts";
 import { isSameWork } from "../../state/access/is-same-work.ts";
 import { ownerRights } from "../../state/access/owner-rights.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
+import { type DefaultValues, NO_DEFAULTS } from "../../state/defaults/job-defaults.ts";
 import { bindFlow, type NamedSpec } from "../../state/flows/bind-flow.ts";
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
 import { rejectSecrets } from "../../state/jobs/submit-jobs.ts";
@@ -60,6 +61,7 @@ import { compareSchedule, isSameTime } from "./compare-schedule.ts";
 import { editEffects } from "./edits/edit-effects.ts";
 import { intervalStart } from "./interval-start.ts";
 import { preserveJobFields } from "./preserve-job-fields.ts";
+import { recordedJobs } from "./recorded-changes.ts";
 import { rejectKeep } from "./reject-keep.ts";
 import { previewMessage, withDefaults } from "./schedule-message.ts";
 import { renderJobs } from "./schedule-parameters.ts";
@@ -67,17 +69,15 @@ import { renderJobs } from "./schedule-parameters.ts";
 /**
  * Runs on the leader, which computes the first run time. An unchanged schedule creates no entry.
  */
-export const putSchedule: Handler<"putSchedule"> = async (
-  context,
-  caller,
-  { schedule, dryRun, takeOver, planned: others, together, clientLevel = DEFAULT_CLIENT_LEVEL },
-) => {
+export const putSchedule: Handler<"putSchedule"> = async (context, caller, request) => {
+  const { schedule, dryRun, takeOver, planned: others, together, restores } = request;
+  const { clientLevel = DEFAULT_CLIENT_LEVEL } = request;
   const { view } = context.replica;
   const tooOld = needsLevel(view, "scheduling jobs");
   if (tooOld !== null) return err(tooOld);
   if (schedule === undefined)
     return failWith("invalid_argument", "the request contains no schedule");
-  const rendered = await withRenderedJobs(view, withDefaults(schedule));
+  const rendered = await definitionToStore(context, caller, { schedule, restores });
   if (!rendered.ok) return rendered;
   const targets = rendered.value.message.jobs.flatMap(({ spec }) => spec?.notify ?? []);
   const undeliverable = await rejectSecretUrls(context, caller, targets);
@@ -219,6 +219,7 @@ const previousOwnerOf = (known: Schedule | undefined, owner: string): string =>
 type Wanted = {
   readonly message: DefinitionMessage;
   readonly parameters: string;
+  readonly defaults: DefaultValues;
   readonly known: Schedule | undefined;
   readonly takeOver: boolean;
   readonly clientLevel: number;
@@ -230,7 +231,7 @@ type Wanted = {
 function commandFor(
   context: ApiContext,
   caller: Caller,
-  { message, parameters, known, takeOver, companions, clientLevel }: Wanted,
+  { message, parameters, defaults, known, takeOver, companions, clientLevel }: Wanted,
 ): Result<{ readonly owner: Caller; readonly body: PutSchedule }, NlError> {
   const { view } = context.replica;
   const isTakeOver = takeOver && known !== undefined && !isOwner(caller, known);
@@ -239,7 +240,7 @@ function commandFor(
   const preserved = preservedOptions(known ?? {}, message, clientLevel);
   const whole = preserveJobFields({ ...message, ...preserved }, known, clientLevel);
   if (!whole.ok) return whole;
-  const ordered = orderOf(context, whole.value, { known, companions });
+  const ordered = orderOf(context, whole.value, { known, companions, defaults });
   if (!ordered.ok) return ordered;
   const { order } = ordered.value;
   const { source, project } = message;
@@ -263,6 +264,25 @@ function commandFor(
     project,
   };
   return ok({ owner, body });
+}
+
+/** An undo takes its jobs from the record, because those have the job defaults of their time. */
+async function definitionToStore(
+  context: ApiContext,
+  caller: Caller,
+  {
+    schedule,
+    restores,
+  }: { readonly schedule: DefinitionMessage; readonly restores: number | undefined },
+): Promise<Result<Pick<Wanted, "message" | "parameters" | "defaults">, NlError>> {
+  const { view } = context.replica;
+  const rendered = await withRenderedJobs(view, withDefaults(schedule));
+  if (!rendered.ok) return rendered;
+  if (restores === undefined) return ok({ ...rendered.value, defaults: defaultsFor(view) });
+  const jobs = recordedJobs(context, caller, { ...schedule, number: restores });
+  if (!jobs.ok) return jobs;
+  const message = { ...rendered.value.message, jobs: jobs.value };
+  return ok({ ...rendered.value, message, defaults: NO_DEFAULTS });
 }
 
 /** The source is the only definition of the jobs, so a run with values cannot differ from it. */
@@ -354,7 +374,7 @@ function ownedAfter(
 function orderOf(
   context: ApiContext,
   message: DefinitionMessage,
-  stored: Pick<Wanted, "known" | "companions">,
+  stored: Pick<Wanted, "known" | "companions" | "defaults">,
 ): Result<Omit<PutSchedule, "mayUseAll">, NlError> {
   const { name, timezone, paused = null } = message;
   const when = whenFromWire(message);
@@ -365,7 +385,7 @@ function orderOf(
     isList && needsLevel(context.replica.view, "a list in cron", { level: CRON_LIST_LEVEL });
   if (tooOld) return err(tooOld);
   const { run, ...grouped } = groupOptions(options.value);
-  const jobs = admitJobs(context, message);
+  const jobs = admitJobs(context, message, stored.defaults);
   if (!jobs.ok) return jobs;
   const triggers = parseTriggers(pickTriggers(message.triggers));
   if (!triggers.ok) return err(badSpec(triggers.error));
@@ -438,12 +458,13 @@ function timesAfter(
 export function admitJobs(
   { replica, notifications }: ApiContext,
   { name: flowId, jobs }: Pick<DefinitionMessage, "name" | "jobs">,
+  defaults = defaultsFor(replica.view),
 ): Result<readonly ScheduledJob[], NlError> {
   const admitted: ScheduledJob[] = [];
   const specs: NamedSpec[] = [];
   for (const { name, spec } of jobs) {
     const bytes = spec === undefined ? new Uint8Array() : SpecMessage.encode(spec).finish();
-    const one = admitSpec(bytes, replica.view.featureLevel, defaultsFor(replica.view));
+    const one = admitSpec(bytes, replica.view.featureLevel, defaults);
     if (!one.ok) return err({ ...one.error, message: `job ${name}: ${one.error.message}` });
     const { canonical, secrets, notified } = one.value;
     const rejection = rejectNotified(notified, notifications);

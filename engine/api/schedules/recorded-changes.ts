@@ -1,5 +1,6 @@
 import {
   type ScheduleChange as ChangeMessage,
+  type ScheduleDefinition as DefinitionMessage,
   SchedulesService,
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
@@ -57,6 +58,24 @@ export function recordedChanges(
   return ok(changes.map((change) => changeMessage(context, caller, change)));
 }
 
+/** The jobs before a change. Those of a schedule with parameters must stay with their source. */
+export function recordedJobs(
+  context: ApiContext,
+  caller: Caller,
+  {
+    name,
+    source,
+    number,
+  }: Pick<DefinitionMessage, "name" | "source"> & { readonly number: number },
+): Result<DefinitionMessage["jobs"], NlError> {
+  const changes = recordedChanges(context, caller, name);
+  if (!changes.ok) return changes;
+  const earlier = changes.value.find((one) => one.number === number)?.before?.definition;
+  if (earlier?.source === source) return ok(earlier.jobs);
+  const message = `schedule ${name} has no recorded change ${number} with this definition`;
+  return failWith("not_found", message, `nl schedule changes ${name}`);
+}
+
 /** The error for a name that no schedule has. Its former owner learns how to get it back. */
 export function missingSchedule(view: ClusterView, caller: Caller, name: string): NlError {
   const [history] = historiesOf(view, caller, name).filter((one) => isOwner(caller, one));
@@ -91,7 +110,7 @@ function denied(history: RunHistory): Result<never, NlError> {
 }
 
 function changeMessage(context: ApiContext, caller: Caller, change: ScheduleChange): ChangeMessage {
-  const { number, at, by, kind, principal, before } = change;
+  const { number, at, by, kind, principal, before, changesPause } = change;
   return {
     number,
     at,
@@ -100,6 +119,7 @@ function changeMessage(context: ApiContext, caller: Caller, change: ScheduleChan
     principal,
     before: before && mayRead(caller, change) ? statelessMessage(before) : undefined,
     obstacle: obstacleTo(context, caller, change),
+    changesPause,
   };
 }
 

@@ -135,15 +135,18 @@ const undoCalls = (calls: UnaryCalls) => ({
     const message = `recording the changes of schedules requires feature level ${UNDO_LEVEL}`;
     return failWith("refused", message, "upgrade every node: nl help upgrades");
   },
-  /** Puts a definition that the cluster has returned. It joins the intervals of `others`. */
+  /**
+   * Puts a definition that the cluster has returned. It joins the intervals of `others`. Without
+   * `restores`, the number of the change that replaced it, its jobs get the present job defaults.
+   */
   restoreSchedule: (
-    schedule: DefinitionMessage,
+    { restores, ...schedule }: DefinitionMessage & { readonly restores?: number },
     dryRun: boolean,
     others: readonly string[] = [],
   ) => {
     const together = { names: [...others] };
     const request = { schedule, dryRun, together, takeOver: false, clientLevel: FEATURE_LEVEL };
-    return calls.call(SchedulesService.putSchedule, request);
+    return calls.call(SchedulesService.putSchedule, { ...request, restores });
   },
 });
 

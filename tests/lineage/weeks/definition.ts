@@ -25,6 +25,8 @@ export type Definition = {
   readonly catchUpMax: number;
   readonly keep: { readonly keepRuns?: number; readonly keepMillis?: number };
   readonly needs: string | null;
+  /** Not written: the cluster's default timeout when the definition was applied, if it had one. */
+  readonly defaultMillis?: number;
 };
 
 export const DAILY: Definition = {

@@ -31,7 +31,11 @@ export type SeenRun = {
 };
 
 /** `before` is null for the return after a removal. */
-type SeenChange = { readonly before: Definition | null; readonly wasPaused: boolean };
+type SeenChange = {
+  readonly before: Definition | null;
+  readonly wasPaused: boolean;
+  readonly changesPause: boolean;
+};
 
 /** Everything that has happened to one schedule. Unlike nl, it forgets nothing. */
 export class Ledger {
@@ -41,6 +45,8 @@ export class Ledger {
   /** Every zone that it has had. */
   readonly zones = new Set<Zone>();
   isPaused = false;
+  /** The last edit only moved it to another project. */
+  wasMoved = false;
   /** Of its latest creation. */
   createdAt = 0;
   /** How nl distinguishes it from other schedules of its name. */

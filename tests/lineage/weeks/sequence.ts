@@ -15,7 +15,7 @@ import {
 import { DAY, MINUTE } from "./definition.ts";
 import { compareLogs } from "./logs.ts";
 import { type Answers, compareDate, compareHistories } from "./readers.ts";
-import { undo } from "./undo.ts";
+import { applyPause, changeDefaults, moveToProject, undo } from "./undo.ts";
 import { type Setup, World } from "./world.ts";
 
 type Step = { readonly action: Action; readonly code: string; readonly answers: Answers };
@@ -40,7 +40,14 @@ const USUAL: Mix = {
 };
 
 export const WITH_UNDO: Mix = {
-  choices: weighted([...CHOICES, ...BEFORE_UNDO, [50, undo]]),
+  choices: weighted([
+    ...CHOICES,
+    ...BEFORE_UNDO,
+    [12, changeDefaults],
+    [12, applyPause],
+    [6, moveToProject],
+    [60, undo],
+  ]),
   withoutSchedules: [undo, undo, recreate, passTime],
   // The ledger does not know the size of a definition.
   limits: { ...SMALL_LIMITS, scheduleChangeBytes: Number.POSITIVE_INFINITY },

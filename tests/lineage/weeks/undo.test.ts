@@ -7,7 +7,7 @@ const FIRST_SEED = Number(process.env["NL_LINEAGE_FROM"] ?? 1);
 const SEQUENCES = Number(process.env["NL_LINEAGE_SEQUENCES"] ?? (runsTier("ci") ? 80 : 8));
 
 test(
-  "an undo equals applying the earlier definition, unless that had another owner",
+  "an undo equals applying the earlier definition with its defaults, unless that had another owner",
   async () => {
     for (let seed = FIRST_SEED; seed < FIRST_SEED + SEQUENCES; seed++)
       expect(await runSequence(seed, WITH_UNDO)).toBeInstanceOf(Set);

@@ -1,13 +1,12 @@
 import { planUndo } from "../../../cmd/schedules/changes/earlier-definition.ts";
-import { pauseSchedule } from "../../../engine/api/schedules/change-schedule.ts";
 import { putSchedule } from "../../../engine/api/schedules/put-schedule.ts";
 import { getSchedule } from "../../../engine/api/schedules/read-schedules.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { LIMITS } from "../../../engine/model/limits.ts";
 import { GetScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";
 import type { SimRandom } from "../../sim/world/sim-random.ts";
-import type { Action } from "./actions.ts";
-import { type Definition, definitionMessage } from "./definition.ts";
+import type { Action, Choice } from "./actions.ts";
+import { DAY, type Definition, definitionMessage } from "./definition.ts";
 import type { Ledger } from "./ledger.ts";
 import { callerNamed, type World } from "./world.ts";
 
@@ -35,36 +34,72 @@ export function undo(random: SimRandom, seen: World): Action | null {
   const wanted = expectedUndo(seen, ledger, number);
   return {
     text: `undo ${JSON.stringify(wanted)}`,
-    run: async (world) => {
-      const code = await (world.setup.keepsFiles ? applyEarlier : sendUndo)(world, wanted);
-      if (code === "ok") (world.ledger(wanted.name) as Ledger).isPaused = wanted.paused;
-      return code;
-    },
+    run: (world) => (world.setup.keepsFiles ? applyEarlier : sendUndo)(world, wanted),
   };
+}
+
+export const changeDefaults: Choice = (random) => {
+  const timeoutMillis = random.pick([0, 20, 30]) * DAY;
+  return {
+    text: `the default timeout becomes ${timeoutMillis}`,
+    run: (world) => setDefault(world, timeoutMillis),
+  };
+};
+
+/** A file that sets `paused`, alone or together with another edit. */
+export const applyPause: Choice = (random, _, { definition, isPaused }) => {
+  const version = definition.version + random.below(2);
+  return {
+    text: `apply ${definition.name}, version ${version}, with paused: ${!isPaused}`,
+    run: (world) => world.put({ ...definition, version }, { paused: !isPaused }),
+  };
+};
+
+export const moveToProject: Choice = (_, { nl }, { definition }) => {
+  const project = `project-${nl.now}`;
+  return {
+    text: `apply ${definition.name} in ${project}`,
+    run: (world) => world.put(definition, { project }),
+  };
+};
+
+function setDefault(world: World, timeoutMillis: number): void {
+  world.defaultMillis = timeoutMillis;
+  world.nl.apply({ kind: "set-job-defaults", timeoutMillis });
+}
+
+/** A file gives the same jobs only under the same defaults. */
+async function withDefaultsOf<T>(world: World, earlier: Definition, run: () => Promise<T>) {
+  const { defaultMillis } = world;
+  setDefault(world, earlier.defaultMillis ?? 0);
+  const result = await run();
+  setDefault(world, defaultMillis);
+  return result;
 }
 
 function expectedUndo({ nl, removals }: World, ledger: Ledger, number: number | null): Undo {
   const { name, changes, removedAt, isPaused } = ledger;
   const { owner } = ledger.definition;
   const later = changes.slice((number ?? changes.length) - 1);
-  const before = later.length > LIMITS.scheduleChanges ? null : later[0]?.before;
+  const isUnclear = number === null && ledger.wasMoved;
+  const before = isUnclear || later.length > LIMITS.scheduleChanges ? null : later[0]?.before;
+  const lastPaused = removedAt === null ? isPaused : changes.at(-1)?.wasPaused;
+  const revertsPause = later.some(({ changesPause }) => changesPause);
   return {
     name,
     owner,
     number,
     earlier: before?.owner === owner ? before : null,
-    paused: removedAt === null ? isPaused : changes.at(-1)?.wasPaused === true,
+    paused: (revertsPause ? later[0]?.wasPaused : lastPaused) === true,
     mayHaveExpired:
       removedAt !== null &&
       (removals > LIMITS.removedSchedules || nl.now - removedAt >= LIMITS.removedScheduleMillis),
   };
 }
 
-async function applyEarlier(world: World, { name, owner, earlier, paused }: Undo): Promise<string> {
+async function applyEarlier(world: World, { earlier, paused }: Undo): Promise<string> {
   if (earlier === null) return "rejected";
-  const code = await world.put(earlier);
-  if (code === "ok") await pauseSchedule(world.nl.context, callerNamed(owner), { name, paused });
-  return code;
+  return withDefaultsOf(world, earlier, () => world.put(earlier, { paused }));
 }
 
 async function sendUndo(world: World, wanted: Undo): Promise<string> {
@@ -80,13 +115,15 @@ async function sendUndo(world: World, wanted: Undo): Promise<string> {
   const plan = planUndo(recorded.value, wanted);
   world.expect("an undo is accepted", plan.ok, earlier !== null);
   if (!plan.ok || earlier === null) return "rejected";
-  const code = await world.put(earlier, plan.value.definition);
-  const file = await putSchedule(context, caller, {
-    schedule: { ...definitionMessage(earlier), paused },
-    dryRun: true,
-    takeOver: false,
-    clientLevel: FEATURE_LEVEL,
-  });
+  const code = await world.put(earlier, { restored: plan.value, paused });
+  const file = await withDefaultsOf(world, earlier, () =>
+    putSchedule(context, caller, {
+      schedule: { ...definitionMessage(earlier), paused },
+      dryRun: true,
+      takeOver: false,
+      clientLevel: FEATURE_LEVEL,
+    }),
+  );
   world.expect(
     "the earlier file after an undo",
     file.ok ? [file.value.change, ...file.value.fields] : file.error.code,

@@ -36,6 +36,13 @@ export type Setup = {
   readonly settings: Partial<LeaderSettings>;
 };
 
+type PutOptions = {
+  /** Sent in place of the definition, which it must equal. */
+  readonly restored?: { readonly number: number; readonly definition: ScheduleDefinition };
+  readonly paused?: boolean | undefined;
+  readonly project?: string | undefined;
+};
+
 const FIRST_DAY = Date.UTC(2024, 1, 26, 12, 10);
 
 /** A date before the records is `not_found`, because it may never have had a run. */
@@ -68,6 +75,8 @@ export class World {
   /** The last time at which the cluster kept no records. */
   recordsSince = 0;
   removals = 0;
+  /** The cluster's default timeout, or 0. */
+  defaultMillis = 0;
   #leader: Leader;
   readonly #random: SimRandom;
   #lastId = 0;
@@ -100,14 +109,20 @@ export class World {
     if (!Bun.deepEquals(found, expected)) throw new Mismatch(kind, found, expected);
   }
 
-  /** Returns the error code, or `ok`. `restored` is sent in place of the definition, which it must equal. */
-  async put(written: Definition, restored?: ScheduleDefinition): Promise<string> {
-    const definition =
-      this.hasRecords && !this.setup.ignoresKeep ? written : { ...written, keep: {} };
-    const { name, owner } = definition;
+  /** Returns the error code, or `ok`. */
+  async put(written: Definition, { restored, paused, project }: PutOptions = {}): Promise<string> {
+    const { defaultMillis: earlierMillis, ...file } = written;
+    const defaultMillis = restored ? earlierMillis : this.defaultMillis;
+    const definition = {
+      ...file,
+      ...(defaultMillis && { defaultMillis }),
+      ...((!this.hasRecords || this.setup.ignoresKeep) && { keep: {} }),
+    };
+    const { owner } = definition;
     const request = {
       ...PutScheduleRequest.fromPartial({ takeOver: !restored, clientLevel: FEATURE_LEVEL }),
-      schedule: restored ?? definitionMessage(definition),
+      schedule: restored?.definition ?? { ...definitionMessage(definition), paused, project },
+      restores: restored?.number,
     };
     const preview =
       this.setup.seed % 4 === 1 &&
@@ -120,17 +135,26 @@ export class World {
         preview.ok && preview.value.effects,
         put.value.effects,
       );
-    const isEdit = this.ledger(name) !== undefined;
-    const ledger = this.ledger(name) ?? this.#create(definition);
-    if (isEdit && !Bun.deepEquals(ledger.definition, definition))
-      this.noteChange(ledger, ledger.definition);
-    ledger.definition = definition;
-    ledger.zones.add(definition.zone);
+    this.#notePut(definition, { paused, project });
     return "ok";
   }
 
-  noteChange({ changes, isPaused }: Ledger, before: Definition | null): void {
-    if (this.hasRecords) changes.push({ before, wasPaused: isPaused });
+  #notePut(definition: Definition, { paused, project }: PutOptions): void {
+    const { name } = definition;
+    const isEdit = this.ledger(name) !== undefined;
+    const ledger = this.ledger(name) ?? this.#create(definition);
+    const changesPause = paused === !ledger.isPaused;
+    if (isEdit && (changesPause || !Bun.deepEquals(ledger.definition, definition)))
+      this.noteChange(ledger, ledger.definition, changesPause);
+    else if (project !== undefined) ledger.wasMoved = true;
+    ledger.isPaused = paused ?? ledger.isPaused;
+    ledger.definition = definition;
+    ledger.zones.add(definition.zone);
+  }
+
+  noteChange(ledger: Ledger, before: Definition | null, changesPause = false): void {
+    if (this.hasRecords) ledger.changes.push({ before, wasPaused: ledger.isPaused, changesPause });
+    ledger.wasMoved = false;
   }
 
   /** The runs of a removed schedule return only to its last owner. */

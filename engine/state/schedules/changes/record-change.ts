@@ -1,5 +1,5 @@
 import { assert } from "../../../lib/assert.ts";
-import { UNDO_LEVEL } from "../../../model/feature-level.ts";
+import { UNDO_LEVEL, UNDO_PAUSE_LEVEL } from "../../../model/feature-level.ts";
 import { isFull } from "../../../model/limits.ts";
 import { changedOptions } from "../../../model/schedule-options.ts";
 import { changedTriggers } from "../../../model/triggers/triggers.ts";
@@ -15,7 +15,7 @@ import { SCHEDULE_CHANGE, type ScheduleChange } from "./schedule-change.ts";
  *
  * The records of a schedule are always its latest changes, without a gap. What a change led to is
  * therefore the next record's `before`, or else the present schedule. Whatever an undo would not
- * revert gets no record: a pause, a new project, or a new copy of inherited times.
+ * revert gets no record: `nl schedule pause`, a new project, or a new copy of inherited times.
  *
  * Example: Ann edits `cleanup` (1), Bob takes it over (2) and edits it (3). Records 1 and 2 hold Ann's
  * definitions. If Bob's record 3 is evicted, hers are too, or 2 would pass for the last change.
@@ -25,17 +25,23 @@ import { SCHEDULE_CHANGE, type ScheduleChange } from "./schedule-change.ts";
 export function recordPut(applying: Applying, before: Schedule | undefined, after: Schedule): void {
   if (applying.state.featureLevel < UNDO_LEVEL) return;
   if (before === undefined) {
-    if (after.createdIndex !== applying.index) addChange(applying, "added", after);
+    if (after.createdIndex !== applying.index) addChange(applying, { kind: "added" }, after);
+  } else if (before.paused !== after.paused && applying.state.featureLevel >= UNDO_PAUSE_LEVEL) {
+    addChange(applying, { kind: "changed", changesPause: true }, before);
   } else if (!isSameDefinition(definitionOnly(before), after)) {
-    addChange(applying, "changed", before);
+    addChange(applying, { kind: "changed" }, before);
   }
 }
 
 export function recordRemoval(applying: Applying, schedule: Schedule): void {
-  if (applying.state.featureLevel >= UNDO_LEVEL) addChange(applying, "removed", schedule);
+  if (applying.state.featureLevel >= UNDO_LEVEL) addChange(applying, { kind: "removed" }, schedule);
 }
 
-function addChange(applying: Applying, kind: ScheduleChange["kind"], schedule: Schedule): void {
+function addChange(
+  applying: Applying,
+  change: Pick<ScheduleChange, "kind" | "changesPause">,
+  schedule: Schedule,
+): void {
   const { state, at, by } = applying;
   const index = state.index(SCHEDULE_CHANGE);
   const history = historyOf(state, schedule);
@@ -47,11 +53,11 @@ function addChange(applying: Applying, kind: ScheduleChange["kind"], schedule: S
     id: `${history.id} ${number}`,
     historyId: history.id,
     number,
-    kind,
+    ...change,
     at,
     by,
     principal: schedule.principal,
-    before: kind === "added" ? undefined : definitionOnly(schedule),
+    before: change.kind === "added" ? undefined : definitionOnly(schedule),
   });
   if (isFull("scheduleChanges", earlier.length)) evictThrough(applying, earlier[0]);
   while (isFull("scheduleChangeBytes", index.bytes - 1))

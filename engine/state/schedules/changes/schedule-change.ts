@@ -1,8 +1,16 @@
-import { UNDO_LEVEL } from "../../../model/feature-level.ts";
+import { UNDO_LEVEL, UNDO_PAUSE_LEVEL } from "../../../model/feature-level.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
 import { LIMITS } from "../../../model/limits.ts";
 import type { ClusterView } from "../../cluster-state.ts";
-import { choice, type Field, number, omittable, text, word } from "../../store/record-fields.ts";
+import {
+  choice,
+  type Field,
+  flag,
+  number,
+  omittable,
+  text,
+  word,
+} from "../../store/record-fields.ts";
 import { indexedKind, recordKind } from "../../store/record-kind.ts";
 import { SCHEDULE, type Schedule } from "../schedule.ts";
 
@@ -20,6 +28,8 @@ export type ScheduleChange = {
   readonly principal: string;
   /** With the timing that its owner wrote, and without runs. Absent for `added`. */
   readonly before?: Schedule | undefined;
+  /** The edit paused or resumed the schedule. `nl schedule pause` is no edit. */
+  readonly changesPause?: boolean | undefined;
 };
 
 type OwnerUsage = { bytes: number; readonly changes: Set<ScheduleChange> };
@@ -99,6 +109,7 @@ export const SCHEDULE_CHANGE = indexedKind(
       by: word(),
       principal: word(),
       before: omittable(UNDO_LEVEL, EARLIER_SCHEDULE),
+      changesPause: omittable(UNDO_PAUSE_LEVEL, flag()),
     },
   }),
   () => new ChangeIndex(),

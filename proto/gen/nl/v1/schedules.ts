@@ -138,7 +138,14 @@ export interface PutScheduleRequest {
    * The highest feature level that the client knows; 8 if absent. A field of a later level, such as
    * keep_runs at level 9, keeps its stored value unless the request sets it.
    */
-  clientLevel?: number | undefined;
+  clientLevel?:
+    | number
+    | undefined;
+  /**
+   * For an undo: the number of the change whose earlier definition this is. Its jobs are stored
+   * as they were, without the present job defaults. Servers up to 1.4.0 ignore it.
+   */
+  restores?: number | undefined;
 }
 
 export interface ScheduleNames {
@@ -250,6 +257,8 @@ export interface ScheduleChange {
     | undefined;
   /** Why the caller must not send `before` as it is; empty if PutSchedule can restore it. */
   obstacle: string;
+  /** The edit paused or resumed the schedule. Recorded from feature level 12. */
+  changesPause?: boolean | undefined;
 }
 
 /** A scheduled time that has no jobs yet. */
@@ -1190,6 +1199,7 @@ function createBasePutScheduleRequest(): PutScheduleRequest {
     planned: undefined,
     together: undefined,
     clientLevel: undefined,
+    restores: undefined,
   };
 }
 
@@ -1212,6 +1222,9 @@ export const PutScheduleRequest: MessageFns<PutScheduleRequest> = {
     }
     if (message.clientLevel !== undefined) {
       writer.uint32(48).uint32(message.clientLevel);
+    }
+    if (message.restores !== undefined) {
+      writer.uint32(56).uint32(message.restores);
     }
     return writer;
   },
@@ -1277,6 +1290,14 @@ export const PutScheduleRequest: MessageFns<PutScheduleRequest> = {
             message.clientLevel = reader.uint32();
             continue;
           }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.restores = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1306,6 +1327,7 @@ export const PutScheduleRequest: MessageFns<PutScheduleRequest> = {
       ? ScheduleNames.fromPartial(object.together)
       : undefined;
     message.clientLevel = object.clientLevel ?? undefined;
+    message.restores = object.restores ?? undefined;
     return message;
   },
 };
@@ -2147,7 +2169,16 @@ export const ScheduleChanges: MessageFns<ScheduleChanges> = {
 };
 
 function createBaseScheduleChange(): ScheduleChange {
-  return { number: 0, at: 0, by: "", kind: "", principal: "", before: undefined, obstacle: "" };
+  return {
+    number: 0,
+    at: 0,
+    by: "",
+    kind: "",
+    principal: "",
+    before: undefined,
+    obstacle: "",
+    changesPause: undefined,
+  };
 }
 
 export const ScheduleChange: MessageFns<ScheduleChange> = {
@@ -2172,6 +2203,9 @@ export const ScheduleChange: MessageFns<ScheduleChange> = {
     }
     if (message.obstacle !== "") {
       writer.uint32(58).string(message.obstacle);
+    }
+    if (message.changesPause !== undefined) {
+      writer.uint32(64).bool(message.changesPause);
     }
     return writer;
   },
@@ -2245,6 +2279,14 @@ export const ScheduleChange: MessageFns<ScheduleChange> = {
             message.obstacle = reader.string();
             continue;
           }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.changesPause = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2271,6 +2313,7 @@ export const ScheduleChange: MessageFns<ScheduleChange> = {
       ? Schedule.fromPartial(object.before)
       : undefined;
     message.obstacle = object.obstacle ?? "";
+    message.changesPause = object.changesPause ?? undefined;
     return message;
   },
 };
