@@ -56,9 +56,10 @@ export type ClusterOptions = {
   readonly level: number;
   readonly startAt: number;
   readonly settings: Partial<LeaderSettings>;
-  readonly run: (task: Task) => Exit;
+  /** A task that is `running` ends with `finishRunning`. */
+  readonly run: (task: Task) => Exit | "running";
   /** The list that an array with `items_from` finds. */
-  readonly listItems: () => readonly string[];
+  readonly listItems: (array: Pick<Task, "name" | "at">) => readonly string[];
   readonly onMessage: (subject: Subject) => void;
 };
 
@@ -145,9 +146,16 @@ export class LoadCluster {
       this.nl.apply({ kind: "drop-notices", ids: pending.map(({ id }) => id) });
   }
 
-  changeLeader(): void {
-    this.nl.reload();
+  changeLeader(fromSnapshot = true): void {
+    if (fromSnapshot) this.nl.reload();
     this.#leader = this.#newLeader();
+  }
+
+  finishRunning(): void {
+    const { nl } = this;
+    const facts = { end: "exited", exitCode: 0, finishedAt: nl.now } as const;
+    const reports = Array.from(nl.state.liveAttempts(node(1)), (one) => reportOf(one, facts));
+    nl.apply({ kind: "report-attempts", reports });
   }
 
   /** Returns the function that restores the backup. */
@@ -192,11 +200,18 @@ export class LoadCluster {
       );
       // The scheduler starts no step while its inputs are being computed again.
       const first = ready.find(({ rerunCause }) => rerunCause === "lost-files");
-      if (array !== undefined)
-        nl.apply({ kind: "fan-out", jobId: array, items: this.#options.listItems(), error: "" });
+      if (array !== undefined) this.#fanOut(array);
       else if (ready.length > 0) this.#run(first ?? this.#random.pick(ready));
       else return count > 0;
     }
+  }
+
+  #fanOut(jobId: JobId): void {
+    const array = this.nl.state.jobs.get(jobId);
+    assert(array !== undefined, "a waiting array is stored");
+    const { name } = specOf(array.spec);
+    const items = this.#options.listItems({ name, at: array.scheduled?.at ?? 0 });
+    this.nl.apply({ kind: "fan-out", jobId, items, error: "" });
   }
 
   #run({ id, run, scheduled }: Job): void {
@@ -205,13 +220,13 @@ export class LoadCluster {
     const number = (run?.attempt ?? 0) + 1;
     const assignment = { jobId: id, number, nodeId, cause: run?.cause ?? "first" };
     nl.apply({ kind: "assign-attempts", assignments: [assignment] });
-    const [attempt] = nl.state.liveAttempts(nodeId);
+    const attempt = [...nl.state.liveAttempts(nodeId)].find(({ jobId }) => jobId === id);
     const started = nl.state.jobs.get(id);
     assert(attempt !== undefined && started !== undefined, "a ready job is assigned");
     if (scheduled?.schedule === "load") this.jobsLeft -= 1;
     const exit = this.#options.run(this.#taskOf(started, attempt.id));
     const facts =
-      exit === "lost"
+      typeof exit === "string"
         ? ({ phase: "running" } as const)
         : ({ end: "exited", finishedAt: nl.now, ...exit } as const);
     const reports = [reportOf(attempt, { startedAt: nl.now, ...facts })];

@@ -1,0 +1,27 @@
+import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
+import { compareSeeds, explain, type Failure } from "./compare.ts";
+
+const SEEDS_LISTED_MAX = 12;
+
+const sizeOf = ({ scenario }: Failure): number =>
+  scenario.flow.steps.length + scenario.incidents.length;
+
+/**
+ * `bun tests/lineage/shell/explore.ts FROM [COUNT [LEVEL]]` runs many histories. For each kind of
+ * failure, it prints the seeds and a short history.
+ */
+if (import.meta.main) {
+  const [from = 1, count = 1, level = FEATURE_LEVEL] = process.argv.slice(2).map(Number);
+  const failures = await Array.fromAsync(compareSeeds({ from, count }, level));
+  const explained = new Set<number>();
+  for (const [kind, some] of Map.groupBy(failures, (failure) => failure.kind)) {
+    const seeds = some.slice(0, SEEDS_LISTED_MAX).map(({ scenario }) => scenario.seed);
+    console.log(`== ${some.length} × ${kind} (seeds ${seeds.join(" ")})`);
+    const smallest = some.reduce((a, b) => (sizeOf(b) < sizeOf(a) ? b : a));
+    if (!explained.has(smallest.scenario.seed)) console.log(await explain(smallest, level));
+    explained.add(smallest.scenario.seed);
+  }
+  const failed = new Set(failures.map(({ scenario }) => scenario)).size;
+  console.log(`${count - failed} of ${count} histories passed, from seed ${from}`);
+  process.exitCode = Number(failed > 0);
+}

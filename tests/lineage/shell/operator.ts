@@ -1,0 +1,60 @@
+import { rerunFlow } from "../../../engine/api/flows/rerun-flow.ts";
+import { getJob } from "../../../engine/api/jobs/get-job.ts";
+import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
+import { backfillSchedule } from "../../../engine/api/schedules/backfill-schedule.ts";
+import { assert } from "../../../engine/lib/assert.ts";
+import { BackfillScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";
+import { ALICE } from "../api-cluster.ts";
+import { type LoadCluster, successOf } from "../loads/load-cluster.ts";
+import { HOUR } from "../weeks/definition.ts";
+import { hasSink } from "./flow.ts";
+import type { RepairKind } from "./scenario.ts";
+import type { Attempt, WorkLog } from "./work-log.ts";
+
+/** Each command is followed by `settle`. */
+export type Site = { readonly cluster: LoadCluster; readonly log: WorkLog; settle(): void };
+
+/** Repairs a time if it has failed. Of a time that was done, only a step is tried with another target. */
+export async function repair(site: Site, at: number, how: RepairKind): Promise<void> {
+  const { cluster, log } = site;
+  const failed = log.latestOf(at).find(({ result }) => result === "failed");
+  if (failed === undefined) {
+    const last = log.latestOf(at).findLast(({ step }) => hasSink(step));
+    if (how === "scratch" && last && log.workOf(at) === "done") await rerunStep(site, last, how);
+    return;
+  }
+  log.fixed.add(at);
+  const flow = cluster.runAt("load", at)?.flowId;
+  if (how === "backfill") return backfill(site, at);
+  if (!flow) return rerunStep(site, failed, how);
+  if (how === "all") log.restart(at);
+  if (how === "timeout" || how === "scratch") await rerunStep(site, failed, how);
+  const request = { flow, newFlowId: cluster.newId(), onlyFailed: how !== "all" };
+  const resumed = await rerunFlow(cluster.context, ALICE, request);
+  // The rerun of the last step leaves nothing to resume.
+  if (log.workOf(at) === "failed" || how === "all") successOf(resumed);
+  site.settle();
+}
+
+async function rerunStep(site: Site, { task }: Attempt, how: RepairKind): Promise<void> {
+  const { context, newId } = site.cluster;
+  const found = successOf(await getJob(context, ALICE, { jobId: task.jobId, stale: false })).job;
+  const jobId = found?.array || task.jobId;
+  const own = successOf(await getJob(context, ALICE, { jobId, stale: false })).job?.spec;
+  assert(own !== undefined, "a job has a spec");
+  const spec = {
+    timeout: { ...own, timeoutMillis: 2 * HOUR },
+    scratch: { ...own, env: { ...own.env, TARGET: "scratch" } },
+  }[how as string];
+  successOf(await rerunJob(context, ALICE, { jobId, newJobId: newId(), spec, onlyFailed: false }));
+  site.settle();
+}
+
+async function backfill(site: Site, at: number): Promise<void> {
+  const { context, newId } = site.cluster;
+  const time = `${new Date(at).toISOString().slice(0, 19)}Z`;
+  const request = { name: "load", from: time, to: time, backfillId: newId() };
+  site.log.restart(at);
+  successOf(await backfillSchedule(context, ALICE, BackfillScheduleRequest.fromPartial(request)));
+  site.settle();
+}
