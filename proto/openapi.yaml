@@ -7803,6 +7803,8 @@ components:
           type: string
         remindMillis:
           type: number
+        accept:
+          type: string
         paused:
           type: boolean
         by:
@@ -8285,6 +8287,8 @@ components:
           type: string
         remindMillis:
           type: number
+        accept:
+          type: string
         paused:
           type: boolean
         by:
@@ -9352,6 +9356,44 @@ components:
                 - type: number
                   const: 0
           additionalProperties: false
+        accept:
+          description: "Names of warnings to omit, such as `[quiet-need]` (`nl help warnings`)"
+          anyOf:
+            - type: array
+              items:
+                type: string
+                enum:
+                  - approval-result
+                  - common-exit-code
+                  - docker-timeout
+                  - empty-despite-work
+                  - empty-notify
+                  - empty-retry
+                  - held-cursor
+                  - ignored-file
+                  - ignored-overlap
+                  - missing-path
+                  - missing-resumes
+                  - no-failover
+                  - no-node
+                  - not-failed-alone
+                  - parameter-syntax
+                  - partial-input
+                  - quiet-need
+                  - shared-files
+                  - skipped-range
+                  - stale-artifact
+                  - unchecked-pipe
+                  - unexpanded-text
+                  - unknown-need
+                  - unset-result
+                  - detached-command
+                  - ignored-data
+                  - machine-copy
+                  - partial-period
+                  - poll-after-poll
+                  - undated-upload
+            - type: string
         paused:
           description: "`true` or `false`; if omitted, the schedule keeps its current state"
           type: boolean

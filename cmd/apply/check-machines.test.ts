@@ -1,12 +1,11 @@
 import { expect, test } from "bun:test";
 import type { Client } from "../../engine/client/client.ts";
 import { ok } from "../../engine/lib/result.ts";
-import { specWith } from "../../engine/state/testing/test-cluster.ts";
 import { withMachineChecks } from "./check-machines.ts";
 import type { Step } from "./plan.ts";
 
 /** desk has the only server and no free slot, and spare is lost. */
-async function check(lists: readonly string[], isPreview: boolean) {
+async function check(lists: readonly string[], isPreview: boolean, accept?: string) {
   const calls: string[] = [];
   const nodes = Object.entries({ desk: "alive", spare: "lost" }).map(([id, liveness]) => {
     const labels = { "nl.machine": id, "nl.account/user/ann": "" };
@@ -22,7 +21,8 @@ async function check(lists: readonly string[], isPreview: boolean) {
     cancelJob: async () => ok(calls.push("cancel")),
     removeJob: async () => ok(calls.push("remove")),
   } as unknown as Client;
-  const steps = await withMachineChecks(client, lists.map(stepWith), {
+  const planned = lists.map((machine) => stepWith(machine, accept));
+  const steps = await withMachineChecks(client, planned, {
     isPreview,
     interrupted: AbortSignal.abort(),
   });
@@ -32,7 +32,7 @@ async function check(lists: readonly string[], isPreview: boolean) {
   };
 }
 
-const stepWith = (machine: string): Step => ({
+const stepWith = (machine: string, accept?: string): Step => ({
   kind: "schedule",
   name: "etl",
   change: "same",
@@ -40,7 +40,7 @@ const stepWith = (machine: string): Step => ({
   note: "",
   values: [],
   loses: [],
-  failovers: [specWith({ here: "/srv", machine })],
+  failovers: [{ here: "/srv", machine, accept }],
   take: async () => [],
 });
 
@@ -49,6 +49,10 @@ test("a preview runs no job, and warns if the quorum depends on the first machin
 
   expect(calls).toEqual([]);
   expect(warnings).toEqual([[expect.stringContaining("cannot fail over if desk is lost")], []]);
+});
+
+test("a schedule can accept that it does not fail over", async () => {
+  expect((await check(["desk,spare"], true, "no-failover")).warnings).toEqual([[]]);
 });
 
 test("a directory is tested once, and a machine that could not be tested is named", async () => {

@@ -1,16 +1,20 @@
 import type { Client, Node } from "../../engine/client/client.ts";
 import { plainSpec } from "../../engine/documents/jobs/plain-spec.ts";
-import { isShared, MACHINE_LABEL, machineName, offersAccount } from "../../engine/model/here.ts";
+import { warningTexts } from "../../engine/documents/warnings.ts";
+import { MACHINE_LABEL, machineName, offersAccount } from "../../engine/model/here.ts";
 import { mintJobId } from "../../engine/model/ids.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
-import { listedMachines } from "../../engine/model/machine-list.ts";
+import { hasSeveralMachines, listedMachines } from "../../engine/model/machine-list.ts";
 import type { MachineLoss } from "../../engine/model/node/losses.ts";
+import type { ScheduleDefinition } from "../../engine/model/schedule.ts";
 import { bunRandom } from "../../engine/node/bun-platform.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import type { Failover } from "./failovers-of.ts";
 import type { Step } from "./plan.ts";
 
 type Location = Pick<JobSpec, "here" | "machine">;
+
+/** A job that lists several machines, and the `accept` of its schedule. */
+export type Failover = Location & Pick<ScheduleDefinition, "accept">;
 
 type Options = {
   /** A preview runs no job. */
@@ -30,6 +34,11 @@ type Checking = Options & {
 const WAIT_MILLIS = 10_000;
 const POLL_MILLIS = 100;
 const PRIORITY_MAX = 100;
+
+export const failoversOf = ({ jobs, accept }: ScheduleDefinition): readonly Failover[] =>
+  jobs.flatMap(({ spec: { here, machine } }) =>
+    hasSeveralMachines(machine) ? { here, machine, accept } : [],
+  );
 
 /** Adds warnings for the schedules that list several machines, but would not fail over. */
 export async function withMachineChecks(
@@ -60,14 +69,14 @@ async function withWarnings(step: Step, checking: Checking): Promise<Step> {
       ...listedMachines(list).map((machine) => directoryWarning({ here, machine }, checking)),
     ]),
   );
-  // The jobs may keep nothing in the directory, so an unchanged schedule is not reported again.
-  const copies =
-    step.change === "same" ? [] : failovers.flatMap((one) => copyWarnings(one, checking));
-  const warnings = [...new Set([...findings, ...copies])].filter(Boolean).map((text) => ({
+  const found = [...new Set(findings)]
+    .filter(Boolean)
+    .map((text) => ({ name: "no-failover", sentence: `schedule ${schedule} ${text}` }) as const);
+  const warnings = warningTexts(found, failovers[0] ?? {}).map((message) => ({
     kind: "machine",
     schedule,
     instants: [],
-    message: `schedule ${schedule} ${text}`,
+    message,
   }));
   return {
     ...step,
@@ -88,19 +97,6 @@ function quorumWarning(list: string, checking: Checking): string {
   return isFatal
     ? `cannot fail over if ${first} is lost, because the cluster then has no quorum; that needs servers on three machines: nl help machines`
     : "";
-}
-
-function copyWarnings(
-  { here, machine, risks = [] }: Failover,
-  checking: Checking,
-): readonly string[] {
-  const sharesIt = (name: string): boolean =>
-    nodesOn(name, checking).some(({ labels }) => isShared(here, labels));
-  if (listedMachines(machine).every(sharesIt)) return [];
-  return risks.map(
-    (risk) =>
-      `can switch to another machine's copy of ${here}, so ${risk}, or use shared storage (nl help machines)`,
-  );
 }
 
 async function directoryWarning(location: Location, checking: Checking): Promise<string> {

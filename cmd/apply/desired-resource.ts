@@ -1,15 +1,14 @@
 import type { Client } from "../../engine/client/client.ts";
 import type { Written } from "../../engine/documents/document-error.ts";
-import type { ReviewedSchedule } from "../../engine/documents/schedules/outcome-warnings.ts";
 import type {
   FindTemplate,
   TemplateTypeError,
 } from "../../engine/documents/templates/typed-jobs.ts";
 import type { Result } from "../../engine/lib/result.ts";
 import type { Values } from "../../engine/model/job-fields/field.ts";
-import type { When } from "../../engine/model/schedule.ts";
+import type { ScheduleDefinition, When } from "../../engine/model/schedule.ts";
 import type { RunEffect } from "../../engine/records/schedule-record.ts";
-import type { Failover } from "./failovers-of.ts";
+import type { Failover } from "./check-machines.ts";
 
 export type Change = {
   readonly change: "created" | "changed" | "same" | "removed";
@@ -59,7 +58,7 @@ export type DesiredResource = Relations & {
   /** The named resources that its jobs reserve, as `NAME` or `NAME=AMOUNT`. */
   readonly reserves?: readonly string[];
   /** Of a schedule: for the warnings of `nl validate`, which has no cluster to compute them. */
-  readonly reviewed?: ReviewedSchedule;
+  readonly reviewed?: ScheduleDefinition;
   /** Computes the change without applying it. `after` has the new fields, if they are known. */
   readonly plan: (
     client: Client,

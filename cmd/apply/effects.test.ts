@@ -184,26 +184,20 @@ test("a doubtful outcome is named by apply, validate, an upgrade and nl doctor",
   expect((await repository.nl(["validate", "-"], { stdin })).err).toEqual(warning);
   await repository.call(async (client) => {
     const findings = await findSchedules({ client, status: orFail(await client.getStatus()) });
-    const listed = [warning, expect.stringMatching(/done_by: a$/)];
-    expect(findings.map(({ detail }) => detail)).toEqual(listed);
-    expect(findings.map(({ state }) => state)).toEqual(["warning", "ok"]);
-    expect(await affectedSchedules(client, 10)).toEqual(listed);
-    expect(await affectedSchedules(client, 11)).toEqual([]);
+    expect(findings).toMatchObject([{ state: "warning", detail: warning }]);
+    expect(await affectedSchedules(client, 10)).toEqual([warning]);
   });
 });
 
-test("an upgrade lists schedules with inputs of here steps, with needs and with parameters", async () => {
-  await warnings(`schedules:
-  a: {cron: '@yearly', jobs: {x: {run: x, artifacts: [o]}, y: {run: y, after: x, here: /tmp}}}
-  b: {needs: [a], run: x}
-  c: {cron: '@yearly', parameters: [{name: p, default: v}], jobs: {x: {run: x}}}`);
+test("an accepted warning is omitted by the server and by nl doctor", async () => {
+  const fields = "empty_on_exit: 1, require: [zone=none]";
+  expect(await warnings(file(fields))).toHaveLength(2);
 
+  const found = await warnings(file(`${fields}, accept: [no-node, common-exit-code]`));
+
+  expect(found).toEqual([]);
   await repository.call(async (client) => {
-    expect(await affectedSchedules(client, 10)).toEqual([
-      expect.stringMatching(/NL_INPUTS: a$/),
-      expect.stringMatching(/stuck.*: b$/),
-      expect.stringMatching(/defaults.*: c$/),
-    ]);
+    expect(await findSchedules({ client, status: orFail(await client.getStatus()) })).toEqual([]);
   });
 });
 
@@ -215,4 +209,15 @@ test("a schedule that becomes a poll names the schedules that it can hold up", a
   const found = await warnings(files("empty_on_exit: 99"));
 
   expect(found).toEqual([expect.stringContaining("z: it is skipped while x")]);
+  expect(await warnings("schedules: {x: {cron: '@yearly', run: y, empty_on_exit: 99}}")).toEqual(
+    [],
+  );
+});
+
+test("a dependent that accepts a quiet need in the same file is not named", async () => {
+  const files = (ofNeed: string, ofDependent: string): string =>
+    `schedules: {u: {cron: '@yearly', run: x, ${ofNeed}}, v: {cron: '@yearly', run: x}, w: {needs: [u, v], run: x, ${ofDependent}}}`;
+  await warnings(files("", ""));
+
+  expect(await warnings(files("empty_on_exit: 99", "accept: [quiet-need]"))).toEqual([]);
 });

@@ -3,7 +3,14 @@ import type { RunEffect } from "../../engine/records/schedule-record.ts";
 import type { PrintedStep } from "./plan.ts";
 
 /** The fields that decide which run of another schedule a run follows. */
-const RELATING_FIELDS = new Set(["cron", "every", "at", "timezone", "needs", "owner"]);
+const RELATING_FIELDS = ["cron", "every", "at", "timezone", "needs", "owner"];
+
+/** By the kind of an effect on another schedule: the changes of that schedule that can undo it. */
+const UNDOING_FIELDS: Readonly<Record<string, readonly string[]>> = {
+  stale: RELATING_FIELDS,
+  held: RELATING_FIELDS,
+  outcome: ["needs", "accept", "alert.no_success_for", "alert.done_by"],
+};
 
 /** The cluster sees one step at a time. This leaves out the effects that another step undoes. */
 export function withNetEffects(steps: readonly PrintedStep[]): readonly PrintedStep[] {
@@ -11,8 +18,9 @@ export function withNetEffects(steps: readonly PrintedStep[]): readonly PrintedS
   const isUndone = ({ kind, schedule, claim }: RunEffect, own: PrintedStep): boolean => {
     if (claim) return (byName.get(`resource ${claim.name}`)?.amountMax ?? 0) >= claim.amount;
     const other = byName.get(`schedule ${schedule}`) ?? own;
-    if (other === own || (kind !== "stale" && kind !== "held")) return false;
-    return other.change === "removed" || other.fields.some((field) => RELATING_FIELDS.has(field));
+    const fields = other === own ? undefined : UNDOING_FIELDS[kind];
+    if (fields === undefined) return false;
+    return other.change === "removed" || other.fields.some((field) => fields.includes(field));
   };
   return steps.map((step) => ({
     ...step,
@@ -21,4 +29,4 @@ export function withNetEffects(steps: readonly PrintedStep[]): readonly PrintedS
 }
 
 export const effectLines = (effects: readonly RunEffect[] = []): string =>
-  effects.map(({ message }) => `warning: ${cleanLine(message)}\n`).join("");
+  [...new Set(effects.map(({ message }) => `warning: ${cleanLine(message)}\n`))].join("");

@@ -15,8 +15,8 @@ import { withTriggers } from "../../engine/ui/view/schedule-text.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { rejectDependencies } from "../flows/reject-dependencies.ts";
 import { zonedTime } from "../print/zoned-time.ts";
+import { failoversOf } from "./check-machines.ts";
 import type { Change, DesiredResource, Section } from "./desired-resource.ts";
-import { failoversOf } from "./failovers-of.ts";
 
 export const schedules: Section = {
   noun: "schedule",
@@ -62,7 +62,7 @@ const desiredFor = (schedule: ScheduleDefinition, hasDefaultZone: boolean): Desi
   needs: schedule.needs,
   when: schedule.when,
   reserves: schedule.jobs.flatMap(({ spec }) => spec.reserve),
-  reviewed: { ...schedule, ...schedule.alert },
+  reviewed: schedule,
   plan: async (client, options) => {
     const wanted = { ...schedule, project: options.project };
     const planned = orFail(await client.putSchedule(wanted, true, options));

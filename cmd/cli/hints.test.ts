@@ -46,7 +46,7 @@ test("a secret that is given as an argument is not printed", async () => {
 
 async function validated(fields: object): Promise<string> {
   const file = JSON.stringify({ schedules: { s: { cron: "@daily", ...fields } } });
-  const { out, err } = await runInProcess(["validate", "-"], file);
+  const { out, err } = await runInProcess(["validate", "--lint", "-"], file);
   return out + err;
 }
 

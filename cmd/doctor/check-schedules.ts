@@ -4,15 +4,14 @@ import {
   allOutcomeWarnings,
   type ReviewedSchedule,
 } from "../../engine/documents/schedules/outcome-warnings.ts";
+import { warningTexts } from "../../engine/documents/warnings.ts";
 import { orNull } from "../../engine/lib/result.ts";
-import { SUCCESS_LEVEL } from "../../engine/model/feature-level.ts";
 import { listedMachines } from "../../engine/model/machine-list.ts";
-import { outcomeRules } from "../schedules/outcome-rules.ts";
 import { storedDefinitions } from "../schedules/stored-definitions.ts";
-import { type Finding, fine, warning } from "./finding.ts";
+import { type Finding, warning } from "./finding.ts";
 import type { ReachedCluster } from "./reach-cluster.ts";
 
-/** What an upgrade lists: the warnings of `nl apply` about outcomes, and the rules that apply. */
+/** The warnings of `nl apply` about outcomes that the schedules have not accepted. */
 export async function findSchedules({
   client,
   status,
@@ -21,11 +20,9 @@ export async function findSchedules({
   if (status.leaderId === "") return [];
   const stored = await storedDefinitions(client);
   if (stored.ok) {
-    const rules = status.featureLevel < SUCCESS_LEVEL ? [] : outcomeRules(stored.value);
     return [
       ...allOutcomeWarnings(stored.value).map((text) => warning("outcomes", text)),
       ...stored.value.flatMap(missingDirectories),
-      ...rules.map((text) => fine("outcomes", text)),
     ];
   }
   const { code, message } = stored.error;
@@ -34,14 +31,16 @@ export async function findSchedules({
 }
 
 /** A moved project or virtual environment would otherwise show only at the next run. */
-function missingDirectories({ name, jobs }: ReviewedSchedule): readonly Finding[] {
+function missingDirectories({ name, jobs, accept }: ReviewedSchedule): readonly Finding[] {
   const paths = jobs.flatMap(({ spec: { here, machine, env } }) =>
     listedMachines(machine).includes(hostname()) ? [here, env["VIRTUAL_ENV"] ?? ""] : [],
   );
   const remedy = `correct the path in its file (nl schedule export ${name}), and apply that`;
-  return [...new Set(paths)]
+  const missing = [...new Set(paths)]
     .filter((path) => path.startsWith("/") && isMissing(path))
-    .map((path) => warning("schedules", `schedule ${name}: ${path} does not exist; ${remedy}`));
+    .map((path) => `schedule ${name}: ${path} does not exist; ${remedy}`)
+    .map((sentence) => ({ name: "missing-path", sentence }) as const);
+  return warningTexts(missing, { accept }).map((text) => warning("schedules", text));
 }
 
 /** A path in another user's private directory cannot be checked. */

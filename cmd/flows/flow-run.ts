@@ -1,4 +1,5 @@
 import { stepWarnings } from "../../engine/documents/flows/step-warnings.ts";
+import { acceptAt, warningTexts } from "../../engine/documents/warnings.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import type { UnixMillis } from "../../engine/model/ids.ts";
 import { command, valueFlag } from "../cli/command.ts";
@@ -59,7 +60,9 @@ export const flowRun = command({
       await uploads.send(client);
       const request = { flowId, name, description, jobs, scheduled, onlyStep };
       const { plan } = orFail(await client.submitFlow(request));
-      for (const warning of stepWarnings(jobs)) world.err(`warning: ${cleanLine(warning)}\n`);
+      const accept = acceptAt(file.whole, ["schedules", name]);
+      for (const warning of warningTexts(stepWarnings(jobs), { accept }))
+        world.err(`warning: ${cleanLine(warning)}\n`);
       if (jobs.some(({ spec }) => spec.carry)) world.err(CARRY_NOTE);
       await noteDeletedDependencies({ after: externalDependencies(jobs) }, client, world);
       printId(flowId, outputFormat(invocation), world);

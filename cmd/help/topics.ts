@@ -11,6 +11,7 @@ const page =
 
 const jobFields: Page = async () => (await import("./fields.ts")).jobFieldTable();
 const scheduleFields: Page = async () => (await import("./fields.ts")).scheduleFieldTable();
+const warnings: Page = async () => (await import("./warnings.ts")).warningTables();
 const limits: Page = async () => (await import("./limits.ts")).limitTable();
 const roles: Page = async (tree) => (await import("./roles.ts")).roleTable(tree);
 const settings: Page = async () => (await import("./config.ts")).settingsTable();
@@ -53,6 +54,7 @@ export const REFERENCE: ReadonlyMap<string, Page> = new Map([
   ["map", page(() => import("./map.md", { with: { type: "text" } }))],
   ["schedules", page(() => import("./schedules.md", { with: { type: "text" } }), scheduleFields)],
   ["projects", page(() => import("./projects.md", { with: { type: "text" } }))],
+  ["warnings", page(() => import("./warnings.md", { with: { type: "text" } }), warnings)],
   ["scheduled-runs", page(() => import("./scheduled-runs.md", { with: { type: "text" } }))],
   ["needs", page(() => import("./needs.md", { with: { type: "text" } }))],
   ["carry", page(() => import("./carry.md", { with: { type: "text" } }))],

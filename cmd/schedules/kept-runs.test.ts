@@ -37,9 +37,3 @@ test("a removal names the runs that keep retained", async () => {
     "schedule tidy removed; to undo: nl schedule undo tidy\n",
   );
 });
-
-test("a new schedule warns that keep cannot see an empty file beside others", async () => {
-  const add = "schedule add dump --cron @yearly --keep 7 --artifact out -- ./dump.sh";
-
-  expect(await nl(add)).toContain("keep: 7 deletes good runs");
-});

@@ -17,6 +17,7 @@ const FILE = `schedules:
     overlap: replace
     keep: 12
     team: data
+    accept: [quiet-need, empty-retry]
     alert: {no_success_for: 26h, running_for: 2h, failing: 3, done_by: "07:00", remind: 12h}
     parameters: [{name: region, default: eu}]
     jobs: {load: {run: "true"}}
@@ -42,6 +43,7 @@ const PRINTED: Readonly<Record<string, RegExp>> = {
   "alert.failing": /^alert rules .*failing 3/m,
   "alert.done_by": /^alert rules .*done_by 07:00/m,
   "alert.remind": /^alert rules .*remind 12h/m,
+  accept: /^accept +empty-retry, quiet-need$/m,
   paused: /^next +paused$/m,
   parameters: /^parameter +region=eu$/m,
   jobs: /^jobs +load/m,

@@ -25,7 +25,7 @@ export const scheduleGet = command({
     const { schedule, waitingRuns } = orFail(await client.getSchedule(invocation.first()));
     if (schedule?.definition === undefined) return 0;
     const { definition, principal, nextAt, history, waiting } = schedule;
-    const { name, description, timezone, overlap, paused, jobs } = definition;
+    const { name, description, timezone, overlap, paused, jobs, accept } = definition;
     const except = definition.triggers?.except ?? [];
     const last = lastRun(history);
     const fields = [
@@ -50,6 +50,7 @@ export const scheduleGet = command({
       ...(definition.team
         ? [["shared with", sharedText(definition.team, principal)] as const]
         : []),
+      ...acceptFields(accept),
       ...schedule.parameters.map((one) => ["parameter", `${one.name}=${one.default}`] as const),
       ...backfillFields(schedule),
       ["jobs", jobs.map((job) => job.name).join(", ")],
@@ -82,6 +83,9 @@ function carriedFields({ carried, definition }: Schedule): readonly (readonly [s
 
 const remarkFields = (last: ScheduleFiring | undefined) =>
   remarkSentences(last ?? {}).map((text) => ["remark", text] as const);
+
+const acceptFields = (accept: string | undefined) =>
+  accept ? [["accept", accept.replaceAll(",", ", ")] as const] : [];
 
 const backfillFields = ({ backfill }: Schedule) =>
   backfill === undefined ? [] : [["backfill", backfillText(backfill)] as const];

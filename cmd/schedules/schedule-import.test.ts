@@ -299,22 +299,6 @@ test("the line that starts nl at boot is neither converted nor an error", async 
 
 describe("differences from cron", () => {
   test.each([
-    ["./restart-service", true],
-    ["pgrep app || ~/bin/start_app.sh", true],
-    ["nohup ./server &", true],
-    ["setsid ./server", true],
-    ["/usr/bin/tmux new -d ./bot", true],
-    ["screen -dm ./bot", true],
-    ["systemctl --user restart app", false],
-    ["docker compose restart app", false],
-    ["./screenshot --start-date today", false],
-  ])("%s may start a service: %p", async (command, isService) => {
-    const { code, err } = await imported(`@daily ${command}\n`, { here: true });
-
-    expect([code, /line 1: .*kills.*systemctl --user/.test(err)]).toEqual([0, isService]);
-  });
-
-  test.each([
     ["job >>job.log 2>&1", 1],
     ["job >job.log", 1],
     ["job 2>/dev/null", 1],

@@ -51,7 +51,7 @@ export function hereWarnings(job: Fields): readonly FieldWarning[] {
   if (typeof here !== "string" || here.includes("$") || isElsewhere(job)) return [];
   const found = statOf(here);
   const sentence = `${here} ${found === null ? "does not exist" : "is not a directory"}`;
-  return found?.isDirectory() ? [] : [{ field: ["here"], sentence }];
+  return found?.isDirectory() ? [] : [{ name: "missing-path", field: ["here"], sentence }];
 }
 
 /** The first program of a command, or the script that it passes to an interpreter. */
@@ -70,7 +70,7 @@ export function programWarnings(job: Fields, upload: string | null): readonly Fi
   );
   if (hasOtherFiles || isElsewhere(job) || !(script ?? program)) return [];
   const sentence = programProblem(job, { upload, path: script ?? program, isRun: !script });
-  return sentence === null ? [] : [{ field: [field], sentence }];
+  return sentence === null ? [] : [{ name: "missing-path", field: [field], sentence }];
 }
 
 type Program = { readonly upload: string | null; readonly path: string; readonly isRun: boolean };

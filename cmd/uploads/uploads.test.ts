@@ -323,13 +323,15 @@ test("an archive is sent as it is, unless it is damaged or holds a key of nl", a
   await expect(sent(at("source/a"))).rejects.toThrow("is not a directory, .tar or .tar.gz");
 });
 
+const LINT = new Map([["lint", true]]);
+
 describe("the hint for an ignored path", () => {
   async function hints(value: unknown): Promise<string> {
     write(".gitignore", ".venv\ntarget\nout.log\n");
     const names = [".venv/pyvenv.cfg", "api/env/pyvenv.cfg", "api/env/bin/python", "target/app"];
     for (const name of [...names, "out.log"]) write(name, "");
     write("api/env/.gitignore", "*\n");
-    const invocation = new Invocation({ flags: new Map(), positionals: [], command: [] });
+    const invocation = new Invocation({ flags: LINT, positionals: [], command: [] });
     const err = (text: string | Uint8Array) => {
       printed += text;
     };
@@ -405,24 +407,24 @@ describe("the hint for an ignored path", () => {
 });
 
 test.each([
-  ["fixed-times", "make report", true],
-  ["fixed-times", "cd src && /usr/bin/make -j2; ls -B", true],
-  ["fixed-times", "sh ./build.sh", true],
-  ["fixed-times", "snakemake -c1", true],
-  ["fixed-times", "snakemake -c1 --forceall", false],
-  ["fixed-times", "make -sB report", false],
-  ["fixed-times", "python3 make.py", false],
-  ["own-times", "make report", false],
-] as const)("with %s, the hint about file times for %s is %p", async (mode, run, isPrinted) => {
+  ["schedule", "make report", true],
+  ["schedule", "cd src && /usr/bin/make -j2; ls -B", true],
+  ["schedule", "sh ./build.sh", true],
+  ["schedule", "snakemake -c1", true],
+  ["schedule", "snakemake -c1 --forceall", false],
+  ["schedule", "make -sB report", false],
+  ["schedule", "python3 make.py", false],
+  ["job", "make report", false],
+] as const)("for a %s, the hint about file times for %s is %p", async (kind, run, isPrinted) => {
   for (const name of ["src/Makefile", "Snakefile"]) write(name, "");
   write("build.sh", "cd src\nmake\n");
-  const invocation = new Invocation({ flags: new Map(), positionals: [], command: [] });
+  const invocation = new Invocation({ flags: LINT, positionals: [], command: [] });
   const env = { PATH: process.env["PATH"], HOME: root, NL_DATA_DIR: at("data") };
   const lines: unknown[] = [];
   const world = { ...realWorld(), env, err: (text: unknown) => void lines.push(text) };
-  const uploads = new Uploads({ invocation, world }, mode);
+  const uploads = new Uploads({ invocation, world }, "unread");
 
-  uploads.noteContents({ upload: await uploads.pack(at("source")), run });
+  uploads.noteContents({ upload: await uploads.pack(at("source")), run }, [], kind === "schedule");
 
   expect(lines.join().includes("same modification time")).toBe(isPrinted);
 });

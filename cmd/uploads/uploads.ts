@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { dirname, isAbsolute } from "node:path";
 import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import { eachJob, JOB_PARTS, mapping, STEP_PARTS } from "../../engine/documents/flows/each-job.ts";
@@ -9,7 +9,9 @@ import {
   sharedFileWarnings,
   valueWarnings,
 } from "../../engine/documents/value-warnings.ts";
+import { acceptAt, type Warning, warningTexts } from "../../engine/documents/warnings.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { orNull } from "../../engine/lib/result.ts";
 import { specBlobs } from "../../engine/model/job-fields/spec-blobs.ts";
 import type { ArraySpec, JobSpec } from "../../engine/model/job-spec.ts";
 import { UNDATED_MILLIS } from "../../engine/model/undated-files.ts";
@@ -68,7 +70,12 @@ export class Uploads {
     if (known !== undefined) return known;
     if (this.#mode === "unread") {
       const hash = Bun.SHA256.hash(path, "hex");
-      this.#directories.set(hash, { path, names: [], ignored: [] });
+      this.#directories.set(hash, {
+        path,
+        names: [],
+        ignored: [],
+        ...(await this.#lintListing(path)),
+      });
       return hash;
     }
     const { invocation, world } = this.#context;
@@ -94,15 +101,31 @@ export class Uploads {
     return packed.hash;
   }
 
-  /** Prints a hint, once, if an upload lacks something that a job needs, or has its old results. */
-  noteContents(job: Fields): void {
+  /** `nl validate --lint` reads the names in a directory, and still packs nothing. */
+  async #lintListing(path: string): Promise<Partial<UploadedDirectory>> {
+    const { invocation, world } = this.#context;
+    if (!invocation.isSet("lint") || !orNull(() => statSync(path).isDirectory())) return {};
+    const { directoryFiles } = await import("./directory-files.ts");
+    return directoryFiles(path, { env: world.env, certificates: [] });
+  }
+
+  /**
+   * Prints a hint, once, if an upload lacks something that a job needs, or has its old results.
+   * The upload of a stored definition has no file times.
+   */
+  noteContents(job: Fields, accept?: unknown, isStored = false): void {
     const directory = this.#directories.get(String(job["upload"]));
     if (directory === undefined) return;
-    const missing = ignoredHint(directory, job) ?? ignoredInputHint(directory, job);
-    const undated = this.#mode === "fixed-times" ? buildToolHint(directory, job) : null;
-    for (const hint of [missing, staleArtifactHint(directory, job), undated]) {
-      if (hint !== null) this.#printOnce(`hint: ${hint}`);
-    }
+    const isLint = this.#context.invocation.isSet("lint");
+    const program = ignoredHint(directory, job);
+    const hints = [
+      ["ignored-file", program],
+      ["ignored-data", isLint && program === null && ignoredInputHint(directory, job)],
+      ["stale-artifact", staleArtifactHint(directory, job)],
+      ["undated-upload", isLint && isStored && buildToolHint(directory, job)],
+    ] as const;
+    const found = hints.flatMap(([name, sentence]) => (sentence ? { name, sentence } : []));
+    this.#print("hint", found, accept);
   }
 
   add(packed: PackedUpload): void {
@@ -134,13 +157,17 @@ export class Uploads {
   ): Promise<SpecDocument> {
     const base = dirname(file);
     const locate = (path: readonly string[]): string => locationOf(document, path, inputName(file));
+    const warn = ({ name, field, sentence }: FieldWarning, path: readonly string[]): void => {
+      const located = { name, sentence: `${locate([...path, ...field])}: ${sentence}` };
+      this.#print("warning", [located], acceptAt(document.value, path));
+    };
     const withHash = async (job: Fields, at: readonly string[]): Promise<unknown> => {
       const { upload: path } = job;
       if (typeof path !== "string" || path === "" || HASH.test(path)) return job;
       // Not join(): it would resolve ".." without regard to symbolic links.
       const whole = isAbsolute(path) || base === "." ? path : `${base}/${path}`;
       if (this.#mode === "unread" && !existsSync(whole)) {
-        this.#printOnce(`warning: ${locate([...at, "upload"])}: ${path} does not exist`);
+        warn({ name: "missing-path", field: ["upload"], sentence: `${path} does not exist` }, at);
       }
       const upload = await this.pack(whole, hasId).catch((failure: unknown) => {
         throw failureAt(locate(at), failure);
@@ -153,9 +180,7 @@ export class Uploads {
     const located = await withHere(withItems, file, { ...this.#context, hasId });
     const value = await eachJob(located, withHash, { parts });
     const review = (job: Fields, path: readonly string[]): void => {
-      for (const { field, sentence } of this.#review(value, job, path)) {
-        this.#printOnce(`warning: ${locate([...path, ...field])}: ${sentence}`);
-      }
+      for (const warning of this.#review(value, job, path)) warn(warning, path);
     };
     await eachJob(value, review, { parts });
     return { ...document, value };
@@ -168,7 +193,8 @@ export class Uploads {
     const flowPath = isStep ? path.slice(0, isDefaults ? -1 : -2) : path;
     const flow = mapping(flowPath.reduce((outer, name) => mapping(outer)[name], document));
     const whole = isStep ? withStepDefaults(mapping(flow["defaults"]), job) : job;
-    this.noteContents(whole);
+    const isStored = path[0] === "schedules" || path[0] === "templates";
+    this.noteContents(whole, acceptAt(document, path), isStored);
     const names = [flow["parameters"]].flat().map((one) => String(mapping(one)["name"]));
     const warnings = [
       ...valueWarnings(job, new Set(names)),
@@ -184,9 +210,13 @@ export class Uploads {
     ];
   }
 
-  #printOnce(line: string): void {
-    if (!this.#printed.has(line)) this.#context.world.err(`${cleanLine(line)}\n`);
-    this.#printed.add(line);
+  /** Each line is printed once. */
+  #print(label: "warning" | "hint", warnings: readonly Warning[], accept: unknown): void {
+    const { invocation, world } = this.#context;
+    for (const text of warningTexts(warnings, { accept, isLint: invocation.isSet("lint") })) {
+      if (!this.#printed.has(text)) world.err(`${label}: ${cleanLine(text)}\n`);
+      this.#printed.add(text);
+    }
   }
 
   /** Sends what was packed, each once; with `only`, just the blobs that this spec names. */

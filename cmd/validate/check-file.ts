@@ -5,6 +5,7 @@ import { resultWarnings } from "../../engine/documents/flows/result-warnings.ts"
 import { stepWarnings } from "../../engine/documents/flows/step-warnings.ts";
 import { BUILT_IN_TEMPLATES } from "../../engine/documents/templates/built-in-templates.ts";
 import { templatesBy, withTypes } from "../../engine/documents/templates/typed-jobs.ts";
+import { warningTexts } from "../../engine/documents/warnings.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { err, ok } from "../../engine/lib/result.ts";
 import { nlError } from "../../engine/model/error-code.ts";
@@ -91,7 +92,8 @@ const CHECKS: Readonly<Record<Exclude<FileKind, "node" | "apply">, Check>> = {
       const sample = await readSampleFlow(value, { written, find: builtInTemplates });
       const checked = sample.ok ? ((await rejectDependencies(sample.value)) ?? sample) : sample;
       const flow = orLocate(checked, document, { where: inputName(file) });
-      for (const warning of stepWarnings(flow?.jobs ?? [])) warn(warning, file, context);
+      for (const text of warningTexts(stepWarnings(flow?.jobs ?? []), {}))
+        warn(text, file, context);
     }),
   template: async (document, file) => {
     const read = await templates.read("", document.value, {

@@ -1,6 +1,9 @@
+import { lintWarnings } from "../../engine/documents/schedules/lint-warnings.ts";
 import { allOutcomeWarnings } from "../../engine/documents/schedules/outcome-warnings.ts";
 import type { FindTemplate } from "../../engine/documents/templates/typed-jobs.ts";
+import { warningTexts } from "../../engine/documents/warnings.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
+import type { UnixMillis } from "../../engine/model/ids.ts";
 import { type NamedResource, subjectOf } from "../apply/desired-resource.ts";
 import { desiredSet } from "../apply/desired-set.ts";
 import { type FileDocument, type InputFile, inputFiles } from "../apply/input-files.ts";
@@ -37,7 +40,7 @@ export async function checkFiles(
   const resources = valid.flatMap((one) => one.resources);
   const isSet = context.invocation.isGiven("file") || files.some((one) => one.isInDirectory);
   const warn = (sentence: string): void => context.world.err(`warning: ${cleanLine(sentence)}\n`);
-  allOutcomeWarnings(resources.flatMap(({ resource }) => resource.reviewed ?? [])).forEach(warn);
+  scheduleWarnings(resources, context).forEach(warn);
   try {
     desiredSet(valid.length === read.length ? sources : [], resources);
   } catch (failure) {
@@ -78,11 +81,28 @@ async function resourcesOf({ sources }: Read, shared: FindTemplate): Promise<Nam
   return resources;
 }
 
+function scheduleWarnings(
+  resources: readonly NamedResource[],
+  { invocation, world }: CommandContext,
+): readonly string[] {
+  const schedules = resources.flatMap(({ resource }) => resource.reviewed ?? []);
+  const isLint = invocation.isSet("lint");
+  return [
+    ...allOutcomeWarnings(
+      schedules.map((one) => ({ ...one, ...one.alert })),
+      isLint,
+    ),
+    ...(isLint ? lintWarnings(schedules, world.now() as UnixMillis) : []),
+  ];
+}
+
 function unknownNeeds(resources: readonly NamedResource[]): readonly string[] {
   const names = new Set(resources.flatMap(({ name, resource }) => (resource.when ? name : [])));
-  return resources.flatMap((one) =>
-    (one.resource.needs ?? [])
+  return resources.flatMap((one) => {
+    const warnings = (one.resource.needs ?? [])
       .filter((name) => !names.has(name))
-      .map((name) => `${subjectOf(one)} needs ${name}, which is not in these files`),
-  );
+      .map((name) => `${subjectOf(one)} needs ${name}, which is not in these files`)
+      .map((sentence) => ({ name: "unknown-need", sentence }) as const);
+    return warningTexts(warnings, one.resource.reviewed ?? {});
+  });
 }

@@ -1,6 +1,6 @@
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { versioned } from "../../engine/records/versioned.ts";
-import { command, valueFlag } from "../cli/command.ts";
+import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { report } from "../cli/report-error.ts";
 import { inputName } from "../jobs/submit/locate-error.ts";
 import { oneOf } from "../jobs/submit/spec-values.ts";
@@ -15,11 +15,13 @@ export const validate = command({
     "nl validate jobs.yaml",
     "nl validate deploy/*.yaml",
     "nl validate -f schedules",
+    "nl validate --lint schedules.yaml",
     "nl validate --kind node n1.yaml",
   ],
   args: {
     file: valueFlag("PATH|-", "File or directory of a set, as for nl apply", "f"),
     kind: valueFlag("KIND", `One of ${KINDS.join(", ")} (default: detected from the fields)`),
+    lint: switchFlag("Also warn of forms that are often correct (nl help warnings)"),
   },
   repeat: ["file"],
   positionals: { name: "PATH", min: 1, max: 10_000, orFlags: ["file"] },

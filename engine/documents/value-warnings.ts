@@ -1,9 +1,10 @@
 import { mapping } from "./flows/each-job.ts";
+import type { Warning, WarningName } from "./warnings.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
 /** A valid field that probably does not do what its author expects. */
-export type FieldWarning = { readonly field: readonly string[]; readonly sentence: string };
+export type FieldWarning = Warning & { readonly field: readonly string[] };
 
 const HOME = /(?<=^|[:=])~(?=[/:]|$)/;
 /** Not `pa$word`. */
@@ -19,17 +20,30 @@ const BACKUP_PIPES = [
 export function valueWarnings(job: Fields, parameters: ReadonlySet<string>): FieldWarning[] {
   const { approve, result, notify } = job;
   const warnings = unexpandedWarnings(job, parameters);
-  const warn = (sentence: string, ...field: string[]) => warnings.push({ field, sentence });
+  const warn = (name: WarningName, field: string, sentence: string) =>
+    warnings.push({ name, field: [field], sentence });
   if (notify === null || (Array.isArray(notify) && notify.length === 0)) {
-    warn("an empty list does not turn off default receivers; for that, write none", "notify");
+    warn(
+      "empty-notify",
+      "notify",
+      "an empty list does not turn off default receivers; for that, write none",
+    );
   }
   const has = (...fields: readonly string[]): boolean => fields.some((field) => field in job);
   if (approve && result && !has("run", "command", "type")) {
-    warn("an approval without a command has no result, so the step will fail", "result");
+    warn(
+      "approval-result",
+      "result",
+      "an approval without a command has no result, so the step will fail",
+    );
   }
   const isDeliveredOnly = has("webhook") && !has("cron", "every", "at", "needs");
   if (isDeliveredOnly && /queue|skip|replace/.test(String(job["overlap"]))) {
-    warn("deliveries ignore it; to run them in turn, use one job with concurrency", "overlap");
+    warn(
+      "ignored-overlap",
+      "overlap",
+      "deliveries ignore it; to run them in turn, use one job with concurrency",
+    );
   }
   return warnings;
 }
@@ -38,7 +52,8 @@ export function valueWarnings(job: Fields, parameters: ReadonlySet<string>): Fie
 function unexpandedWarnings(job: Fields, parameters: ReadonlySet<string>): FieldWarning[] {
   const { env, approve, result, artifacts, command } = job;
   const warnings = variableWarnings(mapping(env), parameters);
-  const warn = (sentence: string, field: string) => warnings.push({ field: [field], sentence });
+  const warn = (sentence: string, field: string) =>
+    warnings.push({ name: "unexpanded-text", field: [field], sentence });
   const inQuestion = variableIn(String(approve), parameters);
   if (inQuestion !== undefined)
     warn(`${inQuestion} stays text; only parameters are filled in`, "approve");
@@ -66,7 +81,7 @@ export function sharedFileWarnings(job: Fields, outer: Fields): FieldWarning[] {
   if (!mayOverlap && !hasElements) return [];
   const remedy = hasElements ? "max_parallel: 1" : "concurrency";
   const sentence = `parallel runs in one directory can collect each other's files; set ${remedy}`;
-  return [{ field: [field], sentence }];
+  return [{ name: "shared-files", field: [field], sentence }];
 }
 
 /** Commands that can hide work or a failure. `job` and `outer` are as for `sharedFileWarnings`. */
@@ -74,23 +89,30 @@ export function commandWarnings(job: Fields, outer: Fields): FieldWarning[] {
   const field = job["run"] === undefined ? "command" : "run";
   const script = [job[field] ?? []].flat().join(" ").replaceAll("\\\n", " ").trim();
   const commands = script.split(/[\n;|&]/);
-  const sentences: string[] = [];
+  const warnings: FieldWarning[] = [];
+  const warn = (name: WarningName, sentence: string) =>
+    warnings.push({ name, field: [field], sentence });
   // A timeout stops only Docker's client.
   if ((job["timeout"] || outer["timeout"]) && commands.some(isUnlimitedInContainer)) {
-    sentences.push(
+    warn(
+      "docker-timeout",
       "after the timeout, the command can continue in its container, and a retry or the next run " +
         "can overlap it; limit it there too: docker exec CONTAINER timeout SECONDS COMMAND",
     );
   }
   if (isSetsidWithoutWait(commands.at(-1) ?? ""))
-    sentences.push("setsid can exit with 0 although its command fails; use setsid --wait");
+    warn(
+      "detached-command",
+      "setsid can exit with 0 although its command fails; use setsid --wait",
+    );
   if (hasUncheckedPipe(script)) {
-    sentences.push(
+    warn(
+      "unchecked-pipe",
       "a pipe fails only if its last command does, so a failed dump or restore can count as a " +
         "success; use bash (in run: #!/bin/bash), and start with set -o pipefail",
     );
   }
-  return sentences.map((sentence) => ({ field: [field], sentence }));
+  return warnings;
 }
 
 function hasUncheckedPipe(script: string): boolean {
@@ -118,7 +140,7 @@ function variableWarnings(env: Fields, parameters: ReadonlySet<string>): FieldWa
     // A template has set the reserved names.
     if (found === undefined || name.startsWith("NL_")) return [];
     const sentence = `${found} stays text; write the value itself, or export ${name} in run`;
-    return { field: ["env", name], sentence };
+    return { name: "unexpanded-text", field: ["env", name], sentence };
   });
 }
 

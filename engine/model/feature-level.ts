@@ -165,6 +165,9 @@ export const FILE_REPORT_LEVEL = 12;
 /** From this level on, an edit that pauses or resumes a schedule is recorded as a change. */
 export const UNDO_PAUSE_LEVEL = 12;
 
+/** From this level on, a schedule can accept warnings. */
+export const ACCEPT_LEVEL = 12;
+
 /** Clients up to this level do not send theirs. */
 export const DEFAULT_CLIENT_LEVEL = 8;
 

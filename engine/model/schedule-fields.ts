@@ -1,4 +1,5 @@
 import {
+  ACCEPT_LEVEL,
   CARRY_LEVEL,
   FLOWS_LEVEL,
   KEEP_LEVEL,
@@ -144,6 +145,18 @@ export const SCHEDULE_FIELDS = {
         default: undefined,
         level: REMINDERS_LEVEL,
         part: "remind",
+      },
+    },
+  },
+  accept: {
+    description: "Names of warnings to omit, such as `[quiet-need]` (`nl help warnings`)",
+    flag: "NAME,…",
+    options: {
+      accept: {
+        type: "text",
+        default: undefined,
+        level: ACCEPT_LEVEL,
+        print: ({ accept }) => accept?.split(","),
       },
     },
   },

@@ -52,6 +52,8 @@ export type RunOptions = {
   readonly remindMillis?: number | undefined;
   /** The team whose members may read and repair its runs. */
   readonly team?: string | undefined;
+  /** The names of the warnings that its author has accepted, sorted and separated by commas. */
+  readonly accept?: string | undefined;
 };
 
 /** The plain values of a schedule. Each has the same key in messages, in the state and in JSON. */

@@ -2,7 +2,6 @@ import type { Client } from "../../../engine/client/client.ts";
 import { allOutcomeWarnings } from "../../../engine/documents/schedules/outcome-warnings.ts";
 import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import { FLOWS_LEVEL, SUCCESS_LEVEL } from "../../../engine/model/feature-level.ts";
-import { outcomeRules } from "../../schedules/outcome-rules.ts";
 import { storedDefinitions } from "../../schedules/stored-definitions.ts";
 
 /** Lines about the stored schedules whose runs are treated differently once `level` has risen. */
@@ -14,7 +13,7 @@ export async function affectedSchedules(client: Client, level: number): Promise<
       cleanLine(`cannot list the schedules that the upgrade affects: ${stored.error.message}`),
     ];
   }
-  return [...allOutcomeWarnings(stored.value), ...outcomeRules(stored.value)].map(
+  return allOutcomeWarnings(stored.value).map(
     (line) => `at level ${SUCCESS_LEVEL}, ${cleanLine(line)}`,
   );
 }

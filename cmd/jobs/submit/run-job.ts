@@ -2,6 +2,7 @@ import type { Client, Job, Submission } from "../../../engine/client/client.ts";
 import { idFromKey, KEY_LENGTH_MAX } from "../../../engine/documents/jobs/id-from-key.ts";
 import { validateSpec } from "../../../engine/documents/jobs/spec-rules.ts";
 import { commandWarnings } from "../../../engine/documents/value-warnings.ts";
+import { type Warning, warningTexts } from "../../../engine/documents/warnings.ts";
 import { isJobId, type JobId, mintJobId } from "../../../engine/model/ids.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { bunRandom } from "../../../engine/node/bun-platform.ts";
@@ -117,27 +118,28 @@ export async function completeSpec(
   const path = invocation.text("upload");
   const whole = await withFullIds(spec, client);
   await noteDeletedDependencies(whole, client, world);
-  warnOfSharedFiles(whole, { invocation, world });
   const timed = { command: whole.command, timeout: invocation.text("timeout") };
-  for (const { sentence } of commandWarnings(timed, {})) world.err(`warning: ${sentence}\n`);
+  const warnings = [...sharedFiles(whole, invocation), ...commandWarnings(timed, {})];
+  const accept = invocation.text("accept");
+  for (const text of warningTexts(warnings, { accept })) world.err(`warning: ${text}\n`);
   if (path === null) return whole;
   const packed = orReject(validateSpec({ ...whole, upload: await uploads.pack(path) }));
-  uploads.noteContents(packed);
+  uploads.noteContents(packed, accept);
   return packed;
 }
 
 /** The fields of a job file have been checked where it was read. */
-function warnOfSharedFiles(
+function sharedFiles(
   { here, artifacts, array }: JobSpec,
-  { invocation, world }: Omit<RunJob, "detach">,
-): void {
+  invocation: RunJob["invocation"],
+): readonly Warning[] {
   const isParallel = array !== null && array.count > 1 && array.maxParallel !== 1;
   const hasFlags = ["here", "artifact", "result", "array"].some((flag) => invocation.isGiven(flag));
-  if (here === "" || artifacts.length === 0 || !isParallel || !hasFlags) return;
-  world.err(
-    "warning: parallel elements in one directory can collect each other's files; " +
-      "add --max-parallel 1, or read the files in the directory instead of keeping artifacts\n",
-  );
+  if (here === "" || artifacts.length === 0 || !isParallel || !hasFlags) return [];
+  const sentence =
+    "parallel elements in one directory can collect each other's files; " +
+    "add --max-parallel 1, or read the files in the directory instead of keeping artifacts";
+  return [{ name: "shared-files", sentence }];
 }
 
 /** Older clusters reject `held` (backpressure from the reader), so retry without it. */

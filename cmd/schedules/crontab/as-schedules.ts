@@ -2,12 +2,7 @@ import type { SpecError } from "../../../engine/documents/jobs/spec-error.ts";
 import { parseSchedule } from "../../../engine/documents/schedules/schedule-document.ts";
 import { cleanLine, escapeControls } from "../../../engine/lib/clean-text.ts";
 import { CRON_MARK, WORKER_CRON_MARK } from "../../dev-cluster/at-boot/cron-line.ts";
-import {
-  mayStartService,
-  REDIRECT_WARNING,
-  redirectsMessages,
-  SERVICE_WARNING,
-} from "./command-warnings.ts";
+import { REDIRECT_WARNING, redirectsMessages } from "./command-warnings.ts";
 import type { Fields, Item, SourceLine } from "./read-crontab.ts";
 import { scheduleName } from "./schedule-name.ts";
 
@@ -46,7 +41,6 @@ export function asSchedules(
     hasRedirection ||= isFirstRedirection;
     return [
       lacksHome(item.command, fields) && NO_HOME,
-      mayStartService(item.command) && SERVICE_WARNING,
       isFirstRedirection && REDIRECT_WARNING,
     ].flatMap((message) => (message ? warn(item.where, message) : []));
   };

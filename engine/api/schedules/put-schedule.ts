@@ -194,7 +194,7 @@ function rejectTiming(view: ClusterView, caller: Caller, change: Change): NlErro
   const { body, known, principal, fields } = change;
   if (mayStartAll(caller, principal)) return null;
   const isTiming = (field: string): boolean =>
-    !["paused", "description", "project"].includes(field) && !field.startsWith("alert.");
+    !["paused", "description", "project", "accept"].includes(field) && !field.startsWith("alert.");
   const isForeign = known?.principal === principal && !isOwner(caller, known);
   const isInherited = known === undefined || fields.some((field) => INHERITED_FIELDS.has(field));
   const after = { id: body.name, team: body.order.team, mayUseAll: body.mayUseAll, principal };

@@ -37,6 +37,7 @@ const EXAMPLES: Record<Exclude<keyof typeof SCHEDULE_FIELDS, "defaults">, readon
     { done_by: "07:00" },
     { remind: "12h" },
   ],
+  accept: [["quiet-need"], ["empty-retry", "unchecked-pipe"]],
   paused: [true],
   parameters: [[{ name: "region", default: "eu" }]],
   jobs: [{ b: { run: "false" } }],

@@ -1,4 +1,5 @@
 import { resultVariable } from "../../model/variable-name.ts";
+import { warningTexts } from "../warnings.ts";
 import { mapping, STEP_PARTS } from "./each-job.ts";
 import { withStepDefaults } from "./step-defaults.ts";
 
@@ -34,15 +35,17 @@ function flowWarnings(flow: Fields): readonly string[] {
   const sources = Map.groupBy(steps, ({ key, fields }) =>
     resultVariable(String(fields["name"] ?? key)),
   );
-  return steps.flatMap(({ path, fields }) => {
+  const warnings = steps.flatMap(({ path, fields }) => {
     const after = dependencies(fields);
     // The name of a job outside the flow is not known here.
     if (!after.isSubsetOf(keys)) return [];
     return [...namedVariables(fields)].flatMap((variable) => {
       const cause = whyUnset(sources.get(variable) ?? [], after);
-      return cause === null ? [] : `${path}: ${variable} is not set, because ${cause}`;
+      const sentence = `${path}: ${variable} is not set, because ${cause}`;
+      return cause === null ? [] : ({ name: "unset-result", sentence } as const);
     });
   });
+  return warningTexts(warnings, { accept: flow["accept"] });
 }
 
 function dependencies({ after = [], array }: Fields): ReadonlySet<string> {

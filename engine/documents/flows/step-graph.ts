@@ -7,27 +7,38 @@ type Outcome = "completed" | "failed" | "skipped" | "blocked";
 
 type Test = (dependency: Dependency) => boolean;
 
+type Lists = Map<NamedStep, readonly NamedStep[]>;
+
 const always: Test = () => true;
+
+const listsOf = (cache: Map<Test, Lists>, counts: Test): Lists =>
+  cache.getOrInsertComputed(counts, () => new Map());
 
 /** The steps of a definition, which has no cycle. Jobs outside it are assumed to complete. */
 export class StepGraph {
   readonly steps: readonly NamedStep[];
   readonly #byName: ReadonlyMap<string, NamedStep>;
+  readonly #dependencies = new Map<Test, Lists>();
+  readonly #upstream = new Map<Test, Lists>();
 
   constructor(steps: readonly NamedStep[]) {
     this.steps = steps;
     this.#byName = new Map(steps.map((step) => [step.name, step]));
   }
 
-  dependenciesOf({ spec }: NamedStep, counts: Test = always): readonly NamedStep[] {
-    return spec.after.filter(counts).flatMap(({ job }) => this.#byName.get(job) ?? []);
+  dependenciesOf(step: NamedStep, counts: Test = always): readonly NamedStep[] {
+    return listsOf(this.#dependencies, counts).getOrInsertComputed(step, () =>
+      step.spec.after.filter(counts).flatMap(({ job }) => this.#byName.get(job) ?? []),
+    );
   }
 
   /** Direct and indirect dependencies, the nearest first. */
   upstreamOf(step: NamedStep, counts: Test = always): readonly NamedStep[] {
-    const found = new Set(this.dependenciesOf(step, counts));
-    for (const one of found) for (const next of this.dependenciesOf(one, counts)) found.add(next);
-    return [...found];
+    return listsOf(this.#upstream, counts).getOrInsertComputed(step, () => {
+      const found = new Set(this.dependenciesOf(step, counts));
+      for (const one of found) for (const next of this.dependenciesOf(one, counts)) found.add(next);
+      return [...found];
+    });
   }
 
   /** The steps that complete if only these have another outcome of their own. */

@@ -55,7 +55,7 @@ test("an empty list is accepted with a warning that names none", () => {
 
   expect(parseJobSpec(job)).toMatchObject({ value: { notify: [] } });
   expect(valueWarnings(job, new Set())).toEqual([
-    { field: ["notify"], sentence: expect.stringContaining("write none") },
+    { name: "empty-notify", field: ["notify"], sentence: expect.stringContaining("write none") },
   ]);
 });
 

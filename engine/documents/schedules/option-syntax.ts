@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { nearest } from "../../lib/nearest.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { OVERLAPS, type ScheduleOptions } from "../../model/schedule.ts";
 import { CATCH_UPS, type SCHEDULE_FIELDS } from "../../model/schedule-fields.ts";
@@ -8,6 +9,7 @@ import { parseDescription } from "../description.ts";
 import { PERIOD_TEXT, parseDuration, parsePeriod } from "../durations.ts";
 import { NUMBER_SCHEMAS } from "../jobs/job-file-schema.ts";
 import { notOneOf, type SpecError, specError } from "../jobs/spec-error.ts";
+import { acceptedNames, WARNINGS } from "../warnings.ts";
 import { FAILING_RUNS_MAX, parseAlertRules } from "./alert-rules.ts";
 
 type Fields = typeof SCHEDULE_FIELDS;
@@ -26,6 +28,8 @@ const { duration } = NUMBER_SCHEMAS;
 
 /** The leader counts this many runs in one turn of the event loop. */
 const KEEP_RUNS_MAX = 10_000;
+
+const WARNING_NAMES = Object.keys(WARNINGS);
 
 const SYNTAX: Readonly<Record<OptionField, Syntax>> = {
   description: { schema: z.string(), parse: parseDescription },
@@ -52,6 +56,7 @@ const SYNTAX: Readonly<Record<OptionField, Syntax>> = {
       .partial(),
     parse: parseAlertRules,
   },
+  accept: { schema: z.union([z.array(z.enum(WARNING_NAMES)), z.string()]), parse: parseAccept },
 };
 
 export const OPTION_SCHEMAS = Object.fromEntries(
@@ -115,4 +120,17 @@ function parseKeep(value: unknown): Parsed {
 function parseTeam(team: unknown): Parsed {
   if (typeof team === "string" && isTeamName(team)) return ok({ team });
   return err(specError("team", "must be the name of one team", "nl team ls lists the teams"));
+}
+
+function parseAccept(value: unknown): Parsed {
+  const list = "nl help warnings lists the names";
+  if (![value].flat().every((one) => typeof one === "string")) {
+    return err(specError("accept", "must be a list of names, such as [quiet-need]", list));
+  }
+  const names = [...new Set(acceptedNames(value))].sort();
+  const unknown = names.find((name) => !Object.hasOwn(WARNINGS, name));
+  if (unknown === undefined) return ok(names.length === 0 ? {} : { accept: names.join() });
+  const meant = nearest(unknown, WARNING_NAMES);
+  const sentence = `no warning has the name ${JSON.stringify(unknown.slice(0, 64))}`;
+  return err(specError("accept", sentence, meant === null ? list : `did you mean ${meant}?`));
 }

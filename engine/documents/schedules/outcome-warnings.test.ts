@@ -4,6 +4,7 @@ import { parseSchedule } from "./schedule-document.ts";
 
 const POLL = { empty_on_exit: 99 };
 const CARRY = { carry: true, result: { from: "stdout" } };
+const LIST = { result: { from: "stdout" } };
 const ARRAY = { array: { items_from: "a" } };
 const HERE = { here: "/data", artifacts: ["out"] };
 const optional = (job: string): object => ({ job, when: "not_failed" });
@@ -18,11 +19,12 @@ function warnings(
     if (!read.ok) throw new Error(JSON.stringify(read.error));
     return { ...read.value, ...read.value.alert };
   });
-  return allOutcomeWarnings(parsed);
+  return allOutcomeWarnings(parsed, true);
 }
 
 test.each<[string, object]>([
   ["a has empty_on_exit: 1,", { a: { empty_on_exit: 1 } }],
+  ["if a skips the files that a failed run", { a: HERE, b: { ...CARRY, after: "a" } }],
   ["a has empty_on_exit: 127,", { a: { empty_on_exit: 127 } }],
   ["b is skipped whenever a is", { a: POLL, b: { after: [optional("a")] } }],
   [
@@ -31,6 +33,20 @@ test.each<[string, object]>([
   ],
   ["empty although a has worked", { a: { artifacts: ["x"] }, b: { ...POLL, after: "a" } }],
   ["empty although a has worked", { a: CARRY, b: { after: "a" }, c: { ...POLL, after: "b" } }],
+  ["if b has nothing to do, the whole run is empty although a has", { a: {}, b: POLL }],
+  [
+    "although b has worked",
+    { a: {}, b: { after: "a" }, c: { ...POLL, after: "a" }, d: { after: "c" } },
+  ],
+  [
+    "NL_PREVIOUS_AT advances; to run c regardless",
+    { a: { ...LIST, run: "x $NL_PREVIOUS_AT" }, b: ARRAY, c: { after: "b" } },
+  ],
+  ["if b has no items, c is skipped, but", { x: {}, a: LIST, b: ARRAY, c: { after: ["x", "b"] } }],
+  [
+    "if b has no items, c is skipped, but",
+    { a: { ...LIST, artifacts: ["rows"] }, b: ARRAY, c: { after: ["a", "b"] } },
+  ],
   ["the run succeeds without b", { a: POLL, b: { ...POLL, after: "a" }, c: { after: "b" } }],
   ["c is skipped and the run is empty", { a: POLL, b: POLL, c: { after: ["a", "b"] } }],
   ["its retry finds nothing", { a: { ...POLL, retries: 2 } }],
@@ -59,6 +75,14 @@ test.each<[string, object]>([
     { a: POLL, b: POLL, c: { after: ["a", "b"] }, d: { after: "c" } },
   ],
   ["a and b can run at the same time", { a: HERE, b: HERE }],
+  [
+    "a and c can run at the same time",
+    {
+      a: { ...HERE, artifacts: ["out/z"] },
+      b: { ...HERE, artifacts: ["out/y"], after: "c" },
+      c: HERE,
+    },
+  ],
   ["a and b can run at the same time", { a: HERE, b: { ...HERE, artifacts: ["./out/*.csv"] } }],
 ])("warns that %s", (text, jobs) => {
   expect(warnings({ etl: { jobs } })).toEqual([expect.stringContaining(text)]);
@@ -67,6 +91,21 @@ test.each<[string, object]>([
 test.each<[string, object]>([
   ["a poll before its load", { a: POLL, b: { ...CARRY, after: "a" } }],
   ["a poll after a step that keeps nothing", { a: {}, b: { ...POLL, after: "a" } }],
+  ["an optional step next to a poll", { a: { allow_failure: true }, b: POLL }],
+  [
+    "a step that combines the elements of an array",
+    { a: LIST, b: ARRAY, c: { after: ["a", "b"] } },
+  ],
+  [
+    "a range with an optional array",
+    { a: { ...LIST, run: "x $NL_PREVIOUS_AT" }, b: ARRAY, c: { after: ["a", optional("b")] } },
+  ],
+  ["a step with nested patterns", { a: { ...HERE, artifacts: ["out", "out/a"] } }],
+  ["resumes: true", { a: { ...HERE, resumes: true }, b: { ...CARRY, after: "a" } }],
+  ["resumes: false", { a: { ...HERE, resumes: false }, b: { ...CARRY, after: "a" } }],
+  ["a cursor with the files of a last step", { a: CARRY, b: { ...HERE, after: "a" } }],
+  ["a cursor after a step without files", { a: { here: "/data" }, b: { ...CARRY, after: "a" } }],
+  ["a cursor after a step in a sandbox", { a: { artifacts: ["x"] }, b: { ...CARRY, after: "a" } }],
   ["retries with a cursor", { a: { ...POLL, ...CARRY, retries: 2 } }],
   ["polls with a load each", { a: POLL, b: POLL, c: { after: "a" }, d: { after: "b" } }],
   ["polls of which either is enough", { a: POLL, b: POLL, c: { after: ["a", "b"].map(optional) } }],
@@ -110,30 +149,9 @@ test("warns of a quiet need among several, also of an indirect one", () => {
 
 test.each([{ done_by: "07:00" }, { no_success_for: "26h" }])("%j reports empty runs", (alert) => {
   const jobs = { a: CARRY, b: { ...POLL, after: "a" } };
+  const joined = { jobs: { a: POLL, b: POLL, c: { after: ["a", "b"] } }, alert };
 
-  const found = warnings({ a: {}, b: { jobs, alert }, c: { needs: ["a", "b"], alert } });
+  const found = warnings({ a: joined, b: { jobs, alert }, c: { needs: ["a", "b"], alert } });
 
   expect(found).toEqual([]);
-});
-
-test.each<object>([
-  { artifacts: ["dump.sql", "dump.log"] },
-  { artifacts: ["*.sql"] },
-  { artifacts: ["{a,b}.sql"] },
-  { artifacts: ["./dump"] },
-  { artifacts: ["dump.sql"], array: 3 },
-])("warns that keep cannot see an empty file among %j", (a) => {
-  const found = warnings({ etl: { keep: 7, jobs: { a } } });
-
-  expect(found).toEqual([expect.stringContaining("keep: 7 deletes good runs")]);
-});
-
-test.each<[number | string, object]>([
-  [7, { array: 3 }],
-  [7, { artifacts: ["out/dump.sql.gz"] }],
-  [7, { artifacts: ["out"], run: "./dump.sh; test $(wc -c <out/a) -gt 1000" }],
-  [7, { artifacts: ["out"], run: "./dump.sh; [ -s out/a ]" }],
-  ["90d", { artifacts: ["out"] }],
-])("accepts keep: %p with %j", (keep, a) => {
-  expect(warnings({ etl: { keep, jobs: { a } } })).toEqual([]);
 });

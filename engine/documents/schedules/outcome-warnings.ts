@@ -2,6 +2,7 @@ import type { Dependency } from "../../model/job-spec.ts";
 import { type Remark, remarkText } from "../../model/notes/run-remarks.ts";
 import { type NamedStep, StepGraph } from "../flows/step-graph.ts";
 import { stepWarnings } from "../flows/step-warnings.ts";
+import { type Warning, warningTexts } from "../warnings.ts";
 
 /**
  * Warnings about valid schedules whose runs can end without the work that their author expects.
@@ -18,10 +19,17 @@ export type ReviewedSchedule = {
   readonly name: string;
   readonly jobs: readonly NamedStep[];
   readonly needs?: readonly string[] | undefined;
-  readonly keepRuns?: number | undefined;
+  readonly accept?: string | undefined;
   readonly doneBy?: string | undefined;
   readonly noSuccessForMillis?: number | undefined;
 };
+
+type Settings = Omit<ReviewedSchedule, "jobs">;
+
+/** Whether the schedule with this name can have empty runs. */
+type MayBeEmpty = (name: string) => boolean;
+
+type Needed = Pick<ReviewedSchedule, "needs"> & { readonly hasPoll: boolean };
 
 /** A step that can have nothing to do, and what then becomes of the others. `leftOut` are last steps. */
 type Skip = {
@@ -33,40 +41,110 @@ type Skip = {
 
 export const isPoll = ({ spec }: NamedStep): boolean => spec.emptyOnExit > 0;
 
-/** `find` returns a needed schedule, if it is known. */
+export const hasCursor = ({ jobs }: Pick<ReviewedSchedule, "jobs">): boolean =>
+  jobs.some(({ spec }) => spec.carry);
+
+/** The leader calls this for each request, so it must stay cheap at the limits of a schedule. */
 export function outcomeWarnings(
   schedule: ReviewedSchedule,
-  find: (name: string) => ReviewedSchedule | undefined,
+  mayBeEmpty: MayBeEmpty,
+  isLint = false,
 ): readonly string[] {
-  const { name, jobs, doneBy, noSuccessForMillis } = schedule;
-  const alertsWithoutSuccess = Boolean(doneBy || noSuccessForMillis);
+  const { jobs } = schedule;
   const graph = new StepGraph(jobs);
   const polls = jobs.filter(isPoll);
-  const carries = jobs.some(({ spec }) => spec.carry);
-  const skips = carries || polls.length > 1 ? skipsOf(graph) : [];
-  return [
+  const last = lastSteps(graph);
+  const skips = skipsOf(graph, last);
+  const ofEmptyRuns = reportsEmptyRuns(schedule)
+    ? []
+    : [...emptyDespiteWork(graph, last), ...partialInput(skips, graph)];
+  const ofRanges = hasCursor(schedule)
+    ? skips.flatMap((skip) => heldCursor(skip, graph))
+    : [...polls.flatMap(emptyRetry), ...skippedRanges(skips, graph)];
+  const warnings = [
     ...stepWarnings(jobs),
-    ...polls.flatMap((poll) => laterPoll(poll, graph, alertsWithoutSuccess)),
-    ...joinedPolls(skips, graph),
-    ...(carries ? skips.flatMap((skip) => heldCursor(skip, graph)) : polls.flatMap(emptyRetry)),
-    ...(alertsWithoutSuccess ? [] : quietNeeds(schedule, find)),
-    ...uncheckedArtifacts(schedule),
-  ].map((sentence) => `schedule ${name}: ${sentence}`);
+    ...polls.flatMap((poll) => pollAfterPoll(poll, graph)),
+    ...ofEmptyRuns,
+    ...ofRanges,
+  ];
+  return [
+    ...textsOf(schedule, warnings, isLint),
+    ...resumesWarnings(schedule),
+    ...quietNeedWarnings(schedule, mayBeEmpty),
+  ];
 }
 
-export function allOutcomeWarnings(schedules: readonly ReviewedSchedule[]): readonly string[] {
-  const byName = new Map(schedules.map((schedule) => [schedule.name, schedule]));
-  return schedules.flatMap((schedule) => outcomeWarnings(schedule, (name) => byName.get(name)));
+export function allOutcomeWarnings(
+  schedules: readonly ReviewedSchedule[],
+  isLint = false,
+): readonly string[] {
+  const byName = new Map(
+    schedules.map(({ name, needs, jobs }) => [name, { needs, hasPoll: jobs.some(isPoll) }]),
+  );
+  const mayBeEmpty = mayBeEmptyAmong((name) => byName.get(name));
+  return schedules.flatMap((schedule) => outcomeWarnings(schedule, mayBeEmpty, isLint));
 }
+
+/** The cursor of a later run can pass the rows in the files that a failed run has left. */
+export function resumesWarnings(schedule: ReviewedSchedule): readonly string[] {
+  if (!hasCursor(schedule)) return [];
+  const followers = schedule.jobs.filter(({ spec }) => !spec.isFinally);
+  const followed = new Set(followers.flatMap(({ spec }) => spec.after.map(({ job }) => job)));
+  const names = schedule.jobs
+    .filter(({ spec }) => spec.here !== "" && spec.artifacts.length > 0)
+    .filter(({ name, spec }) => spec.resumes === undefined && followed.has(name))
+    .map(({ name }) => name);
+  if (names.length === 0) return [];
+  const sentence =
+    `if ${names.join(" or ")} skips the files that a failed run has left, the cursor passes their ` +
+    "rows; set resumes: true if the step continues with such files, or false if it starts afresh";
+  return textsOf(schedule, [{ name: "missing-resumes", sentence }], false);
+}
+
+export function quietNeedWarnings(schedule: Settings, mayBeEmpty: MayBeEmpty): readonly string[] {
+  const { needs = [] } = schedule;
+  const quiet = needs.length > 1 && !reportsEmptyRuns(schedule) ? needs.filter(mayBeEmpty) : [];
+  if (quiet.length === 0) return [];
+  const sentence =
+    `it is skipped while ${quiet.join(" or ")} has only empty runs, even if another need has ` +
+    `work; remove that need, or ${TO_BE_ALERTED}`;
+  return textsOf(schedule, [{ name: "quiet-need", sentence }], false);
+}
+
+/** A run that needs an empty run is empty too. Each schedule is visited once, also in a cycle. */
+export function mayBeEmptyAmong(find: (name: string) => Needed | undefined): MayBeEmpty {
+  const known = new Map<string, boolean>();
+  const mayBeEmpty = (name: string): boolean => {
+    if (!known.has(name)) {
+      known.set(name, false);
+      const { hasPoll = false, needs = [] } = find(name) ?? {};
+      known.set(name, hasPoll || needs.some(mayBeEmpty));
+    }
+    return known.get(name) === true;
+  };
+  return mayBeEmpty;
+}
+
+const TO_BE_ALERTED = "set alert.no_success_for to be alerted if that lasts";
+
+const reportsEmptyRuns = ({ doneBy, noSuccessForMillis }: Settings): boolean =>
+  Boolean(doneBy || noSuccessForMillis);
+
+const textsOf = ({ name, accept }: Settings, warnings: readonly Warning[], isLint: boolean) =>
+  warningTexts(warnings, { accept, isLint }).map((text) => `schedule ${name}: ${text}`);
 
 const isNeed = ({ when }: Dependency): boolean => when === "success" || when === "not_failed";
 
-/** The last steps are those of `state/runs/flow-work.ts`, so that warnings and remarks agree. */
-function skipsOf(graph: StepGraph): readonly Skip[] {
-  const usual = graph.completing(new Map());
-  const required = [...usual].filter(({ spec }) => !spec.isFinally && !spec.allowFailure);
+/** As in `state/runs/flow-work.ts`, so that warnings and outcomes agree. */
+function lastSteps(graph: StepGraph): readonly NamedStep[] {
+  const usual = [...graph.completing(new Map())];
+  const required = usual.filter(({ spec }) => !spec.isFinally && !spec.allowFailure);
   const needed = new Set(required.flatMap((step) => graph.upstreamOf(step, isNeed)));
-  const last = required.filter((step) => !needed.has(step));
+  return required.filter((step) => !needed.has(step));
+}
+
+function skipsOf(graph: StepGraph, last: readonly NamedStep[]): readonly Skip[] {
+  const usual = graph.completing(new Map());
   return graph.steps.flatMap((cause) => {
     const mayBeEmpty = isPoll(cause) || Boolean(cause.spec.array?.itemsFrom);
     if (!mayBeEmpty && !cause.spec.allowFailure) return [];
@@ -76,55 +154,92 @@ function skipsOf(graph: StepGraph): readonly Skip[] {
   });
 }
 
-function laterPoll(poll: NamedStep, graph: StepGraph, isAlerted: boolean): readonly string[] {
-  const upstream = graph.upstreamOf(poll);
-  const earlier = upstream.find(isPoll);
-  if (earlier !== undefined) {
-    return [
-      `if ${earlier.name} finds work and ${poll.name} does not, the run succeeds without ` +
-        `${poll.name} and the steps that need it; if they are required, remove empty_on_exit from ${poll.name}`,
-    ];
-  }
-  const working = upstream.find(({ spec }) => spec.carry || spec.artifacts.length > 0);
-  if (working === undefined || isAlerted) return [];
-  return [
-    `if ${poll.name} has nothing to do, the whole run is empty although ${working.name} has worked; ` +
-      `remove its empty_on_exit and let it exit with 0 or, if that is intended, set alert.no_success_for`,
-  ];
+function pollAfterPoll(poll: NamedStep, graph: StepGraph): readonly Warning[] {
+  const earlier = graph.upstreamOf(poll).find(isPoll);
+  if (earlier === undefined) return [];
+  const sentence =
+    `if ${earlier.name} finds work and ${poll.name} does not, the run succeeds without ` +
+    `${poll.name} and the steps that need it; if they are required, remove empty_on_exit from ${poll.name}`;
+  return [{ name: "poll-after-poll", sentence }];
 }
 
-function joinedPolls(skips: readonly Skip[], graph: StepGraph): readonly string[] {
+/** The work is a step that keeps something before a poll, or a last step that needs no poll. */
+function emptyDespiteWork(graph: StepGraph, last: readonly NamedStep[]): readonly Warning[] {
+  const isBeforePolls = (step: NamedStep): boolean => !graph.upstreamOf(step).some(isPoll);
+  const independent = last.find((step) => !isPoll(step) && isBeforePolls(step));
+  const keeps = ({ spec }: NamedStep): boolean => spec.carry || spec.artifacts.length > 0;
+  return graph.steps.filter(isPoll).flatMap((poll) => {
+    const working = graph.upstreamOf(poll).find(keeps) ?? independent;
+    if (working === undefined || !isBeforePolls(poll)) return [];
+    const sentence =
+      `if ${poll.name} has nothing to do, the whole run is empty although ${working.name} has worked; ` +
+      `remove its empty_on_exit and let it exit with 0, or ${TO_BE_ALERTED}`;
+    return { name: "empty-despite-work", sentence };
+  });
+}
+
+function partialInput(skips: readonly Skip[], graph: StepGraph): readonly Warning[] {
   for (const skip of skips.filter(({ cause }) => isPoll(cause))) {
     const { cause, completing, leftOut } = skip;
     const independent = completing.difference(new Set(graph.upstreamOf(cause)));
     const otherPoll = (step: NamedStep): NamedStep | undefined =>
-      graph.upstreamOf(step, isNeed).find((one) => isPoll(one) && independent.has(one));
+      graph.upstreamOf(step, isNeed).find((one) => independent.has(one) && isPoll(one));
     const last = leftOut.find(otherPoll);
     const join = last && skippedUpTo(last, skip, graph).findLast(otherPoll);
     if (join === undefined) continue;
-    return [
+    const sentence =
       `if ${otherPoll(join)?.name} finds work and ${cause.name} does not, ${join.name} is skipped and the ` +
-        `run is empty; if either is enough, give each dependency of ${join.name} when: not_failed`,
-    ];
+      `run is empty; if either is enough, give each dependency of ${join.name} when: not_failed, ` +
+      `or else ${TO_BE_ALERTED}`;
+    return [{ name: "partial-input", sentence }];
   }
   return [];
 }
 
 /** A remedy at a later step than the first would make the steps in between optional, and lose their rows. */
-function heldCursor(skip: Skip, graph: StepGraph): readonly string[] {
-  const { cause, leftOut } = skip;
-  const first = leftOut[0] && skippedUpTo(leftOut[0], skip, graph).at(-1);
+function heldCursor(skip: Skip, graph: StepGraph): readonly Warning[] {
+  const first = firstSkipped(skip, graph);
   const event = skipEvent(skip);
   if (first === undefined || event === null) return [];
+  const sentence =
+    `if ${skip.cause.name} ${event}, ${first.name} is skipped and the cursor is held, so rows repeat; ` +
+    remedyOf(skip, first);
+  return [{ name: "held-cursor", sentence }];
+}
+
+/**
+ * Without a cursor, nothing repeats what an empty array has skipped. A step that only combines the
+ * array's elements has then missed nothing, unless the schedule selects a range.
+ */
+function skippedRanges(skips: readonly Skip[], graph: StepGraph): readonly Warning[] {
+  const hasRange = graph.steps.some(({ spec }) =>
+    spec.command.some((word) => word.includes("NL_PREVIOUS_AT")),
+  );
+  return skips.flatMap((skip) => {
+    const { cause, skipped } = skip;
+    const source = cause.spec.array?.itemsFrom;
+    const first = source ? firstSkipped(skip, graph) : undefined;
+    const isOtherInput = (one: NamedStep): boolean =>
+      one !== cause && !skipped.has(one) && (one.name !== source || one.spec.artifacts.length > 0);
+    if (first === undefined) return [];
+    if (!hasRange && !graph.dependenciesOf(first, isNeed).some(isOtherInput)) return [];
+    const sentence =
+      `if ${cause.name} has no items, ${first.name} is skipped, but the run completes and ` +
+      `NL_PREVIOUS_AT advances; ${remedyOf(skip, first)}`;
+    return { name: "skipped-range", sentence };
+  });
+}
+
+const firstSkipped = (skip: Skip, graph: StepGraph): NamedStep | undefined =>
+  skip.leftOut[0] && skippedUpTo(skip.leftOut[0], skip, graph).at(-1);
+
+function remedyOf({ cause, leftOut }: Skip, first: NamedStep): string {
   const facts = { step: first.name, cause: cause.name, others: leftOut.map(({ name }) => name) };
   const source = cause.spec.array?.itemsFrom;
   const remark: Remark = source
     ? { ...facts, kind: "empty-array", others: [source] }
     : { ...facts, kind: isPoll(cause) ? "empty-poll" : "false-condition" };
-  return [
-    `if ${cause.name} ${event}, ${first.name} is skipped and the cursor is held, so rows repeat; ` +
-      remarkText("", remark).remedy,
-  ];
+  return remarkText("", remark).remedy;
 }
 
 /** One chain of skipped steps, from `last` back to the one that directly follows the cause. */
@@ -144,55 +259,10 @@ function skipEvent({ cause, completing }: Skip): string | null {
 }
 
 /** With `carry`, a retry is shown the same work as the attempt that failed. */
-function emptyRetry({ name, spec }: NamedStep): readonly string[] {
+function emptyRetry({ name, spec }: NamedStep): readonly Warning[] {
   if (spec.retries.count === 0) return [];
-  return [
+  const sentence =
     `if ${name} fails after it has consumed its input, its retry finds nothing and the run is ` +
-      "empty; move or delete the input only in the last step, or remove retries",
-  ];
-}
-
-const SINGLE_FILE = /^[^*?[{]*\w\.\w+$/;
-const SIZE_CHECK = /(?:\btest|\[) +-s |\bwc +-c\b/;
-
-/**
- * Retention knows only the total size of a task's artifacts, so a log hides an empty dump. The size
- * of each file would not be enough: only the author knows which files may be empty.
- */
-function uncheckedArtifacts({ keepRuns, jobs }: ReviewedSchedule): readonly string[] {
-  const names = jobs
-    .filter((step) => mayKeepSeveralFiles(step) && !SIZE_CHECK.test(step.spec.command.join(" ")))
-    .map(({ name }) => name);
-  if (!keepRuns || names.length === 0) return [];
-  return [
-    `if ${names.join(" or ")} exits with 0 although one of its files is empty or incomplete, keep: ` +
-      `${keepRuns} deletes good runs in its favour; end its script with a check, such as ` +
-      "test $(wc -c <FILE) -gt 1000",
-  ];
-}
-
-const mayKeepSeveralFiles = ({ spec: { artifacts, array } }: NamedStep): boolean =>
-  artifacts.length > 1 || artifacts.some((glob) => Boolean(array) || !SINGLE_FILE.test(glob));
-
-function quietNeeds(
-  { needs = [] }: ReviewedSchedule,
-  find: (name: string) => ReviewedSchedule | undefined,
-): readonly string[] {
-  const quiet = needs.length > 1 ? needs.filter((name) => mayBeEmpty(name, find)) : [];
-  if (quiet.length === 0) return [];
-  return [
-    `it is skipped while ${quiet.join(" or ")} has only empty runs, even if another need has ` +
-      "work; remove that need or, if that is intended, set alert.no_success_for",
-  ];
-}
-
-/** A run that needs an empty run is empty too. */
-function mayBeEmpty(name: string, find: (name: string) => ReviewedSchedule | undefined): boolean {
-  const names = new Set([name]);
-  for (const one of names) {
-    const schedule = find(one);
-    if (schedule?.jobs.some(isPoll)) return true;
-    for (const needed of schedule?.needs ?? []) names.add(needed);
-  }
-  return false;
+    "empty; move or delete the input only in the last step, or remove retries";
+  return [{ name: "empty-retry", sentence }];
 }

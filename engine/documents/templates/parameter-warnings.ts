@@ -1,6 +1,7 @@
 import { nearest } from "../../lib/nearest.ts";
 import { readInterpreter } from "../../model/script-file.ts";
 import { STEP_PARTS } from "../flows/each-job.ts";
+import { acceptAt, warningTexts } from "../warnings.ts";
 import { codeAt } from "./fill-placeholders.ts";
 import { type ParameterizedJob, parameterizedJobs } from "./parameterized-jobs.ts";
 import { MODIFIED, PLACEHOLDER, variableOf } from "./placeholder.ts";
@@ -26,13 +27,17 @@ export function parameterWarnings(document: unknown): readonly string[] {
   const budget = { suggestions: SUGGESTIONS_MAX };
   // Steps, defaults and anchors share scripts, so any job's variable silences a warning.
   const variables = new Set(jobs.flatMap(({ fields }) => [...jobVariables(fields)]));
-  const warnings = jobs.flatMap((job) =>
-    jobWarnings(job, {
+  const warnings = jobs.flatMap((job) => {
+    const sentences = jobWarnings(job, {
       names: job.names,
       isVariable: (name) => variables.has(name),
       suggest: (name) => (budget.suggestions-- > 0 ? nearest(name, job.names) : null),
-    }),
-  );
+    });
+    return warningTexts(
+      sentences.map((sentence) => ({ name: "parameter-syntax", sentence })),
+      { accept: acceptAt(document, job.path) },
+    );
+  });
   return [...new Set(warnings)].slice(0, WARNINGS_MAX);
 }
 

@@ -1,4 +1,5 @@
 import {
+  ACCEPT_LEVEL,
   CARRY_LEVEL,
   KEEP_LEVEL,
   MAIL_LEVEL,
@@ -213,5 +214,6 @@ export const SCHEDULE = recordKind<Schedule>({
     ownedSince: omittable(SHARING_LEVEL, number<Index>()),
     nextWall: omittable(ZONE_RULES_LEVEL, number()),
     remindMillis: omittable(REMINDERS_LEVEL, number()),
+    accept: omittable(ACCEPT_LEVEL, word()),
   },
 });

@@ -5,11 +5,10 @@ import type { ClusterView } from "../../../state/cluster-state.ts";
 import { definitionVersion } from "../../../state/runs/definition-version.ts";
 import { BACKFILL } from "../../../state/schedules/backfill.ts";
 import { allHeirs, outdatedHeirs } from "../../../state/schedules/needs-graph.ts";
-import { optionsOf, type PutSchedule } from "../../../state/schedules/put-schedule.ts";
+import type { PutSchedule } from "../../../state/schedules/put-schedule.ts";
 import { SCHEDULE, type Schedule } from "../../../state/schedules/schedule.ts";
 import { exceptedMonths, shortKeep } from "./calendar-warnings.ts";
 import { remainingValue, returningValue, unrevertedValue } from "./carry-effects.ts";
-import { coverageWarnings } from "./coverage-warnings.ts";
 import { dependentEffects, strandedByRemoval } from "./dependent-effects.ts";
 import { keepEffects } from "./keep-effects.ts";
 import { outcomeEffects } from "./outcome-effects.ts";
@@ -40,8 +39,7 @@ export function editEffects(view: ClusterView, request: Request): Required<Effec
   const wanted = { ...body.order, id: body.name, principal };
   const ofOwner = ownerEffects(view, wanted, before);
   const carried = returningValue(view, wanted, before);
-  const defined = { ...newCalendar(view, body), doneBy: optionsOf(body).doneBy };
-  const outcomes = [...outcomeEffects(view, body), ...coverageWarnings(view, defined, now)];
+  const outcomes = outcomeEffects(view, body);
   if (before === undefined) {
     const created = { before, after: newCalendar(view, body), now };
     const passed = timesOfRemoval(view, { ...created.after, principal }, now);

@@ -1,31 +1,47 @@
 import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
 import {
   isPoll,
+  mayBeEmptyAmong,
   outcomeWarnings,
-  type ReviewedSchedule,
+  quietNeedWarnings,
 } from "../../../documents/schedules/outcome-warnings.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import { optionsOf, type PutSchedule } from "../../../state/schedules/put-schedule.ts";
-import { SCHEDULE } from "../../../state/schedules/schedule.ts";
+import { SCHEDULE, type ScheduledJob } from "../../../state/schedules/schedule.ts";
 import { scheduledSpecs } from "../../../state/schedules/start-run.ts";
 
-/** The warnings about a definition, and those that it newly causes for schedules that need it. */
+/** By the list of a stored schedule, so that a request does not decode the steps of all its needs. */
+const HAS_POLL = new WeakMap<readonly ScheduledJob[], boolean>();
+
+/**
+ * The warnings about a definition. If it gains its first poll, it also becomes a quiet need of its
+ * dependents. Their steps are not read.
+ */
 export function outcomeEffects(view: ClusterView, body: PutSchedule): RunEffect[] {
   const schedules = view.records(SCHEDULE);
   const { name, order } = body;
   const wanted = { ...order, ...optionsOf(body), name, jobs: scheduledSpecs(order.jobs) };
-  const before = (id: string): ReviewedSchedule | undefined => {
+  const mayBeEmpty = mayBeEmptyAmong((id) => {
     const stored = schedules.get(id);
-    return stored && { ...stored, name: id, jobs: scheduledSpecs(stored.jobs) };
-  };
-  const after = (id: string): ReviewedSchedule | undefined => (id === name ? wanted : before(id));
-  const dependents = wanted.jobs.some(isPoll)
+    return stored && { needs: stored.needs, hasPoll: hasPoll(stored.jobs) };
+  });
+  const isNewPoll = HAS_POLL.getOrInsert(order.jobs, wanted.jobs.some(isPoll)) && !mayBeEmpty(name);
+  const dependents = isNewPoll
     ? [...schedules.values()].filter(({ needs }) => needs?.includes(name))
     : [];
-  return [wanted, ...dependents.flatMap(({ id }) => before(id) ?? [])].flatMap((schedule) => {
-    const known = schedule === wanted ? [] : outcomeWarnings(schedule, before);
-    return outcomeWarnings(schedule, after)
-      .filter((message) => !known.includes(message))
-      .map((message) => ({ kind: "outcome", schedule: schedule.name, instants: [], message }));
-  });
+  return [
+    ...effectsOn(name, outcomeWarnings(wanted, mayBeEmpty)),
+    ...dependents.flatMap((one) =>
+      effectsOn(
+        one.id,
+        quietNeedWarnings({ ...one, name: one.id }, (id) => id === name || mayBeEmpty(id)),
+      ),
+    ),
+  ];
 }
+
+const hasPoll = (jobs: readonly ScheduledJob[]): boolean =>
+  HAS_POLL.getOrInsertComputed(jobs, () => scheduledSpecs(jobs).some(isPoll));
+
+const effectsOn = (schedule: string, messages: readonly string[]): RunEffect[] =>
+  messages.map((message) => ({ kind: "outcome", schedule, instants: [], message }));

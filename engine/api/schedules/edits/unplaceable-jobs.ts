@@ -1,4 +1,5 @@
 import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
+import { warningTexts } from "../../../documents/warnings.ts";
 import { missingWorker } from "../../../scheduler/missing-worker.ts";
 import { strandedJobs, strandedText } from "../../../scheduler/stranded-jobs.ts";
 import { idleNodes, unmetDemands } from "../../../scheduler/unmet-demands.ts";
@@ -26,11 +27,18 @@ export function unplaceableJobs(
       return { name, ...lack, reason: remedy === null ? lack.reason : `${lack.reason}; ${remedy}` };
     });
   });
-  return [...Map.groupBy(lacks, ({ reason }) => reason)].map(([reason, jobs]) => {
+  return [...Map.groupBy(lacks, ({ reason }) => reason)].flatMap(([reason, jobs]) => {
     const steps = order.jobs.length === 1 ? "" : `${jobs.map(({ name }) => name).join(", ")} of `;
-    const message = `no node can run ${steps}schedule ${schedule}, so its runs will wait: ${reason}`;
+    const sentence = `no node can run ${steps}schedule ${schedule}, so its runs will wait: ${reason}`;
     const [claim] = jobs.flatMap((job) => job.claim ?? []).sort((a, b) => b.amount - a.amount);
-    return { kind: "unplaceable", schedule, instants: [], message, claim };
+    const messages = warningTexts([{ name: "no-node", sentence }], order);
+    return messages.map((message) => ({
+      kind: "unplaceable",
+      schedule,
+      instants: [],
+      message,
+      claim,
+    }));
   });
 }
 

@@ -1,4 +1,5 @@
 import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
+import { warningTexts } from "../../../documents/warnings.ts";
 import { machineName } from "../../../model/here.ts";
 import { type IdleNodes, idleNodes } from "../../../scheduler/unmet-demands.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
@@ -12,7 +13,7 @@ export function unusableMachines(
   principal: string,
 ): readonly RunEffect[] {
   const known = new Map<string, IdleNodes>();
-  const messages = order.jobs.flatMap(({ spec }) => {
+  const sentences = order.jobs.flatMap(({ spec }) => {
     const demand = readDemand(spec, principal);
     return (demand.requirements.machines?.names ?? []).flatMap((machine) => {
       const nodes = known.getOrInsertComputed(machine, () =>
@@ -23,7 +24,10 @@ export function unusableMachines(
       return `schedule ${schedule} cannot run on ${machine}: ${reason}; see nl help machines`;
     });
   });
-  return [...new Set(messages)].map((message) => ({
+  const warnings = [...new Set(sentences)].map(
+    (sentence) => ({ name: "no-failover", sentence }) as const,
+  );
+  return warningTexts(warnings, order).map((message) => ({
     kind: "machine",
     schedule,
     instants: [],

@@ -65,6 +65,10 @@ export interface PutSchedule {
   team?:
     | string
     | undefined;
+  /** The names of the warnings to omit, sorted and separated by commas. Requires feature level 12. */
+  accept?:
+    | string
+    | undefined;
   /** JSON: the declared parameters, and the jobs with their placeholders. Empty without parameters. */
   parameters: string;
   source: string;
@@ -299,6 +303,7 @@ function createBasePutSchedule(): PutSchedule {
     keepMillis: undefined,
     keepRuns: undefined,
     team: undefined,
+    accept: undefined,
     parameters: "",
     source: "",
     takeOver: false,
@@ -380,6 +385,9 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     }
     if (message.team !== undefined) {
       writer.uint32(666).string(message.team);
+    }
+    if (message.accept !== undefined) {
+      writer.uint32(1058).string(message.accept);
     }
     if (message.parameters !== "") {
       writer.uint32(162).string(message.parameters);
@@ -605,6 +613,14 @@ export const PutSchedule: MessageFns<PutSchedule> = {
             message.team = reader.string();
             continue;
           }
+          case 132: {
+            if (tag !== 1058) {
+              break;
+            }
+
+            message.accept = reader.string();
+            continue;
+          }
           case 20: {
             if (tag !== 162) {
               break;
@@ -709,6 +725,7 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     message.keepMillis = object.keepMillis ?? undefined;
     message.keepRuns = object.keepRuns ?? undefined;
     message.team = object.team ?? undefined;
+    message.accept = object.accept ?? undefined;
     message.parameters = object.parameters ?? "";
     message.source = object.source ?? "";
     message.takeOver = object.takeOver ?? false;

@@ -71,7 +71,11 @@ export interface ScheduleDefinition {
     | number
     | undefined;
   /** The team whose members may read and repair its runs. Requires feature level 10. */
-  team?: string | undefined;
+  team?:
+    | string
+    | undefined;
+  /** The names of the warnings to omit, sorted and separated by commas. Requires feature level 12. */
+  accept?: string | undefined;
   jobs: ScheduledJob[];
   /**
    * For a schedule with parameters: JSON from which the server renders the jobs, in place of
@@ -651,6 +655,7 @@ function createBaseScheduleDefinition(): ScheduleDefinition {
     keepMillis: undefined,
     keepRuns: undefined,
     team: undefined,
+    accept: undefined,
     jobs: [],
     source: "",
     description: undefined,
@@ -714,6 +719,9 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
     }
     if (message.team !== undefined) {
       writer.uint32(666).string(message.team);
+    }
+    if (message.accept !== undefined) {
+      writer.uint32(1058).string(message.accept);
     }
     for (const v of message.jobs) {
       ScheduledJob.encode(v!, writer.uint32(82).fork()).join();
@@ -890,6 +898,14 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
             message.team = reader.string();
             continue;
           }
+          case 132: {
+            if (tag !== 1058) {
+              break;
+            }
+
+            message.accept = reader.string();
+            continue;
+          }
           case 10: {
             if (tag !== 82) {
               break;
@@ -965,6 +981,7 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
     message.keepMillis = object.keepMillis ?? undefined;
     message.keepRuns = object.keepRuns ?? undefined;
     message.team = object.team ?? undefined;
+    message.accept = object.accept ?? undefined;
     message.jobs = object.jobs?.map((e) => ScheduledJob.fromPartial(e)) || [];
     message.source = object.source ?? "";
     message.description = object.description ?? undefined;
