@@ -23,6 +23,7 @@ const JOBS = Array.from({ length: 250 }, (_, at) => ({ ...JOB, id: `job${at}` })
 /** A cluster with more than one page of jobs; its cursor is the next offset. */
 const client: Parameters<typeof listJobs>[0] = {
   listSchedules: () => expect.unreachable(),
+  whoAmI: async () => err(nlError("not_found", "no user")),
   getRun: () => expect.unreachable(),
   getSchedule: () => expect.unreachable(),
   getLiveUsage: async () => err(nlError("not_found", "no usage")),

@@ -9,11 +9,12 @@ import { EXIT_INTERRUPTED } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext, World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
-import { isForPeople, outputFormat, PrintedList } from "../print/print.ts";
+import { isForPeople, outputFormat } from "../print/print.ts";
 import { afterControl, CLEAR_SCREEN } from "../print/terminal-controls.ts";
 import { DATE_ARGS } from "../schedules/named-run.ts";
 import { noteOneTimeSchedules } from "../schedules/note-one-time.ts";
 import { withFailedItems } from "../schedules/run-failures.ts";
+import { OwnedList } from "./owned-list.ts";
 import { jobPrinting, pastJobPrinting } from "./print-jobs.ts";
 import { type JobPage, jobPages } from "./select/job-pages.ts";
 import { LIVE_STATES } from "./select/job-states.ts";
@@ -73,6 +74,7 @@ type Lister = Pick<
   | "getRun"
   | "getSchedule"
   | "listSchedules"
+  | "whoAmI"
 >;
 
 const WATCH_MILLIS = 2_000;
@@ -207,11 +209,15 @@ async function printPages(
   const usage = new RunningUsage(client);
   const now = world.now();
   const printing = invocation.isGiven("at") ? pastJobPrinting(now) : jobPrinting(now, usage.of);
-  const list = new PrintedList<Job>(printing, format, world);
+  const list = new OwnedList(printing, {
+    format,
+    world,
+    client: invocation.isSet("stale") ? null : client,
+  });
   let listed: Listed = { count: 0, total: 0, ageMillis: 0, isCut: false };
   for await (const { jobs, total, ageMillis, nextCursor } of pages) {
     if (format === "wide") await usage.load(jobs);
-    list.add(isForPeople(format) ? await withFailedItems(client, jobs) : jobs);
+    await list.add(isForPeople(format) ? await withFailedItems(client, jobs) : jobs);
     listed = {
       count: listed.count + jobs.length,
       total,

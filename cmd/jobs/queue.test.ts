@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import type { Client, QueuedJob } from "../../engine/client/client.ts";
-import { ok } from "../../engine/lib/result.ts";
+import { err, ok } from "../../engine/lib/result.ts";
+import { nlError } from "../../engine/model/error-code.ts";
 import { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { listQueue } from "./queue.ts";
@@ -9,7 +10,8 @@ const JOB = { name: "", position: 1, priority: 50, principal: "", submittedAt: 0
 const JOBS = Array.from({ length: 250 }, (_, at): QueuedJob => ({ ...JOB, id: `job${at}` }));
 const PAGE_MAX = 40;
 
-const client: Pick<Client, "listQueue"> = {
+const client: Pick<Client, "listQueue" | "whoAmI"> = {
+  whoAmI: async () => err(nlError("not_found", "no user")),
   listQueue: async (limit, cursor = "") => {
     const end = Number(cursor) + Math.min(limit, PAGE_MAX);
     const nextCursor = end < JOBS.length ? String(end) : "";

@@ -5,7 +5,8 @@ import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
-import { isForPeople, numeric, outputFormat, PrintedList, type Printing } from "../print/print.ts";
+import { isForPeople, numeric, outputFormat, type Printing } from "../print/print.ts";
+import { OwnedList } from "./owned-list.ts";
 
 const LIMIT_DEFAULT = 100;
 const LIMIT_MAX = 1_000_000;
@@ -28,7 +29,7 @@ export const queue = command({
 
 /** Output for programs is not truncated: one page would be mistaken for the full list. */
 export async function listQueue(
-  client: Pick<Client, "listQueue">,
+  client: Pick<Client, "listQueue" | "whoAmI">,
   invocation: Invocation,
   world: World,
 ): Promise<number> {
@@ -36,11 +37,11 @@ export async function listQueue(
   const isPaged = isForPeople(format) && world.outIsTerminal;
   const limit =
     invocation.integer("limit", 1, LIMIT_MAX) ?? (isPaged ? LIMIT_DEFAULT : Number.MAX_VALUE);
-  const list = new PrintedList(queuePrinting(world.now()), format, world);
+  const list = new OwnedList(queuePrinting(world.now()), { format, world, client });
   let printedCount = 0;
   for (let cursor = ""; ; ) {
     const page = orFail(await client.listQueue(Math.min(PAGE, limit - printedCount), cursor));
-    list.add(page.jobs);
+    await list.add(page.jobs);
     printedCount += page.jobs.length;
     cursor = page.nextCursor;
     if (cursor !== "" && printedCount < limit) continue;
