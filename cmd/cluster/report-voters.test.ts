@@ -8,7 +8,7 @@ test.each([
   ["aaabc", 0, "5 voters on only 3 machines: 2 may fail"],
   ["abc", 1, "! 3 voters, 1 not responding: no other may fail"],
   ["abcde", 1, "! 5 voters, 1 not responding: 1 more may fail"],
-  ["a", 0, "! 1 voter: none may fail: add two (nl cluster join)"],
+  ["a", 0, ""],
 ])("describes voters on the hosts %s, of which %d are silent", (hosts, silent, expected) => {
   const voters = [...hosts].map((host, at) => ({
     nodeId: `n${at}`,

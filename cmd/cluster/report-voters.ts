@@ -14,12 +14,15 @@ export async function reportVoters(
   world: World,
 ): Promise<void> {
   const listed = await client.listNodes({ stale: true });
-  world.err(`${asTyped(votersText(members, listed.ok ? listed.value.nodes : []), world.env)}\n`);
+  const text = votersText(members, listed.ok ? listed.value.nodes : []);
+  if (text !== "") world.err(`${asTyped(text, world.env)}\n`);
   await reportLosses(client, world);
 }
 
+/** Empty for a single server, whose user expects no failover. */
 export function votersText(members: readonly Voter[], nodes: readonly Node[]): string {
   const voters = members.filter(({ role }) => role === "voter" || role === "leader");
+  if (voters.length === 1 && !members.some(({ role }) => role === "learner")) return "";
   const addressed = voters.map(({ nodeId, rpcAddress }) => ({ nodeId, address: rpcAddress }));
   const subject = counted(voters.length, "voter") + sharedMachinesText(addressed, nodes);
   const silent = voters.filter(({ known, active }) => known && !active).length;
@@ -30,7 +33,5 @@ export function votersText(members: readonly Voter[], nodes: readonly Node[]): s
   }
   const text = `${subject}: ${spare || "none"} may fail`;
   if (voters.length % 2 === 0) return `! ${text}: add one (nl cluster join)`;
-  // A learner may be one of the two that are missing.
-  const isAlone = spare === 0 && !members.some(({ role }) => role === "learner");
-  return isAlone ? `! ${text}: add two (nl cluster join)` : text;
+  return text;
 }

@@ -112,10 +112,10 @@ async function saveBackup(saving: Saving, encrypter: Encrypter): Promise<number>
     if (world.interrupted.aborted) throw new Interrupted("nothing was saved");
   };
   const writing = writeBackupFile(path, { chunks: chunks(), encrypter, mayReplace });
-  const { manifest, snapshot } = orFail(await writing.finally(() => progress.clear()));
+  const { manifest } = orFail(await writing.finally(() => progress.clear()));
   const { missingUploads, nodes } = manifest;
   world.err(
-    `saved ${name}: complete backup at index ${snapshot.index} with ` +
+    `saved ${name}: complete backup with ` +
       `${counted(savedUploads(manifest), "upload")}, ${bytes} bytes, verified and encrypted\n`,
   );
   const silent = nodes.filter(({ settings }) => settings === null).map(({ id }) => id);
@@ -142,10 +142,7 @@ async function save({ client, path, name, mayReplace, world }: Saving): Promise<
   });
   progress.clear();
   orFail(written);
-  const { index, bytes } = snapshot;
-  world.err(
-    `saved ${name}: all acknowledged writes, at index ${index}, ${bytes} bytes, verified\n`,
-  );
+  world.err(`saved ${name}: all acknowledged writes, ${snapshot.bytes} bytes, verified\n`);
   world.err(
     "a restore from it lacks users, uploads and, without the CA key, secrets: nl help backups\n",
   );

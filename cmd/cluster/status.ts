@@ -10,7 +10,7 @@ import { type JobCounts, totalJobCount, wholeJobs } from "../../engine/ui/view/j
 import { survivalText } from "../../engine/ui/view/loss-text.ts";
 import { NODE_NOTES_MAX, nodeNotes } from "../../engine/ui/view/node-notes.ts";
 import { nodeNames, statusCounts } from "../../engine/ui/view/node-order.ts";
-import { quorumOf } from "../../engine/ui/view/peer-rows.ts";
+import { isSingleServer, quorumOf } from "../../engine/ui/view/peer-rows.ts";
 import { alertText } from "../../engine/ui/view/schedule-text.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
@@ -56,7 +56,11 @@ export const status = command({
     printRecord(
       {
         fields: [
-          ...statusFields(found, listed.ok ? up : `${up}; worker nodes are unknown`),
+          ...statusFields(
+            found,
+            listed.ok ? up : `${up}; worker nodes are unknown`,
+            format === "wide",
+          ),
           ...personalFields(all),
           ...survivalFields(losses),
           ...(found.pause ? [["state", pauseText(found.pause, world.now())] as const] : []),
@@ -130,15 +134,17 @@ function printNotes({ found, nodes, down, notes, here, world }: More): void {
   else if (isUnused) world.err(`next: ${nl} run -- echo hello; ${nl} top\n`);
 }
 
-function statusFields(found: ClusterStatus, up: string) {
+function statusFields(found: ClusterStatus, up: string, isWide: boolean) {
+  const isBrief = isSingleServer(found) && !isWide;
+  const ofRaft = (label: string, value: string) => (isBrief ? [] : [[label, value] as const]);
   return [
     ["cluster", found.clusterName],
-    ["leader", found.leaderId === "" ? "none" : `${found.leaderId}, term ${found.term}`],
+    ...ofRaft("leader", found.leaderId === "" ? "none" : `${found.leaderId}, term ${found.term}`),
     ["nodes", up],
-    ["log", `commit ${found.commitIndex}, applied ${found.appliedIndex}`],
+    ...ofRaft("log", `commit ${found.commitIndex}, applied ${found.appliedIndex}`),
     ["jobs", formatJobCounts(wholeJobs(found), found.skippedJobs)],
     ...elementFields(found),
-    ["asked", `${found.nodeId}, up ${formatDuration(found.uptimeMillis)}`],
+    [isBrief ? "server" : "asked", `${found.nodeId}, up ${formatDuration(found.uptimeMillis)}`],
   ] as const;
 }
 

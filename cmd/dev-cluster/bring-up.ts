@@ -3,6 +3,7 @@ import { isLowDiskWarning } from "../../engine/model/disk/low-disk-messages.ts";
 import { pauseText } from "../../engine/model/notes/pause-text.ts";
 import { counted } from "../../engine/ui/view/format.ts";
 import { totalJobCount, wholeJobs } from "../../engine/ui/view/job-counts.ts";
+import { hasPeers } from "../../engine/ui/view/peer-rows.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { programName } from "../cli/program-name.ts";
@@ -21,6 +22,8 @@ export type BringUp = Starting & {
   readonly world: World;
   /** Fail, rather than warn, if a started node does not connect to its task host. */
   readonly requiresHost?: boolean;
+  /** The cluster already runs with the same driver, so where jobs run is no news. */
+  readonly keepsDriver?: boolean;
 };
 
 export type Up = {
@@ -75,18 +78,22 @@ export async function bringUp(options: BringUp): Promise<Up> {
 }
 
 async function untilUp(waiting: Waiting): Promise<ClusterStatus> {
-  const { steps } = waiting.options;
+  const { steps, cluster } = waiting.options;
+  const isAlone = cluster.nodes.length === 1;
   const leader = await steps.step(
-    "waiting for a leader",
+    isAlone ? "waiting for the server" : "waiting for a leader",
     () => waiting.leader(),
-    ({ leaderId, term }) => `${leaderId} is leader, term ${term}`,
+    (status) =>
+      hasPeers(status) && waiting.live.length > 0
+        ? `${status.leaderId} is leader, term ${status.term}`
+        : null,
   );
   let { webAddress } = leader;
   if (waiting.live.length > 0) {
     const { statuses, nodes } = await steps.step(
-      "waiting for the nodes to catch up and accept jobs",
+      `waiting for ${isAlone ? "the server to" : "the nodes to catch up and"} accept jobs`,
       () => waiting.caughtUp(leader),
-      (ready) => syncSummary(waiting, ready),
+      (ready) => syncSummary(waiting, ready, hasPeers(leader)),
     );
     webAddress = statuses[0]?.webAddress ?? webAddress;
     printNodes(statuses, nodes[0]?.drivers ?? [], waiting.options);
@@ -101,13 +108,18 @@ async function untilUp(waiting: Waiting): Promise<ClusterStatus> {
   return { ...leader, webAddress };
 }
 
-function syncSummary({ live, options }: Waiting, { statuses }: Ready): string {
+function syncSummary(
+  { live, options }: Waiting,
+  { statuses }: Ready,
+  isReplicated: boolean,
+): string | null {
   if (live.length === 0) return "the other nodes keep running";
   const index = Math.max(...statuses.map(({ appliedIndex }) => appliedIndex));
   const names = live.map(({ node }) => node.id).join(" ");
   const all = options.cluster.nodes.length;
   const subject = live.length === all ? `${all} of ${all}` : names;
   const isLow = statuses.every(({ warnings }) => warnings.some(isLowDiskWarning));
+  if (!isReplicated) return isLow ? null : "ready for jobs";
   return `${subject} in sync at index ${index}${isLow ? "" : ", ready for jobs"}`;
 }
 
@@ -119,5 +131,5 @@ async function printResumed({ options, client }: Waiting): Promise<void> {
   if (jobs === 0) return;
   const open = counts.pending + counts.assigned + counts.running;
   const rest = open === 0 ? "" : `, ${open} unfinished`;
-  options.steps.line(`  ✓ resumed: ${counted(jobs, "job")}, index ${status.appliedIndex}${rest}`);
+  options.steps.line(`  ✓ resumed: ${counted(jobs, "job")}${rest}`);
 }

@@ -25,6 +25,9 @@ type Printing = {
   readonly root: string;
   /** The directory was given as a flag, so the suggested commands need it too. */
   readonly isNamed: boolean;
+  readonly isNew: boolean;
+  /** The cluster as the command found it, if a node was running. What it had is not repeated. */
+  readonly running: LocalCluster | null;
   readonly cluster: LocalCluster;
   readonly up: Up;
   readonly world: World;
@@ -32,19 +35,28 @@ type Printing = {
 
 /** Prints the endpoints and suggested commands on stderr; stdout is for a job's output. */
 export function printEndpoints(printing: Printing): void {
-  const { root, cluster, up, world } = printing;
+  const { cluster, running, isNew, up, world } = printing;
+  const without = up.missing.length === 0 ? "" : `, without ${up.missing.join(", ")}`;
+  const known = running === null ? [] : sections(running, printing);
+  const text = [
+    `${running === null ? "\n" : ""}Cluster is up${without}.`,
+    ...sections(cluster, printing).filter((section) => !known.includes(section)),
+    isNew ? `\n\nTry\n${tries(printing).join("\n")}\n` : "\n",
+  ].join("");
+  world.err(text.replace(/.+/g, (line) => wrapLine(line, COLUMNS_MAX, VALUE_INDENT)));
+}
+
+function sections(cluster: LocalCluster, { root, up, world }: Printing): readonly string[] {
   const { nodes } = cluster;
   const ids = nodes.length === 1 ? nodes[0]?.id : `{${nodes.map(({ id }) => id).join(",")}}`;
-  const without = up.missing.length === 0 ? "" : `, without ${up.missing.join(", ")}`;
-  const text = `
-Cluster is up${without}.
-  rpc    ${nodes.map((node) => advertisedAddresses(cluster, node).rpcAddress).join(" ")}${webLine(up)}
-  logs   ${forPeople(root, world.env)}/${ids}/nl.log${settingsLine(cluster, world)}${hereLine(cluster)}${exposure(cluster)}
-
-Try
-${tries(printing).join("\n")}
-`;
-  world.err(text.replace(/.+/g, (line) => wrapLine(line, COLUMNS_MAX, VALUE_INDENT)));
+  const addresses = nodes.map((node) => advertisedAddresses(cluster, node).rpcAddress);
+  return [
+    `\n  rpc    ${addresses.join(" ")}${webLine(up)}`,
+    `\n  logs   ${forPeople(root, world.env)}/${ids}/nl.log`,
+    settingsLine(cluster, world),
+    hereLine(cluster),
+    exposure(cluster),
+  ];
 }
 
 /** `nl up` selects nothing, because the user's scripts may rely on the current context. */

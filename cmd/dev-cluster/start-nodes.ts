@@ -38,10 +38,7 @@ export async function startMissing(options: Starting): Promise<readonly StartedN
   const { root, cluster, only, steps } = options;
   const wanted = cluster.nodes.filter(({ id }) => only === undefined || id === only);
   const missing = wanted.filter(({ id }) => agentPid(root, id) === null);
-  if (missing.length === 0) {
-    steps.line(`  ✓ ${cluster.nodes.length} of ${cluster.nodes.length} nodes are already up`);
-    return [];
-  }
+  if (missing.length === 0) return [];
   const startable: LocalNode[] = [];
   for (const node of missing) {
     const rejection = await rejectionOf(options, node.id);

@@ -23,6 +23,12 @@ export function exitReason(logLines: readonly string[]): string {
 const ERROR = "error: ";
 const HINT = "hint: ";
 
+type Reporting = {
+  readonly steps: Pick<Steps, "line" | "note" | "warn">;
+  readonly world: Pick<World, "env">;
+  readonly keepsDriver?: boolean;
+};
+
 type Warned = readonly { readonly nodeId: string; readonly warnings: readonly string[] }[];
 
 /**
@@ -32,10 +38,7 @@ type Warned = readonly { readonly nodeId: string; readonly warnings: readonly st
 export function printNodes(
   nodes: Warned,
   drivers: readonly string[],
-  {
-    steps,
-    world,
-  }: { readonly steps: Pick<Steps, "line" | "note" | "warn">; readonly world: Pick<World, "env"> },
+  { steps, world, keepsDriver = false }: Reporting,
 ): void {
   const fallbacks = nodes.flatMap(({ warnings }) =>
     warnings.flatMap((one) => readFallback(one) ?? []),
@@ -45,7 +48,7 @@ export function printNodes(
   if (worst?.kind === "none") {
     steps.warn(`WARNING: no sandbox: ${worst.effect}`);
     steps.note(`for the reason and the fix, run ${doctor}`);
-  } else if (drivers.length > 0) {
+  } else if (drivers.length > 0 && !keepsDriver) {
     const { where, lacks } = describeSandbox(drivers, worst);
     steps.line(`  ✓ jobs run in ${where}`);
     if (lacks.length > 0) steps.note(`${lacks.join(", ")}; for details, run ${doctor}`);

@@ -22,6 +22,7 @@ import {
   type SavedSettings,
 } from "../data-root/cluster-file.ts";
 import { dataRoot, forPeople } from "../data-root/data-root.ts";
+import { agentPid } from "../data-root/node-process.ts";
 import { rejectClusterElsewhere } from "../data-root/other-machine.ts";
 import { withRootLock } from "../data-root/root-lock.ts";
 import { Steps } from "../print/steps.ts";
@@ -30,6 +31,7 @@ import { readBootFile } from "./at-boot/boot-file.ts";
 import { NodeUnits } from "./at-boot/node-units.ts";
 import { disableAtBoot, enableAtBoot } from "./at-boot/set-at-boot.ts";
 import { awaitSavedHost } from "./await-saved-host.ts";
+import type { BringUp } from "./bring-up.ts";
 import { createLocalCluster, portBase } from "./create-cluster.ts";
 import { checkHost, splitListenFlag } from "./listen-host.ts";
 import { moveAside } from "./move-aside.ts";
@@ -164,8 +166,8 @@ async function start(options: {
   const host = invocation.text("listen") ?? known?.host ?? LOOPBACK_HOST;
   await checkHost(host, settings);
   const count = known?.nodes.length ?? Number(invocation.text("nodes") ?? "3");
-  steps.line(heading(known?.name ?? "dev", count, forPeople(root, world.env)));
-  world.err("\n");
+  const running = ifRunning(root, known);
+  if (running === null) printHeading(known, count, { root, steps, world });
   requireSameSize(known, invocation);
   const found = known ?? (await createLocalCluster({ root, count, invocation, steps, world }));
   const nodes = await nodesOnPorts({ root, cluster: found }, portBase(invocation));
@@ -176,21 +178,30 @@ async function start(options: {
   const change = new SettingsChange(root, before, choices);
   change.follow(await moveCluster({ host, nodes }, { root, cluster: change.cluster, steps }));
   if (options.isAtBoot) await enableAtBoot(new NodeUnits(root, world.env), change.cluster, steps);
-  const applying = { root, change, isNew: known === null, steps, world };
+  const isNew = known === null;
+  const keepsDriver = running !== null && running.driver === change.cluster.driver;
+  const applying = { root, change, isNew, keepsDriver, steps, world };
   const result = await applySettings(applying, invocation.isSet("upgrade"));
   const { cluster } = change;
   const isNamed = invocation.text("data") !== null;
   const data = isNamed ? ` --data ${shellWord(root)}` : "";
   reportOtherBuilds({ ...applying, cluster }, result, `nl up --upgrade${data}`);
   await reportUpgradeByStart({ ...applying, cluster }, result);
-  // These restart nothing: variables differ from shell to shell, and nl cannot undo an edit.
-  const unapplied = [...unappliedVariables(root, cluster, hasStore), ...editedFile(root, cluster)];
-  if (unapplied.length > 0) {
-    const restart = asTyped(`nl cluster restart${data}`, world.env);
-    steps.warn(`changes to ${unapplied.join(" ")} are saved; to apply them: ${restart}`);
-  }
-  printEndpoints({ root, isNamed, cluster, up: result, world });
+  reportUnapplied({ ...applying, cluster }, hasStore, `nl cluster restart${data}`);
+  printEndpoints({ root, isNamed, isNew, running, cluster, up: result, world });
   warnOfOtherCluster(cluster, { invocation, world });
+}
+
+/** These restart nothing: variables differ from shell to shell, and nl cannot undo an edit. */
+function reportUnapplied(
+  { root, cluster, steps, world }: BringUp,
+  hasStore: boolean,
+  command: string,
+): void {
+  const unapplied = [...unappliedVariables(root, cluster, hasStore), ...editedFile(root, cluster)];
+  if (unapplied.length === 0) return;
+  const restart = asTyped(command, world.env);
+  steps.warn(`changes to ${unapplied.join(" ")} are saved; to apply them: ${restart}`);
 }
 
 /** The settings that are saved as flags. */
@@ -209,8 +220,18 @@ async function readChoices(typed: Invocation, world: World): Promise<Choices> {
 const unlessEmpty = (values: SavedSettings): SavedSettings | undefined =>
   Object.keys(values).length === 0 ? undefined : values;
 
-function heading(name: string, count: number, root: string): string {
-  return `nl ${VERSION} · cluster "${name}" · ${counted(count, "node")} · data in ${root}`;
+const ifRunning = (root: string, cluster: LocalCluster | null): LocalCluster | null =>
+  cluster?.nodes.some(({ id }) => agentPid(root, id) !== null) ? cluster : null;
+
+function printHeading(
+  known: LocalCluster | null,
+  count: number,
+  { root, steps, world }: { readonly root: string; readonly steps: Steps; readonly world: World },
+): void {
+  const name = known?.name ?? "dev";
+  const data = forPeople(root, world.env);
+  steps.line(`nl ${VERSION} · cluster "${name}" · ${counted(count, "node")} · data in ${data}`);
+  world.err("\n");
 }
 
 function requireSameSize(known: LocalCluster | null, invocation: Invocation): void {

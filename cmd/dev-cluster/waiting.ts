@@ -132,7 +132,9 @@ export class Waiting {
     if (this.#ended.size === 0) return;
     throw nlFailure(
       "refused",
-      `${running} of ${all} nodes are running, but a quorum requires ${quorum}`,
+      all === 1
+        ? "the server is not running"
+        : `${running} of ${all} nodes are running, but a quorum requires ${quorum}`,
       "no data was lost; fix the errors above, then run nl up again",
     );
   }

@@ -1,6 +1,7 @@
 import type { Result } from "../../engine/lib/result.ts";
 import type { NlError } from "../../engine/model/error-code.ts";
 import { pauseText } from "../../engine/model/notes/pause-text.ts";
+import { readFallback } from "../../engine/task-host/drivers/driver-fallback.ts";
 import { counted } from "../../engine/ui/view/format.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { atBootCommand, bootDoubt, localBootState } from "../dev-cluster/at-boot/boot-state.ts";
@@ -19,10 +20,14 @@ export function findBoot(context: CommandContext): readonly Finding[] {
   return [warning("boot", detail, atBootCommand(context))];
 }
 
-/** A missing cluster is not a problem of the machine. `here`: nodes that can be started locally. */
+/**
+ * A missing cluster is not a problem of the machine. `here`: nodes that can be started locally.
+ * `isBrief` leaves out a single server's leadership, and what the checks of drivers have reported.
+ */
 export function findCluster(
   answer: Result<ReachedCluster, NlError>,
   here: readonly string[],
+  isBrief: boolean,
 ): readonly Finding[] {
   if (!answer.ok) {
     const { code, message, hint } = answer.error;
@@ -31,6 +36,9 @@ export function findCluster(
   }
   const { clusterName, leaderId, nodeId, peers, warnings, pause } = answer.value.status;
   const down = peers.filter(({ role }) => role === "down");
+  const ledBy = isBrief && peers.length === 1 ? "" : `, led by ${leaderId}`;
+  const isRepeated = (text: string): boolean =>
+    isBrief && here.includes(nodeId) && readFallback(text)?.kind === "sandbox";
   const leader =
     leaderId === ""
       ? warning(
@@ -38,13 +46,15 @@ export function findCluster(
           `"${clusterName}" has no leader: writes wait`,
           here.length > 0 ? "nl up" : "",
         )
-      : fine("cluster", `"${clusterName}", led by ${leaderId}, ${counted(peers.length, "server")}`);
+      : fine("cluster", `"${clusterName}"${ledBy}, ${counted(peers.length, "server")}`);
   return [
     leader,
     ...(pause ? [warning("cluster", pauseText(pause, Date.now()), "nl cluster resume")] : []),
     ...down.map((peer) =>
       warning("cluster", `${peer.nodeId} is down`, restartHint(peer.nodeId, here)),
     ),
-    ...warnings.map((text) => warning("cluster", `${nodeId}: ${text}`)),
+    ...warnings
+      .filter((text) => !isRepeated(text))
+      .map((text) => warning("cluster", `${nodeId}: ${text}`)),
   ];
 }

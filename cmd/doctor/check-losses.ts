@@ -2,7 +2,7 @@ import type { PeerStatus } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { hostOf } from "../../engine/lib/host-of.ts";
 import type { Losses, MachineLoss } from "../../engine/model/node/losses.ts";
-import { lossEffects, lossWarnings } from "../../engine/ui/view/loss-text.ts";
+import { lossEffects, lossWarnings, machinesAtRisk } from "../../engine/ui/view/loss-text.ts";
 import { type Finding, warning } from "./finding.ts";
 
 export const findLosses = (losses: Losses | null): readonly Finding[] =>
@@ -33,8 +33,9 @@ export function findAddresses(
   ];
 }
 
-/** One row for each machine, with a line for each effect of its loss. Empty for one machine. */
-export function lossTable({ machines }: Losses): string {
+/** One row for each machine, with a line for each effect of its loss. May be empty. */
+export function lossTable(losses: Losses): string {
+  const machines = machinesAtRisk(losses);
   if (machines.length === 0) return "";
   const rows = [
     { name: "MACHINE", effect: "IF IT IS LOST" },

@@ -109,7 +109,11 @@ async function checkMachine(context: CommandContext): Promise<number> {
         : ofMachine),
       ...(await Promise.all(joined.map((node) => findAgent(node, members)))),
       ...findMissingGroups(here.map((node) => node.directory)),
-      ...findCluster(cluster, localNodeIds(invocation, world)),
+      ...findCluster(
+        cluster,
+        localNodeIds(invocation, world),
+        outputFormat(invocation) === "table",
+      ),
       ...(cluster.ok ? await findRisks(cluster.value, losses, context) : []),
       findTimeZones(installedRules().version, cluster.ok ? cluster.value.status : null),
       findLocalZone(world.env["TZ"]),

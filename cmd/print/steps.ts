@@ -40,13 +40,18 @@ export class Steps {
     this.#world.err(`${wrapLine(INDENT + text, this.#columns, INDENT)}\n`);
   }
 
-  /** Shows `doing` until `work` finishes, then its result with a tick. Errors are rethrown. */
-  async step<T>(doing: string, work: () => Promise<T>, done: (value: T) => string): Promise<T> {
+  /** Shows `doing` until `work` finishes, then its result with a tick, unless that is null. Errors are rethrown. */
+  async step<T>(
+    doing: string,
+    work: () => Promise<T>,
+    done: (value: T) => string | null,
+  ): Promise<T> {
     this.#spin(doing);
     try {
       const value = await work();
       this.#settle();
-      this.line(`  ✓ ${done(value)}`);
+      const result = done(value);
+      if (result !== null) this.line(`  ✓ ${result}`);
       return value;
     } catch (error) {
       this.#settle();

@@ -100,6 +100,16 @@ describe.skipIf(isMissing("chromium"))("schedules in the dashboard", () => {
     expect(await accessibilityViolations(page, "Overview")).toEqual([]);
   });
 
+  test("with one server, the cluster's page does not mention consensus", async () => {
+    await page.getByRole("link", { name: "Cluster", exact: true }).click();
+    await page.getByRole("link", { name: "n1", exact: true }).waitFor();
+    const text = await page.locator("body").textContent();
+    await page.goBack();
+    await page.getByRole("region", { name: "Failed jobs" }).waitFor();
+
+    expect(text).not.toMatch(/leader|term \d|commit|Raft|voter|quorum/);
+  });
+
   test("a repaired failure is repaired in the list of failures, the chart and the history", async () => {
     const failed = page.getByRole("region", { name: "Failed jobs" });
     const chart = page.getByRole("figure").filter({ hasText: "Finished jobs" });

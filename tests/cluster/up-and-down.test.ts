@@ -37,13 +37,13 @@ describe("nl up and nl down", () => {
     expect(ids).toMatchObject({ code: 0, stdout: "", stderr: "" });
   });
 
-  test("a second up reports that all nodes are running and starts nothing", async () => {
+  test("a second up prints one line and starts nothing", async () => {
     const before = cluster.processes();
 
     const again = await cluster.up("--driver", "plain");
 
     expect(again.code).toBe(0);
-    expect(again.stderr).toContain("3 of 3 nodes are already up");
+    expect(again.stderr).toBe("Cluster is up.\n");
     expect(cluster.processes()).toEqual(before);
   });
 

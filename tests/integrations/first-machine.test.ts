@@ -30,7 +30,7 @@ test.skipIf(isMissing("root", "ip", "nft", "ssh", "sshd"))(
     await site.type("desk", "nl cluster recover --yes --dir ~/.local/share/nl/dev/n1");
     const { output } = await site.type("desk", "nl up");
 
-    expect(output).toContain("1 of 1 in sync");
+    expect(output).toContain("started n1  (pid ");
     for (const [name, text] of outputs) {
       const isReadable = async () =>
         (await site.attempt("desk", `nl logs ${name}`)).stdout === text;

@@ -51,7 +51,8 @@ export async function enableAtBoot(
   });
   units.remove(units.ids.filter((id) => method === "cron" || !ids.includes(id)));
   if (method === "systemd") await enableUnits(units, ids, steps);
-  else steps.line("  ✓ starts at boot: added an @reboot line to your crontab");
+  else if (before?.method !== "cron")
+    steps.line("  ✓ starts at boot: added an @reboot line to your crontab");
   warnOfTemporaryPaths([program, root], steps);
 }
 
@@ -67,10 +68,11 @@ export function disableAtBoot(units: NodeUnits, world: Pick<World, "err">): void
   const before = readBootFile(root);
   const removed = setCronLine(root, false, env);
   if (before?.method === "cron") orReject("change your crontab", removed);
+  const wasEnabled = before !== null || units.ids.length > 0;
   units.remove(units.ids);
   if (before?.hasEnabledLinger) releaseLingering(units.directory, env);
   rmSync(bootFilePath(root), { force: true });
-  world.err("the cluster no longer starts at boot\n");
+  if (wasEnabled) world.err("the cluster no longer starts at boot\n");
 }
 
 function checkCluster(units: NodeUnits, ids: readonly string[]): void {
@@ -136,9 +138,10 @@ async function enableUnits(
   ids: readonly string[],
   steps: Reporter,
 ): Promise<void> {
+  const isNew = ids.some((id) => !units.ids.includes(id));
   units.write(ids);
   orReject("enable the systemd units", units.run(["enable"], ids));
-  steps.line(`  ✓ starts at boot: ${units.statusCommand}`);
+  if (isNew) steps.line(`  ✓ starts at boot: ${units.statusCommand}`);
   // These would end with the login session.
   const outside = ids.flatMap((id) => {
     const pid = agentPid(units.root, id);

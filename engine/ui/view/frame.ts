@@ -22,7 +22,7 @@ import {
 } from "./line.ts";
 import { filterOf } from "./lists/list-filters.ts";
 import { type Model, whyActionsWait } from "./model.ts";
-import { hasPeers } from "./peer-rows.ts";
+import { hasPeers, isSingleServer } from "./peer-rows.ts";
 import { chosenSchedule } from "./schedule-selection.ts";
 import { alertText, firingText, lastRun } from "./schedule-text.ts";
 import { arrayScreen } from "./screens/array-screen.ts";
@@ -125,7 +125,7 @@ function header({ model, ui, size, now }: Scene): Line {
   const left: Line = [
     bold(` nl ${name}`),
     span(ui.isReadOnly ? " read-only   " : "   ", "muted"),
-    ...(status === null ? [] : leaderSpans(status.leaderId)),
+    ...(status === null || isSingleServer(status) ? [] : leaderSpans(status.leaderId)),
     span(
       status && hasPeers(status)
         ? `   term ${status.term}   commit ${formatCount(status.commitIndex)}`
@@ -340,6 +340,7 @@ function footer({ ui, size, model }: Scene): Line {
     ...(job && awaitsApproval(job) ? decisions : []),
     ...own.filter((one) => one.footer),
   ].filter(({ action }) => {
+    if (action === "transfer" && isSingleServer(model.status)) return false;
     const operation = OPERATIONS[action];
     if (operation === undefined) return true;
     const subject = operation.startsWith("Nodes.")

@@ -46,8 +46,10 @@ test("a schedule that needs one machine is listed without a warning", () => {
 
 test("a second machine causes a warning only if it has a server", () => {
   const desk = machine("desk", CRITICAL);
+  const worker = machine("box", { servers: [] });
 
-  expect(report([desk, machine("box", { servers: [] })])).toEqual([
+  expect(report([desk, worker])).toEqual([""]);
+  expect(report([{ ...desk, servers: ["n1", "n2", "n3"] }, worker])).toEqual([
     "the loss of any one machine except desk",
   ]);
   expect(report([desk, machine("box")])[1]).toMatch(/if desk is lost.*manual.*last writes/);

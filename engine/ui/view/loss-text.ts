@@ -34,8 +34,13 @@ export function lossEffects(machine: MachineLoss): readonly string[] {
   ];
 }
 
-/** Continues "survives": `the loss of any one machine; 2 schedules need desk`. Empty for one machine. */
-export function survivalText({ machines }: Losses): string {
+/** None for one machine or one server, whose user expects no failover. */
+export const machinesAtRisk = ({ machines }: Losses): readonly MachineLoss[] =>
+  machines.flatMap(({ servers }) => servers).length === 1 ? [] : machines;
+
+/** Continues "survives": `the loss of any one machine; 2 schedules need desk`. May be empty. */
+export function survivalText(losses: Losses): string {
+  const machines = machinesAtRisk(losses);
   if (machines.length === 0) return "";
   const up = machines.filter(({ down }) => !down);
   const critical = up.filter(({ quorumLost }) => quorumLost);

@@ -7,11 +7,15 @@ import type { Model } from "./model.ts";
 import { byStatus, type Listed } from "./node-order.ts";
 import { sharedMachinesText } from "./shared-machines.ts";
 
+type RecentEvent = NonNullable<ClusterStatus["recent"]>["events"][number];
+
 /** A row of the node table: the node's Raft status and its worker status. */
 export type PeerRow = Listed & {
   readonly peer: PeerStatus | null;
   readonly node: Node | null;
   readonly isLeader: boolean;
+  /** It is the cluster's only server. */
+  readonly isSingle: boolean;
 };
 
 /** Problems first, then servers, then workers. */
@@ -29,6 +33,7 @@ export function peerRows(model: Model): readonly PeerRow[] {
       status: peer?.role === "down" ? "down" : ofNode,
       isServer: peer !== null,
       isLeader: model.status?.leaderId === id,
+      isSingle: peer !== null && isSingleServer(model.status),
     };
   });
   return rows.sort(byStatus);
@@ -46,11 +51,12 @@ export function roundTripText(peer: PeerStatus | null): string {
   return heartbeat && heartbeat.count > 0 ? formatLatency(heartbeat.p50Micros) : "-";
 }
 
-export function peerRole({ peer, node, isLeader, status }: PeerRow): {
+export function peerRole({ peer, node, isLeader, isSingle, status }: PeerRow): {
   readonly glyph: string;
   readonly word: string;
   readonly tone: Tone;
 } {
+  if (isSingle) return { glyph: "●", word: "server", tone: "plain" };
   if (isLeader) return { glyph: "▲", word: "leader", tone: "accent" };
   if (status === "down") return { glyph: "✗", word: peer ? "server" : "worker", tone: "error" };
   if (peer?.role === "unknown") return { glyph: "?", word: "unknown", tone: "muted" };
@@ -92,8 +98,17 @@ export type Quorum = {
   readonly isAtRisk: boolean;
 };
 
-/** With a single server, the details of Raft tell a user nothing. */
+/** The details of Raft then mean nothing to a user, unless the server has failed to take the lead. */
+export const isSingleServer = (status: ClusterStatus | null): boolean =>
+  status?.peers.length === 1 && status.leaderId !== "";
+
 export const hasPeers = (status: ClusterStatus | null): boolean => (status?.peers.length ?? 0) > 1;
+
+/** Oldest first. A single server elects itself at each start, which is no news. */
+export const notableEvents = (
+  { status }: Pick<Model, "status">,
+  events: readonly RecentEvent[] = status?.recent?.events ?? [],
+) => events.filter(({ kind }) => kind !== "leader" || !isSingleServer(status));
 
 export function quorumOf(
   { peers }: Pick<ClusterStatus, "peers">,

@@ -18,7 +18,7 @@ import {
 } from "../line.ts";
 import { lossWarnings, survivalText } from "../loss-text.ts";
 import { nodeNotes } from "../node-notes.ts";
-import { hasPeers, quorumOf } from "../peer-rows.ts";
+import { hasPeers, notableEvents, quorumOf } from "../peer-rows.ts";
 import { BAR_LEGEND } from "../usage/usage-bar.ts";
 import { nodeTable } from "./node-table.ts";
 import { withPane } from "./side-pane.ts";
@@ -51,7 +51,7 @@ export function clusterScreen(scene: Scene, rows: number): readonly Line[] {
 }
 
 const eventLines = ({ model, now }: Scene, count: number): readonly Line[] =>
-  (model.status?.recent?.events ?? [])
+  notableEvents(model)
     .filter(({ at }) => now - at < EVENT_AGE_MILLIS_MAX)
     .toReversed()
     .slice(0, count)

@@ -10,6 +10,7 @@ import { wrapped } from "../logs/log-text.ts";
 import { nodeNotes } from "../node-notes.ts";
 import {
   diskText,
+  isSingleServer,
   type PeerRow,
   peerRole,
   peerRows,
@@ -61,7 +62,7 @@ function facts(row: PeerRow, scene: Scene): readonly Line[] {
     ...(node === null
       ? []
       : [diskLine(node, scene), loadLine(node, scene), ...machine(node, size.columns)]),
-    plainLine(raft, "muted"),
+    ...(isSingleServer(model.status) ? [] : [plainLine(raft, "muted")]),
   ];
 }
 

@@ -8,6 +8,7 @@ import { NO_MATCH } from "../lists/row-filters.ts";
 import { statusCounts } from "../node-order.ts";
 import {
   diskText,
+  isSingleServer,
   type PeerRow,
   peerRole,
   roundTripText,
@@ -23,6 +24,7 @@ type Column = {
   readonly title: string;
   readonly cells: number;
   readonly from: number;
+  readonly isOfPeers?: true;
   readonly text: (row: PeerRow) => string;
 };
 
@@ -52,10 +54,16 @@ const COLUMNS: readonly Column[] = [
     from: 72,
     text: ({ node }) => (node === null ? "-" : `${node.running + node.assigned}/${node.slots}`),
   },
-  { title: "LAG", cells: 8, from: 80, text: (row) => progress(row, "lag") },
-  { title: "RTT", cells: 8, from: 100, text: ({ peer }) => roundTripText(peer) },
-  { title: "MATCH", cells: 11, from: 165, text: (row) => progress(row, "matchIndex") },
-  { title: "SENT", cells: 6, from: 165, text: (row) => progress(row, "inflight") },
+  { title: "LAG", cells: 8, from: 80, isOfPeers: true, text: (row) => progress(row, "lag") },
+  { title: "RTT", cells: 8, from: 100, isOfPeers: true, text: ({ peer }) => roundTripText(peer) },
+  {
+    title: "MATCH",
+    cells: 11,
+    from: 165,
+    isOfPeers: true,
+    text: (row) => progress(row, "matchIndex"),
+  },
+  { title: "SENT", cells: 6, from: 165, isOfPeers: true, text: (row) => progress(row, "inflight") },
   { title: "WRITE", cells: 8, from: 165, text: ({ peer }) => diskText(peer) },
   { title: "VERSION", cells: 10, from: 180, text: ({ node }) => cleanLine(node?.version ?? "-") },
   {
@@ -76,7 +84,8 @@ const LAG_WARN = 1_000;
 /** A header and at most `rows` nodes, with their used and reserved CPU and memory. */
 export function nodeTable({ model, ui, size }: Scene, rows: number): readonly Line[] {
   const peers = listedNodes(ui, model);
-  const layout = tableLayout(size.columns, Math.max(0, ...peers.map(({ id }) => id.length)));
+  const longestId = Math.max(0, ...peers.map(({ id }) => id.length));
+  const layout = tableLayout(size.columns, longestId, isSingleServer(model.status));
   const chosen = selectedNode(ui, model);
   const at = peers.findIndex(({ id }) => id === chosen);
   const { from, to } = windowAround(at, { length: peers.length, maxRows: rows });
@@ -100,12 +109,12 @@ export function nodeTable({ model, ui, size }: Scene, rows: number): readonly Li
 }
 
 /** Long node names take the space of the last columns. */
-function tableLayout(width: number, longestId: number): Layout {
+function tableLayout(width: number, longestId: number, isSingle: boolean): Layout {
   const usual = width < HOST_FROM ? ID_CELLS_NARROW : ID_CELLS_WIDE;
   const idCells = Math.max(usual, Math.min(longestId + 1, Math.floor(width / 4)));
   const left = width - (idCells - usual);
   const hasAmounts = left >= AMOUNTS_FROM;
-  const columns = COLUMNS.filter(({ from }) => left >= from);
+  const columns = COLUMNS.filter(({ from, isOfPeers }) => left >= from && !(isOfPeers && isSingle));
   const fixed = [
     CURSOR + idCells + ROLE + STATUS + MARGIN,
     ...RESOURCES.map(({ numberCells }) => (hasAmounts ? 3 * numberCells + 2 : PERCENT) + 1),

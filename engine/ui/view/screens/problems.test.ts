@@ -46,7 +46,7 @@ test("only an alert about time counts as late, and the totals displace the legen
 test("a single server shows no quorum, term or index", () => {
   const text = draw(withStatus({ peers: sampleStatus().peers.slice(0, 1) }));
 
-  expect(text).not.toMatch(/can lose|term|commit/);
+  expect(text).not.toMatch(/can lose|term|commit|leader|LAG/);
 });
 
 test.each([

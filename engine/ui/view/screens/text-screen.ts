@@ -6,6 +6,7 @@ import { bold, type Line, plainLine, span, spread } from "../line.ts";
 import { NO_MATCH, rowMatches } from "../lists/row-filters.ts";
 import { foldLines } from "../logs/fold-lines.ts";
 import type { Model } from "../model.ts";
+import { notableEvents } from "../peer-rows.ts";
 import { runDate } from "../runs/run-text.ts";
 import { findJob, positionAfter } from "../selection.ts";
 import { CHROME_ROWS, type PageText, type UiState } from "../ui-state.ts";
@@ -90,7 +91,7 @@ function textRows(text: PageText | null, { ui: { filter }, size }: Scene): Omit<
 function eventsPage({ ui, model, size, now }: Scene): TextPage {
   const titles = `   ${fit("TIME (UTC)", TIME)}${fitRight("AGE", AGE)}  `;
   const width = size.columns - titles.length - 1;
-  const rows = (ui.events ?? model.status?.recent?.events ?? [])
+  const rows = notableEvents(model, ui.events ?? undefined)
     .filter(({ text, kind, nodeId }) => rowMatches(ui.filter, { name: text, origin: kind, nodeId }))
     .reverse()
     .flatMap((event) =>

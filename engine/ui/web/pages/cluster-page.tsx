@@ -2,7 +2,14 @@ import { useState } from "react";
 import { formatCount } from "../../view/format.ts";
 import type { Model } from "../../view/model.ts";
 import { statusCounts } from "../../view/node-order.ts";
-import { type PeerRow, peerRows, quorumOf, statusText, statusTone } from "../../view/peer-rows.ts";
+import {
+  hasPeers,
+  type PeerRow,
+  peerRows,
+  quorumOf,
+  statusText,
+  statusTone,
+} from "../../view/peer-rows.ts";
 import { Chart } from "../parts/chart.tsx";
 import { ClusterEvents } from "../parts/cluster-events.tsx";
 import { ClusterWarnings } from "../parts/cluster-warnings.tsx";
@@ -29,6 +36,7 @@ export function ClusterPage({ model, samples, version, now, onPrompt }: ClusterP
   const [filter, setFilter] = useState("");
   const losses = useLosses(model, now);
   const all = peerRows(model);
+  const isSingle = !hasPeers(model.status);
   const matching = all.filter((row) => isMatch(row, filter));
   const { rows, toggle } = useFirstRows(matching, NODES_LISTED, "nodes");
   return (
@@ -45,32 +53,40 @@ export function ClusterPage({ model, samples, version, now, onPrompt }: ClusterP
       </section>
       {losses && <MachineLosses losses={losses} />}
       <ClusterEvents model={model} now={now} />
-      <section aria-labelledby="cluster">
-        <h2 id="cluster">Membership</h2>
-        {all.length > 1 && <PeerTable rows={rows} onPrompt={onPrompt} />}
-        {toggle}
-        <LogLine model={model} />
-      </section>
-      <section className="charts" aria-label="Raft metrics since this page was opened">
-        <Chart
-          title={"Raft entries per second"}
-          unit={""}
-          at={samples.at}
-          version={version}
-          curves={[{ label: "committed", color: "accent", values: samples.commits }]}
-        />
-        <Chart
-          title={"Latency (p99)"}
-          unit={" ms"}
-          at={samples.at}
-          version={version}
-          curves={[
-            { label: "commit", color: "accent", values: samples.commitMillis },
-            { label: "log write", color: "warn", values: samples.writeMillis },
-          ]}
-        />
-      </section>
+      {all.length > 1 && (
+        <section aria-labelledby="cluster">
+          <h2 id="cluster">Membership</h2>
+          <PeerTable rows={rows} isSingle={isSingle} onPrompt={onPrompt} />
+          {toggle}
+          {!isSingle && <LogLine model={model} />}
+        </section>
+      )}
+      {!isSingle && <RaftCharts samples={samples} version={version} />}
     </>
+  );
+}
+
+function RaftCharts({ samples, version }: Pick<ClusterPageProps, "samples" | "version">) {
+  return (
+    <section className="charts" aria-label="Raft metrics since this page was opened">
+      <Chart
+        title={"Raft entries per second"}
+        unit={""}
+        at={samples.at}
+        version={version}
+        curves={[{ label: "committed", color: "accent", values: samples.commits }]}
+      />
+      <Chart
+        title={"Latency (p99)"}
+        unit={" ms"}
+        at={samples.at}
+        version={version}
+        curves={[
+          { label: "commit", color: "accent", values: samples.commitMillis },
+          { label: "log write", color: "warn", values: samples.writeMillis },
+        ]}
+      />
+    </section>
   );
 }
 

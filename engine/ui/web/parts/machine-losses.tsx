@@ -1,5 +1,5 @@
 import type { Losses } from "../../../model/node/losses.ts";
-import { lossEffects, survivalText } from "../../view/loss-text.ts";
+import { lossEffects, machinesAtRisk, survivalText } from "../../view/loss-text.ts";
 import { LOSSES_MILLIS, lossesKey } from "../../view/losses-key.ts";
 import type { Model } from "../../view/model.ts";
 import { nodeNames } from "../../view/node-order.ts";
@@ -17,9 +17,9 @@ export function useLosses(model: Model, now: number): Losses | null {
   return problem === null ? value : null;
 }
 
-/** What stops if each machine is lost. Renders nothing for one machine. */
+/** What stops if each machine is lost. Renders nothing for one machine or one server. */
 export function MachineLosses({ losses }: { readonly losses: Losses }) {
-  const { rows, toggle } = useFirstRows(losses.machines, MACHINES_LISTED, "machines");
+  const { rows, toggle } = useFirstRows(machinesAtRisk(losses), MACHINES_LISTED, "machines");
   if (rows.length === 0) return null;
   return (
     <section aria-labelledby="machines">

@@ -16,6 +16,8 @@ import { Link } from "./link.tsx";
 
 type PeerTableProps = {
   readonly rows: readonly PeerRow[];
+  /** A single server replicates nothing, so the columns for that are left out. */
+  readonly isSingle: boolean;
   readonly onPrompt: (question: Question) => void;
 };
 
@@ -33,14 +35,17 @@ const COLUMNS = {
 };
 
 /** The node table: each node's Raft role, replication progress and worker capacity. */
-export function PeerTable({ rows, onPrompt }: PeerTableProps) {
+export function PeerTable({ rows, isSingle, onPrompt }: PeerTableProps) {
+  const columns = Object.entries(COLUMNS).filter(
+    ([title]) => !isSingle || !["Lag", "RTT"].includes(title),
+  );
   return (
     <div className="wide card">
       <table className="peers">
         <caption className="hidden">Nodes</caption>
         <thead>
           <tr>
-            {Object.entries(COLUMNS).map(([title, kind]) => (
+            {columns.map(([title, kind]) => (
               <th key={title} scope="col" className={kind}>
                 {title === "" ? <span className="hidden">Actions</span> : title}
               </th>
@@ -49,7 +54,7 @@ export function PeerTable({ rows, onPrompt }: PeerTableProps) {
         </thead>
         <tbody>
           {rows.map((row) => (
-            <PeerLine key={row.id} row={row} onPrompt={onPrompt} />
+            <PeerLine key={row.id} row={row} isSingle={isSingle} onPrompt={onPrompt} />
           ))}
         </tbody>
       </table>
@@ -59,7 +64,7 @@ export function PeerTable({ rows, onPrompt }: PeerTableProps) {
 
 type PeerLineProps = { readonly row: PeerRow; readonly onPrompt: PeerTableProps["onPrompt"] };
 
-function PeerLine({ row, onPrompt }: PeerLineProps) {
+function PeerLine({ row, isSingle, onPrompt }: PeerLineProps & Pick<PeerTableProps, "isSingle">) {
   const { id, peer, node } = row;
   const role = peerRole(row);
   const isKnown = peer?.known === true && peer.matchIndex > 0;
@@ -75,8 +80,8 @@ function PeerLine({ row, onPrompt }: PeerLineProps) {
       </td>
       <td className={`tone-${statusTone(row)}`}>{statusText(row)}</td>
       <td className="slots">{node === null ? "-" : <Slots node={node} />}</td>
-      <td className="number few">{isKnown ? formatCount(peer.lag) : "-"}</td>
-      <td className="number few">{roundTripText(peer)}</td>
+      {!isSingle && <td className="number few">{isKnown ? formatCount(peer.lag) : "-"}</td>}
+      {!isSingle && <td className="number few">{roundTripText(peer)}</td>}
       <td className="muted spare">{node === null ? "" : machineText(node)}</td>
       <td className="muted spare">{node?.version ?? ""}</td>
       <td className="actions">

@@ -4,6 +4,7 @@ import { withoutPersonal } from "../../../model/node/personal-node.ts";
 import { pauseText } from "../../../model/notes/pause-text.ts";
 import { mayOffer } from "../../../model/users/may-offer.ts";
 import type { Model } from "../../view/model.ts";
+import { isSingleServer } from "../../view/peer-rows.ts";
 import { CurrentUser } from "../allowed.tsx";
 import { currentPath } from "../base-path.ts";
 import type { Route } from "../route.ts";
@@ -71,7 +72,9 @@ function Connection({ model: { connection, status } }: { readonly model: Model }
       return (
         <span className="connection">
           <span className="tone-live">● live</span> via {connection.nodeId}
-          <span className="more">{leader === "" ? ", no leader" : `, leader ${leader}`}</span>
+          {!isSingleServer(status) && (
+            <span className="more">{leader === "" ? ", no leader" : `, leader ${leader}`}</span>
+          )}
         </span>
       );
     }
