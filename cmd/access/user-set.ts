@@ -26,9 +26,7 @@ export const userSet = command({
       const warning = await unknownUserWarnings(client, [name]);
       const workers = await listWorkers(client, name);
       orFail(await client.setUser({ name, role }));
-      world.err(
-        `${name} has the role ${role}; tokens created with a lower role keep that role\n${warning}`,
-      );
+      world.err(`${name} has the role ${role}\n${warning}`);
       if (role === "viewer") reportRemovedWorkers(workers, world);
       else reportNewRole(workers, role, world);
       await reportStillStopped(client, name, world);

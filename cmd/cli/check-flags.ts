@@ -1,5 +1,5 @@
 import type { ArgsDef } from "citty";
-import { nearest } from "../../engine/lib/nearest.ts";
+import { nearest, onlyMisspelt } from "../../engine/lib/nearest.ts";
 import { isJobId } from "../../engine/model/ids.ts";
 import type { NlCommand } from "./command.ts";
 import { UsageError } from "./usage-error.ts";
@@ -165,7 +165,7 @@ function unknownFlag(
   const isTiny = written.length <= "--at".length;
   const completed = words.filter((word) => word.startsWith(written));
   const similar = isTiny || completed.length > 0 ? completed : words;
-  const guess = nearest(written, similar) ?? (isTiny ? null : (completed[0] ?? null));
+  const guess = nearestFlag(written, similar) ?? (isTiny ? null : (completed[0] ?? null));
   const hint =
     strict.takesCommand && !hasSeparator ? "flags of your command go after --" : "see --help";
   const instead = guess === null ? hint : `did you mean ${guess}?`;
@@ -173,3 +173,7 @@ function unknownFlag(
   const foreign = strict.foreign[isLong(written) ? written : written.slice(0, 2)];
   return new UsageError(`unknown flag ${written}`, strict.foreign[written] ?? foreign ?? instead);
 }
+
+/** Two edits also turn a name of three letters into an unrelated one: `--set` into `--at`. */
+const nearestFlag = (written: string, flags: readonly string[]): string | null =>
+  written.length <= "--set".length ? onlyMisspelt(written, flags) : nearest(written, flags);

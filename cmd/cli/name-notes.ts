@@ -16,11 +16,11 @@ export const unknownWarning = (noun: string, name: string, known: Known): string
     ? ""
     : `warning: the cluster knows no ${noun} ${name}${offerNearest(name, known)}\n`;
 
-/** For a command that may be meant to create the name. */
+/** For a command that may be meant to create the name. Only a likely typing error is reported. */
 export function newNameNote(noun: string, name: string, known: Known): string {
   if (known === null || known.includes(name)) return "";
   const offer = offerNearest(name, known);
-  return `${offer === "" ? "note" : "warning"}: ${noun} ${name} is new${offer}\n`;
+  return offer === "" ? "" : `warning: ${noun} ${name} is new${offer}\n`;
 }
 
 export async function knownUsers(client: Client): Promise<Known> {

@@ -1,6 +1,6 @@
 import type { Client, Comparison } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
-import { changeText, NO_CHANGES, UNRECORDED } from "../../engine/model/notes/change-text.ts";
+import { changeText } from "../../engine/model/notes/change-text.ts";
 import { formatAge } from "../../engine/ui/view/format.ts";
 import type { World } from "../cli/world.ts";
 
@@ -19,15 +19,13 @@ export async function fetchChanges(
   return [];
 }
 
-/** A paragraph for each failed job, after an empty line. */
+/** A paragraph for each failed job with changes, after an empty line. */
 export function printChanges(comparisons: readonly Comparison[], world: World): void {
   for (const { name, successId, successAt, changes } of comparisons) {
+    if (changes.length === 0) continue;
     const age = formatAge(Math.max(0, world.now() - successAt));
     const since = `since the last success of ${name} (${successId}, ${age} ago)`;
-    const lines =
-      changes.length === 0
-        ? [`${NO_CHANGES} ${since}`, UNRECORDED]
-        : [`changed ${since}:`, ...changes.map((change) => `- ${changeText(change)}`)];
+    const lines = [`changed ${since}:`, ...changes.map((change) => `- ${changeText(change)}`)];
     world.out(`\n${lines.map(cleanLine).join("\n")}\n`);
   }
 }

@@ -60,8 +60,7 @@ async function printJob(
   printData(data, [job?.id ?? ""], { invocation, world });
   const unlimited = data?.spec ? unlimitedFields(data.spec) : [];
   if (unlimited.length > 0 && isForPeople(outputFormat(invocation))) {
-    const rule = "a job with here has only the limits that you set";
-    world.err(`nl: ${rule}; these defaults are not enforced: ${unlimited.join(", ")}\n`);
+    world.err(`nl: these defaults do not apply to a job with here: ${unlimited.join(", ")}\n`);
   }
   return 0;
 }

@@ -37,7 +37,9 @@ test("nl inspect names the defaults that do not limit a job with here", async ()
   const plain = await repository.nl(["inspect", id.trim()]);
   const json = await repository.nl(["inspect", id.trim(), "-o", "json"]);
 
-  expect(plain.err).toContain("not enforced: cpuMillis, pids, timeoutMillis\n");
+  expect(plain.err).toBe(
+    "nl: these defaults do not apply to a job with here: cpuMillis, pids, timeoutMillis\n",
+  );
   expect([json.out, json.err]).toEqual([plain.out, ""]);
 });
 

@@ -333,7 +333,7 @@ test("an operator takes over a schedule, after a preview of the change of owner"
 test("a submitter learns which role can run another user's schedule", async () => {
   await olga("apply -", file("shared"));
 
-  expect((await sam("schedule run shared")).err).toMatch(/an operator can run.*"team: NAME"/);
+  expect((await sam("schedule run shared")).err).toMatch(/run it unless it has here.*"team: NAME"/);
 });
 
 test("a take-over needs the new owner's access to secrets and uploads", async () => {

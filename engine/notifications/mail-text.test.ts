@@ -68,10 +68,10 @@ test("a summary has the detail of an alert, which can be that files were deleted
   expect(text).toContain("etl 2026-12-24: alert (late): why\n");
 });
 
-test("a failure without changes does not suggest that its script is the same", () => {
+test("a failure without recorded changes has no line about changes", () => {
   const { text } = mail({ jobs: [step("a")], changesByJob: new Map([["a", []]]) });
 
-  expect(text).toMatch(/nothing that nl records has changed.*such as a script/);
+  expect(text).not.toContain("changed");
 });
 
 test("each failed step has its output", () => {

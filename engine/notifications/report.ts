@@ -1,5 +1,5 @@
 import { localDate, localTime } from "../lib/local-time.ts";
-import { type Change, changeText, NO_CHANGES, UNRECORDED } from "../model/notes/change-text.ts";
+import { type Change, changeText } from "../model/notes/change-text.ts";
 import { rejectionText } from "../model/notes/rejection-text.ts";
 import { REPLACED_TEXT, withVersions } from "../model/notes/run-changes.ts";
 import { topicOfAlert, topicOfJob } from "../model/notifications/topic.ts";
@@ -118,8 +118,7 @@ export const whyOf = (job: ReportedJob): string =>
   job.state === "cancelled" && job.flow?.timedOut ? ": the flow timed out" : causeOf(job);
 
 function changeLines(changes: readonly Change[] | undefined): readonly string[] {
-  if (changes === undefined) return [];
-  if (changes.length === 0) return [`${NO_CHANGES} since the last success; ${UNRECORDED}`];
+  if (changes === undefined || changes.length === 0) return [];
   return [`changed since the last success: ${changes.map(changeText).join(", ")}`];
 }
 

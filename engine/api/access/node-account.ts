@@ -143,7 +143,8 @@ function rejectForeignAccount(
   if (here === "" || authorOf(caller.principal) === principal) return null;
   const owner = principal.replace(/^user\//, "");
   const message = `${subject} runs as the Unix account of ${owner}: only ${owner} can start or enter it`;
-  return nlError("forbidden", message, "submit a copy under your own name");
+  const hint = `${owner} can let a team run and rerun a schedule with "team: NAME"; or submit a copy under your own name`;
+  return nlError("forbidden", message, hint);
 }
 
 /** Otherwise the author of a template would get the Unix account of every user who submits it. */

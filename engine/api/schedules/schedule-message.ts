@@ -10,6 +10,7 @@ import { type AlertRules, SCHEDULE_DEFAULTS } from "../../model/schedule.ts";
 import { optionsToWire } from "../../model/schedule-options.ts";
 import { hasTriggers, triggersToWire } from "../../model/triggers/triggers.ts";
 import { whenToWire } from "../../model/wire/schedule-message.ts";
+import { ownerRights } from "../../state/access/owner-rights.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { BACKFILL } from "../../state/schedules/backfill.ts";
 import { declaredTiming } from "../../state/schedules/needs-graph.ts";
@@ -35,7 +36,7 @@ export const scheduleMessage = (
   definition: definitionMessage(schedule, detail),
   principal: schedule.principal,
   updatedAt: schedule.updatedAt,
-  nextAt: undecidedInstant(schedule) ?? 0,
+  nextAt: ownerRights(view, schedule.principal).maySubmit ? (undecidedInstant(schedule) ?? 0) : 0,
   lastAt: schedule.lastAt,
   ...healthMessage(view, schedule.id, detail === "all"),
   history: scheduleHistory(view, schedule, { limit: LISTED_MAX, before: Number.POSITIVE_INFINITY }),

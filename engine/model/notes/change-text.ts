@@ -24,11 +24,6 @@ const NOUNS = {
 export type ChangeKind = keyof typeof NOUNS;
 export const CHANGE_KINDS: readonly string[] = Object.keys(NOUNS);
 
-export const NO_CHANGES = "nothing that nl records has changed";
-/** Without this, a reader would rule out the most likely cause. */
-export const UNRECORDED =
-  "it does not record the files that a job reads on its node, such as a script";
-
 /** `command`, `2 uploaded files: a.sh, b.sh` or `node: n1 → n2`. The names are not escaped. */
 export function changeText({ kind, count, names }: Change): string {
   const noun = (NOUNS as Readonly<Record<string, string>>)[kind] ?? kind;

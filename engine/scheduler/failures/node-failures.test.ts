@@ -7,6 +7,7 @@ import { OUTSIDE_SANDBOX } from "../../model/redacted.ts";
 import type { Attempt, Job } from "../../state/cluster-state.ts";
 import type { AttemptReport, CommandBody } from "../../state/command.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
 import { fractionOf } from "../../state/snapshot/record-hash.ts";
 import { job, node, reportOf, specWith, TestCluster } from "../../state/testing/test-cluster.ts";
 import { PLAN_LIMITS, plan } from "../plan.ts";
@@ -309,6 +310,17 @@ test("separate jobs that exit with an error on one node are only reported", () =
     isFailing: false,
     scopes: [],
   });
+});
+
+test("jobs that could run on no other node do not count against theirs", () => {
+  const world = new World(3, (_, { spec }) => (specOf(spec).name === "check" ? FAILS : WORKS));
+  world.submit(12);
+  world.submit(30, { name: "check", require: ["node=n1"] });
+
+  world.run();
+
+  expect(world.count(({ state }) => state === "failed")).toBe(30);
+  expect(world.report).toBeUndefined();
 });
 
 describe("a retry", () => {

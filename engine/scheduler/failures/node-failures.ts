@@ -111,7 +111,7 @@ export class NodeFailures {
     // A short task's first report is its exit.
     this.#onStart(attempt, job);
     const isFailure = end !== "exited" || exitCode !== 0;
-    if (programScope(job) === "") this.#recent.note(nodeId, isFailure, view.appliedAt);
+    if (programScope(job) === "") this.#onSeparateExit(job, nodeId, { isFailure, view });
     else if (!isFailure) this.#scopes.get(programScope(job))?.onSuccess(nodeId);
     else {
       const array = specOf(job.spec).name || programScope(job);
@@ -120,6 +120,16 @@ export class NodeFailures {
       const streaks = this.#open(job, programScope, view);
       streaks.onFailure(nodeId, { ...failure, evidence, isOfNode: false });
     }
+  }
+
+  /** The other nodes may never have run a job that is tied to some, so it compares nothing. */
+  #onSeparateExit(
+    job: Job,
+    nodeId: NodeId,
+    { isFailure, view }: { readonly isFailure: boolean; readonly view: ClusterView },
+  ): void {
+    const { here, require } = specOf(job.spec);
+    if (here === "" && require.length === 0) this.#recent.note(nodeId, isFailure, view.appliedAt);
   }
 
   /** Scopes cost nothing until a job fails. A new one learns from the attempts that are under way. */

@@ -14,7 +14,7 @@ export const SCHEDULE_REJECTIONS = {
     nlError(
       "forbidden",
       `schedule ${name} belongs to another user`,
-      "an operator can run, pause or remove it; other changes need its owner or an administrator; " +
+      "an operator can pause or remove it, and run it unless it has here; other changes need its owner or an administrator; " +
         'its owner can let a team run and pause it with "team: NAME"',
     ),
   "backfill-running": ({ name }: Named) =>

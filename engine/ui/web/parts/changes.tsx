@@ -1,4 +1,4 @@
-import { changeText, NO_CHANGES, UNRECORDED } from "../../../model/notes/change-text.ts";
+import { changeText } from "../../../model/notes/change-text.ts";
 import type { ChangesRecord } from "../../../records/history-schema.ts";
 import { relativeTime } from "../times.ts";
 import { useRequest } from "../use-request.ts";
@@ -9,26 +9,23 @@ type ChangesProps = {
   readonly now: number;
 };
 
-/** What differs between a failed job and its last success. Empty if it has none. */
+/** What differs between a failed job and its last success. Empty without a difference. */
 export function Changes({ job: { id, state }, now }: ChangesProps) {
   const path = state === "failed" ? `/v1/changes?job=${encodeURIComponent(id)}` : null;
   const [comparison] = useRequest<ChangesRecord>(path, "").value?.comparisons ?? [];
-  if (comparison === undefined) return null;
+  if (comparison === undefined || comparison.changes.length === 0) return null;
   const { name, successId, successAt, changes } = comparison;
   return (
     <section aria-label="Changes">
       <p>
         Since <Link to={{ view: "job", id: successId }}>the last success</Link> of {name},{" "}
-        {relativeTime(Date.parse(successAt), now)}
-        {changes.length === 0 ? `, ${NO_CHANGES}; ${UNRECORDED}.` : ", these have changed:"}
+        {relativeTime(Date.parse(successAt), now)}, these have changed:
       </p>
-      {changes.length > 0 && (
-        <ul>
-          {changes.map((change) => (
-            <li key={change.kind}>{changeText(change)}</li>
-          ))}
-        </ul>
-      )}
+      <ul>
+        {changes.map((change) => (
+          <li key={change.kind}>{changeText(change)}</li>
+        ))}
+      </ul>
     </section>
   );
 }
