@@ -3,11 +3,13 @@ import { basename, dirname, join, resolve } from "node:path";
 import { succeeds } from "../../engine/lib/result.ts";
 import { defaultSizeLimit } from "../../engine/model/blobs/store-limits.ts";
 import type { NodeConfig } from "../../engine/model/node/node-config.ts";
+import { STAYS_STOPPED } from "../../engine/model/node/node-warnings.ts";
 import { missingEnvironment } from "../../engine/model/node/runtime-environment.ts";
 import { bunLogger, type NodeLogger } from "../../engine/node/bun-platform.ts";
 import { isWorkerOnly, personalOwner } from "../../engine/node/known-servers.ts";
 import { LogCopy } from "../../engine/node/node-log.ts";
 import type { RunningNode } from "../../engine/node/server.ts";
+import { readSuperseded } from "../../engine/storage/small-files/recovery-files.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
@@ -94,8 +96,9 @@ async function runAgent(typed: Invocation, world: World): Promise<number> {
   for (const warning of warnings) logger.log("warn", warning);
   const ephemeral = given === null ? await ephemeralDirectory(world) : null;
   const directory = given ?? ephemeral?.nodeDirectory ?? "";
+  const serving = { directory, isEphemeral, config, reload, logger, logCopy, world };
   try {
-    return await serve({ directory, isEphemeral, config, reload, logger, logCopy, world });
+    return await (rejectSuperseded(serving) ?? serve(serving));
   } finally {
     await ephemeral?.remove();
   }
@@ -136,6 +139,12 @@ type Serving = {
   readonly logCopy: LogCopy;
   readonly world: World;
 };
+
+/** The exit code of a server that has yielded to its successor; null for any other node. */
+function rejectSuperseded(options: Serving): number | null {
+  const reason = readSuperseded(options.directory);
+  return reason === null ? null : reportFailure({ reason, error: null, isRejected: true }, options);
+}
 
 async function serve(options: Serving): Promise<number> {
   const { directory, isEphemeral, config, logger, world } = options;
@@ -193,6 +202,7 @@ async function stopIdleTaskHosts(directory: string): Promise<void> {
 }
 
 function reportFailure(end: Awaited<RunningNode["failed"]>, { logger, world }: Serving): number {
+  if (end.isRejected) logger.log("info", STAYS_STOPPED);
   logger.log("error", end.reason);
   world.err(`error: ${end.reason}\n`);
   if (end.isRejected) return EXIT_REJECTED;

@@ -145,8 +145,8 @@ function consequences(node: ExaminedNode, verdict: Verdict): string {
     `${unsure} entries not known to be committed would be treated as committed`,
     others.length === 0
       ? "no other members are recorded"
-      : "the other members would be excluded. If restarted, they would form a second cluster " +
-        "with the same name and run the same jobs; join them as new nodes instead: " +
+      : "the other members would be excluded. If they still run, or cannot reach this node, they " +
+        "form a second cluster with the same name and the same jobs; join them as new nodes: " +
         memberNames(others),
     "",
   ].join("\n");

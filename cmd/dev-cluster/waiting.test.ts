@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Client } from "../../engine/client/client.ts";
 import { failWith } from "../../engine/model/error-code.ts";
+import { STAYS_STOPPED } from "../../engine/model/node/node-warnings.ts";
 import { ClusterStatus } from "../../proto/gen/nl/v1/cluster.ts";
 import type { World } from "../cli/world.ts";
 import { agentFile, type LocalCluster, nodeDirectory, nodeLog } from "../data-root/cluster-file.ts";
@@ -35,6 +36,20 @@ test("an agent that exits during a check is reported with its error, not as a mi
   const leader = new Waiting(options, [{ node, logFrom: 0 }], client).leader();
 
   await expect(leader).rejects.toThrow("n1 did not start: cannot listen");
+});
+
+test("a node that the cluster rejects ends a call that hangs, and no restart is advised", async () => {
+  const node = { id: "n3", rpcPort: 1, httpPort: 2 };
+  const cluster: LocalCluster = { format: 1, name: "dev", clusterId: "c", nodes: [node] };
+  const world = { err: () => {}, interrupted: new AbortController().signal } as unknown as World;
+  const client = { getStatus: () => new Promise(() => {}) } as unknown as Client;
+  const options = { root, cluster, isNew: false, steps: new Steps(world), world };
+  mkdirSync(nodeDirectory(root, "n3"));
+  writeFileSync(nodeLog(root, "n3"), `${STAYS_STOPPED}\nerror: n4 rejects this node\n`);
+
+  const leader = new Waiting(options, [{ node, logFrom: 0 }], client).leader();
+
+  await expect(leader).rejects.toThrow("the cluster continues without this machine");
 });
 
 test("without a leader, the voters on other machines that the quorum needs are named", async () => {

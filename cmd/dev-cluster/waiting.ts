@@ -1,11 +1,12 @@
 import type { Client, ClusterStatus, Node } from "../../engine/client/client.ts";
-import { TASK_HOST_DISCONNECTED } from "../../engine/model/node/node-warnings.ts";
+import { STAYS_STOPPED, TASK_HOST_DISCONNECTED } from "../../engine/model/node/node-warnings.ts";
 import { hasVote } from "../../engine/model/node/peer-role.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import { type NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import { connectTo } from "../connection/connect.ts";
 import { clientDirectory, type LocalNode, localRpcAddress } from "../data-root/cluster-file.ts";
 import { agentPid, logSince } from "../data-root/node-process.ts";
+import { readBootFile } from "./at-boot/boot-file.ts";
 import type { BringUp } from "./bring-up.ts";
 import { missingQuorum } from "./missing-quorum.ts";
 import type { StartedNode } from "./start-nodes.ts";
@@ -20,6 +21,7 @@ export type Ready = {
 export const START_LIMIT_MILLIS = 60_000;
 const REQUEST_TIMEOUT_MILLIS = 2_000;
 const POLL_MILLIS = 25;
+const EXIT_POLL_MILLIS = 250;
 /** A node can serve without its task host. This long after the election, that is only a warning. */
 const HOST_TIMEOUT_MILLIS = 12_000;
 
@@ -30,6 +32,7 @@ export class Waiting {
   readonly #started: readonly StartedNode[];
   #ledSince = Number.POSITIVE_INFINITY;
   readonly #ended = new Set<string>();
+  #rejectedCount = 0;
   #voterCount: number | null = null;
   /** Voters that `nl up` does not start, which count as running. */
   #joined: readonly string[] = [];
@@ -96,13 +99,26 @@ export class Waiting {
   async #poll<T>(late: string, check: () => Promise<T | null>): Promise<T> {
     const deadline = performance.now() + START_LIMIT_MILLIS;
     for (;;) {
-      const answer = await check();
+      const answer = await this.#watchingNodes(check());
       if (this.options.world.interrupted.aborted) throw new Interrupted("");
       this.#checkExitedNodes();
       if (answer !== null) return answer;
       if (performance.now() > deadline) throw this.#tooSlow(late);
       await Bun.sleep(POLL_MILLIS);
     }
+  }
+
+  /** The client retries a call for its whole timeout if the node exits after accepting it. */
+  async #watchingNodes<T>(call: Promise<T>): Promise<T> {
+    const exited = Promise.withResolvers<never>();
+    const timer = setInterval(() => {
+      try {
+        this.#checkExitedNodes();
+      } catch (failure) {
+        exited.reject(failure);
+      }
+    }, EXIT_POLL_MILLIS);
+    return Promise.race([call, exited.promise]).finally(() => clearInterval(timer));
   }
 
   #checkExitedNodes(): void {
@@ -116,7 +132,9 @@ export class Waiting {
       // The count may have come from this node and include former members; get it again from a
       // running node.
       this.#voterCount = null;
-      const sentence = `${node.id} did not start: ${exitReason(logSince(root, node.id, logFrom))}`;
+      const lines = logSince(root, node.id, logFrom);
+      if (lines.some((line) => line.includes(STAYS_STOPPED))) this.#rejectedCount += 1;
+      const sentence = `${node.id} did not start: ${exitReason(lines)}`;
       if (only !== undefined) throw nlFailure("refused", sentence, SEE_STATUS);
       steps.reportFailure(sentence);
     }
@@ -130,6 +148,7 @@ export class Waiting {
       throw nlFailure("no_leader", sentence, "start the other nodes: nl up");
     }
     if (this.#ended.size === 0) return;
+    if (this.#rejectedCount === this.#ended.size) throw noLongerMembers(root);
     throw nlFailure(
       "refused",
       all === 1
@@ -163,5 +182,14 @@ export class Waiting {
     return nlFailure("no_leader", `${late} within ${limit} s`, SEE_STATUS);
   }
 }
+
+const noLongerMembers = (root: string): NlFailure =>
+  nlFailure(
+    "refused",
+    "the cluster continues without this machine",
+    readBootFile(root) === null
+      ? "to add it again, run on a server: nl cluster add --server HOST"
+      : "to stop starting its nodes at boot: nl up --no-at-boot",
+  );
 
 const SEE_STATUS = "see: nl status";

@@ -168,6 +168,9 @@ export const UNDO_PAUSE_LEVEL = 12;
 /** From this level on, a schedule can accept warnings. */
 export const ACCEPT_LEVEL = 12;
 
+/** From this level on, a node alert reports another copy of the cluster. */
+export const DIVERGED_ALERT_LEVEL = 12;
+
 /** Clients up to this level do not send theirs. */
 export const DEFAULT_CLIENT_LEVEL = 8;
 

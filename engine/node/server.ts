@@ -1,5 +1,4 @@
 import { availableParallelism } from "node:os";
-import { join } from "node:path";
 import { registerCompat } from "../api/compat/grpc.ts";
 import { registerApi } from "../api/grpc/register-api.ts";
 import { callOwnApi, createControlLink } from "../api/nodes/control-link.ts";
@@ -29,25 +28,20 @@ import type { ResultReader } from "../platform/result-reader.ts";
 import type { SnapshotStore } from "../platform/snapshot-store.ts";
 import type { TaskAccess } from "../platform/task-access.ts";
 import type { TaskHost } from "../platform/task-host.ts";
-import { recordedRaft } from "../raft/recorded-raft.ts";
-import type { RecordKeeper } from "../raft/recording.ts";
-import { createReplica } from "../replica/create-replica.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { TlsIdentity } from "../security/certificates/certificate-files.ts";
 import type { HeldCertificates } from "../security/certificates/held-certificates.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
 import { neededUploads } from "../state/uploads/pinned-uploads.ts";
 import { archiveHashes } from "../state/uploads/upload-list.ts";
-import { LastInputs } from "../storage/recording/last-inputs.ts";
-import { RecordingFile } from "../storage/recording/recording-file.ts";
 import { sleepFile } from "../storage/small-files/sleep-file.ts";
 import { localTasks } from "../task-host/lease/local-tasks.ts";
 import { machineLabels } from "../task-host/lease/machine-labels.ts";
 import type { Metrics } from "../telemetry/metrics.ts";
 import type { GrpcServer } from "../transport/grpc/grpc-server.ts";
-import { TlsSnapshotLink } from "../transport/snapshots/tls-snapshot-link.ts";
-import { TlsTransport } from "../transport/tls-transport.ts";
+import type { TlsTransport } from "../transport/tls-transport.ts";
 import { bunClock, bunRandom, bunTimers } from "./bun-platform.ts";
+import { consensus, type Platform, reportingDiverged } from "./consensus.ts";
 import { executorSettings, machineLoad } from "./executor-config.ts";
 import { keptMillis, leaderSettings } from "./leader-settings.ts";
 import { Listeners } from "./listeners.ts";
@@ -102,10 +96,6 @@ export type RunningNode = {
   readonly failed: Promise<NodeFailure>;
 };
 
-/** Limit on the records read in one slice of a snapshot, in addition to the time limit. */
-const SNAPSHOT_SLICE_RECORDS = 4_096;
-const PROPOSALS_MAX = 256;
-const COMMIT_WAIT_MILLIS = 5_000;
 const DRAIN_CALLS_MILLIS = 1_000;
 
 export async function startNode(given: NodeParts): Promise<Result<RunningNode, NlError>> {
@@ -114,8 +104,8 @@ export async function startNode(given: NodeParts): Promise<Result<RunningNode, N
   await tls.coverHosts();
   const parts = { ...given, tls };
   const { identity, logger } = parts;
-  const { replica, ...peers } = consensus(parts, platform);
   const failed = Promise.withResolvers<NodeFailure>();
+  const { replica, succession, ...peers } = consensus(parts, platform, failed.resolve);
   replica.listen({
     onStopped: (reason, error, isRejected) => failed.resolve({ reason, error, isRejected }),
   });
@@ -123,6 +113,7 @@ export async function startNode(given: NodeParts): Promise<Result<RunningNode, N
   const audit = startAudit({ directory: parts.directory, replica, ...platform, logger });
   const started = await new Promise<Result<void, StorageError>>((done) => replica.start(done));
   if (!started.ok) {
+    succession.stop();
     await new Promise<void>((done) => parts.logStore.close(() => done()));
     return err(storageStartError(started.error));
   }
@@ -142,6 +133,7 @@ export async function startNode(given: NodeParts): Promise<Result<RunningNode, N
   const endpoint = listeningEndpoint(parts.rpcAddress, parts.config);
   const listening = await server.listen(endpoint);
   if (!listening.ok) {
+    succession.stop();
     await new Promise<void>((done) => replica.stop({ handOver: false }, done));
     return err(listenError(endpoint, listening.error.kind));
   }
@@ -157,7 +149,8 @@ export async function startNode(given: NodeParts): Promise<Result<RunningNode, N
     store.keeper.syncSoon();
   });
   const { clock } = platform;
-  const link = createControlLink(callOwnApi({ api, nodeId: identity.nodeId, clock }));
+  const own = createControlLink(callOwnApi({ api, nodeId: identity.nodeId, clock }));
+  const link = reportingDiverged(own, peers.transport);
   const counted = { text: () => metrics.text(), onIdentified: metrics.calls.onIdentified };
   await listeners.open({ api, metrics: counted, onBug: onBugOf(logger), onDenied });
   const onOutvoted = () => failed.resolve({ reason: OUTVOTED, error: null });
@@ -169,6 +162,7 @@ export async function startNode(given: NodeParts): Promise<Result<RunningNode, N
   return ok({
     failed: failed.promise,
     async stop() {
+      succession.stop();
       executor.stop();
       store.stop();
       objects.stop();
@@ -186,68 +180,6 @@ export async function startNode(given: NodeParts): Promise<Result<RunningNode, N
     },
   });
 }
-
-/** One Raft node: its log, its links to the peers, and the loop that drives it. */
-function consensus(parts: NodeParts, platform: Platform) {
-  const { identity, tls, logger, config, logStore, snapshots } = parts;
-  const transport = new TlsTransport({
-    clusterId: identity.clusterId,
-    self: { ...identity, address: parts.rpcAddress },
-    membersAt: config.membersAt,
-    tls,
-    logger,
-    ...platform,
-  });
-  const keepers = recordKeepers(parts);
-  const snapshotLink = snapshotLinkOf(parts, { ...platform, handshake: transport });
-  const replica = createReplica({
-    ...identity,
-    createRaft: (config, boot) => recordedRaft(config, boot, keepers),
-    tickMillis: config.tickMillis,
-    electionTicks: config.electionTicksMin,
-    heartbeatTicks: config.heartbeatTicks,
-    campaigns: config.campaigns,
-    maxWaitingProposals: PROPOSALS_MAX,
-    commitWaitMillis: COMMIT_WAIT_MILLIS,
-    snapshots: { ...config.snapshots, recordsPerSlice: SNAPSHOT_SLICE_RECORDS },
-    platform: { ...platform, logStore, snapshots, snapshotLink, transport, logger },
-  });
-  return { replica, transport, snapshotLink };
-}
-
-function snapshotLinkOf(
-  { identity, tls, logger, snapshots }: NodeParts,
-  { clock, timers, handshake }: Platform & { readonly handshake: TlsTransport },
-): TlsSnapshotLink {
-  const { clusterId } = identity;
-  const store = snapshots;
-  return new TlsSnapshotLink({ clusterId, handshake, tls, store, timers, clock, logger });
-}
-
-const LAST_INPUTS_FILE = "broken.nlrec";
-
-/** Always records the latest inputs in memory, and all inputs to a file if requested. */
-function recordKeepers({ directory, config, version, logger }: NodeParts): RecordKeeper[] {
-  const lastInputs = new LastInputs({
-    path: join(directory, LAST_INPUTS_FILE),
-    version,
-    onBroken: (dump) =>
-      "path" in dump
-        ? logger.log("error", `internal error; replay with: bun run replay ${dump.path}`)
-        : logger.log("error", dump.reason),
-  });
-  if (config.record === null) return [lastInputs];
-  const { path, maxBytes } = config.record;
-  logger.log("info", "recording every input of the Raft core", { path, maxBytes });
-  const onFailed = (reason: string) => logger.log("error", reason);
-  return [lastInputs, new RecordingFile({ path, maxBytes, version, onFailed })];
-}
-
-type Platform = {
-  readonly clock: ReturnType<typeof bunClock>;
-  readonly timers: ReturnType<typeof bunTimers>;
-  readonly random: ReturnType<typeof bunRandom>;
-};
 
 type Serving = {
   readonly parts: NodeParts & { readonly tls: HeldCertificates };

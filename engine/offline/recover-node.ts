@@ -24,6 +24,7 @@ import { NODE } from "../state/nodes/node.ts";
 import { INDEXES_SKIPPED } from "../state/snapshot/restored-index.ts";
 import { encodeState } from "../state/snapshot/state-walk.ts";
 import { nodeFiles } from "../storage/node-files.ts";
+import { addRecovery, unmarkSuperseded } from "../storage/small-files/recovery-files.ts";
 import { digestOf, writeSnapshotFile } from "../storage/snapshots/snapshot-bytes.ts";
 import { attempt } from "../storage/storage-exception.ts";
 import type { StoppedNode } from "./stopped-node.ts";
@@ -44,16 +45,22 @@ const LEAVE: ConfChange = { changes: [], transition: "auto", context: new Uint8A
  *
  * The data gets the store ID `storeId`, so if the other members are still alive, neither side
  * accepts the other. The log index jumps far beyond theirs, and so do the fencing tokens.
+ * The former ID is kept, so that members that were down yield to this node (ADR-0136).
  */
 export function recoverNode(
   node: StoppedNode,
   now: UnixMillis,
   storeId: string,
 ): Result<Recovered, StorageError> {
-  const { log, boot, self } = node;
+  const { log, boot, self, directory } = node;
+  const formerStoreId = node.state.nodes.get(self.nodeId)?.storeId;
   node.state.skipTo((boot.lastIndex + INDEXES_SKIPPED) as Index);
   const snapshot = writeSnapshot(node, storeId);
   if (!snapshot.ok) return snapshot;
+  const noted = attempt(`writing to ${directory}`, () => {
+    if (formerStoreId !== undefined) addRecovery(directory, { formerStoreId, atMillis: now });
+  });
+  if (!noted.ok) return noted;
   const term = following(boot.hardState?.term ?? node.snapshot.term);
   const entries = recoveryEntries(node, term, now);
   const firstIndex = following(snapshot.value.index);
@@ -67,7 +74,11 @@ export function recoverNode(
     isRepair: true,
   };
   const written = log.writeAsStore(storeId, [job]);
-  return written.ok ? { ok: true, value: { term, firstIndex, lastIndex } } : written;
+  if (!written.ok) return written;
+  return attempt(`writing to ${directory}`, () => {
+    unmarkSuperseded(directory);
+    return { term, firstIndex, lastIndex };
+  });
 }
 
 /**

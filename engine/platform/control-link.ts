@@ -17,6 +17,8 @@ export type Heartbeat = {
   readonly version: string;
   /** The index of the newest lease without an exemption that the task hosts have applied. */
   readonly leaseBoundIndex?: number;
+  /** Set while this server is in contact with another copy of the cluster. */
+  readonly divergedWarning?: string | undefined;
 };
 
 export type HeartbeatAnswer = {

@@ -10,6 +10,9 @@ export type PeerAddress = {
   readonly address: string;
 };
 
+/** A member, with its former store ID, that reports its recovery `ageMillis` ago. */
+export type Successor = PeerAddress & { readonly ageMillis: number };
+
 export type TransportEvent =
   /** `clockAt`: the sender's wall clock when it sent the message; 0 = not reported. */
   | { readonly kind: "message"; readonly message: Message; readonly clockAt: UnixMillis }

@@ -224,11 +224,13 @@ export class Loop {
     this.#announceLeading();
     this.proposals.announceCapacity();
     if (this.machine.waitingCount > 0 && this.stopped === "") this.wake();
+    this.#electionTrigger.onApplied(this.machine.appliedIndex);
     this.#ticker.sleep(this.#isWaitedFor() ? 0 : this.raft.quietTicks());
   }
 
   /** Pending timeouts are counted in ticks. */
   #isWaitedFor(): boolean {
+    if (this.#electionTrigger.isHeld) return true;
     const pendingCount = this.waiters.size + this.transfers.size + this.membership.unansweredCount;
     return pendingCount > 0 || this.reads.needsTicks(this.role.role === "leader");
   }
@@ -288,7 +290,7 @@ export class Loop {
   }
 
   #tick(): void {
-    this.raft.tick();
+    if (!this.#electionTrigger.isHeld) this.raft.tick();
     const now = this.nowMillis();
     this.waiters.expire(now);
     this.transfers.expire(now);

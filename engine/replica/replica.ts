@@ -42,6 +42,8 @@ export type ReplicaOptions = {
    * If false, the node leads only after a transfer, or briefly so that another node can take over.
    */
   readonly campaigns?: boolean;
+  /** A starting node does not campaign until this is true, or until it has had a leader. */
+  readonly mayCampaign?: () => boolean;
   /** Proposals waiting to enter the log; drained every turn. */
   readonly maxWaitingProposals: number;
   /** After this timeout a proposal is answered `indefinite`: it may still commit. */

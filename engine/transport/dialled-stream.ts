@@ -2,7 +2,7 @@ import type { SecureContext } from "node:tls";
 import type { Timers } from "../platform/timers.ts";
 import type { PeerAddress } from "../platform/transport.ts";
 import { dialPeer } from "./dial-peer.ts";
-import { decodeFrame, encodeHello, type Hello } from "./frame-codec.ts";
+import { decodeFrame, encodeHello, type Hello, type Rejection } from "./frame-codec.ts";
 import { FrameSocket, PING, RAFT_PROTOCOL } from "./frame-socket.ts";
 
 /** From the first SYN to the peer's hello. */
@@ -16,7 +16,7 @@ export type StreamEnd =
   | { readonly kind: "refused" }
   | { readonly kind: "failed"; readonly detail: string }
   /** One of the two has other data than the other expects. */
-  | { readonly kind: "wrong-store"; readonly detail: string }
+  | (Rejection & { readonly kind: "wrong-store" })
   /** The peer reports that this node is no longer a member. */
   | { readonly kind: "removed"; readonly detail: string };
 
@@ -90,9 +90,10 @@ export class DialledStream {
     }
     const frame = decodeFrame(bytes);
     if (frame.ok && frame.value.kind === "rejection") {
-      const { kind, detail } = frame.value.rejection;
-      const isAboutMembers = kind === "removed" || kind === "wrong-store";
-      this.#end({ kind: isAboutMembers ? kind : "failed", detail: `${kind}: ${detail}` });
+      const { kind, recoveryAgeMillis } = frame.value.rejection;
+      const detail = `${kind}: ${frame.value.rejection.detail}`;
+      if (kind === "wrong-store") this.#end({ kind, detail, recoveryAgeMillis });
+      else this.#end({ kind: kind === "removed" ? kind : "failed", detail });
       return;
     }
     if (!frame.ok || frame.value.kind !== "hello" || this.#hasHello) {

@@ -3,14 +3,14 @@ import { divergedWarning } from "../model/node/node-warnings.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { PeerAddress } from "../platform/transport.ts";
 
-/** A running server redials at least once a second. */
-const REMEMBERED_MILLIS = 15_000;
+/** A running server redials at least once a second. One that yields must not cause an alert. */
+const REMEMBERED_MILLIS = 5_000;
 /** Further servers are not named. */
 const SERVERS_MAX = 16;
 
 /**
  * The running servers that have this cluster's certificates, but another history. A recovery or a
- * restore leaves such servers behind. Neither side knows which should stop (ADR-0015), so both warn.
+ * restore leaves such servers behind. Unless one side yields (ADR-0136), both warn.
  */
 export class DivergedServers {
   readonly #clock: Clock;

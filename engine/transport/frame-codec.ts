@@ -28,7 +28,12 @@ export type Hello = {
 };
 
 /** Why a connection is rejected: a `HandshakeError` kind, or the protocol rule that it violated. */
-export type Rejection = { readonly kind: string; readonly detail: string };
+export type Rejection = {
+  readonly kind: string;
+  readonly detail: string;
+  /** Set if the caller expects the store ID that this node had before a recovery. */
+  readonly recoveryAgeMillis?: number | undefined;
+};
 
 export type Frame =
   | { readonly kind: "hello"; readonly hello: Hello }
@@ -73,10 +78,10 @@ export function decodeFrame(bytes: Uint8Array): Result<Frame, FrameError> {
     return hello.ok ? ok({ kind: "hello", hello: hello.value }) : hello;
   }
   if (kind.$case === "refusal") {
-    const { kind: why, detail } = kind.value;
+    const { kind: why, detail, recoveryAgeMillis } = kind.value;
     if (!TEXT.test(why) || !SENTENCE.test(detail))
       return reject("malformed", "a malformed rejection");
-    return ok({ kind: "rejection", rejection: { kind: why, detail } });
+    return ok({ kind: "rejection", rejection: { kind: why, detail, recoveryAgeMillis } });
   }
   if (kind.value.messages.length > FRAME_MESSAGES_MAX) {
     return reject("too-many", `${kind.value.messages.length} messages in one frame`);

@@ -25,6 +25,7 @@ export type HandshakeError = {
     | "stale-life"
     | "not-ready";
   readonly detail: string;
+  readonly recoveryAgeMillis?: number;
 };
 
 /** The handshake between two node processes, shared by all kinds of stream. */

@@ -3,7 +3,7 @@ import type { Clock } from "../platform/clock.ts";
 import type { Logger } from "../platform/logger.ts";
 import type { Random } from "../platform/random.ts";
 import type { Timers } from "../platform/timers.ts";
-import type { PeerAddress, TransportEvent } from "../platform/transport.ts";
+import type { PeerAddress, Successor, TransportEvent } from "../platform/transport.ts";
 import type { Message } from "../raft/types.ts";
 import type { AcceptedStream } from "./accepted-stream.ts";
 import { DialledStream, type StreamEnd } from "./dialled-stream.ts";
@@ -27,6 +27,7 @@ export type LinkWorld = {
   readonly logger: Logger;
   readonly membersAt: readonly string[];
   readonly diverged: DivergedServers;
+  readonly onSuccessor: (successor: Successor) => void;
   readonly emit: (event: TransportEvent) => void;
 };
 
@@ -47,6 +48,7 @@ export class PeerLink {
   /** The dial in progress, or the open stream. */
   #dialled: DialledStream | null = null;
   #canSend = false;
+  #isTried = false;
   #accepted: AcceptedStream | null = null;
   /** The `life` seen most recently, and its value when the last dial began. */
   #life: number | null = null;
@@ -78,6 +80,11 @@ export class PeerLink {
 
   get canSend(): boolean {
     return this.#canSend;
+  }
+
+  /** A dial of the peer's current address has been answered, or has failed. */
+  get isTried(): boolean {
+    return this.#isTried || this.#canSend;
   }
 
   /** Some stream, to or from the peer, is open. */
@@ -154,6 +161,7 @@ export class PeerLink {
     // Do not wait for a dial to an address that the peer has left.
     this.#dialled?.close();
     this.#dialled = null;
+    this.#isTried = false;
     this.#redials = 0;
     this.#redialLater();
   }
@@ -221,13 +229,17 @@ export class PeerLink {
 
   #onDialledEnd(end: StreamEnd): void {
     this.#dialled = null;
+    this.#isTried = true;
     this.#cancelSettled();
     this.#change(() => {
       this.#canSend = false;
     });
     if (end.kind !== "refused") this.#noteFailure(end.detail);
     if (end.kind === "wrong-store") {
-      this.#world.diverged.note({ nodeId: this.peer.nodeId, address: this.#dialAddress });
+      const peer = { ...this.peer, address: this.#dialAddress };
+      this.#world.diverged.note(peer);
+      const ageMillis = end.recoveryAgeMillis;
+      if (ageMillis !== undefined) this.#world.onSuccessor({ ...peer, ageMillis });
     }
     if (end.kind === "removed") {
       this.#world.emit({ kind: "removed-by", peer: this.peer.peerId, detail: end.detail });

@@ -5,7 +5,7 @@ import type { Clock } from "../platform/clock.ts";
 import type { Logger } from "../platform/logger.ts";
 import type { Random } from "../platform/random.ts";
 import type { Timers } from "../platform/timers.ts";
-import type { PeerAddress, Transport, TransportEvent } from "../platform/transport.ts";
+import type { PeerAddress, Successor, Transport, TransportEvent } from "../platform/transport.ts";
 import type { Message } from "../raft/types.ts";
 import type { TlsIdentity } from "../security/certificates/certificate-files.ts";
 import type { Principal } from "../security/identity.ts";
@@ -35,6 +35,10 @@ export type TlsTransportOptions = {
   readonly self: PeerAddress;
   /** Fallback addresses for peers that are not at their listed address; all may have moved. */
   readonly membersAt: readonly string[];
+  /** When this node's recovery replaced the given store ID; undefined if none did. */
+  readonly recoveredAt?: (formerStoreId: string) => number | undefined;
+  /** Only for a member that this node has dialled, and whose certificate TLS has verified. */
+  readonly onSuccessor?: (successor: Successor) => void;
   readonly tls: TlsIdentity;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -70,6 +74,7 @@ export class TlsTransport implements Transport, Handshake {
       logger,
       membersAt: membersAt.filter((address) => address !== self.address),
       diverged: new DivergedServers(clock),
+      onSuccessor: (successor) => options.onSuccessor?.(successor),
       emit: (event) => this.#onEvent?.(event),
     };
   }
@@ -86,6 +91,11 @@ export class TlsTransport implements Transport, Handshake {
   /** The names of the peers to which no stream is open. */
   unreachable(): string[] {
     return [...this.#links.values()].filter((link) => !link.canSend).map(({ peer }) => peer.nodeId);
+  }
+
+  /** Whether every peer has had its chance to report a recovery. A dial takes at most 3 s. */
+  hasTriedAll(): boolean {
+    return [...this.#links.values()].every((link) => link.isTried);
   }
 
   start(onEvent: (event: TransportEvent) => void): void {
@@ -178,12 +188,20 @@ export class TlsTransport implements Transport, Handshake {
       this.#world.diverged.note({ nodeId: principal.nodeId, address: hello.address });
     }
     const peer = checkHello(hello, principal, this.#membership());
-    if (!peer.ok) return peer;
+    if (!peer.ok) return err(this.#withRecovery(peer.error, hello));
     if (this.#onEvent === null) return err({ kind: "not-ready", detail: "this node is stopped" });
     const link = this.#link(peer.value);
     if (link === null) return err({ kind: "not-ready", detail: "too many unknown peers" });
     if (link.accept(stream, hello)) return ok(link);
     return err({ kind: "stale-life", detail: "this process has been replaced by a newer one" });
+  }
+
+  #withRecovery(error: HandshakeError, { toStoreId }: Hello): HandshakeError {
+    const { recoveredAt, self, clock } = this.#options;
+    // An interrupted recovery has recorded the store ID that this node still has.
+    const atMillis = toStoreId === self.storeId ? undefined : recoveredAt?.(toStoreId);
+    if (atMillis === undefined || atMillis > clock.now()) return error;
+    return { ...error, recoveryAgeMillis: Math.round(clock.now() - atMillis) };
   }
 
   /** Gets or creates the link to a peer; null when there are too many unknown peers. */

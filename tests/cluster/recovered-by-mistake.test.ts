@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { renameSync } from "node:fs";
+import { renameSync, rmSync } from "node:fs";
 import { nodeDirectory } from "../../cmd/data-root/cluster-file.ts";
 import type { NodeId, PeerId, UnixMillis } from "../../engine/model/ids.ts";
 import { recoverNode } from "../../engine/offline/recover-node.ts";
@@ -12,7 +12,10 @@ import { LocalCluster } from "./harness/local-cluster.ts";
 import { isAlive } from "./harness/processes.ts";
 import { until } from "./harness/until.ts";
 
-/** A node is recovered alone, but the others were not lost and return at their old addresses. */
+/**
+ * A node is recovered alone, but the others were not lost and return at their old addresses.
+ * Like one that 1.4.0 has recovered, it has no record of the recovery, so they do not yield.
+ */
 
 const HTTP_OFFSET = 10;
 /** More terms than the other nodes' elections use in this test. */
@@ -45,6 +48,7 @@ beforeAll(async () => {
     code: 0,
   });
   for (let count = 0; count < RECOVERIES; count++) recoverAgain(directory, `again-${count}`);
+  rmSync(`${directory}/recoveries`);
   for (const id of others) {
     renameSync(lab.path(`${id}-moved`), nodeDirectory(cluster.root, id));
   }

@@ -25,6 +25,7 @@ export const heartbeat: Handler<"heartbeat"> = (context, caller, request) => {
     stateMark: { index: request.stateIndex as Index, hash: request.stateHash },
     version: request.version,
     leaseBoundIndex: request.leaseBoundIndex,
+    divergedWarning: request.divergedWarning,
   };
   return new Promise((resolve) =>
     context.duties.heartbeat(beat, (done) =>

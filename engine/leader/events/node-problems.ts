@@ -5,7 +5,14 @@ import { isUp, type StatusWithCause } from "../../model/node/node-status.ts";
 import type { NodeContact } from "../../platform/leader-calls.ts";
 import type { ClockAgreement } from "../../replica/log-time.ts";
 
-export const ALERT_KINDS = ["down", "failing", "low_disk", "clock", "clocks_disagree"] as const;
+export const ALERT_KINDS = [
+  "down",
+  "failing",
+  "low_disk",
+  "clock",
+  "clocks_disagree",
+  "diverged",
+] as const;
 
 /** For each kind of alert: the problem in words, empty if there is none, or absent if unknown. */
 export type NodeProblems = Partial<Record<(typeof ALERT_KINDS)[number], string>>;

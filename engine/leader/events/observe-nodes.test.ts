@@ -1,5 +1,9 @@
 import { expect, test } from "bun:test";
-import { CLOCK_ALERTS_LEVEL, EVENTS_LEVEL } from "../../model/feature-level.ts";
+import {
+  CLOCK_ALERTS_LEVEL,
+  DIVERGED_ALERT_LEVEL,
+  EVENTS_LEVEL,
+} from "../../model/feature-level.ts";
 import type { Index, NodeId } from "../../model/ids.ts";
 import type { CommandBody } from "../../state/command.ts";
 import { CLUSTER_EVENT } from "../../state/events/cluster-event.ts";
@@ -18,6 +22,8 @@ const BEAT = {
 };
 const RECEIVER = { kind: "set-node-receiver", to: "command", format: "", secret: "" } as const;
 
+type Problems = { isSilent?: boolean; isLow?: boolean; witnesses?: readonly string[] };
+
 /** `id` is a follower, whose problems the test sets. Notifications are never delivered. */
 function start(level = EVENTS_LEVEL) {
   const cluster = new LedCluster(3);
@@ -28,12 +34,14 @@ function start(level = EVENTS_LEVEL) {
     cluster.leader().replica.propose({ principal: "user/olga", body }, () => {});
     cluster.world.advance(50);
   };
-  const pass = (seconds: number, { isSilent = false, isLow = false } = {}): void => {
+  const pass = (seconds: number, problems: Problems = {}): void => {
+    const { isSilent = false, isLow = false, witnesses = [] } = problems;
+    const warningOf = (nodeId: string) => (witnesses.includes(nodeId) ? "another copy" : undefined);
     for (let second = 0; second < seconds; second++) {
       const { duties } = cluster.leading();
       for (const nodeId of view().nodes.keys()) {
         if (nodeId === id && isSilent) continue;
-        duties.heartbeat({ ...BEAT, nodeId }, () => {});
+        duties.heartbeat({ ...BEAT, nodeId, divergedWarning: warningOf(nodeId) }, () => {});
         duties.hearDisk(nodeId, nodeId === id && isLow);
       }
       cluster.world.advance(1_000);
@@ -143,6 +151,24 @@ test.each([
   pass(30, { isLow });
 
   expect(view().appliedIndex).toBe(before);
+});
+
+test.each([
+  ["one follower", DIVERGED_ALERT_LEVEL, false, ["diverged firing", "diverged resolved"]],
+  ["every server", DIVERGED_ALERT_LEVEL, true, ["diverged firing", "diverged resolved"]],
+  ["servers of an earlier level", DIVERGED_ALERT_LEVEL - 1, true, []],
+])("another copy that reaches %s raises at most one alert", (_, level, isAll, expected) => {
+  const { id, pass, alerts, changeLeader } = start(level);
+  const witnesses = isAll ? ["n1", "n2", "n3"] : [id];
+
+  pass(20, { witnesses });
+  changeLeader();
+  pass(20, { witnesses });
+  const during = alerts();
+  pass(20);
+
+  expect(during).toEqual(expected.slice(0, 1));
+  expect(alerts()).toEqual(expected);
 });
 
 test("S16: a wrong clock raises an alert, and the loss of the majority raises another", () => {

@@ -1,4 +1,4 @@
-import { CLOCK_ALERTS_LEVEL } from "../../model/feature-level.ts";
+import { CLOCK_ALERTS_LEVEL, DIVERGED_ALERT_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { isUp, type NodeStatus } from "../../model/node/node-status.ts";
 import type { Heartbeat } from "../../platform/control-link.ts";
@@ -14,6 +14,9 @@ import type { Leadership } from "../leadership.ts";
 import { ALERT_KINDS, clockProblems, type NodeProblems, nodeProblems } from "./node-problems.ts";
 
 type Contact = NodeContact & { readonly beat: Heartbeat | null };
+
+/** What is read once for all nodes. */
+type Shared = { readonly clocks: ClockAgreement; readonly diverged: (id: NodeId) => NodeProblems };
 
 type Sources = {
   readonly contacts: () => ReadonlyMap<NodeId, Contact>;
@@ -70,9 +73,10 @@ export class ObserveNodes {
     if (this.#view.featureLevel < RECORD_EVENTS.level) return;
     const contacts = this.#sources.contacts();
     const clocks = this.#leadership.options.replica.status();
+    const diverged = divergedProblems(this.#view, contacts);
     const nodes = [...nodeIds]
       .filter((id) => !this.#proposed.has(id))
-      .flatMap((id) => this.#change(id, contacts.get(id), clocks) ?? [])
+      .flatMap((id) => this.#change(id, contacts.get(id), { clocks, diverged }) ?? [])
       .slice(0, PROPOSED_MAX - this.#proposed.size);
     const term = this.#isTermProposed ? 0 : this.#leadership.term;
     if (term === 0 && nodes.length === 0) return;
@@ -89,7 +93,7 @@ export class ObserveNodes {
   #change(
     nodeId: NodeId,
     contact: Contact | undefined,
-    clocks: ClockAgreement,
+    { clocks, diverged }: Shared,
   ): NodeObservation | null {
     const node = this.#view.nodes.get(nodeId);
     if (node === undefined) {
@@ -105,6 +109,7 @@ export class ObserveNodes {
       ...nodeProblems(nodeId, observed, contact),
       ...(this.#view.featureLevel >= CLOCK_ALERTS_LEVEL &&
         clockProblems(node.peerId, contact, clocks)),
+      ...diverged(nodeId),
     });
     const isSame = alerts === before && observed.status === recorded?.status;
     return isSame ? null : { nodeId, ...observed, alerts };
@@ -138,4 +143,18 @@ export class ObserveNodes {
     }
     return alerts;
   }
+}
+
+/** One alert is enough, however many servers are in contact with another copy of the cluster. */
+function divergedProblems(
+  view: ClusterView,
+  contacts: ReadonlyMap<NodeId, Contact>,
+): Shared["diverged"] {
+  if (view.featureLevel < DIVERGED_ALERT_LEVEL) return () => ({});
+  const warningOf = (id: NodeId): string => {
+    const contact = contacts.get(id);
+    return (contact?.suspect === false && contact.beat?.divergedWarning) || "";
+  };
+  const witness = view.commonNodes.keys().find(warningOf);
+  return (id) => ({ diverged: id === witness ? warningOf(id) : "" });
 }

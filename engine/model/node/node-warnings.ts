@@ -12,6 +12,9 @@ export const SANDBOX_HINT = "jobs without an image run in";
 export const withoutHints = (warnings: readonly string[]): readonly string[] =>
   warnings.filter((warning) => !warning.startsWith(SANDBOX_HINT));
 
+/** Logged by an agent that exits with 78. `nl up` then does not advise another start. */
+export const STAYS_STOPPED = "the cluster no longer accepts this node";
+
 const DIVERGED = "another copy of this cluster is running on";
 
 export const divergedWarning = (servers: readonly string[]): string =>

@@ -1,4 +1,4 @@
-import { NOBODY, type PeerId } from "../../model/ids.ts";
+import { type Index, NOBODY, type PeerId } from "../../model/ids.ts";
 import type { TransportEvent } from "../../platform/transport.ts";
 import type { Raft, RoleChange } from "../../raft/types.ts";
 import type { ReplicaOptions } from "../replica.ts";
@@ -12,6 +12,9 @@ export class ElectionTrigger {
   readonly #self: PeerId;
   readonly #campaigns: boolean;
   readonly #failover: FastFailover;
+  readonly #onDue: () => void;
+  /** Null once the node has been allowed to campaign, or has had a leader. */
+  #mayCampaign: (() => boolean) | null;
   #mayElectFastAtStart = true;
 
   /** `onDue` wakes the loop, which then calls `onTurn`. */
@@ -21,6 +24,20 @@ export class ElectionTrigger {
     this.#self = options.peerId;
     this.#campaigns = options.campaigns !== false;
     this.#failover = new FastFailover({ timers, random, onDue });
+    this.#onDue = onDue;
+    this.#mayCampaign = options.mayCampaign ?? null;
+  }
+
+  /** While held, the core must get no ticks. It still votes and follows. */
+  get isHeld(): boolean {
+    return this.#mayCampaign !== null;
+  }
+
+  /** The peers that `mayCampaign` waits for are known only once the committed log is applied. */
+  onApplied(index: Index): void {
+    if (this.#mayCampaign === null || index < this.#raft.commit || !this.#mayCampaign()) return;
+    this.#mayCampaign = null;
+    this.#onDue();
   }
 
   /** Skips the election timeout when the leader's process is known to be gone. */
@@ -47,12 +64,14 @@ export class ElectionTrigger {
   }
 
   onTurn(): void {
+    if (this.isHeld) return;
     const isDue = this.#failover.takeCampaign(() => this.#raft.status());
     if (isDue && this.#campaigns) this.#raft.input({ kind: "campaign" });
   }
 
   onRole(role: RoleChange): void {
     if (role.leader === NOBODY) return;
+    this.#mayCampaign = null;
     this.#mayElectFastAtStart = false;
     this.#failover.stop();
   }

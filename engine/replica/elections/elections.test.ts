@@ -30,6 +30,34 @@ describe("the death of a leader", () => {
   });
 });
 
+describe("a starting node that may not campaign yet", () => {
+  test("does not lead, even as the only voter, and is elected without a timeout once it may", () => {
+    let may = false;
+    const cluster = new FakeCluster(1, () => ({ mayCampaign: () => may }));
+    const role = () => cluster.nodes[0]?.replica.status().role;
+    cluster.start();
+    cluster.world.advance(10_000);
+    const held = role();
+
+    may = true;
+    cluster.world.advance(150);
+
+    expect([held, role()]).toEqual(["follower", "leader"]);
+  });
+
+  test("votes and follows, and campaigns when that leader is lost", () => {
+    const cluster = new FakeCluster(3, (nodeId) => ({ mayCampaign: () => nodeId === "n2" }));
+    cluster.start();
+    const first = cluster.leader();
+    cluster.world.advance(500);
+
+    first.replica.stop({ handOver: false }, () => {});
+
+    expect(first.nodeId).toBe("n2" as NodeId);
+    expect(cluster.leader().nodeId).not.toBe("n2" as NodeId);
+  });
+});
+
 describe("a node that does not campaign", () => {
   test("follows, and leads only after a transfer", () => {
     const cluster = new FakeCluster(3, (nodeId) => ({ campaigns: nodeId === "n2" }));

@@ -27,6 +27,7 @@ type RecordEvents = {
 const RESOLUTIONS: Readonly<Record<string, string>> = {
   clock: "its clock agrees with the other servers",
   clocks_disagree: "its clock no longer makes schedules wait",
+  diverged: "it no longer reports another copy of the cluster",
 };
 
 export const RECORD_EVENTS: LogCommand<RecordEvents, "recordEvents"> = {

@@ -26,6 +26,8 @@ export interface RaftFrame {
 export interface RaftRefusal {
   kind: string;
   detail: string;
+  /** Milliseconds since nl cluster recover replaced the store id that the caller expects. */
+  recoveryAgeMillis?: number | undefined;
 }
 
 export interface RaftHello {
@@ -278,7 +280,7 @@ export const RaftFrame: MessageFns<RaftFrame> = {
 };
 
 function createBaseRaftRefusal(): RaftRefusal {
-  return { kind: "", detail: "" };
+  return { kind: "", detail: "", recoveryAgeMillis: undefined };
 }
 
 export const RaftRefusal: MessageFns<RaftRefusal> = {
@@ -288,6 +290,9 @@ export const RaftRefusal: MessageFns<RaftRefusal> = {
     }
     if (message.detail !== "") {
       writer.uint32(18).string(message.detail);
+    }
+    if (message.recoveryAgeMillis !== undefined) {
+      writer.uint32(24).uint64(message.recoveryAgeMillis);
     }
     return writer;
   },
@@ -321,6 +326,14 @@ export const RaftRefusal: MessageFns<RaftRefusal> = {
             message.detail = reader.string();
             continue;
           }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.recoveryAgeMillis = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -340,6 +353,7 @@ export const RaftRefusal: MessageFns<RaftRefusal> = {
     const message = createBaseRaftRefusal();
     message.kind = object.kind ?? "";
     message.detail = object.detail ?? "";
+    message.recoveryAgeMillis = object.recoveryAgeMillis ?? undefined;
     return message;
   },
 };

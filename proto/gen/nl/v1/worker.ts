@@ -42,6 +42,8 @@ export interface HeartbeatRequest {
   version: string;
   /** The log index of the newest lease without an exemption that the task hosts have applied. */
   leaseBoundIndex: number;
+  /** The warning of a server that is in contact with another copy of the cluster. */
+  divergedWarning?: string | undefined;
 }
 
 export interface HeartbeatResponse {
@@ -88,6 +90,7 @@ function createBaseHeartbeatRequest(): HeartbeatRequest {
     stateHash: "",
     version: "",
     leaseBoundIndex: 0,
+    divergedWarning: undefined,
   };
 }
 
@@ -119,6 +122,9 @@ export const HeartbeatRequest: MessageFns<HeartbeatRequest> = {
     }
     if (message.leaseBoundIndex !== 0) {
       writer.uint32(160).uint64(message.leaseBoundIndex);
+    }
+    if (message.divergedWarning !== undefined) {
+      writer.uint32(170).string(message.divergedWarning);
     }
     return writer;
   },
@@ -208,6 +214,14 @@ export const HeartbeatRequest: MessageFns<HeartbeatRequest> = {
             message.leaseBoundIndex = longToNumber(reader.uint64());
             continue;
           }
+          case 21: {
+            if (tag !== 170) {
+              break;
+            }
+
+            message.divergedWarning = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -234,6 +248,7 @@ export const HeartbeatRequest: MessageFns<HeartbeatRequest> = {
     message.stateHash = object.stateHash ?? "";
     message.version = object.version ?? "";
     message.leaseBoundIndex = object.leaseBoundIndex ?? 0;
+    message.divergedWarning = object.divergedWarning ?? undefined;
     return message;
   },
 };
